@@ -79,6 +79,7 @@ func takeFacts(row *table.Order, ev *event.Event, created bool) {
 	if len(ev.Items) == 0 || !created && len(row.Items) > 0 {
 		return
 	}
+	clear(row.Items) // the pool resets only lines up to the length, and decodes the next order into all of them
 	row.Items = row.Items[:0]
 	for i := range ev.Items {
 		item := addItem(row)

@@ -398,3 +398,22 @@ func TestPooledRowsHoldNothingOfOtherOrders(t *testing.T) {
 		}
 	}
 }
+
+// An update came first, and had more lines than the creation that replaces them.
+func TestReplacedLinesDoNotReachTheNextOrder(t *testing.T) {
+	s := newShop(t)
+	early := updated("e1", noon+1, 3000)
+	early.Items = []event.Item{{ProductID: "book"}, {ProductID: "lamp", Category: "home", SellerID: "s-9", Quantity: 3}}
+	s.send(early)
+	s.send(created("e2", noon, 2000))
+
+	next := &table.Order{Items: []*table.Item{{ProductId: "pen"}, {ProductId: "ink"}}}
+	stored, err := next.MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.row.ResetVT() // as the pool does
+	if err := s.row.UnmarshalVT(stored); err != nil || !s.row.EqualVT(next) {
+		t.Errorf("the next order reads as %v (%v), want %v", &s.row, err, next)
+	}
+}
