@@ -1,6 +1,8 @@
 package orders
 
 import (
+	"bytes"
+
 	"weir/topology"
 	kafka "weir/topology/client"
 	"weir/topology/logic"
@@ -30,7 +32,9 @@ func (s *shard) collect(p logic.Partition, key string) error {
 
 // send sends what was collected right away, for a group without commits of its own: see Group.SendEach.
 func (s *shard) send(p logic.Partition) error {
-	s.observed.drain(func(key string, value []byte) { p.Emit(topology.Observations, key, value, nil) })
+	new(sorter).drain([]*outbox{&s.observed}, func(key string, value []byte) {
+		p.Emit(topology.Observations, key, bytes.Clone(value), nil)
+	})
 	return s.counting.counts.Drain(func(key string, cell *table.Cell) error {
 		value, err := cell.MarshalVT()
 		p.Emit(topology.Deltas, key, value, nil)
@@ -56,7 +60,7 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 			accs[acc.Set()] = append(accs[acc.Set()], acc)
 		}
 	}
-	sendObserved(tx, observed)
+	g.sendObserved(tx, observed)
 	from, to := tx.Ahead()
 	for _, set := range sets {
 		err := metric.DrainAll(accs[set], func(key string, cell *table.Cell) error {
@@ -84,14 +88,22 @@ func sendDelta(tx logic.Transaction, key string, cell *table.Cell) error {
 }
 
 // sendObserved sends what the transaction shows of entities: a bundle, or a few, to each partition that has any.
-func sendObserved(tx logic.Transaction, observed []*outbox) {
+func (g *processor) sendObserved(tx logic.Transaction, observed []*outbox) {
 	bundles := make([][]byte, tx.PartitionsOf(topology.Observations))
-	drainOutboxes(observed, func(key string, value []byte) {
+	left := 0
+	for _, o := range observed {
+		left += o.bytes
+	}
+	g.sorter.drain(observed, func(key string, value []byte) {
 		to := kafka.Partition([]byte(key), int32(len(bundles)))
 		if b := bundles[to]; len(b) > 0 && len(b)+len(key)+len(value) > maxObservationsBytes {
 			tx.EmitTo(topology.Observations, to, table.BundleKey, b)
 			bundles[to] = nil
 		}
+		if bundles[to] == nil { // its share of the rest, and half as much again for the keys
+			bundles[to] = make([]byte, 0, min(left/len(bundles)*3/2, maxObservationsBytes))
+		}
+		left -= len(value)
 		bundles[to] = table.AppendBundle(bundles[to], key, value)
 	})
 	for to, b := range bundles {

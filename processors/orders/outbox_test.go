@@ -13,6 +13,7 @@ import (
 // TestAnOutboxIsAListOfEachEntity holds outboxes of several partitions, used over and over, to plain maps.
 func TestAnOutboxIsAListOfEachEntity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		var s sorter
 		partitions := make([]*outbox, rapid.IntRange(1, 4).Draw(t, "partitions"))
 		for i := range partitions {
 			partitions[i] = new(outbox)
@@ -36,11 +37,11 @@ func TestAnOutboxIsAListOfEachEntity(t *testing.T) {
 				continue
 			}
 			got := map[string][]byte{}
-			drainOutboxes(partitions, func(key string, value []byte) {
+			s.drain(partitions, func(key string, value []byte) {
 				if got[key] != nil {
 					t.Fatalf("two records for %s", key)
 				}
-				got[key] = value
+				got[key] = bytes.Clone(value)
 			})
 			for key, value := range want {
 				if !bytes.Equal(got[key], value) {
@@ -51,7 +52,7 @@ func TestAnOutboxIsAListOfEachEntity(t *testing.T) {
 				t.Fatalf("%d records, want %d", len(got), len(want))
 			}
 			for _, o := range partitions {
-				if o.held() != 0 {
+				if o.bytes+len(o.pieces) != 0 {
 					t.Fatal("an outbox is not empty after it was sent")
 				}
 			}
@@ -72,10 +73,10 @@ func TestALongRecordIsSplitBetweenObservations(t *testing.T) {
 		to.add("ip:192.0.2.1", obs.Append(nil))
 	}
 	if held := o.held(); held < n/2 {
-		t.Errorf("%d bytes count as %d records", len(o.bytes), held)
+		t.Errorf("%d bytes count as %d records", o.bytes, held)
 	}
 	records, next := 0, int64(0)
-	drainOutboxes([]*outbox{&o, &other}, func(key string, value []byte) {
+	new(sorter).drain([]*outbox{&o, &other}, func(key string, value []byte) {
 		if records++; len(value) > maxObservationsBytes || key != "ip:192.0.2.1" {
 			t.Errorf("a record of %s has %d bytes", key, len(value))
 		}
@@ -97,7 +98,7 @@ func TestALongRecordIsSplitBetweenObservations(t *testing.T) {
 	o.add("ip:1", make([]byte, 2*maxObservationsBytes))
 	o.add("ip:1", []byte("x"))
 	records = 0
-	o.drain(func(string, []byte) { records++ })
+	new(sorter).drain([]*outbox{&o}, func(string, []byte) { records++ })
 	if records != 2 {
 		t.Errorf("an observation that is larger than a record may be went in %d records", records)
 	}
@@ -112,12 +113,12 @@ func TestAnOutboxShrinksAfterABurst(t *testing.T) {
 		o.reset()
 	}
 	burst(100_000)
-	if cap(o.bytes) < 10_000_000 {
+	if len(o.blocks)*blockBytes < 10_000_000 {
 		t.Error("memory was let go of after one large transaction")
 	}
 	burst(10)
-	if cap(o.bytes) > keptBytes || o.room > keptBoxes {
-		t.Errorf("%d bytes and %d boxes are kept for 10", cap(o.bytes), o.room)
+	if len(o.blocks) > 1 || cap(o.pieces) > keptPieces {
+		t.Errorf("%d blocks and %d pieces are kept for 10", len(o.blocks), cap(o.pieces))
 	}
 	burst(10)
 	if n := testing.AllocsPerRun(100, func() { o.add("a", []byte("b")); o.reset() }); n != 0 {
@@ -132,12 +133,13 @@ func BenchmarkOutbox(b *testing.B) {
 		keys[i] = fmt.Sprint("customer:c", i)
 	}
 	body := make([]byte, 150)
+	var s sorter
 	partitions := []*outbox{{}, {}, {}, {}, {}, {}, {}, {}}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		partitions[i%8].add(keys[i*31%len(keys)], body)
 		if i%40_000 == 0 {
-			drainOutboxes(partitions, func(string, []byte) {})
+			s.drain(partitions, func(string, []byte) {})
 		}
 	}
 }

@@ -27,6 +27,7 @@ type processor struct {
 	reused  atomic.Int64 // orders with the id of another, since the start
 
 	transaction int64 // counts them
+	sorter      sorter
 	sets        sets
 	fills       atomic.Bool  // new metrics may have to be filled
 	forgotten   atomic.Int64 // up to when metrics in force elsewhere are not known here, and won't be

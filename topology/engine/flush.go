@@ -40,7 +40,7 @@ func (s *Store) flushDue(now time.Time, watermark event.UnixMilli) error {
 			return err
 		}
 	}
-	if s.settled.len()+s.settledFired.count() == 0 {
+	if s.settled.Len()+s.settledFired.count() == 0 {
 		return nil
 	}
 	age, patience, limit, overdue := now.Sub(s.settledAt), settleFor, Fit(settleBytes), timersFor
@@ -63,14 +63,14 @@ func (s *Store) flushDue(now time.Time, watermark event.UnixMilli) error {
 // hasDeadline tells whether the watermark has passed the deadline of a settled row. Many rows put it off while they wait here, so
 // settledDeadline is corrected first. Rows of an open transaction may do the same: the commit decides.
 func (s *Store) hasDeadline(watermark event.UnixMilli) bool {
-	if s.settledDeadline > watermark || s.dirty.len() > 0 {
+	if s.settledDeadline > watermark || s.dirty.Len() > 0 {
 		return false
 	}
 	s.settledDeadline = noDeadline
 	for _, t := range s.settledFired.moved {
 		s.settledDeadline = min(s.settledDeadline, t.at)
 	}
-	for _, r := range s.settled.list {
+	for _, r := range s.settled.Items() {
 		if at, ok := s.deadline(r.key, r.value); ok {
 			s.settledDeadline = min(s.settledDeadline, at)
 		}
@@ -86,7 +86,7 @@ func (s *Store) knowsDeadlines() bool {
 
 // flush starts to write all settled rows.
 func (s *Store) flush() error {
-	if err := s.waitFlush(); err != nil || s.settled.len()+s.settledFired.count() == 0 {
+	if err := s.waitFlush(); err != nil || s.settled.Len()+s.settledFired.count() == 0 {
 		return err
 	}
 	s.reading.mu.Lock()
@@ -137,7 +137,7 @@ func (s *Store) waitFlush() error {
 	if s.nextDeadlineFlushed < s.scanFrom || s.firedTo != nil {
 		s.scanFrom, s.firedTo, s.refired = min(s.scanFrom, s.nextDeadlineFlushed), nil, true
 	}
-	s.cache.take(s.flushing.list)
+	s.cache.take(s.flushing.Items())
 	s.reading.mu.Lock()
 	s.flushing = rows{}
 	s.reading.mu.Unlock()

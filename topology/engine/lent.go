@@ -179,7 +179,7 @@ func (s *Store) committedRow(key string) ([]byte, error) {
 // caller holds reading.mu.
 func (s *Store) unwritten(start, limit string) (found []row) {
 	for i, committed := range []*rows{&s.settled, &s.flushing} {
-		for _, r := range committed.list {
+		for _, r := range committed.Items() {
 			if r.key < start || limit != "" && r.key >= limit {
 				continue
 			}

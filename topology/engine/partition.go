@@ -202,7 +202,7 @@ func (p *Partition) rollback() {
 
 // changed reports whether there is something to commit besides input records.
 func (p *Partition) changed() bool {
-	return p.dirty || p.store != nil && p.store.dirty.len() > 0
+	return p.dirty || p.store != nil && p.store.dirty.Len() > 0
 }
 
 // advance recomputes the watermark at the barrier.

@@ -3,6 +3,8 @@ package engine
 import (
 	"slices"
 	"strings"
+
+	"weir/topology/keyed"
 )
 
 type row struct {
@@ -10,55 +12,32 @@ type row struct {
 	value []byte // nil: a tombstone
 }
 
+// Key implements keyed.Item.
+func (r row) Key() string { return r.key }
+
 func (r row) compareKey(key string) int { return strings.Compare(r.key, key) }
 
 // rows are found by key and listed in the order in which their keys came. Neighbours of that list are neighbours in
 // memory too, so going through it takes less time than going through a map of rows.
-type rows struct {
-	list []row
-	at   map[string]int32 // in list
-}
-
-// newRows has room for n rows.
-func newRows(n int) rows { return rows{list: make([]row, 0, n), at: make(map[string]int32, n)} }
+type rows struct{ keyed.List[row] }
 
 func (r *rows) get(key string) (value []byte, ok bool) {
-	i, ok := r.at[key]
-	if !ok {
-		return nil, false
+	if found := r.Find(key); found != nil {
+		return found.value, true
 	}
-	return r.list[i].value, true
+	return nil, false
 }
 
-func (r *rows) has(key string) bool {
-	_, ok := r.at[key]
-	return ok
-}
+func (r *rows) has(key string) bool { return r.Find(key) != nil }
 
 func (r *rows) set(key string, value []byte) {
-	if i, ok := r.at[key]; ok {
-		r.list[i].value = value
-		return
-	}
-	if r.at == nil {
-		r.at = map[string]int32{}
-	}
-	r.at[key] = int32(len(r.list))
-	r.list = append(r.list, row{key, value})
-}
-
-func (r *rows) len() int { return len(r.list) }
-
-// clear keeps the memory for as many rows.
-func (r *rows) clear() {
-	clear(r.at)
-	clear(r.list)
-	r.list = r.list[:0]
+	listed, _ := r.Add(row{key: key})
+	listed.value = value
 }
 
 // bytes is the size of all keys and values.
 func (r *rows) bytes() (n int) {
-	for _, r := range r.list {
+	for _, r := range r.Items() {
 		n += len(r.key) + len(r.value)
 	}
 	return n
@@ -76,7 +55,7 @@ func (r *rows) isFull(counted *int, limit int) bool {
 
 // appendSorted adds the rows to a list in the order of their keys.
 func (r *rows) appendSorted(list []row) []row {
-	list = append(list, r.list...)
+	list = append(list, r.Items()...)
 	slices.SortFunc(list, func(a, b row) int { return a.compareKey(b.key) })
 	return list
 }

@@ -46,7 +46,7 @@ func (s *Store) next(after string) (found map[string][]byte, more bool, err erro
 	}
 	more = len(found) == scanBatch
 	for _, newer := range []*rows{&s.flushing, &s.settled, &s.dirty} {
-		for _, r := range newer.list {
+		for _, r := range newer.Items() {
 			if r.key > after && (!more || r.key <= last) {
 				found[r.key] = r.value
 			}

@@ -376,7 +376,7 @@ func TestRowsThatPutOffTheirDeadlineAreNotWrittenForIt(t *testing.T) {
 		if err := s.flushDue(s.settledAt.Add(time.Second), watermark); err != nil {
 			t.Fatal(err)
 		}
-		return s.settled.len() == 0
+		return s.settled.Len() == 0
 	}
 
 	set("waits", 10)

@@ -255,8 +255,8 @@ func TestRowsThatComeAgainAreNotWritten(t *testing.T) {
 	send(100)  // a start reads what was sent again while it was away
 	seen(t, v) // writes them
 	send(repeats)
-	if v.settled.len() != 0 || v.bytes != 0 {
-		t.Errorf("%d rows of %d bytes are to be written again", v.settled.len(), v.bytes)
+	if v.settled.Len() != 0 || v.bytes != 0 {
+		t.Errorf("%d rows of %d bytes are to be written again", v.settled.Len(), v.bytes)
 	}
 	if told["order-7"] != 1 || told[""] != 100 {
 		t.Errorf("told of order-7 %d times and of %d records that say nothing new, want 1 and 100", told["order-7"], told[""])
