@@ -2,6 +2,7 @@ package entities
 
 import (
 	"log/slog"
+	"time"
 
 	"github.com/lovoo/goka"
 	"github.com/lovoo/goka/codec"
@@ -31,6 +32,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 			goka.Persist(new(codec.Bytes)))...),
 		Upstream:   []string{g.Names.In(topology.GroupOrders)},
 		MarkTopics: []string{g.Names.In(topology.Findings)},
+		TimerSlack: time.Minute, // timers only drop what no rule reads any more
 		Hooks:      hooks,
 	}
 }

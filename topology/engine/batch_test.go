@@ -34,7 +34,7 @@ func TestACallbackFailsInTheMiddleOfABatch(t *testing.T) {
 	}
 	var failed, again atomic.Bool
 	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "one", DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true}, c.second(), func(rt *Runtime) Spec {
-		cb := func(ctx goka.Context, msg any) {
+		cb := func(ctx goka.Context, msg []byte) {
 			if ctx.Offset() == 0 && failed.Load() {
 				again.Store(true)
 			}

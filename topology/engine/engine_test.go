@@ -98,7 +98,7 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 		for i := range added {
 			added[i] = map[string]uint64{}
 		}
-		cb := func(ctx goka.Context, msg any) {
+		cb := func(ctx goka.Context, msg []byte) {
 			p := rt.Partition(ctx.Partition())
 			p.Observe(string(ctx.Topic()), event.UnixMilli(ctx.Timestamp().UnixMilli()))
 			ctx.SetValue(bytesOf(number(ctx.Value()) + 1))
@@ -129,9 +129,9 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 		t.Fatal(err)
 	}
 	second, err := New(cfg, c.second(), func(rt *Runtime) Spec {
-		cb := func(ctx goka.Context, msg any) {
+		cb := func(ctx goka.Context, msg []byte) {
 			if watermark.IsRecord(ctx.Key()) {
-				if err := rt.Partition(ctx.Partition()).Mark(msg.([]byte)); err != nil {
+				if err := rt.Partition(ctx.Partition()).Mark(msg); err != nil {
 					ctx.Fail(err)
 				}
 				return

@@ -41,8 +41,7 @@ func (rt *Runtime) Forwarding() bool { return rt.forwarding }
 // Forward sends the record of a callback to the partition of its key, and reports whether it did. It does not where the record is at home
 // or too large, and as long as the sources have never grown: then a key's records are processed wherever they are. at is the event's time.
 //
-// Where the record arrives, the callback's context tells of it as it was in its source topic; readFrom names its
-// partition.
+// Where the record arrives, the callback's context tells of it as it was in its source topic.
 func (p *Partition) Forward(ctx goka.Context, value []byte, at event.UnixMilli) bool {
 	key := ctx.Key()
 	if !p.rt.forwarding || len(key)+len(value) > maxForwardedRecord {
@@ -91,14 +90,6 @@ func (p *Partition) Place(topic, orderID string, s *table.Stray) {
 	p.rt.stats.emitted.Inc()
 	p.rt.session.produce(&kgo.Record{Topic: topic, Partition: -1, Key: []byte(orderID), Value: s.Value,
 		Headers: append(headers, whence{s.Topic, s.Partition, s.Offset, s.ArrivedMs, true}.header())}, nil)
-}
-
-// readFrom is the partition that a callback's record was in. Its row is in ctx.Partition.
-func readFrom(ctx goka.Context) int32 {
-	if in, ok := ctx.(*input); ok {
-		return in.r.Partition
-	}
-	return ctx.Partition()
 }
 
 // forwards are the records on their way to another partition of the group.

@@ -31,7 +31,7 @@ func TestViewsReadLentRowsAsTheyAreToldOfThem(t *testing.T) {
 	start := func() (stop func()) {
 		cfg := Config{Kafka: kafka, Instance: "one", DataDir: filepath.Join(dir, "groups"), SessionTimeout: endless, CommitInterval: 5 * time.Millisecond, Lent: lent}
 		rt, err := New(cfg, c.first(), func(rt *Runtime) Spec {
-			count := func(ctx goka.Context, _ any) { ctx.SetValue(bytesOf(number(ctx.Value()) + 1)) }
+			count := func(ctx goka.Context, _ []byte) { ctx.SetValue(bytesOf(number(ctx.Value()) + 1)) }
 			return Spec{Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), count), goka.Persist(new(codec.Bytes)))}
 		})
 		if err != nil {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/lovoo/goka"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/event"
 	"weir/topology/logic"
@@ -40,8 +41,8 @@ func (l *Logic) Run(rt *Runtime, topics ...string) (inputs []goka.Edge, hooks Ho
 
 // Source is an input from outside, by its full name: there is no watermark of another group in it.
 func (l *Logic) Source(topic string) goka.Edge {
-	return l.rt.Input(topic, func(ctx goka.Context, msg any) {
-		at := l.read(ctx, string(ctx.Topic()), msg)
+	return l.rt.Input(topic, func(ctx goka.Context, value []byte) {
+		at := l.read(ctx, string(ctx.Topic()), value)
 		at.end(l.Processor.Process(at, &at.r))
 	})
 }
@@ -54,8 +55,8 @@ func (l *Logic) Forwarded(topic string) goka.Edge {
 
 // marked is an input with watermarks of other groups. name is what the logic calls the topic of a record.
 func (l *Logic) marked(topic string, name func(goka.Context) string) goka.Edge {
-	return l.rt.Input(topic, func(ctx goka.Context, msg any) {
-		at := l.read(ctx, name(ctx), msg)
+	return l.rt.Input(topic, func(ctx goka.Context, value []byte) {
+		at := l.read(ctx, name(ctx), value)
 		if watermark.IsRecord(at.r.Key) {
 			at.end(at.mark())
 			return
@@ -77,16 +78,16 @@ type atRecord struct {
 	r   logic.Record
 }
 
-func (l *Logic) read(ctx goka.Context, topic string, msg any) *atRecord {
-	raw, _ := msg.([]byte)
-	p := l.rt.Partition(ctx.Partition())
-	at := &p.record
-	at.Partition, at.l, at.ctx = p, l, ctx
-	at.r = logic.Record{Topic: topic, Key: ctx.Key(), Value: raw, Partition: readFrom(ctx), Offset: ctx.Offset(),
-		Timestamp: event.UnixMilli(ctx.Timestamp().UnixMilli())}
-	if in, ok := ctx.(*input); ok {
-		at.r.Placed = in.placed
+func (l *Logic) read(ctx goka.Context, topic string, value []byte) *atRecord {
+	in, ok := ctx.(*input)
+	if !ok { // unmodified goka
+		in = &input{p: l.rt.Partition(ctx.Partition()), key: ctx.Key(),
+			r: &kgo.Record{Partition: ctx.Partition(), Offset: ctx.Offset(), Timestamp: ctx.Timestamp()}}
 	}
+	at := &in.p.record
+	at.Partition, at.l, at.ctx = in.p, l, ctx
+	at.r = logic.Record{Topic: topic, Key: in.key, Value: value, Partition: in.r.Partition, Offset: in.r.Offset,
+		Timestamp: event.UnixMilli(in.r.Timestamp.UnixMilli()), Placed: in.placed}
 	return at
 }
 

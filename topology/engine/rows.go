@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -55,7 +57,49 @@ func (r *rows) isFull(counted *int, limit int) bool {
 
 // appendSorted adds the rows to a list in the order of their keys.
 func (r *rows) appendSorted(list []row) []row {
-	list = append(list, r.Items()...)
-	slices.SortFunc(list, func(a, b row) int { return a.compareKey(b.key) })
+	all := r.Items()
+	order := make([]ranked, len(all))
+	for i := range order {
+		order[i].row = i
+	}
+	sortFrom(0, order, all)
+	list = slices.Grow(list, len(all))
+	for _, o := range order {
+		list = append(list, all[o.row])
+	}
 	return list
+}
+
+// ranked is the place of a row, with eight bytes of its key.
+type ranked struct {
+	part uint64
+	row  int
+}
+
+// fewRows are sorted by their whole keys.
+const fewRows = 16
+
+// sortFrom sorts rows whose keys are equal before the byte at. Keys are scattered in memory, so it reads each of them
+// once per eight bytes instead of once per comparison.
+func sortFrom(at int, order []ranked, all []row) {
+	longest := 0
+	for i := range order {
+		var part [8]byte
+		key := all[order[i].row].key
+		copy(part[:], key[min(at, len(key)):])
+		order[i].part, longest = binary.BigEndian.Uint64(part[:]), max(longest, len(key))
+	}
+	slices.SortFunc(order, func(a, b ranked) int { return cmp.Compare(a.part, b.part) })
+	for len(order) > 1 {
+		n := 1
+		for n < len(order) && order[n].part == order[0].part {
+			n++
+		}
+		if n > fewRows && longest > at+8 {
+			sortFrom(at+8, order[:n], all)
+		} else if n > 1 {
+			slices.SortFunc(order[:n], func(a, b ranked) int { return all[a.row].compareKey(all[b.row].key) })
+		}
+		order = order[n:]
+	}
 }

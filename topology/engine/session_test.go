@@ -60,7 +60,7 @@ func TestAStopDoesNotWaitForPeersToJoin(t *testing.T) {
 			cl := newClient(t, brokers)
 			joinAndFreeze(t, cl, c.first(), c.in())
 			rt, err := New(Config{Kafka: client.Config{Brokers: brokers}, Instance: "joining", DataDir: t.TempDir(), LeaveOnStop: leave}, c.first(), func(rt *Runtime) Spec {
-				return Spec{Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), func(goka.Context, any) {}), goka.Persist(new(codec.Bytes)))}
+				return Spec{Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), func(goka.Context, []byte) {}), goka.Persist(new(codec.Bytes)))}
 			})
 			if err != nil {
 				t.Fatal(err)

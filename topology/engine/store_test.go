@@ -313,8 +313,8 @@ func TestTimersDeleteRowsByWatermark(t *testing.T) {
 	c := newCounting(t, cluster(t), 2)
 	start := func(instance string) (stop func()) {
 		rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: instance, DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true, Heartbeat: 300 * time.Millisecond}, c.first(), func(rt *Runtime) Spec {
-			cb := func(ctx goka.Context, msg any) {
-				at := event.UnixMilli(binary.BigEndian.Uint64(msg.([]byte)))
+			cb := func(ctx goka.Context, msg []byte) {
+				at := event.UnixMilli(binary.BigEndian.Uint64(msg))
 				rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), at)
 				ctx.SetValue(msg)
 			}

@@ -78,6 +78,11 @@ func (s *Store) addTimers(w *rowWriter) (event.UnixMilli, error) {
 	if len(w.timers) == 0 {
 		return noDeadline, nil
 	}
+	if slack := s.rt.spec.TimerSlack; slack > 0 && len(w.timers) > mostShared {
+		for i := range w.timers {
+			w.timers[i].at = w.timers[i].at.RoundUp(slack)
+		}
+	}
 	slices.SortFunc(w.timers, func(a, b timer) int { return cmp.Compare(a.at, b.at) })
 	var entry, keys []byte
 	for rest := w.timers; len(rest) > 0; {

@@ -7,6 +7,7 @@ import (
 	"math/rand"
 	"slices"
 	"testing"
+	"time"
 
 	"weir/topology/event"
 )
@@ -120,5 +121,36 @@ func TestTablesOfLayout1KeepTheirTimers(t *testing.T) {
 		if why, err := from.outdated(db.DB, ""); why != "" || err != nil {
 			t.Errorf("%q is outdated because %q, %v", c[0], why, err)
 		}
+	}
+}
+
+func TestTimersAreNeverEarlyNorLaterThanTheirSlack(t *testing.T) {
+	const slackMs, rows = 100, 4 * mostShared
+	s := testStore(t, t.TempDir(), func(_ string, row []byte) (event.UnixMilli, bool) {
+		return event.UnixMilli(number(row)), true
+	})
+	s.rt.spec.TimerSlack = slackMs * time.Millisecond
+	for at := range uint64(rows) {
+		_ = s.Set(fmt.Sprint("row", at), bytesOf(1+at))
+	}
+	commitStore(t, s, &promised{sent: map[string][]byte{}})
+	if err := s.flushAll(); err != nil {
+		t.Fatal(err)
+	}
+	called := 0
+	for now := range event.UnixMilli(rows + slackMs) {
+		_, err := s.fire(now, rows, func(key string, row []byte) error {
+			if late := now - event.UnixMilli(number(row)); late < 0 || late >= slackMs {
+				t.Errorf("%s is called %d ms after its deadline", key, late)
+			}
+			called++
+			return s.Delete(key)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if entries := len(s.fired.entries); called != rows || entries != rows/slackMs+1 {
+		t.Errorf("%d of %d rows were called, from %d entries", called, rows, entries)
 	}
 }

@@ -21,7 +21,7 @@ import (
 func reminders(t *testing.T, c *counting) {
 	t.Helper()
 	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "a", DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true}, c.first(), func(rt *Runtime) Spec {
-		cb := func(ctx goka.Context, msg any) {
+		cb := func(ctx goka.Context, msg []byte) {
 			rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), event.UnixMilli(number(msg)))
 			ctx.SetValue(msg)
 		}
