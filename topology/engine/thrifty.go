@@ -23,10 +23,6 @@ const (
 	thriftyBytes   = 6 << 20         // but no more of a partition: after a burst there may be so much of each
 	thriftyFired   = 8 << 10         // nor more of its deadlines that have passed
 
-	// thriftyTables is how many tables LevelDB lets come before it merges them with all others. With 32 instead of 16, a
-	// day's merges write 40% less; a row is then looked for in more tables.
-	thriftyTables = 32
-
 	// ThriftyLag is how much a kill makes the next start read again. The broker must not compact tables up to there.
 	ThriftyLag = thriftySettle + thriftyJournal
 )
