@@ -32,6 +32,7 @@ within session_timeout takes its partitions back without a pause for the others,
 
 func process(ctx context.Context, a *app, _ []string) error {
 	a.limitMemory()
+	collect(processPercent)
 	lock, err := lockFolder(a.GroupsDir())
 	if err != nil {
 		return err

@@ -37,6 +37,10 @@ const (
 	firstLayerKeys = 1 << 10
 	maxFilterKeys  = 16 << 20 // a partition; 10 bits each
 	filterErrors   = 0.01
+
+	// The errors of all layers add up, and each costs a search. Small layers can afford to make fewer.
+	smallLayerKeys   = 1 << 18
+	smallLayerErrors = 0.001
 )
 
 // open starts to learn the rows that db holds.
@@ -49,7 +53,11 @@ func (f *keyFilter) open(db *level) {
 }
 
 func newLayer(keys uint64) *blobloom.Filter {
-	return blobloom.NewOptimized(blobloom.Config{Capacity: keys, FPRate: filterErrors})
+	rate := filterErrors
+	if keys <= smallLayerKeys {
+		rate = smallLayerErrors
+	}
+	return blobloom.NewOptimized(blobloom.Config{Capacity: keys, FPRate: rate})
 }
 
 func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
