@@ -84,6 +84,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 		Others:     others,
 		MarkTopics: marked,
 		TimersSend: true, // findings
+		SeldomRead: true, // compared with entities and metrics
 		Forwarded:  forwarded,
 		CheckKeys:  true,
 		AnyKey:     anyKey,

@@ -339,7 +339,7 @@ func openViewAt(t *testing.T, path string) *viewStore {
 	t.Helper()
 	from, _ := unchanged("", 0)
 	log, st := slog.New(slog.NewTextHandler(t.Output(), nil)), newStats(nil, "view")
-	db, err := openCopy(nil, path, false, smallestBuffer, from, log, st)
+	db, err := openCopy(nil, path, tuning{buffer: smallestBuffer}, from, log, st)
 	if err != nil {
 		t.Fatal(err)
 	}

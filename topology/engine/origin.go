@@ -156,12 +156,12 @@ func notedWritten(db *leveldb.DB) (event.UnixMilli, error) {
 // openCopy returns a database that can be brought up to date from its changelog. db is that database if it is open already. One that is damaged
 // or outdated is removed, so that it is filled again from the start.
 func openCopy(
-	db *leveldb.DB, path string, thrifty bool, buffer int, from *origin, log *slog.Logger, st *stats,
+	db *leveldb.DB, path string, tuned tuning, from *origin, log *slog.Logger, st *stats,
 ) (*leveldb.DB, error) {
 	for again := false; ; again = true {
 		why, err := "", error(nil)
 		if db == nil {
-			db, err = openLevel(path, thrifty, buffer, log)
+			db, err = openLevel(path, tuned, log)
 		}
 		if err == nil {
 			why, err = from.outdated(db, path)

@@ -64,7 +64,7 @@ func TestCopiesThatMissedTooMuchAreRebuilt(t *testing.T) {
 			log := new(strings.Builder)
 			open := func(db *leveldb.DB) *leveldb.DB {
 				t.Helper()
-				db, err := openCopy(db, path, false, smallestBuffer, from, slog.New(slog.NewTextHandler(log, nil)), newStats(nil, "g"))
+				db, err := openCopy(db, path, tuning{buffer: smallestBuffer}, from, slog.New(slog.NewTextHandler(log, nil)), newStats(nil, "g"))
 				if err != nil {
 					t.Fatal(err)
 				}
