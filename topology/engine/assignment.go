@@ -100,6 +100,14 @@ var (
 	errTopicsDiffer  = errors.New("instances of the group read different topics; give all of them the same settings")
 )
 
+// awaitsSecondRound reports that this instance is new and got nothing, since others have to give up its partitions
+// first. The client would notice that round only after half a second, while the whole group waits for it.
+func (a *assignment) awaitsSecondRound() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.isCooperative && !a.joined && len(a.synced) == 0
+}
+
 // assigned follows the last sync. The client begins to fetch the partitions in added, and goes on with the others.
 func (a *assignment) assigned(added map[string][]int32) {
 	a.mu.Lock()

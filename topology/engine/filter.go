@@ -2,10 +2,13 @@ package engine
 
 import (
 	"hash/maphash"
+	"time"
 
 	"github.com/greatroar/blobloom"
 	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/util"
+
+	"weir/topology/cores"
 )
 
 // keyFilter knows which keys are not among a table's committed rows, so that the first event of an order need not search for them. It grows by layers, each
@@ -60,6 +63,30 @@ func newLayer(keys uint64) *blobloom.Filter {
 	return blobloom.NewOptimized(blobloom.Config{Capacity: keys, FPRate: rate})
 }
 
+// Reading the keys of large tables takes seconds of CPU, just when their partitions have come to this instance. So it
+// lets their first commits go ahead, and then leaves them half of the cores.
+const (
+	fewKeys    = 4096
+	keysPutOff = time.Second
+)
+
+var keyReaders = make(chan struct{}, max(cores.Most/2, 1))
+
+// awaitTurn takes a place in keyReaders, unless stop is closed first.
+func awaitTurn(stop <-chan struct{}) bool {
+	select {
+	case <-time.After(keysPutOff):
+	case <-stop:
+		return false
+	}
+	select {
+	case keyReaders <- struct{}{}:
+		return true
+	case <-stop:
+		return false
+	}
+}
+
 func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
 	it := db.NewIterator(&util.Range{Start: []byte{rowPrefix}, Limit: []byte{rowPrefix + 1}}, &opt.ReadOptions{DontFillCache: true})
 	defer it.Release()
@@ -67,6 +94,12 @@ func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
 	for it.Next() {
 		if len(hashes)%1024 == 0 && isClosed(stop) || len(hashes) > maxFilterKeys {
 			return nil, nil // never complete: every read searches, which is right and slow
+		}
+		if len(hashes) == fewKeys {
+			if !awaitTurn(stop) {
+				return nil, nil
+			}
+			defer func() { <-keyReaders }()
 		}
 		hashes = append(hashes, maphash.Bytes(keySeed, it.Key()[1:]))
 	}

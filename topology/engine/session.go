@@ -54,7 +54,12 @@ func (rt *Runtime) newSession(ctx context.Context, a *assignment) (session, erro
 		kgo.WithHooks(groupErrors{rt, a}),
 		kgo.ConsumeTopics(a.topics...),
 		rt.balancers(a),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, m map[string][]int32) { a.assigned(m) }),
+		kgo.OnPartitionsAssigned(func(_ context.Context, cl *kgo.Client, m map[string][]int32) {
+			if a.awaitsSecondRound() {
+				cl.ForceRebalance()
+			}
+			a.assigned(m)
+		}),
 		kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, m map[string][]int32) { a.revoked(m) }),
 		kgo.OnPartitionsLost(func(context.Context, *kgo.Client, map[string][]int32) { a.lost() }),
 		kgo.AdjustFetchOffsetsFn(a.adjustOffsets),

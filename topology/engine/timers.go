@@ -149,10 +149,12 @@ func (s *Store) fire(now event.UnixMilli, limit int, fn func(key string, row []b
 	}
 	var done map[string]struct{}
 	if s.refired {
-		done = make(map[string]struct{}, len(s.fired.entries)+len(s.settledFired.entries))
+		done = map[string]struct{}{}
 		for _, entries := range [][]string{s.fired.entries, s.settledFired.entries} {
 			for _, entry := range entries {
-				done[entry] = struct{}{}
+				if entry >= string(start) {
+					done[entry] = struct{}{}
+				}
 			}
 		}
 	}

@@ -154,3 +154,35 @@ func TestTimersAreNeverEarlyNorLaterThanTheirSlack(t *testing.T) {
 		t.Errorf("%d of %d rows were called, from %d entries", called, rows, entries)
 	}
 }
+
+// After a takeover, or when a day's orders expire, very many timers are due at once.
+func TestALiveStreamGoesOnBetweenManyTimers(t *testing.T) {
+	const rows = 5 * liveTimersPerBarrier
+	s := testStore(t, t.TempDir(), func(string, []byte) (event.UnixMilli, bool) { return 100, true })
+	for i := range rows {
+		_ = s.Set(fmt.Sprint("row", i), []byte("due"))
+	}
+	commitStore(t, s, &promised{sent: map[string][]byte{}})
+	if err := s.flushAll(); err != nil {
+		t.Fatal(err)
+	}
+	called := 0
+	rt, cl := scriptedRuntime(t, newCounting(t, cluster(t), 1), Hooks{
+		Timer: func(_ *Tx, p *Partition, key string, _ []byte) error { called++; return p.Delete(key) }})
+	rt.size = maxPendingRecords
+	g := newGeneration(rt, &scripted{cl: cl}, newAssignment(nil))
+	g.owned[0] = &Partition{rt: rt, store: s}
+	g.owned[0].clock.Watermark = 100
+	for more := true; more; more = g.timersLeft {
+		before := called
+		if err := g.fireTimers(); err != nil {
+			t.Fatal(err)
+		}
+		if n := called - before; n > liveTimersPerBarrier+mostShared {
+			t.Fatalf("%d timers were called between two polls", n)
+		}
+	}
+	if called != rows {
+		t.Errorf("%d of %d timers were called", called, rows)
+	}
+}
