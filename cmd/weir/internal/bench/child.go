@@ -27,6 +27,8 @@ type child struct {
 	done   chan error
 	listen string // of its HTTP endpoint
 	peak   int64  // resident bytes before it was stopped; 0: not known
+
+	terminated sync.Once
 }
 
 // tail keeps the last lines of a child's output, for the error message when it dies.
@@ -109,10 +111,17 @@ func (c *child) check() error {
 
 const stoppedWithin = 2 * time.Minute
 
+// terminate asks the child to stop.
+func (c *child) terminate() {
+	c.terminated.Do(func() {
+		c.peak = peakOf(c.cmd.Process.Pid)
+		_ = c.cmd.Process.Signal(syscall.SIGTERM)
+	})
+}
+
 // stop ends the child gracefully and returns its whole CPU time and peak memory.
 func (c *child) stop() (cpu time.Duration, peakBytes int64, err error) {
-	c.peak = peakOf(c.cmd.Process.Pid)
-	_ = c.cmd.Process.Signal(syscall.SIGTERM)
+	c.terminate()
 	select {
 	case err = <-c.done:
 	case <-time.After(stoppedWithin):

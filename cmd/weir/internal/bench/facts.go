@@ -69,7 +69,7 @@ func (t *Throughput) readFacts(ctx context.Context, o Options, prefix string) er
 	return t.readAlerts(ctx, o, names)
 }
 
-// countAlerts tells how many alerts each rule raised.
+// countAlerts tells how many alerts each rule raised. Withdrawn ones depend on timing, and are left out.
 func countAlerts(ctx context.Context, o Options, names topology.Names) (string, error) {
 	cases, err := readTable(ctx, o.Kafka, names.In(topology.TableAlerts))
 	if err != nil {
@@ -82,11 +82,13 @@ func countAlerts(ctx context.Context, o Options, names topology.Names) (string, 
 			return "", fmt.Errorf("case %q: %w", key, err)
 		}
 		for _, a := range c.Alerts {
-			count[a.Rule]++
-			hits[a.Rule] += a.Hits
+			if a.Hits > 0 {
+				count[a.Rule]++
+				hits[a.Rule] += a.Hits
+			}
 		}
 	}
-	text := fmt.Sprintf("FACTS cases=%d", len(cases))
+	text := "FACTS"
 	for _, rule := range slices.Sorted(maps.Keys(count)) {
 		text += fmt.Sprintf(" %s=%d(%d hits)", rule, count[rule], hits[rule])
 	}

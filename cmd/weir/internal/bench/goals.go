@@ -53,6 +53,7 @@ const (
 	goalRekeyed   = 4.0  // µs of CPU an event on top of W
 	goalInstances = 1.8  // times the work of one instance, with twice the CPU
 	goalLive      = 35.0
+	goalPause     = time.Second
 	goalP50       = 100 * time.Millisecond
 	goalP99       = 250 * time.Millisecond
 	goalCores     = 1.0 // of the view server
@@ -84,6 +85,7 @@ func RunGoals(ctx context.Context, s Suite) (*Goals, error) {
 		func() error { return g.shop(ctx, s, w) },
 		func() error { return g.rekeyed(ctx, s, w) },
 		func() error { return g.instances(ctx, s, w) },
+		func() error { return g.takeover(ctx, w) },
 		func() error { return g.live(ctx, s, w) },
 	} {
 		if ctx.Err() != nil {
@@ -223,6 +225,17 @@ func (g *Goals) instances(ctx context.Context, s Suite, w Options) error {
 	ratio := 2 * one / cpu
 	g.add("two instances, each with the CPU of one", fmt.Sprintf("%.2f × the work of one", ratio),
 		fmt.Sprintf("%g ×", goalInstances), ratio >= goalInstances)
+	return nil
+}
+
+func (g *Goals) takeover(ctx context.Context, o Options) error {
+	o.Takeover, o.Orders, o.Profiles = true, 2*o.Orders, ""
+	t, err := RunThroughput(ctx, o)
+	if err != nil {
+		return fmt.Errorf("takeover: %w", err)
+	}
+	g.add(fmt.Sprintf("takeover of %d orders", o.Orders), fmt.Sprintf("longest pause %.2f s", t.Pause.Seconds()),
+		fmt.Sprintf("%g s", goalPause.Seconds()), t.Pause <= goalPause)
 	return nil
 }
 

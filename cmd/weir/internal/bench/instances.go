@@ -34,6 +34,9 @@ func (o *Options) start(prefix string, listens []string) (all children, err erro
 	if len(listens) > 1 {
 		env = []string{awayFor}
 	}
+	if o.Takeover {
+		env = append(env, "WEIR_STANDBY=true")
+	}
 	for _, listen := range listens {
 		c, err := startChild("process", o.Binary, sourcesOf(prefix, *o), env, listen, o.Process(prefix, listen)...)
 		if err != nil {
@@ -51,20 +54,19 @@ func (o *Options) share(ctx context.Context, prefix string, listens []string) (e
 	if err != nil {
 		return err
 	}
-	groups := 2
-	if o.Fraud {
-		groups = 4
-	}
 	for deadline := time.Now().Add(sharedAfter); time.Now().Before(deadline); {
 		if err := errors.Join(wait(ctx, sampleEvery), all.check()); err != nil {
 			return err
 		}
-		if all.evenly(ctx, groups*int(o.Partitions)) {
+		if all.evenly(ctx, o.allPartitions()) {
 			return nil
 		}
 	}
 	return fmt.Errorf("%d instances did not share the partitions evenly within %v", len(all), sharedAfter)
 }
+
+// allPartitions counts those of all groups.
+func (o *Options) allPartitions() int { return (1 + len(o.groupsBeside(""))) * int(o.Partitions) }
 
 // evenly tells whether all partitions are assigned, to each instance its part.
 func (c children) evenly(ctx context.Context, partitions int) bool {

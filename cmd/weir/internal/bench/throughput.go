@@ -23,6 +23,7 @@ type Options struct {
 	Metrics    string // what the run computes, for the report: w, default, shop
 	Rekeyed    bool   // groups intake bring the events to the partitions of their orders
 	Instances  int    // processes that share the backlog; 0: one
+	Takeover   bool   // after the backlog, another instance takes over
 	Rate       int    // events/s of the paced part; 0: leave it out
 	Warm       time.Duration
 	Measure    time.Duration
@@ -51,6 +52,7 @@ type Throughput struct {
 	PeakBytes           int64
 	FloorCPU            time.Duration // of Floor on the same events; 0: it did not run
 	PeerCPU             time.Duration // of Options.Peer on the same events; 0: it did not run
+	Pause               time.Duration // the longest of any partition, with Options.Takeover
 	Commits, Aborts     float64
 	Changelog, Deltas   float64
 	OrderRows, CellRows int
@@ -113,6 +115,9 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 			runErr = t.count(ctx, c)
 		}
 	}
+	if runErr == nil && o.Takeover {
+		t.Pause, runErr = runTakeover(ctx, cl, o, prefix, all[0])
+	}
 	stopErr := all.stop()
 	for _, c := range all {
 		cpu, peak := c.used()
@@ -120,6 +125,9 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	}
 	if err := errors.Join(runErr, stopErr); err != nil {
 		return t, fmt.Errorf("%w; last words of weir process:\n%s", err, all[0].log)
+	}
+	if o.Takeover { // more orders came, so the facts aren't W's
+		return t, nil
 	}
 	if err := t.readFacts(ctx, o, prefix); err != nil {
 		return t, err

@@ -62,6 +62,11 @@ func (w *workload) orderEvent(i int, id string, at time.Time) record {
 		i, o.id, o.customer, o.amount, wRegions[r.Intn(6)], wCategories[r.Intn(8)], 1+r.Intn(5), r.Intn(256), r.Intn(256), r.Intn(256), r.Intn(200000), at.UnixMilli())}
 }
 
+// nthOrder is order i of a backlog.
+func (w *workload) nthOrder(i int) record {
+	return w.orderEvent(i, fmt.Sprintf("ord-%09d", i), w.start.Add(time.Duration(i)*wSpacing))
+}
+
 func (w *workload) paymentEvent(j int, at time.Time) record {
 	o := w.ring[j-w.first]
 	return record{1, o.id, fmt.Sprintf(`{"event_id":"p-%d","event_type":"PaymentCaptured","payment_id":"pay-%09d","order_id":"%s","customer_id":"cust-%06d","amount":%.2f,"currency":"EUR","method":"card","card_fingerprint":"card-%06d","country":"DE","status":"captured","timestamp":%d}`,
@@ -80,7 +85,7 @@ func (w *workload) shipmentEvent(j int, at time.Time) record {
 func (w *workload) all(n int, send func(record)) {
 	for i := range n + wShipmentAfter {
 		if i < n {
-			send(w.orderEvent(i, fmt.Sprintf("ord-%09d", i), w.start.Add(time.Duration(i)*wSpacing)))
+			send(w.nthOrder(i))
 		}
 		if j := i - wPaymentAfter; j >= 0 && j < n {
 			send(w.paymentEvent(j, w.ring[j-w.first].at.Add(2*time.Second)))
