@@ -23,7 +23,7 @@
 //	processor.go reads and writes rows around Step, on Kafka and in the simulator
 //	collect.go   combines what a transaction sends, until its commit
 //	counting.go  which metrics each partition's orders count in; fill.go: counts known orders in new ones
-//	outbox.go    observations of one transaction, by entity
+//	outbox.go    observations of one transaction, sorted by entity at its commit
 //	group.go     the goka graph
 //	simulate.go  the group in the simulator
 //
