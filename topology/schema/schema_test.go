@@ -157,7 +157,7 @@ func protoBody(t testing.TB, of protoreflect.MessageDescriptor) []byte {
 		m); err != nil {
 		t.Fatal(err)
 	}
-	body, err := proto.Marshal(m)
+	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(m) // otherwise, dynamicpb shuffles the fields
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func TestRecordsThatDoNotFitTheirSchemaAreRefused(t *testing.T) {
 	a := compile(t, sr.TypeAvro, avroOrder, File{"shop.Address", avroAddress})
 	p := compile(t, sr.TypeProtobuf, protoOrder, File{"price.proto", protoMoney})
 	order := p.(*protobufDecoder).file.Messages().Get(1).Messages().Get(0)
-	whole := avroBody(t)
+	whole, wholeProto := avroBody(t), protoBody(t, order)
 	for name, record := range map[string]struct {
 		d    Decoder
 		body []byte
@@ -194,7 +194,7 @@ func TestRecordsThatDoNotFitTheirSchemaAreRefused(t *testing.T) {
 		"Avro, cut":                  {a, whole[:len(whole)-1]},
 		"Avro, with more behind it":  {a, append(whole, 0)},
 		"Avro, empty":                {a, nil},
-		"Protobuf, cut":              {p, protoBody(t, order)[:20]},
+		"Protobuf, cut":              {p, wholeProto[:len(wholeProto)-1]}, // a cut between fields is valid
 		"Protobuf, unknown message":  {p, []byte{2, 14}},
 		"Protobuf, without an index": {p, nil},
 		"Protobuf, a key twice":      {p, []byte{4, 2, 0, 12<<3 | 2, 5, 1<<3 | 2, 1, 'a', 1 << 3, 1}},
