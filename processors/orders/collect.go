@@ -128,6 +128,7 @@ func (g *processor) Rollback() {
 	g.Assigned() // what was filled in the transaction is to be filled again
 	for _, s := range g.shards {
 		if s != nil {
+			s.open.drop()
 			s.counting.reset()
 			s.observed.reset()
 		}

@@ -86,6 +86,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 		TimersSend: true, // findings
 		SeldomRead: true, // compared with entities and metrics
 		Forwarded:  forwarded,
+		ByKey:      true,
 		CheckKeys:  true,
 		AnyKey:     anyKey,
 		Hooks:      hooks,

@@ -76,8 +76,8 @@ func see(seen *table.SeenEvents, hash uint64, watermark event.UnixMilli) bool {
 }
 
 // orderless processes an event without an order.
-func (g *processor) orderless(p logic.Input, r *logic.Record, s *shard) error {
-	key := seenKey(hashOf(&s.event))
+func (g *processor) orderless(p logic.Input, r *logic.Record, ev *event.Event, s *shard) error {
+	key := seenKey(hashOf(ev))
 	stored, err := p.Get(key)
 	if err != nil {
 		return err
@@ -89,14 +89,14 @@ func (g *processor) orderless(p logic.Input, r *logic.Record, s *shard) error {
 			return err
 		}
 	}
-	s.in = Input{Event: &s.event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Rules: g.ruleSet()}
+	s.in = Input{Event: ev, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Rules: g.ruleSet()}
 	s.in.Attributes = s.readsAttributes(s.in.Rules)
 	s.out.Reset()
 	if err := g.safely(r, func() { stepOrderless(seen, &s.in, &s.out) }); err != nil {
 		p.Refuse(err)
 		return nil
 	}
-	g.count(p, r, s)
+	g.count(p, r, ev, &s.out)
 	if s.out.Outcome == Duplicate {
 		return nil
 	}

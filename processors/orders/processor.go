@@ -39,8 +39,8 @@ type processor struct {
 
 // shard is what one partition keeps between records.
 type shard struct {
-	event    event.Event
-	in       Input
+	open     openRow
+	in       Input // of a timer, or an event without an order
 	out      Output
 	counting counting
 	observed outbox
@@ -112,10 +112,23 @@ func (g *processor) ruleSet() *rule.Set {
 // Process implements logic.Processor. Whatever a record holds, it ends in a row, in a counter, or in the dead letters.
 func (g *processor) Process(p logic.Input, r *logic.Record) error {
 	s := g.shard(p.Number())
+	if err := g.apply(p, r, s); err != nil {
+		s.open.drop()
+		return err
+	}
+	if r.More && !s.open.isFull() {
+		return nil
+	}
+	return s.open.save(p)
+}
+
+// apply applies a record's event to the open row.
+func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if err := s.counting.settle(g, p); err != nil {
 		return err
 	}
-	ev := &s.event
+	in := s.open.next()
+	ev := in.Event
 	switch err := g.parse(ev, r, p, p.Now()); {
 	case errors.Is(err, event.ErrIgnored):
 		p.Count(CounterIgnored, 1)
@@ -137,38 +150,28 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 		hear(p, ev.Type)
 	}
 	if !ev.Type.HasOrder() {
-		return g.orderless(p, r, s)
+		return g.orderless(p, r, ev, s)
 	}
 
-	stored, err := p.Get(r.Key)
+	row, err := s.open.load(p, r.Key)
 	if err != nil {
 		return err
 	}
-	row := table.OrderFromVTPool()
-	defer row.ReturnToVTPool()
-	if err := row.UnmarshalVTUnsafe(stored); err != nil {
-		row.ResetVT()
-		if err := p.Corrupt(r.Key, stored, err); err != nil {
-			return err
-		}
-	}
-	s.in = Input{Event: ev, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Expired: g.expire(p),
+	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Expired: g.expire(p),
 		Rules: g.ruleSet(), Silent: silent(p)}
-	s.in.Attributes = s.readsAttributes(s.in.Rules)
+	in.Attributes = s.readsAttributes(in.Rules)
 	s.out.Reset()
-	if err := g.safely(r, func() { Step(&g.Settings, row, &s.in, &s.out) }); err != nil {
+	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {
 		p.Refuse(err)
-		return nil
+		return s.open.undo(p, &g.Settings)
 	}
-	g.count(p, r, s)
+	g.count(p, r, ev, &s.out)
 	if s.out.Outcome == Expired || s.out.Outcome == Refused {
 		p.Refuse(&event.Malformed{Reason: event.Reason(s.out.Outcome.String()), Detail: s.out.Detail})
-		return nil
+		return s.open.undo(p, &g.Settings)
 	}
-	if err := s.collect(p, r.Key); err != nil {
-		return err
-	}
-	if err := write(p, r.Key, row); err != nil || !g.SendEach {
+	s.open.keep()
+	if err := s.collect(p, r.Key); err != nil || !g.SendEach {
 		return err
 	}
 	return s.send(p)
@@ -267,8 +270,8 @@ func (g *processor) contain(r *logic.Record, err *error) {
 	}
 }
 
-func (g *processor) count(p logic.Partition, r *logic.Record, s *shard) {
-	switch s.out.Outcome {
+func (g *processor) count(p logic.Partition, r *logic.Record, ev *event.Event, out *Output) {
+	switch out.Outcome {
 	case Duplicate:
 		p.Count(CounterDuplicates, 1)
 	case Expired:
@@ -276,11 +279,11 @@ func (g *processor) count(p logic.Partition, r *logic.Record, s *shard) {
 	case Refused:
 		p.Count(CounterRefused, 1)
 	}
-	if s.out.Waiting != 0 {
-		p.Count(CounterWaiting, int64(s.out.Waiting))
+	if out.Waiting != 0 {
+		p.Count(CounterWaiting, int64(out.Waiting))
 	}
-	countOmitted(&s.event, s.out.Outcome, p.Count)
-	if !s.out.Reused {
+	countOmitted(ev, out.Outcome, p.Count)
+	if !out.Reused {
 		return
 	}
 	p.Count(CounterReused, 1)

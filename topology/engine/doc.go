@@ -19,6 +19,7 @@
 //	backlog.go        tells the groups after one that it has a backlog
 //	commit.go         when to commit, and how; what an abort drops
 //	batch.go          Runtime.Input: the records of a poll reach a callback as one message of goka's
+//	runs.go           the records of a poll, brought together by key
 //	session.go        what a guarantee means: transactions (exactly_once) or flush-then-commit (at_least_once)
 //	positions.go      where reading continues: positions kept with the rows, records that were missed
 //	partition.go      Partition: what a callback may touch; watermark, counters, other rows

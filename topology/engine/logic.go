@@ -87,7 +87,7 @@ func (l *Logic) read(ctx goka.Context, topic string, value []byte) *atRecord {
 	at := &in.p.record
 	at.Partition, at.l, at.ctx = in.p, l, ctx
 	at.r = logic.Record{Topic: topic, Key: in.key, Value: value, Partition: in.r.Partition, Offset: in.r.Offset,
-		Timestamp: event.UnixMilli(in.r.Timestamp.UnixMilli()), Placed: in.placed}
+		Timestamp: event.UnixMilli(in.r.Timestamp.UnixMilli()), Placed: in.placed, More: in.more}
 	return at
 }
 

@@ -57,6 +57,9 @@ type Record struct {
 	Timestamp event.UnixMilli
 	// Placed tells that the record was sent on by Place: its event doesn't name the order that Key names.
 	Placed bool
+	// More promises that the partition's next call is Process with the same key, unless the transaction is aborted. The
+	// key's row needn't be written until then.
+	More bool
 }
 
 // Partition is one partition of the group, during a record or a timer. All of it belongs to the open transaction.
