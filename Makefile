@@ -33,9 +33,10 @@ help: ## list these targets
 	@echo "  WEIR_KAFKA=host:port   tests, crash and bench use this Kafka instead of starting one"
 	@echo "  CI=true                fail if a test is skipped because a program is missing"
 
+# Without cgo, as in the packages and the container. With it, weir can't set its timer slack: see cmd/weir/cores.go.
 .PHONY: build
 build: ## build bin/weir
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
+	CGO_ENABLED=$${CGO_ENABLED:-0} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
 
 .PHONY: up
 up: build ## run everything in one process; then open http://127.0.0.1:8080

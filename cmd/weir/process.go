@@ -46,7 +46,7 @@ func process(ctx context.Context, a *app, _ []string) error {
 	}
 	a.watchGroups()
 	parts := newStages(a.log)
-	parts.start("cores", shareCores)
+	parts.start("cores", a.shareCores)
 	var ready func() (bool, string) // nil: unmodified goka does not say
 	if a.groups != nil {
 		ready = a.groups.Ready

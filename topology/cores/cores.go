@@ -1,4 +1,4 @@
-// Package cores knows how many cores the process may use.
+// Package cores knows how many cores the process may use, and sets how punctually the system wakes its threads.
 package cores
 
 import "runtime"

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package cores
+
+import (
+	"errors"
+	"time"
+)
+
+// SetTimerSlack does nothing: only Linux has this setting.
+func SetTimerSlack(time.Duration) (before time.Duration, err error) { return 0, errors.ErrUnsupported }
