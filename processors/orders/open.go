@@ -15,12 +15,12 @@ const maxUnsaved = 16
 // A Step that refuses its event, or panics, may leave the row half changed. So the inputs since the row was stored are
 // kept: Step is pure, and makes the same row of them again.
 type openRow struct {
-	key    string
-	row    *table.Order // nil: none is open
-	stored []byte       // what row was decoded from
-	inputs []Input      // the first unsaved ones are in row, but not in stored; the others are memory
-	// unsaved is less than maxUnsaved between records.
-	unsaved int
+	isOpen  bool
+	key     string
+	row     table.Order // empty unless it is open
+	stored  []byte      // what row was decoded from
+	inputs  []Input     // their memory is used again
+	unsaved int         // so many of the first inputs are in row, but not in stored
 }
 
 // next is the input for the next record. Its event is memory to parse into.
@@ -33,20 +33,20 @@ func (o *openRow) next() *Input {
 
 // load returns the row of a key. If one is open, it is that key's: see logic.Record.More.
 func (o *openRow) load(p logic.Partition, key string) (*table.Order, error) {
-	if o.row != nil {
-		return o.row, nil
+	if o.isOpen {
+		return &o.row, nil
 	}
 	stored, err := p.Get(key)
 	if err != nil {
 		return nil, err
 	}
-	o.key, o.row, o.stored = key, table.OrderFromVTPool(), stored
+	o.isOpen, o.key, o.stored = true, key, stored
 	if err := o.row.UnmarshalVTUnsafe(stored); err != nil {
 		o.row.ResetVT()
 		o.stored = nil
-		return o.row, p.Corrupt(key, stored, err)
+		return &o.row, p.Corrupt(key, stored, err)
 	}
-	return o.row, nil
+	return &o.row, nil
 }
 
 // keep notes that the input from next is in the row now.
@@ -64,7 +64,7 @@ func (o *openRow) undo(p logic.Partition, s *Settings) error {
 		var sent Output
 		for i := range o.unsaved {
 			sent.Reset()
-			Step(s, o.row, &o.inputs[i], &sent)
+			Step(s, &o.row, &o.inputs[i], &sent)
 		}
 	}
 	return o.save(p)
@@ -76,11 +76,11 @@ func (o *openRow) save(p logic.Partition) error {
 	if o.unsaved == 0 {
 		return nil
 	}
-	return write(p, o.key, o.row)
+	return write(p, o.key, &o.row)
 }
 
 // drop closes the row without writing it.
 func (o *openRow) drop() {
-	o.row.ReturnToVTPool()
-	o.key, o.row, o.stored, o.unsaved = "", nil, nil, 0
+	o.row.ResetVT()
+	o.isOpen, o.key, o.stored, o.unsaved = false, "", nil, 0
 }

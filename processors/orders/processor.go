@@ -45,6 +45,7 @@ type shard struct {
 	counting counting
 	observed outbox
 	settled  settled
+	heardAll int64 // the transaction that has found no stream silent
 }
 
 // Counters of this group in the marks row: exact, they commit with the rows.
@@ -146,9 +147,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 		return nil
 	}
 	p.Count(CounterEvents, 1)
-	if g.Settings.MaySendLess {
-		hear(p, ev.Type)
-	}
+	quiet := g.silentAfter(p, s, ev.Type)
 	if !ev.Type.HasOrder() {
 		return g.orderless(p, r, ev, s)
 	}
@@ -158,7 +157,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 		return err
 	}
 	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Expired: g.expire(p),
-		Rules: g.ruleSet(), Silent: silent(p)}
+		Rules: g.ruleSet(), Silent: quiet}
 	in.Attributes = s.readsAttributes(in.Rules)
 	s.out.Reset()
 	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {
@@ -180,6 +179,22 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 // readsAttributes reports whether anything that is counted or judged depends on the shop's own fields.
 func (s *shard) readsAttributes(rules *rule.Set) bool {
 	return s.counting.set.ReadsAttributes() || rules != nil && rules.ReadsAttributes()
+}
+
+// silentAfter notes an event, and returns the streams that its partition has never had events of. Once there are none,
+// the rest of the transaction needn't read the counters.
+func (g *processor) silentAfter(p logic.Partition, s *shard, t event.Type) rule.Streams {
+	if s.heardAll == g.transaction && !g.SendEach {
+		return 0
+	}
+	if g.Settings.MaySendLess {
+		hear(p, t)
+	}
+	streams := silent(p)
+	if streams == 0 {
+		s.heardAll = g.transaction
+	}
+	return streams
 }
 
 // hear notes which streams a partition has never had events of. One that has rows from before may have had them all: its

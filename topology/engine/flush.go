@@ -151,6 +151,7 @@ func (s *Store) waitFlush() error {
 // to metaAhead, and the changelog brings the rest.
 func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 	w.rows = rows.appendSorted(w.rows[:0])
+	w.timers = w.timers[:0]
 	var buf []byte
 	for _, r := range w.rows {
 		buf = append(append(buf[:0], rowPrefix), r.key...)
@@ -159,14 +160,11 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 		} else {
 			w.batch.Put(buf, r.value)
 		}
+		if at, ok := s.deadline(r.key, r.value); ok { // now, while the row is in the processor's cache
+			w.timers = append(w.timers, timer{at, r.key})
+		}
 		if err := s.writePiece(w); err != nil {
 			return noDeadline, err
-		}
-	}
-	w.timers = w.timers[:0]
-	for _, r := range w.rows {
-		if at, ok := s.deadline(r.key, r.value); ok {
-			w.timers = append(w.timers, timer{at, r.key})
 		}
 	}
 	return s.addTimers(w)

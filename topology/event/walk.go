@@ -42,8 +42,8 @@ type walk struct {
 
 	left int // places that have yet to be met, if the walk may end with the last of them
 
-	members int                // of the record so far
-	usual   [maxUsual]memberAt // the members of the record before: most topics write theirs in one order
+	members int                  // of the record so far
+	usual   [maxUsual]usualNames // the members of earlier records: each kind of event has its own in one order
 
 	fault jsonscan.Fault
 	twice string // the path that was given twice
@@ -259,21 +259,31 @@ func (w *walk) skip(i int, n *node) int {
 // memberAt is a member that a record had at some place: its name with quotes and colon, and the node that it leads to.
 type memberAt struct {
 	of, leads *node
-	size      int // of name; 0: it was too long
+	size      int // of name
 	name      [40]byte
+}
+
+// usualNames are the last few members that records had at one place. Kinds of events take turns.
+type usualNames struct {
+	known  [4]memberAt
+	oldest int
 }
 
 const maxUsual = 32
 
 // member returns where the member of n whose name begins at i leads, nil if nobody asks for it, and where its value
-// begins. A name that stands where the record before had it isn't scanned again.
+// begins. A name that stands where a recent record had it isn't scanned again.
 func (w *walk) member(i int, n *node) (leads *node, value int, fault jsonscan.Fault) {
-	b, usual := w.data, (*memberAt)(nil)
+	b, usual := w.data, (*usualNames)(nil)
 	if w.members < maxUsual {
 		usual = &w.usual[w.members]
 		w.members++
-		if end := i + usual.size; usual.of == n && end < len(b) && string(b[i:end]) == string(usual.name[:usual.size]) {
-			return usual.leads, jsonscan.Space(b, end), jsonscan.OK
+		for k := range usual.known {
+			m := &usual.known[k]
+			if end := i + m.size; m.of == n && end < len(b) && b[i+1] == m.name[1] &&
+				string(b[i:end]) == string(m.name[:m.size]) {
+				return m.leads, jsonscan.Space(b, end), jsonscan.OK
+			}
 		}
 	}
 	end, kind, value, fault := jsonscan.Name(b, i)
@@ -285,8 +295,10 @@ func (w *walk) member(i int, n *node) (leads *node, value int, fault jsonscan.Fa
 		name = jsonscan.AppendUnescaped(nil, name)
 	}
 	leads = n.names.find(name)
-	if usual != nil && value-i <= len(usual.name) {
-		usual.of, usual.leads, usual.size = n, leads, copy(usual.name[:], b[i:value])
+	if usual != nil && value-i <= len(memberAt{}.name) {
+		m := &usual.known[usual.oldest]
+		m.of, m.leads, m.size = n, leads, copy(m.name[:], b[i:value])
+		usual.oldest = (usual.oldest + 1) % len(usual.known)
 	}
 	return leads, value, jsonscan.OK
 }

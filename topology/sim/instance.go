@@ -63,7 +63,8 @@ func (in *instance) step() error {
 func (in *instance) process(p *Partition, topic string, n int) error {
 	log := in.c.log(topic, p.num)
 	from := p.position[topic]
-	for i := from; i < min(from+n, log.end()); i++ {
+	to := min(from+n, log.end())
+	for i := from; i < to; i++ {
 		r := log.records[i-log.dropped]
 		p.position[topic] = i + 1
 		in.begin()
@@ -83,7 +84,9 @@ func (in *instance) process(p *Partition, topic string, n int) error {
 			}
 			continue
 		}
-		if err := in.proc.Process(at, at.record()); err != nil {
+		record := at.record()
+		record.More = i+1 < to && log.records[i+1-log.dropped].Key == r.Key
+		if err := in.proc.Process(at, record); err != nil {
 			return fmt.Errorf("%s/%d offset %d key %q: %w", topic, p.num, i, r.Key, err)
 		}
 	}
