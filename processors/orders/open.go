@@ -9,8 +9,8 @@ import (
 // maxUnsaved is how many events an open row takes before it is written.
 const maxUnsaved = 16
 
-// openRow is the decoded row of an order whose events follow each other. Decoding and encoding a row cost more than Step,
-// so they happen once for all of these events.
+// openRow is the decoded row of an order whose events follow each other. Decoding and encoding a row cost more than
+// Step, so they happen once for all of these events.
 //
 // A Step that refuses its event, or panics, may leave the row half changed. So the inputs since the row was stored are
 // kept: Step is pure, and makes the same row of them again.

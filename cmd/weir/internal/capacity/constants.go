@@ -8,10 +8,10 @@ package capacity
 // them beside these.
 const (
 	// LiveMicros is the CPU per event of a live stream, in µs: processing and a view server, with W's metrics and rules.
-	LiveMicros = 39.1
+	LiveMicros = 30.3
 	// BacklogMicros and ShopMicros are the same in a backlog, with W's metrics and rules and with all built-in ones.
-	BacklogMicros = 8.7
-	ShopMicros    = 22.4
+	BacklogMicros = 6.6
+	ShopMicros    = 17.6
 
 	// SourceBytes and OwnBytes are what an event takes in Kafka, compressed: in the source topics, and in weir's own.
 	SourceBytes = 120
