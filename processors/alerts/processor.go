@@ -59,12 +59,14 @@ func (s *processor) Begin() { s.rules = s.load() }
 // rulesFor returns the rules of the transaction, or newer ones if only they have the rule that found something. An
 // order's findings aren't told again, so none may be dropped because this instance learns of a rule later than the one
 // that found it.
+//
+// now is when the batch began. The wait is counted from there, so all findings of a batch share it.
 func (s *processor) rulesFor(f *table.Finding, now time.Time, foundAt event.UnixMilli) ruleSet {
 	age := now.Sub(foundAt.Time())
 	if f == nil || f.Withdrawn || s.rules.has(f) || age.Abs() >= s.patience { // what is older has had its time
 		return s.rules
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), s.patience-age)
+	ctx, cancel := context.WithDeadline(context.Background(), now.Add(s.patience-max(age, 0)))
 	defer cancel()
 	for {
 		if rules := s.load(); rules.has(f) {

@@ -473,6 +473,26 @@ func TestAFindingWaitsForItsRule(t *testing.T) {
 	}
 }
 
+// The rule of findings that are on their way may be paused, and then never comes. If each of a batch waited anew, Kafka
+// would abort the transaction.
+func TestFindingsOfABatchShareOneWait(t *testing.T) {
+	loads := 0
+	p := newProcessor(func() ruleSet {
+		loads++
+		return ruleSet{rule: func(string) *rule.Rule { return nil }}
+	}, topology.Names{}, 0, nil)
+	p.patience = knowsWithin
+	p.Begin()
+	batchAt := time.Now().Add(-p.patience) // its first finding has waited
+	for _, skew := range []time.Duration{0, p.patience / 2} {
+		loads = 0
+		p.rulesFor(found("velocity", 1, 0), batchAt, event.UnixMilli(batchAt.Add(skew).UnixMilli()))
+		if loads != 1 {
+			t.Errorf("a finding from a clock that is %v ahead looked for its rule %d times, want once", skew, loads)
+		}
+	}
+}
+
 func TestFindingsOfRulesThatDoNotRunOnlyWithdraw(t *testing.T) {
 	d := newDesk(t, velocity())
 	f := found("velocity", 1, 0)
