@@ -103,13 +103,12 @@ func PrepareTopics(ctx context.Context, adm *kadm.Client, specs []TopicSpec) (ka
 		t, ok := have[s.Name]
 		switch {
 		case !ok, errors.Is(t.Err, kerr.UnknownTopicOrPartition):
-			s.Partitions = wantedPartitions(s, specs, have)
 			missing = append(missing, s)
 		case t.Err != nil:
 			return nil, fmt.Errorf("topic %s: %w%s", s.Name, t.Err, authorisation(t.Err))
 		}
 	}
-	if err := create(ctx, adm, missing); err != nil {
+	if err := create(ctx, adm, missing, specs, have); err != nil {
 		return nil, err
 	}
 	if have, err = settled(ctx, adm, names); err != nil {
@@ -161,7 +160,9 @@ func wantedPartitions(s TopicSpec, specs []TopicSpec, have kadm.TopicDetails) in
 	return s.Partitions
 }
 
-func create(ctx context.Context, adm *kadm.Client, missing []TopicSpec) error {
+// create creates the missing ones of specs. One of them may exist after all: brokers hear of a new topic a moment
+// later. It is then added to have, so that its siblings get as many partitions.
+func create(ctx context.Context, adm *kadm.Client, missing, specs []TopicSpec, have kadm.TopicDetails) error {
 	if len(missing) == 0 {
 		return nil
 	}
@@ -171,13 +172,20 @@ func create(ctx context.Context, adm *kadm.Client, missing []TopicSpec) error {
 	}
 	var errs []error
 	for _, s := range missing {
+		s.Partitions = wantedPartitions(s, specs, have)
 		replication := s.Replication
 		if replication == 0 {
 			replication = int16(min(maxReplication, len(meta.Brokers)))
 		}
 		_, err := adm.CreateTopic(ctx, s.Partitions, replication, s.Configs(replication), s.Name)
 		switch {
-		case err == nil, errors.Is(err, kerr.TopicAlreadyExists):
+		case err == nil:
+		case errors.Is(err, kerr.TopicAlreadyExists):
+			found, err := settled(ctx, adm, []string{s.Name})
+			if err != nil {
+				return errors.Join(append(errs, err)...)
+			}
+			have[s.Name] = found[s.Name]
 		case errors.Is(err, kerr.InvalidReplicationFactor): // as it will be for the others
 			return errors.Join(append(errs, fmt.Errorf("create topic %s: replication factor %d needs as many brokers, "+
 				"and there are %d; lower topics.replication or add brokers", s.Name, replication, len(meta.Brokers)))...)

@@ -77,6 +77,37 @@ func TestReplicatedTopicsOutliveABroker(t *testing.T) {
 	}
 }
 
+// A script creates the shop's topics and starts weir at once. The broker that weir asks may not know them yet.
+func TestTopicsFollowASourceThatWasCreatedAMomentAgo(t *testing.T) {
+	c := cluster(t)
+	ctx, adm := t.Context(), admin(t, c)
+	if _, err := adm.CreateTopic(ctx, 12, 1, nil, "orders"); err != nil {
+		t.Fatal(err)
+	}
+	c.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		asked := req.(*kmsg.MetadataRequest).Topics
+		if len(asked) != len(shop()) {
+			return nil, nil, false
+		}
+		resp := req.ResponseKind().(*kmsg.MetadataResponse)
+		for _, topic := range asked {
+			unknown := kmsg.NewMetadataResponseTopic()
+			unknown.Topic, unknown.ErrorCode = topic.Topic, kerr.UnknownTopicOrPartition.Code
+			resp.Topics = append(resp.Topics, unknown)
+		}
+		return resp, nil, true
+	})
+	have, err := PrepareTopics(ctx, adm, shop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]int{"orders": 12, "payments": 12, "weir-orders-table": 12, "weir-dead-letters": 3} {
+		if got := len(have[name].Partitions); got != want {
+			t.Errorf("%s has %d partitions, want %d", name, got, want)
+		}
+	}
+}
+
 func TestMissingTopicsAreCreatedOnceHoweverManyInstancesStart(t *testing.T) {
 	c := cluster(t)
 	ctx := t.Context()
