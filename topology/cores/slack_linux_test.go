@@ -9,7 +9,8 @@ import (
 )
 
 func TestTimerSlackReachesOtherThreadsAndCanBeSetBack(t *testing.T) {
-	// A goroutine that is locked to its thread reports that thread's slack whenever it is asked.
+	// A goroutine that is locked to its thread reports that thread's slack whenever it is asked. A timer starts it:
+	// .ci/test runs packages with go statements under the race detector, which needs cgo.
 	ask, answer := make(chan struct{}), make(chan time.Duration)
 	defer close(ask)
 	time.AfterFunc(0, func() {
