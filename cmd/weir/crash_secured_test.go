@@ -28,7 +28,7 @@ import (
 )
 
 // notExercised are rights that this test gives no reason to use: for alerts, dead letters, and changes by people.
-var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-commands|-writer|` +
+var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-commands|-writer|erasures Read|` +
 	`weir-serve topic shop-weir-(rules|metric-book) Write`)
 
 // TestSecuredKafkaAndCrash runs weir on an Apache Kafka with TLS and ACLs. Each command logs in in another way, and has

@@ -74,12 +74,19 @@ func compareEntity(t *testing.T, set *rule.Set, key string, want, got []byte, wa
 			t.Fatalf("row of %s: %v", key, err)
 		}
 		for i := range a {
-			if a[i].Entries != b[i].Entries || !sameReading(a[i].Value, b[i].Value) && !(a[i].Entries == 0 && a[i].Currency != b[i].Currency) {
+			lacksCurrency := a[i].Entries == 0 && a[i].Value.Known != b[i].Value.Known && hasCurrency(a) != hasCurrency(b)
+			if a[i].Entries != b[i].Entries || !sameReading(a[i].Value, b[i].Value) && !lacksCurrency {
 				diffs = append(diffs, fmt.Sprintf("%s: %s at %v is %+v of %d entries, want %+v of %d", key, a[i].Text, at.Time(), b[i].Value, b[i].Entries, a[i].Value, a[i].Entries))
 			}
 		}
 	}
 	return diffs
+}
+
+// hasCurrency reports whether the row of these features tells a currency. Counts of amounts need one too, but only
+// features of money show it.
+func hasCurrency(features []entities.Feature) bool {
+	return slices.ContainsFunc(features, func(f entities.Feature) bool { return f.Currency != "" })
 }
 
 // sameReading allows for sums that were added up in another order.
