@@ -28,7 +28,6 @@ type Partition struct {
 	store *Store
 
 	batches   []batch  // that the last poll brought
-	runs      runs     // their records by key
 	claims    []*claim // sorted by topic
 	clock     watermark.Clock
 	expired   event.UnixMilli // see Expire

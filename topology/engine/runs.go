@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"sync"
+
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/keyed"
@@ -8,11 +10,14 @@ import (
 )
 
 // runs brings together the records of a poll that have the same key, from all topics; see Spec.ByKey. Keys follow each
-// other as their first records do, and a key's records stay in their order. The memory is used again.
+// other as their first records do, and a key's records stay in their order.
 type runs struct {
 	keys  keyed.List[keyRun]
 	links []link
 }
+
+// spareRuns are shared by all partitions, so that none keeps the memory of its largest poll.
+var spareRuns = sync.Pool{New: func() any { return new(runs) }}
 
 // keyRun is the records of one key, as places in runs.links.
 type keyRun struct {
@@ -29,9 +34,10 @@ type link struct {
 	next   int32 // of the same key; 0: none
 }
 
-// handle calls the callbacks for one key after the other, until one fails.
-func (rs *runs) handle(in *input, batches []batch) {
-	defer rs.clear()
+// handleByKey calls the callbacks for one key after the other, until one fails.
+func handleByKey(in *input, batches []batch) {
+	rs := spareRuns.Get().(*runs)
+	defer rs.release()
 	for i := range batches {
 		for _, r := range batches[i].records {
 			rs.add(rowKey(in, &batches[i], r), link{record: r, batch: int32(i)})
@@ -72,7 +78,8 @@ func (rs *runs) add(key []byte, l link) {
 	rs.keys.Add(keyRun{string(key), at, at})
 }
 
-func (rs *runs) clear() {
+func (rs *runs) release() {
 	rs.keys.Clear()
 	rs.links = reuse(rs.links)
+	spareRuns.Put(rs)
 }

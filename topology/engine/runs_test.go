@@ -43,7 +43,7 @@ func TestRecordsOfAKeyFollowEachOtherInTheirOrder(t *testing.T) {
 		for i := range want {
 			want[i].more = i+1 < len(want) && want[i+1].key == want[i].key && !logic.IsReserved(want[i].key)
 		}
-		if p.runs.handle(in, batches); !slices.Equal(got, want) {
+		if handleByKey(in, batches); !slices.Equal(got, want) {
 			t.Fatalf("callbacks got\n%v\ninstead of\n%v", got, want)
 		}
 	})
@@ -53,7 +53,7 @@ func TestAFailureEndsTheRunsOfAPoll(t *testing.T) {
 	in, calls := &input{p: &Partition{rt: new(Runtime)}}, 0
 	fail := func(goka.Context, []byte) { calls, in.failed = calls+1, true }
 	records := []*kgo.Record{{Key: []byte("a")}, {Key: []byte("b")}, {Key: []byte("a")}}
-	if in.p.runs.handle(in, []batch{{topic: "orders", records: records, callback: fail}}); calls != 1 {
+	if handleByKey(in, []batch{{topic: "orders", records: records, callback: fail}}); calls != 1 {
 		t.Errorf("%d records were handed out, though the first failed", calls)
 	}
 }
