@@ -8,7 +8,7 @@
 //
 //  1. walk.go follows the record with jsonscan and a tree of the places the mapping looks at. It checks every byte of the
 //     record, and notes where the looked-at values stand. A looked-at name that is given twice refuses the record, since
-//     readers differ in which one they take.
+//     readers differ in which one they take. member.go is its shortcut for members that earlier records had.
 //  2. parse.go reads the noted values in the order of field.go: text, times (time.go), money (money.go, number.go), lines.
 //     The event's strings share one buffer of their own; a parse has one allocation.
 //

@@ -1,5 +1,7 @@
 package event
 
+import "math/bits"
+
 // field is a canonical field of an event or of an order's line.
 type field uint8
 
@@ -104,10 +106,8 @@ func FieldsOfItems() (s FieldSet) {
 
 // Each calls do with the name of every field in the set.
 func (s FieldSet) Each(do func(name string)) {
-	for f := range fields {
-		if s&(1<<f) != 0 {
-			do(f.String())
-		}
+	for ; s != 0; s &= s - 1 {
+		do(field(bits.TrailingZeros64(uint64(s))).String())
 	}
 }
 

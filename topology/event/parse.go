@@ -167,8 +167,15 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 	var order *source // if the record has none
 	for i := range plan {
 		s := &plan[i]
-		if s.optional && w.spans[s.slot].kind <= jsonscan.Null {
-			continue // the usual case by far
+		if s.slot >= 0 {
+			at := w.spans[s.slot]
+			if s.optional && at.kind <= jsonscan.Null {
+				continue // the usual case by far
+			}
+			if text := w.data[at.start:at.end]; at.kind == jsonscan.String && p.isAsWritten(s, text) {
+				*e.text(s.field) = w.own(text)
+				continue
+			}
 		}
 		raw, kind := w.lookup(s)
 		if kind == jsonscan.None {
@@ -214,6 +221,13 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 		p.enricher.Enrich(e)
 	}
 	return nil
+}
+
+// isAsWritten tells that a string without escapes is the field's value, so that lookup and read would only copy it.
+func (p *Parser) isAsWritten(s *source, text []byte) bool {
+	n := len(text)
+	return s.form <= formIdentity && s.values == nil && n > 0 && n <= p.limits.TextBytes && plain(text[0]) &&
+		plain(text[n-1]) && !s.nobody.has(text)
 }
 
 // malformed explains why the walk ended.

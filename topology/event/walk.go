@@ -213,6 +213,9 @@ func (w *walk) object(i int, n *node, depth int) int {
 	}
 	i, done := jsonscan.First(b, i+1, '}')
 	for !done {
+		if i, done = w.usualMembers(i, n); done {
+			break
+		}
 		child, value, fault := w.member(i, n)
 		if fault != jsonscan.OK {
 			return w.fail(value, fault)
@@ -254,53 +257,6 @@ func (w *walk) skip(i int, n *node) int {
 		return i
 	}
 	return last
-}
-
-// memberAt is a member that a record had at some place: its name with quotes and colon, and the node that it leads to.
-type memberAt struct {
-	of, leads *node
-	size      int // of name
-	name      [40]byte
-}
-
-// usualNames are the last few members that records had at one place. Kinds of events take turns.
-type usualNames struct {
-	known  [4]memberAt
-	oldest int
-}
-
-const maxUsual = 32
-
-// member returns where the member of n whose name begins at i leads, nil if nobody asks for it, and where its value
-// begins. A name that stands where a recent record had it isn't scanned again.
-func (w *walk) member(i int, n *node) (leads *node, value int, fault jsonscan.Fault) {
-	b, usual := w.data, (*usualNames)(nil)
-	if w.members < maxUsual {
-		usual = &w.usual[w.members]
-		w.members++
-		for k := range usual.known {
-			m := &usual.known[k]
-			if end := i + m.size; m.of == n && end < len(b) && b[i+1] == m.name[1] &&
-				string(b[i:end]) == string(m.name[:m.size]) {
-				return m.leads, jsonscan.Space(b, end), jsonscan.OK
-			}
-		}
-	}
-	end, kind, value, fault := jsonscan.Name(b, i)
-	if fault != jsonscan.OK {
-		return nil, value, fault
-	}
-	name := b[i+1 : end]
-	if kind == jsonscan.Escaped {
-		name = jsonscan.AppendUnescaped(nil, name)
-	}
-	leads = n.names.find(name)
-	if usual != nil && value-i <= len(memberAt{}.name) {
-		m := &usual.known[usual.oldest]
-		m.of, m.leads, m.size = n, leads, copy(m.name[:], b[i:value])
-		usual.oldest = (usual.oldest + 1) % len(usual.known)
-	}
-	return leads, value, jsonscan.OK
 }
 
 func (w *walk) array(i int, n *node, depth int) int {

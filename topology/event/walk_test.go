@@ -38,6 +38,37 @@ func TestRecordsBeforeChangeNothing(t *testing.T) {
 	}
 }
 
+// TestShortcutsChangeNothing reads records with one byte changed or cut off, by a walk that knows their members and by a
+// new one, which takes no shortcut.
+func TestShortcutsChangeNothing(t *testing.T) {
+	defer func() { walks = sync.Pool{New: func() any { return new(walk) }} }()
+	read := func(w *walk, record string) (e Event, err error) {
+		walks = sync.Pool{New: func() any { return w }}
+		err = Canonical().ParseInto(&e, []byte(record), 0)
+		return e, err
+	}
+	spaced := strings.NewReplacer(`":`, `": `, `,"`, `, "`).Replace(fullPayment)
+	for _, whole := range []string{fullOrder, fullPayment, fullShipment, spaced, with("time", "1700000000.123")} {
+		knowing := new(walk)
+		for at := range len(whole) {
+			for _, instead := range []string{"", `"`, `\`, ",", "}", "{", " ", "0", "-", "\x1f", "\xff", "é", "cut"} {
+				record := whole[:at] + instead + whole[at+1:]
+				if instead == "cut" {
+					record = whole[:at]
+				}
+				if _, err := read(knowing, whole); err != nil {
+					t.Fatal(err)
+				}
+				got, gotErr := read(knowing, record)
+				want, wantErr := read(new(walk), record)
+				if !reflect.DeepEqual(gotErr, wantErr) || wantErr == nil && !reflect.DeepEqual(got, want) {
+					t.Fatalf("%s:\n%+v, %v with shortcuts\n%+v, %v without", record, got, gotErr, want, wantErr)
+				}
+			}
+		}
+	}
+}
+
 // TestTheFinderReadsWhatTheParserDoes also where it skips what is between.
 func TestTheFinderReadsWhatTheParserDoes(t *testing.T) {
 	members := []string{`"id":"e-1"`, `"type":"order.created"`, `"time" : 1767268800`, `"order_id": "o-1"`,

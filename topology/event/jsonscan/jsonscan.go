@@ -58,7 +58,7 @@ func (f Fault) String() string {
 
 // Space returns the index of the first byte from i on that is not white space.
 func Space(b []byte, i int) int {
-	for i < len(b) && (b[i] == ' ' || b[i] == '\n' || b[i] == '\t' || b[i] == '\r') {
+	for i < len(b) && b[i] <= ' ' && (b[i] == ' ' || b[i] == '\n' || b[i] == '\t' || b[i] == '\r') {
 		i++
 	}
 	return i
@@ -85,7 +85,7 @@ func Value(b []byte, i, depth int) (int, Kind, Fault) {
 	case 'n':
 		return literal(b, i, "null", Null)
 	default:
-		end, fault := number(b, i)
+		end, fault := Numeral(b, i)
 		return end, Number, fault
 	}
 }
@@ -95,22 +95,24 @@ const (
 	highs = 0x8080808080808080
 )
 
+// Plain passes over ASCII that a string can hold as it is, eight bytes at a time. It returns the index of the first
+// other byte, or one among the last seven of b.
+func Plain(b []byte, i int) int {
+	for ; i+8 <= len(b); i += 8 {
+		x := binary.LittleEndian.Uint64(b[i:])
+		// Flipping bit 1 puts the quote right after the control characters. The lowest marked byte is a true mark.
+		if marks := (((x ^ ones*0x02) - ones*0x21) | ((x ^ ones*'\\') - ones) | x) & highs; marks != 0 {
+			return i + bits.TrailingZeros64(marks)>>3
+		}
+	}
+	return i
+}
+
 // Text scans a string whose opening quote stands before b[i] and returns the index of its closing quote.
-// Eight bytes are looked at together; the lowest marked byte is always a true mark.
 func Text(b []byte, i int) (int, Kind, Fault) {
 	kind := String
 	for {
-		for i+8 <= len(b) {
-			x := binary.LittleEndian.Uint64(b[i:])
-			quote, slash := x^(ones*'"'), x^(ones*'\\')
-			marks := ((quote-ones)&^quote | (slash-ones)&^slash | (x-ones*0x20)&^x | x) & highs
-			if marks != 0 {
-				i += bits.TrailingZeros64(marks) >> 3
-				break
-			}
-			i += 8
-		}
-		if i >= len(b) {
+		if i = Plain(b, i); i >= len(b) {
 			return i, None, Truncated
 		}
 		switch c := b[i]; {
@@ -226,7 +228,8 @@ func AppendUnescaped(dst, raw []byte) []byte {
 	return dst
 }
 
-func number(b []byte, i int) (int, Fault) {
+// Numeral scans the number that begins at b[i] and returns the index after it.
+func Numeral(b []byte, i int) (int, Fault) {
 	if b[i] == '-' {
 		i++
 	}
