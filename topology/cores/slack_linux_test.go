@@ -9,23 +9,25 @@ import (
 )
 
 func TestTimerSlackReachesOtherThreadsAndCanBeSetBack(t *testing.T) {
-	// A goroutine that is locked to its thread reports that thread's slack whenever it is asked. A timer starts it:
-	// .ci/test runs packages with go statements under the race detector, which needs cgo.
+	if testing.Short() {
+		t.Skip("short runs have the race detector, which needs cgo")
+	}
+	// A goroutine that is locked to its thread reports that thread's slack whenever it is asked.
 	ask, answer := make(chan struct{}), make(chan time.Duration)
 	defer close(ask)
-	time.AfterFunc(0, func() {
+	go func() {
 		runtime.LockOSThread()
 		for range ask {
 			nanos, _, _ := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0)
 			answer <- time.Duration(nanos)
 		}
-	})
+	}()
 	ofOther := func() time.Duration { ask <- struct{}{}; return <-answer }
 	usual := ofOther()
 
 	before, err := SetTimerSlack(usual + time.Millisecond)
 	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip("built with cgo, as for the race detector")
+		t.Skip("built with cgo")
 	}
 	if got := ofOther(); err != nil || before != usual || got != usual+time.Millisecond {
 		t.Fatalf("the slack was %v and is %v; SetTimerSlack returned %v, %v", usual, got, before, err)
