@@ -75,10 +75,14 @@ first third of the events. Machines differ and are noisy: compare figures of one
 
 // newBenchFloor is for bench: it measures the least that W takes as a process of its own.
 func newBenchFloor(sys system) *cobra.Command {
-	return below(sys, "bench", "floor PREFIX EVENTS", &cobra.Command{
-		Short: "Do the least that the reference workload takes", Args: cobra.ExactArgs(2), Hidden: true,
+	return below(sys, "bench", "floor PREFIX EVENTS DUTIES", &cobra.Command{
+		Short: "Do the least that the reference workload takes", Args: cobra.ExactArgs(3), Hidden: true,
 	}, func(ctx context.Context, a *app, args []string) error {
 		events, err := strconv.Atoi(args[1])
+		if err != nil {
+			return err
+		}
+		duties, err := strconv.Atoi(args[2])
 		if err != nil {
 			return err
 		}
@@ -86,7 +90,7 @@ func newBenchFloor(sys system) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return bench.Floor(ctx, kafka, args[0], events)
+		return bench.Floor(ctx, kafka, args[0], events, bench.Duty(duties), a.DataDir)
 	})
 }
 
@@ -112,8 +116,9 @@ func (a *app) benchOptions(workload, binary, dir string) (bench.Options, error) 
 		Process:  children("process"), Serve: children("serve"), Progress: newBenchProgress(a.err),
 	}
 	if workload == "w" {
-		o.Floor = func(prefix string, events int) []string {
-			return []string{"bench", "floor", prefix, strconv.Itoa(events), "--config", filepath.Join(dir, benchConfig)}
+		o.Floor = func(prefix string, events int, upTo bench.Duty) []string {
+			return []string{"bench", "floor", prefix, strconv.Itoa(events), strconv.Itoa(int(upTo)),
+				"--config", filepath.Join(dir, benchConfig), "--data", filepath.Join(dir, prefix+"floor")}
 		}
 		if a.Bench.Peer != "" {
 			o.Peer = func(prefix string) []string {

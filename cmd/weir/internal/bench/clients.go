@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -77,6 +78,9 @@ func (c Clients) String() string {
 	return text
 }
 
+// clientsGC is the garbage collector's percentage while the clients measure.
+const clientsGC = 800
+
 // dialers is how many connections are opened at once.
 const dialers = 16
 
@@ -118,6 +122,8 @@ func RunClients(ctx context.Context, o ClientOptions) (c Clients, err error) {
 	if err := wait(ctx, o.Warm); err != nil {
 		return c, err
 	}
+	// A collection scans the stacks of all clients. Frames wait for that here, and would count as late.
+	defer debug.SetGCPercent(debug.SetGCPercent(clientsGC))
 	l.measuring.Store(true)
 	profiled := server.profile(ctx, o.Profiles, "read")
 	cpu, own, samples := server.cpu(), cpuOf(os.Getpid()), int64(0)

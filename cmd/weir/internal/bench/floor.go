@@ -1,88 +1,16 @@
 package bench
 
 import (
-	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/event/jsonscan"
 )
 
-// Floor does the least that any program must do for W exactly once: it fetches and decodes the events, keeps rows and
-// sums in memory, and writes those that changed to a changelog, in a transaction each second. It has no local store, no
-// duplicates, no rules and no API: what weir takes beyond it is spent on those.
-func Floor(ctx context.Context, kafka []kgo.Opt, prefix string, events int) (err error) {
-	topics, changelog := topicsOf(prefix), prefix+floorGroup
-	s, err := kgo.NewGroupTransactSession(append(kafka[:len(kafka):len(kafka)], kgo.ConsumeTopics(topics[:]...),
-		kgo.ConsumerGroup(prefix+floorGroup), kgo.TransactionalID(prefix+floorGroup),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxPartitionBytes(512<<10), kgo.DefaultProduceTopic(changelog),
-		kgo.ProducerBatchCompression(kgo.SnappyCompression()))...)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	if _, err := kadm.NewClient(s.Client()).CreateTopic(ctx, floorPartitions, 1, nil, changelog); err != nil {
-		return fmt.Errorf("create the floor's changelog: %w", err)
-	}
-	f := floor{orders: map[string]*floorOrder{}, sums: map[floorKey]*floorSum{}}
-	for read := 0; read < events; {
-		if err := s.Begin(); err != nil {
-			return err
-		}
-		for end := time.Now().Add(time.Second); read < events && time.Now().Before(end); {
-			fetches := s.PollFetches(ctx)
-			if err := errors.Join(fetches.Err0(), ctx.Err()); err != nil {
-				return err
-			}
-			for it := fetches.RecordIter(); !it.Done(); read++ {
-				r := it.Next()
-				if err := f.add(r.Value, r.Topic == topics[0], r.Topic == topics[2]); err != nil {
-					return fmt.Errorf("%s/%d at %d: %w", r.Topic, r.Partition, r.Offset, err)
-				}
-			}
-		}
-		f.write(func(key, row []byte) { // End tells of errors
-			s.Client().Produce(ctx, &kgo.Record{Key: key, Value: row}, nil)
-		})
-		if committed, err := s.End(ctx, kgo.TryCommit); err != nil || !committed {
-			return errors.Join(errors.New("the floor's transaction was aborted"), err)
-		}
-	}
-	return nil
-}
-
-// runFloor measures Floor on the topics of a run.
-func (t *Throughput) runFloor(ctx context.Context, o Options, prefix string) error {
-	o.Progress("floor", 0, t.Events)
-	c, err := startProcess("bench floor", o.Binary, nil, "", o.Floor(prefix, t.Events)...)
-	if err != nil {
-		return err
-	}
-	select {
-	case err := <-c.done:
-		t.FloorCPU, _ = c.used()
-		if err != nil {
-			return fmt.Errorf("the floor ended with %w; its last words:\n%s", err, c.log)
-		}
-		return nil
-	case <-ctx.Done():
-		_, _, err := c.stop()
-		return errors.Join(ctx.Err(), err)
-	}
-}
-
-const (
-	floorGroup      = "floor"
-	floorPartitions = 8
-)
-
+// floor does the least that any program must do for W: it decodes the events, and keeps rows and sums in memory. It has
+// no local store, no duplicates, no rules and no API.
 type floor struct {
 	orders  map[string]*floorOrder
 	sums    map[floorKey]*floorSum // by dimension and minute
@@ -90,11 +18,16 @@ type floor struct {
 	changed []floorKey
 }
 
+func newFloor() floor {
+	return floor{orders: map[string]*floorOrder{}, sums: map[floorKey]*floorSum{}}
+}
+
 type floorOrder struct {
 	id, customer, region, category string
 	cents, paid                    int64
 	at, last                       int64 // Unix ms
 	changed                        bool
+	history                        *history // see duties.go
 }
 
 type floorKey struct {
@@ -113,14 +46,24 @@ func (f *floor) add(event []byte, isOrder, isShipment bool) error {
 	if err := e.decode(event); err != nil {
 		return err
 	}
+	f.change(f.merge(&e, isOrder, isShipment))
+	return nil
+}
+
+// change notes that an order is to be written.
+func (f *floor) change(o *floorOrder) {
+	if !o.changed {
+		o.changed = true
+		f.rows = append(f.rows, o)
+	}
+}
+
+// merge is add for a decoded event. It returns the order.
+func (f *floor) merge(e *floorOrder, isOrder, isShipment bool) *floorOrder {
 	o := f.orders[e.id]
 	if o == nil {
 		o = &floorOrder{id: e.id}
 		f.orders[e.id] = o
-	}
-	if !o.changed {
-		o.changed = true
-		f.rows = append(f.rows, o)
 	}
 	switch o.last = max(o.last, e.at); {
 	case isOrder:
@@ -141,7 +84,7 @@ func (f *floor) add(event []byte, isOrder, isShipment bool) error {
 			f.changed = append(f.changed, key)
 		}
 	}
-	return nil
+	return o
 }
 
 // write gives what changed since the last time.

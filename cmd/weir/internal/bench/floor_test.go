@@ -10,7 +10,7 @@ import (
 // The floor counts for nothing if it leaves work out.
 func TestTheFloorCountsEveryEvent(t *testing.T) {
 	const orders = 2000
-	f := floor{orders: map[string]*floorOrder{}, sums: map[floorKey]*floorSum{}}
+	f := newFloor()
 	written := map[string][]byte{}
 	put := func(key, row []byte) { written[string(key)] = row }
 	sent := 0

@@ -28,12 +28,19 @@ type Goals struct {
 	rates []cost // of live streams
 
 	constants []constant
+	ladder    []rung
 }
 
 // constant is what weir plan takes as measured, in µs of CPU an event, and what it is here.
 type constant struct {
 	what           string
 	assumed, found float64
+}
+
+// rung is the CPU of an event, in µs, of the floor or of something that does more.
+type rung struct {
+	what string
+	cpu  float64
 }
 
 type goal struct {
@@ -113,7 +120,7 @@ func (s *Suite) throughput(ctx context.Context, name string, o Options) (Through
 }
 
 func (g *Goals) backlog(ctx context.Context, s Suite, w Options) (Throughput, error) {
-	w.Profiles = "" // see profile
+	w.Profiles, w.Duties = "", true // see profile
 	t, err := s.throughput(ctx, "backlog", w)
 	if err != nil {
 		return t, err
@@ -123,6 +130,11 @@ func (g *Goals) backlog(ctx context.Context, s Suite, w Options) (Throughput, er
 		fmt.Sprintf("%g × the floor", goalFloor), cpu <= goalFloor*floor)
 	g.sizes = append(g.sizes, cost{float64(t.Events), cpu, floor})
 	g.constants = append(g.constants, constant{"backlog of W", capacity.BacklogMicros, cpu})
+	g.ladder = []rung{{NoDuty.String(), floor}}
+	for i, with := range t.DutiesCPU {
+		g.ladder = append(g.ladder, rung{Duty(i + 1).String(), t.perEvent(with)})
+	}
+	g.ladder = append(g.ladder, rung{"weir", cpu})
 	if t.PeerCPU > 0 {
 		peer := t.perEvent(t.PeerCPU)
 		g.add("the same on Kafka Streams", fmt.Sprintf("%.1f µs an event; weir takes %.2f × that", peer, cpu/peer),
@@ -311,6 +323,12 @@ func (g *Goals) Print(w io.Writer) error {
 			reached = "no"
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.what, r.result, r.goal, reached)
+	}
+	if len(g.ladder) > 0 {
+		fmt.Fprintln(t, "\nCPU an event of W\there\t× the floor")
+	}
+	for _, r := range g.ladder {
+		fmt.Fprintf(t, "%s\t%.1f µs\t%.1f\n", r.what, r.cpu, r.cpu/g.ladder[0].cpu)
 	}
 	if len(g.constants) > 0 {
 		fmt.Fprintln(t, "\nCPU an event\there\tweir plan assumes")

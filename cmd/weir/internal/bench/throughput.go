@@ -31,7 +31,8 @@ type Options struct {
 	// Process and Serve give the arguments of the children for a run with this prefix and HTTP address.
 	Process, Serve func(prefix, listen string) []string
 	// Floor gives the arguments of a child that runs Floor on the topics of this prefix; nil: leave it out.
-	Floor func(prefix string, events int) []string
+	Floor  func(prefix string, events int, upTo Duty) []string
+	Duties bool // also measure the floor with each Duty
 	// Peer gives a program that works off W as well, and its arguments; nil: none. It commits as group peer behind the
 	// prefix, and ends on SIGTERM.
 	Peer     func(prefix string) []string
@@ -48,11 +49,12 @@ type Throughput struct {
 	Wall                time.Duration // from the first committed event to the last committed row
 	CPU                 time.Duration // of the whole process, start and stop included
 	WarmCPU             time.Duration // of what followed the first third of the events
-	WarmEvents          int64
+	WarmEvents          int64         // 0: that part can't be told from the rest
 	PeakBytes           int64
-	FloorCPU            time.Duration // of Floor on the same events; 0: it did not run
-	PeerCPU             time.Duration // of Options.Peer on the same events; 0: it did not run
-	Pause               time.Duration // the longest of any partition, with Options.Takeover
+	FloorCPU            time.Duration   // of Floor on the same events; 0: it did not run
+	DutiesCPU           []time.Duration // of Floor with one Duty more each, with Options.Duties
+	PeerCPU             time.Duration   // of Options.Peer on the same events; 0: it did not run
+	Pause               time.Duration   // the longest of any partition, with Options.Takeover
 	Commits, Aborts     float64
 	Changelog, Deltas   float64
 	OrderRows, CellRows int
@@ -73,8 +75,14 @@ func (t Throughput) String() string {
 	if t.PeerCPU > 0 {
 		others += fmt.Sprintf(" peer_cpu_us_per_event=%.2f", perEvent(t.PeerCPU, float64(t.Events)))
 	}
-	return fmt.Sprintf("events=%d rate=%.0f/s cpu_us_per_event=%.2f warm_cpu_us_per_event=%.2f peak_mb=%d commits=%.0f aborts=%.0f changelog_records=%.0f order_rows=%d metric_rows=%d%s\n%s",
-		t.Events, float64(t.Events)/t.Wall.Seconds(), perEvent(t.CPU, float64(t.Events)), perEvent(t.WarmCPU, float64(t.WarmEvents)), t.PeakBytes>>20, t.Commits, t.Aborts, t.Changelog, t.OrderRows, t.CellRows, others, t.Facts)
+	warm := ""
+	if t.WarmEvents > 0 {
+		warm = fmt.Sprintf(" warm_cpu_us_per_event=%.2f", perEvent(t.WarmCPU, float64(t.WarmEvents)))
+	}
+	return fmt.Sprintf("events=%d rate=%.0f/s cpu_us_per_event=%.2f%s peak_mb=%d commits=%.0f aborts=%.0f "+
+		"changelog_records=%.0f order_rows=%d metric_rows=%d%s\n%s",
+		t.Events, float64(t.Events)/t.Wall.Seconds(), t.perEvent(t.CPU), warm, t.PeakBytes>>20, t.Commits, t.Aborts,
+		t.Changelog, t.OrderRows, t.CellRows, others, t.Facts)
 }
 
 // RunThroughput fills fresh topics, lets one process work them off, and reads the result. The topics are removed at the end.
@@ -185,7 +193,10 @@ func (t *Throughput) follow(ctx context.Context, adm *kadm.Client, all children,
 			o.Progress("processing", int(read), t.Events)
 			if read >= int64(t.Events) && unread == 0 && behind == 0 {
 				if quiet++; quiet == 1 {
-					t.Wall, t.WarmCPU, t.WarmEvents = time.Since(first), all.cpu()-warmFrom, int64(t.Events)-warmDone
+					t.Wall = time.Since(first)
+					if !o.Rekeyed { // groups intake run ahead of the others, so their offsets don't tell what is done
+						t.WarmCPU, t.WarmEvents = all.cpu()-warmFrom, int64(t.Events)-warmDone
+					}
 				}
 				if quiet == settledLooks { // still at the end: nothing came after
 					return <-profiled
@@ -274,5 +285,5 @@ func (o *Options) removeTopics(adm *kadm.Client, prefix string) {
 		_, _ = adm.DeleteTopics(ctx, ours...) // a leftover costs the cluster disk, not the figures
 	}
 	_, _ = adm.DeleteGroups(ctx, slices.Concat(o.groupsBeside(prefix), o.groupsIntake(prefix),
-		[]string{prefix + topology.GroupOrders, prefix + floorGroup})...)
+		floorGroups(prefix), []string{prefix + topology.GroupOrders})...)
 }

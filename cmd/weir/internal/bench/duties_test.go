@@ -1,0 +1,97 @@
+package bench
+
+import (
+	"testing"
+	"time"
+
+	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/processors/orders"
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// workOff gives n orders of W to the floor with all duties, in transactions of so many events.
+func workOff(t *testing.T, n, perTransaction int, db *leveldb.DB, saw func(*kgo.Record)) *dutiful {
+	t.Helper()
+	d, err := newDutiful(lastDuty, topicsOf(""), "changelog")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var bundles []*kgo.Record
+	d.db, d.produce = db, func(r *kgo.Record) {
+		if r.Topic == d.byCustomer {
+			bundles = append(bundles, r)
+		}
+	}
+	add := func(r *kgo.Record) {
+		if err := d.add(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commit := func() {
+		for ; len(bundles) > 0; bundles = bundles[:len(bundles)-1] { // the newest first
+			add(bundles[len(bundles)-1])
+		}
+		d.send()
+		if err := d.store(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	newWorkload().all(n, func(e record) {
+		r := &kgo.Record{Topic: d.sources[e.stream], Key: []byte(e.key), Value: []byte(e.value), Offset: int64(d.read),
+			Timestamp: time.UnixMilli(1_800_000_000_000)}
+		saw(r)
+		if add(r); d.read%perTransaction == 0 {
+			commit()
+		}
+	})
+	commit()
+	commit()
+	if !d.isDone(3 * n) {
+		t.Fatalf("%d events are read, and %d orders are on their way to their customers", d.read, d.underWay)
+	}
+	return d
+}
+
+// What the duties cost counts for nothing if their rows aren't weir's.
+func TestTheFloorWithDutiesStoresTheRowsOfWeir(t *testing.T) {
+	db, err := leveldb.OpenFile(t.TempDir(), &cheapestLevelDB)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	var records []*kgo.Record
+	d := workOff(t, 2000, 500, db, func(r *kgo.Record) { records = append(records, r) })
+
+	want, settings := map[string]*table.Order{}, orders.DefaultSettings()
+	for _, r := range records {
+		e, err := d.parser.Parse(r.Value, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want[e.OrderID] == nil {
+			want[e.OrderID] = new(table.Order)
+		}
+		at := orders.Record{Topic: r.Topic, Offset: r.Offset, ArrivedAt: event.UnixMilli(r.Timestamp.UnixMilli())}
+		orders.Step(&settings, want[e.OrderID], &orders.Input{Event: e, Record: at}, new(orders.Output))
+	}
+	for id, order := range want {
+		var got table.Order
+		row, err := db.Get([]byte(id), nil)
+		if err == nil {
+			err = got.UnmarshalVT(row)
+		}
+		if order.Stages = 0; err != nil || !got.EqualVT(order) { // it counts no funnel
+			t.Fatalf("%s: %v\n%v\nwant\n%v", id, err, &got, order)
+		}
+	}
+}
+
+func TestTheFloorWithDutiesRaisesTheAlertsOfW(t *testing.T) {
+	d := workOff(t, 500_000, 300_000, nil, func(*kgo.Record) {})
+	if d.alerts != [...]int{780, 10} {
+		t.Errorf("%v alerts by count and by sum, want 780 and 10", d.alerts)
+	}
+}
