@@ -52,6 +52,7 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 		if s == nil {
 			continue
 		}
+		s.forgetEvents()
 		observed = append(observed, &s.observed)
 		for _, acc := range s.counting.accumulators() {
 			if accs[acc.Set()] == nil {

@@ -52,7 +52,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	edges, hooks := l.Run(rt)
 	var topics, upstream, distant, others, anyKey []string
 	for _, s := range g.Sources {
-		parsers[s.Topic] = s.Parser
+		parsers[s.Topic] = s.Parser.Borrowing() // nobody changes a fetched record
 		if s.Rekeyed {
 			upstream, distant = append(upstream, g.Names.Intake(s.Topic)), append(distant, s.Topic)
 			continue

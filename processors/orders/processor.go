@@ -48,6 +48,9 @@ type shard struct {
 	heardAll int64 // the transaction that has found no stream silent
 }
 
+// forgetEvents lets go of the last events. Their strings are borrowed, and would keep whole fetches in memory.
+func (s *shard) forgetEvents() { s.open.inputs, s.in, s.out = nil, Input{}, Output{} }
+
 // Counters of this group in the marks row: exact, they commit with the rows.
 const (
 	CounterEvents      = "events"

@@ -6,11 +6,12 @@
 // A Parser is compiled once from a Mapping (Compile; Canonical and Preset are ready-made) and shared by all partitions.
 // Parsing a record is one pass and one reading:
 //
-//  1. walk.go follows the record with jsonscan and a tree of the places the mapping looks at. It checks every byte of the
-//     record, and notes where the looked-at values stand. A looked-at name that is given twice refuses the record, since
-//     readers differ in which one they take. member.go is its shortcut for members that earlier records had.
-//  2. parse.go reads the noted values in the order of field.go: text, times (time.go), money (money.go, number.go), lines.
-//     The event's strings share one buffer of their own; a parse has one allocation.
+//  1. walk.go follows the record with jsonscan and a tree of the places the mapping looks at. It checks every byte of
+//     the record, and notes where the looked-at values stand. A looked-at name that is given twice refuses the record,
+//     since readers differ in which one they take. member.go is its shortcut for members that earlier records had.
+//  2. parse.go reads the noted values in the order of field.go: text, times (time.go), money (money.go, number.go),
+//     lines. The event's strings share one buffer of their own; a parse has one allocation, and none if it is
+//     Borrowing.
 //
 // What cannot be read is a *Malformed: a Reason from a closed set, the field, and the value it was refused for.
 // DeadLetterHeaders describes it on the dead-letter topic. An event whose key is not its order_id is for CheckKey to refuse.

@@ -52,8 +52,8 @@ const (
 	InventoryChanged Type = 40
 )
 
-// Event is one canonical event of any stream. Strings are owned by the event (they do not alias the record's bytes
-// beyond the record's life). Absent fields are zero; an absent amount and an amount of zero are told apart by HasAmount.
+// Event is one canonical event of any stream. Strings are owned by the event (but see Parser.Borrowing).
+// Absent fields are zero; an absent amount and an amount of zero are told apart by HasAmount.
 type Event struct {
 	ID      string
 	Type    Type

@@ -58,6 +58,7 @@ type Parser struct {
 	makesID           bool          // events have none of their own
 	split             *split        // nil: each record is one event
 	finds             bool          // the rest of a record doesn't matter once all fields are found
+	borrows           bool          // see Borrowing
 }
 
 // ignored marks, among a mapping's types, those to be passed over.
@@ -89,6 +90,10 @@ func (p *Parser) Without(name string) *Parser {
 		}
 	})
 }
+
+// Borrowing returns a Parser of the same shape that doesn't copy texts: the strings of its events are parts of their
+// records. So a record must never change, and a string keeps the memory that its record is in.
+func (p *Parser) Borrowing() *Parser { return p.with(func(p *Parser) { p.borrows = true }) }
 
 // Parse returns the event in a record. seenAt is the wall clock against which a time is in the future; 0 leaves that
 // check out. The error is a *Malformed, ErrIgnored, or that a Decoder can't get a schema now.
@@ -123,6 +128,9 @@ func (p *Parser) ParseInto(e *Event, record []byte, seenAt UnixMilli) error {
 	defer w.finish()
 	if err := p.open(w, record); err != nil {
 		return err
+	}
+	if p.borrows && addressOf(w.data) == addressOf(record) { // else it is in the walk's memory
+		w.borrowed = record
 	}
 	if !w.record(p.root) {
 		return w.malformed()
@@ -161,7 +169,9 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 	if e.Type == ignored {
 		return ErrIgnored
 	}
-	w.text.Grow(w.textBytes + p.textReserve)
+	if w.borrowed == nil {
+		w.text.Grow(w.textBytes + p.textReserve)
+	}
 	money := iso{}
 	plan := p.plans[e.Type.stream()]
 	var order *source // if the record has none

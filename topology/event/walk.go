@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"sync"
+	"unsafe"
 
 	"weir/topology/event/jsonscan"
 )
@@ -31,7 +32,8 @@ type walk struct {
 
 	linesBad, linesTooMany bool // the lines are not an array of objects; are more than maxLines
 
-	text      strings.Builder // the event's strings
+	borrowed  []byte          // the record, if the event's strings may be parts of it
+	text      strings.Builder // its other strings
 	textBytes int             // how much it may need
 	unescaped []byte          // text of strings with escape sequences
 	composed  []byte          // text of templates
@@ -75,7 +77,7 @@ func begin(record []byte, p *Parser) *walk {
 const keptBytes = 64 << 10
 
 func (w *walk) finish() {
-	w.data = nil
+	w.data, w.borrowed = nil, nil
 	w.text = strings.Builder{}
 	if cap(w.unescaped)+cap(w.composed)+cap(w.decoded)+cap(w.unwrapped) > keptBytes {
 		w.unescaped, w.composed, w.decoded, w.unwrapped = nil, nil, nil, nil
@@ -330,9 +332,15 @@ func (w *walk) found(s span) ([]byte, jsonscan.Kind) {
 	return raw, s.kind
 }
 
-// own returns the text as a string that lives in the event's buffer.
+// own returns the text as a string that outlives the walk: a part of the record, if that is borrowed, or else of the
+// event's buffer.
 func (w *walk) own(text []byte) string {
+	if addressOf(text)-addressOf(w.borrowed) < uintptr(len(w.borrowed)) {
+		return unsafe.String(unsafe.SliceData(text), len(text))
+	}
 	from := w.text.Len()
 	w.text.Write(text)
 	return w.text.String()[from:]
 }
+
+func addressOf(b []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(b))) }

@@ -69,6 +69,35 @@ func TestShortcutsChangeNothing(t *testing.T) {
 	}
 }
 
+// TestBorrowedTextsOutliveTheWalk also those that were made in its memory, which the next record overwrites.
+func TestBorrowedTextsOutliveTheWalk(t *testing.T) {
+	records := func(id string) [][]byte {
+		plain := order(`"coupon":"` + id + `"`)
+		return [][]byte{[]byte(plain), []byte(fullOrder), []byte(fullPayment), []byte(order(`"coupon":"\u0041` + id + `"`)),
+			[]byte(order(`"client":{"ip":"[::1]:` + id + `"}`)),
+			[]byte(order(`"client":"{\"device_id\":\"` + id + `\"}"`)),
+			[]byte(`{"schema":{"type":"struct","fields":[]},"payload":` + plain + `}`)}
+	}
+	for i, record := range records("1111") {
+		want, err := Canonical().Parse(record, 0)
+		if err != nil {
+			t.Fatalf("%s: %v", record, err)
+		}
+		borrowing := Canonical().Borrowing()
+		got, err := borrowing.Parse(record, 0)
+		if _, next := borrowing.Parse(records("2222")[i], 0); err != nil || next != nil || !sameEvent(*got, *want) {
+			t.Errorf("%s:\n%+v, %v, %v\nwant %+v", record, got, err, next, want)
+		}
+	}
+}
+
+func TestABorrowingParserAllocatesNothing(t *testing.T) {
+	parser, record, e := Canonical().Borrowing(), []byte(fullShipment), new(Event)
+	if n := testing.AllocsPerRun(100, func() { _ = parser.ParseInto(e, record, 0) }); n != 0 || e.OrderID == "" {
+		t.Errorf("%v allocations for %+v", n, e)
+	}
+}
+
 // TestTheFinderReadsWhatTheParserDoes also where it skips what is between.
 func TestTheFinderReadsWhatTheParserDoes(t *testing.T) {
 	members := []string{`"id":"e-1"`, `"type":"order.created"`, `"time" : 1767268800`, `"order_id": "o-1"`,
