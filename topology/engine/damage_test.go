@@ -78,7 +78,7 @@ func TestDamageNeverReadsAsMissingRows(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	var log changelog
 	for i := range 6000 {
-		r := row{fmt.Sprint("row", rnd.IntN(3000)), bytes.Repeat([]byte{byte('a' + i%26)}, 20+rnd.IntN(200))}
+		r := row{key: fmt.Sprint("row", rnd.IntN(3000)), value: bytes.Repeat([]byte{byte('a' + i%26)}, 20+rnd.IntN(200))}
 		if rnd.IntN(10) == 0 {
 			r.value = nil
 		}

@@ -154,7 +154,7 @@ func (f *keyFilter) close(finish bool) error {
 	return o.err
 }
 
-// add notes a row that is about to be committed.
+// add notes a row. If it isn't committed, its key stays like a deleted one.
 func (f *keyFilter) add(key string) {
 	if f.off {
 		return

@@ -71,7 +71,7 @@ func (s *Store) hasDeadline(watermark event.UnixMilli) bool {
 		s.settledDeadline = min(s.settledDeadline, t.at)
 	}
 	for _, r := range s.settled.Items() {
-		if at, ok := s.deadline(r.key, r.value); ok {
+		if at, ok := s.deadlineOfRow(r); ok {
 			s.settledDeadline = min(s.settledDeadline, at)
 		}
 	}
@@ -160,7 +160,7 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 		} else {
 			w.batch.Put(buf, r.value)
 		}
-		if at, ok := s.deadline(r.key, r.value); ok { // now, while the row is in the processor's cache
+		if at, ok := s.deadlineOfRow(r); ok { // now, while the row is in the processor's cache
 			w.timers = append(w.timers, timer{at, r.key})
 		}
 		if err := s.writePiece(w); err != nil {

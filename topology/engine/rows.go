@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event"
 	"weir/topology/keyed"
 )
 
 type row struct {
-	key   string
-	value []byte // nil: a tombstone
+	key      string
+	value    []byte          // nil: a tombstone
+	deadline event.UnixMilli // if the commit has found one; 0: ask Store.deadline
 }
 
 // Key implements keyed.Item.
@@ -32,9 +34,13 @@ func (r *rows) get(key string) (value []byte, ok bool) {
 
 func (r *rows) has(key string) bool { return r.Find(key) != nil }
 
-func (r *rows) set(key string, value []byte) {
-	listed, _ := r.Add(row{key: key})
-	listed.value = value
+func (r *rows) set(key string, value []byte) { r.put(row{key: key, value: value}) }
+
+// put adds a row, or replaces that of its key.
+func (r *rows) put(changed row) (added bool) {
+	listed, added := r.Add(changed)
+	*listed = changed
+	return added
 }
 
 // bytes is the size of all keys and values.

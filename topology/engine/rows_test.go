@@ -20,7 +20,7 @@ func TestRowsAreSortedLikeTheirKeys(t *testing.T) {
 		}
 		isRowOf := func(r row, key string) bool { return r.key == key && string(r.value) == key }
 		if got := all.appendSorted(nil); !slices.EqualFunc(got, slices.Sorted(maps.Keys(want)), isRowOf) {
-			t.Fatalf("sorted as %q", got)
+			t.Fatalf("sorted as %v", got)
 		}
 	})
 }

@@ -283,7 +283,7 @@ func TestTheCacheHasNoRowFromBeforeAWrite(t *testing.T) {
 		for i := range n {
 			key := fmt.Sprint("key", i)
 			c.put(key, []byte("before"))
-			written = append(written, row{key, []byte("after")})
+			written = append(written, row{key: key, value: []byte("after")})
 		}
 		c.take(written)
 		for _, r := range written {

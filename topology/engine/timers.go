@@ -225,6 +225,13 @@ func (s *Store) deadline(key string, value []byte) (event.UnixMilli, bool) {
 	return s.rt.spec.Hooks.Deadline(key, value)
 }
 
+func (s *Store) deadlineOfRow(r row) (event.UnixMilli, bool) {
+	if r.deadline != 0 {
+		return r.deadline, true
+	}
+	return s.deadline(r.key, r.value)
+}
+
 // firedUpTo is the greatest event time up to which all timers have been called of rows that came up to it, given the
 // watermark.
 func (s *Store) firedUpTo(watermark event.UnixMilli) event.UnixMilli {
