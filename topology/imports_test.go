@@ -24,9 +24,10 @@ var layers = [][]string{{"cmd"}, {"configs"}, {"processors", "views", "dashboard
 
 // restricted libraries, and the files (path.Match patterns) that may import them: they are hidden behind these.
 var restricted = map[string][]string{
-	"github.com/lovoo/goka":                   {"topology/engine/*.go", "processors/*/group.go", "views/*.go"},
-	"github.com/IBM/sarama":                   {"topology/engine/*.go"},
-	"github.com/syndtr/goleveldb":             {"topology/engine/*.go", "topology/broker/lastrows.go"},
+	"github.com/lovoo/goka": {"topology/engine/*.go", "processors/*/group.go", "views/*.go"},
+	"github.com/IBM/sarama": {"topology/engine/*.go"},
+	"github.com/syndtr/goleveldb": {"topology/engine/*.go", "topology/broker/lastrows.go",
+		"cmd/weir/internal/bench/duties.go", "cmd/weir/internal/bench/floor_run.go"},
 	"github.com/prometheus/prometheus":        {"views/prom/*.go"},
 	"github.com/twmb/franz-go/pkg/kfake":      {"topology/broker/*.go"},
 	"go.opentelemetry.io/otel":                {"topology/tracing/*.go"},

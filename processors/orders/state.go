@@ -14,7 +14,9 @@ const (
 	StageDelivered
 )
 
-var stageNames = [...]string{StageCreated: "created", StagePaid: "paid", StageDispatched: "dispatched", StageDelivered: "delivered"}
+var stageNames = [...]string{
+	StageCreated: "created", StagePaid: "paid", StageDispatched: "dispatched", StageDelivered: "delivered",
+}
 
 // contribute counts an event. Once the order is known, only what tells entities apart stays of the event's client.
 func contribute(row *table.Order, e *table.Entry, orderID string, in *Input, out *Output) {

@@ -38,8 +38,8 @@ func TestRecordsBeforeChangeNothing(t *testing.T) {
 	}
 }
 
-// TestShortcutsChangeNothing reads records with one byte changed or cut off, by a walk that knows their members and by a
-// new one, which takes no shortcut.
+// TestShortcutsChangeNothing reads records with one byte changed or cut off, by a walk that knows their members and by
+// a new one, which takes no shortcut.
 func TestShortcutsChangeNothing(t *testing.T) {
 	defer func() { walks = sync.Pool{New: func() any { return new(walk) }} }()
 	read := func(w *walk, record string) (e Event, err error) {

@@ -27,7 +27,7 @@ type customer struct {
 	changed bool
 }
 
-// A sighting is an order's time and cents, a byte with the rules that have alerted, and the order's id after its length.
+// A sighting is an order's time and cents, a byte with the rules that have alerted, and its id after its length.
 const (
 	centsAt, alertedAt, idAt = 8, 16, 17
 
