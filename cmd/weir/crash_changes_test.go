@@ -87,14 +87,19 @@ func (f *fleet) repartition(partitions int32) *running {
 // quick for that.
 func (f *fleet) killHalfway(cl *kgo.Client, from, to int32) bool {
 	f.t.Helper()
-	r, adm, name := f.repartition(to), kadm.NewClient(cl), f.prefix+topology.TableOrders
+	r, name := f.repartition(to), f.prefix+topology.TableOrders
 	r.says(`(moving rows)`)
-	for limit := time.After(patience); ; {
-		if ends, err := adm.ListCommittedOffsets(f.t.Context(), name); err == nil {
-			if end, ok := ends.Lookup(name, from); ok && end.Offset > 0 {
-				break
-			}
-		}
+	fresh, err := kgo.NewClient(cl.Opts()...) // cl may remember the table's former partitions for seconds
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer fresh.Close()
+	hasMoved := func() (some bool) {
+		ends, _ := kadm.NewClient(fresh).ListCommittedOffsets(f.t.Context(), name) // asked again until the limit
+		ends.Each(func(end kadm.ListedOffset) { some = some || end.Partition >= from && end.Offset > 0 })
+		return some
+	}
+	for limit := time.After(patience); !hasMoved(); {
 		select {
 		case <-r.ended:
 			if r.err != nil {
@@ -103,7 +108,7 @@ func (f *fleet) killHalfway(cl *kgo.Client, from, to int32) bool {
 			f.t.Log("all rows moved before the kill")
 			return false
 		case <-limit:
-			f.t.Fatalf("no row has moved to partition %d of %s", from, name)
+			f.t.Fatalf("no row has moved to a new partition of %s", name)
 		case <-time.After(10 * time.Millisecond): // between two questions
 		}
 	}
