@@ -8,10 +8,17 @@ import (
 	"testing"
 )
 
+// parseBy reads a record with this walk.
+func parseBy(w *walk, record string) (e Event, err error) {
+	defer func() { walks = sync.Pool{New: func() any { return new(walk) }} }()
+	walks = sync.Pool{New: func() any { return w }}
+	err = Canonical().ParseInto(&e, []byte(record), 0)
+	return e, err
+}
+
 // TestRecordsBeforeChangeNothing reads records whose members come in any order after each other, as a walk remembers
 // where the one before had its members, and each with a new walk.
 func TestRecordsBeforeChangeNothing(t *testing.T) {
-	defer func() { walks = sync.Pool{New: func() any { return new(walk) }} }()
 	members := []string{`"id":"e-1"`, `"type":"order.created"`, `"type":"payment.captured"`, `"time" : 1767268800`,
 		`"order_id": "o-1"`, `"order\u005fid":"o-2"`, `"order_id":"o-3"`, `"currency":"EUR"`, `"total":"5.00"`,
 		`"amount":"5.00"`, `"client":{"ip":"10.0.0.1","device_id":"d-1"}`, `"client":{"device_id":"d-2"}`, `"x":{"id":1}`,
@@ -24,14 +31,9 @@ func TestRecordsBeforeChangeNothing(t *testing.T) {
 		for _, i := range r.Perm(len(members))[:4+r.Intn(8)] {
 			chosen = append(chosen, members[i])
 		}
-		record := []byte("{" + strings.Join(chosen, ",") + "}")
-		read := func(w *walk) (e Event, err error) {
-			walks = sync.Pool{New: func() any { return w }}
-			err = Canonical().ParseInto(&e, record, 0)
-			return e, err
-		}
-		got, gotErr := read(shared)
-		want, wantErr := read(new(walk))
+		record := "{" + strings.Join(chosen, ",") + "}"
+		got, gotErr := parseBy(shared, record)
+		want, wantErr := parseBy(new(walk), record)
 		if !reflect.DeepEqual(gotErr, wantErr) || wantErr == nil && !reflect.DeepEqual(got, want) {
 			t.Fatalf("%s:\n%+v, %v after other records\n%+v, %v by itself", record, got, gotErr, want, wantErr)
 		}
@@ -41,12 +43,6 @@ func TestRecordsBeforeChangeNothing(t *testing.T) {
 // TestShortcutsChangeNothing reads records with one byte changed or cut off, by a walk that knows their members and by
 // a new one, which takes no shortcut.
 func TestShortcutsChangeNothing(t *testing.T) {
-	defer func() { walks = sync.Pool{New: func() any { return new(walk) }} }()
-	read := func(w *walk, record string) (e Event, err error) {
-		walks = sync.Pool{New: func() any { return w }}
-		err = Canonical().ParseInto(&e, []byte(record), 0)
-		return e, err
-	}
 	spaced := strings.NewReplacer(`":`, `": `, `,"`, `, "`).Replace(fullPayment)
 	for _, whole := range []string{fullOrder, fullPayment, fullShipment, spaced, with("time", "1700000000.123")} {
 		knowing := new(walk)
@@ -56,11 +52,11 @@ func TestShortcutsChangeNothing(t *testing.T) {
 				if instead == "cut" {
 					record = whole[:at]
 				}
-				if _, err := read(knowing, whole); err != nil {
+				if _, err := parseBy(knowing, whole); err != nil {
 					t.Fatal(err)
 				}
-				got, gotErr := read(knowing, record)
-				want, wantErr := read(new(walk), record)
+				got, gotErr := parseBy(knowing, record)
+				want, wantErr := parseBy(new(walk), record)
 				if !reflect.DeepEqual(gotErr, wantErr) || wantErr == nil && !reflect.DeepEqual(got, want) {
 					t.Fatalf("%s:\n%+v, %v with shortcuts\n%+v, %v without", record, got, gotErr, want, wantErr)
 				}

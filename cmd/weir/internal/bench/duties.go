@@ -15,7 +15,7 @@ import (
 	"weir/topology/table"
 )
 
-// Duty is work that weir can't leave out and the floor does. Each includes those before it.
+// Duty is work that the floor leaves out, but weir can't. Each includes those before it.
 type Duty int
 
 // The duties.
@@ -39,8 +39,8 @@ func (d Duty) String() string {
 	}[d]
 }
 
-// dutiful is the floor with duties. It does them as cheaply as only a program can that knows W: it writes each order
-// once, when its third event has come, and forgets it. So what it takes is less than any engine would need for them.
+// dutiful is the floor with duties. It knows W: it writes each order once, when its third event has come, and forgets
+// it. Its CPU is an estimate of what the duties cost, not a lower limit: it copies texts that weir borrows, for one.
 type dutiful struct {
 	floor
 	velocity
@@ -51,11 +51,11 @@ type dutiful struct {
 	db        *leveldb.DB // nil: below Disk
 	read      int         // events
 
-	parser *event.Parser
-	event  event.Event
-	part   orderPart
-	rows   []*kgo.Record // of the changelog, for LevelDB
-	batch  leveldb.Batch
+	parser   *event.Parser
+	event    event.Event
+	part     orderPart
+	unstored []*kgo.Record // of the changelog, for LevelDB
+	batch    leveldb.Batch
 }
 
 // cheapestLevelDB never merges its tables.
@@ -85,8 +85,7 @@ func (d *dutiful) isDone(events int) bool { return d.read >= events && d.underWa
 
 func (d *dutiful) add(r *kgo.Record) error {
 	if r.Topic == d.byCustomer {
-		d.receive(r.Value)
-		return nil
+		return d.receive(r.Value)
 	}
 	d.read++
 	isOrder, isShipment := r.Topic == d.sources[0], r.Topic == d.sources[2]
@@ -179,7 +178,7 @@ func (d *dutiful) put(key, row []byte) {
 	r := &kgo.Record{Topic: d.changelog, Key: key, Value: row}
 	d.produce(r)
 	if d.db != nil {
-		d.rows = append(d.rows, r)
+		d.unstored = append(d.unstored, r)
 	}
 }
 
@@ -194,9 +193,9 @@ const pieceBytes = 256 << 10
 
 // store writes the committed rows to LevelDB, in its order.
 func (d *dutiful) store() error {
-	slices.SortFunc(d.rows, func(a, b *kgo.Record) int { return bytes.Compare(a.Key, b.Key) })
-	for i, r := range d.rows {
-		if d.batch.Put(r.Key, r.Value); len(d.batch.Dump()) < pieceBytes && i < len(d.rows)-1 {
+	slices.SortFunc(d.unstored, func(a, b *kgo.Record) int { return bytes.Compare(a.Key, b.Key) })
+	for i, r := range d.unstored {
+		if d.batch.Put(r.Key, r.Value); len(d.batch.Dump()) < pieceBytes && i < len(d.unstored)-1 {
 			continue
 		}
 		if err := d.db.Write(&d.batch, nil); err != nil {
@@ -204,7 +203,7 @@ func (d *dutiful) store() error {
 		}
 		d.batch.Reset()
 	}
-	clear(d.rows)
-	d.rows = d.rows[:0]
+	clear(d.unstored)
+	d.unstored = d.unstored[:0]
 	return nil
 }

@@ -8,13 +8,14 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/event"
+	"weir/topology/table"
 )
 
 // velocity raises W's alerts for the floor with duties. A customer's orders are in any partition, so they meet in a
-// topic. Its records and the customers' rows have the least that the two rules need, much less than weir's.
+// topic. Its records have only what the two rules need. A customer's row keeps all orders, as there is no watermark.
 type velocity struct {
 	byCustomer string                  // the topic
-	bundles    [floorPartitions][]byte // orders on their way there: each has its customer, and then a sighting
+	bundles    [floorPartitions][]byte // sightings on their way there, by customer
 	underWay   int
 	customers  map[string]*customer
 	unwritten  []*customer
@@ -45,11 +46,11 @@ func newVelocity(topic string) velocity {
 // observe sends an order to its customer.
 func (v *velocity) observe(e *event.Event, produce func(*kgo.Record)) {
 	to := client.Partition([]byte(e.CustomerID), floorPartitions)
-	b := append(append(v.bundles[to], byte(len(e.CustomerID))), e.CustomerID...)
-	b = binary.LittleEndian.AppendUint64(b, uint64(e.At))
+	b := binary.LittleEndian.AppendUint64(make([]byte, 0, 64), uint64(e.At))
 	b = binary.LittleEndian.AppendUint64(b, uint64(e.AmountMinor))
-	v.bundles[to] = append(append(b, 0, byte(len(e.OrderID))), e.OrderID...)
-	if v.underWay++; len(b) > bundleBytes {
+	b = append(append(b, 0, byte(len(e.OrderID))), e.OrderID...)
+	v.bundles[to] = table.AppendBundle(v.bundles[to], e.CustomerID, b)
+	if v.underWay++; len(v.bundles[to]) > bundleBytes {
 		v.sendBundle(to, produce)
 	}
 }
@@ -70,14 +71,11 @@ func cutSighting(b []byte) (sighting, rest []byte) {
 func timeOf(sighting []byte) int64 { return int64(binary.LittleEndian.Uint64(sighting)) }
 
 // receive adds the orders of a bundle to their customers.
-func (v *velocity) receive(bundle []byte) {
-	for len(bundle) > 0 {
-		id := bundle[1 : 1+bundle[0]]
-		var order []byte
-		order, bundle = cutSighting(bundle[1+len(id):])
-		c := v.customers[string(id)]
+func (v *velocity) receive(bundle []byte) error {
+	return table.EachOfBundle(bundle, func(id string, order []byte) error {
+		c := v.customers[id]
 		if c == nil {
-			c = &customer{id: string(id)}
+			c = &customer{id: id}
 			v.customers[c.id] = c
 		}
 		if !c.changed {
@@ -91,7 +89,8 @@ func (v *velocity) receive(bundle []byte) {
 				v.judge(other, c.row)
 			}
 		}
-	}
+		return nil
+	})
 }
 
 func isInWindow(at, end int64) bool { return at <= end && at >= end-velocityWindow }
