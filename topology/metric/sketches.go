@@ -19,7 +19,7 @@ type sketches struct {
 	min, max  int64
 	ranged    bool
 
-	weights map[string]int64
+	weights map[string]*table.TopEntry // assigning to a map of numbers would replace its key by a borrowed one
 	top     []*table.TopEntry
 }
 
@@ -53,16 +53,18 @@ func (s *sketches) widen(low, high int64) {
 
 func (s *sketches) addTop(value string, weight int64) {
 	if s.weights == nil {
-		s.weights = map[string]int64{}
+		s.weights = map[string]*table.TopEntry{}
 	}
 	value = labelValue(value)
-	if _, known := s.weights[value]; !known {
+	entry := s.weights[value]
+	if entry == nil {
 		if len(s.weights) >= manyWeights {
 			s.foldWeights()
 		}
-		value = strings.Clone(value) // the row that it came from goes back to its pool
+		entry = &table.TopEntry{Value: strings.Clone(value)} // the row that it came from goes back to its pool
+		s.weights[entry.Value] = entry
 	}
-	s.weights[value] += weight
+	entry.Count += weight
 }
 
 // foldHashes leaves hashes alone while they are few once duplicates have gone.
@@ -82,8 +84,8 @@ func (s *sketches) foldNumbers() {
 
 func (s *sketches) foldWeights() {
 	list := make([]*table.TopEntry, 0, len(s.weights))
-	for value, weight := range s.weights {
-		list = append(list, &table.TopEntry{Value: value, Count: weight})
+	for _, entry := range s.weights {
+		list = append(list, entry)
 	}
 	s.top = sketch.MergeTop(s.top, sketch.CutTop(list))
 	clear(s.weights)
@@ -116,8 +118,8 @@ func (s *sketches) merge(other *sketches) {
 	if other.ranged {
 		s.widen(other.min, other.max)
 	}
-	for value, weight := range other.weights {
-		s.addTop(value, weight)
+	for value, entry := range other.weights {
+		s.addTop(value, entry.Count)
 	}
 	s.top = sketch.MergeTop(s.top, other.top)
 }
