@@ -40,7 +40,7 @@ func (d Duty) String() string {
 }
 
 // dutiful is the floor with duties. It knows W: it writes each order once, when its third event has come, and forgets
-// it. Its CPU is an estimate of what the duties cost, not a lower limit: it copies texts that weir borrows, for one.
+// it. Its CPU is an estimate of what the duties cost, not a proven lower limit.
 type dutiful struct {
 	floor
 	velocity
@@ -70,8 +70,11 @@ func newDutiful(upTo Duty, sources topics, changelog string) (*dutiful, error) {
 		return nil, err
 	}
 	parser, err := event.Compile(mappings["orders"])
+	if err != nil {
+		return nil, err
+	}
 	return &dutiful{floor: newFloor(), velocity: newVelocity(changelog + "-by-customer"), upTo: upTo, sources: sources,
-		changelog: changelog, parser: parser}, err
+		changelog: changelog, parser: parser.Borrowing()}, nil
 }
 
 func (d *dutiful) ownTopics() []string {

@@ -12,7 +12,8 @@ import (
 )
 
 // velocity raises W's alerts for the floor with duties. A customer's orders are in any partition, so they meet in a
-// topic. Its records have only what the two rules need. A customer's row keeps all orders, as there is no watermark.
+// topic. Its records have only what the two rules need. There is no watermark, so memory has all of a customer's orders.
+// Only those of the last window are written, which is the least that a restart needs.
 type velocity struct {
 	byCustomer string                  // the topic
 	bundles    [floorPartitions][]byte // sightings on their way there, by customer
@@ -25,6 +26,7 @@ type velocity struct {
 type customer struct {
 	id      string
 	row     []byte // sightings
+	newest  int64  // time of any of them
 	changed bool
 }
 
@@ -81,7 +83,7 @@ func (v *velocity) receive(bundle []byte) error {
 		if !c.changed {
 			c.changed, v.unwritten = true, append(v.unwritten, c)
 		}
-		c.row = append(c.row, order...)
+		c.row, c.newest = append(c.row, order...), max(c.newest, timeOf(order))
 		v.underWay--
 		for rest := c.row; len(rest) > 0; { // orders come in any order, so later ones are judged again
 			var other []byte
@@ -118,8 +120,19 @@ func (v *velocity) write(produce func(*kgo.Record), put func(key, row []byte)) {
 		v.sendBundle(to, produce)
 	}
 	for _, c := range v.unwritten {
-		put([]byte(c.id), c.row)
+		put([]byte(c.id), c.lastWindow())
 		c.changed = false
 	}
 	v.unwritten = v.unwritten[:0]
+}
+
+// lastWindow is the sightings that a newer order can still have in its window.
+func (c *customer) lastWindow() (row []byte) {
+	for rest := c.row; len(rest) > 0; {
+		var order []byte
+		if order, rest = cutSighting(rest); isInWindow(timeOf(order), c.newest) {
+			row = append(row, order...)
+		}
+	}
+	return row
 }
