@@ -36,8 +36,11 @@ func (f *Follower) Load(ctx context.Context) error {
 		return err
 	}
 	defer cl.Close()
-	adm := kadm.NewClient(cl)
-	starts, ends, err := client.Bounds(ctx, adm, f.Topic)
+	return f.load(ctx, cl)
+}
+
+func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
+	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), f.Topic)
 	if err != nil {
 		return err
 	}

@@ -31,9 +31,18 @@ const (
 
 // Load reads what is in the topic now: nothing while it doesn't exist.
 func (o *Optional) Load(ctx context.Context) error {
+	cl, err := o.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	return o.look(ctx, cl)
+}
+
+func (o *Optional) look(ctx context.Context, cl *kgo.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
-	err := o.Follower.Load(ctx)
+	err := o.load(ctx, cl)
 	if o.loaded = err == nil; o.loaded || errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return nil
 	}
@@ -42,16 +51,29 @@ func (o *Optional) Load(ctx context.Context) error {
 
 // Run follows the topic until ctx ends.
 func (o *Optional) Run(ctx context.Context) error {
-	for warned := false; !o.loaded; {
-		if !retry.Pause(ctx, lookEvery) {
-			return nil
+	if !o.loaded {
+		if err := o.await(ctx); err != nil {
+			return err
 		}
-		if err := o.Load(ctx); err != nil && ctx.Err() == nil && !warned {
+	}
+	return o.Follower.Run(ctx)
+}
+
+// await loads the topic once it exists, which may be never. So it keeps its client: a new one would connect and log in
+// each time.
+func (o *Optional) await(ctx context.Context) error {
+	cl, err := o.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	for warned := false; !o.loaded && retry.Pause(ctx, lookEvery); {
+		if err := o.look(ctx, cl); err != nil && ctx.Err() == nil && !warned {
 			warned = true
 			o.Logger.Warn("cannot read "+o.Of+"; retrying", "error", err)
 		}
 	}
-	return o.Follower.Run(ctx)
+	return nil
 }
 
 // Write stores a value under a key; nil deletes it. The first one creates the topic.

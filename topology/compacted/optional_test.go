@@ -1,0 +1,72 @@
+package compacted
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/topology/client"
+)
+
+func TestOneConnectionWaitsForAMissingTopic(t *testing.T) {
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cluster.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	asked := make(chan struct{}, 1)
+	cluster.ControlKey(kmsg.Metadata.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		select {
+		case asked <- struct{}{}:
+		default:
+		}
+		return nil, nil, false
+	})
+	var connections atomic.Int32
+	dial := func(ctx context.Context, network, host string) (net.Conn, error) {
+		connections.Add(1)
+		return new(net.Dialer).DialContext(ctx, network, host)
+	}
+	taken := make(chan string, 1)
+	topic := Optional{Spec: client.TopicSpec{Name: "tokens", Partitions: 1, Cleanup: client.Compact},
+		Follower: Follower{Kafka: client.Config{Brokers: cluster.ListenAddrs(), Dial: dial}, Topic: "tokens",
+			Take: func(r *kgo.Record) { taken <- string(r.Value) }, Logger: slog.New(slog.DiscardHandler)}}
+	ended := make(chan error, 1)
+	go func() { ended <- topic.Run(ctx) }()
+
+	for began := time.Now(); time.Since(began) < 3*lookEvery; {
+		receive(ctx, t, asked)
+	}
+	if n := connections.Load(); n > 2 { // to the seed, and to the broker that it names
+		t.Errorf("%d connections for three looks", n)
+	}
+	if err := topic.Write(ctx, "key", []byte("first")); err != nil {
+		t.Fatal(err)
+	}
+	if got := receive(ctx, t, taken); got != "first" {
+		t.Errorf("took %q", got)
+	}
+	cancel()
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+}
+
+func receive[T any](ctx context.Context, t *testing.T, from <-chan T) (v T) {
+	t.Helper()
+	select {
+	case v = <-from:
+	case <-ctx.Done():
+		t.Fatal("nothing came")
+	}
+	return v
+}
