@@ -8,10 +8,10 @@ package capacity
 // them beside these.
 const (
 	// LiveMicros is the CPU per event of a live stream, in µs: processing and a view server, with W's metrics and rules.
-	LiveMicros = 33.4
+	LiveMicros = 37.0
 	// BacklogMicros and ShopMicros are the same in a backlog, with W's metrics and rules and with all built-in ones.
-	BacklogMicros = 6.9
-	ShopMicros    = 18.0
+	BacklogMicros = 8.4
+	ShopMicros    = 18.7
 
 	// SourceBytes and OwnBytes are what an event takes in Kafka, compressed: in the source topics, and in weir's own.
 	SourceBytes = 120

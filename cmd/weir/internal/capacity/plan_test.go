@@ -72,8 +72,8 @@ func TestConstantsAreThoseOfTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"| 33.4 µs per event |": LiveMicros == 33.4, "| 6.9 µs of CPU per event": BacklogMicros == 6.9,
-		"| 18.0 µs per event": ShopMicros == 18.0, "on disk | 2,600 |": StoredBytes == 2600,
+		"| 37.0 µs per event |": LiveMicros == 37.0, "| 8.4 µs of CPU per event": BacklogMicros == 8.4,
+		"| 18.7 µs per event": ShopMicros == 18.7, "on disk | 2,600 |": StoredBytes == 2600,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "up to 450 MB": ServerMB == 450,
 	} {
