@@ -30,19 +30,12 @@ const (
 )
 
 // Load reads what is in the topic now: nothing while it doesn't exist.
-func (o *Optional) Load(ctx context.Context) error {
-	cl, err := o.Kafka.Client()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	return o.look(ctx, cl)
-}
+func (o *Optional) Load(ctx context.Context) error { return o.look(ctx, o.Follower.Load) }
 
-func (o *Optional) look(ctx context.Context, cl *kgo.Client) error {
+func (o *Optional) look(ctx context.Context, load func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
-	err := o.load(ctx, cl)
+	err := load(ctx)
 	if o.loaded = err == nil; o.loaded || errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return nil
 	}
@@ -51,29 +44,31 @@ func (o *Optional) look(ctx context.Context, cl *kgo.Client) error {
 
 // Run follows the topic until ctx ends.
 func (o *Optional) Run(ctx context.Context) error {
-	if !o.loaded {
-		if err := o.await(ctx); err != nil {
-			return err
-		}
-	}
+	o.await(ctx)
 	return o.Follower.Run(ctx)
 }
 
 // await loads the topic once it exists, which may be never. So it keeps its client: a new one would connect and log in
 // each time.
-func (o *Optional) await(ctx context.Context) error {
-	cl, err := o.Kafka.Client()
-	if err != nil {
-		return err
+func (o *Optional) await(ctx context.Context) {
+	var cl *kgo.Client
+	load := func(ctx context.Context) (err error) {
+		if cl == nil {
+			if cl, err = o.Kafka.Client(); err != nil { // its secret may be readable next time
+				return err
+			}
+		}
+		return o.load(ctx, cl)
 	}
-	defer cl.Close()
 	for warned := false; !o.loaded && retry.Pause(ctx, lookEvery); {
-		if err := o.look(ctx, cl); err != nil && ctx.Err() == nil && !warned {
+		if err := o.look(ctx, load); err != nil && ctx.Err() == nil && !warned {
 			warned = true
 			o.Logger.Warn("cannot read "+o.Of+"; retrying", "error", err)
 		}
 	}
-	return nil
+	if cl != nil {
+		cl.Close()
+	}
 }
 
 // Write stores a value under a key; nil deletes it. The first one creates the topic.

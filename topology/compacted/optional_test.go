@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -58,6 +59,17 @@ func TestOneConnectionWaitsForAMissingTopic(t *testing.T) {
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAnUnreadablePasswordDoesNotEndTheWait(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), lookEvery*3/2)
+	defer cancel()
+	login := client.SASL{Mechanism: client.Plain, Username: "weir", PasswordFile: filepath.Join(t.TempDir(), "missing")}
+	topic := Optional{Follower: Follower{Kafka: client.Config{Brokers: []string{"127.0.0.1:1"}, SASL: login},
+		Topic: "tokens", Logger: slog.New(slog.DiscardHandler)}}
+	if err := topic.Run(ctx); err != nil || ctx.Err() == nil {
+		t.Errorf("it gave up: %v", err)
 	}
 }
 
