@@ -12,8 +12,8 @@ import (
 )
 
 // velocity raises W's alerts for the floor with duties. A customer's orders are in any partition, so they meet in a
-// topic. Its records have only what the two rules need. There is no watermark, so memory has all of a customer's orders.
-// Only those of the last window are written, which is the least that a restart needs.
+// topic. Its records have only what the two rules need. There is no watermark, so memory has all of a customer's
+// orders. Only those of the last window are written, which is the least that a restart needs.
 type velocity struct {
 	byCustomer string                  // the topic
 	bundles    [floorPartitions][]byte // sightings on their way there, by customer
@@ -26,7 +26,7 @@ type velocity struct {
 type customer struct {
 	id      string
 	row     []byte // sightings
-	newest  int64  // time of any of them
+	newest  int64  // the latest of their times
 	changed bool
 }
 
