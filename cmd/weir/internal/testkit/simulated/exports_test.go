@@ -7,15 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology"
 	"weir/topology/event"
-	"weir/topology/metric"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
 	"weir/topology/sheet/preset"
 	"weir/topology/sim"
 	"weir/topology/sim/webhooks"
-	"weir/topology/table"
 )
 
 // TestExportsAndWebhooksCountOnce imports a shop's exports before and after its webhooks. Revenue, refunds and disputes
@@ -68,15 +65,7 @@ func (s *webhookShop) dailyCells(t *testing.T, deliveries [][]sim.Record) map[st
 		}
 	}
 	cells := map[string]countAndSum{}
-	for text, row := range cluster.Rows(topology.GroupMetrics) {
-		key, err := metric.ParseKey(text)
-		if err != nil || key.Window != "1d" {
-			continue
-		}
-		var cell table.Cell
-		if err := cell.UnmarshalVT(row); err != nil {
-			t.Fatal(err)
-		}
+	for key, cell := range dailyWindows(t, cluster) {
 		name := key.Metric + "{" + strings.Join(key.Labels, ",") + "}"
 		cells[name] = countAndSum{cells[name].count + cell.Count, cells[name].sum + cell.Sum}
 	}

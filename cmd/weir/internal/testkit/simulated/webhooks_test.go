@@ -3,6 +3,7 @@ package simulated
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -197,21 +198,32 @@ func (s *webhookShop) process(
 	return cluster, set
 }
 
+// dailyWindows iterates over the daily windows of all metrics.
+func dailyWindows(t *testing.T, cluster *sim.Cluster) iter.Seq2[metric.Key, *table.Cell] {
+	return func(yield func(metric.Key, *table.Cell) bool) {
+		for text, row := range cluster.Rows(topology.GroupMetrics) {
+			key, err := metric.ParseKey(text)
+			if err != nil || key.Window != "1d" {
+				continue
+			}
+			var cell table.Cell
+			if err := cell.UnmarshalVT(row); err != nil {
+				t.Fatal(err)
+			}
+			if !yield(key, &cell) {
+				return
+			}
+		}
+	}
+}
+
 // sumsByCurrency adds up the daily windows of each metric.
 func sumsByCurrency(t *testing.T, cluster *sim.Cluster, set *metric.Set) map[string]map[string]int64 {
 	sums := map[string]map[string]int64{}
 	for _, m := range set.Metrics() {
 		sums[m.Name] = map[string]int64{}
 	}
-	for text, row := range cluster.Rows(topology.GroupMetrics) {
-		key, err := metric.ParseKey(text)
-		if err != nil || key.Window != "1d" {
-			continue
-		}
-		var cell table.Cell
-		if err := cell.UnmarshalVT(row); err != nil {
-			t.Fatal(err)
-		}
+	for key, cell := range dailyWindows(t, cluster) {
 		sum, currency := sums[key.Metric], key.Labels[len(key.Labels)-1]
 		if sum[currency] += cell.Sum; sum[currency] == 0 {
 			delete(sum, currency)
