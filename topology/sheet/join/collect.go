@@ -23,6 +23,8 @@ type collector struct {
 	read     int64
 	packed   []byte
 
+	subOrders subOrders
+
 	index       index // products, customers, and the orders that other ids lead to
 	hasProducts bool
 	hasKeys     bool // some tables name orders by order_key, and others may only have their order_id
@@ -87,6 +89,7 @@ func (c *collector) collect(ctx context.Context, sources []*source) error {
 		}
 	}
 	c.progress(c.read)
+	c.subOrders.settle()
 	if err := c.placeWaiting(ctx); err != nil {
 		return err
 	}
@@ -133,7 +136,11 @@ func (c *collector) readRow(s *source, number int, cells []string) {
 			continue
 		}
 		isSelected = true
-		for _, r := range in.split(in.read(number, cells), cells) {
+		whole := in.read(number, cells)
+		if c.subOrders.hold(whole, cells) {
+			continue
+		}
+		for _, r := range in.split(whole, cells) {
 			c.take(r, cells)
 		}
 	}

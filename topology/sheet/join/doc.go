@@ -20,6 +20,7 @@
 //
 //	run.go        Run and its result
 //	collect.go    reads the tables, and finds the order of each row
+//	suborders.go  leaves out a marketplace's sub-orders
 //	tally.go      what a run reports
 //	ledger.go     keeps account of each row
 //	remarks.go    the reasons in the tally

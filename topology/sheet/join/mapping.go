@@ -44,6 +44,9 @@ type Mapping struct {
 	Computed map[string]func(cell func(column string) string) string `yaml:"-" json:"-"`
 	// Items returns the lines of a row that holds several, each with fields such as items.quantity.
 	Items func(cell func(column string) string) []map[string]string `yaml:"-" json:"-"`
+	// Parent returns the id of a row's order, the id of its parent order if it has one, and whether the row says that
+	// it is a marketplace's sub-order.
+	Parent func(cell func(column string) string) (id, parent string, isSubOrder bool) `yaml:"-" json:"-"`
 }
 
 // What a row can be.

@@ -34,7 +34,12 @@ var (
 		fix: "If the rows are parts of one refund, name the column that tells them apart: --column items.id=NAME"}
 	otherOrder = remark{outcome: Refused, text: "another file has an order with this id, but of another day or customer",
 		fix: editMapping + `tell the files' orders apart with a prefix, as in order_id: "2024-{Order}".`}
+	noParent = remark{outcome: Refused, text: "it is a marketplace's sub-order, and its parent order isn't in the files",
+		fix: "Export the parent orders too. For one vendor's sales, leave out the columns parent_id and created_via."}
 
+	maybeSubOrder = remark{outcome: Doubted,
+		text: "it may be a marketplace's sub-order, whose money would count twice because its parent order has it too",
+		fix:  "Export the columns parent_id and created_via, or leave out sub-orders. Then import into a new data folder."}
 	otherCustomers = remark{outcome: Doubted,
 		text: "rows with the same order id have different customers, and count as one order",
 		fix:  `Are these different orders? ` + editMapping + `combine two columns, as in order_id: "{Order}-{Customer}".`}
@@ -70,6 +75,7 @@ var (
 	sameLineID   = remark{outcome: Skipped, text: "another row has the same line id, product and amount"}
 	creditPaid   = remark{outcome: Skipped, text: "a table of payments or refunds has the same refund"}
 	linesCovered = remark{outcome: Skipped, text: "another table has the order's lines in more detail"}
+	inParent     = remark{outcome: Skipped, text: "it is a marketplace's sub-order, and its parent order has the money"}
 	notShipped   = remark{outcome: Skipped, text: "the parcel has not left yet"}
 	withoutID    = remark{outcome: Skipped, text: "it has no id to look it up by"}
 	zeroRefund   = remark{outcome: Skipped, text: "it is a return or refund of no money"}

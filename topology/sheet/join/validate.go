@@ -183,6 +183,9 @@ func (m *Mapping) Reads(names []string) (read []string) {
 	if m.Items != nil {
 		m.Items(cell)
 	}
+	if m.Parent != nil {
+		m.Parent(cell)
+	}
 	for i, name := range names {
 		if h.read[i] {
 			read = append(read, name)

@@ -33,6 +33,8 @@ type export struct {
 	Spellings map[string][]string `yaml:"spellings"`
 	// Derived defines extra columns. The first choice whose condition holds gives the value.
 	Derived map[string][]choice `yaml:"derived"`
+	// SubOrders names the derived columns for join.Mapping.Parent. Mark has a value in the rows of sub-orders.
+	SubOrders *struct{ ID, Parent, Mark string } `yaml:"sub_orders"`
 	// PackedItems means that a row may hold all lines of its order; see items.go.
 	PackedItems bool           `yaml:"packed_items"`
 	Mappings    []join.Mapping `yaml:"mappings"`

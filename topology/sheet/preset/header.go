@@ -158,6 +158,11 @@ func (f *fitted) mappings() (all []join.Mapping) {
 		if f.PackedItems && m.Rows == join.Orders {
 			m.Items = packedItems(f.header)
 		}
+		if s := f.SubOrders; s != nil {
+			m.Parent = func(cell cells) (string, string, bool) {
+				return f.value(s.ID, cell), f.value(s.Parent, cell), f.value(s.Mark, cell) != ""
+			}
+		}
 		all = append(all, m)
 	}
 	return all

@@ -138,6 +138,24 @@ func TestNotesSayWhatWouldCountAgain(t *testing.T) {
 	}
 }
 
+func TestSubOrdersCountOnceOrAreReported(t *testing.T) {
+	for file, want := range map[string]map[string]any{
+		"woocommerce.marketplace.csv": {"captured": 5810, "skipped": []int{2, 4}, "doubted": []int{7}, "refused": []int{8}},
+		"woocommerce.no-parents.csv":  {"captured": 8000, "doubted": []int{3}},
+	} {
+		result, _ := read(t, file)
+		got := map[string]any{"captured": result.Tally.Money[0].Captured}
+		for _, reason := range result.Tally.Reasons {
+			if strings.Contains(reason.Text, "sub-order") {
+				got[string(reason.Outcome)] = reason.Lines
+			}
+		}
+		if fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s: got %v, want %v", file, got, want)
+		}
+	}
+}
+
 func TestUnknownPaymentIsRefused(t *testing.T) {
 	if result, _ := read(t, "paypal.unknown.csv"); result.Tally.Refused != 1 || result.Tally.Orders != 1 {
 		t.Errorf("got %+v, want one order and one refused row", result.Tally)

@@ -26,7 +26,8 @@
     transaction_id: [Transaction ID]
     customer_id: [customer_user, Customer User ID]
     customer_ip_address: [Customer IP address]
-    created_via: [Created Via]
+    created_via: [Created Via, _created_via, "meta:_created_via"]
+    parent_id: [parent_order_id, parent_order, order_parent, post_parent, Parent Order ID, Parent Order, Parent ID, Parent]
     billing_email: [Email (Billing), customer_email]
     billing_country: [Country Code (Billing)]
     shipping_country: [Country Code (Shipping)]
@@ -42,6 +43,14 @@
   derived:
     # Without a plugin for order numbers, the number is the id.
     WooCommerce's id: [{of: [order_id, order_number]}]
+    # Renewals, later installments, upsells and refunds can have a parent too, but their money is their own.
+    parent order:
+      - {where: {created_via: ["*subscription*", "*deposit*", "*upstroke*"]}, value: ""}
+      - {where: {order_total: ["-*"]}, value: ""}
+      - {except: {parent_id: ["", "0"]}, of: [parent_id]}
+    sub-order:
+      - {except: {parent order: [""]}, where: {created_via: &marketplaces [dokan, "*vendor*"]}, value: "yes"}
+      - {lacks: parent_id, where: {created_via: *marketplaces}, value: "yes"}
     payment terms: [{call: payment_terms, of: [payment_method, payment_method_title]}]
     payment state:
       - {except: {paid_date: [""]}, value: paid}
@@ -119,6 +128,7 @@
         payment.failed: "woocommerce:{WooCommerce's id}:failed"
         shipment.dispatched: "woocommerce:{WooCommerce's id}:completed"
   packed_items: true
+  sub_orders: {id: WooCommerce's id, parent: parent order, mark: sub-order}
   notes:
     - where: {refund time: [""]}
       except: {amount refunded: [""]}
