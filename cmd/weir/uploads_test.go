@@ -72,3 +72,20 @@ func TestUploadIsPrivateAuditedAndImported(t *testing.T) {
 	}
 	up.stop()
 }
+
+func TestUploadIsReadWithTheSettingTables(t *testing.T) {
+	t.Parallel()
+	up := startUp(t, "tables: [{file: till*.csv, columns: {order_id: A, created_at: B, total: C}, currency: CHF}]",
+		"--partitions", "1")
+	defer up.stop()
+	const export = "A,B,C,Total\nx-1,2019-03-01 10:00,10.50,99.00\nx-2,2019-03-02 11:00,20.25,99.00\n"
+	path := up.request("", http.MethodPost, "/v1/imports", formWith("till-3.csv", export), formHeader...).
+		header.Get("Location")
+	up.awaitAnswer("", path, `"state":"(ready|failed)"`)
+	var upload imports.Upload
+	up.must(path, &upload)
+	if u := upload.Understanding; u == nil || u.Preview == nil || len(u.Preview.Money) != 1 ||
+		u.Preview.Money[0].Currency != "CHF" || u.Preview.Money[0].InFiles != 3075 {
+		t.Errorf("want 30.75 CHF, got %s", up.request("", http.MethodGet, path, ""))
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/topology/sheet/join"
 	"weir/views/panics"
 )
 
@@ -64,6 +65,9 @@ type Upload struct {
 // Uploads keeps uploaded files in a private folder, and imports them in the background. The files contain personal
 // data, so only their owner can see an upload, and they are deleted as soon as possible.
 type Uploads struct {
+	// Tables is the setting `tables`. It must not change after the first upload.
+	Tables []join.Mapping
+
 	dir   string
 	log   *slog.Logger
 	slots chan struct{}
@@ -270,7 +274,8 @@ func (s *Uploads) read(u *upload, answers Answers) {
 	u.State = uploadReading
 	var understood *Understanding
 	s.begin(u, func(ctx context.Context, progress func(Progress)) (err error) {
-		understood, err = s.understand(ctx, u.files, Options{Answers: answers, TempDir: u.dir, Progress: progress})
+		understood, err = s.understand(ctx, u.files,
+			Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress})
 		return err
 	}, func(err error) {
 		if err == nil {

@@ -128,6 +128,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		Version: version, Logger: deps.Logger, Registry: deps.Registry})
 	var backtests *rules.Backtests
 	served.Uploads = imports.NewUploads(filepath.Join(cfg.DataDir, "uploads"), deps.Logger)
+	served.Uploads.Tables = cfg.Tables
 	served.Connector = connector(cfg, deps, adm)
 	if deps.Book != nil {
 		served.RuleBook = deps.Book
