@@ -121,7 +121,7 @@ func (c *connection) readFiles(ctx context.Context, names []string) (err error) 
 	if names = slices.Concat(c.tables.Events, c.tables.LeftOut); len(names) == 0 {
 		return nil
 	}
-	sources := &eventSources{}
+	sources := &eventSources{isSampling: true}
 	files, err := openEventFiles(ctx, sources, c.in, names, func(int) {})
 	if err != nil {
 		return err

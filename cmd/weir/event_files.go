@@ -111,6 +111,7 @@ func openEventFiles(ctx context.Context, s *eventSources, stdin io.Reader, names
 			}
 			src, f.file = file, file
 		}
+		src = imports.GuardPipe(ctx, src, name, s.mappings, s.isSampling)
 		f.records = jsonfile.NewReader(ctx, &countingReader{src, read}, maxRecordBytes, chunk, s.Fields()...)
 		e.files = append(e.files, f)
 	}

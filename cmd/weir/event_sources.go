@@ -21,6 +21,7 @@ type eventSources struct {
 	event event.Event // the most recently parsed event
 
 	mappings   []join.Mapping  // the setting tables
+	isSampling bool            // for weir connect, which has no mapping yet
 	importedAt time.Time       // marks the events of tables as history, unless it is zero
 	own        ingest.Sources  // for the events of tables
 	tables     *imports.Report // nil if no file is read as a table

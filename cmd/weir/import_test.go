@@ -2,10 +2,13 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"weir/views/imports"
@@ -150,4 +153,49 @@ func TestReplayCountsEachRowOnce(t *testing.T) {
 	file := writeFile(t, "orders.csv", "number,placed,cancelled,shipped\n1,2024-03-13T10:00:00Z,,\n")
 	code, out, errs := inProcess(t, "replay", "--config", config, "--dry-run", file)
 	wantOutput(t, result{out, errs, code}, 1, "1 of 1 lines were refused")
+}
+
+func TestPipedExportIsRefused(t *testing.T) {
+	t.Parallel()
+	config := writeFile(t, "weir.yaml",
+		"tables: [{file: sales.csv, columns: {order_id: Order ID, created_at: Order Date}}]")
+	const known = "Date,Order #,Status,Customer type,Product(s),Items sold,Net Sales\n" +
+		"2024-05-15 10:00:00,33,completed,new,Cap,1,20\n"
+	for _, in := range []invocation{
+		{args: []string{"import", "--dry-run", "-"}, stdin: lineExport},
+		{args: []string{"import", "--dry-run", "/dev/stdin"}, stdin: lineExport},
+		{args: []string{"replay", "--dry-run", "--config", config, "-"}, stdin: lineExport},
+		{args: []string{"connect", "-"}, stdin: known},
+	} {
+		wantOutput(t, weir(t, in), 1, "can't come from a pipe; save it as a file")
+	}
+	const events = "id,type,time,order_id,currency,total\na,order.created,2024-03-13T10:00:00Z,1,EUR,5.00\n"
+	wantOutput(t, weir(t, invocation{args: []string{"replay", "--dry-run", "--config", config, "-"}, stdin: events}), 0,
+		"would send 1 event")
+}
+
+func TestImportIsExactAfterTheServerWasKilled(t *testing.T) {
+	t.Parallel()
+	const orders = 1500 // two batches
+	export := []byte("Order ID,Created at,Paid at,Currency,Total\n")
+	for i := range orders {
+		export = fmt.Appendf(export, "A-%d,2024-03-13 09:00,2024-03-13 09:05,EUR,1.25\n", i)
+	}
+	data, file := filepath.Join(t.TempDir(), "shop"), writeFile(t, "sales.csv", string(export))
+	up := startUp(t, "", "--data", data, "--partitions", "1")
+	var posts atomic.Int32
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/events" && posts.Add(1) == 3 { // after the empty probe and the first batch
+			up.kill()
+		}
+		http.Redirect(w, r, up.api+r.RequestURI, http.StatusTemporaryRedirect)
+	}))
+	defer front.Close()
+	wantOutput(t, weir(t, invocation{args: []string{"import", "--server", front.URL, file}}), 1, "cannot reach weir",
+		"may be incomplete; run it again")
+
+	again := startUp(t, "", "--data", data, "--partitions", "1")
+	defer again.stop()
+	wantOutput(t, weir(t, invocation{args: []string{"import", "--server", again.api, file}}), 0, "orders 1500 1500",
+		"ordered 1875.00 EUR 1875.00 EUR", "captured 1875.00 EUR 1875.00 EUR", "of these orders already")
 }

@@ -75,7 +75,7 @@ func (d destination) Status(ctx context.Context) (*imports.Status, error) {
 	if s.Status != nil {
 		status, err := s.Status.Status(ctx)
 		if err != nil {
-			return nil, tryAgain(huma.Error503ServiceUnavailable("group status unavailable: " + err.Error()))
+			return nil, tryAgain(huma.Error503ServiceUnavailable("group status unavailable; check Kafka: " + err.Error()))
 		}
 		out.DeadLetters = status.Dead
 	}

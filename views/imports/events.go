@@ -60,6 +60,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 	if err != nil {
 		return nil, err
 	}
+	_ = os.Remove(file.Name()) // so that a crash leaves no personal data; Windows refuses, see close
 	l := &eventLog{file: file, out: bufio.NewWriter(file), index: map[[2]string]int{}, seen: map[uint64]bool{},
 		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli())}
 	for _, f := range files {
@@ -194,4 +195,7 @@ func (l *eventLog) each(yield func([]byte, error) bool) {
 	}
 }
 
-func (l *eventLog) close() error { return errors.Join(l.file.Close(), os.Remove(l.file.Name())) }
+func (l *eventLog) close() error {
+	defer os.Remove(l.file.Name())
+	return l.file.Close()
+}

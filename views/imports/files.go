@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,6 +23,8 @@ type File struct {
 
 const maxFiles = 1000
 
+var errPipe = errors.New("an export is read several times, so it can't come from a pipe; save it as a file first")
+
 // extensions lists the files that are taken from a folder. Some can't be read, but deserve an explanation.
 var extensions = []string{".csv", ".tsv", ".txt", ".xlsx", ".xlsm", ".xls", ".ods", ".json", ".ndjson", ".jsonl", ".gz",
 	".zst", ".bz2"}
@@ -32,7 +35,7 @@ func filesAt(paths []string) (files []File, _ error) {
 		info, err := os.Stat(path)
 		switch {
 		case path == "-" || err == nil && !info.IsDir() && !info.Mode().IsRegular():
-			return nil, fmt.Errorf("%s can be read only once; save it as a file first", path)
+			return nil, fmt.Errorf("%s: %w", path, errPipe)
 		case err != nil:
 			return nil, fmt.Errorf("cannot read the file: %w", err)
 		case !info.IsDir():

@@ -65,7 +65,11 @@ func (im *importing) begin(ctx context.Context) (*census, error) {
 	if _, err := im.to.Send(ctx, []byte("[]")); err != nil {
 		return nil, err
 	}
-	return im.count(ctx, nil)
+	before, err := im.count(ctx, nil)
+	if err != nil {
+		return nil, fmt.Errorf("%w\nthe import has sent nothing; run it again", err)
+	}
+	return before, nil
 }
 
 func (im *importing) send(ctx context.Context) error {

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -219,5 +220,20 @@ func TestSalesThatAreLeftOutAreRefused(t *testing.T) {
 	}
 	if r.IsExact() || r.Read != 6 || r.Used != 3 || r.RefusedRows() != 2 || len(r.Skipped) != 1 {
 		t.Errorf("got:\n%s", r.Text())
+	}
+}
+
+func TestACrashLeavesNoEventsOnDisk(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows can't remove an open file")
+	}
+	dir := t.TempDir()
+	u, err := Understand(t.Context(), filesOf(t, "log.ndjson", loggedEvents), Options{TempDir: dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("got %v, %v", left, err)
 	}
 }

@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,12 +14,52 @@ import (
 	"weir/topology/event/jsonfile"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
+	"weir/topology/sheet/preset"
 )
 
 // isRereadable reports whether the path is a regular file. Tables are read several times, so a pipe can't be one.
 func isRereadable(path string) bool {
 	info, err := os.Stat(path)
 	return path != "-" && err == nil && info.Mode().IsRegular()
+}
+
+// GuardPipe returns a reader of a file of events. If the file is a pipe, reading fails when it starts with a table that
+// one of the mappings fits, because its rows would be mistaken for events. With presets set, so does any known export.
+func GuardPipe(ctx context.Context, src io.Reader, path string, mappings []join.Mapping, presets bool) io.Reader {
+	if isRereadable(path) || len(mappings) == 0 && !presets {
+		return src
+	}
+	mappings = slices.Clone(mappings)
+	for i := range mappings {
+		mappings[i].File = "" // a pipe has no name
+	}
+	return &pipeGuard{src: src, isExport: func(start []byte) bool {
+		tables, _ := sheet.Read(ctx, bytes.NewReader(start), sheet.Options{}) // it fails for anything but a table
+		return slices.ContainsFunc(tables, func(t *sheet.Table) bool {
+			return len(fitting(t, mappings)) > 0 || presets && preset.Recognize(t.Header) != ""
+		})
+	}}
+}
+
+// pipeGuard checks only the first read, so that it never waits for more of a live stream.
+type pipeGuard struct {
+	src       io.Reader
+	isExport  func(start []byte) bool // nil after the check
+	isRefused bool
+}
+
+func (g *pipeGuard) Read(p []byte) (int, error) {
+	n, err := 0, errPipe
+	if !g.isRefused {
+		n, err = g.src.Read(p)
+	}
+	if n > 0 && g.isExport != nil {
+		g.isRefused, g.isExport = g.isExport(p[:n]), nil
+	}
+	if g.isRefused {
+		return 0, errPipe
+	}
+	return n, err
 }
 
 // TableReader returns the events of tables as if they were the records of one file.
