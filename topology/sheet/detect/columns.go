@@ -80,7 +80,6 @@ func (t *table) findColumns() {
 	}
 	t.replaceCashier()
 	t.replaceSparseID()
-	t.findOrderIDByValues()
 	for _, a := range event.Attributes() {
 		t.find(a.Name, func(c *column) float64 { return when(spelling.Fold(c.name) == spelling.Fold(a.Name), 1) })
 	}
@@ -230,36 +229,13 @@ func (t *table) replaceSparseID() {
 	})
 }
 
-// findOrderIDByValues looks for a column that groups the rows as an order id does: its rows have one time and one
-// customer, and different products.
-func (t *table) findOrderIDByValues() {
-	at, product, named := t.placed(), t.fields["items.product_id"], t.fields["order_id"]
-	if _, isGiven := t.given["order_id"]; isGiven || at == nil || product == nil ||
-		named != nil && !named.words.only("id") {
-		return
-	}
-	found := t.best(func(c *column) float64 {
-		sort, _ := nameOfMoney(c.words)
-		if t.isTaken(c) || sort != "" || c.isTime() || c.clocks > 0 || c.words.has(timeNames) || c.filled < t.Rows ||
-			c.distinct() < at.distinct() || c.distinct() == at.distinct() && !c.words.has(numberWords) ||
-			!strings.ContainsAny(c.first, "0123456789") {
-			return 0
-		}
-		sets := groups(t.sample, c)
-		isOrder := func(rows [][]string) bool { return !at.varies(rows) && !t.fields["customer_id"].varies(rows) }
-		return when(len(sets) >= 2 && share(sets, product.varies) > 0.5 && share(sets, isOrder) > 0.98, 1)
-	})
-	if found != nil {
-		t.fields["order_id"] = found
-		t.assume(found.name + " is the order id, because rows that share it have the same " + at.name)
-	}
-}
-
 func quantityScore(c *column) float64 {
 	w := c.words
 	switch {
 	case !c.numbers.isUsual() || w.has(`stock hand available per price cost value amount shipped refunded returned return
 		cancelled canceled reorder backorder invoiced inventory min max on weight discount`):
+		return 0
+	case w.has("total") && !w.has("quantity") && c.fractions > 0: // such as items_total, which is money
 		return 0
 	case w.has("quantity"):
 		return 1 - 0.02*float64(len(w))

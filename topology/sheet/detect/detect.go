@@ -36,6 +36,7 @@ func Propose(ctx context.Context, sheets []*sheet.Table, answers Answers) (*Prop
 		}
 		tables = append(tables, t)
 	}
+	adoptLoneTable(tables)
 	link(tables)
 	leaveOutSummaries(tables)
 	lookUp(tables)
@@ -114,6 +115,8 @@ func (t *table) recognize(ctx context.Context, answers Answers) error {
 		t.usePreset(ctx)
 		return nil
 	}
+	t.findByArithmetic()
+	t.findOrderIDByValues()
 	if err := t.group(ctx); err != nil {
 		return err
 	}

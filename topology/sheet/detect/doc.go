@@ -9,10 +9,13 @@
 //	values.go   reads cells as times and numbers, in both notations of each
 //	words.go    splits and translates the names of columns
 //	columns.go  finds the columns of ids, times and other fields
+//	grouping.go finds the order id by how a column groups the rows
 //	kinds.go    decides what each table holds, and how the tables refer to each other
 //	mapping.go  builds the mappings of a table
 //	amounts.go  sorts numeric columns into prices, totals, discounts and so on
 //	money.go    works out the value of an order from them
+//	algebra.go  finds amounts by how columns add up, and asks about their rivals
+//	flags.go    reads or doubts the columns that mark rows as returns, cancelled or not real
 //	statuses.go reads status columns
 //	types.go    tells sales from refunds and fees, by a column of types
 //	notation.go settles date order, decimal mark, currency and unit

@@ -310,18 +310,18 @@ func (t *table) whyUseless(hasOrders bool) string {
 		return "its rows aren't recognized as lines, payments, refunds or shipments of the other tables' orders"
 	}
 	if t.placed() != nil && t.hasAmounts() {
-		return "it has times and amounts, but no order id, product or customer. If its rows are orders, name the id: " +
-			"--column order_id=NAME"
+		return "it has times and amounts, but weir doesn't know any of its column names as an order id, product or " +
+			"customer. If its rows are orders, name the id" + t.likely(t.canBeID) + ": --column order_id=NAME"
 	}
 	var lacks, flags []string
 	if !t.hasOrderID() {
-		lacks, flags = append(lacks, "an order id"), append(flags, "--column order_id=NAME")
+		lacks, flags = append(lacks, "an order id"+t.likely(t.canBeID)), append(flags, "--column order_id=NAME")
 	}
 	if t.placed() == nil {
 		lacks, flags = append(lacks, "the order's time"+t.timeHint()), append(flags, "--column created_at=NAME")
 	}
 	if !t.hasAmounts() {
-		lacks, flags = append(lacks, "an amount"+t.amountHint()), append(flags, "--column total=NAME")
+		lacks, flags = append(lacks, "an amount"+cmp.Or(t.amountHint(), t.likely(t.isUnknown))), append(flags, "--column total=NAME")
 	}
 	text := "no column is recognized as " + strings.Join(lacks, ", or as ") + ". "
 	if t.hasOrderID() && t.placed() == nil && !hasOrders {

@@ -80,6 +80,12 @@ func (t *table) build(tables []*table) {
 	if t.kind == join.Orders {
 		t.separateSummaryRows()
 		t.explainPayments(m, tables)
+	}
+	if t.kind == join.Orders || t.kind == join.Lines {
+		t.questionMoney(m)
+		t.readMarks(tables)
+	}
+	if t.kind == join.Orders {
 		t.explainStatus(m)
 	}
 }

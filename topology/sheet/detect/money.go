@@ -98,8 +98,10 @@ func (t *table) unitPrice() *column {
 			m.prices, m.totals = slices.DeleteFunc(m.prices, func(p *column) bool { return p == c }), append(m.totals, c)
 		}
 	}
-	if len(m.prices) == 0 && len(m.totals) == 1 && !m.totals[0].words.has("total") && t.isSteady(m.totals[0], false) {
-		m.prices, m.totals = m.totals, nil
+	if c := cmp.Or(m.totals...); len(m.totals) == 1 && !c.words.has("total") &&
+		(t.isSteady(c, false) || t.isLikePrice(c)) {
+		m.prices, m.totals = append(m.prices, c), nil
+		m.scores[c] = m.scores[m.prices[0]] // so that weir asks which is meant
 	}
 	if len(m.prices)+len(m.totals) == 0 && m.paid != nil {
 		m.totals = []*column{m.paid}
@@ -146,10 +148,17 @@ func median(numbers []float64) float64 {
 // isSteady reports whether a product's value in the column stays the same when its quantity differs, either as it is or
 // divided by the quantity.
 func (t *table) isSteady(c *column, divided bool) bool {
-	product := cmp.Or(t.fields["items.product_id"], t.fields["items.category"])
-	if product == nil {
-		return false
+	if product := cmp.Or(t.fields["items.product_id"], t.fields["items.category"]); product != nil {
+		return t.isSteadyFor(product, c, divided)
 	}
+	return !divided && t.hasLines() && slices.ContainsFunc(t.columns, func(product *column) bool {
+		return !t.isTaken(product) && !product.numbers.isUsual() && !product.isTime() && product.clocks == 0 &&
+			t.repeatsIn(c, groups(t.sample, product)) && t.isSteadyFor(product, c, false) &&
+			share(groups(t.sample, product), t.placed().varies) > 0.5
+	})
+}
+
+func (t *table) isSteadyFor(product, c *column, divided bool) bool {
 	var same, all int
 	for _, rows := range groups(t.sample, product) {
 		for i, row := range rows[1:] {
@@ -280,8 +289,8 @@ func (t *table) mapLines(m *join.Mapping, line *candidate, price *column, all []
 		if price != nil && t.fields["items.quantity"] != nil && !line.formula.holds &&
 			!t.growsWithQuantity(line.column, price) && currencyInName(line.name) == nil &&
 			!line.words.only(totalWords+" price line item order final grand") {
-			t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or its quantity times %s?", t.Table.Name, line.name, price.name),
-				"items.total="+line.name, "items.price="+price.name)
+			t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or its quantity times %s or %[2]s?", t.Table.Name, line.name,
+				price.name), "items.total="+line.name, "items.price="+price.name, "items.price="+line.name)
 		}
 	} else {
 		t.checkPrices()
@@ -435,7 +444,7 @@ func (t *table) askAmong(chosen *candidate, all []*candidate, field string) {
 }
 
 func (t *table) askColumn(text string, choices ...string) {
-	t.questions = append(t.questions, Question{"column", text, choices})
+	t.questions = append(t.questions, Question{"column", text + t.sums(choices), choices})
 }
 
 func (t *table) assume(text string) {

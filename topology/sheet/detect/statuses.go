@@ -29,8 +29,12 @@ var steps = map[event.Type][]string{
 	event.ShipmentReturned:   {join.Dispatched, join.Returned},
 }
 
-func isYes(value string) bool { return in(strings.ToLower(value), "yes y true t 1 ja x") }
-func isNo(value string) bool  { return in(strings.ToLower(value), "no n false f 0 nein") }
+func isYes(value string) bool {
+	return in(strings.ToLower(value), "yes y true t 1 1.0 ja x si sí sim s oui ya evet tak да 是")
+}
+func isNo(value string) bool {
+	return in(strings.ToLower(value), "no n false f 0 0.0 nein não nao non nee tidak hayır nie нет 否")
+}
 
 // isStatus reports whether most of the column's values are known statuses.
 func (c *column) isStatus(stream string) bool {
@@ -56,6 +60,11 @@ func (t *table) isNamedStatus(c *column) bool {
 // user has named the status, only that of the payment is read beside it.
 func (t *table) statusStream(c *column) string {
 	given, isGiven := t.given[statusField]
+	if isGiven && t.namesMark() { // readMarks reads it, beside the statuses
+		if isGiven = false; c.name == given {
+			return ""
+		}
+	}
 	switch w := c.words; {
 	case isGiven && given != c.name && (given == "" || !w.has("payment financial pay paid")):
 		return ""
@@ -206,7 +215,8 @@ func (t *table) explainStatus(m join.Mapping) {
 // cells of other columns, such as the time of delivery, are empty.
 func (t *table) statusScore(c *column) (score float64) {
 	if t.isTaken(c) || len(c.values) < 2 || len(c.values) > 15 || c.filled*10 < t.Rows*9 || c.numbers.isUsual() ||
-		c.isTime() || t.Mappings[0].Where[c.name] != nil {
+		c.isTime() || t.Mappings[0].Where[c.name] != nil ||
+		c.words.has("name item product shift device") && !c.words.has("status") {
 		return 0
 	}
 	if c.words.has("status") || c.isStatus("order") {

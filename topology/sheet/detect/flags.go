@@ -1,0 +1,190 @@
+package detect
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/sheet/join"
+)
+
+// Words that mark a row as something other than a sale.
+const (
+	returnMarks = "return returns returned refund refunded"
+	cancelMarks = "cancel cancelled canceled cancellation void voided"
+	unrealMarks = "deleted test draft"
+	markFillers = "is was order invoice sale sales receipt transaction flag yn"
+)
+
+// markOf returns the list of marks that one of the words is in, or "".
+func markOf(w words) string {
+	if w.has("credit") && w.has("note memo") {
+		return returnMarks
+	}
+	for _, marks := range []string{returnMarks, cancelMarks, unrealMarks} {
+		if w.has(marks) {
+			return marks
+		}
+	}
+	return ""
+}
+
+// isYesNo reports whether the column has values, and all are yes or no.
+func (c *column) isYesNo() bool {
+	return c != nil && c.filled > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.values)), func(v string) bool {
+		return !isYes(v) && !isNo(v)
+	})
+}
+
+// marked returns the values with which a column marks rows as something other than sales, and the list of marks.
+func (c *column) marked() (values []string, marks string) {
+	isFlag := c.isYesNo()
+	if len(c.values) > 15 || c.words.has("reason policy eligible allowed can customer user product picking") {
+		return nil, ""
+	}
+	for _, value := range slices.Sorted(maps.Keys(c.values)) {
+		w := wordsOf(value)
+		if isFlag && isYes(value) {
+			w = c.words
+		} else if !w.only(markOf(w) + " credit note memo " + markFillers) {
+			continue
+		}
+		if own := markOf(w); own != "" && own == cmp.Or(marks, own) {
+			values, marks = append(values, value), own
+		}
+	}
+	return values, marks
+}
+
+// namesMark reports whether the user has named, as the status, a column that only marks some rows.
+func (t *table) namesMark() bool {
+	c := t.column(t.given[statusField])
+	if c == nil || c.name == "" {
+		return false
+	}
+	values, _ := c.marked()
+	return markOf(c.words) != "" && (c.isYesNo() || values != nil) ||
+		values != nil && !t.isNamedStatus(c) && !c.isStatus("order")
+}
+
+// readMarks handles the unread columns that mark rows as returns, as cancelled or as not real. It reads those whose
+// meaning is plain or that the user has named, and puts the rows of the others in doubt.
+func (t *table) readMarks(tables []*table) {
+	given, isGiven := t.given[statusField]
+	for _, c := range t.columns {
+		values, marks := c.marked()
+		if values == nil || slices.ContainsFunc(t.Mappings, func(m join.Mapping) bool {
+			return slices.Contains(m.Reads(t.Table.Header), c.name)
+		}) {
+			continue
+		}
+		rows := slices.DeleteFunc(slices.Clone(t.sample), func(row []string) bool {
+			return !slices.Contains(values, c.of(row))
+		})
+		isPlain := c.isYesNo() && c.words.only(marks+" credit note memo "+markFillers) &&
+			(marks != returnMarks || c.words.has("is credit returns")) &&
+			len(rows) < len(t.sample)
+		switch {
+		case marks == returnMarks && share(rows, func(row []string) bool { return t.valueOf(row) < 0 }) == 1:
+		case c.name == given, isPlain && !(isGiven && given == ""):
+			t.applyMark(c, values, marks)
+		case isGiven || t.kind != join.Orders || marks == returnMarks && has(tables, join.Refunds) || t.areUndone(rows):
+		default:
+			t.doubtMark(c, values, rows)
+		}
+	}
+}
+
+// valueOf returns a row's amount, before any discount.
+func (t *table) valueOf(row []string) float64 {
+	m := t.Mappings[0]
+	if c := t.column(cmp.Or(m.Columns["items.total"], m.Columns["total"])); c != nil {
+		return c.number(row)
+	}
+	return t.quantity(row) * t.column(m.Columns["items.price"]).number(row)
+}
+
+// areUndone reports whether the columns that are read already say that these rows were cancelled, returned or refunded.
+func (t *table) areUndone(rows [][]string) bool {
+	m := t.Mappings[0]
+	return share(rows, func(row []string) bool {
+		for name := range m.Statuses {
+			if markOf(wordsOf(t.column(name).of(row))) != "" || markOf(wordsOf(name)) != "" && isYes(t.column(name).of(row)) {
+				return true
+			}
+		}
+		return t.money.refunded.number(row) != 0 ||
+			t.fields["cancelled_at"].of(row)+t.fields["returned_at"].of(row)+t.fields["refunded_at"].of(row) != ""
+	}) > 0.9
+}
+
+// applyMark makes the marked rows refunds, cancels their orders, or skips them.
+func (t *table) applyMark(c *column, values []string, marks string) {
+	sales, where := t.Mappings[0], map[string][]string{c.name: values}
+	subject := "a row whose " + c.name + " is " + quote(values[0])
+	var later []string // what became of a row that is a sale all the same
+	switch w := append(wordsOf(values[0]), c.words...); {
+	case marks == cancelMarks:
+		later = steps[event.OrderCancelled]
+	case w.has("returned returns"):
+		later = steps[event.ShipmentReturned]
+	case w.has("refunded"):
+		later = steps[event.PaymentRefunded]
+	}
+	if later != nil {
+		if t.kind == join.Orders {
+			t.listValues(c, values, slices.Clone(later))
+			t.assume(subject + " is a sale that was " + later[len(later)-1])
+		}
+		return
+	}
+	for i, m := range t.Mappings {
+		t.Mappings[i].Except = maps.Clone(where)
+		maps.Copy(t.Mappings[i].Except, m.Except)
+	}
+	marked := join.Mapping{Rows: join.Ignored, Where: where, Reason: "its " + c.name + " says that it isn't a sale"}
+	if marks == returnMarks && t.kind == join.Orders && amountOf(sales)+sales.Columns["items.price"] != "" {
+		maps.Copy(where, sales.Where)
+		marked = refundsOf(sales, where)
+		if marked.Except == nil {
+			marked.Except = sales.Except
+		} else {
+			maps.Copy(marked.Except, sales.Except)
+		}
+		t.assume(subject + " is a refund, and no sale")
+	}
+	t.Mappings = append(t.Mappings, marked)
+}
+
+// listValues adds a column to the statuses of the sales. The marked values get the steps, or stay unlisted without any.
+func (t *table) listValues(c *column, marked, later []string) {
+	byValue := map[string][]string{}
+	for value := range c.values {
+		if isMarked := slices.Contains(marked, value); !isMarked && !hasKey(byValue, value) {
+			byValue[value] = []string{}
+		} else if isMarked && later != nil && !hasKey(byValue, value) {
+			byValue[value] = later
+		}
+	}
+	t.Mappings[0].Statuses[c.name] = byValue
+}
+
+// doubtMark leaves the marked values unlisted, so that join reports their rows as in doubt.
+func (t *table) doubtMark(c *column, values []string, rows [][]string) {
+	sum := 0.0
+	for _, row := range rows {
+		sum += t.valueOf(row)
+	}
+	other := ""
+	for _, name := range slices.Sorted(maps.Keys(t.Mappings[0].Statuses)) {
+		if t.isNamedStatus(t.column(name)) {
+			other = name
+		}
+	}
+	t.listValues(c, values, nil)
+	t.assume(fmt.Sprintf("%d of %d rows, worth %.2f, count as sales although their %s is %q. To read that: "+
+		"--column %q. To ignore it: --column %q", len(rows), len(t.sample), sum, c.name, values[0],
+		statusField+"="+c.name, statusField+"="+other))
+}
