@@ -216,7 +216,7 @@ func (t *table) explainStatus(m join.Mapping) {
 func (t *table) statusScore(c *column) (score float64) {
 	if t.isTaken(c) || len(c.values) < 2 || len(c.values) > 15 || c.filled*10 < t.Rows*9 || c.numbers.isUsual() ||
 		c.isTime() || t.Mappings[0].Where[c.name] != nil ||
-		c.words.has("name item product shift device") && !c.words.has("status") {
+		(c.words.has("name item product") || strings.ContainsAny(c.first, "0123456789")) && !c.words.has("status") {
 		return 0
 	}
 	if c.words.has("status") || c.isStatus("order") {
