@@ -59,6 +59,9 @@ func TestExportsAddUp(t *testing.T) {
 		"shopify.csv":                          "5 orders, CAD 27900 23500 700",
 		"shopify.csv shopify-transactions.csv": "5 orders, CAD 27900 23500 700",
 		"shopify.outstanding.csv":              "3 orders, USD 6100 4100 0",
+		"shopify.unusual.csv":                  "2 orders, USD 5900 3900 3100",
+		"woocommerce.few.csv":                  "3 orders, GBP 8700 8000 0",
+		"amazon-transaction-view.csv":          "2 orders, INR 72100 72100 10800",
 		"shopify.rounded.csv":                  "2 orders, USD 3000 3000 1000",
 		"shopify.csv stripe.shopify.csv":       "5 orders, CAD 27900 23500 700",
 		"woocommerce.csv":                      "4 orders, EUR 11500 6500 1250",
@@ -134,6 +137,15 @@ func TestNotesSayWhatWouldCountAgain(t *testing.T) {
 		"stripe.old.csv": true, "stripe-balance.csv": true, "stripe-balance.itemized.csv": false} {
 		if _, notes := read(t, file); strings.Contains(notes, "would count again") != want {
 			t.Errorf("%s has these notes:\n%s", file, notes)
+		}
+	}
+}
+
+func TestNotesNameMoneyThatIsUnclear(t *testing.T) {
+	for file, want := range map[string]string{"shopify.outstanding.csv": "negative Outstanding Balance",
+		"shopify.unusual.csv": "aren't marked as paid", "amazon-transaction-view.csv": "Deferred payments"} {
+		if _, notes := read(t, file); !strings.Contains(notes, want) {
+			t.Errorf("%s has no note with %q:\n%s", file, want, notes)
 		}
 	}
 }

@@ -87,6 +87,7 @@
   derived:
     payment state: [{value: paid}]
     amount refunded: [{except: {Refund Amount: ["", "0", "0.00", "0,00"]}, of: [Refund Amount]}]
+    other currency: [{except: {Currency: [""]}, call: unless_equal, of: [Listing Currency, Currency]}]
   mappings:
     - rows: payments
       columns:
@@ -105,6 +106,9 @@
   notes:
     - text: Amounts are what buyers paid, with the tax that Etsy collects (Listing Amount). Refunds have no date, and
         count on the day of the order.
+    - except: {amount refunded: [""], other currency: [""]}
+      text: Some refunded orders are in another currency than the payment account. The file doesn't say which of the two
+        Refund Amount is in; it counts in the order's.
 
 - name: etsy-statement
   title: Etsy's monthly statement

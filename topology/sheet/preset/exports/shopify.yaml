@@ -20,13 +20,14 @@
         of: [Refunded Amount]}
       - {where: {Financial Status: [paid, refunded, partially_refunded]}, of: [Total]}
       - {where: {Financial Status: [partially_paid]}, except: {amount owed: [""]}, of: [Total]}
+      # Whatever the status says, what was refunded had been captured.
+      - {except: {Refunded Amount: *zero}, of: [Refunded Amount]}
     amount owed:
       - {where: {Outstanding Balance: ["-*"]}}
-      - {where: {Financial Status: [partially_paid, partially_refunded]}, except: {Outstanding Balance: *zero},
-        of: [Outstanding Balance]}
+      - {where: {Financial Status: [partially_paid]}, except: {Outstanding Balance: *zero}, of: [Outstanding Balance]}
       # An order that an app created as paid has no transaction, so all of it is outstanding.
-      - {where: {Financial Status: [paid]}, except: {Outstanding Balance: *zero}, call: unless_equal,
-        of: [Outstanding Balance, Total]}
+      - {where: {Financial Status: [paid, partially_refunded]}, except: {Outstanding Balance: *zero},
+        call: unless_equal, of: [Outstanding Balance, Total]}
     amount refunded: [{except: {Refunded Amount: *zero}, of: [Refunded Amount]}]
     gateway:
       - {where: {Payment Method: ["Cash + *", "* + Cash + *"]}, value: cash}
@@ -103,7 +104,13 @@
       text: The export doesn't say when an order was refunded, so refunds count on the day of the order.
     - where: {Financial Status: [partially_paid], amount paid: [""]}
       text: Some orders are partly paid, but the export doesn't say how much. They count as unpaid.
-    - where: {Financial Status: [paid]}
+    - where: {Outstanding Balance: ["-*"]}
+      text: Some orders have a negative Outstanding Balance, because the customer overpaid or an item was removed. They
+        count as captured for no more than their Total.
+    - where: {Financial Status: [authorized, pending, voided, expired]}
+      except: {amount refunded: [""]}
+      text: Some orders have a refund, but aren't marked as paid. They count as captured for what was refunded.
+    - where: {Financial Status: [paid, partially_refunded]}
       except: {amount owed: [""]}
       text: Some orders are marked as paid, but have an Outstanding Balance. That part doesn't count as captured.
     - where: {Financial Status: [paid], amount owed: [""]}

@@ -5,7 +5,9 @@
     refunded_total, wt_import_key, line_item_1, Product Item 1 Quantity, coupon_items, shipping_items,
     refund_items, download_permissions, payment_method_title, billing_address_1, customer_user,
     Order Total Amount, Order Subtotal Amount, Order Shipping Amount, Order Refund Amount, Order Total Tax Amount,
-    Cart Discount Amount, Email (Billing), First Name (Billing), Country Code (Billing), Quantity (- Refund)]
+    Cart Discount Amount, Email (Billing), First Name (Billing), Country Code (Billing), Quantity (- Refund),
+    Order Total Amount, Order Number, Order Status, Last Name (Billing), Phone (Billing), City (Billing),
+    City (Shipping)]
   at_least: 4
   never: [billing_period, subscription_status]
   needs: [order_number | order_id, order_date, order_total | item_price, status]
@@ -16,7 +18,7 @@
     paid_date: [Paid Date, date_paid]
     completed_date: [Completed Date, date_completed]
     status: [order_status, Order Status]
-    order_total: [Order Total Amount, total]
+    order_total: [Order Total Amount, Order Total, total]
     refunded_total: [Order Refund Amount]
     shipping_total: [Order Shipping Amount]
     tax_total: [Order Total Tax Amount]
@@ -133,6 +135,11 @@
     - where: {refund time: [""]}
       except: {amount refunded: [""]}
       text: The export doesn't say when an order was refunded, so refunds count on the day of the order.
+    - where: {amount refunded: [""]}
+      except: {refunds so far: *zero}
+      text: Some orders are refunded, but have no payment date. Neither a payment nor the refund counts.
+    - where: {amount refunded: [""], payment state: [""], status: [refunded, wc-refunded], refunds so far: *zero}
+      text: Some orders have the status refunded, but no payment date and no refunded amount. They count as unpaid.
     - lacks: paid_date
       text: &unpaid The export doesn't say whether an order was paid. Completed and refunded orders count as paid, and
         so do processing ones, unless the export shows that they are cash on delivery.
