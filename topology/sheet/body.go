@@ -50,6 +50,8 @@ func (b *body) next() (Row, error) {
 		row.Skipped = "totals row"
 	case b.isRemark(all) && (isComment(all[0]) || b.isAtEnd()):
 		row.Skipped = "footer"
+	case b.isStrict && len(all) != len(b.names):
+		return Row{Line: row.Line, Err: errors.New("a spreadsheet has damaged this row; export the file again")}, nil
 	case b.isTooWide(all):
 		return Row{Line: row.Line, Err: fmt.Errorf("CSV row has %d cells but the header has %d; "+
 			"quote cells that contain %q", len(all), len(b.names), b.delimiter)}, nil

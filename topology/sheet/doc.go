@@ -5,6 +5,7 @@
 //	decode.go    decompresses, and names the formats that can't be read
 //	encoding.go  tells UTF-8 from Windows-1252
 //	csv.go       splits text into rows of cells
+//	unwrap.go    undoes the quoting of a spreadsheet that took whole lines for cells
 //	archive.go   checks that a zip archive is a sound workbook within the limits
 //	workbook.go  reads the sheets of a workbook as rows of cells
 //	header.go    finds the header and the delimiter

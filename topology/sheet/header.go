@@ -22,6 +22,7 @@ type layout struct {
 	named     []int    // indexes of the names that aren't empty
 	delimiter byte     // 0 in a workbook
 	hasSpaces bool     // a space may follow a comma that separates cells
+	isStrict  bool     // a row with too few cells is damaged
 }
 
 // shape summarizes a row, to distinguish a header from titles and data.

@@ -84,12 +84,13 @@ func Open(ctx context.Context, path, name string) ([]*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	var o Options
 	start := func() (*Table, *splitter, error) {
 		file, err := os.Open(path)
 		if err != nil {
 			return nil, nil, err
 		}
-		t, s, err := startCSV(file, Options{}, found)
+		t, s, err := startCSV(file, o, found)
 		if err != nil {
 			file.Close()
 			return nil, nil, err
@@ -101,7 +102,15 @@ func Open(ctx context.Context, path, name string) ([]*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.close()
+	o.unwraps = s.newline == '\n' && t.layout.isWrapped(s.data)
+	if s.close(); o.unwraps {
+		if t, s, err = start(); err != nil {
+			return nil, err
+		}
+		s.close()
+		t.layout.isStrict = true
+		t.Notes = append(t.Notes, "a spreadsheet has saved whole lines as cells; they are read as they were before")
+	}
 	t.Name = name
 	t.open = func(context.Context) (source, error) {
 		_, s, err := start()
@@ -121,6 +130,8 @@ type Options struct {
 	Known func(name string) bool
 	// RowBytes limits the size of a row. The default is 1 MB.
 	RowBytes int
+
+	unwraps bool // see unwrap.go
 }
 
 // Read is like Open for input that can be read only once, such as a pipe. It doesn't wait for more input than it needs
@@ -143,6 +154,9 @@ func startCSV(src io.Reader, o Options, e encoding) (*Table, *splitter, error) {
 	text, closed, err := Decode(src, LocalWindow)
 	if err != nil {
 		return nil, nil, err
+	}
+	if o.unwraps {
+		text = newUnwrapper(text)
 	}
 	s := &splitter{src: text, closed: closed, line: 1, limit: cmp.Or(o.RowBytes, maxRowBytes), encoding: e,
 		isStream: e == undecided}

@@ -88,6 +88,9 @@ func (in *reader) readCell(r *row, f form, field, label, cell string) {
 // complain records that a cell is unreadable. That loses the row only if the row can't be counted without the cell.
 func (in *reader) complain(r *row, f form, field, label, problem, cell string) {
 	what := remark{outcome: Noted, text: label + " " + problem, fix: fixes[problem], example: cell}
+	if problem == notTime || problem == notNumber || problem == notCurrency {
+		r.unreadable = append(r.unreadable, f)
+	}
 	switch {
 	case field == "order_id" && in.has("order_key"):
 		what.outcome = Doubted // rows still join, but webhooks will name the order differently
@@ -257,4 +260,10 @@ func (in *reader) convertMinorUnits(r *row) {
 			r.values[i].text = major.Trim(0).String()
 		}
 	}
+}
+
+// isMisaligned reports whether so many cells of a row are unreadable that its values must be in the wrong columns. A
+// wrong date order or decimal mark spoils only one kind of cell.
+func (r *row) isMisaligned() bool {
+	return len(r.unreadable) >= 3 && slices.Contains(r.unreadable, formTime) && slices.Contains(r.unreadable, formMoney)
 }

@@ -103,7 +103,7 @@ func (c *collector) readTable(ctx context.Context, s *source) error {
 		}
 		switch number := s.account.addRow(r.Line); {
 		case r.Err != nil:
-			s.account.settle(number, &remark{outcome: Refused, text: r.Err.Error()})
+			s.account.settleBroken(number, remark{outcome: Refused, text: r.Err.Error()})
 		case r.Skipped != "":
 			s.account.settle(number, &remark{outcome: Skipped, text: r.Skipped})
 		default:
@@ -119,7 +119,7 @@ func (c *collector) readTable(ctx context.Context, s *source) error {
 			}
 		}
 	}
-	return nil
+	return s.account.checkBroken()
 }
 
 // readRow gives a row to each mapping that selects it.
@@ -137,8 +137,16 @@ func (c *collector) readRow(s *source, number int, cells []string) {
 		}
 		isSelected = true
 		whole := in.read(number, cells)
+		if whole.isMisaligned() {
+			s.account.settleBroken(number, misaligned)
+			return
+		}
 		if c.subOrders.hold(whole, cells) {
 			continue
+		}
+		if key := whole.text("order_key", "order_id"); key != "" && whole.isIgnoredOrder() {
+			c.packed = c.pack(c.packed[:0], whole)
+			c.sorted.add([]byte(key), c.packed) // for withoutIgnored
 		}
 		for _, r := range in.split(whole, cells) {
 			c.take(r, cells)

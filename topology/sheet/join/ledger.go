@@ -2,6 +2,8 @@ package join
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +14,7 @@ const (
 	maxReasons = 100 // of a table and an outcome; some reasons quote a cell
 	maxExample = 60  // bytes
 	fewRows    = 3   // so many rows with odd dates, or 1% of a table, are slips and cast no doubt on the others
+	fewBroken  = 4   // so many broken rows, or 10% of a table, are refused alone
 )
 
 // table keeps account of the rows of one table. Several mappings may read a row, but it has only one outcome.
@@ -25,6 +28,9 @@ type table struct {
 	known   map[remark]int32 // positions in reasons
 	counts  map[Outcome]int
 	noted   map[int32]int // the row that each reason was last noted for
+
+	broken      int    // rows that can't be split into cells, or whose cells are in the wrong columns
+	firstBroken string // the line and the cause
 }
 
 // entry is what became of a row.
@@ -73,7 +79,13 @@ func (t *table) reasonFor(r remark, number int) int32 {
 	return at
 }
 
+var emailAddress = regexp.MustCompile(`[^\s,;"<>@]+@[^\s,;"<>@]+`)
+
+// shorten prepares a cell for a message. It hides email addresses, which any cell of a broken row may hold.
 func shorten(text string) string {
+	if strings.Contains(text, "@") {
+		text = emailAddress.ReplaceAllLiteralString(text, "[email]")
+	}
 	if len(text) > maxExample {
 		return strings.ToValidUTF8(text[:maxExample], "") + "…"
 	}
@@ -90,6 +102,23 @@ func (t *table) settle(number int, verdict *remark) {
 	case verdict.outcome == Refused || e.reason == undecided:
 		e.reason = t.reasonFor(*verdict, number)
 	}
+}
+
+// settleBroken refuses a row whose cells can't be trusted.
+func (t *table) settleBroken(number int, why remark) {
+	if t.broken++; t.broken == 1 {
+		t.firstBroken = fmt.Sprintf("line %d: %s", t.entries[number].line, why.text)
+	}
+	t.settle(number, &why)
+}
+
+// checkBroken returns an error if so many rows are broken that the others can't be trusted either.
+func (t *table) checkBroken() error {
+	if t.broken <= max(fewBroken, len(t.entries)/10) {
+		return nil
+	}
+	return fmt.Errorf("%d of %d rows are broken, so none is imported (%s). Export the file again, and import it "+
+		"without saving it in a spreadsheet", t.broken, len(t.entries), t.firstBroken)
 }
 
 // note counts the notes of a row. Of a row that is left out, only doubts count, since they may be the cause.

@@ -80,6 +80,24 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 	return o
 }
 
+func (r *row) isIgnoredOrder() bool {
+	return r.steps&ignored != 0 && r.in.kind == Orders && r.has("total")
+}
+
+// withoutIgnored drops the rows of an order whose status is ignored, and returns the rest. An export may have the status
+// only in the row with the total. The order stays if another row has a total too, as a later state of a draft does.
+func withoutIgnored(rows []*row) []*row {
+	if !slices.ContainsFunc(rows, (*row).isIgnoredOrder) {
+		return rows
+	}
+	own := filter(rows, func(r *row) bool { return r.in.kind == Orders || r.in.kind == Lines })
+	if slices.ContainsFunc(own, func(r *row) bool { return r.has("total") && !r.isIgnoredOrder() }) {
+		own = filter(own, (*row).isIgnoredOrder)
+	}
+	dropAll(own, ofIgnored)
+	return filter(rows, (*row).isUsed)
+}
+
 // isCancelled reports whether the order is cancelled, with all of its lines. An order that is made of its payments is
 // cancelled if one of them says so and none was captured.
 func (o *order) isCancelled(payments []*row) bool {

@@ -34,6 +34,8 @@ var (
 		fix: "If the rows are parts of one refund, name the column that tells them apart: --column items.id=NAME"}
 	otherOrder = remark{outcome: Refused, text: "another file has an order with this id, but of another day or customer",
 		fix: editMapping + `tell the files' orders apart with a prefix, as in order_id: "2024-{Order}".`}
+	misaligned = remark{outcome: Refused, text: "several dates and amounts are unreadable, as if its cells had moved",
+		fix: "Export the file again, and import it without saving it in a spreadsheet."}
 	noParent = remark{outcome: Refused, text: "it is a marketplace's sub-order, and its parent order isn't in the files",
 		fix: "Export the parent orders too. For one vendor's sales, leave out the columns parent_id and created_via."}
 
@@ -76,6 +78,7 @@ var (
 	creditPaid   = remark{outcome: Skipped, text: "a table of payments or refunds has the same refund"}
 	linesCovered = remark{outcome: Skipped, text: "another table has the order's lines in more detail"}
 	inParent     = remark{outcome: Skipped, text: "it is a marketplace's sub-order, and its parent order has the money"}
+	ofIgnored    = remark{outcome: Skipped, text: "it belongs to an order that is skipped, such as a test or a draft"}
 	notShipped   = remark{outcome: Skipped, text: "the parcel has not left yet"}
 	withoutID    = remark{outcome: Skipped, text: "it has no id to look it up by"}
 	zeroRefund   = remark{outcome: Skipped, text: "it is a return or refund of no money"}

@@ -21,6 +21,8 @@ type row struct {
 	values []value // only the fields that are set
 	digest uint32  // of all cells of an order's row, read or not
 
+	unreadable []form // of its cells that aren't the time, number or currency that they should be
+
 	siblings  *siblings // nil until they are needed
 	isCredit  bool      // it is in a table of orders or lines, but gives money back
 	isTold    bool      // one of its steps has become a fact

@@ -92,7 +92,7 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 		if isTooLong {
 			dropAll(rows, tooManyRows.about(strings.TrimPrefix(key, unnamed)))
 		} else {
-			for id, rows := range ordersIn(key, rows) {
+			for id, rows := range ordersIn(key, withoutIgnored(rows)) {
 				r.add(joinOrder(id, rows, customer))
 			}
 		}
