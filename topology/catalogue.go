@@ -33,6 +33,10 @@ const (
 	Panels         = "weir-panels"          // the book of the team's panels, compacted
 	Incidents      = "weir-incidents"       // incidents, decisions and marks by id, compacted
 	IncidentEvents = "weir-incident-events" // view server → whoever wants them: CloudEvents in JSON, key = incident id
+
+	Assessments = "weir-assessments" // assessment.Record in JSON, key = order id and assessment id; exists if needed
+	Lists       = "weir-lists"       // list entries, compacted; exists if needed
+	Holds       = "weir-holds"       // verdicts that were delivered to the shop, by order, compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.
