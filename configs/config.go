@@ -67,6 +67,7 @@ type Config struct {
 	Metrics   Metrics   `yaml:"metrics"`
 	Rules     Rules     `yaml:"rules"`
 	Monitors  Monitors  `yaml:"monitors"`
+	Decide    Decide    `yaml:"decide"`
 
 	Webhooks  []webhook.Receiver `yaml:"webhooks"`
 	Providers Providers          `yaml:"providers"`

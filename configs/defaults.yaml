@@ -107,6 +107,19 @@ monitors:
   least: 15%                    # smaller drops aren't incidents
   interval: 10s                 # between checks
 
+# Answers before a payment: POST /v1/decide.
+decide:
+  mode: enforce                 # observe: approve everything, and record what weir would have done
+  thresholds:                   # of the combined score; 0: off
+    review: 50
+    challenge: 70
+    block: 0
+  fallback: approve             # if weir can't check everything
+  timeout: 50ms
+  max_staleness: 30s
+  remember: 1h
+  retention: 30d
+
 # Webhook receivers, which get alerts in addition to the alerts topic:
 #   webhooks: [{name: desk, url: "https://desk.example.com/alerts", format: cloudevents, events: [opened], secret_file: /run/secrets/desk}]
 webhooks: []

@@ -171,6 +171,18 @@ var keys = []Key{
 	{Path: "monitors.interval",
 		Help: "time between checks for incidents; below 10s, the start of an import can look like an incident"},
 
+	{Path: "decide.mode", OneOf: []string{"enforce", "observe"},
+		Help: "whether answers and verdicts take effect; observe approves everything, and records the real action"},
+	{Path: "decide.thresholds.review", Help: "combined score from which an order is held for review (0: never)"},
+	{Path: "decide.thresholds.challenge", Help: "combined score from which a payment is challenged (0: never)"},
+	{Path: "decide.thresholds.block", Help: "combined score from which a payment is blocked (0: never)"},
+	{Path: "decide.fallback", OneOf: []string{"approve", "review", "challenge", "block"},
+		Help: "weakest action to answer with if weir can't check everything"},
+	{Path: "decide.timeout", Help: "time after which a request gets the fallback"},
+	{Path: "decide.max_staleness", Help: "how far the tables may be behind before requests get the fallback"},
+	{Path: "decide.remember", Help: "how long a request counts in rules if its event doesn't arrive"},
+	{Path: "decide.retention", Help: "how long recorded answers are kept; applied when their topic is created"},
+
 	{Path: "webhooks",
 		Help: "webhook receivers for alerts and incidents: [{name, url or url_file, format, events, min_severity, " +
 			"rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, skip_older}]"},

@@ -34,7 +34,7 @@ func (l *Loaded) Validate() error {
 	for _, k := range keys {
 		fail(k.Path, k.checkOneOf(field(&l.Config, k.Path)))
 	}
-	for _, c := range l.checks() {
+	for _, c := range append(l.checks(), l.Decide.checks()...) {
 		if !c.ok {
 			fail(c.path, fmt.Errorf("%s %s", shown(format(field(&l.Config, c.path))), c.says))
 		}

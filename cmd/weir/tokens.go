@@ -41,7 +41,7 @@ this name.`),
 	create.Flags().StringVar(&flags.expires, "expires", "90d", "lifetime of the token, such as 12h or 90d, or never")
 	create.Flags().StringVar(&flags.file, "file", "",
 		"write the secret to this file instead of printing it; does nothing if the file already has a valid token")
-	offerChoices(create, create.Flags().Lookup("role"), access.RoleNames())
+	offerChoices(create, create.Flags().Lookup("role"), access.TokenRoleNames())
 	revoke := below(sys, "tokens", "revoke ID", &cobra.Command{
 		Short: "Revoke a token",
 		Long: `Revokes a token. All view servers reject it within a second, and close its live connections within

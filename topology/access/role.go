@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Role determines what a user may do. Each role includes the permissions of the lower ones.
+// Role determines what a user may do. Each role includes the permissions of the lower ones. Compare roles with
+// Includes, never as numbers.
 type Role uint8
 
 // The roles, from lowest to highest.
@@ -20,10 +21,26 @@ const (
 	Admin               // can also change rules, metrics and tokens
 )
 
-var roleNames = []string{"anyone", "viewer", "analyst", "admin"}
+// Checkout is the role of a shop's checkout, and is only given to tokens. It ranks below Viewer: it can ask for answers
+// and verdicts and send events, but can't read anything else.
+const Checkout Role = 4
 
-// RoleNames returns the names of the assignable roles, lowest first.
-func RoleNames() []string { return slices.Clone(roleNames[Viewer:]) }
+var (
+	roleNames = []string{"anyone", "viewer", "analyst", "admin", "checkout"}
+	byRank    = []Role{Anyone, Checkout, Viewer, Analyst, Admin}
+)
+
+// Includes reports whether r ranks at least as high as other. It is false if either role is unknown.
+func (r Role) Includes(other Role) bool {
+	needed := slices.Index(byRank, other)
+	return needed >= 0 && slices.Index(byRank, r) >= needed
+}
+
+// RoleNames returns the names of the roles that people can have, lowest first.
+func RoleNames() []string { return slices.Clone(roleNames[Viewer : Admin+1]) }
+
+// TokenRoleNames returns the names of the roles that tokens can have.
+func TokenRoleNames() []string { return slices.Clone(roleNames[Viewer:]) }
 
 func (r Role) String() string {
 	if int(r) < len(roleNames) {
@@ -38,9 +55,9 @@ func ParseRole(text string) (Role, error) {
 		return Role(i), nil
 	}
 	if text == "" {
-		return Anyone, fmt.Errorf("missing role (roles: %s)", strings.Join(RoleNames(), ", "))
+		return Anyone, fmt.Errorf("missing role (roles: %s)", strings.Join(TokenRoleNames(), ", "))
 	}
-	return Anyone, fmt.Errorf("invalid role %q (roles: %s)", text, strings.Join(RoleNames(), ", "))
+	return Anyone, fmt.Errorf("invalid role %q (roles: %s)", text, strings.Join(TokenRoleNames(), ", "))
 }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -86,7 +103,7 @@ func (i Identity) May(minRole Role) error {
 		return nil
 	case !i.SignedIn():
 		return ErrSignIn
-	case i.Role < minRole:
+	case !i.Role.Includes(minRole):
 		return &RoleError{i, minRole}
 	}
 	return nil

@@ -35,8 +35,8 @@ func NewToken(name string, role Role, by string, expires, now time.Time) (t Toke
 	if err := checkName(name); err != nil {
 		return t, "", err
 	}
-	if role < Viewer || role > Admin {
-		return t, "", fmt.Errorf("missing role (roles: %s)", strings.Join(RoleNames(), ", "))
+	if !role.Includes(Checkout) {
+		return t, "", fmt.Errorf("missing role (roles: %s)", strings.Join(TokenRoleNames(), ", "))
 	}
 	if !expires.IsZero() && !expires.After(now) {
 		return t, "", errors.New("the expiry time is in the past; choose a later time")

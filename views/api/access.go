@@ -100,10 +100,10 @@ func (s *server) operationRoles(doc *huma.OpenAPI) {
 			if action := actionOf(method, op.OperationID, minRole); action != "" {
 				s.actions[method+" "+path] = action
 			}
-			if minRole > access.Anyone {
+			if minRole != access.Anyone {
 				op.Security = []map[string][]string{{"token": {}}, {"session": {}}}
 			}
-			if minRole > access.Anyone && s.SignIn == nil {
+			if minRole != access.Anyone && s.SignIn == nil {
 				op.Security = append(op.Security, map[string][]string{}) // an empty requirement makes sign-in optional
 			}
 		}

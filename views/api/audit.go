@@ -65,7 +65,7 @@ func actionOf(method, operation string, minRole access.Role) string {
 		return personalReads[operation]
 	case sessionActions[operation] != "":
 		return sessionActions[operation]
-	case method == http.MethodGet || minRole < access.Analyst || slices.Contains(unaudited, operation):
+	case method == http.MethodGet || !minRole.Includes(access.Analyst) || slices.Contains(unaudited, operation):
 		return ""
 	}
 	return operation
@@ -331,7 +331,7 @@ type AuditRecord struct {
 	Time    time.Time `json:"time"`
 	Actor   string    `json:"actor" doc:"name of the user; empty if not signed in"`
 	ActorID string    `json:"actor_id" doc:"permanent id of the user's identity provider account, if any"`
-	Role    string    `json:"role" enum:",viewer,analyst,admin" doc:"the user's role"`
+	Role    string    `json:"role" enum:",viewer,analyst,admin,checkout" doc:"the user's role"`
 	Action  string    `json:"action" doc:"view, search, export, sign-in, sign-out, or an operation id such as create-token"`
 	About   string    `json:"about" example:"customer:c-1"`
 	Detail  string    `json:"detail"`

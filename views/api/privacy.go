@@ -20,14 +20,14 @@ type Privacy struct {
 }
 
 // Hides reports whether personal data must be hidden from the given user.
-func (p *Privacy) Hides(who access.Identity) bool { return p != nil && who.Role < p.Least }
+func (p *Privacy) Hides(who access.Identity) bool { return p != nil && !who.Role.Includes(p.Least) }
 
 // unmasked returns the minimum role for a route whose responses can't be masked.
 func (p *Privacy) unmasked(minRole access.Role) access.Role {
-	if p == nil {
+	if p == nil || minRole.Includes(p.Least) {
 		return minRole
 	}
-	return max(minRole, p.Least)
+	return p.Least
 }
 
 // hides reports whether the response to the current request will be masked.

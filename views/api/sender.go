@@ -84,9 +84,10 @@ func readSecrets(file string, split func(string) []string, fix string) ([]string
 	return secrets, nil
 }
 
-// checkSender rejects events from other machines unless the request has an events token or comes from an admin.
+// checkSender rejects events from other machines unless the request has an events token or comes from a checkout or
+// an admin.
 func (s *server) checkSender(r *http.Request) error {
-	if IsLocal(r) || access.From(r.Context()).May(access.Admin) == nil {
+	if IsLocal(r) || speaksForShop(access.From(r.Context())) {
 		return nil
 	}
 	tokens, err := s.EventTokens.Tokens()
@@ -107,6 +108,11 @@ func (s *server) checkSender(r *http.Request) error {
 		return nil
 	}
 	return unauthorized(`Bearer error="invalid_token"`, "invalid token; it must be listed in serve.events_token_file")
+}
+
+// speaksForShop reports whether a signed-in user may report what happens in the shop.
+func speaksForShop(who access.Identity) bool {
+	return who.Role == access.Checkout || who.May(access.Admin) == nil
 }
 
 // IsAmong reports whether the given string equals one of the secrets. Each comparison takes constant time.

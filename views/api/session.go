@@ -18,7 +18,7 @@ type Session struct {
 	Exposed  bool       `json:"exposed" doc:"sign-in is disabled even though other machines can reach the server"`
 	SignedIn bool       `json:"signed_in"`
 	Name     string     `json:"name" doc:"recorded as the author of changes; empty if not signed in"`
-	Role     string     `json:"role" enum:",viewer,analyst,admin" doc:"empty if not signed in"`
+	Role     string     `json:"role" enum:",viewer,analyst,admin,checkout" doc:"empty if not signed in"`
 	Ends     *time.Time `json:"ends" doc:"when the session expires; null if it doesn't, or if not signed in"`
 	Person   string     `json:"person" doc:"permanent id of the identity provider account, if any"`
 	Provider bool       `json:"provider" doc:"users can sign in with OpenID Connect at /signin/start"`

@@ -24,7 +24,7 @@ type TokenBook interface {
 type TokenInfo struct {
 	ID      string     `json:"id"`
 	Name    string     `json:"name" doc:"recorded as the author of changes made with the token"`
-	Role    string     `json:"role" enum:"viewer,analyst,admin"`
+	Role    string     `json:"role" enum:"viewer,analyst,admin,checkout"`
 	Created time.Time  `json:"created"`
 	By      string     `json:"by" doc:"who created it"`
 	Expires *time.Time `json:"expires" doc:"null if the token never expires"`
@@ -79,7 +79,7 @@ func (s *server) listTokens(context.Context, *struct{}) (*tokensOutput, error) {
 type createTokenInput struct {
 	Body struct {
 		Name    string     `json:"name" minLength:"1" maxLength:"100" doc:"name of the program or person that will use it"`
-		Role    string     `json:"role" enum:"viewer,analyst,admin"`
+		Role    string     `json:"role" enum:"viewer,analyst,admin,checkout"`
 		Expires *time.Time `json:"expires,omitempty" doc:"null if the token never expires"`
 	}
 }

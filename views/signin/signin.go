@@ -237,6 +237,9 @@ func (s *Service) identifyFromFile(token string) (access.Identity, error) {
 // the token ends the session.
 func (s *Service) Begin(token string) (access.Identity, *http.Cookie, error) {
 	who, err := s.IdentifyToken(token)
+	if err == nil {
+		err = who.May(access.Viewer) // a checkout's token isn't for browsers
+	}
 	if err != nil {
 		return who, nil, err
 	}
