@@ -129,3 +129,5 @@ func (c clause) of(kind string) (units []*expr) {
 	}
 	return units
 }
+
+func (c clause) usesFeatures() bool { return len(c.kinds()) > 0 }

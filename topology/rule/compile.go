@@ -11,6 +11,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/window"
 )
@@ -45,6 +46,7 @@ func Compile(d *Document) (*Set, error) {
 		return nil, b.problems
 	}
 	c.finish()
+	c.findSubjects()
 	s.attributes, s.sessions, s.keys, s.warnings = b.attributes, b.sessions, b.kinds, b.warnings
 	if problems := c.limits(d.Name); len(problems) > 0 {
 		return nil, problems
@@ -84,7 +86,8 @@ func (c *compiler) rule(def *Definition) {
 	fail := func(key string, err error) { c.problem(def.at, "rule "+def.ID, key, err) }
 	before := len(c.problems)
 	r := &Rule{ID: def.ID, Version: 1, State: cmp.Or(def.State, Live), Title: def.Title, Reason: def.Reason, Source: def.Source, Typology: def.Typology,
-		Severity: Severity(cmp.Or(def.Severity, string(Medium))), Late: cmp.Or(def.Late, Revise), Entity: def.Entity, Text: def.Text, Tests: def.Tests}
+		Severity: Severity(cmp.Or(def.Severity, string(Medium))), Late: cmp.Or(def.Late, Revise), Entity: def.Entity, Text: def.Text, Tests: def.Tests,
+		Action: def.Action}
 	c.facts(r, def, fail)
 	kinds := 0
 	for kind, given := range map[string]bool{"when": def.When != "", "reconcile": def.Reconcile != nil, "sequence": def.Sequence != nil,
@@ -101,6 +104,9 @@ func (c *compiler) rule(def *Definition) {
 		c.condition(r, def, fail)
 	default:
 		c.orderRule(r, def, fail)
+	}
+	if len(c.problems) == before {
+		c.actions(r, def, fail)
 	}
 	if c.set.byID[r.ID] != nil {
 		fail("id", errors.New("duplicate rule id"))
@@ -241,6 +247,9 @@ func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []s
 		}
 	}
 	c.checkConditionKeys(r, def, check.on, alternatives)
+	if r.Action == assessment.Approve && slices.ContainsFunc(alternatives, clause.usesFeatures) {
+		fail("action", errors.New("an approve rule can only use fields and lists, not features"))
+	}
 	slices.SortStableFunc(bands, func(a, b *bandExpr) int { return cmp.Compare(b.score, a.score) })
 	for _, a := range alternatives {
 		kinds := a.kinds()

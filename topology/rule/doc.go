@@ -19,6 +19,7 @@
 //	field.go      fields of events and orders that conditions can name
 //	attribute.go  the same for the shop's own fields
 //	compile.go    Document → Set: series, readings, clauses, parts
+//	action.go     what a match means for a payment: actions, approve rules, add_to
 //	ignored.go    reports keys that have no effect
 //	builder.go    what definitions name, while a document is compiled
 //	clause.go     a condition as alternatives; plan.go: what of each the event decides, and what entities decide

@@ -10,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"weir/topology/assessment"
 	"weir/topology/yamlfile"
 )
 
@@ -82,6 +83,9 @@ type Definition struct {
 	Cooldown string `yaml:"cooldown"`
 	Limit    string `yaml:"limit"`
 
+	Action assessment.Action `yaml:"action"`
+	AddTo  *AddToDefinition  `yaml:"add_to"`
+
 	On     words            `yaml:"on"`
 	When   string           `yaml:"when"`
 	Unless string           `yaml:"unless"`
@@ -103,6 +107,14 @@ type BandDefinition struct {
 	When   string `yaml:"when"`
 	Score  int    `yaml:"score"`
 	Reason string `yaml:"reason"`
+
+	Action assessment.Action `yaml:"action"`
+}
+
+// AddToDefinition is AddTo as written.
+type AddToDefinition struct {
+	List string `yaml:"list"`
+	For  string `yaml:"for"`
 }
 
 // ReconcileDefinition is Reconcile as written.

@@ -49,7 +49,7 @@ func (b *builder) checkAnomalyKeys(def *Definition) {
 
 // checkConditionKeys warns about keys that are valid for the kind of rule, but make no difference in this one.
 func (b *builder) checkConditionKeys(r *Rule, def *Definition, on streams, alternatives []clause) {
-	if r.Late != Revise && !slices.ContainsFunc(alternatives, func(a clause) bool { return len(a.kinds()) > 0 }) {
+	if r.Late != Revise && !slices.ContainsFunc(alternatives, clause.usesFeatures) {
 		b.warn(def.at, "rule "+def.ID, "late", onlyFor("rules that use features"))
 	}
 	if r.Entity == "card" && on&ofPayments == 0 {

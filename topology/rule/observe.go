@@ -44,11 +44,7 @@ func (s *Set) observe(f *Facts, out *Observed) {
 	if tp == nil && also == nil {
 		return
 	}
-	o.own, o.out, o.passed = f, out, o.passed[:0]
-	o.fr = frame{currency: currencyOf(f)}
-	if o.fr.currency != "" {
-		o.fr.digits, _ = event.Exponent(o.fr.currency)
-	}
+	o.begin(f, out)
 	var kinds, alsoKinds []*kindPlan
 	if tp != nil {
 		kinds = tp.kinds
@@ -74,6 +70,15 @@ func (s *Set) observe(f *Facts, out *Observed) {
 		if planOf(kinds, kp.kind) == nil {
 			o.entities(nil, kp)
 		}
+	}
+}
+
+// begin resets the state for another event.
+func (o *observing) begin(f *Facts, out *Observed) {
+	o.own, o.out, o.passed = f, out, o.passed[:0]
+	o.fr = frame{currency: currencyOf(f)}
+	if o.fr.currency != "" {
+		o.fr.digits, _ = event.Exponent(o.fr.currency)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -80,7 +81,11 @@ func (c *compiler) plan(r *Rule, types []string, alternatives []clause, bands []
 		}
 		cl.open = cl.gate == nil && len(cl.parts) == 1 && cl.parts[0].isOpen(r)
 		r.Parts = append(r.Parts, cl.parts...)
-		if r.State.Evaluated() {
+		switch {
+		case !r.State.Evaluated():
+		case r.Action == assessment.Approve:
+			c.set.approvals = append(c.set.approvals, cl)
+		default:
 			c.clauses = append(c.clauses, cl)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -21,6 +22,9 @@ type Set struct {
 	types    [256]*typePlan // what group orders does with each type of events
 	orders   []*orderRule
 	named    map[string][]string // declared features by "kind text" of their readings
+
+	approvals []*clausePlan // of the rules with `action: approve`, which the groups don't evaluate
+	subjects  []subject     // see Entities
 
 	keys     map[string]*expr // by entity kind; nil for built-in kinds
 	warnings Problems
@@ -89,6 +93,11 @@ type Rule struct {
 	Parts    []*Part // of all clauses; none for rules that group orders decides alone
 	Text     string  // the definition as YAML, without its state
 	Tests    []TestCase
+
+	Action assessment.Action // "" if the rule only adds its score; see ActionAt and NoAction
+	AddTo  *AddTo            // nil if the rule fills no list
+
+	bandActions map[int64]assessment.Action // by the band's score
 
 	on        []string   // event types of `condition`
 	condition *expr      // `when` and `unless` together; nil for an order rule
