@@ -33,9 +33,9 @@ func newTableExport(sys system) *cobra.Command {
 	}
 	return command(sys, &cobra.Command{
 		Use:   "export " + strings.Join(tables, "|"),
-		Short: "Export orders, metrics, alerts or decisions as CSV, NDJSON or Parquet",
+		Short: "Export a table, such as orders or alerts, as CSV, NDJSON or Parquet",
 		Long: long(`Writes a table to a file or standard output. --from and --to filter by the time when an order was
-placed, a metric's window started, an alert started, or a decision was made.`,
+placed, a metric's window started, an alert started, or a decision or assessment was made.`,
 			`Times look like 2026-05-01, 2026-05-01T12:00:00Z or now-7d. --from is inclusive and --to is
 exclusive.`,
 			`With --partition, each hour or day (UTC) gets its own file, which replaces any earlier version.

@@ -23,8 +23,8 @@ import (
 
 func newSink(sys system) *cobra.Command {
 	database := below(sys, "sink", "postgres", &cobra.Command{
-		Short: "Sync orders, metrics, alerts and decisions to PostgreSQL",
-		Long: long(`Writes orders, metrics, alerts and decisions to a PostgreSQL database, and keeps them up to date. It
+		Short: "Sync orders, metrics, alerts, decisions and assessments to PostgreSQL",
+		Long: long(`Writes weir's tables to a PostgreSQL database, and keeps them up to date. It
 creates the schema and its tables. Each change is stored exactly once, even if this command or the
 database crashes.`,
 			`For failover, start a second instance on another machine. It takes over when the first one stops.`),
@@ -35,7 +35,7 @@ database crashes.`,
 	var partition string
 	var every time.Duration
 	lake := below(sys, "sink", "parquet TARGET", &cobra.Command{
-		Short: "Sync orders, metrics, alerts and decisions to Parquet files",
+		Short: "Sync orders, metrics, alerts, decisions and assessments to Parquet",
 		Long: long(`Writes Parquet files to a folder or S3, one per completed hour or day, and replaces a file if its
 rows change later. Nothing is lost or duplicated if the command is killed. Run one instance per
 target.`,
@@ -71,7 +71,7 @@ to use another S3-compatible server.`),
 	return parent(&cobra.Command{
 		Use:   "sink",
 		Short: "Continuously copy data to PostgreSQL or Parquet files",
-		Long:  `Copies orders, metrics, alerts and decisions to other systems, and keeps them up to date.`,
+		Long:  `Copies orders, metrics, alerts, decisions and assessments to other systems.`,
 	}, database, lake)
 }
 

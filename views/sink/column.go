@@ -47,7 +47,7 @@ type Table struct {
 type Row []any
 
 // Tables lists all sink tables.
-var Tables = []*Table{Orders, Metrics, Alerts, Decisions}
+var Tables = []*Table{Orders, Metrics, Alerts, Decisions, Assessments}
 
 // Index returns the position of a column. It panics if the table has no such column.
 func (t *Table) Index(column string) int {

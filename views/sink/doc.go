@@ -1,6 +1,6 @@
 // Package sink makes weir's data available to reporting tools. The groups store their state as protobuf rows, which
-// such tools can't read, so this package converts them to flat tables with typed columns: orders, metrics, alerts and
-// decisions. All sinks and exports share these columns.
+// such tools can't read, so this package converts them to flat tables with typed columns: orders, metrics, alerts,
+// decisions and assessments. All sinks and exports share these columns.
 //
 // It reads the groups' tables from their changelog topics, as the view server does. A sink stores its offsets together
 // with the rows, so every change appears exactly once, even after a crash.
@@ -8,6 +8,7 @@
 //	column.go     tables, columns and values
 //	orders.go     the orders table
 //	alerts.go     the alerts and decisions tables
+//	assessments.go the assessments table
 //	metrics.go    the metrics table
 //	privacy.go    which columns hold personal data, and which entities are hashed
 //	erasures.go   removes erased customers from rows that weir no longer has

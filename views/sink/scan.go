@@ -66,8 +66,11 @@ func (s *Scanner) Scan(ctx context.Context, t *Table, fn func(Row) error) error 
 	return nil
 }
 
-// Partitions returns the current partitions of a table's topic.
+// Partitions returns the current partitions of a table's topic. Assessments has none until the first answer.
 func (s *Scanner) Partitions(ctx context.Context, t *Table) ([]Partition, error) {
+	if t == Assessments {
+		return Partitions(ctx, s.Admin, []string{s.Names.In(topology.Assessments)})
+	}
 	topic := s.Names.In(map[*Table]string{Orders: topology.TableOrders, Metrics: topology.TableMetrics,
 		Alerts: topology.TableAlerts, Decisions: topology.TableAlerts}[t])
 	partitions, err := Partitions(ctx, s.Admin, []string{topic})
@@ -250,6 +253,9 @@ func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
 		return all, err
 	case Metrics:
 		return s.metric(key, r)
+	case Assessments:
+		row, err := AssessmentRow(r.Value, r.Timestamp)
+		return []Found{{Row: row}}, err
 	}
 	var c table.Case
 	if err := c.UnmarshalVT(r.Value); err != nil {

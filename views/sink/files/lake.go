@@ -10,10 +10,12 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
@@ -50,6 +52,8 @@ type Lake struct {
 	scratch string // temporary folder of the current update
 	at      *progress
 	last    []byte // contents of the progress file when it was last read or written
+
+	warnDenied sync.Once
 }
 
 // progressFile is the name of the file that records the lake's progress.
@@ -82,7 +86,8 @@ type position struct {
 }
 
 // lakeFormats holds the version of each table's row format. Increase a version to rebuild that table's rows.
-var lakeFormats = map[*sink.Table]int{sink.Orders: 2, sink.Metrics: 2, sink.Alerts: 3, sink.Decisions: 2}
+var lakeFormats = map[*sink.Table]int{sink.Orders: 2, sink.Metrics: 2, sink.Alerts: 3, sink.Decisions: 2,
+	sink.Assessments: 1}
 
 const (
 	renameWindow = 90 * 24 * time.Hour // how long after its start an alert's id can change: the longest cooldown
@@ -177,8 +182,13 @@ func (l *Lake) update(ctx context.Context, now time.Time) (err error) {
 			}
 			content += " " + fingerprint
 		}
-		if unsaved[t.Name], err = l.table(ctx, scanner, t, content, until, erasing); err != nil {
+		switch next, err := l.table(ctx, scanner, t, content, until, erasing); {
+		case t == sink.Assessments && errors.Is(err, kerr.TopicAuthorizationFailed):
+			l.warnDenied.Do(func() { l.log.Warn(sink.AssessmentsDenied) })
+		case err != nil:
 			return fmt.Errorf("%s: %w", t.Name, err)
+		case next != nil:
+			unsaved[t.Name] = next
 		}
 		// An erasure applies what it learns from orders to decisions, so it must restart from the first table after a
 		// failure. Save progress only after the last table.
@@ -199,12 +209,12 @@ type erasureState struct {
 	allFiles bool // there is a new erasure, so the update must check every file
 }
 
-// table rewrites the changed files of one table and returns the table's new progress.
+// table rewrites the changed files of one table and returns the table's new progress, or nil if it has no topic yet.
 func (l *Lake) table(
 	ctx context.Context, scanner *sink.Scanner, t *sink.Table, content string, until time.Time, erasing *erasureState,
 ) (next *tableProgress, err error) {
 	partitions, err := scanner.Partitions(ctx, t)
-	if err != nil {
+	if err != nil || len(partitions) == 0 {
 		return nil, err
 	}
 	was := l.at.Tables[t.Name]

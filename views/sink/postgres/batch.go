@@ -16,6 +16,7 @@ import (
 type source struct {
 	key                   string
 	partition, generation int64
+	offset                int64
 	at                    time.Time
 }
 
@@ -54,7 +55,8 @@ func (c *changes) add(row sink.Row, from source) {
 type batch struct {
 	orders, alerts, decisions *changes
 	earlier                   *changes // orders whose id was reused by a later order
-	cells                     []cell   // records from the metrics table
+	assessments               *changes
+	cells                     []cell // records from the metrics table
 }
 
 type cell struct {
@@ -65,7 +67,8 @@ type cell struct {
 // batch converts records to rows. It logs and skips records that can't be decoded.
 func (f *follower) batch(records []*kgo.Record) *batch {
 	b := &batch{orders: newChanges(sink.Orders, "order_id"), alerts: newChanges(sink.Alerts, "entity"),
-		decisions: newChanges(sink.Decisions, "entity"), earlier: newChanges(sink.Orders, sourceKey)}
+		decisions: newChanges(sink.Decisions, "entity"), earlier: newChanges(sink.Orders, sourceKey),
+		assessments: newChanges(sink.Assessments, sourceKey)}
 	type id struct {
 		topicPartition
 		key string
@@ -80,7 +83,7 @@ func (f *follower) batch(records []*kgo.Record) *batch {
 		if r.Attrs.IsControl() || key == "" || logic.IsReserved(key) || last[id{at, key}] != i {
 			continue
 		}
-		from := source{key, int64(r.Partition), f.positions[at].Generation, r.Timestamp}
+		from := source{key, int64(r.Partition), f.positions[at].Generation, r.Offset, r.Timestamp}
 		if err := f.add(b, r, from); err != nil {
 			f.health.Skipped.Inc()
 			f.log.Error("cannot decode row; not writing it to PostgreSQL", "topic", r.Topic, "partition", r.Partition,
@@ -109,6 +112,16 @@ func (f *follower) add(b *batch, r *kgo.Record, from source) error {
 		}
 	case f.topics[1]:
 		b.cells = append(b.cells, cell{from, r.Value})
+	case f.topics[3]:
+		if r.Value == nil {
+			b.assessments.cleared = append(b.assessments.cleared, from)
+			return nil
+		}
+		row, err := sink.AssessmentRow(r.Value, from.at)
+		if err != nil {
+			return err
+		}
+		b.assessments.add(row, from)
 	default:
 		entity := from.key
 		from.key = sink.Entity(entity)

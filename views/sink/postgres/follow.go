@@ -27,6 +27,7 @@ const (
 	fetchPartitionBytes = 1 << 20
 	checkEvery          = 10 * time.Second
 	kafkaTimeout        = 30 * time.Second
+	retryDeniedAfter    = 5 * time.Minute
 )
 
 // Versions of the row formats. Increase one to rebuild existing rows, for example after adding a column.
@@ -95,10 +96,31 @@ func (s *Sink) follow(ctx context.Context, conn *pgx.Conn) error {
 
 func (f *follower) partitions(ctx context.Context, adm *kadm.Client) (all []sink.Partition, err error) {
 	err = withTimeout(ctx, kafkaTimeout, func(ctx context.Context) error {
-		all, err = sink.Partitions(ctx, adm, f.topics)
+		all, err = sink.Partitions(ctx, adm, f.topics[:3])
+		if err != nil || time.Since(f.deniedAt) < retryDeniedAfter {
+			return err
+		}
+		assessments, err := sink.Partitions(ctx, adm, f.topics[3:])
+		if f.isDenied(err) {
+			return nil
+		}
+		all = append(all, assessments...)
 		return err
 	})
 	return all, err
+}
+
+// isDenied reports whether an error from the topic of assessments means that an ACL is missing. If so, the sink goes
+// without that topic for a while.
+func (f *follower) isDenied(err error) bool {
+	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return false
+	}
+	if f.deniedAt.IsZero() {
+		f.log.Warn(sink.AssessmentsDenied)
+	}
+	f.deniedAt = time.Now()
+	return true
 }
 
 // start returns the offset at which to resume each partition, and stores the positions of new and reread partitions.
@@ -175,6 +197,9 @@ func (f *follower) poll(ctx context.Context) ([]*kgo.Record, error) {
 	defer cancel()
 	fetches := f.kafka.PollRecords(pollCtx, maxRecords)
 	for _, e := range fetches.Errors() {
+		if e.Topic == f.topics[3] && f.isDenied(e.Err) {
+			return nil, errChanged
+		}
 		if pollCtx.Err() == nil && (!kerr.IsRetriable(e.Err) || client.TopicGone(e.Err)) {
 			return nil, fmt.Errorf("reading %s: %w", e.Topic, client.Diagnose(f.cfg.Kafka, e.Err))
 		}
@@ -196,7 +221,7 @@ func (f *follower) write(ctx context.Context, records []*kgo.Record) error {
 			if err != nil {
 				return err
 			}
-			for _, c := range []*changes{b.orders, b.earlier, metrics, b.alerts, b.decisions} {
+			for _, c := range []*changes{b.orders, b.earlier, metrics, b.alerts, b.decisions, b.assessments} {
 				if err := c.write(ctx, tx); err != nil {
 					return err
 				}
@@ -241,7 +266,7 @@ func (f *follower) sweep(ctx context.Context) error {
 		}
 		all := int64(0)
 		for _, table := range f.tablesOf(at.topic) {
-			deleted, err := sweep(ctx, f.conn, table, at.partition, p.Generation)
+			deleted, err := sweep(ctx, f.conn, table, at.partition, "source_generation", p.Generation)
 			if err != nil {
 				return err
 			}
@@ -266,8 +291,23 @@ func (f *follower) tablesOf(topic string) []string {
 		return []string{sink.Orders.Name}
 	case f.topics[1]:
 		return []string{sink.Metrics.Name, "weir_metric_parts"}
+	case f.topics[3]:
+		return []string{sink.Assessments.Name}
 	}
 	return []string{sink.Alerts.Name, sink.Decisions.Name}
+}
+
+// expire deletes the assessments that Kafka has deleted because of their age.
+func (f *follower) expire(ctx context.Context, partitions []sink.Partition) error {
+	for _, p := range partitions {
+		if p.Topic != f.topics[3] {
+			continue
+		}
+		if _, err := sweep(ctx, f.conn, sink.Assessments.Name, p.Partition, sourceOffset, p.Start); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // check updates the lag metric and the positions of caught-up partitions. It returns errChanged if topics or metrics
@@ -302,6 +342,9 @@ func (f *follower) check(ctx context.Context, adm *kadm.Client) error {
 		return withTimeout(ctx, connectTimeout, f.conn.Ping)
 	}
 	f.seenAt = now
+	if err := f.expire(ctx, current); err != nil {
+		return err
+	}
 	return withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 		return pgx.BeginFunc(ctx, f.conn, func(tx pgx.Tx) error { return move(ctx, tx, complete) })
 	})

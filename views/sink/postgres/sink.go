@@ -28,9 +28,11 @@ type Config struct {
 // Sink keeps a database up to date.
 type Sink struct {
 	cfg    Config
-	topics []string // orders, metrics, alerts
+	topics []string // orders, metrics, alerts, assessments
 	log    *slog.Logger
 	health *sink.Health
+
+	deniedAt time.Time // when Kafka last denied access to the assessments
 }
 
 // New validates the settings and returns a Sink. It doesn't open any connections.
@@ -38,7 +40,8 @@ func New(cfg Config) (*Sink, error) {
 	if err := cfg.Database.Validate(); err != nil {
 		return nil, err
 	}
-	return &Sink{cfg: cfg, topics: sink.Topics(cfg.Names), log: cfg.Logger.With("part", "sink"),
+	topics := append(sink.Topics(cfg.Names), cfg.Names.In(topology.Assessments))
+	return &Sink{cfg: cfg, topics: topics, log: cfg.Logger.With("part", "sink"),
 		health: sink.NewHealth(cfg.Registry, "connecting to PostgreSQL")}, nil
 }
 

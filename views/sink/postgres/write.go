@@ -57,6 +57,13 @@ func (c *changes) write(ctx context.Context, tx pgx.Tx) error {
 		}
 		args = append(args, keys)
 	}
+	if c.table == sink.Assessments {
+		offsets := make([]int64, len(c.from))
+		for i, s := range c.from {
+			offsets[i] = s.offset
+		}
+		args = append(args, offsets)
+	}
 	if _, err := tx.Exec(ctx, c.upsert(), args...); err != nil {
 		return fmt.Errorf("writing to %s: %w", c.table.Name, err)
 	}
@@ -65,6 +72,9 @@ func (c *changes) write(ctx context.Context, tx pgx.Tx) error {
 
 // sourceKey is the column that stores the record key for rows that don't have it in another column.
 const sourceKey = "source_key"
+
+// sourceOffset is the column that stores the record's offset, for rows that Kafka deletes without a tombstone.
+const sourceOffset = "source_offset"
 
 // upsert returns the statement that inserts or updates rows. It takes one array parameter per column.
 func (c *changes) upsert() string {
@@ -87,6 +97,9 @@ func (c *changes) upsert() string {
 	add("source_generation", "bigint", "bigint")
 	if c.owner == sourceKey {
 		add(sourceKey, "text", "text")
+	}
+	if c.table == sink.Assessments {
+		add(sourceOffset, "bigint", "bigint")
 	}
 	// The WHERE clause keeps a stale record in the old partition from overwriting a row that has moved.
 	return fmt.Sprintf(`INSERT INTO %[1]s AS t (%[2]s) SELECT %[3]s FROM unnest(%[4]s) AS x (%[2]s)
@@ -123,16 +136,16 @@ func arrayOf[V, P any](rows []sink.Row, column int, valid func(V) P) pgtype.Flat
 	return all
 }
 
-// sweep deletes a partition's rows from earlier generations, which the reread no longer found in Kafka. It works in
-// batches, because a single transaction over millions of rows would time out.
+// sweep deletes a partition's rows that Kafka no longer has: those whose generation or offset is below a limit. It works
+// in batches, because a single transaction over millions of rows would time out.
 func sweep(
-	ctx context.Context, conn *pgx.Conn, table string, partition int32, generation int64,
+	ctx context.Context, conn *pgx.Conn, table string, partition int32, column string, below int64,
 ) (all int64, err error) {
 	sql := fmt.Sprintf(`DELETE FROM %[1]s WHERE ctid = ANY (ARRAY (SELECT ctid FROM %[1]s
-		WHERE source_partition = $1 AND source_generation < $2 LIMIT $3))`, table)
+		WHERE source_partition = $1 AND %[2]s < $2 LIMIT $3))`, table, column)
 	for deleted := int64(sweepRows); deleted == sweepRows; all += deleted {
 		if err := withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
-			tag, err := conn.Exec(ctx, sql, partition, generation, sweepRows)
+			tag, err := conn.Exec(ctx, sql, partition, below, sweepRows)
 			deleted = tag.RowsAffected()
 			return err
 		}); err != nil {

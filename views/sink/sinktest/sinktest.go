@@ -4,13 +4,17 @@ package sinktest
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/topology/assessment"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/event"
@@ -73,6 +77,30 @@ func (x *Tables) Write(name string, partition int32, key string, row Row) {
 	if err := x.cl.ProduceSync(x.t.Context(), r).FirstErr(); err != nil {
 		x.t.Fatal(err)
 	}
+}
+
+// Assess writes an assessment, or deletes it if it has no action. It creates the topic if necessary.
+func (x *Tables) Assess(a assessment.Record) {
+	x.t.Helper()
+	r := &kgo.Record{Topic: x.Names.In(topology.Assessments), Key: []byte(a.OrderID + "/" + a.ID)}
+	_, err := x.Admin.CreateTopic(x.t.Context(), Partitions, 1, nil, r.Topic)
+	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+		x.t.Fatal(err)
+	}
+	if a.Action != "" {
+		if r.Value, err = json.Marshal(a); err != nil {
+			x.t.Fatal(err)
+		}
+	}
+	if err := x.cl.ProduceSync(x.t.Context(), r).FirstErr(); err != nil {
+		x.t.Fatal(err)
+	}
+}
+
+// Assessment returns an answer about an order of 19.99 euros.
+func Assessment(id string, action assessment.Action, at time.Time) assessment.Record {
+	return assessment.Record{Assessment: assessment.Assessment{ID: id, OrderID: "o-1", At: at, Action: action},
+		Asked: assessment.Asked{Amount: "1999", Currency: "EUR"}}
 }
 
 // Declare writes the metric definitions to every partition of the metrics table.

@@ -1,0 +1,26 @@
+package files
+
+import (
+	"testing"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/metric"
+	"weir/views/sink"
+	"weir/views/sink/sinktest"
+)
+
+func TestAssessmentsJoinARunningLake(t *testing.T) {
+	x := sinktest.New(t)
+	l := openLake(t, x, metric.NewCurrent(counting(t, "order.created")), t.TempDir(), t.TempDir())
+	if err := l.update(t.Context(), time.Now()); err != nil {
+		t.Fatalf("without the topic: %v", err)
+	}
+	columns := []string{"assessment_id", "action", "differs"}
+	a := sinktest.Assessment("a-1", assessment.Approve, time.Now().Add(-2*time.Hour))
+	x.Assess(a)
+	expect(t, l, sink.Assessments, columns, "a-1 approve <nil>")
+	a.Later = &assessment.Comparison{At: time.Now(), Action: assessment.Block, Differs: true}
+	x.Assess(a)
+	expect(t, l, sink.Assessments, columns, "a-1 approve true")
+}
