@@ -24,7 +24,7 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 		return 0, 0, err
 	}
 	s := New(Config{Kafka: kafka, Topic: to})
-	cl, err := kafka.Client(kgo.TransactionalID(s.cfg.transactionalID()), kgo.TransactionTimeout(kafkaTimeout))
+	cl, err := kafka.Client()
 	if err != nil {
 		return 0, 0, err
 	}
@@ -33,9 +33,11 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 		return 0, 0, fmt.Errorf("topic %s: %w", to.Name, err)
 	}
 	// A running publisher doesn't expect others to write incidents. Once it is fenced, it reads the topic again.
-	if _, _, err := cl.ProducerID(ctx); err != nil {
-		return 0, 0, fmt.Errorf("take over transactional id %s: %w", s.cfg.transactionalID(), err)
+	w, err := s.cfg.election().Fence(ctx)
+	if err != nil {
+		return 0, 0, err
 	}
+	defer w.Close()
 	present, err := latestValues(ctx, kafka, to)
 	if err != nil {
 		return 0, 0, err
@@ -53,7 +55,7 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 		}
 	}
 	if len(changes) > 0 {
-		if err := s.commit(ctx, cl, changes, nil); err != nil {
+		if err := s.commit(ctx, w, changes, nil); err != nil {
 			return 0, 0, err
 		}
 	}

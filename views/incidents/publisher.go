@@ -3,121 +3,39 @@ package incidents
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/alert"
-	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
+	"weir/views/election"
 )
 
 const (
 	checkEvery     = 10 * time.Second
 	sessionTimeout = 10 * time.Second
 	kafkaTimeout   = 15 * time.Second
-	leaveTimeout   = 2 * time.Second
 )
 
-// group returns the consumer group that elects the publisher.
-func (cfg *Config) group() string { return cfg.Topic.Name }
-
-func (cfg *Config) transactionalID() string { return cfg.Topic.Name + "-writer" }
-
-func (cfg *Config) heartbeat() time.Duration { return cfg.Session / 5 }
-
-// stand takes part in the election until ctx ends. The member that is assigned the topic's first partition publishes.
-// The group only avoids contention; correctness depends on the transactional id alone.
-func (s *Service) stand(ctx context.Context) error {
-	var mu sync.Mutex
-	resign := func() {}
-	onChange := func(elected bool) func(context.Context, *kgo.Client, map[string][]int32) {
-		return func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
-			if !slices.Contains(partitions[s.cfg.Topic.Name], 0) {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if resign(); elected {
-				resign = background(ctx, s.lead)
-			}
-		}
-	}
-	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx))
-	defer disconnect()
-	cl, err := s.cfg.Kafka.Client(kgo.WithContext(connected), kgo.ConsumerGroup(s.cfg.group()),
-		kgo.ConsumeTopics(s.cfg.Topic.Name), kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
-		kgo.SessionTimeout(s.cfg.Session), kgo.HeartbeatInterval(s.cfg.heartbeat()),
-		kgo.OnPartitionsAssigned(onChange(true)), kgo.OnPartitionsRevoked(onChange(false)),
-		kgo.OnPartitionsLost(onChange(false)))
-	if err != nil {
-		return err
-	}
-	cl.PauseFetchTopics(s.cfg.Topic.Name)
-	for ctx.Err() == nil {
-		if err := cl.PollFetches(ctx).Err(); err != nil && ctx.Err() == nil {
-			s.cfg.Logger.Warn("cannot elect the publisher of incidents; retrying", "group", s.cfg.group(), "error", err)
-			retry.Pause(ctx, s.cfg.Session)
-		}
-	}
-	leaving, cancel := context.WithTimeout(connected, leaveTimeout)
-	defer cancel()
-	_ = cl.LeaveGroupContext(leaving) // otherwise the successor waits for the session to expire
-	disconnect()
-	cl.Close()
-	mu.Lock()
-	defer mu.Unlock()
-	resign()
-	return nil
-}
-
-// background runs fn in a goroutine. The returned function cancels it and waits; it may be called repeatedly.
-func background(ctx context.Context, fn func(context.Context)) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { fn(ctx) })
-	return func() {
-		cancel()
-		running.Wait()
-	}
-}
-
-// lead publishes until ctx ends. After an error it isn't known what was committed, so it starts over from the topic.
-// The pause is longer than a heartbeat, so a fenced publisher learns that it was replaced before it fences the new one.
-func (s *Service) lead(ctx context.Context) {
-	pauses := retry.Growing{First: 2 * s.cfg.heartbeat(), Longest: time.Minute}
-	for {
-		started := time.Now()
-		err := s.publish(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		s.cfg.Logger.Warn("cannot publish incidents; retrying", "error", client.Diagnose(s.cfg.Kafka, err))
-		if !retry.Pause(ctx, pauses.NextAfter(started)) {
-			return
-		}
-	}
+// election returns the election of the publisher.
+func (cfg *Config) election() *election.Election {
+	return &election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "incidents", Session: cfg.Session,
+		Logger: cfg.Logger}
 }
 
 // publish fences earlier publishers, reads what they have committed, and continues from there until a write fails.
 func (s *Service) publish(ctx context.Context) error {
-	cl, err := s.cfg.Kafka.Client(kgo.TransactionalID(s.cfg.transactionalID()), kgo.TransactionTimeout(kafkaTimeout),
-		kgo.ProducerLinger(0), kgo.RecordDeliveryTimeout(kafkaTimeout))
+	w, err := s.cfg.election().Fence(ctx)
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
+	defer w.Close()
 	starting, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
-	if _, _, err := cl.ProducerID(starting); err != nil {
-		return fmt.Errorf("take over transactional id %s: %w", s.cfg.transactionalID(), err)
-	}
 	own := newBook()
 	follower := s.follower(own)
 	if err := follower.Load(starting); err != nil {
@@ -130,12 +48,12 @@ func (s *Service) publish(ctx context.Context) error {
 			take(r)
 		}
 	}
-	defer background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
+	defer election.Background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
 	s.cfg.Logger.Info("this view server publishes incidents")
 	s.publishing.Store(true)
 	defer s.publishing.Store(false)
 	return s.checkRepeatedly(ctx, own, func(changes []change, events []*Event) error {
-		return s.commit(ctx, cl, changes, events)
+		return s.commit(ctx, w, changes, events)
 	})
 }
 
@@ -185,14 +103,10 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 }
 
 // commit writes changes and their events in one transaction. If it fails, the next publisher aborts the transaction.
-func (s *Service) commit(ctx context.Context, cl *kgo.Client, changes []change, events []*Event) error {
-	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
-	defer cancel()
+func (s *Service) commit(ctx context.Context, w *election.Writer, changes []change, events []*Event) error {
 	var records []*kgo.Record
-	var produced client.Produced
 	for _, c := range changes {
 		records = append(records, &kgo.Record{Topic: s.cfg.Topic.Name, Key: []byte(c.key), Value: c.value})
-		produced.Add(s.cfg.Topic.Name)
 	}
 	for _, e := range events {
 		value, err := json.Marshal(e)
@@ -201,15 +115,8 @@ func (s *Service) commit(ctx context.Context, cl *kgo.Client, changes []change, 
 		}
 		records = append(records, &kgo.Record{Topic: s.cfg.Events.Name, Key: []byte(e.Subject), Value: value,
 			Headers: []kgo.RecordHeader{{Key: "content-type", Value: []byte(alert.ContentType)}}})
-		produced.Add(s.cfg.Events.Name)
 	}
-	if err := cl.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := errors.Join(cl.ProduceSync(ctx, records...).FirstErr(), produced.Wait(ctx, cl)); err != nil {
-		return err
-	}
-	if err := cl.EndTransaction(ctx, kgo.TryCommit); err != nil {
+	if err := w.Commit(ctx, records...); err != nil {
 		return err
 	}
 	for _, e := range events {

@@ -12,11 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
+	"weir/views/election"
 	"weir/views/normal"
 	"weir/views/query"
 )
@@ -56,7 +55,7 @@ func New(cfg Config) *Service {
 
 // Run follows the incidents and takes part in the election until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
-	defer background(ctx, s.excludeFromNormal)()
+	defer election.Background(ctx, s.excludeFromNormal)()
 	shared := newBook()
 	follower := s.follower(shared)
 	if !s.await(ctx, follower) {
@@ -64,8 +63,8 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	s.book.Store(shared)
 	s.unshared.Store(nil)
-	defer background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
-	return s.stand(ctx)
+	defer election.Background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
+	return s.cfg.election().Run(ctx, s.publish)
 }
 
 // await loads the topic as soon as Kafka allows it. If Kafka refuses, as with ACLs from before incidents existed, this
@@ -83,7 +82,7 @@ func (s *Service) await(ctx context.Context, follower *compacted.Follower) bool 
 				"error", client.Diagnose(s.cfg.Kafka, err))
 			local := newBook()
 			s.book.Store(local)
-			stopAlone = background(ctx, func(ctx context.Context) {
+			stopAlone = election.Background(ctx, func(ctx context.Context) {
 				if err := s.checkRepeatedly(ctx, local, func([]change, []*Event) error { return nil }); err != nil {
 					s.cfg.Logger.Error("cannot check for incidents", "error", err)
 				}
@@ -99,24 +98,8 @@ func (s *Service) await(ctx context.Context, follower *compacted.Follower) bool 
 func (s *Service) connect(ctx context.Context, follower *compacted.Follower) error {
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
-	cl, err := s.cfg.Kafka.Client()
-	if err != nil {
+	if err := s.cfg.election().Prepare(ctx, s.cfg.Topic, s.cfg.Events); err != nil {
 		return err
-	}
-	defer cl.Close()
-	adm := kadm.NewClient(cl)
-	for _, spec := range []client.TopicSpec{s.cfg.Topic, s.cfg.Events} {
-		if err := client.EnsureTopic(ctx, adm, spec); err != nil {
-			return fmt.Errorf("topic %s: %w", spec.Name, err)
-		}
-	}
-	var needs client.ACLs
-	needs.Allow(client.TopicACL, s.cfg.Topic.Name, client.OpRead, client.OpWrite)
-	needs.Allow(client.TopicACL, s.cfg.Events.Name, client.OpWrite)
-	needs.Allow(client.GroupACL, s.cfg.group(), client.OpRead)
-	needs.Allow(client.TxnACL, s.cfg.transactionalID(), client.OpWrite)
-	if missing, _ := client.MissingACLs(ctx, adm, needs.List()); len(missing) > 0 { // not every cluster reports them
-		return fmt.Errorf("no permission for %s %s", missing[0].Type, missing[0].Name)
 	}
 	return follower.Load(ctx)
 }
