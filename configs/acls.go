@@ -218,6 +218,7 @@ func (a *acls) serve() {
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
 	a.books()
 	a.incidents()
+	a.holds()
 	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels}) {
 		a.Allow(client.TopicACL, book, client.OpCreate, client.OpRead, client.OpWrite)
 		a.Allow(client.TxnACL, book+"-writer", client.OpWrite)

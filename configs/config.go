@@ -71,6 +71,7 @@ type Config struct {
 
 	Webhooks  []webhook.Receiver `yaml:"webhooks"`
 	Providers Providers          `yaml:"providers"`
+	Verdicts  Verdicts           `yaml:"verdicts"`
 
 	Sink Sink `yaml:"sink"`
 

@@ -124,6 +124,24 @@ decide:
 #   webhooks: [{name: desk, url: "https://desk.example.com/alerts", format: cloudevents, events: [opened], secret_file: /run/secrets/desk}]
 webhooks: []
 
+# Where view servers hold and release orders. A target without a url is off.
+verdicts:
+  hold: review                  # block: hold only orders whose verdict is block
+  within: 7d                    # older orders aren't held
+  webhook:
+    url: ""
+    secret_file: ""
+    header_file: ""
+    tls: {ca_file: "", cert_file: "", key_file: "", server_name: "", insecure_skip_verify: false}
+  shopify:
+    url: ""                     # https://example.myshopify.com
+    client_id: ""
+    secret_file: ""             # the client secret; without client_id, an access token
+  woocommerce:
+    url: ""
+    key_file: ""                # ck_KEY:cs_SECRET
+    release_methods: [stripe, bacs, cheque, cod]
+
 # Incoming webhooks from shop systems and payment providers. To rotate a secret, put both in the file, one per line.
 providers:
   shopify_secret_file: ""       # "": their webhooks are refused

@@ -37,7 +37,7 @@ var (
 	onGroups = []string{"up", "process"}
 	onServer = []string{"up", "serve"}
 	onAll    = []string{"up", "connect", "process", "serve", "generate", "replay", "topics", "topology", "doctor",
-		"inspect", "rules", "metrics", "monitors", "tokens", "audit", "forget", "webhooks",
+		"inspect", "rules", "metrics", "monitors", "tokens", "audit", "forget", "webhooks", "verdicts",
 		"dead-letters", "sink", "export", "bench",
 		"config", "backup", "restore", "import"}
 	onSources = []string{"up", "process", "import", "replay", "mapping", "dead-letters", "topics", "topology", "doctor"}
@@ -186,6 +186,28 @@ var keys = []Key{
 	{Path: "webhooks",
 		Help: "webhook receivers for alerts and incidents: [{name, url or url_file, format, events, min_severity, " +
 			"rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, skip_older}]"},
+
+	{Path: "verdicts.hold", Help: "weakest verdict that holds an order", OneOf: []string{"review", "block"}},
+	{Path: "verdicts.within", Help: "maximum age of an order that weir holds"},
+	{Path: "verdicts.webhook.url", Help: "URL that receives weir.order.held and weir.order.released (default: none)"},
+	{Path: "verdicts.webhook.secret_file", Help: "file with the secret that signs these webhooks"},
+	{Path: "verdicts.webhook.header_file", Help: "file with a header to send, such as Authorization: Bearer TOKEN"},
+	{Path: "verdicts.webhook.tls.ca_file",
+		Help: "PEM file with the CA certificate for the receiver (default: the system's CAs)"},
+	{Path: "verdicts.webhook.tls.cert_file", Help: "PEM file with the client certificate, for mutual TLS"},
+	{Path: "verdicts.webhook.tls.key_file", Help: "PEM file with the client certificate's key"},
+	{Path: "verdicts.webhook.tls.server_name", Help: "host name to expect in the receiver's certificate"},
+	{Path: "verdicts.webhook.tls.insecure_skip_verify",
+		Help: "skip certificate verification (insecure; for testing only)"},
+	{Path: "verdicts.shopify.url",
+		Help: "Shopify store that gets risk assessments, such as https://example.myshopify.com (default: none)"},
+	{Path: "verdicts.shopify.client_id", Help: "client id of an app from Shopify's Dev Dashboard"},
+	{Path: "verdicts.shopify.secret_file",
+		Help: "file with the app's client secret, or with an access token if there is no client id"},
+	{Path: "verdicts.woocommerce.url", Help: "WooCommerce shop whose orders weir puts on hold (default: none)"},
+	{Path: "verdicts.woocommerce.key_file", Help: "file with a read/write key for the REST API, as ck_KEY:cs_SECRET"},
+	{Path: "verdicts.woocommerce.release_methods",
+		Help: "payment methods whose orders weir sets back to processing; they must not capture on that change"},
 
 	{Path: "providers.shopify_secret_file",
 		Help: "file with the secret that signs Shopify's webhooks (default: refuse them)"},

@@ -8,9 +8,13 @@ import (
 // OptionalTopics returns the topics that only some features need. Unlike those of TopicSpecs, no process stops if they
 // are missing, or if its Kafka ACLs don't cover them.
 func (c *Config) OptionalTopics() []client.TopicSpec {
-	return []client.TopicSpec{
+	topics := []client.TopicSpec{
 		c.IncidentsTopic(), c.IncidentEventsTopic(), c.BookTopic(topology.Monitors), c.BookTopic(topology.Panels),
 	}
+	if c.Verdicts.On() {
+		topics = append(topics, c.HoldsTopic())
+	}
+	return topics
 }
 
 // IncidentsTopic returns the topic that stores incidents, decisions on them, and marks.

@@ -71,6 +71,7 @@ func (l *Loaded) Validate() error {
 	for _, err := range checkTables(l.Tables) {
 		fail("tables", err)
 	}
+	l.Verdicts.validate(fail)
 	if err := webhook.Validate(l.Webhooks); err != nil {
 		fail("webhooks", err)
 	}

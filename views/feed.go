@@ -1,0 +1,26 @@
+package views
+
+import "sync"
+
+// Feed collects the keys of a table's changed rows for a reader that polls. Its memory is bounded.
+type Feed struct{ changed changedCases }
+
+// Take returns the keys that changed since the last call. If all is set, too many changed to list them.
+func (f *Feed) Take() (keys []string, all bool) { return f.changed.take() }
+
+// feeds is the set of a view's open feeds.
+type feeds struct{ open sync.Map }
+
+// Feed starts collecting the keys of changed rows, until stop is called.
+func (v *view) Feed() (f *Feed, stop func()) {
+	f = new(Feed)
+	v.feeds.open.Store(f, nil)
+	return f, func() { v.feeds.open.Delete(f) }
+}
+
+// note adds one transaction's keys to every feed. With many, the transaction had more rows than these.
+func (s *feeds) note(keys []string, many bool) {
+	for f := range s.open.Range {
+		f.(*Feed).changed.noteAll(keys, many)
+	}
+}
