@@ -34,6 +34,7 @@ func Compile(d *Document) (*Set, error) {
 	for i := range d.Lists {
 		b.addList(&d.Lists[i])
 	}
+	s.stored = b.connectLists()
 	for i := range d.Features {
 		b.addFeature(&d.Features[i])
 	}

@@ -56,7 +56,7 @@ func (c *checker) constants(of, in *expr) error {
 		return nil
 	}
 	formed := *in.list
-	formed.texts = maps.Clone(formed.texts)
+	formed.texts, formed.field = maps.Clone(formed.texts), key.field
 	in.list, c.b.formed[key] = &formed, &formed
 	wrong := 0
 	for i, text := range formed.written {

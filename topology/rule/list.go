@@ -1,9 +1,13 @@
 package rule
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"weir/topology/event"
@@ -16,6 +20,69 @@ type list struct {
 	texts   map[string]int64
 	ranges  []rangeUntil
 	numbers []float64
+	stored  *storedLists // nil for an inline list
+	field   string       // the event field that is looked up in this copy, if known
+}
+
+// StoredLists has the entries that people and rules add at runtime. Package lists implements it.
+type StoredLists interface {
+	// Has reports whether a value of some kind, such as "card", was on a list at the given time.
+	Has(list, kind, value string, at event.UnixMilli) bool
+}
+
+// storedLists connects the named lists of one Set to their stored entries.
+type storedLists struct {
+	names   []string
+	entries atomic.Pointer[StoredLists]
+}
+
+// BuiltInLists returns the names of the lists that always exist, and that act on answers and verdicts.
+func BuiltInLists() []string { return []string{"block", "challenge", "review", "allow"} }
+
+// Lists returns the names of the built-in lists, followed by those that the rules declare. s may be nil.
+func (s *Set) Lists() []string {
+	if s == nil || s.stored == nil {
+		return BuiltInLists()
+	}
+	return slices.Clone(s.stored.names)
+}
+
+// UseLists makes conditions on named lists also match their stored entries. s may be nil.
+func (s *Set) UseLists(entries StoredLists) {
+	if s != nil && s.stored != nil && entries != nil {
+		s.stored.entries.Store(&entries)
+	}
+}
+
+// connectLists declares the built-in lists, unless the document did, and prepares all named lists for Set.UseLists.
+func (b *builder) connectLists() *storedLists {
+	stored := &storedLists{names: BuiltInLists()}
+	for _, name := range stored.names {
+		if b.lists[name] == nil {
+			b.addList(&ListDefinition{Name: name})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.lists)) {
+		if b.lists[name].stored = stored; !slices.Contains(stored.names, name) {
+			stored.names = append(stored.names, name)
+		}
+	}
+	return stored
+}
+
+// listKinds maps fields to the kind of stored entries that they match. All other fields match the kind "text".
+var listKinds = map[string]string{
+	"card": "card", "card.fingerprint": "card", "card.bin": "bin", "customer": "customer", "customer_id": "customer",
+	"email": "email", "email_hash": "email", "device": "device", "client.device_id": "device", "client.ip": "ip",
+	"client.network": "ip", "address": "address", "shipping_address_hash": "address",
+}
+
+func (l *list) hasStored(text string, at int64) bool {
+	if l.stored == nil {
+		return false
+	}
+	entries := l.stored.entries.Load()
+	return entries != nil && (*entries).Has(l.def.Name, cmp.Or(listKinds[l.field], "text"), text, event.UnixMilli(at))
 }
 
 type rangeUntil struct {
@@ -24,7 +91,7 @@ type rangeUntil struct {
 }
 
 func (l *list) has(text string, at int64) bool {
-	if until, ok := l.texts[text]; ok && (until == 0 || at < until) {
+	if until, ok := l.texts[text]; ok && (until == 0 || at < until) || l.hasStored(text, at) {
 		return true
 	}
 	if len(l.ranges) == 0 {

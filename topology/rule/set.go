@@ -28,6 +28,7 @@ type Set struct {
 
 	keys     map[string]*expr // by entity kind; nil for built-in kinds
 	warnings Problems
+	stored   *storedLists
 
 	attributes bool // see ReadsAttributes
 	sessions   bool // see ReadsSessions

@@ -1,0 +1,123 @@
+package lists
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/rule"
+)
+
+// ActionOf returns the action of a built-in list, or "" for any other list.
+func ActionOf(list string) assessment.Action {
+	switch {
+	case list == "allow":
+		return assessment.Approve
+	case slices.Contains(rule.BuiltInLists(), list):
+		return assessment.Action(list)
+	}
+	return ""
+}
+
+// Lookup returns a reason for each entry of a built-in list that matches one of the entities, or the client's IP
+// address. Entities have the form kind:id, and include "bin:" with the card's BIN. Entries count however recently they
+// were added, so that they also hold earlier orders.
+func (t *Table) Lookup(entities []string, ip string, at time.Time) (reasons []assessment.Reason) {
+	if t.Len() == 0 {
+		return nil
+	}
+	var found []Entry
+	for _, entity := range entities {
+		found = t.appendCovering(found, entity)
+	}
+	if ip != "" {
+		found = t.appendCovering(found, "ip:"+ip)
+	}
+	for _, e := range found {
+		same := func(r assessment.Reason) bool { return r.List == e.List && r.Entity == e.Entity }
+		if ActionOf(e.List) != "" && e.Active(at) && !slices.ContainsFunc(reasons, same) {
+			reasons = append(reasons, e.reason())
+		}
+	}
+	return reasons
+}
+
+var kindNames = map[string]string{
+	"ip": "IP address", "email": "email address", "address": "shipping address", "bin": "card's BIN",
+}
+
+// reason describes a match. It leaves out the entry's own reason, which is free text and may be personal.
+func (e *Entry) reason() assessment.Reason {
+	kind, _, _ := strings.Cut(e.Entity, ":")
+	if name, ok := kindNames[kind]; ok {
+		kind = name
+	}
+	r := assessment.Reason{Source: assessment.FromList, List: e.List, Action: ActionOf(e.List), Entity: e.Entity,
+		Title: fmt.Sprintf("On the %s list", e.List), Text: fmt.Sprintf("The %s is on the %s list", kind, e.List)}
+	if e.Until != 0 {
+		r.Text += " until " + time.UnixMilli(int64(e.Until)).UTC().Format("2006-01-02 15:04 MST")
+	}
+	r.Text += "."
+	if r.Action == assessment.Block {
+		r.Score = 100
+	}
+	return r
+}
+
+// Has reports whether a value was on a list at an event's time. It implements rule.StoredLists.
+func (t *Table) Has(list, kind, value string, at event.UnixMilli) bool {
+	return t.Len() > 0 && slices.ContainsFunc(t.Covering(kind+":"+rule.EntityID(value)), func(e Entry) bool {
+		return e.List == list && e.Added <= at && e.Active(time.UnixMilli(int64(at)))
+	})
+}
+
+// Covering returns the entries that apply to an entity: its own, and those of the IP ranges or shorter BINs that
+// contain it. They may be expired or removed.
+func (t *Table) Covering(entity string) []Entry {
+	if t.Len() == 0 {
+		return nil
+	}
+	return t.appendCovering(nil, entity)
+}
+
+const minBINDigits = 6
+
+func (t *Table) appendCovering(to []Entry, entity string) []Entry {
+	switch kind, value, _ := strings.Cut(entity, ":"); kind {
+	case "ip":
+		return t.appendNetworks(to, value)
+	case "bin":
+		for digits := minBINDigits; digits < len(value); digits++ {
+			to = t.appendOf(to, "bin:"+value[:digits])
+		}
+	}
+	return t.appendOf(to, entity)
+}
+
+func (t *Table) appendNetworks(to []Entry, ip string) []Entry {
+	key := event.IPEntity(ip)
+	if key == "" {
+		return to
+	}
+	within, ok := event.ParseRange(ip)
+	if !ok {
+		addr, err := netip.ParseAddr(key)
+		if err == nil {
+			to = t.appendOf(to, "ip:"+key)
+		} else if addr, err = netip.ParseAddr(ip); err != nil { // a hashed address
+			return t.appendOf(to, "ip:"+key)
+		}
+		within = netip.PrefixFrom(addr, addr.BitLen())
+	}
+	lengths := &t.ranges[within.Addr().BitLen()/128]
+	for bits := range within.Bits() + 1 {
+		if lengths[bits].Load() > 0 {
+			to = t.appendOf(to, "ip:"+netip.PrefixFrom(within.Addr(), bits).Masked().String())
+		}
+	}
+	return to
+}
