@@ -93,6 +93,7 @@ func (a *acls) forget() {
 	a.Allow(client.TopicACL, n.In(topology.Rules), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
 	a.Allow(client.TxnACL, n.In(topology.Rules)+"-writer", client.OpWrite)
 	a.Allow(client.TopicACL, n.In(topology.MetricBook), client.OpRead, client.OpDescribeConfigs)
+	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
 	for _, stream := range slices.Concat(topology.InternalStreams(), topology.PublishedStreams(),
 		[]string{topology.DeadLetters, topology.Audit}) {
 		a.Allow(client.TopicACL, n.In(stream), client.OpRead, client.OpWrite, client.OpDelete, client.OpDescribeConfigs)
@@ -168,11 +169,12 @@ func (a *acls) process() {
 	}
 }
 
-// books adds the ACLs for rules, metrics and products. Every process follows these topics, and publishes the rules and
-// metrics from its files.
+// books adds the ACLs for rules, metrics, lists and products. Every process follows these topics, and publishes the
+// rules and metrics from its files.
 func (a *acls) books() {
 	n := a.Names()
 	a.Allow(client.TopicACL, n.In(topology.MetricBook), client.OpRead, client.OpWrite)
+	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpRead)
 	if a.Rules.File != RulesOff {
 		a.Allow(client.TopicACL, n.In(topology.Rules), client.OpRead, client.OpWrite)
 	}
@@ -216,6 +218,7 @@ func (a *acls) serve() {
 		a.Allow(client.TopicACL, topic, client.OpWrite)
 	}
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
+	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
 	a.books()
 	a.incidents()
 	a.holds()

@@ -10,6 +10,7 @@ import (
 func (c *Config) OptionalTopics() []client.TopicSpec {
 	topics := []client.TopicSpec{
 		c.IncidentsTopic(), c.IncidentEventsTopic(), c.BookTopic(topology.Monitors), c.BookTopic(topology.Panels),
+		c.ListsTopic(),
 	}
 	if c.Verdicts.On() {
 		topics = append(topics, c.HoldsTopic())

@@ -21,9 +21,10 @@ import (
 //	   never blocks    bounded         reads the rows that changed
 type Alerts struct {
 	*view
-	index   *search.Index
-	indexed atomic.Bool // all rows have been put into the index once
-	changed changedCases
+	index    *search.Index
+	indexed  atomic.Bool // all rows have been put into the index once
+	changed  changedCases
+	observer func(entity string, c *rows.Case)
 
 	watchMu  sync.Mutex
 	watchers map[string]map[chan struct{}]struct{} // by entity
@@ -48,6 +49,18 @@ func (a *Alerts) Subscribe(changed func()) {
 	a.watchMu.Lock()
 	a.hub = changed
 	a.watchMu.Unlock()
+}
+
+// Observe sets a callback for each case that is indexed: all of them at startup, and then those that change. The case
+// is nil if it was deleted. Call Observe before the view runs. The callback must not block.
+func (a *Alerts) Observe(observer func(entity string, c *rows.Case)) { a.observer = observer }
+
+// put indexes a case.
+func (a *Alerts) put(entity string, c *rows.Case) {
+	a.index.Put(entity, search.Of(entity, c, time.Now()))
+	if a.observer != nil {
+		a.observer(entity, c)
+	}
 }
 
 // RowChanged, ProgressChanged and Resync are the view's: they note and return.
@@ -203,7 +216,7 @@ func (a *Alerts) renew(ctx context.Context) error {
 				a.tell(part[:i], false)
 				return err
 			}
-			a.index.Put(key, search.Of(key, c, time.Now()))
+			a.put(key, c)
 		}
 		a.tell(part, false)
 	}
@@ -223,7 +236,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 			a.log.Error("cannot index some alerts; they won't appear in searches", "error", err)
 		}
 		seen[key] = struct{}{}
-		a.index.Put(key, search.Of(key, c, time.Now()))
+		a.put(key, c)
 		return ctx.Err()
 	})
 	if err != nil {

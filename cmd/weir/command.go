@@ -22,6 +22,7 @@ import (
 	"weir/topology/tracing"
 	"weir/views/audit"
 	"weir/views/demo"
+	"weir/views/lists"
 	"weir/views/status"
 	"weir/views/tokens"
 )
@@ -36,7 +37,8 @@ type app struct {
 	registry    *prometheus.Registry
 	rules       *rules.Follower // nil: no fraud rules are in force here
 	metrics     *metricbook.Follower
-	products    *products.Table  // nil: the shop says nothing of them
+	products    *products.Table // nil: the shop says nothing of them
+	lists       *lists.Store
 	tokens      *tokens.Book     // nil: nobody has to sign in
 	audit       *audit.Log       // nil: as tokens
 	erasures    *forget.Requests // of customers; nil: no groups run here

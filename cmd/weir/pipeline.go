@@ -14,8 +14,10 @@ import (
 	"weir/configs"
 	"weir/topology/event"
 	"weir/topology/products"
+	"weir/topology/rule"
 	"weir/views/api"
 	"weir/views/books"
+	"weir/views/lists"
 	"weir/views/status"
 )
 
@@ -25,6 +27,9 @@ func (a *app) deps() pipeline.Deps {
 		Lent: a.lent, Tokens: a.tokens, Audit: a.audit, Profiles: a.localProfiles()}
 	if a.Muted {
 		deps.Warnings = append(slices.Clip(a.warnings), "muted: another installation sends alert notifications")
+	}
+	if a.lists != nil {
+		deps.Lists, deps.ListStore = a.lists.Table, a.lists
 	}
 	if a.erasures != nil {
 		deps.Erasures = &a.erasures.Requests
@@ -55,6 +60,14 @@ func (a *app) followBooks(ctx context.Context, parts *stages, processes bool) er
 		a.erasures = forget.Open(&a.Config, a.log)
 		parts.start("erasures", a.erasures.Run)
 	}
+	a.lists = lists.NewStore(a.Kafka, a.ListsTopic(), a.log)
+	if !processes || a.upFolder != "" { // only view servers may create the topic
+		a.lists.Create(ctx)
+	}
+	if err := a.despiteOutages(ctx, a.lists.Load); err != nil {
+		return err
+	}
+	parts.start("lists", a.lists.Run)
 	if a.Rules.File == configs.RulesOff {
 		return nil
 	}
@@ -63,8 +76,15 @@ func (a *app) followBooks(ctx context.Context, parts *stages, processes bool) er
 		return err
 	}
 	a.rules = f
+	f.UseLists(a.lists.Table)
 	parts.start("rules", f.Run)
 	return nil
+}
+
+// storedLists reads the stored lists once, for a command that evaluates rules.
+func (a *app) storedLists(ctx context.Context) (rule.StoredLists, error) {
+	store := lists.NewStore(a.Kafka, a.ListsTopic(), a.log)
+	return store.Table, store.Load(ctx)
 }
 
 // productsWithin bounds how long a process waits at its start for what the shop says of its products.

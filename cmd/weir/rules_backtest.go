@@ -106,6 +106,12 @@ func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
 			return err
 		}
 		a.followIntake(ctx)
+		stored, err := a.storedLists(ctx)
+		if err != nil {
+			return err
+		}
+		o.Set.UseLists(stored)
+		o.Against.UseLists(stored)
 		h, err := rules.OpenHistory(ctx, &a.Config, &o)
 		if err != nil {
 			return err

@@ -55,9 +55,13 @@ func (a *app) warmRules(ctx context.Context, names []string, since string) error
 		return err
 	}
 	a.followIntake(ctx)
+	stored, err := a.storedLists(ctx)
+	if err != nil {
+		return err
+	}
 	bar := newProgress(a.err, 0)
-	done, err := rules.Warm(ctx, &a.Config,
-		rules.Warming{Document: d, Names: names, Since: from, Progress: func(n, _ int64) { bar.events(n) }})
+	done, err := rules.Warm(ctx, &a.Config, rules.Warming{Document: d, Lists: stored, Names: names, Since: from,
+		Progress: func(n, _ int64) { bar.events(n) }})
 	bar.finish()
 	if ctx.Err() != nil {
 		return errInterrupted

@@ -190,7 +190,7 @@ func (a *app) installation(ctx context.Context, cfg configs.Config) (*upgrade.In
 		Muted: cfg.Muted, WebhookSources: slices.Sorted(maps.Keys(cfg.WebhookTopics())),
 		OrderRetention: cfg.Orders.Retention, SessionTimeout: cfg.SessionTimeout,
 		Tokens: cfg.TokensTopic(), Webhooks: cfg.Webhooks, Books: map[rulebook.Subject]rulebook.Document{},
-		Incidents: cfg.IncidentsTopic(), EntryTopics: map[rulebook.Subject]client.TopicSpec{
+		Lists: cfg.ListsTopic(), Incidents: cfg.IncidentsTopic(), EntryTopics: map[rulebook.Subject]client.TopicSpec{
 			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels)},
 		OpenMonitors: func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
 	for _, in := range inputs {
@@ -274,8 +274,8 @@ func (a *app) printHandover(h *upgrade.Handover) error {
 	}
 	fmt.Fprintf(a.out, "copied: %d alert decisions, %d API tokens, %d signed-in users\n", h.Decisions,
 		h.Tokens, h.People)
-	fmt.Fprintf(a.out, "copied: %d monitors, %d panels, %d incidents, %d marks\n", h.Monitors, h.Panels, h.Incidents,
-		h.Marks)
+	fmt.Fprintf(a.out, "copied: %d monitors, %d panels, %d incidents, %d marks, %d list entries\n", h.Monitors,
+		h.Panels, h.Incidents, h.Marks, h.ListEntries)
 	if h.WithoutAlert > 0 {
 		fmt.Fprintf(a.out, "%d decisions refer to alerts that exist only in the old installation\n", h.WithoutAlert)
 	}

@@ -73,6 +73,12 @@ var examples = map[string]example{
 	"delete-panel": {paths: []string{"/v1/panels/walked?author=ann"}},
 	"check-panels": {body: `{"yaml":"panels: [{id: more, title: More, metric: orders}]"}`},
 
+	"add-list-entries": {paths: []string{"/v1/lists/review/entries"},
+		body: `{"kind":"customer","values":["<customer_id>","walked"],"author":"ann","reason":"<comment>"}`},
+	"list-list-entries": {paths: []string{"/v1/lists/review/entries?limit=1", "/v1/lists/review/entries?q={customer}"}},
+	"get-entity-lists":  {paths: []string{"/v1/entities/customer/{customer}/lists"}},
+	"remove-list-entry": {paths: []string{"/v1/lists/allow/entries/customer/{customer}"}, status: http.StatusNotFound},
+
 	"get-demo":       {paths: []string{"/v1/demo"}, status: http.StatusNotFound},
 	"stage-scenario": {paths: []string{"/v1/demo/scenarios"}, body: `{"scenario":"ring"}`, status: http.StatusNotFound},
 	"list-incidents": {paths: []string{"/v1/incidents?status=all"}},

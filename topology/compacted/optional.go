@@ -1,6 +1,7 @@
 package compacted
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,8 @@ import (
 type Optional struct {
 	Follower
 	Spec client.TopicSpec
+	// LoadTimeout limits reading the whole topic. The default suits small topics.
+	LoadTimeout time.Duration
 
 	loaded bool // the topic exists and has been loaded
 }
@@ -32,7 +35,7 @@ const (
 func (o *Optional) Load(ctx context.Context) error { return o.tryLoad(ctx, o.Follower.Load) }
 
 func (o *Optional) tryLoad(ctx context.Context, load func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(o.LoadTimeout, readTimeout))
 	defer cancel()
 	err := load(ctx)
 	if o.loaded = err == nil; o.loaded || errors.Is(err, kerr.UnknownTopicOrPartition) {

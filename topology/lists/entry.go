@@ -42,6 +42,12 @@ func (e *Entry) Active(at time.Time) bool {
 	return !e.Removed && (e.Until == 0 || at.UnixMilli() < int64(e.Until))
 }
 
+// Kind returns the kind of the entry's value.
+func (e *Entry) Kind() string {
+	kind, _, _ := strings.Cut(e.Entity, ":")
+	return kind
+}
+
 // Key returns the key of the entry's Kafka record.
 func (e *Entry) Key() string { return e.Entity + separator + e.List }
 

@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -52,10 +53,7 @@ var kindNames = map[string]string{
 
 // reason describes a match. It leaves out the entry's own reason, which is free text and may be personal.
 func (e *Entry) reason() assessment.Reason {
-	kind, _, _ := strings.Cut(e.Entity, ":")
-	if name, ok := kindNames[kind]; ok {
-		kind = name
-	}
+	kind := cmp.Or(kindNames[e.Kind()], e.Kind())
 	r := assessment.Reason{Source: assessment.FromList, List: e.List, Action: ActionOf(e.List), Entity: e.Entity,
 		Title: fmt.Sprintf("On the %s list", e.List), Text: fmt.Sprintf("The %s is on the %s list", kind, e.List)}
 	if e.Until != 0 {

@@ -3,6 +3,7 @@ package lists
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -48,4 +49,35 @@ func (t *Table) Page(matches func(Entry) bool, after *Entry, limit int) (page []
 	}
 	trim()
 	return page, total
+}
+
+// Matcher returns a function that reports whether an entry matches a search term. The term may be a value in any
+// spelling, or an address in a range. Unless whole is set, it may also be part of a value, author, rule or reason.
+func (t *Table) Matcher(term string, whole bool) func(Entry) bool {
+	if term = strings.TrimSpace(term); term == "" {
+		return func(Entry) bool { return true }
+	}
+	var exact []string
+	for _, kind := range Kinds() {
+		entity, err := Entity(kind, term)
+		if err != nil {
+			entity = kind + ":" + term
+		}
+		for _, e := range t.Covering(entity) {
+			exact = append(exact, e.Entity)
+		}
+	}
+	lower := strings.ToLower(term)
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), lower) }
+	var last Origin // most entries share their origin with the previous one
+	var inOrigin bool
+	return func(e Entry) bool {
+		if whole || slices.Contains(exact, e.Entity) {
+			return slices.Contains(exact, e.Entity)
+		}
+		if e.Origin != last {
+			last, inOrigin = e.Origin, has(e.Author) || has(e.Rule) || has(e.Reason)
+		}
+		return inOrigin || has(e.Entity[len(e.Kind()):])
+	}
 }

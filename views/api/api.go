@@ -16,6 +16,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/access"
+	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/demo"
 	"weir/views/imports"
@@ -66,6 +67,8 @@ type Deps struct {
 	MonitorBook, PanelBook Book
 	// NotifiesIncidents reports that a webhook receiver takes incidents.
 	NotifiesIncidents bool
+	Lists             *lists.Table // nil: all lists are empty
+	ListStore         ListStore    // nil: they can't be changed here
 	// IsFile reports whether a path of the dashboard is a script, style or picture, and not a page.
 	IsFile func(path string) bool
 	// SignIn knows who requests are from; nil: there is no sign-in, and everybody may do everything.
@@ -258,6 +261,7 @@ func (s *server) register(a huma.API) {
 	s.registerMonitors(a)
 	s.registerPanels(a)
 	s.registerEntities(a)
+	s.registerLists(a)
 	s.registerDeadLetters(a)
 	s.registerEvents(a)
 	s.registerIntake(a)

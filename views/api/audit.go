@@ -49,6 +49,7 @@ var personalReads = map[string]string{
 	"get-order": access.ActionView, "related-alerts": access.ActionView, "list-dead-letters": access.ActionView,
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
+	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
 }
 
 // unaudited lists the operations that use POST but change nothing. The editors call them on every keystroke.

@@ -97,6 +97,10 @@ var maskings = declare(
 	impersonal[PanelList](), // panels can't filter by personal labels
 	impersonal[panels.Panel](),
 
+	impersonal[listsOutput](),
+	shows[StoredEntries](""),
+	edits("List Kind Author Reason Rule Alert", maskStoredEntry),
+
 	impersonal[RuleEffect](),
 	impersonal[checkRulesOutput](),
 	impersonal[testRulesOutput](),

@@ -41,6 +41,7 @@ type Installation struct {
 	// EntryTopics has the topics of monitors and panels.
 	EntryTopics map[rulebook.Subject]client.TopicSpec
 	Incidents   client.TopicSpec
+	Lists       client.TopicSpec
 	// OpenMonitors reads monitors.file. It is only called if needed, because only view servers must have that file.
 	OpenMonitors func() (*books.Book, error)
 }

@@ -32,6 +32,7 @@ type Handover struct {
 	Panels       int `json:"panels"`
 	Incidents    int `json:"incidents"`
 	Marks        int `json:"marks"`
+	ListEntries  int `json:"list_entries"`
 	// Receivers lists the webhook receivers that will resume where they stopped.
 	Receivers []string `json:"receivers"`
 	// OldAlerts and NewAlerts are the alert topics before and after the switch.

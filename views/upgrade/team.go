@@ -10,17 +10,19 @@ import (
 	"weir/topology/rulebook"
 	"weir/views/books"
 	"weir/views/incidents"
+	"weir/views/lists"
 	"weir/views/panels"
 )
 
-// team copies monitors, panels, incidents and marks to the new installation. Kafka ACLs may predate their topics, so a
-// refusal is only a warning.
+// team copies monitors, panels, incidents, marks and lists to the new installation. Kafka ACLs may predate their
+// topics, so a refusal is only a warning.
 func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [3]error
+	var errs [4]error
 	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
 	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
 	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
-	for i, what := range []string{"monitors", "panels", "incidents and marks"} {
+	out.ListEntries, errs[3] = lists.Copy(ctx, p.New.Kafka, p.Old.Lists, p.New.Lists, p.Logger)
+	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists"} {
 		if client.IsDenied(errs[i]) {
 			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
 			errs[i] = nil

@@ -14,6 +14,7 @@
 //	rewrite.go     preserves other customers' records by copying them to the end of the topic
 //	transaction.go writes records atomically and fences earlier commands
 //	books.go       cleans rule lists and reports definitions that mention the customer
+//	lists.go       deletes the customer's entries from the stored lists
 //	comments.go    reports comments in which the id may be an ordinary word or number
 //	files.go       deletes the requests and makes `weir up` purge its files
 //	left.go        reports the data that can't be erased yet

@@ -48,6 +48,8 @@ type Server struct {
 	uploads *imports.Uploads
 	// incidents finds and publishes incidents.
 	incidents *incidents.Service
+	// fillLists applies the rules' `add_to`.
+	fillLists func(context.Context) error
 	// backtests is nil where there is no rule book.
 	backtests *rules.Backtests
 }
@@ -147,9 +149,11 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	}
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
+	fillLists := serveLists(deps, tables.Alerts, &served)
 	*rows.Deps = served
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
-		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests}, nil
+		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
+		fillLists: fillLists}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -238,13 +242,14 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.monitor.Run(hub) }()
 	go func() { ended <- s.incidents.Run(hub) }()
 	go func() { ended <- s.uploads.Run(hub) }()
+	go func() { ended <- s.fillLists(hub) }()
 	err := listen(ctx)
 	if s.backtests != nil {
 		s.backtests.Close()
 	}
 	stopHub()
 	stopTables()
-	for range 7 {
+	for range 8 {
 		if e := <-ended; err == nil {
 			err = e
 		}

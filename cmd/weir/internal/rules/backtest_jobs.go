@@ -84,6 +84,8 @@ func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtes
 	if err := compileRequest(&o, current, r); err != nil {
 		return api.Backtest{}, err
 	}
+	o.Set.UseLists(b.rules.lists)
+	o.Against.UseLists(b.rules.lists)
 	ctx, cancel := context.WithCancel(b.ctx)
 	job := &backtestJob{cancel: cancel, client: r.Client}
 	job.ID, job.State, job.Started, job.Revision = rand.Text(), "running", time.Now().UTC(), book.Revision

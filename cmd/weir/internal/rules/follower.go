@@ -21,6 +21,7 @@ type Follower struct {
 	log     *slog.Logger
 	stats   *stats
 	current *rule.Current
+	lists   rule.StoredLists
 
 	receivers []webhook.Receiver // webhook receivers that this process delivers to
 }
@@ -51,11 +52,18 @@ func Follow(ctx context.Context, cfg *configs.Config, in books.Process) (*Follow
 // Current returns the holder of the compiled rules, which is updated on each new revision.
 func (f *Follower) Current() *rule.Current { return f.current }
 
+// UseLists connects the current rules and all later revisions to the stored lists. Call it before Run.
+func (f *Follower) UseLists(lists rule.StoredLists) {
+	f.lists = lists
+	f.current.Load().UseLists(lists)
+}
+
 func (f *Follower) use(b rulebook.Book) error {
 	set, err := b.Compile()
 	if err != nil {
 		return err
 	}
+	set.UseLists(f.lists)
 	f.stats.replace(set)
 	if warnings := set.Warnings(); len(warnings) > 0 {
 		f.log.Warn("some keys of rules have no effect; the rules stay in force without them", "error", warnings)

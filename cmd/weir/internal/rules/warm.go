@@ -19,8 +19,9 @@ import (
 // Warming is what is to be filled from the log: see backtest.Warm.
 type Warming struct {
 	Document *rule.Document // in force
-	Names    []string       // features and rules; none: everything
-	Since    time.Time      // read events that arrived then or later; zero: as far back as the longest window needs
+	Lists    rule.StoredLists
+	Names    []string  // features and rules; none: everything
+	Since    time.Time // read events that arrived then or later; zero: as far back as the longest window needs
 	Progress func(done, total int64)
 }
 
@@ -37,6 +38,7 @@ func Warm(ctx context.Context, cfg *configs.Config, w Warming) (*Warmed, error) 
 	if err != nil {
 		return nil, err
 	}
+	set.UseLists(w.Lists)
 	series, err := backtest.SeriesOf(set, w.Names)
 	if err != nil {
 		return nil, err

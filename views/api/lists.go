@@ -1,0 +1,359 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/access"
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/lists"
+	"weir/topology/rule"
+	"weir/topology/window"
+	liststore "weir/views/lists"
+	"weir/views/personal"
+)
+
+// ListStore changes the stored lists. Its methods return once this server's table has the change.
+type ListStore interface {
+	Add(ctx context.Context, entries []lists.Entry) ([]lists.Entry, error)
+	Remove(ctx context.Context, list, entity string, filled bool, now time.Time) (lists.Entry, error)
+}
+
+// StoredList describes one list.
+type StoredList struct {
+	Name     string            `json:"name"`
+	Action   assessment.Action `json:"action,omitempty" doc:"set for the built-in lists, which act on every answer"`
+	Entries  int               `json:"entries" doc:"without expired entries, and without those in the rules file"`
+	FilledBy []string          `json:"filled_by" doc:"live rules that add to the list"`
+	Unused   bool              `json:"unused,omitempty" doc:"the rules no longer declare the list"`
+}
+
+// StoredEntry is one value on a list.
+type StoredEntry struct {
+	List    string     `json:"list"`
+	Kind    string     `json:"kind"`
+	Value   string     `json:"value" doc:"normalized: an email address is hashed, and an IPv6 address is its /64"`
+	AddedAt time.Time  `json:"added_at"`
+	Until   *time.Time `json:"until" doc:"null if the entry never expires"`
+	Author  string     `json:"author,omitempty"`
+	Reason  string     `json:"reason,omitempty"`
+	Rule    string     `json:"rule,omitempty" doc:"set if a rule added the entry"`
+	Alert   string     `json:"alert,omitempty" doc:"the alert for which the rule added it"`
+}
+
+// StoredEntries is a page of entries.
+type StoredEntries struct {
+	Entries []StoredEntry `json:"entries"`
+	Total   int           `json:"total" doc:"on all pages"`
+	Next    string        `json:"next" doc:"cursor for the next page; empty on the last page"`
+}
+
+// NewEntries is the body of POST /v1/lists/{name}/entries.
+type NewEntries struct {
+	Kind   string     `json:"kind" enum:"card,customer,email,device,ip,address,bin,text"`
+	Values []string   `json:"values" minItems:"1" maxItems:"10000" nullable:"false" doc:"values, or their masks"`
+	For    string     `json:"for,omitempty" maxLength:"32" doc:"how long the entries last, such as 30d"`
+	Until  *time.Time `json:"until,omitempty" doc:"instead of for; without either, the entries never expire"`
+	Reason string     `json:"reason,omitempty" maxLength:"500"`
+	Author string     `json:"author,omitempty" maxLength:"200" doc:"ignored when signed in"`
+}
+
+type listsOutput struct {
+	Body struct {
+		Lists []StoredList `json:"lists" doc:"the built-in lists first"`
+	}
+}
+
+type entriesInput struct {
+	Name   string `path:"name" maxLength:"128" example:"block"`
+	Kind   string `query:"kind" enum:"card,customer,email,device,ip,address,bin,text"`
+	Q      string `query:"q" maxLength:"1024" doc:"part of a value, author or reason; with masks, a whole value"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of entries per page"`
+	Cursor string `query:"cursor" maxLength:"2048" doc:"value of next from the previous page"`
+}
+
+type addEntriesInput struct {
+	Name string `path:"name" maxLength:"128" example:"block"`
+	Body NewEntries
+}
+
+// ListedValue names a value in a path.
+type ListedValue struct {
+	Kind string `path:"kind" maxLength:"64" doc:"card, customer, email, device, ip, address, bin or text" example:"card"`
+	ID   string `path:"id" maxLength:"1024" doc:"the value; write the slash of an IP range as %2F" example:"fp_1"`
+}
+
+type removeEntryInput struct {
+	Name string `path:"name" maxLength:"128" example:"block"`
+	ListedValue
+}
+
+type entriesOutput struct{ Body StoredEntries }
+
+func (s *server) registerLists(a huma.API) {
+	tags := []string{"lists"}
+	route(a, access.Viewer, huma.Operation{OperationID: "list-lists", Method: http.MethodGet, Path: "/v1/lists",
+		Tags: tags, Summary: "List the block, allow and other lists"}, s.listLists)
+	route(a, access.Viewer, huma.Operation{OperationID: "list-list-entries", Method: http.MethodGet,
+		Path: "/v1/lists/{name}/entries", Tags: tags, Summary: "Search the entries of a list, newest first",
+		Errors: []int{404}}, s.listEntries)
+	route(a, access.Analyst, huma.Operation{OperationID: "add-list-entries", Method: http.MethodPost,
+		Path: "/v1/lists/{name}/entries", Tags: tags, Summary: "Add values to a list", Errors: []int{404, 409, 503},
+		Description: "If any value is invalid, none is added. A value that is already on the list gets the new " +
+			"expiry, author and reason, so the request is safe to retry.", MaxBodyBytes: 4 << 20}, s.addEntries)
+	route(a, access.Analyst, huma.Operation{OperationID: "remove-list-entry", Method: http.MethodDelete,
+		Path: "/v1/lists/{name}/entries/{kind}/{id}", Tags: tags, Summary: "Remove a value from a list",
+		Description: "The response has the removed entry.", Errors: []int{404, 503}}, s.removeEntry)
+	route(a, access.Viewer, huma.Operation{OperationID: "get-entity-lists", Method: http.MethodGet,
+		Path: "/v1/entities/{kind}/{id}/lists", Tags: tags, Summary: "Get the list entries that apply to a value",
+		Description: "This includes the IP ranges that contain an address."}, s.entityLists)
+}
+
+// rulesForLists returns the compiled rules, or nil if rules are off.
+func (s *server) rulesForLists() *rule.Set {
+	if s.RuleBook == nil {
+		return nil
+	}
+	_, set := s.RuleBook.InForce()
+	return set
+}
+
+// fillersOf returns the ids of the live rules that add to a list.
+func (s *server) fillersOf(list string) []string {
+	ids := []string{}
+	if set := s.rulesForLists(); set != nil {
+		for _, r := range set.Rules() {
+			if r.AddTo != nil && r.AddTo.List == list && r.State == rule.Live {
+				ids = append(ids, r.ID)
+			}
+		}
+	}
+	return ids
+}
+
+func (s *server) listLists(context.Context, *struct{}) (*listsOutput, error) {
+	out, names, counts := &listsOutput{}, s.rulesForLists().Lists(), s.Lists.Counts(s.Now())
+	declared := len(names)
+	for name := range counts {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names[declared:])
+	for i, name := range names {
+		out.Body.Lists = append(out.Body.Lists, StoredList{Name: name, Action: lists.ActionOf(name),
+			Entries: counts[name], FilledBy: s.fillersOf(name), Unused: i >= declared})
+	}
+	return out, nil
+}
+
+// checkList returns a 404 error for an undeclared list. Entries under a misspelled name would have no effect.
+func (s *server) checkList(name string) error {
+	if names := s.rulesForLists().Lists(); !slices.Contains(names, name) {
+		return huma.Error404NotFound(fmt.Sprintf("there is no list %q; use one of %s, or declare it under lists in "+
+			"the rules", name, strings.Join(names, ", ")))
+	}
+	return nil
+}
+
+func (s *server) listEntries(ctx context.Context, in *entriesInput) (*entriesOutput, error) {
+	now, found := s.Now(), s.Lists.Matcher(in.Q, hides(ctx))
+	setAuditDetail(ctx, "list "+in.Name, searchedInList(in)...)
+	if err := s.checkList(in.Name); err != nil && s.Lists.Counts(now)[in.Name] == 0 {
+		return nil, err
+	}
+	after, err := entryOfCursor(in.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	page, total := s.Lists.Page(func(e lists.Entry) bool {
+		return e.List == in.Name && e.Active(now) && (in.Kind == "" || e.Kind() == in.Kind) && found(e)
+	}, after, in.Limit+1)
+	out := showEntries(page[:min(len(page), in.Limit)])
+	if out.Body.Total = total; len(page) > in.Limit {
+		last := page[in.Limit-1]
+		out.Body.Next = cursorOf(fmt.Sprintf("%d %s", last.Added, last.Entity))
+	}
+	return out, nil
+}
+
+// searchedInList returns the audit subject of a search. It has the form of a search for customers, from which
+// `weir forget` can remove an id.
+func searchedInList(in *entriesInput) []string {
+	if in.Q == "" {
+		return []string{"list:" + in.Name}
+	}
+	term := in.Q
+	if hashed, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
+		return []string{hashed} // weir never stores email addresses
+	}
+	return []string{"customer:" + term + "…"}
+}
+
+func entryOfCursor(cursor string) (*lists.Entry, error) {
+	if cursor == "" {
+		return nil, nil
+	}
+	key, err := keyOf(cursor)
+	added, entity, _ := strings.Cut(key, " ")
+	ms, invalid := strconv.ParseInt(added, 10, 64)
+	if err != nil || invalid != nil {
+		return nil, wrongField("query.cursor", `invalid cursor; use "next" from the previous page`, nil)
+	}
+	return &lists.Entry{Added: event.UnixMilli(ms), Entity: entity}, nil
+}
+
+func showEntries(entries []lists.Entry) *entriesOutput {
+	out := &entriesOutput{StoredEntries{Entries: make([]StoredEntry, 0, len(entries)), Total: len(entries)}}
+	for _, e := range entries {
+		shown := StoredEntry{List: e.List, AddedAt: time.UnixMilli(int64(e.Added)).UTC(), Author: e.Author,
+			Reason: e.Reason, Rule: e.Rule, Alert: e.Alert}
+		if shown.Kind, shown.Value, _ = strings.Cut(e.Entity, ":"); e.Until != 0 {
+			shown.Until = new(time.UnixMilli(int64(e.Until)).UTC())
+		}
+		out.Body.Entries = append(out.Body.Entries, shown)
+	}
+	return out
+}
+
+func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
+	if e.Rule == "" { // otherwise the reason is the rule's title
+		hideComment(&e.Reason)
+	}
+}
+
+// listedEntity normalizes a value from a request, which may be a mask.
+func (s *server) listedEntity(kind, value string) (string, error) {
+	if s.Privacy != nil {
+		value = s.Privacy.Mask.Reveal(value, new(bool))
+	}
+	if maskText.MatchString(value) {
+		return "", errors.New("this mask is no longer valid; reload the page, or use the real value")
+	}
+	return lists.Entity(kind, value)
+}
+
+var maskText = regexp.MustCompile(`^\s*~[A-Za-z0-9_-]{12,}\s*$`)
+
+// maxListedFor limits how far ahead an entry may expire.
+const maxListedFor = 100 * 365 * 24 * time.Hour
+
+// expiry returns when the new entries expire, or 0 if they never do.
+func (b *NewEntries) expiry(now time.Time) (event.UnixMilli, error) {
+	switch {
+	case b.For != "" && b.Until != nil:
+		return 0, wrongField("body.for", "pass either for or until, not both", nil)
+	case b.For != "":
+		span, err := window.ParseSpan(b.For)
+		if err != nil || span < time.Second || span > maxListedFor {
+			return 0, wrongField("body.for", "invalid duration (examples: 12h, 30d)", b.For)
+		}
+		return event.UnixMilli(now.Add(span).UnixMilli()), nil
+	case b.Until == nil:
+		return 0, nil
+	case !b.Until.After(now) || b.Until.Sub(now) > maxListedFor:
+		return 0, wrongField("body.until", "must be in the next 100 years", nil)
+	}
+	return event.UnixMilli(b.Until.UnixMilli()), nil
+}
+
+func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesOutput, error) {
+	if err := s.checkList(in.Name); err != nil {
+		return nil, err
+	}
+	now, b := s.Now(), &in.Body
+	e := lists.Entry{List: in.Name, Added: event.UnixMilli(now.UnixMilli()),
+		Origin: lists.Origin{Author: strings.TrimSpace(author(ctx, b.Author)), Reason: b.Reason}}
+	if e.Author == "" {
+		return nil, wrongField("body.author", "missing; pass the name of the person who adds the values", nil)
+	}
+	var err error
+	if e.Until, err = b.expiry(now); err != nil {
+		return nil, err
+	}
+	var entries []lists.Entry
+	var about []string
+	seen := map[string]bool{}
+	for i, value := range b.Values {
+		if e.Entity, err = s.listedEntity(b.Kind, value); err != nil {
+			return nil, wrongField(fmt.Sprintf("body.values[%d]", i), err.Error(), nil)
+		}
+		if !seen[e.Entity] {
+			seen[e.Entity], entries, about = true, append(entries, e), append(about, e.Entity)
+		}
+	}
+	if len(about) > maxSearched {
+		setAuditDetail(ctx, fmt.Sprintf("%d values of kind %s", len(about), b.Kind), "list:"+in.Name)
+	} else {
+		setAuditDetail(ctx, "list "+in.Name, about...)
+	}
+	if s.ListStore == nil {
+		return nil, s.listProblem(errNoListStore)
+	}
+	if entries, err = s.ListStore.Add(ctx, entries); err != nil {
+		return nil, s.listProblem(err)
+	}
+	return showEntries(entries), nil
+}
+
+// entityInPath normalizes the value in a path, and makes it the subject of the audit record.
+func (s *server) entityInPath(ctx context.Context, in *ListedValue, detail string) (string, error) {
+	entity, err := s.listedEntity(in.Kind, in.ID)
+	if err != nil {
+		setAuditDetail(ctx, detail, "list") // the value may be a card number
+		return "", wrongField("path.id", err.Error(), nil)
+	}
+	setAuditDetail(ctx, detail, entity)
+	return entity, nil
+}
+
+func (s *server) removeEntry(ctx context.Context, in *removeEntryInput) (*entriesOutput, error) {
+	entity, err := s.entityInPath(ctx, &in.ListedValue, "list "+in.Name)
+	if _, ok := s.Lists.Get(in.Name, in.Kind+":"+in.ID); ok { // a rule can add values that people can't
+		entity, err = in.Kind+":"+in.ID, nil
+		setAuditDetail(ctx, "list "+in.Name, entity)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if s.ListStore == nil {
+		return nil, s.listProblem(errNoListStore)
+	}
+	old, err := s.ListStore.Remove(ctx, in.Name, entity, len(s.fillersOf(in.Name)) > 0, s.Now())
+	if err != nil {
+		return nil, s.listProblem(err)
+	}
+	return showEntries([]lists.Entry{old}), nil
+}
+
+func (s *server) entityLists(ctx context.Context, in *ListedValue) (*entriesOutput, error) {
+	entity, err := s.entityInPath(ctx, in, "lists")
+	if err != nil {
+		return nil, err
+	}
+	now := s.Now()
+	return showEntries(slices.DeleteFunc(s.Lists.Covering(entity), func(e lists.Entry) bool { return !e.Active(now) })), nil
+}
+
+var errNoListStore = errors.New("this server doesn't follow the lists")
+
+func (s *server) listProblem(err error) error {
+	switch {
+	case errors.Is(err, liststore.ErrNotListed):
+		return huma.Error404NotFound(err.Error())
+	case errors.Is(err, liststore.ErrFull):
+		return huma.Error409Conflict(err.Error())
+	}
+	s.Logger.Warn("cannot change a list", "error", err)
+	return tryAgain(huma.Error503ServiceUnavailable("the change may not have been stored: " + err.Error()))
+}

@@ -1,0 +1,61 @@
+package lists
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/lists"
+)
+
+// maxEntries limits the entries of all lists together, since every process keeps them in memory.
+const maxEntries = 2_000_000
+
+// Errors of Add and Remove.
+var (
+	ErrFull      = fmt.Errorf("the lists can have at most %d entries in total; remove some first", maxEntries)
+	ErrNotListed = errors.New("the value isn't on this list")
+)
+
+// Add stores entries, and returns them as stored. An entry that is already on its list gets the new expiry, author and
+// reason, but keeps the time when it was added, so that it still matches events from before the change.
+func (s *Store) Add(ctx context.Context, entries []lists.Entry) ([]lists.Entry, error) {
+	return entries, s.update(ctx, func() (Changes, error) {
+		size := s.Table.Len()
+		for i, e := range entries {
+			if old, ok := s.Table.Get(e.List, e.Entity); !ok {
+				size++
+			} else if old.Active(time.UnixMilli(int64(e.Added))) {
+				entries[i].Added = old.Added
+			}
+		}
+		if size > max(maxEntries, s.Table.Len()) {
+			return Changes{}, ErrFull
+		}
+		return Changes{Put: entries}, nil
+	})
+}
+
+// rememberRemoval is how long rules won't add an entity again for the alerts that it had when it was removed.
+const rememberRemoval = 90 * 24 * time.Hour
+
+// Remove takes an entity off a list, and returns its former entry. Set filled if any rule adds to the list.
+func (s *Store) Remove(ctx context.Context, list, entity string, filled bool, now time.Time) (lists.Entry, error) {
+	var old lists.Entry
+	err := s.update(ctx, func() (Changes, error) {
+		var ok bool
+		switch old, ok = s.Table.Get(list, entity); {
+		case !ok || !old.Active(now):
+			return Changes{}, ErrNotListed
+		case !filled && old.Rule == "":
+			return Changes{Delete: []lists.Entry{old}}, nil
+		}
+		return Changes{Put: []lists.Entry{{List: list, Entity: entity, Added: millis(now),
+			Until: millis(now.Add(rememberRemoval)), Origin: lists.Origin{Alert: old.Alert, Removed: true}}}}, nil
+	})
+	return old, err
+}
+
+func millis(t time.Time) event.UnixMilli { return event.UnixMilli(t.UnixMilli()) }

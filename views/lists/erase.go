@@ -1,0 +1,76 @@
+package lists
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/erasure"
+	"weir/topology/event"
+	"weir/topology/lists"
+	"weir/topology/rule"
+)
+
+// Erased is the result of Erase.
+type Erased struct {
+	Changed int
+	Kept    int      // the customer's entries that remain
+	Keys    []string // of the customer's tombstones, including those of entries that were deleted earlier
+}
+
+// Erase loads a new store and erases a customer from it. It deletes the customer's entries, unless keep is set, and
+// removes the customer from the reasons of all others.
+func (s *Store) Erase(ctx context.Context, r *erasure.Request, keep bool) (Erased, error) {
+	search, isOwn, keys := r.Search(), ownedBy(r), map[string]bool{}
+	s.topic.Take = func(record *kgo.Record) {
+		if e, err := lists.Decode(string(record.Key), nil); err == nil && isOwn(e.Entity) {
+			keys[e.Key()] = true
+		}
+		s.take(record)
+	}
+	if err := s.topic.Load(ctx); err != nil {
+		return Erased{}, err
+	}
+	var c Changes
+	kept, reasons := 0, map[string]string{} // most entries share their reason with others
+	for e := range s.Table.All() {
+		if key := e.Key(); keys[key] && (!keep || !e.Active(r.At)) {
+			c.Delete = append(c.Delete, e)
+			continue
+		} else if keys[key] {
+			kept++
+			delete(keys, key)
+		}
+		if _, ok := reasons[e.Reason]; !ok {
+			reasons[e.Reason] = search.Without(e.Reason)
+		}
+		if reason := reasons[e.Reason]; reason != e.Reason {
+			e.Reason = reason
+			c.Put = append(c.Put, e)
+		}
+	}
+	return Erased{c.Len(), kept, slices.Collect(maps.Keys(keys))}, s.Write(ctx, c)
+}
+
+// ownedBy returns a function that reports whether an entity is the customer, or a value that only the customer has.
+func ownedBy(r *erasure.Request) func(entity string) bool {
+	search, own := r.Search(), map[string]bool{r.Entity(): true}
+	if r.Traces != nil {
+		for trace := range r.Traces.Names {
+			kind, value, _ := strings.Cut(trace, ":")
+			if kind == "ip" {
+				value = event.IPEntity(value)
+			}
+			if erasure.IsHandle(kind) {
+				own[kind+":"+rule.EntityID(value)] = true
+			}
+		}
+	}
+	return func(entity string) bool {
+		text, isText := strings.CutPrefix(entity, "text:")
+		return own[entity] || isText && (r.Value(text) != text || search.IsIn([]byte(text)))
+	}
+}
