@@ -98,7 +98,7 @@ func (c *compiler) actions(r *Rule, def *Definition, fail func(string, error)) {
 		checkApproval(r, def, fail)
 	}
 	if def.AddTo != nil {
-		r.AddTo = compileAddTo(r, def.AddTo, fail)
+		r.AddTo = c.compileAddTo(r, def.AddTo, fail)
 	}
 }
 
@@ -113,9 +113,12 @@ func checkApproval(r *Rule, def *Definition, fail func(string, error)) {
 	}
 }
 
-func compileAddTo(r *Rule, def *AddToDefinition, fail func(string, error)) *AddTo {
+func (c *compiler) compileAddTo(r *Rule, def *AddToDefinition, fail func(string, error)) *AddTo {
 	if !nameText.MatchString(def.List) {
 		fail("add_to", fmt.Errorf("%q is not a list name; write, for example, {list: block, for: 30d}", def.List))
+	} else if c.lists[def.List] == nil {
+		fail("add_to", fmt.Errorf("unknown list %q; use one of %s, or declare it under lists", def.List,
+			strings.Join(BuiltInLists(), ", ")))
 	}
 	if !slices.Contains(listedKinds, r.Entity) {
 		fail("add_to", fmt.Errorf("lists can't hold the entity %s; use one of %s",
