@@ -13,6 +13,8 @@
 //	slide.go     large windows, read incrementally
 //	judge.go     gates: which observations are judged again; explain.go: the findings
 //	abridge.go   short findings in the middle of a burst
+//	ask.go       what Step would find for an event that has not happened yet
+//	expected.go  requests whose events may not be in the row
 //	features.go  a row's features for people
 //	series.go    since when each series is kept; warming.go: the same, for people
 //	remember.go  gates for what holds, so that it can be withdrawn

@@ -1,8 +1,15 @@
 package decide
 
 import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
+	"weir/processors/entities"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -32,7 +39,8 @@ type Settings struct {
 // Request is what a checkout asks about.
 type Request struct {
 	// Events are an order.created, a payment.attempted, or both in this order. They are parsed and enriched, and have
-	// the same order id. Their ids may be made up.
+	// the same order id. Their ids may be made up. Their times matter only to conditions such as customer_age: in the
+	// windows of features, they count at Now, so a wrong clock can't hide a burst.
 	Events []*event.Event
 	Now    time.Time
 	DryRun bool // the request isn't remembered
@@ -45,13 +53,167 @@ type Result struct {
 	Reasons  []assessment.Reason // never nil; the deciding reason first
 	Shadow   []assessment.Reason
 	Entities []string // the customer, card, IP address and others, as kind:id
-	Recent   int      // earlier requests that were counted before their events
+	Recent   int      // earlier requests that were counted before their events, for the entity with the most
 	NoOrder  bool     // the request has only a payment, and its order is unknown
 	Shared   []byte   // for Recent.Add on other servers; nil in a dry run
 }
 
-// Assess answers a request. It is safe for concurrent use, and recent may be nil. If some rows can't be read, it returns
-// an error together with the result of everything else.
+// Assess answers a request. It is safe for concurrent use, and recent may be nil. If some rows can't be read, it
+// returns an error together with the result of everything else.
 func Assess(s *Settings, set *rule.Set, rows Rows, recent *Recent, req *Request) (Result, error) {
-	return Result{Action: assessment.Approve, Reasons: []assessment.Reason{}}, nil
+	if len(req.Events) == 0 {
+		return Result{Action: assessment.Approve, Reasons: []assessment.Reason{}}, errors.New("the request has no events")
+	}
+	mem, _ := memories.Get().(*memory)
+	id := req.Events[0].OrderID
+	w := &work{memory: mem, settings: s, set: set, rows: rows, recent: recent, req: req, now: req.Now.UnixMilli(),
+		orderID: id, orderHash: xxhash.Sum64String(rule.EntityID(id))}
+	w.result.Reasons = []assessment.Reason{}
+	w.play()
+	w.observe()
+	w.addListed()
+	w.judge()
+	w.addApprovals()
+	w.addAlerts()
+	w.result.Action, w.result.Score = Weigh(w.result.Reasons, s.Thresholds)
+	memories.Put(mem)
+	return w.result, w.err
+}
+
+// memory is what one answer passes on to the next, to save allocations.
+type memory struct {
+	out      orders.Output
+	observed [2]rule.Observed // of each played event
+	parsed   table.Observation
+	asker    entities.Asker
+	skimmed  []byte
+}
+
+var memories = sync.Pool{New: func() any { return new(memory) }}
+
+// work is the state of one answer.
+type work struct {
+	*memory
+	settings  *Settings
+	set       *rule.Set
+	rows      Rows
+	recent    *Recent
+	req       *Request
+	now       int64
+	orderID   string
+	orderHash uint64
+
+	row      *table.Order
+	reusedAt int64        // set if the row was another order's, with the same id
+	payment  *table.Entry // nil if the request has none
+	played   []played     // the order before the payment
+	result   Result
+	err      error
+}
+
+func (w *work) fail(err error) { w.err = cmp.Or(w.err, err) }
+
+// observe works out what the played events mean to each entity, and completes their memos.
+func (w *work) observe() {
+	var ofOrder []string
+	if created := w.row.Creation(); created != nil {
+		ofOrder = w.set.Entities(nil, w.factsAt(created))
+	}
+	w.result.Entities = ofOrder
+	if w.payment != nil {
+		w.result.Entities = w.set.Entities(ofOrder, w.factsAt(w.payment))
+	}
+	for i, p := range w.played {
+		m, o := p.memo, &w.observed[i]
+		w.set.Observe(w.factsAt(p.entry), o)
+		m.entities = make([]entityMemo, 0, len(w.result.Entities)+1)
+		for _, x := range o.Observations {
+			_, err := w.parsed.Parse(x.Body)
+			w.fail(err)
+			m.currency = w.parsed.Currency
+			m.add(xxhash.Sum64String(x.Key), slices.Clone(w.parsed.Values))
+		}
+		for _, key := range append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID)) {
+			if hash := xxhash.Sum64String(key); m.expectedOf(hash) == nil {
+				m.add(hash, nil)
+			}
+		}
+		if !w.req.DryRun && !m.isReplay {
+			w.result.Shared = m.append(w.result.Shared)
+		}
+	}
+}
+
+// judge adds the rules that match the played events.
+func (w *work) judge() {
+	var keys []string // of the entities that rules ask, for each event in turn
+	var memos []*memo
+	for i, p := range w.played {
+		o := &w.observed[i]
+		judged := o.Observations[:0]
+		for k, x := range o.Observations {
+			if entities.IsJudged(w.set, x.Key, x.Body) {
+				o.Observations[k] = o.Observations[len(judged)] // swap, so that no two share their memory
+				judged, keys = append(judged, x), append(keys, x.Key)
+			}
+		}
+		o.Observations, memos = judged, append(memos, p.memo)
+	}
+	others := w.recent.exchange(memos, keys, w.now, w.req.DryRun)
+	for i, p := range w.played {
+		found := slices.Clone(w.observed[i].Findings)
+		for _, x := range w.observed[i].Observations {
+			q := entities.Question{Key: x.Key, Observation: x.Body, At: p.memo.at, IsNew: p.isNew, Expected: others[0]}
+			if others = others[1:]; i > 0 {
+				q.Expected = insertByTime(q.Expected, memos[0].expectedOf(xxhash.Sum64String(x.Key)))
+			}
+			found = append(found, w.ask(&q)...)
+		}
+		source := assessment.FromEvent
+		if p.memo.isReplay {
+			source = assessment.FromOrder
+		}
+		w.addMatches(found, source)
+	}
+}
+
+// insertByTime adds an event, which may be nil, to a sorted list.
+func insertByTime(list []*entities.Expected, e *entities.Expected) []*entities.Expected {
+	if e == nil {
+		return list
+	}
+	i := len(list)
+	for i > 0 && list[i-1].At > e.At {
+		i--
+	}
+	return slices.Insert(list, i, e)
+}
+
+// ask evaluates the parts of rules that one entity decides. If its row can't be read, the recent requests still count,
+// so that an attack stays blocked. But the row might have disproved a match, so that takes at least minBurst of them.
+func (w *work) ask(q *entities.Question) []*table.Finding {
+	row, series, err := w.rows.Entity(q.Key)
+	if w.fail(err); err != nil {
+		if row, series = nil, nil; len(q.Expected) < minBurst {
+			return nil
+		}
+	}
+	found, counted, err := w.asker.Ask(w.set, row, series, q)
+	w.fail(err)
+	w.result.Recent = max(w.result.Recent, counted)
+	return found
+}
+
+const minBurst = 32
+
+// addListed adds the reasons from lists. The order and the payment may come from different IP addresses.
+func (w *work) addListed() {
+	ip, orderIP := w.row.ClientOf(w.payment).GetIp(), w.row.Client.GetIp()
+	reasons := w.rows.Listed(w.result.Entities, cmp.Or(ip, orderIP), w.req.Now)
+	if ip != "" && orderIP != "" && ip != orderIP {
+		reasons = append(reasons, w.rows.Listed(nil, orderIP, w.req.Now)...)
+	}
+	for i := range reasons {
+		w.addReason(&reasons[i], false)
+	}
 }

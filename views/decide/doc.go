@@ -2,7 +2,10 @@
 // the groups' rows, with the groups' own steps, and writes nothing. It has no clock and does no I/O.
 //
 //	assess.go Assess: events, rows and recent requests → an action with reasons
-//	reason.go matches and alerts as reasons
+//	play.go   applies a request to a copy of its order's row
+//	reason.go matches of rules as reasons
+//	alerts.go what the stream's alerts add to an answer
 //	weigh.go  the precedence of actions, which verdicts share
-//	recent.go requests whose events the rows don't have yet
+//	recent.go requests that count before their events
+//	memo.go   what is remembered of a request, and shared with other servers
 package decide

@@ -3,6 +3,7 @@ package decide
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"weir/topology/alert"
 	"weir/topology/assessment"
@@ -11,9 +12,9 @@ import (
 	"weir/topology/table"
 )
 
-// ReasonOf returns the reason for a match of a rule, with the match's score and its text, which may be empty. It returns
-// false if the match has no weight: the rule is nil, isn't evaluated, is an operations rule or has `action: none`.
-// Matches of shadow rules return true, but must be kept out of Weigh.
+// ReasonOf returns the reason for a match of a rule, with the match's score and its text, which may be empty. It
+// returns false if the match has no weight: the rule is nil, isn't evaluated, is an operations rule or has
+// `action: none`. Matches of shadow rules return true, but must be kept out of Weigh.
 func ReasonOf(r *rule.Rule, source, entity string, score int64, text string) (assessment.Reason, bool) {
 	if r == nil || !r.State.Evaluated() {
 		return assessment.Reason{}, false
@@ -64,4 +65,67 @@ func approvals(set *rule.Set, orderID string, row *table.Order, payment *table.E
 	evaluate(event.OrderCreated, row.Creation())
 	evaluate(event.PaymentAttempted, payment)
 	return found
+}
+
+func (w *work) addApprovals() {
+	w.addMatches(approvals(w.set, w.orderID, w.row, w.payment), assessment.FromEvent)
+}
+
+// addMatches adds a reason for each clause whose parts were all found at one event, as the alerts group would.
+func (w *work) addMatches(found []*table.Finding, source string) {
+	slices.SortStableFunc(found, func(a, b *table.Finding) int {
+		return cmp.Or(cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Entity, b.Entity), cmp.Compare(a.Clause, b.Clause))
+	})
+	for len(found) > 0 {
+		f, n := found[0], 1
+		for n < len(found) && found[n].Rule == f.Rule && found[n].Entity == f.Entity && found[n].Clause == f.Clause {
+			n++
+		}
+		parts := found[:n]
+		if found = found[n:]; n < int(f.Parts) {
+			continue
+		}
+		r, best := w.set.Rule(f.Rule), slices.MaxFunc(parts, func(a, b *table.Finding) int {
+			return cmp.Compare(a.Score, b.Score)
+		})
+		if reason, ok := ReasonOf(r, source, f.Entity, best.Score, best.Reason); ok {
+			reason.Observed = observedValues(parts)
+			w.addReason(&reason, r.State == rule.Shadow)
+		}
+	}
+}
+
+// observedValues returns the comparisons of a match, except those that could reveal personal data.
+func observedValues(parts []*table.Finding) (values []assessment.Value) {
+	for _, f := range parts {
+		for _, p := range f.Predicates {
+			isNumber := strings.ContainsAny(p.Operator, "<>")
+			isPersonal := rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) ||
+				!isNumber && p.Operator != "" && rule.ReadsPersonal(p.Text, false)
+			if !isPersonal {
+				values = append(values, assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold})
+			}
+		}
+	}
+	return values
+}
+
+// addReason adds a reason. If the result has one for the same rule or list and entity, it keeps the stronger.
+func (w *work) addReason(r *assessment.Reason, isShadow bool) {
+	list := &w.result.Reasons
+	if isShadow {
+		list = &w.result.Shadow
+	}
+	i := slices.IndexFunc(*list, func(o assessment.Reason) bool {
+		return o.Rule == r.Rule && o.List == r.List && o.Entity == r.Entity
+	})
+	if i < 0 {
+		*list = append(*list, *r)
+		return
+	}
+	known := &(*list)[i]
+	if r.Score > known.Score && r.Source != assessment.FromEntity {
+		*known = *r
+	}
+	known.Alert = cmp.Or(known.Alert, r.Alert)
 }

@@ -1,0 +1,260 @@
+package entities
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+// Question is an event that may not have happened yet, as one entity sees it.
+type Question struct {
+	Key         string // kind:id
+	Observation []byte // one encoded table.Observation
+	At          int64  // when to read the features, in Unix milliseconds
+	// IsNew means that the event is the entity's newest, even if others have a slightly later time.
+	IsNew    bool
+	Expected []*Expected // earlier questions, oldest first
+}
+
+// Asker evaluates questions on a copy of an entity's row. It reuses its memory, and isn't safe for concurrent use.
+type Asker struct {
+	s       scratch
+	own     table.Observation
+	asked   []question
+	needed  []bool // by series
+	since   []int64
+	arrived []arrival
+	matcher matcher
+	merged  []entry
+}
+
+// clockSkew is how far, in milliseconds, the clocks of a shop, its providers and weir are assumed to differ.
+const clockSkew = 60_000
+
+// Ask returns the findings that Step would send for the event, without the events that they cite, and how many of the
+// expected events it counted. The argument "series" is the partition's row SeriesKey.
+//
+// Unlike Step, Ask doesn't write a row, doesn't judge other events again, and reads only the series that it needs.
+func (a *Asker) Ask(set *rule.Set, row, series []byte, q *Question) (found []*table.Finding, counted int, err error) {
+	plan := set.Plan(kindOf(q.Key))
+	if plan == nil {
+		return nil, 0, nil
+	}
+	if _, err := a.own.Parse(q.Observation); err != nil {
+		return nil, 0, fmt.Errorf("%w: %w", errRecord, err)
+	}
+	s := &a.s
+	s.shape.fit(plan, set.Grace)
+	a.collect(set, q.Observation)
+	if _, err := s.begin(row, nil); err != nil {
+		return nil, 0, err
+	}
+	m := a.momentOf(q)
+	if counted, err = a.index(row, series, q, &m); err != nil {
+		return nil, 0, err
+	}
+	s.moment++
+	for i := range a.asked {
+		x := &a.asked[i]
+		p := x.part
+		s.operands = s.operands[:0]
+		if k := slices.IndexFunc(a.own.Gates, func(g table.Gate) bool { return g.Part == p.ID }); k >= 0 {
+			s.operands = append(s.operands, a.own.Gates[k].Operands...)
+		}
+		if !s.readings(p, &m) || p.Holds(s.evidence.Of(s.operands, s.values, a.own.Currency)) != rule.True {
+			continue
+		}
+		f := x.identity(&moment{at: a.own.AtMs, hash: a.own.IDHash}, []byte(a.own.OrderID), q.Key)
+		f.Score, f.Reason = p.Score(&s.evidence, x.score)
+		f.Predicates, _ = p.Explain(&s.evidence)
+		found = append(found, f)
+	}
+	return found, counted, nil
+}
+
+// collect lists the parts that ask about the observation b, and marks the series that they read.
+func (a *Asker) collect(set *rule.Set, b []byte) {
+	plan := a.s.shape.plan
+	a.asked = a.asked[:0]
+	for g := gatesOf(b); g.next(); {
+		if q := g.question(parts{set}); q.part != nil {
+			a.asked = append(a.asked, q)
+		}
+	}
+	for _, p := range plan.OpenOf(b[typeAt]) {
+		q := question{part: p}
+		if p.Rule.Entity != p.Kind {
+			q.about = table.AboutOrder
+		}
+		if !hasGate(b, p.ID) {
+			a.asked = append(a.asked, q)
+		}
+	}
+	a.needed = append(a.needed[:0], make([]bool, len(plan.Series))...)
+	for _, q := range a.asked {
+		for _, i := range q.part.Readings {
+			a.needed[plan.Readings[i].Series] = true
+		}
+	}
+}
+
+// IsJudged reports whether any rule asks the entity about an encoded observation. If none does, Ask finds nothing.
+func IsJudged(set *rule.Set, key string, observation []byte) bool {
+	plan := set.Plan(kindOf(key))
+	return plan != nil && (observation[gatesAt] > 0 || len(plan.OpenOf(observation[typeAt])) > 0)
+}
+
+// momentOf returns where the features are read. A new event comes after everything that is known, so that two events
+// can't miss each other because of a tie or a fast clock.
+func (a *Asker) momentOf(q *Question) moment {
+	m := moment{at: q.At, hash: a.own.IDHash, obs: math.MaxInt32, currency: currencyOf(q.Observation)}
+	if !q.IsNew {
+		return m
+	}
+	m.hash = math.MaxUint64
+	follow := func(at int64) {
+		if at <= q.At+clockSkew {
+			m.at = max(m.at, at)
+		}
+	}
+	for i := len(a.s.refs) - 1; i >= 0 && a.s.refs[i].at > m.at; i-- {
+		follow(a.s.refs[i].at)
+	}
+	for i := range a.s.folds {
+		follow(a.s.folds[i].at + 1)
+	}
+	for _, e := range q.Expected {
+		follow(e.At)
+	}
+	return m
+}
+
+// index fills the index with the needed series: the row's values up to m, the expected ones that the row lacks, and
+// last the event's own. It returns how many expected events it used.
+func (a *Asker) index(row, series []byte, q *Question, m *moment) (counted int, err error) {
+	s := &a.s
+	x, h := &s.index, &s.shape
+	refs := s.refs
+	s.refs = nil
+	x.build(s, nil, m.at, nil) // only resets the index
+	s.refs = refs
+	if x.since, err = a.sinceOf(series, m.at); err != nil {
+		return 0, err
+	}
+	if err := a.indexRow(row, m, len(q.Expected) > 0); err != nil {
+		return 0, err
+	}
+	a.matcher.begin(q.Expected, xxhash.Sum64String(a.own.OrderID))
+	for i := range h.series {
+		if a.needed[i] && len(q.Expected) > 0 {
+			a.addExpected(i, m)
+		}
+	}
+	for _, v := range a.own.Values {
+		if i := h.find(v.Series, 0); i >= 0 && a.needed[i] {
+			x.lists[i] = append(x.lists[i], entry{at: m.at, bits: v.Bits, obs: m.obs, currency: m.currency})
+		}
+	}
+	return a.matcher.counted(), nil
+}
+
+// maxMatched is how many of a row's newest observations are compared with requests. It bounds the cost of a hot entity.
+const maxMatched = 512
+
+// indexRow indexes the row's values, except those of the event itself. If asked to, it also lists them as arrivals.
+func (a *Asker) indexRow(row []byte, m *moment, listArrivals bool) error {
+	s := &a.s
+	h, isCreation := &s.shape, event.Type(a.own.Type) == event.OrderCreated
+	a.arrived = a.arrived[:0]
+	for k := range s.refs {
+		r := &s.refs[k]
+		b := row[r.off : r.off+r.size]
+		if b[valuesAt] == 0 {
+			continue
+		}
+		isNewest := k >= len(s.refs)-maxMatched
+		mayBeOwn := r.hash == a.own.IDHash || isNewest && isCreation && b[typeAt] == a.own.Type
+		var order uint64
+		if mayBeOwn || isNewest && listArrivals {
+			from, err := originOf(b)
+			if err != nil {
+				return fmt.Errorf("%w: %w", errRow, err)
+			}
+			if mayBeOwn && b[typeAt] == a.own.Type && string(from.orderID) == a.own.OrderID {
+				continue
+			}
+			order = xxhash.Sum64(from.orderID)
+		}
+		e := entry{at: r.at, obs: int32(k), currency: currencyOf(b), late: b[flagsAt]&table.FlagLate != 0}
+		isBefore, hint := r.at < m.at || r.at == m.at && r.hash <= m.hash, 0
+		for v := range int(b[valuesAt]) {
+			id, bits := value(b, v)
+			i := h.find(id, hint)
+			if hint = i + 1; i < 0 || !a.needed[i] {
+				continue
+			}
+			if e.bits = bits; isBefore {
+				s.index.lists[i] = append(s.index.lists[i], e)
+			}
+			if isNewest && listArrivals {
+				a.arrived = append(a.arrived, arrival{series: id, at: r.at, order: order, bits: bits})
+			}
+		}
+	}
+	return nil
+}
+
+// addExpected merges the expected values of the i-th series into the index, unless the row has their events.
+func (a *Asker) addExpected(i int, m *moment) {
+	x := &a.s.index
+	series, list := &a.s.shape.series[i], x.lists[i]
+	a.merged = a.merged[:0]
+	// Buckets don't know their orders, so the events of requests up to the newest of them are taken to have arrived.
+	folded := int64(math.MinInt64)
+	if f := x.folds[i]; f != nil {
+		for k := range f.buckets {
+			folded = max(folded, f.buckets[k].last+earlyBy)
+		}
+	}
+	for e, bits := range a.matcher.missing(series.id, a.arrived, folded, m.at) {
+		for len(list) > 0 && list[0].at <= e.At {
+			a.merged, list = append(a.merged, list[0]), list[1:]
+		}
+		var code [4]byte
+		copy(code[:], e.Currency)
+		a.merged = append(a.merged, entry{at: e.At, bits: bits, currency: binary.LittleEndian.Uint32(code[:])})
+	}
+	if len(a.merged) > 0 {
+		x.lists[i], a.merged = append(a.merged, list...), x.lists[i]
+	}
+}
+
+// sinceOf returns Input.Since for the needed series. One that the partition doesn't know yet starts now.
+func (a *Asker) sinceOf(row []byte, now int64) ([]int64, error) {
+	if row == nil {
+		return nil, nil
+	}
+	if len(row)%sinceSize != 1 || row[0] != seriesVersion {
+		_, err := readSince(row)
+		return nil, cmp.Or(err, errRow)
+	}
+	h := &a.s.shape
+	a.since = a.since[:0]
+	for range h.series {
+		a.since = append(a.since, now)
+	}
+	for b := row[1:]; len(b) > 0; b = b[sinceSize:] { // a series' last number is its start
+		if i := h.find(binary.LittleEndian.Uint32(b), 0); i >= 0 {
+			a.since[i] = int64(binary.LittleEndian.Uint64(b[4:]))
+		}
+	}
+	return a.since, nil
+}

@@ -1,0 +1,181 @@
+package decide
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"weir/topology/alert"
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+// ownKinds are the kinds of entity that belong to one shopper. All others, such as an IP address, may be shared by
+// strangers.
+var ownKinds = []string{"customer", "card", "email", "device"}
+
+// maxEarlierEntities limits how many entities of an order's earlier payments are checked for alerts.
+const maxEarlierEntities = 8
+
+// addAlerts adds what the stream has found: matches on the order's earlier events, and active alerts on its entities.
+func (w *work) addAlerts() {
+	current := len(w.result.Entities)
+	keys := append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID))
+	for _, e := range slices.Backward(w.row.Entries) {
+		if event.Type(e.Type).IsPayment() && e != w.payment && len(keys) <= current+maxEarlierEntities {
+			keys = w.set.Entities(keys, w.factsAt(e))
+		}
+	}
+	for i, key := range keys {
+		row, err := w.rows.Case(key)
+		if w.fail(err); len(row) == 0 {
+			continue
+		}
+		var c table.Case
+		if w.skimmed, err = skim(w.skimmed[:0], row, rule.EntityID(w.orderID)); err == nil {
+			err = c.UnmarshalVT(w.skimmed)
+		}
+		if err != nil {
+			w.fail(fmt.Errorf("corrupt row in the alerts table: %w", err))
+			continue
+		}
+		for _, a := range c.Alerts {
+			w.addAlert(a, i < current)
+		}
+	}
+}
+
+// addAlert adds the effect of an alert. With isCurrent, the request itself involves the alert's entity.
+func (w *work) addAlert(a *table.Alert, isCurrent bool) {
+	r := w.set.Rule(a.Rule)
+	if r == nil {
+		return
+	}
+	score := int64(-1) // of the order's own best hit
+	for _, h := range a.HitsKept {
+		if h.OrderId == rule.EntityID(w.orderID) && h.AtMs >= w.reusedAt {
+			score = max(score, h.Score)
+		}
+	}
+	isActive := a.Episode == alert.Active && w.now <= a.LastMs+r.Cooldown.Milliseconds()
+	isShadow := a.Shadow || r.State == rule.Shadow
+	var reason assessment.Reason
+	ok := false
+	switch {
+	case a.Status == alert.FalsePositive && (isActive || score >= 0):
+		w.dismiss(a, false)
+	case a.Status == alert.Closed && score >= 0:
+		w.dismiss(a, true)
+	case !Counts(w.set, a):
+	case score >= 0:
+		reason, ok = ReasonOf(r, assessment.FromOrder, a.Entity, score, textAt(a, score))
+	case isActive && isCurrent:
+		reason, ok = entityReason(r, a)
+	}
+	if reason.Alert = a.Id; ok {
+		w.addReason(&reason, isShadow)
+	}
+}
+
+// textAt returns the alert's text if it applies to a hit with the given score. It may be that of a higher band.
+func textAt(a *table.Alert, score int64) string {
+	if score != a.Score {
+		return ""
+	}
+	return a.Reason
+}
+
+// dismiss removes the matches that would join an alert on which an analyst has decided. A false positive clears the
+// entity for the rest of the episode. Closing says less, so it doesn't let an attack with new attempts through.
+func (w *work) dismiss(a *table.Alert, isOnlyClosed bool) {
+	r := w.set.Rule(a.Rule)
+	if isOnlyClosed && w.payment != nil && r.ActionAt(a.Score) == assessment.Block {
+		return
+	}
+	w.result.Reasons = slices.DeleteFunc(w.result.Reasons, func(x assessment.Reason) bool {
+		return x.Rule == a.Rule && x.Entity == a.Entity && x.Alert == "" && x.Action != assessment.Approve
+	})
+}
+
+// entityReason returns the reason for an active alert that other orders raised.
+//
+// If the entity may be shared, the alert says little about this shopper. It counts only if its rule couldn't judge the
+// request itself, with half its score, and it can at most challenge.
+func entityReason(r *rule.Rule, a *table.Alert) (assessment.Reason, bool) {
+	reason, ok := ReasonOf(r, assessment.FromEntity, a.Entity, a.Score, a.Reason)
+	if kind, _, _ := strings.Cut(a.Entity, ":"); slices.Contains(ownKinds, kind) {
+		return reason, ok
+	}
+	if reason.Score /= 2; reason.Action == assessment.Block {
+		reason.Action = assessment.Challenge
+	}
+	return reason, ok && !r.BeforePayment()
+}
+
+// Field numbers in rows.proto.
+const (
+	caseAlerts    = 1
+	alertFirst    = 21
+	alertLatest   = 22
+	alertHitsKept = 23
+	alertHistory  = 25
+)
+
+// skim appends an encoded table.Case to b, with only its alerts, and these without explanations, history and most hits of
+// other orders. In an attack, a row has thousands of hits, and decoding them would take longer than the whole answer.
+func skim(b, row []byte, orderID string) ([]byte, error) {
+	id := []byte(orderID)
+	var kept []byte
+	err := eachField(row, func(number protowire.Number, _, value []byte) error {
+		if number != caseAlerts {
+			return nil
+		}
+		hasOrder := bytes.Contains(value, id)
+		kept = kept[:0]
+		err := eachField(value, func(number protowire.Number, field, _ []byte) error {
+			switch number {
+			case alertFirst, alertLatest, alertHistory:
+			case alertHitsKept:
+				if hasOrder && bytes.Contains(field, id) {
+					kept = append(kept, field...)
+				}
+			default:
+				kept = append(kept, field...)
+			}
+			return nil
+		})
+		b = protowire.AppendBytes(protowire.AppendTag(b, caseAlerts, protowire.BytesType), kept)
+		return err
+	})
+	return b, err
+}
+
+// eachField calls fn with each field of a message, and with its content if it is a string or a message.
+func eachField(message []byte, fn func(number protowire.Number, field, content []byte) error) error {
+	for len(message) > 0 {
+		number, kind, tag := protowire.ConsumeTag(message)
+		if tag < 0 {
+			return protowire.ParseError(tag)
+		}
+		var content []byte
+		var n int
+		if kind == protowire.BytesType {
+			content, n = protowire.ConsumeBytes(message[tag:])
+		} else {
+			n = protowire.ConsumeFieldValue(number, kind, message[tag:])
+		}
+		if n < 0 {
+			return protowire.ParseError(n)
+		}
+		if err := fn(number, message[:tag+n], content); err != nil {
+			return err
+		}
+		message = message[tag+n:]
+	}
+	return nil
+}
