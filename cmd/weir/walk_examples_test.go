@@ -24,6 +24,7 @@ type example struct {
 
 var examples = map[string]example{
 	"query-metric": {paths: []string{"/v1/metrics/{metric}", "/v1/metrics/by_buyer?where=buyer_name:{buyer}"}},
+	"get-verdict":  {paths: []string{"/v1/orders/o-1/verdict"}},
 	"get-order":    {paths: []string{"/v1/orders/o-1"}},
 	"list-orders": {paths: []string{"/v1/orders", "/v1/orders?limit=1", "/v1/orders?q={customer}",
 		"/v1/orders?where=customer_id:{customer}", "/v1/orders?metric=by_buyer&where=buyer_name:{buyer}"}},

@@ -128,6 +128,17 @@ func oldestWhole(a *table.Alert) int {
 	return min(i, len(a.HitsKept)-1)
 }
 
+// MayHaveTrimmed reports whether an alert may have had a hit at the given time of which only the count is left.
+func MayHaveTrimmed(a *table.Alert, atMs int64) bool {
+	return foldedHits(a) > 0 && len(a.HitsKept) > 0 && a.StartedMs <= atMs && atMs <= a.HitsKept[oldestWhole(a)].AtMs
+}
+
+// MayHaveDropped reports whether a row may have dropped an alert with a hit at the given time, to stay within its limit.
+func MayHaveDropped(c *table.Case, atMs int64) bool {
+	isOlder := func(a *table.Alert) bool { return a.Episode == alert.Ended && a.LastMs < atMs } // it is dropped first
+	return len(c.GetAlerts()) >= maxAlerts && !slices.ContainsFunc(c.Alerts, isOlder)
+}
+
 // dropAlert takes the alert out that will be missed least: withdrawn, ended, oldest.
 func (s *step) dropAlert() {
 	rank := func(a *table.Alert) int {

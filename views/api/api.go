@@ -24,6 +24,7 @@ import (
 	"weir/views/normal"
 	"weir/views/query"
 	"weir/views/signin"
+	verdicts "weir/views/verdict"
 )
 
 // Orders reads single orders. Get gives nil without an error where there is none.
@@ -93,6 +94,9 @@ type Deps struct {
 	UpFolder    string     // the data folder of weir up, which an import marks; empty in other commands
 	Logger      *slog.Logger
 	Now         func() time.Time // nil: time.Now
+
+	Verdicts *verdicts.Judge // nil: there are none
+	Stream   Stream          // required with Verdicts
 
 	OrderList      OrderLister   // nil: orders can't be listed
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
@@ -277,6 +281,7 @@ func (s *server) register(a huma.API) {
 	s.registerRuleTests(a)
 	s.registerLag(a)
 	s.registerCounted(a)
+	s.registerVerdict(a)
 	describe(a)
 }
 

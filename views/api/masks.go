@@ -12,6 +12,7 @@ import (
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/search"
+	verdicts "weir/views/verdict"
 )
 
 // maskings declares what each response type shows to roles that may not see personal data. Any string not listed here
@@ -51,6 +52,7 @@ var maskings = declare(
 	shows[Facts]("Region Country Channel Category Coupon BillingCountry ShippingCountry"),
 	shows[Entry]("ID Type Topic Source Reference Country Reason PartID DeclineReason DisputeReason DisputeOutcome"),
 	shows[Raised]("Rule"),
+	shows[verdicts.Verdict]("OrderID Action Would"),
 	shows[Client](""),
 	shows[Card]("Country Funding"),
 	edits("Name Value Help", maskAttribute),

@@ -55,6 +55,8 @@ type Source struct {
 	changes []api.GroupChange
 	begun   map[behindKey]int64 // how far behind a partition was when it was first seen so
 
+	waiters waiters
+
 	within time.Duration // the cluster has to answer
 }
 

@@ -1,5 +1,9 @@
 // Package verdict says whether an order may be captured or shipped, from what the stream has found and what analysts
 // have decided. It only reads rows, so a verdict changes when they do, and there is nothing to store or to erase.
 //
-//	verdict.go   Judge.Of: an order's rows → approve, review or block
+//	verdict.go   Judge.Of: an order's reasons → approve, review or block
+//	order.go     reads rows; what an order's own row says
+//	matches.go   alerts and analysts' decisions as reasons
+//	related.go   later orders that hold earlier ones; Judge.Affected
+//	compare.go   Judge.Compare: an answer before payment against the stream's hits
 package verdict

@@ -1,10 +1,11 @@
 package verdict
 
 import (
-	"errors"
+	"slices"
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/decide"
@@ -25,6 +26,18 @@ type Verdict struct {
 	Shipped  bool                `json:"shipped" doc:"a parcel has left, so it is too late to hold the order"`
 }
 
+// MarkIncomplete records that the stream may still find more. An approval is then pending.
+func (v *Verdict) MarkIncomplete() {
+	v.Complete = false
+	action := &v.Action
+	if v.Would != "" {
+		action = &v.Would
+	}
+	if *action == assessment.Approve {
+		*action = Pending
+	}
+}
+
 // Rows reads the view server's copies of the tables. A row that doesn't exist is nil, without an error.
 type Rows interface {
 	Order(id string) (*table.Order, error)
@@ -40,17 +53,130 @@ type Judge struct {
 	Listed     func(entities []string, ip string, at time.Time) []assessment.Reason // nil if there are no lists
 	Thresholds decide.Thresholds
 	Observe    bool // every verdict approves, and Would has the real action
+	// HoldEarlier is how much older than an order with a match the orders of its card or customer may be, and still be
+	// held. 0 holds none.
+	HoldEarlier time.Duration
+
+	large largeCases
 }
 
-var errUnfinished = errors.New("verdicts aren't available yet")
-
 // Of returns the verdict on an order as the rows are now, or nil if the order is unknown.
-func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) { return nil, errUnfinished }
+func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
+	r := j.newReader()
+	o := r.order(orderID)
+	if o == nil {
+		return nil, r.err
+	}
+	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now))
+	if r.err != nil {
+		return nil, r.err
+	}
+	action, score, weighed := j.weigh(o, reasons)
+	v := j.verdict(orderID, action, now)
+	v.Score, v.Reasons, v.Shipped = score, weighed, o.hasShipped()
+	if o.isWaiting() {
+		v.MarkIncomplete()
+	}
+	return v, nil
+}
 
-// Affected returns the orders whose verdict may have changed with an entity's alerts or list entries.
-func (j *Judge) Affected(entity string) ([]string, error) { return nil, errUnfinished }
+// Unknown returns the verdict on an order whose events may still be on their way.
+func (j *Judge) Unknown(orderID string, now time.Time) *Verdict {
+	v := j.verdict(orderID, assessment.Approve, now)
+	v.MarkIncomplete()
+	return v
+}
 
-// Compare judges an answer again by what the stream has found.
-func (j *Judge) Compare(r *assessment.Record, judgedUpTo, now time.Time) (*assessment.Comparison, bool) {
-	return nil, false
+func (j *Judge) verdict(orderID string, action assessment.Action, now time.Time) *Verdict {
+	v := &Verdict{OrderID: orderID, At: now.UTC(), Action: action, Complete: true, Reasons: []assessment.Reason{}}
+	if j.Observe {
+		v.Action, v.Would = assessment.Approve, action
+	}
+	return v
+}
+
+// reason is a reason with the event time at which it arose. That is 0 for lists and approve rules.
+type reason struct {
+	assessment.Reason
+	atMs int64
+}
+
+func timeless(all []assessment.Reason) (reasons []reason) {
+	for _, r := range all {
+		reasons = append(reasons, reason{Reason: r})
+	}
+	return reasons
+}
+
+// weigh returns the action for an order's reasons, their combined score, and the reasons with the deciding one first.
+//
+// It is too late to challenge the shopper, so that becomes a review. If the payment passed 3-D Secure, the reasons that
+// had called for a challenge are settled. All others keep their weight: otherwise, enough reasons for a review would
+// add up to an approval.
+func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []assessment.Reason) {
+	passedAt, passed := o.authenticated()
+	isConfirmed := slices.ContainsFunc(all, func(r reason) bool {
+		return r.Source == assessment.FromAnalyst && r.Action == assessment.Block
+	})
+	open, settled, isAnyHeld := []assessment.Reason{}, []assessment.Reason(nil), false
+	for _, r := range all {
+		alone, _ := decide.Weigh([]assessment.Reason{r.Reason}, j.Thresholds)
+		switch {
+		case isConfirmed && r.Action == assessment.Approve: // good customers' accounts are taken over too
+		case passed && alone == assessment.Challenge && r.atMs <= passedAt:
+			r.Action, r.Score, r.Text = "", 0, r.Text+" The payment has passed 3-D Secure since."
+			settled = append(settled, r.Reason)
+		default:
+			open = append(open, r.Reason)
+			isAnyHeld = isAnyHeld || alone != assessment.Approve || r.atMs > passedAt
+		}
+	}
+	action, score := decide.Weigh(open, j.Thresholds)
+	switch {
+	case action != assessment.Challenge:
+	case passed && !isAnyHeld: // weak reasons had added up to a challenge
+		action = assessment.Approve
+	default:
+		action = assessment.Review
+	}
+	return action, score, distinct(append(open, settled...))
+}
+
+// distinct keeps the first reason of each rule or list for each entity.
+func distinct(reasons []assessment.Reason) []assessment.Reason {
+	seen := map[[3]string]bool{}
+	return slices.DeleteFunc(reasons, func(r assessment.Reason) bool {
+		key := [3]string{r.Rule, r.List, r.Entity}
+		isRepeat := seen[key]
+		seen[key] = true
+		return isRepeat
+	})
+}
+
+// approvals returns the reasons of the approve rules that match an order.
+func (r *reader) approvals(o *order) []reason { return timeless(decide.Approvals(r.set, o.id, o.row)) }
+
+// listed returns the reasons from the lists. Any card or address that the order has used can stop it. But only the
+// order itself and its newest payment can be allowed, so that trying a trusted card first doesn't help a thief.
+func (r *reader) listed(o *order, now time.Time) (reasons []reason) {
+	if r.Listed == nil {
+		return nil
+	}
+	payment := o.newestAttempt()
+	for _, e := range o.row.Entries {
+		isCurrent := e == payment || event.Type(e.Type) == event.OrderCreated
+		entities := o.entitiesOf[e]
+		if bin := e.Card.GetBin(); bin != "" {
+			entities = append(slices.Clip(entities), "bin:"+bin)
+		}
+		for _, found := range r.Listed(entities, o.row.ClientOf(e).GetIp(), now) {
+			isKnown := slices.ContainsFunc(reasons, func(k reason) bool {
+				return k.List == found.List && k.Entity == found.Entity
+			})
+			if !isKnown && (isCurrent || found.Action != assessment.Approve) {
+				reasons = append(reasons, reason{Reason: found})
+			}
+		}
+	}
+	return reasons
 }

@@ -123,6 +123,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		SignIn: signIn, Audit: auditor, Privacy: privacy, Exposed: cfg.IsExposed(),
 		QueriesPerClient: cfg.Serve.QueriesPerClient,
 	}
+	served.Verdicts, served.Stream = newJudge(cfg, deps, tables), state
 	if deps.Registry != nil {
 		deps.Registry.MustRegister(&status.Tables{Views: tables}, status.Lags{Source: state}, monitor)
 	}

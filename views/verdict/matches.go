@@ -1,0 +1,134 @@
+package verdict
+
+import (
+	"slices"
+
+	"weir/processors/alerts"
+	"weir/topology/alert"
+	"weir/topology/assessment"
+	"weir/topology/rule"
+	"weir/topology/table"
+	"weir/views/decide"
+)
+
+// matches returns the reasons from the alerts on an order and on its entities.
+func (r *reader) matches(o *order) (reasons []reason) {
+	for _, entity := range o.entities {
+		c := r.caseOf(entity)
+		for _, a := range c.GetAlerts() {
+			found := r.hits(o, a)
+			if len(found) == 0 {
+				found = r.during(o, a)
+			}
+			reasons = append(reasons, found...)
+		}
+		if e := o.find(entity, func(e *table.Entry) bool { return alerts.MayHaveDropped(c, e.AtMs) }); e != nil {
+			reasons = append(reasons, reason{assessment.Reason{Source: assessment.FromEntity, Entity: entity,
+				Action: assessment.Review, Title: "Too many alerts",
+				Text: "Alerts from the time of the order were dropped to make room for newer ones."}, e.AtMs})
+		}
+	}
+	return reasons
+}
+
+// hits returns the reasons for an alert's hits on an order. A large alert keeps only its newest hits. If the order's
+// may have been among the others, it counts as the alert's best one, but can't block.
+func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
+	for _, h := range a.HitsKept {
+		if !o.has(h) {
+			continue
+		}
+		if found, ok := r.reasonOf(a, assessment.FromOrder, h.Score); ok {
+			found.Observed = observed(a, h)
+			reasons = append(reasons, reason{found, h.AtMs})
+		}
+	}
+	if e := o.trimmedFrom(a); e != nil {
+		if found, ok := r.reasonOf(a, assessment.FromOrder, a.Score); ok {
+			reasons = append(reasons, reason{withoutBlock(found), e.AtMs})
+		}
+	}
+	return reasons
+}
+
+// trimmedFrom returns an event of the order whose hit an alert may have trimmed, or nil.
+func (o *order) trimmedFrom(a *table.Alert) *table.Entry {
+	isRaised := func(h *table.Raised) bool { return h.Rule == a.Rule && h.Entity == a.Entity }
+	if a.Hits > int64(len(a.HitsKept)) && slices.ContainsFunc(o.row.Raised, isRaised) {
+		return o.row.Entries[len(o.row.Entries)-1] // the hit may have been at a deadline
+	}
+	return o.find(a.Entity, func(e *table.Entry) bool { return alerts.MayHaveTrimmed(a, e.AtMs) })
+}
+
+// personalKinds are the kinds of entity that describe the shopper. An alert on a seller or a product says nothing about
+// the orders that it has no hit on.
+var personalKinds = []string{"card", "customer", "email", "device", "ip", "address"}
+
+// during returns the reason for an alert that was active when the shopper checked out. The one payment that succeeds
+// in a card-testing attack has no hit of its own. The shopper may also be a stranger on the same network, so this
+// can't block.
+func (r *reader) during(o *order, a *table.Alert) []reason {
+	found, ok := r.reasonOf(a, assessment.FromEntity, a.Score)
+	if !ok || !slices.Contains(personalKinds, kindOf(a.Entity)) {
+		return nil
+	}
+	endMs := a.LastMs + r.set.Rule(a.Rule).Cooldown.Milliseconds()
+	e := o.find(a.Entity, func(e *table.Entry) bool { return isCheckout(e) && a.StartedMs <= e.AtMs && e.AtMs <= endMs })
+	if e == nil {
+		return nil
+	}
+	return []reason{{withoutBlock(found), e.AtMs}}
+}
+
+func withoutBlock(r assessment.Reason) assessment.Reason {
+	if r.Action == assessment.Block {
+		r.Action = assessment.Review
+	}
+	return r
+}
+
+// reasonOf returns the reason for an alert, or false if the alert has no weight. Confirmed fraud always has weight,
+// even if the rule has none or no longer exists.
+func (r *reader) reasonOf(a *table.Alert, source string, score int64) (assessment.Reason, bool) {
+	if a.Shadow || a.Typology == rule.Operations {
+		return assessment.Reason{}, false
+	}
+	if isConfirmed(a) {
+		return assessment.Reason{Source: assessment.FromAnalyst, Rule: a.Rule, Title: a.Title, Entity: a.Entity,
+			Alert: a.Id, Action: assessment.Block, Score: score, Text: "An analyst confirmed the fraud."}, true
+	}
+	text := ""
+	if score == a.Score {
+		text = a.Reason
+	}
+	of := r.set.Rule(a.Rule)
+	found, ok := decide.ReasonOf(of, source, a.Entity, score, text)
+	found.Alert = a.Id
+	return found, ok && of.State == rule.Live && decide.Counts(r.set, a)
+}
+
+// isConfirmed reports whether an analyst confirmed an alert. Closing it afterwards only clears the queue.
+func isConfirmed(a *table.Alert) bool {
+	if a.Status != alert.Closed {
+		return a.Status == alert.Confirmed
+	}
+	for _, c := range slices.Backward(a.History) {
+		if status := alert.StatusAfter(c.What); status != "" && status != alert.Closed {
+			return status == alert.Confirmed
+		}
+	}
+	return false
+}
+
+// observed returns the comparisons behind a hit. An alert keeps those of its first and its last hit.
+func observed(a *table.Alert, h *table.HitRef) (values []assessment.Value) {
+	for _, f := range slices.Concat(a.First, a.Latest) {
+		if f.Hit != h.Hit {
+			continue
+		}
+		for _, p := range f.Predicates {
+			values = append(values, assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold})
+		}
+	}
+	return values
+}

@@ -1,0 +1,124 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/table"
+)
+
+const (
+	maxEvents   = 2_000 // newest events of an entity that are searched for its orders
+	maxLater    = 32    // later orders of one card or customer that a verdict looks at
+	maxAffected = 256   // newest orders of an entity whose earlier orders Affected looks for
+)
+
+// later returns a reason to hold an order if a later order of the same card or customer is held or blocked for its own
+// matches. A thief's first orders look harmless, because a pattern needs several.
+func (r *reader) later(o *order, now time.Time) []reason {
+	if r.HoldEarlier <= 0 || o.hasShipped() || o.row.CancelledAtMs != 0 {
+		return nil
+	}
+	from := o.checkoutMs()
+	to := from + r.HoldEarlier.Milliseconds()
+	for _, payer := range o.payers() {
+		ids := r.ordersOf(payer, from, to)
+		for _, id := range ids[:min(len(ids), maxLater)] {
+			next := r.order(id)
+			if next == nil || next == o || next.checkoutMs() < from {
+				continue
+			}
+			if cause, ok := r.cause(next, now); ok {
+				return []reason{{assessment.Reason{Source: assessment.FromLater, Rule: cause.Rule, Title: cause.Title,
+					Alert: cause.Alert, Entity: payer, Action: assessment.Review,
+					Text: "A later order with the same " + payerNames[kindOf(payer)] + " matched."}, next.checkoutMs()}}
+			}
+		}
+	}
+	return nil
+}
+
+var payerNames = map[string]string{"card": "card", "customer": "customer", "email": "e-mail address"}
+
+// cause returns the deciding reason if an order's own hits are enough to hold or block it.
+func (r *reader) cause(o *order, now time.Time) (assessment.Reason, bool) {
+	var reasons []reason
+	for _, entity := range o.entities {
+		for _, a := range r.caseOf(entity).GetAlerts() {
+			reasons = append(reasons, r.hits(o, a)...)
+		}
+	}
+	if len(reasons) == 0 {
+		return assessment.Reason{}, false
+	}
+	allowed := slices.DeleteFunc(r.listed(o, now), func(l reason) bool { return l.Action != assessment.Approve })
+	action, _, weighed := r.weigh(o, slices.Concat(reasons, allowed, r.approvals(o)))
+	if action == assessment.Approve {
+		return assessment.Reason{}, false
+	}
+	return weighed[0], true
+}
+
+// ordersOf returns the orders with an event of an entity between two times. Those with hits come first, and then the
+// newest. An entity's row has only the events that some feature needs.
+func (r *reader) ordersOf(entity string, fromMs, toMs int64) (ids []string) {
+	seen := map[string]bool{"": true}
+	add := func(id string, atMs int64) {
+		if fromMs <= atMs && atMs <= toMs && !seen[id] {
+			ids, seen[id] = append(ids, id), true
+		}
+	}
+	for _, a := range r.caseOf(entity).GetAlerts() {
+		for _, h := range slices.Backward(a.HitsKept) {
+			add(h.OrderId, h.AtMs)
+		}
+	}
+	events, err := r.Rows.Events(entity, maxEvents)
+	r.err = cmp.Or(r.err, err)
+	for _, e := range events {
+		add(e.OrderId, e.AtMs)
+	}
+	return ids
+}
+
+// Affected returns the orders whose verdict may have changed with an entity's alerts or list entries, sorted by id. It
+// misses orders that the entity's rows don't have: old ones, those of trimmed or withdrawn hits, and those that no
+// feature needs.
+func (j *Judge) Affected(entity string) ([]string, error) {
+	r := j.newReader()
+	ids := r.ordersOf(entity, 0, 1<<62)
+	if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
+		ids = append(ids, id)
+	}
+	if j.HoldEarlier > 0 {
+		ids = append(ids, r.earlier(ids[:min(len(ids), maxAffected)])...)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), r.err
+}
+
+// earlier returns the orders that a match on any of the given orders could hold.
+func (r *reader) earlier(ids []string) (found []string) {
+	type span struct{ fromMs, toMs int64 }
+	spans := map[string]span{} // by payer, so that a hot card's row is read once
+	for _, id := range ids {
+		o := r.order(id)
+		if o == nil {
+			continue
+		}
+		for _, payer := range o.payers() {
+			s := span{o.row.Entries[0].AtMs - r.HoldEarlier.Milliseconds(), o.checkoutMs()}
+			if known, ok := spans[payer]; ok {
+				s = span{min(s.fromMs, known.fromMs), max(s.toMs, known.toMs)}
+			}
+			spans[payer] = s
+		}
+	}
+	for payer, s := range spans {
+		found = append(found, r.ordersOf(payer, s.fromMs, s.toMs)...)
+	}
+	return found
+}

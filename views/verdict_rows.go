@@ -1,0 +1,27 @@
+package views
+
+import (
+	"weir/processors/entities"
+	rows "weir/topology/table"
+)
+
+// VerdictRows implements verdict.Rows.
+type VerdictRows struct{ Views *Views }
+
+// Order returns an order's row, or nil if there is none.
+func (v VerdictRows) Order(id string) (*rows.Order, error) {
+	row, _, err := v.Views.Orders.Get(id)
+	return row, err
+}
+
+// Case returns an entity's alerts, or nil if there are none.
+func (v VerdictRows) Case(entity string) (*rows.Case, error) { return v.Views.Alerts.Case(entity) }
+
+// Events returns an entity's newest events, newest first.
+func (v VerdictRows) Events(entity string, limit int) ([]*rows.Place, error) {
+	row, _, err := v.Views.Entities.row(entity)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	return entities.Newest(row, limit)
+}
