@@ -98,6 +98,7 @@ func (a *acls) forget() {
 		[]string{topology.DeadLetters, topology.Audit}) {
 		a.Allow(client.TopicACL, n.In(stream), client.OpRead, client.OpWrite, client.OpDelete, client.OpDescribeConfigs)
 	}
+	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
 	for _, in := range a.inputs { // the receipt shows their retention
 		a.Allow(client.TopicACL, in.Topic, client.OpDescribe, client.OpDescribeConfigs)
 	}
@@ -221,6 +222,8 @@ func (a *acls) serve() {
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
 	a.books()
 	a.incidents()
+	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
+		client.OpDescribeConfigs)
 	a.holds()
 	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels}) {
 		a.Allow(client.TopicACL, book, client.OpCreate, client.OpRead, client.OpWrite)
@@ -259,6 +262,7 @@ func (a *acls) sink() {
 		a.Allow(client.TopicACL, topic, client.OpRead, client.OpDescribeConfigs)
 	}
 	a.Allow(client.TopicACL, a.Names().In(topology.MetricBook), client.OpRead)
+	a.Allow(client.TopicACL, a.Names().In(topology.Assessments), client.OpRead, client.OpDescribeConfigs)
 	a.Allow(client.TopicACL, a.Names().In(topology.Audit), client.OpWrite) // to record where data is exported
 }
 

@@ -10,6 +10,7 @@ import (
 func (c *Config) OptionalTopics() []client.TopicSpec {
 	topics := []client.TopicSpec{
 		c.IncidentsTopic(), c.IncidentEventsTopic(), c.BookTopic(topology.Monitors), c.BookTopic(topology.Panels),
+		c.AssessmentsTopic(),
 		c.ListsTopic(),
 	}
 	if c.Verdicts.On() {
@@ -28,4 +29,11 @@ func (c *Config) IncidentsTopic() client.TopicSpec {
 func (c *Config) IncidentEventsTopic() client.TopicSpec {
 	return client.TopicSpec{Name: c.Names().In(topology.IncidentEvents), Partitions: 1,
 		Replication: int16(c.Topics.Replication), Cleanup: client.Delete, Retention: c.Topics.Retention}
+}
+
+// AssessmentsTopic returns the topic that records the answers to checkouts.
+func (c *Config) AssessmentsTopic() client.TopicSpec {
+	return client.TopicSpec{Name: c.Names().In(topology.Assessments), Partitions: int32(c.Topics.Partitions),
+		Replication: int16(c.Topics.Replication), Cleanup: client.Compact + "," + client.Delete,
+		Retention: c.Decide.Retention}
 }

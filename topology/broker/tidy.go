@@ -133,7 +133,7 @@ func (t *tidier) tidy(ctx context.Context) error {
 			continue // deleted meanwhile
 		}
 		if isTable(info) {
-			err = t.compactTopic(ctx, name)
+			err = errors.Join(t.compactTopic(ctx, name), t.expireRows(ctx, name, info.Configs, unread))
 		} else {
 			err = t.trimTopic(ctx, name, info.Configs, unread)
 		}
@@ -147,6 +147,15 @@ func (t *tidier) tidy(ctx context.Context) error {
 func isTable(topic *kfake.TopicInfo) bool {
 	policy := topic.Configs["cleanup.policy"]
 	return policy != nil && strings.Contains(*policy, "compact")
+}
+
+// expireRows applies the retention time of a table that has one, and whose policy is compact,delete.
+func (t *tidier) expireRows(ctx context.Context, topic string, configs map[string]*string, unread kadm.Offsets) error {
+	keep := configs["retention.ms"]
+	if keep == nil || !strings.Contains(*configs["cleanup.policy"], "delete") {
+		return nil
+	}
+	return t.trimTopic(ctx, topic, map[string]*string{"retention.ms": keep, "retention.bytes": new("-1")}, unread)
 }
 
 // trimTopic removes what is too old or too much and was read.

@@ -83,6 +83,7 @@
 //	page.go            reads a view's partition in pages
 //	lent.go            lets a view read the rows of a group in the same process
 //	border.go          finds transaction boundaries in a changelog; StoreRows
+//	local.go           Local: a database for a view that follows a topic without goka
 //
 // Monitoring:
 //

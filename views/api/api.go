@@ -64,6 +64,8 @@ type Deps struct {
 	Prom      http.Handler        // /prometheus/api/v1/; nil: 404
 	Dashboard http.Handler        // everything else; nil: 404
 	Profiles  http.Handler        // /debug/pprof/; nil: 404
+	// Assessments is nil if this server records no answers.
+	Assessments Assessments
 	// MonitorBook and PanelBook are nil if this server doesn't have them.
 	MonitorBook, PanelBook Book
 	// NotifiesIncidents reports that a webhook receiver takes incidents.
@@ -262,6 +264,7 @@ func (s *server) register(a huma.API) {
 	s.registerBacktests(a)
 	s.registerAlerts(a)
 	s.registerIncidents(a)
+	s.registerAssessments(a)
 	s.registerMonitors(a)
 	s.registerPanels(a)
 	s.registerEntities(a)

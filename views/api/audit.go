@@ -49,6 +49,8 @@ var personalReads = map[string]string{
 	"get-order": access.ActionView, "related-alerts": access.ActionView, "list-dead-letters": access.ActionView,
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
+	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
+	"list-assessments":  access.ActionSearch,
 	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
 }
 
@@ -132,6 +134,8 @@ func (a *Auditor) Subscribed(who access.Identity, address, topic string, filter 
 				about = append(about, "order:"+id)
 			}
 		}
+	} else if name == "assessments" {
+		about = append(about, "assessment")
 	}
 	for _, d.About = range about {
 		a.noteOnce(d)

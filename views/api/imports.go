@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"mime/multipart"
 	"net/http"
+	"path"
 	"reflect"
 	"strings"
 	"time"
@@ -27,7 +28,7 @@ const (
 )
 
 // schemaName names a type in the OpenAPI document. Names such as Table are only clear within the package imports, so
-// its types get a prefix.
+// its types get a prefix, as do those of assessments.
 func schemaName(t reflect.Type, hint string) string {
 	name := huma.DefaultSchemaNamer(t, hint)
 	for t.Kind() == reflect.Pointer {
@@ -35,6 +36,9 @@ func schemaName(t reflect.Type, hint string) string {
 	}
 	if t.PkgPath() == reflect.TypeFor[imports.Upload]().PkgPath() {
 		return "Import" + name
+	}
+	if strings.HasPrefix(path.Base(t.PkgPath()), "assessment") && name != "Assessment" {
+		return "Assessment" + name
 	}
 	return name
 }

@@ -26,8 +26,9 @@ var (
 func (p *Privacy) Live(rows LiveRows, alerts live.AlertSource, metrics live.MetricTopics) (live.Topics, *live.Private) {
 	status := &live.StatusTopics{Source: rows,
 		Others: live.OrderTopics{Source: rows, Others: live.AlertTopics{Source: alerts, Others: metrics}}}
+	all := live.AssessmentTopics{Source: liveAssessments{LiveRows: rows}, Others: status}
 	if p == nil {
-		return status, nil
+		return all, nil
 	}
 	metrics.Refuses = personal.Names
 	metrics.Mask = func(row query.Row) query.Row { return masked(p.Mask, row) }
@@ -37,8 +38,10 @@ func (p *Privacy) Live(rows LiveRows, alerts live.AlertSource, metrics live.Metr
 		"orders":  live.OrderTopics{Source: maskedOrders{rows, p.Mask}, Others: metrics},
 		"alerts":  live.AlertTopics{Source: alerts, Whole: true, Mask: maskAlert, Others: metrics},
 		"metrics": metrics,
+
+		"assessments": live.AssessmentTopics{Source: liveAssessments{rows, p.Mask}, Others: metrics},
 	}
-	return status, &live.Private{From: p.Hides, Topics: topics, Reveal: p.Mask.RevealFilters, Unnamed: redactedDetail}
+	return all, &live.Private{From: p.Hides, Topics: topics, Reveal: p.Mask.RevealFilters, Unnamed: redactedDetail}
 }
 
 // maskedTopics are the topics whose feeds mask their rows and keys, by the first part of their name.

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/assessment"
 	"weir/topology/rule"
+	"weir/views/assessments"
 	"weir/views/demo"
 	"weir/views/panels"
 	"weir/views/personal"
@@ -84,6 +86,16 @@ var maskings = declare(
 	shows[decisionOutput]("ETag"),
 	shows[Decided]("Decision"),
 	shows[BulkResult]("ID Detail Decision"),
+
+	shows[assessment.Assessment]("ID OrderID PaymentID Action Would Fallback"),
+	shows[assessment.Reason]("Source Rule List Title Text Action Alert"),
+	edits("Condition Observed Threshold", maskValue),
+	shows[assessment.Record](""),
+	edits("By Amount Currency Entities", maskAsked),
+	impersonal[assessment.Event](),
+	impersonal[assessment.Comparison](),
+	shows[assessments.List](""),
+	impersonal[assessments.Summary](),
 
 	impersonal[incidentsOutput](), // incidents never store personal labels
 	impersonal[incidentOutput](),

@@ -24,6 +24,7 @@ import (
 	"weir/topology/engine"
 	"weir/views"
 	"weir/views/api"
+	"weir/views/assessments"
 	"weir/views/coverage"
 	"weir/views/imports"
 	"weir/views/incidents"
@@ -50,6 +51,8 @@ type Server struct {
 	incidents *incidents.Service
 	// fillLists applies the rules' `add_to`.
 	fillLists func(context.Context) error
+	// assessments records the answers to checkouts.
+	assessments *assessments.Service
 	// backtests is nil where there is no rule book.
 	backtests *rules.Backtests
 }
@@ -148,13 +151,19 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	if deps.MetricBook != nil {
 		served.Book = deps.MetricBook
 	}
+	records, err := newAssessments(cfg, deps, assessments.Hooks{})
+	if err != nil {
+		return nil, err
+	}
+	served.Assessments = records
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
 	*rows.Deps = served
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
-		fillLists: fillLists}, nil
+		assessments: records,
+		fillLists:   fillLists}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -244,13 +253,14 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.incidents.Run(hub) }()
 	go func() { ended <- s.uploads.Run(hub) }()
 	go func() { ended <- s.fillLists(hub) }()
+	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
 	err := listen(ctx)
 	if s.backtests != nil {
 		s.backtests.Close()
 	}
 	stopHub()
 	stopTables()
-	for range 8 {
+	for range 9 {
 		if e := <-ended; err == nil {
 			err = e
 		}

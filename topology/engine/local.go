@@ -1,0 +1,85 @@
+package engine
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+
+	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/syndtr/goleveldb/leveldb/util"
+)
+
+// Local is a LevelDB database for a view that follows a topic without goka. Its owner chooses the keys, except for "a"
+// and "z", and must be able to rebuild the contents. It is safe for concurrent use.
+type Local struct {
+	db   *leveldb.DB
+	path string
+}
+
+const localBuffer = 1 << 20
+
+// OpenLocal opens or creates the database at path. It replaces a corrupt database with an empty one.
+func OpenLocal(path string, log *slog.Logger) (*Local, error) {
+	tuned := tuning{seldomRead: true, buffer: localBuffer}
+	db, err := openLevel(path, tuned, log)
+	if isDamaged(err) {
+		log.Warn("local database is corrupt; rebuilding it", "path", path, "error", err)
+		if err = os.RemoveAll(path); err == nil {
+			db, err = openLevel(path, tuned, log)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Local{db, path}, nil
+}
+
+// IsCorrupt reports whether an error of a Local means that it must be removed.
+func IsCorrupt(err error) bool { return isDamaged(err) }
+
+// Get returns the value of a key, or nil if it is missing.
+func (l *Local) Get(key string) ([]byte, error) { return getOrNil(l.db, []byte(key)) }
+
+// Write stores all values atomically. A nil value deletes its key.
+func (l *Local) Write(values map[string][]byte) error {
+	var batch leveldb.Batch
+	for key, value := range values {
+		if value == nil {
+			batch.Delete([]byte(key))
+		} else {
+			batch.Put([]byte(key), value)
+		}
+	}
+	return l.db.Write(&batch, nil)
+}
+
+// Scan visits the keys in [from, to) until visit returns false. The slices are valid only during the call.
+func (l *Local) Scan(from, to string, backward bool, visit func(key, value []byte) bool) error {
+	it := l.db.NewIterator(&util.Range{Start: []byte(from), Limit: []byte(to)}, nil)
+	defer it.Release()
+	first, next := it.First, it.Next
+	if backward {
+		first, next = it.Last, it.Prev
+	}
+	for ok := first(); ok && visit(it.Key(), it.Value()); {
+		ok = next()
+	}
+	return it.Error()
+}
+
+// Purge rewrites all files, which removes deleted and replaced values from the disk.
+func (l *Local) Purge() error {
+	if err := compactAll(l.db, l.path); !errors.Is(err, leveldb.ErrClosed) {
+		return err
+	}
+	return nil
+}
+
+// Close closes the database.
+func (l *Local) Close() error { return l.db.Close() }
+
+// Remove closes the database and deletes its files.
+func (l *Local) Remove() error {
+	_ = l.db.Close() // a corrupt database repeats its error here
+	return os.RemoveAll(l.path)
+}

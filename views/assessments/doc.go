@@ -1,0 +1,19 @@
+// Package assessments records the answers that weir gives before a payment, and reads them back.
+//
+// The topic weir-assessments is the record. A view server writes its answers there without waiting, and follows the
+// topic twice: once to count the other servers' requests at once, and once to keep a local copy for the API. A slow
+// disk or a copy that is being rebuilt therefore never delays the counting.
+//
+//	service.go  Config and Service; runs the other parts
+//	topic.go    keys and headers of the topic's records
+//	writer.go   writes records, and keeps them readable until the copy has them
+//	share.go    passes other servers' requests on
+//	follow.go   keeps the local copy current
+//	store.go    the local copy: its keys, and how a record changes them
+//	list.go     finds records in the copy
+//	tally.go    the counts of one minute
+//	summary.go  adds up the minutes of a window
+//	compare.go  compares answers with what the stream found later
+//	erase.go    removes a customer from a record
+//	stats.go    Prometheus metrics
+package assessments

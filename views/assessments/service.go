@@ -1,0 +1,148 @@
+package assessments
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/assessment"
+	"weir/topology/client"
+	"weir/topology/retry"
+)
+
+// Hooks connect a Service to the parts that answer and judge. Each may be nil.
+type Hooks struct {
+	// Compare returns what the stream found at a record's events, or false if it hasn't judged them yet.
+	Compare func(*assessment.Record) (*assessment.Comparison, bool)
+	// Share receives what other servers passed to Record, and after a restart also this server's earlier requests.
+	Share func(shared []byte, at time.Time)
+	// Forget receives the entities of an erased record, as kind:id.
+	Forget func(entities ...string)
+}
+
+// Config holds the settings and dependencies of a Service.
+type Config struct {
+	Hooks
+	Kafka    client.Config
+	Topic    client.TopicSpec // its retention also applies to the local copy
+	Dir      string           // of the local copy
+	Remember time.Duration    // how long requests count before their events arrive
+	Logger   *slog.Logger
+}
+
+// Service records assessments and reads them. It is a prometheus.Collector.
+type Service struct {
+	cfg  Config
+	name []byte // see headerServer
+	*stats
+
+	producer *kgo.Client
+	unstored unstored
+	warned   atomic.Int64 // when a lost record was last logged, in Unix seconds
+
+	store    atomic.Pointer[store] // nil while the local copy is closed
+	complete atomic.Bool           // the copy has everything that the topic had when following began
+	waiting  waiting
+}
+
+// New returns a Service that accepts records immediately. They are buffered until Run has created the topic.
+func New(cfg Config) (*Service, error) {
+	s := &Service{cfg: cfg, name: []byte(rand.Text()[:12]), stats: newStats()}
+	s.waiting.ages, s.waiting.added = compareAges, make(chan struct{}, 1)
+	var err error
+	s.producer, err = newProducer(&cfg)
+	return s, err
+}
+
+// Run creates and follows the topic until ctx ends, and then flushes the buffered records. Failures are logged and
+// retried, because answers don't depend on being recorded.
+func (s *Service) Run(ctx context.Context) error {
+	var parts sync.WaitGroup
+	exists := make(chan struct{})
+	found := sync.OnceFunc(func() { close(exists) })
+	parts.Go(func() {
+		s.repeat(ctx, "cannot record or read assessments", func() error { return s.follow(ctx, found) })
+		s.closeStore(nil)
+	})
+	parts.Go(func() {
+		select {
+		case <-exists:
+			s.repeat(ctx, "cannot count other servers' requests", func() error { return s.share(ctx) })
+		case <-ctx.Done():
+		}
+	})
+	parts.Go(func() { s.compare(ctx) })
+	parts.Wait()
+	s.flush(ctx)
+	return nil
+}
+
+// repeat runs fn until ctx ends. It logs a lasting failure only once.
+func (s *Service) repeat(ctx context.Context, problem string, fn func() error) {
+	pauses := retry.Growing{First: 250 * time.Millisecond, Longest: 10 * time.Second}
+	for warned := false; ; warned = true {
+		began := time.Now()
+		err := fn()
+		if ctx.Err() != nil {
+			return
+		}
+		if !warned || time.Since(began) > time.Minute {
+			attrs := []any{"topic", s.cfg.Topic.Name, "error", client.Diagnose(s.cfg.Kafka, err)}
+			if client.IsDenied(err) {
+				attrs = append(attrs, "fix", "add the ACLs that `weir topics acls serve` prints")
+			}
+			s.cfg.Logger.Warn(problem+"; retrying", attrs...)
+		}
+		if !retry.Pause(ctx, pauses.NextAfter(began)) {
+			return
+		}
+	}
+}
+
+const (
+	requestTimeout = 15 * time.Second
+	fetchBytes     = 4 << 20
+	// fetchWait is long so that an idle server hardly wakes up. A broker answers as soon as it has a record.
+	fetchWait = 5 * time.Second
+)
+
+// A taker handles a batch of records, which may be empty. It returns how long it can wait for the next one.
+type taker func([]*kgo.Record) (idle time.Duration, err error)
+
+// consume passes the topic's records to take, from the given offsets on, until it or the client fails.
+func (s *Service) consume(ctx context.Context, from map[int32]int64, take taker) error {
+	offsets := map[int32]kgo.Offset{}
+	for partition, at := range from {
+		offsets[partition] = kgo.NewOffset().At(at)
+	}
+	cl, err := s.cfg.Kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.cfg.Topic.Name: offsets}),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxWait(fetchWait),
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	for idle, err := take(nil); ; {
+		if err != nil {
+			return err
+		}
+		poll, cancel := context.WithTimeout(ctx, idle)
+		fetches := cl.PollFetches(poll)
+		cancel()
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		idle, err = take(fetches.Records())
+		for _, e := range fetches.Errors() {
+			if e.Topic != "" && (!kerr.IsRetriable(e.Err) || client.TopicGone(e.Err)) {
+				return e.Err
+			}
+		}
+	}
+}

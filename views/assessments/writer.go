@@ -1,0 +1,103 @@
+package assessments
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/assessment"
+	"weir/topology/client"
+)
+
+// Answers never wait for Kafka. Records wait in memory instead, for as long as Kafka is away, up to these limits.
+const (
+	maxBuffered      = 100_000
+	maxBufferedBytes = 64 << 20
+	linger           = 10 * time.Millisecond
+	flushTimeout     = 5 * time.Second
+)
+
+func newProducer(cfg *Config) (*kgo.Client, error) {
+	return cfg.Kafka.Client(kgo.DefaultProduceTopic(cfg.Topic.Name), kgo.RecordPartitioner(byOrder()),
+		kgo.MaxBufferedRecords(maxBuffered), kgo.MaxBufferedBytes(maxBufferedBytes), kgo.UnknownTopicRetries(-1),
+		kgo.ProducerLinger(linger))
+}
+
+// Record stores an answer without blocking. The other servers' Hooks.Share receives shared.
+func (s *Service) Record(r *assessment.Record, shared []byte) {
+	value, err := json.Marshal(r)
+	if err != nil {
+		s.lose(err)
+		return
+	}
+	s.unstored.put(r.ID, value)
+	record := &kgo.Record{Key: keyOf(r), Value: value, Timestamp: r.At,
+		Headers: []kgo.RecordHeader{{Key: headerServer, Value: s.name}, {Key: headerShared, Value: shared}}}
+	s.producer.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) {
+		if err != nil {
+			s.lose(err)
+		} else {
+			s.recorded.Inc()
+		}
+	})
+}
+
+// lose counts an answer that wasn't recorded, and logs at most once a minute.
+func (s *Service) lose(err error) {
+	s.unrecorded.Inc()
+	now, last := time.Now().Unix(), s.warned.Load()
+	if now-last >= 60 && s.warned.CompareAndSwap(last, now) {
+		go func() { // Diagnose may connect to the broker
+			s.cfg.Logger.Error("answers not recorded; weir_assessments_unrecorded_total counts them",
+				"topic", s.cfg.Topic.Name, "error", client.Diagnose(s.cfg.Kafka, err))
+		}()
+	}
+}
+
+// flush gives Kafka a last chance to take the buffered records, and closes the producer.
+func (s *Service) flush(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	defer cancel()
+	if err := s.producer.Flush(ctx); err != nil {
+		s.cfg.Logger.Error("stopping with answers not recorded", "records", s.producer.BufferedProduceRecords())
+	}
+	s.producer.Close()
+}
+
+// unstored keeps this server's answers until the local copy has them, so that a repeated request finds its answer at
+// once. If the copy never gets them, the older half is dropped at the limit.
+type unstored struct {
+	mu           sync.Mutex
+	newer, older map[string][]byte // by id
+	bytes        int               // in newer
+}
+
+func (u *unstored) put(id string, value []byte) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.newer == nil || u.bytes > maxBufferedBytes/2 {
+		u.newer, u.older, u.bytes = map[string][]byte{}, u.newer, 0
+	}
+	u.bytes += len(value) - len(u.newer[id])
+	u.newer[id] = value
+}
+
+func (u *unstored) get(id string) []byte {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if value := u.newer[id]; value != nil {
+		return value
+	}
+	return u.older[id]
+}
+
+func (u *unstored) remove(id string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.bytes -= len(u.newer[id])
+	delete(u.newer, id)
+	delete(u.older, id)
+}
