@@ -7,7 +7,11 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
+
+	"weir/topology/event"
 )
 
 // body fits the rows below a header to its columns.
@@ -57,6 +61,8 @@ func (b *body) next() (Row, error) {
 			"quote cells that contain %q", len(all), len(b.names), b.delimiter)}, nil
 	case row.lacksNewline && len(all) < b.shortest && b.count > 1 && !b.lacksOnlyEmptyCell(all):
 		return Row{Line: row.Line, Err: errors.New("the file ends in the middle of this row; export it again")}, nil
+	case b.isLoneDate(row.Cells):
+		row.Skipped = "row with only a date"
 	default:
 		b.shortest = min(b.shortest, len(all))
 		if b.count++; b.count == 1 {
@@ -163,12 +169,12 @@ var totalLabel = regexp.MustCompile(`(?i)^((grand|sub|overall|report)[ -]?)?` +
 	`summa|razem|итого|合計|合计|总计)( (général|general|geral|orders|sales|amount))?( ?\(.*\))? ?:?$`)
 
 // isTotal reports whether a row sums up the rows above it. Such a row has a label and numbers. If it has no label, it
-// is at the end of the table and one of its numbers is the sum of its column.
+// is at the end of the table and has sums: one if its first cell is empty, two if that counts the rows, or else three.
 func (b *body) isTotal(all, cells []string) bool {
 	if b.count == 0 || len(cells) < 2 {
 		return false
 	}
-	hasLabel, hasSum, hasGap := false, false, false
+	hasLabel, hasGap, sums := false, false, 0
 	for _, cell := range all {
 		if cell == "" || cell == "-" {
 			continue
@@ -186,14 +192,33 @@ func (b *body) isTotal(all, cells []string) bool {
 	}
 	for i, cell := range cells {
 		n, ok := roughNumber(cell)
-		hasSum = hasSum || ok && n != 0 && math.Abs(n-b.sums[i]) < 0.011+1e-9*math.Abs(n)
+		if ok && n != 0 && math.Abs(n-b.sums[i]) < 0.011+1e-9*math.Abs(n) {
+			sums++
+		}
 		hasGap = hasGap || b.first[i] != "" && (cell == "" || !ok && strings.ContainsAny(b.first[i], "0123456789"))
 	}
+	hasSum := sums > 0
 	if hasLabel {
 		_, startsWithNumber := roughNumber(cells[0]) // such as the id of a product named Total
 		return hasSum && !startsWithNumber || hasGap && (hasSum || !startsWithNumber)
 	}
-	return hasSum && hasGap && b.count > 1 && cells[0] == "" && b.isAtEnd()
+	return hasSum && hasGap && b.count > 1 &&
+		(cells[0] == "" || sums > 2 || sums == 2 && cells[0] == strconv.Itoa(b.count)) && b.isAtEnd()
+}
+
+// isLoneDate reports whether a row of a table with several columns has a date and nothing else.
+func (b *body) isLoneDate(cells []string) bool {
+	at := slices.IndexFunc(cells, func(cell string) bool { return cell != "" })
+	if at < 0 || len(cells) < 3 || !isBlank(cells[at+1:]) {
+		return false
+	}
+	if _, isNumber := roughNumber(cells[at]); isNumber && strings.Count(cells[at], ".") != 2 { // it may be an id
+		return false
+	}
+	return slices.ContainsFunc([]event.DateOrder{event.DayFirst, event.MonthFirst}, func(order event.DateOrder) bool {
+		_, _, ok := ParseTime(cells[at], event.Zone{Location: time.UTC, Order: order})
+		return ok
+	})
 }
 
 func isTotalLabel(cell string) bool {

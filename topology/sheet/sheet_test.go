@@ -66,6 +66,8 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 		"padding":             {" id , name,total\n1, \"a\" ,2.50\n2,b\u00a0,3.50\n\x1a", plain},
 		"a total":             {rows + "Total,,6.00\n", plain + " / 4: totals row"},
 		"a bare total":        {rows + ",,6.00\nExported by Ann\n", plain + " / 4: totals row / 5: footer"},
+		"a lone date":         {rows + "18/06/2020 14:52,,\n", plain + " / 4: row with only a date"},
+		"a lone id":           {rows + "20200618,,\n", plain + " / 20200618||"},
 		"not a total":         {rows + ",,7.00\n", plain + " / ||7.00"},
 		"a product Total":     {rows + "3,Total,6.00\n", plain + " / 3|Total|6.00"},
 		"two files joined":    {rows + rows, plain + " / 4: repeated header / 1|a|2.50 / 2|b|3.50"},

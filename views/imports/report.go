@@ -139,6 +139,10 @@ func reportOf(t *join.Tally) *Report {
 				r.sum(kind, m.Currency).InFiles += minor
 			}
 		}
+		if m.WithoutOrder != 0 {
+			r.Notes = append(r.Notes, fmt.Sprintf("%s was captured for orders that aren't in the files. It counts as "+
+				"revenue, but not in orders or gmv until you import these orders", event.FormatMoney(m.WithoutOrder, m.Currency)))
+		}
 		if m.Rounding != 0 {
 			r.Notes = append(r.Notes, fmt.Sprintf("the cells have more decimal places than %s; rounding each order "+
 				"changes their sum by %s", m.Currency, event.FormatMoney(m.Rounding, m.Currency)))

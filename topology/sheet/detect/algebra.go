@@ -173,8 +173,15 @@ func (t *table) questionMoney(m join.Mapping) {
 			amount.name, t.Table.Name), "items.total="+amount.name, "items.price="+amount.name)
 		return
 	}
+	// An amount with a word that weir doesn't know may be a tax or another small part of the total.
+	isVague := !amount.words.only(totalWords+` price order invoice bill receipt transaction purchase line item items
+		product grand final paid payment due sub tax inc incl including with after discount`) &&
+		currencyInName(amount.name) == nil
 	for _, rival := range all {
-		if t.isUnknown(rival.column) && rival.couldInclude(all[i], all) {
+		sort, _ := nameOfMoney(rival.words)
+		isMoney := in(sort, "total price paid") || t.isUnknown(rival.column) && rival.fractions > 0
+		if t.isUnknown(rival.column) && rival.couldInclude(all[i], all) ||
+			isVague && isMoney && !t.isTaken(rival.column) && rival.dwarfs(all[i]) {
 			t.askColumn(fmt.Sprintf("Which column of %s has what the customer was charged: %s or %s?", t.Table.Name,
 				amount.name, rival.name), field+"="+amount.name, field+"="+rival.name)
 			return
@@ -203,12 +210,7 @@ func (t *table) ignoresQuantity(c *column) bool {
 // couldInclude reports whether the series could be an amount with tax or shipping added. It is the amount plus a
 // smaller series, or always a little more than an amount that isn't called a total.
 func (s series) couldInclude(amount series, all []series) bool {
-	var ratios []float64
-	for i, n := range amount.at {
-		if n != 0 {
-			ratios = append(ratios, s.at[i]/n)
-		}
-	}
+	ratios := s.ratiosTo(amount)
 	if middle := median(ratios); middle <= 1.001 || middle > 1.5 {
 		return false
 	}
@@ -216,6 +218,21 @@ func (s series) couldInclude(amount series, all []series) bool {
 		slices.ContainsFunc(all, func(extra series) bool {
 			return s.equals(func(i int) float64 { return when(extra.at[i] != 0, amount.at[i]+extra.at[i]) })
 		})
+}
+
+// dwarfs reports whether the series is at least three times the amount in most rows that have one.
+func (s series) dwarfs(amount series) bool {
+	return median(s.ratiosTo(amount)) >= 3
+}
+
+// ratiosTo divides the series by another, in the rows where that isn't 0.
+func (s series) ratiosTo(amount series) (ratios []float64) {
+	for i, n := range amount.at {
+		if n != 0 {
+			ratios = append(ratios, s.at[i]/n)
+		}
+	}
+	return ratios
 }
 
 // questionQuantity asks for the quantity if the amount may be a unit price, and an unknown column has counts.

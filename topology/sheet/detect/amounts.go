@@ -45,6 +45,10 @@ func nameOfMoney(w words) (sort string, score float64) {
 	case w.has("discount coupon promo promotion voucher") && (!w.has("price") || w.has("percent rate") ||
 		w[len(w)-1] == "discount"):
 		return "discount", 0.8 + score + when(w.has("amount total value"), 0.1)
+	case w.has("reduction reductions deduction deductions") && !w.has("tax price"):
+		return "discount", 0.6 + score
+	case w.has("addition additions surcharge surcharges") && !w.has("tax"): // it is added as a tax is
+		return "tax", 0.6 + score
 	case w.has("tax"):
 		return "tax", when(!w.has("rate percent"), 0.3) + 0.55 + score + when(w.has("amount total"), 0.1)
 	case w.has("shipping delivery ship handling"):

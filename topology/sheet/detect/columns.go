@@ -168,8 +168,8 @@ func (c *column) idScore() float64 {
 		return 0.9
 	case isOf("invoice receipt bill ticket check", "sales"):
 		return 0.85 - when(w.has("check"), 0.25)
-	case isOf("sale sales purchase checkout booking basket document voucher", "record"):
-		return 0.75 - when(w.has("voucher document"), 0.15)
+	case isOf("sale sales purchase checkout booking basket document "+voucherWords, "record"):
+		return 0.75 - when(w.has("document "+voucherWords), 0.15)
 	case w.has("order") && w.has(numberWords+" name hash") && !w.has(`line item detail details status type date product
 		customer user phone zip postal country currency tracking payment shipping coupon promo discount priority region
 		state city channel source store sort parent original previous count sum`):
@@ -272,6 +272,11 @@ func (t *table) findTimes() {
 	for _, field := range strings.Fields(`created_at paid_at dispatched_at delivered_at promised_at cancelled_at
 		refunded_at returned_at disputed_at updated_at customer_created_at`) {
 		t.find(field, func(c *column) float64 { return t.timeScore(c, field) })
+	}
+	if t.fields["dispatched_at"] == nil && t.isFromWooCommerce() {
+		t.find("dispatched_at", func(c *column) float64 {
+			return when(c.isTime() && !t.isTaken(c) && c.words.has("completed") && c.words.only("completed date at"), 1)
+		})
 	}
 	t.find("time", func(c *column) float64 { return t.timeScore(c, infer.AnyTime) })
 }

@@ -26,7 +26,8 @@ const (
 // linked is the overlap at which two columns are taken to hold the same ids.
 const linked = 0.5
 
-func quote(value string) string { return strconv.Quote(value) }
+// quote prepares a cell for a message.
+func quote(value string) string { return strconv.Quote(join.HideEmails(value)) }
 
 // hasOrderID reports whether the table has a column that is called an order's id, and not just an id.
 func (t *table) hasOrderID() bool {
@@ -82,7 +83,9 @@ func (t *table) says(list string) bool {
 func (t *table) looksLikeSales() bool {
 	f := t.fields
 	switch {
-	case t.isGiven("created_at total items.total items.price"):
+	case t.isGiven("created_at total items.total items.price"), slices.ContainsFunc(t.columns, func(c *column) bool {
+		return c.words.has("type") && c.words.has(voucherWords) && c.says("sale sales")
+	}):
 		return true
 	case t.says("balance stock reorder salary ticker") && !t.says("sales sale sold order customer"):
 		return false

@@ -91,9 +91,10 @@ func (t *table) quantity(row []string) float64 {
 func (t *table) unitPrice() *column {
 	m := &t.money
 	m.prices = slices.DeleteFunc(slices.Clone(m.prices), t.isTaxRate)
+	t.findInvoiceTotals()
 	for _, c := range slices.Clone(m.prices) {
 		isProduct := func(other *column) bool { return other != c && t.growsWithQuantity(c, other) }
-		if slices.ContainsFunc(m.prices, isProduct) || len(m.totals) == 0 && t.isSteady(c, true) ||
+		if slices.ContainsFunc(m.prices, isProduct) || len(m.totals) == 0 && t.isSteady(c, true) || t.isFeeTimesQuantity(c) ||
 			!t.hasLines() && len(t.orders) == 0 && len(m.totals) == 0 {
 			m.prices, m.totals = slices.DeleteFunc(m.prices, func(p *column) bool { return p == c }), append(m.totals, c)
 		}
@@ -107,6 +108,42 @@ func (t *table) unitPrice() *column {
 		m.totals = []*column{m.paid}
 	}
 	return cmp.Or(m.prices...)
+}
+
+// findInvoiceTotals handles tables that call every amount a price. If one such as InvoicePrice is the same on all rows
+// of an order, it is the order's amount. So are its copies, and a price that adds up to it is a line's amount.
+func (t *table) findInvoiceTotals() {
+	m := &t.money
+	if share(t.orders, t.fields["items.product_id"].varies) < 0.5 {
+		return
+	}
+	for _, total := range slices.Clone(m.prices) {
+		if !total.words.has("invoice grand") || total.words.has("unit each per") || share(t.orders, total.varies) > 0 {
+			continue
+		}
+		m.prices = slices.DeleteFunc(m.prices, func(c *column) bool {
+			isAmount := c == total || t.areEqual(c, total) || share(t.orders, func(rows [][]string) bool {
+				sum := 0.0
+				for _, row := range rows {
+					sum += c.number(row)
+				}
+				return math.Abs(sum-total.number(rows[0])) < 0.011
+			}) > 0.9
+			if isAmount {
+				m.totals, m.scores[c] = append(m.totals, c), 0.7+when(c.words.has("invoice grand"), 0.16)
+			}
+			return isAmount
+		})
+	}
+}
+
+// isFeeTimesQuantity reports whether a price is a line's amount, because a column called Fee has the price of a unit.
+func (t *table) isFeeTimesQuantity(c *column) bool {
+	return slices.ContainsFunc(t.columns, func(fee *column) bool {
+		return fee.words.only("unit fee") && fee.words.has("fee") && t.fields["items.quantity"] != nil &&
+			t.growsWithQuantity(c, fee) &&
+			t.explain(c, func(row []string) float64 { return t.quantity(row) * fee.number(row) }).holds
+	})
 }
 
 // isTaxRate reports whether a column that is only called "rate" is that of a tax: it has few values, and no total is

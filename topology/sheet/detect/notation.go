@@ -150,7 +150,7 @@ func (t *table) dateOrder(times []*column, tables []*table, answers Answers) str
 			t.LeftOut = fmt.Sprintf("%s has dates with the day first, such as %s, and with the month first, such as %s. "+
 				"Write them all in one way", c.name, quote(c.times.proof[0]), quote(c.times.proof[1]))
 		case answers.DateOrder == "year-first" || answers.DateOrder == "" && t.isYearFirst(c):
-			t.assume("dates such as " + c.first + " have the year first")
+			t.assume("dates such as " + join.HideEmails(c.first) + " have the year first")
 			return "year-first"
 		}
 	}
@@ -379,7 +379,7 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 	}
 	t.questions = append(t.questions, Question{"currency", fmt.Sprintf(
 		"What currency are the amounts in, such as %s (%s in %s)?",
-		money[0].first, money[0].name, t.Table.Name), slices.Clone(found)})
+		join.HideEmails(money[0].first), money[0].name, t.Table.Name), slices.Clone(found)})
 	return found[0]
 }
 
@@ -427,9 +427,9 @@ func (t *table) unit(money []*column, answers Answers) string {
 		unit = choices[0]
 		t.questions = append(t.questions, Question{"money", fmt.Sprintf(
 			"Are amounts such as %s (%s in %s) in whole units (major) or in cents (minor)?",
-			c.first, c.name, t.Table.Name), choices})
+			join.HideEmails(c.first), c.name, t.Table.Name), choices})
 	default:
-		t.assume("amounts such as " + c.first + " aren't in cents (--money)")
+		t.assume("amounts such as " + join.HideEmails(c.first) + " aren't in cents (--money)")
 	}
 	if unit == "minor" {
 		return unit

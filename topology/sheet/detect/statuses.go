@@ -10,6 +10,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
+	"weir/topology/spelling"
 )
 
 // statusField is the key of Answers.Columns that names the column of statuses. Mappings have no such field.
@@ -131,7 +132,7 @@ func (c *column) describeStatuses(byValue map[string][]string) string {
 			}
 		}
 		meaning := cmp.Or(strings.Join(byValue[value], " and "), "no step")
-		parts = append(parts, fmt.Sprintf("%d × %q = %s", rows, value, meaning))
+		parts = append(parts, fmt.Sprintf("%d × %s = %s", rows, quote(value), meaning))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -150,6 +151,7 @@ func (t *table) statusesOf(c *column, stream string, saysPaid bool) map[string][
 	}
 	byValue := map[string][]string{}
 	var implied []string
+	isWooCommerce := stream == "order" && t.isFromWooCommerce()
 	for value, meant := range types {
 		list, isComplete := append([]string{}, steps[meant]...), meant == event.OrderUpdated
 		switch {
@@ -165,20 +167,37 @@ func (t *table) statusesOf(c *column, stream string, saysPaid bool) map[string][
 			list = []string{join.Ignored}
 		case meant == event.OrderCancelled && stream == "shipment" && slices.ContainsFunc(t.columns, t.isStatusOf("order")):
 			list = []string{}
-		case isComplete && hasParcels:
+		case isComplete && (hasParcels || isWooCommerce):
 			list = []string{join.Dispatched}
 		}
 		// Where one column has both payments and parcels, a later status has replaced "paid".
 		tellsPaid := hasMoney || hasComplete && !hasParcels || t.kind == join.Payments
-		if stream == "order" && !saysPaid && tellsPaid && (isComplete || meant.IsShipment()) {
+		isPrepaid := isWooCommerce && wordsOf(value).has("processing") && !t.hasCashOnDelivery(c, value)
+		if stream == "order" && !saysPaid && (isPrepaid || tellsPaid && (isComplete || meant.IsShipment())) {
 			list, implied = append([]string{join.Paid}, list...), append(implied, value)
 		}
 		byValue[value] = list
 	}
 	if slices.Sort(implied); len(implied) > 0 {
-		t.assume("an order whose " + c.name + " is " + strings.Join(implied, " or ") + " has been paid")
+		t.assume("an order whose " + c.name + " is " + join.HideEmails(strings.Join(implied, " or ")) + " has been paid")
 	}
 	return byValue
+}
+
+// isFromWooCommerce reports whether the table has a column that only WooCommerce has. There, "processing" means paid,
+// and "completed" means shipped too.
+func (t *table) isFromWooCommerce() bool {
+	return slices.ContainsFunc(t.columns, func(c *column) bool {
+		return in(spelling.Fold(c.name), "paymentmethodtitle shippingmethodtitle wcorderid")
+	})
+}
+
+// hasCashOnDelivery reports whether an order with this status may be paid on delivery.
+func (t *table) hasCashOnDelivery(status *column, value string) bool {
+	method := t.fields["method"]
+	return method == nil || slices.ContainsFunc(t.sample, func(row []string) bool {
+		return strings.EqualFold(status.of(row), value) && wordsOf(method.of(row)).has("cod cash delivery")
+	})
 }
 
 // unsettled are the words in a status that leave no doubt that no money has moved yet.

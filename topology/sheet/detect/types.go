@@ -15,6 +15,9 @@ const (
 	refundTypes = "refund refunded return returned"
 	ledgerTypes = "payout fee label postage hold reserve" // between the shop and its marketplace, even if refunded
 	otherTypes  = "view cart click wishlist expense withdrawal deposit adjustment quote estimate void transfer"
+	bookTypes   = "purchase order payment receipt journal contra delivery debit consumption payroll" +
+		" rejections inward outward"
+	voucherWords = "voucher vch"
 )
 
 // rowTypes sorts the values of the column that says what kind of transaction a row is. Unknown values are in no list.
@@ -32,7 +35,10 @@ func (c *column) says(list string) bool {
 func (t *table) rowTypes() *rowTypes {
 	c := t.best(func(c *column) float64 {
 		isType := c.words.has("type kind event action") &&
-			c.words.only("type kind event action transaction receipt document record invoice order entry sale sales line row")
+			c.words.only("type kind event action transaction receipt document doc record invoice order entry sale sales "+
+				"line row")
+		isType = isType || c.words.has("type") && c.words.only("type name "+voucherWords) && c.words.has(voucherWords) &&
+			c.says("sale sales invoice") // and not a gift voucher
 		return when(isType && !t.isTaken(c) && len(c.values) < maxValues, 1-when(c.words.has("line row"), 0.1))
 	})
 	if c == nil || t.kind != join.Orders && t.kind != join.Payments {
@@ -40,9 +46,16 @@ func (t *table) rowTypes() *rowTypes {
 	}
 	types, values := &rowTypes{column: c}, slices.Sorted(maps.Keys(c.values))
 	var unknown []string
+	// In an accountant's day book, the order, the delivery and the receipt of one sale are rows of their own.
+	isBook := c.says("sale sales invoice") && (c.says("journal contra") || c.words.has(voucherWords)) ||
+		c.says("sale sales") && c.says("purchase") && c.says("payment receipt")
 	for _, value := range values {
 		switch w := wordsOf(value); {
-		case w.has("cash card debit") && !c.says(refundTypes):
+		case isBook && w.has(bookTypes) && !w.only("sale sales receipt") || isBook && w.only("receipt"):
+			types.others = append(types.others, value)
+		case isBook && w.has("sale sales invoice") && !w.has(refundTypes+" "+otherTypes+" note memo"):
+			types.sales = append(types.sales, value)
+		case w.has("cash card debit") && !c.says(refundTypes) && !isBook:
 			return nil // these are payment methods
 		case w.has(ledgerTypes):
 			types.others = append(types.others, value)
@@ -90,13 +103,25 @@ func (t *table) splitByType(m join.Mapping, types *rowTypes) []join.Mapping {
 	m.Where = map[string][]string{types.name: sales}
 	all := []join.Mapping{m}
 	if refunds != nil && (amountOf(m)+m.Columns["items.price"] != "" || t.prices != nil) {
-		all = append(all, refundsOf(m, map[string][]string{types.name: refunds}))
+		back := refundsOf(m, map[string][]string{types.name: refunds})
+		if credit := t.creditBeside(t.column(m.Columns["total"])); credit != nil {
+			back.Columns["total"] = credit.name + " | " + m.Columns["total"]
+		}
+		all = append(all, back)
 	}
 	if types.others != nil {
 		all = append(all, join.Mapping{Rows: join.Ignored, Where: map[string][]string{types.name: types.others},
-			Reason: "its " + types.name + " isn't a sale: " + strings.Join(types.others[:min(len(types.others), 8)], ", ")})
+			Reason: "its " + types.name + " isn't a sale: " +
+				join.HideEmails(strings.Join(types.others[:min(len(types.others), 8)], ", "))})
 	}
 	return all
+}
+
+// creditBeside returns the column of credits, if the amount is the debits of a day book. Otherwise it returns nil.
+func (t *table) creditBeside(amount *column) *column {
+	return t.best(func(c *column) float64 {
+		return when(amount != nil && amount.words.has("debit") && c.words.has("credit") && c.words.only("credit amount"), 1)
+	})
 }
 
 // refundsOf returns the mapping for the refunds among a table's sales. Their amounts are read like those of the sales.

@@ -81,12 +81,17 @@ func (t *table) reasonFor(r remark, number int) int32 {
 
 var emailAddress = regexp.MustCompile(`[^\s,;"<>@]+@[^\s,;"<>@]+`)
 
-// shorten prepares a cell for a message. It hides email addresses, which any cell of a broken row may hold.
-func shorten(text string) string {
-	if strings.Contains(text, "@") {
-		text = emailAddress.ReplaceAllLiteralString(text, "[email]")
+// HideEmails replaces the email addresses in a cell that a message quotes. Any cell of a broken row may hold one.
+func HideEmails(text string) string {
+	if !strings.Contains(text, "@") {
+		return text
 	}
-	if len(text) > maxExample {
+	return emailAddress.ReplaceAllLiteralString(text, "[email]")
+}
+
+// shorten prepares a cell for a message.
+func shorten(text string) string {
+	if text = HideEmails(text); len(text) > maxExample {
 		return strings.ToValidUTF8(text[:maxExample], "") + "…"
 	}
 	return strings.Clone(text)

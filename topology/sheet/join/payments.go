@@ -126,7 +126,8 @@ func (o *order) addEach(rows []*row, s stepSpec, idFields ...string) {
 		key := id + " " + amount
 		if id == "" {
 			key += " " + when + " " + r.text("method")
-		} else if atTime.next(r.in.table, key+" "+when).number > 1 {
+		} else if atTime.next(r.in.table, key+" "+when).number > 1 ||
+			s.step == paid && r.has("capture.id") && inTable[[2]any{r.in.table, key}] > 0 { // a capture happens once
 			r.leaveOut(repeated)
 			continue
 		}

@@ -201,6 +201,9 @@ func (t *Tally) addMoney(o Order) {
 	}
 	m := &t.Money[at]
 	m.Ordered, m.Captured, m.Refunded = m.Ordered+o.Total, m.Captured+o.Captured, m.Refunded+o.Refunded
+	if !o.Placed {
+		m.WithoutOrder += o.Captured
+	}
 }
 
 func (o *Order) pack(dst []byte) []byte {

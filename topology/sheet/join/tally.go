@@ -57,6 +57,8 @@ type Money struct {
 	Ordered  int64  `json:"ordered"` // the orders' totals, each rounded once; cancelled orders included
 	Captured int64  `json:"captured"`
 	Refunded int64  `json:"refunded"`
+	// WithoutOrder is the part of Captured whose orders aren't in the tables.
+	WithoutOrder int64 `json:"without_order,omitzero"`
 	// Rounding is how much Ordered exceeds the exact sum of the cells, which may have more decimals than the currency.
 	Rounding int64 `json:"rounding"`
 }

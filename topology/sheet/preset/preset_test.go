@@ -75,6 +75,8 @@ func TestExportsAddUp(t *testing.T) {
 		"stripe-balance.csv":                        "2 orders, EUR 2000 2000 0, USD 5000 5000 1500",
 		"paypal.csv":                                "3 orders, EUR 4000 4000 0, USD 135000 135000 2500",
 		"paypal.short.csv":                          "2 orders, USD 4000 4000 0",
+		"paypal.cheques.csv":                        "3 orders, USD 11000 11000 0",
+		"paypal.short-cheques.csv":                  "2 orders, USD 3000 3000 0",
 		"paypal.german.csv":                         "1 orders, EUR 119000 119000 1900",
 		"paypal.portuguese.csv":                     "3 orders, BRL 123000 123000 1900",
 		"amazon-settlement-v1.txt":                  "2 orders, CAD 4100 4100 900",

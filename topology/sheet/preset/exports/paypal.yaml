@@ -32,7 +32,25 @@
     gross amount: [{of: [Gross, Amount]}]
     activity:
       - {where: {Balance Impact: [Memo, Mémo, Memorando]}, value: memo}
+      # An update moves the balance when an earlier payment clears. That payment may be in the file too, or before it.
       - where:
+          Type: &update ["Update to * Received"]
+          Status: &incomplete [Pending, Unclaimed, Uncleared, Denied, Failed, "Cancel*", Expired, Voided, Removed,
+            Returned, Ausstehend, Offen, Abgelehnt, Storniert, Entfernt, En attente, Refusé, Annulé,
+            Pendente, Negado, Recusado, "Não *", Expirado, Anulado, Removido, Devolvido, "Falh*"]
+        value: incomplete
+      - {except: {cleared payment: [""]}, value: sale}
+      - lacks: Reference Txn ID
+        where: &cleared {Type: ["Update to eChe* Received"], Status: &done [Cleared, Completed]}
+        except: {gross amount: &out ["-*", "(*"]}
+        value: sale
+      - lacks: Reference Txn ID
+        where: {Type: ["* Received"], Status: [Cleared]}
+        except: {Type: *update}
+        value: cheque
+      - {where: {Type: *update}, of: [Type]}
+      - except: {Balance Impact: [Credit, Haben, Crédit, Crédito]}
+        where:
           Type: ["*Authori*ation*", "*Autorisierung*", "*Autorisation*", Order, Bestellung, "Invoice *", "Request *",
             "*Rechnung gesendet", "*Rechnung erhalten", "*Cart Item", "*Warenkorbartikel", "Update to *",
             "*Autorização*"]
@@ -52,12 +70,9 @@
             "*Approvisionnement*", "*Virement*", "*Retrait*", "*carte bancaire",
             "*Transferência*", "*Retirada*", "*Saque*", "*Depósito*", "*Tarifa*"]
         value: transfer
-      - where:
-          Status: [Pending, Unclaimed, Uncleared, Denied, Failed, "Cancel*", Expired, Voided, Removed, Returned,
-            Ausstehend, Offen, Abgelehnt, Storniert, Entfernt, En attente, Refusé, Annulé,
-            Pendente, Negado, Recusado, "Não *", Expirado, Anulado, Removido, Devolvido, "Falh*"]
+      - where: {Status: *incomplete}
         value: incomplete
-      - where: {gross amount: &out ["-*", "(*"], Type: ["Chargeback*", "Rückbuchung*", "Rétrofacturation*"]}
+      - where: {gross amount: *out, Type: ["Chargeback*", "Rückbuchung*", "Rétrofacturation*"]}
         value: dispute
       - where:
           gross amount: *out
@@ -71,7 +86,11 @@
             "Don *", "Pagamento*", "Doação*"]
         value: sale
       - {of: [Type]}
+    cleared payment:
+      - {where: {Type: *update, Status: *done}, except: {Reference Txn ID: ["", "*E+*"], gross amount: *out},
+          of: [Reference Txn ID]}
     transaction:
+      - {except: {cleared payment: [""]}, of: [cleared payment]}
       - {except: {Transaction ID: ["", "*E+*"]}, of: [Transaction ID]}
       - {call: fingerprint, of: [Date, Time, Name, Type, Currency, gross amount, Balance]}
     Shopify's payment: [{call: shopify_payment, of: [Invoice Number]}]
@@ -80,6 +99,7 @@
       where: {activity: [sale]}
       columns:
         payment_id: transaction
+        capture.id: cleared payment
         merchant_reference: Shopify's payment
         time: &time "{Date} {Time} {TimeZone}"
         created_at: *time
@@ -109,6 +129,9 @@
         currency: Currency
       constants: {method: paypal}
     - {rows: ignored, where: {activity: [memo]}, reason: "memos, such as invoices and authorizations"}
+    - rows: ignored
+      where: {activity: [cheque]}
+      reason: eCheques, which count in the later row that says that they have cleared
     - {rows: ignored, where: {activity: [hold]}, reason: holds and their releases}
     - {rows: ignored, where: {activity: [conversion]}, reason: currency conversions}
     - rows: ignored
@@ -122,6 +145,10 @@
   notes:
     - text: Each payment received counts as an order. If weir also gets these sales from a shop system, they count
         twice; import the shop's orders export instead.
+    - lacks: Reference Txn ID
+      where: *cleared
+      text: An eCheque counts on the day on which it cleared. If its first row has the status Completed, it counts
+        twice; download the file with all fields to avoid that.
     - where: {Transaction ID: ["*E+*"]}
       text: A spreadsheet program has rounded transaction ids, so these payments are known by their time, name and
         amount. They would count again in a file that has their ids.
