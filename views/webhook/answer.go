@@ -14,7 +14,7 @@ type Answer struct {
 	Err        error         // why none came
 	RetryAfter time.Duration // asked for by the receiver; 0: nothing asked
 	Took       time.Duration
-	Body       string // only for Try
+	Body       string // only for Try and Endpoint.Call
 }
 
 // meaning is what an answer says about the event that was sent.

@@ -32,6 +32,7 @@
 //	position.go      what is committed; pure
 //	deliver.go       sends what the schedule says (clock, goroutines)
 //	http.go          one request
+//	endpoint.go      single requests for other packages
 //	consumer.go      the consumer group (Kafka)
 //	sender.go        sends dead letters again
 //	letter.go        dead letters (Kafka)

@@ -92,7 +92,7 @@ func (p *poster) do(req *http.Request, started time.Time, keep int64) Answer {
 		return Answer{Err: p.withoutAddress(err), Took: time.Since(started)}
 	}
 	defer resp.Body.Close()
-	body := io.LimitReader(resp.Body, maxAnswerBytes)
+	body := io.LimitReader(resp.Body, max(keep, maxAnswerBytes))
 	kept, err := io.ReadAll(io.LimitReader(body, keep))
 	if err == nil { // what the status has told is true even where the body breaks off
 		_, _ = io.Copy(io.Discard, body)

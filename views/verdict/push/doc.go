@@ -1,0 +1,15 @@
+// Package push brings verdicts to shops that can't ask for them: it holds and releases orders by webhook, in Shopify
+// and in WooCommerce. It never captures, voids or refunds a payment.
+//
+// There is no queue of messages. The elected view server compares each open order's verdict with what the target has
+// been sent, and sends the difference. What was sent is in a compacted topic, so after a crash or an outage the shop
+// gets today's verdict instead of a backlog of outdated ones.
+//
+//	service.go      the election, and one reconciler per target
+//	state.go        what a target has been sent about an order, and what it needs next; pure
+//	ledger.go       the states in Kafka
+//	reconciler.go   which orders to judge, and when to send and retry
+//	target.go       what all targets have in common
+//	webhook.go      the targets: a signed webhook, shopify.go, woocommerce.go
+//	stats.go        Prometheus
+package push

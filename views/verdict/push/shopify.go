@@ -1,0 +1,215 @@
+package push
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/table"
+	"weir/views/webhook"
+)
+
+const (
+	// Once Shopify retires this version, it answers with the oldest one that it still supports.
+	shopifyAPI = "admin/api/2026-10/graphql.json"
+
+	assessMutation = `mutation($input: OrderRiskAssessmentCreateInput!) {
+  orderRiskAssessmentCreate(orderRiskAssessmentInput: $input) {
+    orderRiskAssessment { riskLevel }
+    userErrors { code message }
+  }
+}`
+	scopesQuery = `{ currentAppInstallation { accessScopes { handle } } }`
+
+	maxFactRunes = 256
+	// renewEarly is how long before its expiry an access token is replaced.
+	renewEarly = 5 * time.Minute
+	// maxThrottle limits the pause that a response's cost can ask for.
+	maxThrottle = time.Minute
+)
+
+var riskLevels = map[assessment.Action]string{
+	assessment.Approve: "LOW", assessment.Review: "MEDIUM", assessment.Block: "HIGH",
+}
+
+type shopify struct {
+	*webhook.Endpoint
+	clientID, secretFile string
+
+	token   string // from the client credentials grant
+	renewAt time.Time
+}
+
+// NewShopify returns a target that adds risk assessments to a store's orders. With a client id, the file has the app's
+// client secret. Otherwise it has an access token.
+func NewShopify(storeURL, clientID, secretFile string) (Target, error) {
+	if _, err := readSecret("secret_file", secretFile); err != nil {
+		return nil, err
+	}
+	e, err := webhook.NewEndpoint(webhook.Receiver{URL: storeURL})
+	if err != nil {
+		return nil, err
+	}
+	return &shopify{Endpoint: e, clientID: clientID, secretFile: secretFile}, nil
+}
+
+func (*shopify) Name() string { return nameShopify }
+
+// knows relies on Shopify's webhooks giving each order its numeric id.
+func (*shopify) knows(id string, row *table.Order) bool { return row.Created && isNumber(id) }
+
+func (s *shopify) send(ctx context.Context, c *change) result {
+	var data struct {
+		Create struct {
+			Assessment *struct{}                        `json:"orderRiskAssessment"`
+			Errors     []struct{ Code, Message string } `json:"userErrors"`
+		} `json:"orderRiskAssessmentCreate"`
+	}
+	r := s.query(ctx, assessMutation, map[string]any{"input": map[string]any{
+		"orderId": "gid://shopify/Order/" + c.orderID, "riskLevel": riskLevels[c.action], "facts": facts(c)}}, &data)
+	switch problems := data.Create.Errors; {
+	case r.err != nil:
+	case len(problems) > 0:
+		r.outcome, r.err = refused, fmt.Errorf("%s: %s", brief(problems[0].Code), brief(problems[0].Message))
+		if problems[0].Code == "ORDER_ALREADY_FULFILLED" {
+			r.outcome = skipped
+		}
+	case data.Create.Assessment == nil:
+		r.outcome, r.err = failed, errors.New("the response has neither an assessment nor an error")
+	}
+	return r
+}
+
+func facts(c *change) []map[string]string {
+	sentiment, texts := "NEGATIVE", c.sentences()
+	if c.isRelease() {
+		sentiment, texts = "POSITIVE", []string{"weir no longer objects to this order."}
+	}
+	all := []map[string]string{}
+	for _, text := range texts {
+		all = append(all, map[string]string{"sentiment": sentiment,
+			"description": fmt.Sprintf("%.*s", maxFactRunes, text)})
+	}
+	if c.link != "" && len(c.link) <= maxFactRunes {
+		all = append(all, map[string]string{"sentiment": "NEUTRAL", "description": c.link})
+	}
+	return all
+}
+
+func (s *shopify) Test(ctx context.Context) (string, error) {
+	var data struct {
+		App struct {
+			Scopes []struct{ Handle string } `json:"accessScopes"`
+		} `json:"currentAppInstallation"`
+	}
+	if r := s.query(ctx, scopesQuery, nil, &data); r.err != nil {
+		return "", r.err
+	}
+	for _, scope := range data.App.Scopes {
+		if scope.Handle == "write_orders" {
+			return "the app may add risk assessments", nil
+		}
+	}
+	return "", errors.New("the app lacks the access scope write_orders; add it and install the app again")
+}
+
+// queryCost is what Shopify reports about its rate limit, a bucket of points that refills at a steady rate.
+type queryCost struct {
+	Requested float64 `json:"requestedQueryCost"`
+	Bucket    struct {
+		Available float64 `json:"currentlyAvailable"`
+		PerSecond float64 `json:"restoreRate"`
+	} `json:"throttleStatus"`
+}
+
+// pause returns the time until the bucket has enough points for another such query.
+func (c queryCost) pause() time.Duration {
+	if c.Bucket.PerSecond <= 0 {
+		return 0
+	}
+	seconds := min(max(c.Requested-c.Bucket.Available, 0)/c.Bucket.PerSecond, maxThrottle.Seconds())
+	return time.Duration(seconds * float64(time.Second))
+}
+
+// query runs a GraphQL document. Shopify reports most errors, including throttling, with status 200.
+func (s *shopify) query(ctx context.Context, document string, variables map[string]any, data any) result {
+	token, err := s.accessToken(ctx)
+	if err != nil {
+		return result{outcome: failed, err: err, noEffect: true}
+	}
+	a := s.Call(ctx, http.MethodPost, shopifyAPI, nil,
+		http.Header{"Content-Type": {"application/json"}, "X-Shopify-Access-Token": {token}},
+		encode(map[string]any{"query": document, "variables": variables}))
+	r := resultOf(a)
+	if a.Status == http.StatusUnauthorized {
+		s.token, r.err = "", fmt.Errorf("%w; check verdicts.shopify.client_id and secret_file", r.err)
+	}
+	if r.err != nil {
+		return r
+	}
+	response := struct {
+		Data   any
+		Errors []struct {
+			Message    string
+			Extensions struct{ Code string }
+		}
+		Extensions struct{ Cost queryCost }
+	}{Data: data}
+	if err := decode(a, &response); err != nil {
+		return result{outcome: failed, err: err}
+	}
+	r.pause = response.Extensions.Cost.pause()
+	if len(response.Errors) == 0 {
+		return r
+	}
+	r.outcome, r.err = failed, errors.New(brief(response.Errors[0].Message))
+	switch response.Errors[0].Extensions.Code {
+	case "THROTTLED":
+		r.outcome, r.noEffect = throttled, true
+	case "ACCESS_DENIED":
+		s.token, r.noEffect = "", true // a new token has the scopes that were granted since
+	}
+	return r
+}
+
+// accessToken returns the token for the next request. Those from client credentials last for a day.
+func (s *shopify) accessToken(ctx context.Context) (string, error) {
+	if s.token != "" && time.Now().Before(s.renewAt) {
+		return s.token, nil
+	}
+	secret, err := readSecret("secret_file", s.secretFile)
+	if err != nil || s.clientID == "" {
+		return secret, err
+	}
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {s.clientID}, "client_secret": {secret}}
+	a := s.Call(ctx, http.MethodPost, "admin/oauth/access_token", nil,
+		http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
+	var grant struct {
+		Token   string `json:"access_token"`
+		Seconds int32  `json:"expires_in"`
+	}
+	if !a.Accepted() || decode(a, &grant) != nil || grant.Token == "" {
+		return "", fmt.Errorf("cannot get an access token (%s); check verdicts.shopify.client_id and secret_file, "+
+			"and that the app is installed", a)
+	}
+	s.token, s.renewAt = grant.Token, time.Now().Add(time.Duration(grant.Seconds)*time.Second-renewEarly)
+	return s.token, nil
+}
+
+// readSecret reads a file with one credential. It is read for every request, so it can be replaced at any time.
+func readSecret(setting, file string) (string, error) {
+	text, err := webhook.ReadSecretFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", setting, err)
+	}
+	words := strings.Fields(text)
+	if len(words) != 1 {
+		return "", fmt.Errorf("%s: %s must contain one line without spaces", setting, file)
+	}
+	return words[0], nil
+}

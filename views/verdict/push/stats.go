@@ -1,0 +1,39 @@
+package push
+
+import "github.com/prometheus/client_golang/prometheus"
+
+type stats struct {
+	leader         prometheus.Gauge
+	pushes         *prometheus.CounterVec
+	pending, delay *prometheus.GaugeVec
+}
+
+func newStats(registry prometheus.Registerer, targets []Target) *stats {
+	s := &stats{
+		leader: prometheus.NewGauge(prometheus.GaugeOpts{Name: "weir_verdict_push_leader",
+			Help: "1 if this view server is the one that holds and releases orders."}),
+		pushes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "weir_verdict_pushes_total",
+			Help: "Attempts to hold or release an order, by outcome."}, []string{"target", "change", "outcome"}),
+		pending: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "weir_verdict_push_pending",
+			Help: "Holds and releases that the target hasn't accepted yet."}, []string{"target"}),
+		delay: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "weir_verdict_push_delay_seconds",
+			Help: "Age of the oldest hold or release that the target hasn't accepted yet."}, []string{"target"}),
+	}
+	for _, t := range targets {
+		s.clear(t.Name())
+		for _, o := range outcomes { // Prometheus misses the first increase of a counter that starts at 1
+			s.pushes.WithLabelValues(t.Name(), "hold", string(o))
+			s.pushes.WithLabelValues(t.Name(), "release", string(o))
+		}
+	}
+	if registry != nil {
+		registry.MustRegister(s.leader, s.pushes, s.pending, s.delay)
+	}
+	return s
+}
+
+// clear zeroes a target's gauges, which only the leader knows.
+func (s *stats) clear(target string) {
+	s.pending.WithLabelValues(target).Set(0)
+	s.delay.WithLabelValues(target).Set(0)
+}

@@ -1,0 +1,303 @@
+package push
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/topology/table"
+	"weir/views/webhook"
+)
+
+const (
+	wooOrders = "wp-json/wc/v3/orders"
+	// wooFields keeps the customer's name and address out of the responses.
+	wooFields = "id,number,status,payment_method,date_created_gmt,date_modified_gmt,meta_data"
+	wooTime   = "2006-01-02T15:04:05"
+
+	// holdKey is the custom field that identifies weir's hold. It is set in the same request as the status.
+	holdKey = "_weir_hold"
+	// notePrefix starts the tag at the end of each of weir's notes. The tag makes notes idempotent.
+	notePrefix = "[weir "
+
+	wooProcessing = "processing"
+	wooOnHold     = "on-hold"
+)
+
+// wooCommerce changes an order's status only from processing to on-hold, and back. Payment plugins capture, void or
+// refund on other changes, and a customer can't pay an order that was put on hold during checkout.
+type wooCommerce struct {
+	*webhook.Endpoint
+	keyFile        string
+	releaseMethods []string
+}
+
+// NewWooCommerce returns a target that puts a shop's orders on hold. It releases only orders that were paid by one of
+// the given methods.
+func NewWooCommerce(shopURL, keyFile string, releaseMethods []string) (Target, error) {
+	w := &wooCommerce{keyFile: keyFile, releaseMethods: releaseMethods}
+	_, err := w.authorization()
+	if err == nil {
+		w.Endpoint, err = webhook.NewEndpoint(webhook.Receiver{URL: shopURL, Timeout: 30 * time.Second})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+func (*wooCommerce) Name() string { return nameWooCommerce }
+
+func (*wooCommerce) knows(_ string, row *table.Order) bool { return row.Created }
+
+type wooOrder struct {
+	ID       int64     `json:"id"`
+	Number   any       `json:"number"` // a string, unless a plugin makes it a number
+	Status   string    `json:"status"`
+	Method   string    `json:"payment_method"`
+	Created  string    `json:"date_created_gmt"`
+	Modified string    `json:"date_modified_gmt"`
+	Meta     []wooMeta `json:"meta_data"`
+}
+
+type wooMeta struct {
+	Key   string `json:"key"`
+	Value any    `json:"value"`
+}
+
+type wooNote struct {
+	Note string `json:"note"`
+}
+
+func (o *wooOrder) path() string { return wooOrders + "/" + strconv.FormatInt(o.ID, 10) }
+
+func (o *wooOrder) number() string {
+	if n, ok := o.Number.(float64); ok {
+		return strconv.FormatFloat(n, 'f', -1, 64)
+	}
+	text, _ := o.Number.(string)
+	return text
+}
+
+func (o *wooOrder) meta(key string) (value string) {
+	for _, m := range o.Meta {
+		if m.Key == key {
+			value, _ = m.Value.(string)
+		}
+	}
+	return value
+}
+
+func (w *wooCommerce) send(ctx context.Context, c *change) result {
+	r := result{memo: c.memo}
+	o, err := w.find(ctx, c)
+	switch {
+	case err != nil:
+	case o == nil:
+		r.outcome, r.err = refused, errors.New("the shop has no order with this number")
+	case slices.Contains([]string{"completed", "cancelled", "refunded", "trash"}, o.Status):
+		r.outcome, r.err = skipped, fmt.Errorf("the order's status is %s", o.Status)
+	case c.isRelease():
+		r.outcome, err = w.release(ctx, o, c)
+	default:
+		r.outcome, err = w.hold(ctx, o, c, &r.memo)
+	}
+	if err != nil {
+		r.outcome, r.err = failed, err
+		if refusal, ok := errors.AsType[*wooError](err); ok {
+			r.outcome, r.pause = resultOf(refusal.Answer).outcome, refusal.RetryAfter
+		}
+	}
+	return r
+}
+
+// find returns the order whose number is weir's order id, or nil. Plugins can make the number differ from the id, and
+// the API can't search by number. So it looks among the orders created at that time, and only then tries the id.
+func (w *wooCommerce) find(ctx context.Context, c *change) (*wooOrder, error) {
+	const slack = 2 * time.Second
+	var around []wooOrder
+	if err := w.call(ctx, http.MethodGet, wooOrders, url.Values{"_fields": {"id,number"}, "per_page": {"100"},
+		"after": {c.placed.UTC().Add(-slack).Format(wooTime)}, "before": {c.placed.UTC().Add(slack).Format(wooTime)},
+		"dates_are_gmt": {"true"}}, nil, &around); err != nil {
+		return nil, err
+	}
+	path := wooOrders + "/" + c.orderID
+	if i := slices.IndexFunc(around, func(o wooOrder) bool { return o.number() == c.orderID }); i >= 0 {
+		path = around[i].path()
+	} else if !isNumber(c.orderID) {
+		return nil, nil
+	}
+	var o wooOrder
+	err := w.call(ctx, http.MethodGet, path, url.Values{"_fields": {wooFields}}, nil, &o)
+	if refusal, ok := errors.AsType[*wooError](err); ok && strings.HasSuffix(refusal.code, "_invalid_id") {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	// An id from another source of events may happen to be the number of an unrelated order.
+	created, _ := time.Parse(wooTime, o.Created)
+	if o.number() != c.orderID || created.Sub(c.placed).Abs() > 24*time.Hour {
+		return nil, nil
+	}
+	return &o, nil
+}
+
+// hold puts a paid order on hold, and sets memo to the time of that change.
+func (w *wooCommerce) hold(ctx context.Context, o *wooOrder, c *change, memo *string) (outcome, error) {
+	why := fmt.Sprintf("The verdict is %s. %s %s", c.action, strings.Join(c.sentences(), " · "), c.link)
+	switch {
+	case o.Status == "pending" || o.Status == "failed" || o.Status == "checkout-draft":
+		return waiting, nil
+	case o.Status == wooProcessing && o.meta(holdKey) == c.id: // a retry, and the staff has released it since
+		return delivered, nil
+	case o.Status == wooProcessing:
+		if err := w.setStatus(ctx, o, wooOnHold, c.id); err != nil {
+			return failed, err
+		}
+		*memo = o.Modified
+	case o.Status != wooOnHold || o.meta(holdKey) == "":
+		// The order awaits a bank transfer or a capture, or has a custom status. It is held if it becomes processing.
+		return waiting, w.note(ctx, o, c.id+" warning", "weir suspects fraud, but hasn't changed the status. "+why)
+	}
+	return delivered, w.note(ctx, o, c.id, "weir has put this order on hold. "+why)
+}
+
+// release sets an order back to processing if that is safe, and otherwise asks the staff to.
+func (w *wooCommerce) release(ctx context.Context, o *wooOrder, c *change) (outcome, error) {
+	const cleared = "weir no longer objects to this order. "
+	notes, err := w.notes(ctx, o)
+	if err != nil {
+		return failed, err
+	}
+	hold := o.meta(holdKey)
+	if o.Status != wooOnHold || hold == "" {
+		if hold == "" && !slices.ContainsFunc(notes, wooNote.isOwn) {
+			return skipped, nil
+		}
+		return delivered, w.note(ctx, o, c.id, cleared)
+	}
+	obstacle := ""
+	switch {
+	case o.Modified != c.memo && !isLatest(notes, hold):
+		obstacle = "the order has changed since weir held it"
+	case !slices.Contains(w.releaseMethods, o.Method) || o.meta("_stripe_charge_captured") == "no":
+		obstacle = "changing the status might capture the payment"
+	}
+	if obstacle != "" {
+		return manual, w.note(ctx, o, c.id, cleared+"Release it by hand: "+obstacle+".")
+	}
+	if err := w.setStatus(ctx, o, wooProcessing, ""); err != nil {
+		return failed, err
+	}
+	return delivered, w.note(ctx, o, c.id, cleared)
+}
+
+func tag(id string) string { return notePrefix + id + "]" }
+
+func (n wooNote) isOwn() bool { return strings.Contains(n.Note, notePrefix) }
+
+// isLatest reports whether only weir has added notes since the given hold. Every change of status adds one, so the
+// staff can't have released the order and held it again for their own reasons.
+func isLatest(newestFirst []wooNote, hold string) bool {
+	for _, n := range newestFirst {
+		if strings.Contains(n.Note, tag(hold)) {
+			return true
+		} else if !n.isOwn() {
+			break
+		}
+	}
+	return false
+}
+
+// setStatus changes the status and weir's custom field in one request, and updates o from the response.
+func (w *wooCommerce) setStatus(ctx context.Context, o *wooOrder, status, hold string) error {
+	if err := w.call(ctx, http.MethodPut, o.path(), url.Values{"_fields": {wooFields}},
+		map[string]any{"status": status, "meta_data": []wooMeta{{holdKey, hold}}}, o); err != nil {
+		return err
+	}
+	if status == wooOnHold && o.Status != status {
+		return fmt.Errorf("the status is %s instead of %s; a plugin may have changed it", brief(o.Status), status)
+	}
+	return nil
+}
+
+func (w *wooCommerce) notes(ctx context.Context, o *wooOrder) (notes []wooNote, err error) {
+	err = w.call(ctx, http.MethodGet, o.path()+"/notes", url.Values{"_fields": {"note"}}, nil, &notes)
+	return notes, err
+}
+
+// note adds a private note, unless the order already has the one with this id. WooCommerce shows notes as HTML.
+func (w *wooCommerce) note(ctx context.Context, o *wooOrder, id, text string) error {
+	notes, err := w.notes(ctx, o)
+	if err != nil || slices.ContainsFunc(notes, func(n wooNote) bool { return strings.Contains(n.Note, tag(id)) }) {
+		return err
+	}
+	text = html.EscapeString(strings.TrimSpace(text)) + " " + tag(id)
+	return w.call(ctx, http.MethodPost, o.path()+"/notes", nil, map[string]any{"note": text, "customer_note": false},
+		new(wooNote))
+}
+
+// Test sends an empty batch, which changes nothing but needs a key that may write.
+func (w *wooCommerce) Test(ctx context.Context) (string, error) {
+	err := w.call(ctx, http.MethodGet, wooOrders, url.Values{"_fields": {"id"}, "per_page": {"1"}}, nil,
+		new([]wooOrder))
+	if err == nil {
+		err = w.call(ctx, http.MethodPost, wooOrders+"/batch", nil, map[string]any{"update": []any{}}, new(any))
+	}
+	return "the key may read and change orders", err
+}
+
+// wooError is a request that failed. The code and message are those of WordPress, if it sent any.
+type wooError struct {
+	webhook.Answer
+	code, message string
+}
+
+func (e *wooError) Error() string {
+	text := e.String()
+	if e.message != "" {
+		text += ": " + brief(e.message)
+	}
+	switch e.Status {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		text += "; check that verdicts.woocommerce.key_file has a read/write key"
+	case http.StatusNotFound, http.StatusMovedPermanently, http.StatusFound:
+		text += "; check verdicts.woocommerce.url, and that the shop's permalinks aren't set to Plain"
+	}
+	return text
+}
+
+func (w *wooCommerce) authorization() (string, error) {
+	key, err := readSecret("key_file", w.keyFile)
+	if err == nil && !strings.Contains(key, ":") {
+		err = fmt.Errorf("key_file: %s must contain the consumer key and secret, as ck_KEY:cs_SECRET", w.keyFile)
+	}
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(key)), err
+}
+
+func (w *wooCommerce) call(ctx context.Context, method, path string, query url.Values, body, into any) error {
+	authorization, err := w.authorization()
+	if err != nil {
+		return err
+	}
+	header := http.Header{"Authorization": {authorization}, "Cache-Control": {"no-cache"}}
+	var content []byte
+	if body != nil {
+		header["Content-Type"], content = []string{"application/json"}, encode(body)
+	}
+	a := w.Call(ctx, method, path, query, header, content)
+	if a.Accepted() {
+		return decode(a, into)
+	}
+	var problem struct{ Code, Message string }
+	_ = decode(a, &problem) // a proxy's error isn't JSON
+	return &wooError{a, problem.Code, problem.Message}
+}
