@@ -5,6 +5,9 @@ import "sync"
 // Feed collects the keys of a table's changed rows for a reader that polls. Its memory is bounded.
 type Feed struct{ changed changedCases }
 
+// Note adds a key.
+func (f *Feed) Note(key string) { f.changed.keep(key) }
+
 // Take returns the keys that changed since the last call. If all is set, too many changed to list them.
 func (f *Feed) Take() (keys []string, all bool) { return f.changed.take() }
 

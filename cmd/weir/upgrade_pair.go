@@ -193,6 +193,9 @@ func (a *app) installation(ctx context.Context, cfg configs.Config) (*upgrade.In
 		Lists: cfg.ListsTopic(), Incidents: cfg.IncidentsTopic(), EntryTopics: map[rulebook.Subject]client.TopicSpec{
 			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels)},
 		OpenMonitors: func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
+	if cfg.Verdicts.On() {
+		i.Holds = new(cfg.HoldsTopic())
+	}
 	for _, in := range inputs {
 		i.Sources = append(i.Sources, in.Topic)
 	}

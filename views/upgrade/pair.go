@@ -42,6 +42,7 @@ type Installation struct {
 	EntryTopics map[rulebook.Subject]client.TopicSpec
 	Incidents   client.TopicSpec
 	Lists       client.TopicSpec
+	Holds       *client.TopicSpec // nil if no verdicts are pushed
 	// OpenMonitors reads monitors.file. It is only called if needed, because only view servers must have that file.
 	OpenMonitors func() (*books.Book, error)
 }

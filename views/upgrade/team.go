@@ -6,23 +6,28 @@ import (
 	"fmt"
 	"slices"
 
+	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/rulebook"
 	"weir/views/books"
 	"weir/views/incidents"
 	"weir/views/lists"
 	"weir/views/panels"
+	"weir/views/verdict/push"
 )
 
-// team copies monitors, panels, incidents, marks and lists to the new installation. Kafka ACLs may predate their
-// topics, so a refusal is only a warning.
+// team copies monitors, panels, incidents, marks, lists and holds to the new installation. Kafka ACLs may predate
+// their topics, so a refusal is only a warning.
 func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [4]error
+	var errs [5]error
 	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
 	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
 	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
 	out.ListEntries, errs[3] = lists.Copy(ctx, p.New.Kafka, p.Old.Lists, p.New.Lists, p.Logger)
-	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists"} {
+	if p.New.Holds != nil {
+		errs[4] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Holds), *p.New.Holds)
+	}
+	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds"} {
 		if client.IsDenied(errs[i]) {
 			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
 			errs[i] = nil

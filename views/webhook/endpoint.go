@@ -71,6 +71,3 @@ func (a Answer) Accepted() bool { return a.meaning() == taken }
 
 // Refused reports whether the same request would be refused again.
 func (a Answer) Refused() bool { return a.meaning() == refused }
-
-// ReadSecretFile returns the contents of a file with credentials, which must be small.
-func ReadSecretFile(name string) (string, error) { return readSmall(name) }

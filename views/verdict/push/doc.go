@@ -6,6 +6,7 @@
 // gets today's verdict instead of a backlog of outdated ones.
 //
 //	service.go      the election, and one reconciler per target
+//	source.go       the view server's tables, and their changes
 //	state.go        what a target has been sent about an order, and what it needs next; pure
 //	ledger.go       the states in Kafka
 //	reconciler.go   which orders to judge, and when to send and retry

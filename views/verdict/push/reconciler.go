@@ -21,6 +21,8 @@ import (
 
 const (
 	tickEvery = 200 * time.Millisecond
+	// During an attack, each new alert affects hundreds of orders. Resting leaves the CPU to the checkout.
+	restFactor, maxRest = 4, 5 * time.Second
 	// sendFor limits the time spent on sending before new changes are judged.
 	sendFor = time.Second
 	// maxBehind is how old the tables may be. In a longer backlog, an order may have shipped without weir knowing.
@@ -64,6 +66,8 @@ type reconciler struct {
 	sweptAt time.Time
 	jobs    map[string]*job
 
+	judgedFor time.Duration // in the last tick
+
 	pausedUntil time.Time
 	pauses      retry.Growing
 	warnedAt    time.Time
@@ -80,7 +84,7 @@ func (r *reconciler) run(ctx context.Context) error {
 	changes, stop := r.cfg.Source.Watch()
 	defer stop()
 	defer r.stats.clear(r.target.Name())
-	for retry.Pause(ctx, tickEvery) {
+	for retry.Pause(ctx, min(max(tickEvery, restFactor*r.judgedFor), maxRest)) {
 		if err := r.tick(ctx, changes); err != nil {
 			return err
 		}
@@ -93,6 +97,7 @@ func (r *reconciler) tick(ctx context.Context, changes func() Changes) error {
 	if r.now().Sub(r.cfg.Source.CaughtUpAt()) > maxBehind {
 		return nil
 	}
+	began := r.now()
 	r.collect(ctx, changes())
 	for id := range r.dirty {
 		delete(r.dirty, id)
@@ -101,6 +106,7 @@ func (r *reconciler) tick(ctx context.Context, changes func() Changes) error {
 		}
 	}
 	started := r.now()
+	r.judgedFor = started.Sub(began)
 	for _, id := range r.dueJobs() {
 		if now := r.now(); now.Before(r.pausedUntil) || now.Sub(started) > sendFor {
 			break
@@ -157,7 +163,9 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 			r.warn(err)
 		}
 		for _, id := range ids {
-			r.dirty[id] = struct{}{}
+			if _, isOpen := r.open[id]; isOpen || len(r.open) >= maxOpen {
+				r.dirty[id] = struct{}{}
+			}
 		}
 	}
 	if len(r.sweep) == 0 && r.now().Sub(r.sweptAt) >= sweepEvery {
@@ -191,7 +199,7 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		delete(r.jobs, id)
 		return nil, nil
 	}
-	v, err := r.cfg.Source.Verdict(id, now)
+	v, err := r.cfg.Source.Of(id, now)
 	if err != nil {
 		r.warn(err)
 		return nil, nil

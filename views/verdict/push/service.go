@@ -24,9 +24,9 @@ type Source interface {
 	// Watch starts collecting changes, until stop is called. Each call of take returns the new ones.
 	Watch() (take func() Changes, stop func())
 	EachOrder(ctx context.Context, fn func(id string, row *table.Order)) error
-	// Order and Verdict return nil for an unknown order.
+	// Order and Of return nil for an unknown order.
 	Order(id string) (*table.Order, error)
-	Verdict(id string, now time.Time) (*verdict.Verdict, error)
+	Of(id string, now time.Time) (*verdict.Verdict, error)
 	Affected(entity string) ([]string, error)
 }
 

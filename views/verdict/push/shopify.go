@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/client"
 	"weir/topology/table"
 	"weir/views/webhook"
 )
@@ -48,7 +48,7 @@ type shopify struct {
 // NewShopify returns a target that adds risk assessments to a store's orders. With a client id, the file has the app's
 // client secret. Otherwise it has an access token.
 func NewShopify(storeURL, clientID, secretFile string) (Target, error) {
-	if _, err := readSecret("secret_file", secretFile); err != nil {
+	if _, err := client.ReadSecret("shopify.secret_file", secretFile); err != nil {
 		return nil, err
 	}
 	e, err := webhook.NewEndpoint(webhook.Receiver{URL: storeURL})
@@ -182,7 +182,7 @@ func (s *shopify) accessToken(ctx context.Context) (string, error) {
 	if s.token != "" && time.Now().Before(s.renewAt) {
 		return s.token, nil
 	}
-	secret, err := readSecret("secret_file", s.secretFile)
+	secret, err := client.ReadSecret("shopify.secret_file", s.secretFile)
 	if err != nil || s.clientID == "" {
 		return secret, err
 	}
@@ -199,17 +199,4 @@ func (s *shopify) accessToken(ctx context.Context) (string, error) {
 	}
 	s.token, s.renewAt = grant.Token, time.Now().Add(time.Duration(grant.Seconds)*time.Second-renewEarly)
 	return s.token, nil
-}
-
-// readSecret reads a file with one credential. It is read for every request, so it can be replaced at any time.
-func readSecret(setting, file string) (string, error) {
-	text, err := webhook.ReadSecretFile(file)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", setting, err)
-	}
-	words := strings.Fields(text)
-	if len(words) != 1 {
-		return "", fmt.Errorf("%s: %s must contain one line without spaces", setting, file)
-	}
-	return words[0], nil
 }

@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"strings"
 	"time"
 
@@ -46,7 +47,7 @@ type hook struct{ *webhook.Endpoint }
 func NewWebhook(r webhook.Receiver) (Target, error) {
 	e, err := webhook.NewEndpoint(r)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", nameWebhook, err)
 	}
 	return hook{e}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/client"
 	"weir/topology/table"
 	"weir/views/webhook"
 )
@@ -276,9 +277,10 @@ func (e *wooError) Error() string {
 }
 
 func (w *wooCommerce) authorization() (string, error) {
-	key, err := readSecret("key_file", w.keyFile)
+	key, err := client.ReadSecret("woocommerce.key_file", w.keyFile)
 	if err == nil && !strings.Contains(key, ":") {
-		err = fmt.Errorf("key_file: %s must contain the consumer key and secret, as ck_KEY:cs_SECRET", w.keyFile)
+		err = fmt.Errorf("woocommerce.key_file: %s must contain the consumer key and secret, as ck_KEY:cs_SECRET",
+			w.keyFile)
 	}
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(key)), err
 }

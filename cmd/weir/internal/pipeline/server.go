@@ -51,6 +51,8 @@ type Server struct {
 	incidents *incidents.Service
 	// fillLists applies the rules' `add_to`.
 	fillLists func(context.Context) error
+	// pushVerdicts holds and releases orders in the shop.
+	pushVerdicts func(context.Context) error
 	// assessments records the answers to checkouts.
 	assessments *assessments.Service
 	// backtests is nil where there is no rule book.
@@ -159,11 +161,15 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
+	pushVerdicts, err := newHolds(cfg, deps, tables, served.Verdicts)
+	if err != nil {
+		return nil, err
+	}
 	*rows.Deps = served
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
-		assessments: records,
-		fillLists:   fillLists}, nil
+		assessments: records, pushVerdicts: pushVerdicts,
+		fillLists: fillLists}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -253,6 +259,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.incidents.Run(hub) }()
 	go func() { ended <- s.uploads.Run(hub) }()
 	go func() { ended <- s.fillLists(hub) }()
+	go func() { ended <- s.pushVerdicts(hub) }()
 	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
 	err := listen(ctx)
 	if s.backtests != nil {
@@ -260,7 +267,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	}
 	stopHub()
 	stopTables()
-	for range 9 {
+	for range 10 {
 		if e := <-ended; err == nil {
 			err = e
 		}

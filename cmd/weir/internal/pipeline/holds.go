@@ -1,0 +1,55 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"weir/configs"
+	"weir/topology/assessment"
+	"weir/views"
+	"weir/views/verdict"
+	"weir/views/verdict/push"
+)
+
+// HoldTargets returns the configured systems in which orders are held.
+func HoldTargets(cfg *configs.Config, deps Deps) (targets []push.Target, err error) {
+	add := func(t push.Target, problem error) {
+		if targets = append(targets, t); problem != nil {
+			err = errors.Join(err, fmt.Errorf("verdicts.%w", problem))
+		}
+	}
+	if v := cfg.Verdicts.Webhook; v.URL != "" {
+		if text := v.Receiver().Warning(); text != "" {
+			deps.Logger.Warn(text, "setting", "verdicts.webhook.secret_file")
+		}
+		add(push.NewWebhook(v.Receiver()))
+	}
+	if v := cfg.Verdicts.Shopify; v.URL != "" {
+		add(push.NewShopify(v.URL, v.ClientID, v.SecretFile))
+	}
+	if v := cfg.Verdicts.WooCommerce; v.URL != "" {
+		add(push.NewWooCommerce(v.URL, v.KeyFile, v.ReleaseMethods))
+	}
+	return targets, err
+}
+
+// newHolds returns the function that pushes verdicts. It does nothing without targets, or while weir is muted.
+func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdict.Judge,
+) (run func(context.Context) error, err error) {
+	targets, err := HoldTargets(cfg, deps)
+	if err != nil || len(targets) == 0 || cfg.Muted {
+		return func(context.Context) error { return nil }, err
+	}
+	if judge == nil {
+		return nil, errors.New("verdicts: holding orders requires fraud rules, but rules.file is off")
+	}
+	settings := push.Config{Kafka: cfg.Kafka, Topic: cfg.HoldsTopic(), Session: cfg.SessionTimeout, Targets: targets,
+		Source: push.FromTables(tables, judge, deps.Lists), Hold: assessment.Action(cfg.Verdicts.Hold),
+		Within: cfg.Verdicts.Within, Observe: cfg.Decide.Observing(), PublicURL: cfg.Serve.PublicURL,
+		Logger: deps.Logger}
+	if deps.Registry != nil {
+		settings.Registry = deps.Registry
+	}
+	return push.New(settings).Run, nil
+}

@@ -1,0 +1,60 @@
+package push
+
+import (
+	"context"
+	"time"
+
+	"weir/topology/lists"
+	"weir/topology/table"
+	"weir/views"
+	"weir/views/verdict"
+)
+
+type tables struct {
+	*verdict.Judge
+	views  *views.Views
+	listed views.Feed
+}
+
+// FromTables returns the Source that reads a view server's tables. The stored lists may be nil.
+func FromTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
+	t := &tables{Judge: judge, views: v}
+	if stored != nil {
+		stored.Subscribe(t.listed.Note)
+	}
+	return t
+}
+
+func (t *tables) CaughtUpAt() time.Time {
+	if ready, _ := t.views.Ready(); !ready {
+		return time.Time{}
+	}
+	orders, alerts := t.views.Orders.Progress().CaughtUpAt, t.views.Alerts.Progress().CaughtUpAt
+	if orders.Before(alerts) {
+		return orders
+	}
+	return alerts
+}
+
+func (t *tables) Watch() (take func() Changes, stop func()) {
+	orders, stopOrders := t.views.Orders.Feed()
+	alerts, stopAlerts := t.views.Alerts.Feed()
+	take = func() (c Changes) {
+		c.Orders, c.All = orders.Take()
+		for _, feed := range []*views.Feed{alerts, &t.listed} {
+			entities, _ := feed.Take() // if there are too many, the next sweep finds their orders
+			c.Entities = append(c.Entities, entities...)
+		}
+		return c
+	}
+	return take, func() {
+		stopOrders()
+		stopAlerts()
+	}
+}
+
+func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Order)) error {
+	return t.views.Orders.Each(ctx, fn)
+}
+
+func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }
