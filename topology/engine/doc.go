@@ -125,5 +125,6 @@
 //
 // Runtime.mu → levels.mu, level.opening → levels.mu, Store.ending → Lent.mu → reading.mu. assignment.mu,
 // Runtime.vitals.mu and tableConsumer.mu are leaves. No lock is held during a call to Kafka or LevelDB, except
-// level.opening while a database is opened or closed, and reading.mu while a view reads a row.
+// level.opening while a database is opened or closed, reading.mu while a view scans, and reading.row, which comes
+// after reading.mu, while it reads a row.
 package engine

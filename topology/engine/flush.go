@@ -91,11 +91,11 @@ func (s *Store) flush() error {
 	if err := s.waitFlush(); err != nil || s.settled.Len()+s.settledFired.count() == 0 {
 		return err
 	}
-	s.reading.mu.Lock()
+	s.reading.lock()
 	handled, offset, written := s.settledFired, s.offset, s.written
 	s.flushing = s.settled
 	s.settled, s.settledFired, s.settledBytes = rows{}, fired{}, 0
-	s.reading.mu.Unlock()
+	s.reading.unlock()
 	s.flushingDeadline, s.settledDeadline, s.flushingTo = s.settledDeadline, noDeadline, s.settledTo
 	done := make(chan error, 1)
 	s.flushed = done
@@ -140,9 +140,9 @@ func (s *Store) waitFlush() error {
 		s.scanFrom, s.firedTo, s.refired = min(s.scanFrom, s.nextDeadlineFlushed), nil, true
 	}
 	s.cache.take(s.flushing.Items())
-	s.reading.mu.Lock()
+	s.reading.lock()
 	s.flushing = rows{}
-	s.reading.mu.Unlock()
+	s.reading.unlock()
 	return nil
 }
 

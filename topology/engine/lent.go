@@ -115,9 +115,21 @@ func (l *Lent) get(tp topicPartition) *Store {
 
 // The reading type synchronizes access to a Store from goroutines outside its group.
 type reading struct {
-	mu      sync.RWMutex  // locked to move committed rows; read-locked for each read
+	mu      sync.RWMutex  // locked to move committed rows; read-locked for each scan
+	row     sync.RWMutex  // likewise for single rows, so that they don't queue behind a commit that waits for a scan
 	open    atomic.Bool   // restored and not yet closed; written under mu
 	sending chan struct{} // closed when the current commit ends; nil if there is none
+}
+
+// lock waits for all readers, and keeps new ones out until unlock is called.
+func (r *reading) lock() {
+	r.mu.Lock()
+	r.row.Lock()
+}
+
+func (r *reading) unlock() {
+	r.row.Unlock()
+	r.mu.Unlock()
 }
 
 // isOpen reports whether the store is readable. It must not take mu: a scan that is blocking a commit also calls it,
@@ -126,8 +138,8 @@ func (r *reading) isOpen() bool { return r.open.Load() }
 
 // setOpen marks the store as readable or not, after waiting for current readers.
 func (r *reading) setOpen(open bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	r.lock()
+	defer r.unlock()
 	r.open.Store(open)
 	r.ended()
 }
@@ -163,8 +175,8 @@ var errStoreClosed = errors.New("the group has closed its table")
 
 // committedRow returns a row as of the last commit, or nil if it doesn't exist.
 func (s *Store) committedRow(key string) ([]byte, error) {
-	s.reading.mu.RLock()
-	defer s.reading.mu.RUnlock()
+	s.reading.row.RLock()
+	defer s.reading.row.RUnlock()
 	if !s.reading.isOpen() {
 		return nil, errStoreClosed
 	}

@@ -227,3 +227,27 @@ func TestIsOpenDoesNotBlockBehindWriter(t *testing.T) {
 	r.mu.RUnlock()
 	<-committed
 }
+
+func TestLentRowIsReadWhileACommitWaitsForAScan(t *testing.T) {
+	s := testStore(t, t.TempDir(), nil)
+	_ = s.Set("a", []byte("1")) // can't fail
+	commitStore(t, s, &promised{sent: map[string][]byte{}})
+	lent := newLentStore(s)
+	scan, err := lent.snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	committed := make(chan struct{})
+	go func() {
+		s.committed(time.Now(), 0)
+		close(committed)
+	}()
+	for s.reading.mu.TryRLock() { // spin until the commit is waiting for the lock
+		s.reading.mu.RUnlock()
+	}
+	if row, err := lent.Get("a"); string(row) != "1" || err != nil {
+		t.Errorf("got %q, %v", row, err)
+	}
+	scan.release()
+	<-committed
+}

@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/syndtr/goleveldb/leveldb"
@@ -301,5 +303,52 @@ func TestBorders(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
+	}
+}
+
+// slowDisk blocks the first write to the journal after it is armed.
+type slowDisk struct {
+	storage.Storage
+	armed           atomic.Bool
+	writing, resume chan struct{}
+}
+
+type slowFile struct {
+	storage.Writer
+	disk *slowDisk
+}
+
+func (d *slowDisk) Create(fd storage.FileDesc) (storage.Writer, error) {
+	w, err := d.Storage.Create(fd)
+	return slowFile{w, d}, err
+}
+
+func (f slowFile) Write(b []byte) (int, error) {
+	if f.disk.armed.Swap(false) {
+		close(f.disk.writing)
+		<-f.disk.resume
+	}
+	return f.Writer.Write(b)
+}
+
+func TestViewRowIsReadDuringAFlush(t *testing.T) {
+	disk := &slowDisk{Storage: storage.NewMemStorage(), writing: make(chan struct{}), resume: make(chan struct{})}
+	v := openTestView(t, disk)
+	defer v.Close()
+	if err := errors.Join(v.Set("a", []byte("1")), v.settle()); err != nil {
+		t.Fatal(err)
+	}
+	disk.armed.Store(true)
+	flushed := make(chan error)
+	go func() { flushed <- v.MarkRecovered() }()
+	<-disk.writing
+	for key, want := range map[string]string{"a": "1", "missing": ""} {
+		if row, err := v.Get(key); string(row) != want || err != nil {
+			t.Errorf("%s: got %q, %v", key, row, err)
+		}
+	}
+	close(disk.resume)
+	if err := <-flushed; err != nil {
+		t.Error(err)
 	}
 }
