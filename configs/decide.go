@@ -1,6 +1,10 @@
 package configs
 
-import "time"
+import (
+	"time"
+
+	"weir/topology/event"
+)
 
 // Decide holds the settings for answers before a payment.
 type Decide struct {
@@ -22,6 +26,13 @@ type DecideThresholds struct {
 
 // Observing reports whether weir approves everything, and only records what it would have done.
 func (d *Decide) Observing() bool { return d.Mode == "observe" }
+
+// CheckoutParser returns the parser of weir's own format, with the same limits and enrichment as the source topics.
+func (c *Config) CheckoutParser() *event.Parser {
+	limits := event.DefaultLimits()
+	limits.MaxFuture = c.MaxFuture
+	return event.Canonical().WithLimits(limits).WithEnricher(c.Enricher)
+}
 
 func (d *Decide) checks() []check {
 	const notScore = "is not between 0 and 100"

@@ -28,6 +28,8 @@ var examples = map[string]example{
 	"get-order":    {paths: []string{"/v1/orders/o-1"}},
 	"list-orders": {paths: []string{"/v1/orders", "/v1/orders?limit=1", "/v1/orders?q={customer}",
 		"/v1/orders?where=customer_id:{customer}", "/v1/orders?metric=by_buyer&where=buyer_name:{buyer}"}},
+	"decide": {paths: []string{"/v1/decide", "/v1/decide?dry_run=true"},
+		body: `{"payment":{"order_id":"o-1","payment_id":"asked","currency":"EUR","amount":"1.00"}}`},
 	"get-order-totals": {body: `{"ids":["o-1"]}`},
 	"get-customer":     {paths: []string{"/v1/customers/{customer}"}},
 	"get-customer-timeline": {paths: []string{"/v1/customers/{customer}/timeline",

@@ -46,13 +46,13 @@ func TestWalkThroughTheProduct(t *testing.T) {
 		t.Run("personal data for "+unmasked.String(), func(t *testing.T) {
 			t.Parallel()
 			var lines []string
-			for role := access.Viewer; role <= access.Admin; role++ {
+			for role := access.Viewer; role <= access.Checkout; role++ {
 				lines = append(lines, fmt.Sprintf("%s %[1]s %s", role, tokenOfRole(role)))
 			}
 			up := startWalk(t, tokenOfRole(access.Admin), fmt.Sprintf(
 				"access: {sign_in: true, personal_data: %s, tokens_file: %s}", unmasked, secretFile(t, lines...)))
-			for _, role := range []access.Role{access.Admin, access.Analyst, access.Viewer, access.Anyone} {
-				up.walk(walker{role: role, token: tokenOfRole(role), signIn: true, masks: role < unmasked})
+			for _, role := range []access.Role{access.Admin, access.Analyst, access.Viewer, access.Checkout, access.Anyone} {
+				up.walk(walker{role: role, token: tokenOfRole(role), signIn: true, masks: !role.Includes(unmasked)})
 			}
 			if unmasked == access.Analyst {
 				up.auditsCommands()
@@ -113,9 +113,11 @@ func (r *running) walk(who walker) {
 	for _, v := range r.visitAll(who) {
 		want := v.want
 		switch {
-		case who.role == access.Anyone && v.minRole > access.Anyone:
+		case who.role == access.Anyone && v.minRole != access.Anyone:
 			want = http.StatusUnauthorized
-		case who.role < v.minRole || who.masks && refusedWithMasks.MatchString(v.request):
+		case who.signIn && v.request == "POST /v1/decide?dry_run=true" && !who.role.Includes(access.Analyst),
+			who.signIn && v.request == "POST /v1/decide" && who.role != access.Admin && who.role != access.Checkout,
+			!who.role.Includes(v.minRole) || who.masks && refusedWithMasks.MatchString(v.request):
 			want = http.StatusForbidden
 		}
 		if want != v.status && (want != 0 || v.status/100 != 2) {
@@ -163,7 +165,7 @@ func (r *running) everyAnswer(token string) map[string]string {
 func (r *running) visitAll(who walker) (visits []visit) {
 	r.t.Helper()
 	guide := who.token // the token used to discover placeholder values
-	if who.role == access.Anyone {
+	if !who.role.Includes(access.Viewer) {
 		guide = tokenOfRole(access.Viewer)
 	}
 	known := r.discover(guide)

@@ -30,7 +30,7 @@ type guarded struct {
 func openGuarded(t *testing.T, change ...func(*api.Deps)) *guarded {
 	t.Helper()
 	g := &guarded{open(t), &tokenBook{}, map[access.Role]string{}}
-	for role := access.Viewer; role <= access.Admin; role++ {
+	for role := access.Viewer; role <= access.Checkout; role++ {
 		token, secret, err := access.NewToken("the "+role.String(), role, "ops", time.Time{}, noon)
 		if err != nil {
 			t.Fatal(err)
@@ -112,7 +112,7 @@ func TestEveryRouteRefusesWrongRoles(t *testing.T) {
 	g := openGuarded(t)
 	for route, minRole := range routes(t) {
 		method, path, _ := strings.Cut(route, " ")
-		for role := access.Anyone; role <= access.Admin; role++ {
+		for role := access.Anyone; role <= access.Checkout; role++ {
 			w := g.as(role, method, path, "{}")
 			var p problem
 			problemOf := func() string {
@@ -122,7 +122,7 @@ func TestEveryRouteRefusesWrongRoles(t *testing.T) {
 				return p.Detail
 			}
 			switch {
-			case role >= minRole:
+			case role.Includes(minRole) && (route != "POST /v1/decide" || role.Includes(access.Admin) || role == minRole):
 				if w.Code == http.StatusForbidden || w.Code == http.StatusUnauthorized && minRole > access.Anyone {
 					t.Errorf("%s as %s: %d %s", route, role, w.Code, w.Body)
 				}

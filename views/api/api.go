@@ -18,6 +18,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/lists"
 	"weir/topology/table"
+	"weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
 	"weir/views/live"
@@ -97,8 +98,9 @@ type Deps struct {
 	Logger      *slog.Logger
 	Now         func() time.Time // nil: time.Now
 
-	Verdicts *verdicts.Judge // nil: there are none
-	Stream   Stream          // required with Verdicts
+	Verdicts *verdicts.Judge   // nil: there are none
+	Stream   Stream            // required with Verdicts
+	Checkout *checkout.Service // nil: checkouts aren't answered here
 
 	OrderList      OrderLister   // nil: orders can't be listed
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
@@ -271,6 +273,7 @@ func (s *server) register(a huma.API) {
 	s.registerLists(a)
 	s.registerDeadLetters(a)
 	s.registerEvents(a)
+	s.registerDecide(a)
 	s.registerIntake(a)
 	s.registerConnect(a)
 	s.registerImports(a)

@@ -30,6 +30,8 @@ var maskings = declare(
 	impersonal[eventsOutput](),  // only echoes what the client sent
 	impersonal[webhookOutput](), // only echoes what the client sent
 
+	shows[CheckoutAnswer]("Warnings"), // they only quote the request
+
 	impersonal[metricsOutput](),
 	impersonal[metricSourcesOutput](),
 	impersonal[query.Point](), // mayQuery rejects top lists of personal data

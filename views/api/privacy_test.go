@@ -103,7 +103,7 @@ func TestEveryRouteMasksPersonalData(t *testing.T) {
 	seen := map[string]bool{}
 	for route, minRole := range routes(t) {
 		method, path, _ := strings.Cut(route, " ")
-		if method != http.MethodGet || minRole > access.Viewer || slices.Contains(live.Paths(), path) {
+		if method != http.MethodGet || !access.Viewer.Includes(minRole) || slices.Contains(live.Paths(), path) {
 			continue
 		}
 		paths := []string{path}

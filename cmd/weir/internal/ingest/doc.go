@@ -9,5 +9,6 @@
 //	sources.go  chooses the source topic for a record
 //	expand.go   splits webhooks and multi-event records into single events
 //	write.go    writes to Kafka and waits for the acknowledgements
+//	queue.go    writes a checkout's events without waiting
 //	fix.go      advice for rejected events
 package ingest

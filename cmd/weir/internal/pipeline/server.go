@@ -25,7 +25,9 @@ import (
 	"weir/views"
 	"weir/views/api"
 	"weir/views/assessments"
+	"weir/views/checkout"
 	"weir/views/coverage"
+	"weir/views/decide"
 	"weir/views/imports"
 	"weir/views/incidents"
 	"weir/views/live"
@@ -39,14 +41,16 @@ import (
 // Server is a view server without its listener.
 type Server struct {
 	Handler http.Handler
-	tables  *views.Views
-	hub     *live.Hub
-	kafka   *kgo.Client
-	signIn  *signin.Service // nil: nobody has to sign in
-	log     *slog.Logger
-	status  *status.Source
-	monitor *coverage.Monitor
-	uploads *imports.Uploads
+	// Checkout answers POST /v1/decide.
+	Checkout *checkout.Service
+	tables   *views.Views
+	hub      *live.Hub
+	kafka    *kgo.Client
+	signIn   *signin.Service // nil: nobody has to sign in
+	log      *slog.Logger
+	status   *status.Source
+	monitor  *coverage.Monitor
+	uploads  *imports.Uploads
 	// incidents finds and publishes incidents.
 	incidents *incidents.Service
 	// fillLists applies the rules' `add_to`.
@@ -153,11 +157,12 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	if deps.MetricBook != nil {
 		served.Book = deps.MetricBook
 	}
-	records, err := newAssessments(cfg, deps, assessments.Hooks{})
+	recent := decide.NewRecent(cfg.Decide.Remember, decide.DefaultRecentBytes)
+	records, err := newAssessments(cfg, deps, assessmentHooks(deps, tables, recent, served.Verdicts))
 	if err != nil {
 		return nil, err
 	}
-	served.Assessments = records
+	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records)
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
@@ -169,7 +174,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
 		assessments: records, pushVerdicts: pushVerdicts,
-		fillLists: fillLists}, nil
+		Checkout: served.Checkout, fillLists: fillLists}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages

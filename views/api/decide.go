@@ -1,0 +1,130 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/access"
+	"weir/topology/assessment"
+	"weir/views/checkout"
+)
+
+// maxDecideBody is the same as the limit for one event.
+const maxDecideBody = 1 << 20
+
+// CheckoutAnswer is the response body of POST /v1/decide.
+type CheckoutAnswer struct {
+	assessment.Assessment
+	Warnings []string `json:"warnings" doc:"what in the request weakens the answer, such as a misspelt field"`
+	DryRun   bool     `json:"dry_run,omitempty" doc:"the answer was neither recorded nor remembered"`
+	Replayed bool     `json:"replayed,omitempty" doc:"this is the answer to an earlier request with the same key"`
+}
+
+type askInput struct {
+	Key    string `header:"Idempotency-Key" maxLength:"255" doc:"one per payment attempt; a retry gets the first answer"`
+	DryRun bool   `query:"dry_run" doc:"neither record nor remember the request; needs the role analyst"`
+	Send   bool   `query:"send" doc:"also write the order and the payment attempt to the source topics"`
+	requestInput
+}
+
+type askOutput struct{ Body CheckoutAnswer }
+
+func (s *server) registerDecide(a huma.API) {
+	const path = "/v1/decide"
+	route(a, access.Checkout, huma.Operation{OperationID: "decide", Method: http.MethodPost, Path: path,
+		Tags: []string{"assessments"}, Summary: "Ask whether to take a payment", Errors: []int{400, 413, 503},
+		Description: "Judges an order and a payment attempt before they happen, and answers approve, review, " +
+			"challenge or block. If weir can't check everything in time, the answer is still a 200, with fallback " +
+			"set. Needs the role checkout or admin; a dry run needs analyst."}, s.ask)
+	// Document the body only after registering the route, so that weir's own parser reads it instead of huma.
+	part := func(of string) *huma.Schema {
+		return &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true, Properties: attributeSchemas(),
+			Description: "the fields of the event " + of + "; id, type and time are optional"}
+	}
+	a.OpenAPI().Paths[path].Post.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
+		contentJSON: {Schema: &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true,
+			Properties: map[string]*huma.Schema{"order": part("order.created"), "payment": part("payment.attempted")}}}}}
+}
+
+func (s *server) ask(ctx context.Context, in *askInput) (*askOutput, error) {
+	if err := s.checkAsker(ctx, in); err != nil {
+		return nil, err
+	}
+	if s.Checkout == nil {
+		return nil, huma.Error503ServiceUnavailable("this server doesn't answer checkouts")
+	}
+	body, err := io.ReadAll(io.LimitReader(in.request.Body, maxDecideBody+1))
+	switch {
+	case err != nil:
+		return nil, huma.Error400BadRequest("cannot read the request body: " + err.Error())
+	case len(body) > maxDecideBody:
+		return nil, huma.NewError(http.StatusRequestEntityTooLarge, "request body exceeds 1 MiB")
+	}
+	who := access.From(ctx)
+	got, err := s.Checkout.Ask(ctx,
+		checkout.Request{Body: body, By: who.Name, Key: in.Key, DryRun: in.DryRun, Send: in.Send})
+	if invalid, ok := errors.AsType[*checkout.InvalidError](err); ok {
+		return nil, huma.Error422UnprocessableEntity(strings.TrimPrefix(invalid.Error(), "body."),
+			&huma.ErrorDetail{Message: invalid.Detail, Location: invalid.Location})
+	}
+	if err != nil {
+		return nil, tryAgain(huma.Error503ServiceUnavailable(err.Error()))
+	}
+	if in.DryRun {
+		s.auditDryRun(in.request, who, got)
+	}
+	out := CheckoutAnswer{Assessment: got.Assessment, Warnings: append([]string{}, got.Warnings...),
+		DryRun: in.DryRun, Replayed: got.Replayed}
+	out.Reasons, out.Shadow = forCheckout(ctx, out.Reasons), forCheckout(ctx, out.Shadow)
+	return &askOutput{out}, nil
+}
+
+// checkAsker refuses those whom the gate admits only because they rank above a checkout. A real request counts against
+// customers and cards, so it needs the same trust as an event.
+func (s *server) checkAsker(ctx context.Context, in *askInput) error {
+	who := access.From(ctx)
+	var refusal error
+	switch {
+	case s.SignIn == nil && in.Send:
+		return s.checkSender(in.request)
+	case s.SignIn == nil:
+	case in.DryRun:
+		refusal = who.May(access.Analyst)
+	case !speaksForShop(who):
+		refusal = &access.RoleError{Who: who, Needs: access.Checkout}
+	}
+	if refusal == nil {
+		return nil
+	}
+	s.auditRefusal(in.request, who, refusal)
+	return huma.Error403Forbidden(refusal.Error())
+}
+
+// auditDryRun records a dry run as a search, because it shows what weir knows of a customer and isn't recorded
+// elsewhere.
+func (s *server) auditDryRun(r *http.Request, who access.Identity, got *checkout.Response) {
+	d := newAuditRecord(r, who)
+	d.Action, d.Outcome, d.Detail = access.ActionSearch, access.Done, "dry run of /v1/decide"
+	for _, d.About = range got.Entities {
+		s.Audit.noteOnce(d)
+	}
+}
+
+// forCheckout removes from reasons what a checkout's token may not see: entities and alerts. For other roles, it
+// returns the reasons unchanged.
+func forCheckout(ctx context.Context, reasons []assessment.Reason) []assessment.Reason {
+	if access.From(ctx).Role != access.Checkout {
+		return reasons
+	}
+	reasons = slices.Clone(reasons)
+	for i := range reasons {
+		reasons[i].Entity, reasons[i].Alert = "", ""
+	}
+	return reasons
+}

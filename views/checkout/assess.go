@@ -1,0 +1,138 @@
+package checkout
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/rule"
+	"weir/topology/table"
+	"weir/views/decide"
+	"weir/views/panics"
+)
+
+// Tables reads the view server's copies of the tables. The first three methods are those of decide.Rows.
+type Tables interface {
+	Order(id string) (*table.Order, error)
+	Entity(key string) (row, series []byte, err error)
+	Case(entity string) ([]byte, error)
+	// Staleness returns how far the tables may be behind the source topics.
+	Staleness(now time.Time) time.Duration
+}
+
+// maxWorking limits the assessments in progress. Further requests get the fallback at once.
+const maxWorking = 512
+
+// finding is the result of an assessment, with the fallback applied.
+type finding struct {
+	decide.Result
+	fallback string
+	known    assessment.Known
+}
+
+// assess returns what can be found out about a request within the timeout.
+func (s *Service) assess(req *decide.Request) finding {
+	set := new(rule.Set)
+	if s.c.Rules != nil {
+		set = s.c.Rules.Load()
+	}
+	stale := s.c.Tables.Staleness(req.Now)
+	f := s.assessInTime(set, req)
+	if f.fallback == "" && stale > s.c.MaxStaleness {
+		f.fallback = assessment.FallbackStale
+	}
+	isAllowed := len(f.Reasons) > 0 && f.Reasons[0].Action == assessment.Approve
+	if f.fallback != "" && !isAllowed {
+		f.Action = assessment.Stronger(f.Action, s.c.Fallback)
+	}
+	f.known = assessment.Known{RulesRevision: set.Revision, StaleMS: stale.Milliseconds(), Recent: f.Recent}
+	return f
+}
+
+// assessInTime reads the tables on another goroutine, because a read from disk can't be interrupted.
+func (s *Service) assessInTime(set *rule.Set, req *decide.Request) finding {
+	select {
+	case s.working <- struct{}{}:
+	default:
+		return s.assessWithoutTables(set, req, assessment.FallbackOverloaded)
+	}
+	done := make(chan finding, 1)
+	go func() {
+		defer func() { <-s.working }()
+		done <- s.run(set, s.c.Tables, req)
+	}()
+	deadline := time.NewTimer(s.c.Timeout - time.Since(req.Now))
+	defer deadline.Stop()
+	select {
+	case f := <-done:
+		return f
+	case <-deadline.C:
+	}
+	partial := s.assessWithoutTables(set, req, assessment.FallbackTimeout)
+	select {
+	case f := <-done: // it finished in the meantime
+		return f
+	default:
+		return partial
+	}
+}
+
+// assessWithoutTables uses only what is in memory: the request, recent requests and the lists.
+func (s *Service) assessWithoutTables(set *rule.Set, req *decide.Request, cause string) finding {
+	f := s.run(set, noTables{}, req)
+	f.fallback = cause
+	return f
+}
+
+// run calls decide.Assess. A failed read or a panic gives the fallback.
+func (s *Service) run(set *rule.Set, tables Tables, req *decide.Request) finding {
+	f := finding{Result: decide.Result{Action: assessment.Approve, Reasons: []assessment.Reason{}},
+		fallback: assessment.FallbackUnavailable}
+	own := *req // steps may change events, and two assessments of one request can run at once
+	own.Events = nil
+	for _, e := range req.Events {
+		own.Events = append(own.Events, new(*e))
+	}
+	source := &rows{Tables: tables, listed: s.c.Listed, bin: req.Events[len(req.Events)-1].Card.BIN}
+	panics.Contain(s.c.Logger, panics.HTTP, func() {
+		var err error
+		if f.Result, err = decide.Assess(&s.c.Settings, set, source, s.c.Recent, &own); err == nil {
+			f.fallback = ""
+		} else if !errors.Is(err, errSkipped) {
+			s.logFailure(err, req.Now)
+		}
+	})
+	return f
+}
+
+// logFailure logs a failed read, at most once a minute.
+func (s *Service) logFailure(err error, now time.Time) {
+	if minute := now.Unix() / 60; s.loggedMinute.Swap(minute) != minute {
+		s.c.Logger.Warn("cannot read the tables; checkouts get the fallback", "error", err)
+	}
+}
+
+// rows implements decide.Rows.
+type rows struct {
+	Tables
+	listed func(entities []string, ip string, at time.Time) []assessment.Reason
+	bin    string // of the payment's card, until it has been looked up
+}
+
+func (r *rows) Listed(entities []string, ip string, at time.Time) []assessment.Reason {
+	if r.bin != "" {
+		entities, r.bin = append(slices.Clip(entities), "bin:"+r.bin), ""
+	}
+	return r.listed(entities, ip, at)
+}
+
+var errSkipped = errors.New("there is no time to read the tables")
+
+// noTables fails every read.
+type noTables struct{}
+
+func (noTables) Order(string) (*table.Order, error)    { return nil, errSkipped }
+func (noTables) Entity(string) ([]byte, []byte, error) { return nil, nil, errSkipped }
+func (noTables) Case(string) ([]byte, error)           { return nil, errSkipped }
+func (noTables) Staleness(time.Time) time.Duration     { return 0 }

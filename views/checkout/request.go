@@ -1,0 +1,207 @@
+package checkout
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+)
+
+// InvalidError is returned for a request that can't be answered as it is.
+type InvalidError struct {
+	Location string // such as body.payment.amount or header.Idempotency-Key
+	Detail   string
+}
+
+func (e *InvalidError) Error() string { return e.Location + ": " + e.Detail }
+
+// unplacedPrefix starts the order id of a request that has none.
+const unplacedPrefix = "unplaced-"
+
+// members holds the fields of a JSON object, still encoded.
+type members map[string]jsontext.Value
+
+// has reports whether a field has a value.
+func (m members) has(name string) bool {
+	value := string(m[name])
+	return value != "" && value != "null" && value != `""`
+}
+
+// inherit copies a field from another object, unless m has it.
+func (m members) inherit(name string, from members) {
+	if !m.has(name) && from.has(name) {
+		m[name] = from[name]
+	}
+}
+
+// setText sets a field to a string that needs no escaping.
+func (m members) setText(name, text string) { m[name] = jsontext.Value(`"` + text + `"`) }
+
+// encode returns the object as JSON.
+func (m members) encode() []byte {
+	out := append(make([]byte, 0, 512), '{')
+	for name, value := range m {
+		if len(out) > 1 {
+			out = append(out, ',')
+		}
+		out, _ = jsontext.AppendQuote(out, name) // decoding has checked that the name is UTF-8
+		out = append(append(out, ':'), value...)
+	}
+	return append(out, '}')
+}
+
+// part is the order or the payment of a request.
+type part struct {
+	name   string
+	of     event.Type
+	fields members
+	hasID  bool   // the shop gave the event's id
+	record []byte // the whole event, as a source topic would have it
+	event  *event.Event
+}
+
+// question is a parsed request.
+type question struct {
+	parts    []*part // the order comes first
+	unplaced bool    // the shop gave no order id
+	warnings []string
+}
+
+// parse converts a request's body to events, filling in what a checkout can't know yet. The id is the assessment's.
+func parse(parser *event.Parser, body []byte, id string, now time.Time) (*question, error) {
+	q, err := split(body)
+	if err != nil {
+		return nil, err
+	}
+	first, last := q.parts[0], q.parts[len(q.parts)-1]
+	for _, name := range []string{"order_id", "currency"} {
+		first.fields.inherit(name, last.fields)
+		last.fields.inherit(name, first.fields)
+	}
+	first.fields.inherit("time", last.fields)
+	q.unplaced = !first.fields.has("order_id")
+	for _, p := range q.parts {
+		if q.unplaced {
+			p.fields.setText("order_id", unplacedPrefix+id)
+		}
+		if err := q.parsePart(parser, p, id, now); err != nil {
+			return nil, err
+		}
+		if p.event.At.Time().After(now) { // the payment mustn't come before its order
+			last.fields.inherit("time", p.fields)
+		}
+	}
+	if first.event.OrderID != last.event.OrderID {
+		return nil, &InvalidError{"body.payment.order_id", "differs from order.order_id; give it only once"}
+	}
+	q.inspect(parser, now)
+	return q, nil
+}
+
+// split returns the parts of a body, without parsing them as events.
+func split(body []byte) (*question, error) {
+	const shape = `send {"order": {…}, "payment": {…}}, or one of the two`
+	var top members
+	if err := json.Unmarshal(body, &top); err != nil {
+		if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+			return nil, &InvalidError{"body", fmt.Sprintf("invalid JSON at byte %d (%v); %s", syntax.ByteOffset,
+				syntax.Err, shape)}
+		}
+		return nil, &InvalidError{"body", "not a JSON object; " + shape}
+	}
+	q := new(question)
+	for _, p := range []*part{{name: "order", of: event.OrderCreated}, {name: "payment", of: event.PaymentAttempted}} {
+		if top.has(p.name) {
+			if json.Unmarshal(top[p.name], &p.fields) != nil {
+				return nil, &InvalidError{"body." + p.name, "not a JSON object; " + shape}
+			}
+			q.parts = append(q.parts, p)
+		}
+		delete(top, p.name)
+	}
+	if !slices.ContainsFunc(q.parts, func(p *part) bool { return len(p.fields) > 0 }) {
+		return nil, &InvalidError{"body", "has neither an order nor a payment; " + shape}
+	}
+	q.warnOfOthers(top)
+	return q, nil
+}
+
+// parsePart completes one part and parses it.
+func (q *question) parsePart(parser *event.Parser, p *part, id string, now time.Time) (err error) {
+	if p.fields.has("type") && string(p.fields["type"]) != strconv.Quote(p.of.String()) {
+		return &InvalidError{"body." + p.name + ".type",
+			"must be " + p.of.String() + ", or left out; send other events to POST /v1/events"}
+	}
+	p.fields.setText("type", p.of.String())
+	if p.hasID = p.fields.has("id"); !p.hasID {
+		p.fields.setText("id", id+":"+p.name)
+	}
+	if p.fields.has("snapshot") { // rules skip imported events
+		delete(p.fields, "snapshot")
+		q.warn("%s.snapshot is ignored, because an answer is about the present", p.name)
+	}
+	clock := now.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
+	if !p.fields.has("time") {
+		p.fields.setText("time", clock)
+	}
+	for {
+		p.record = p.fields.encode()
+		p.event, err = parser.Parse(p.record, event.UnixMilli(now.UnixMilli()))
+		m, isMalformed := errors.AsType[*event.Malformed](err)
+		switch {
+		case !isMalformed:
+			return err
+		case m.Reason == event.ReasonFuture:
+			q.warn("%s.time: %s; weir used its own clock", p.name, m.Detail)
+			p.fields.setText("time", clock)
+		case m.Field == "":
+			return &InvalidError{"body." + p.name, m.Detail}
+		default:
+			return &InvalidError{"body." + p.name + "." + m.Field, m.Detail}
+		}
+	}
+}
+
+// last returns the payment, or the order if there is no payment.
+func (q *question) last() *event.Event { return q.parts[len(q.parts)-1].event }
+
+// events returns the parsed events, the order first.
+func (q *question) events() []*event.Event {
+	events := make([]*event.Event, len(q.parts))
+	for i, p := range q.parts {
+		events[i] = p.event
+	}
+	return events
+}
+
+// summary returns what the record keeps of the request. Made-up event ids are only kept if the events were sent.
+func (q *question) summary(sent bool) (asked assessment.Asked) {
+	for _, p := range q.parts {
+		e := assessment.Event{Type: p.of.String(), At: p.event.At.Time()}
+		if p.hasID || sent {
+			e.ID = p.event.ID
+		}
+		asked.Events = append(asked.Events, e)
+		if p.event.HasAmount {
+			asked.Amount, asked.Currency = strconv.FormatInt(p.event.AmountMinor, 10), p.event.Currency
+		}
+	}
+	return asked
+}
+
+// hashOf returns a hash of a valid body that doesn't depend on white space or the order of fields.
+func hashOf(id string, body []byte) string {
+	tidy := jsontext.Value(slices.Clone(body))
+	_ = tidy.Format(jsontext.ReorderRawObjects(true)) // split has checked the syntax
+	sum := sha256.Sum256(append(tidy, id...))
+	return hex.EncodeToString(sum[:16])
+}

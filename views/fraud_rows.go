@@ -1,0 +1,69 @@
+package views
+
+import (
+	"time"
+
+	"weir/processors/entities"
+	rows "weir/topology/table"
+)
+
+// FraudRows reads the rows that an answer before a payment needs. It implements checkout.Tables.
+type FraudRows struct {
+	views    *Views
+	hasRules bool // without rules, only the table of orders exists
+	started  time.Time
+}
+
+// FraudRows returns a reader of the tables of orders, entities and alerts.
+func (v *Views) FraudRows(hasRules bool) *FraudRows { return &FraudRows{v, hasRules, time.Now()} }
+
+// Order returns an order's row, or nil if there is none.
+func (r *FraudRows) Order(id string) (*rows.Order, error) {
+	row, _, err := r.views.Orders.Get(id)
+	return row, err
+}
+
+// Entity returns an entity's row, and the row entities.SeriesKey of its partition.
+func (r *FraudRows) Entity(key string) (row, series []byte, err error) {
+	if !r.hasRules {
+		return nil, nil, nil
+	}
+	v := r.views.Entities
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	row, partition, err := v.atHome(key)
+	if err == nil && v.deps.Copies != nil {
+		series, err = v.rowAt(partition, entities.SeriesKey)
+	}
+	return row, series, err
+}
+
+// Case returns the encoded alerts of an entity.
+func (r *FraudRows) Case(entity string) ([]byte, error) {
+	if !r.hasRules {
+		return nil, nil
+	}
+	row, _, err := r.views.Alerts.row(entity)
+	return row, err
+}
+
+// Staleness returns how far the tables may be behind the source topics. The tables of an idle shop aren't stale,
+// because the status keeps confirming that nothing is waiting.
+func (r *FraudRows) Staleness(now time.Time) time.Duration {
+	last := r.views.Orders.view
+	if r.hasRules {
+		last = r.views.Alerts.view
+	}
+	oldest := now.UnixMilli()
+	for _, v := range append([]*view{last}, last.before...) {
+		at := v.caughtUpAt.Load()
+		if at == 0 { // not confirmed since the start
+			at = r.started.UnixMilli()
+			if newest := v.asOf.Load(); v == r.views.Orders.view && v.waiting.Load() > 0 && newest != 0 {
+				at = min(at, newest)
+			}
+		}
+		oldest = min(oldest, at)
+	}
+	return time.Duration(now.UnixMilli()-oldest) * time.Millisecond
+}
