@@ -15,6 +15,7 @@ type Decide struct {
 	MaxStaleness time.Duration    `yaml:"max_staleness"`
 	Remember     time.Duration    `yaml:"remember"`
 	Retention    time.Duration    `yaml:"retention"`
+	HoldEarlier  time.Duration    `yaml:"hold_earlier"`
 }
 
 // DecideThresholds are the combined scores from which each action applies. 0 turns a threshold off.
@@ -46,5 +47,6 @@ func (d *Decide) checks() []check {
 		{"decide.max_staleness", d.MaxStaleness >= 2*time.Second, "is less than 2s"},
 		{"decide.remember", d.Remember >= time.Second && d.Remember <= 24*time.Hour, "is not between 1s and 1d"},
 		{"decide.retention", d.Retention >= 24*time.Hour, "is less than 1d"},
+		{"decide.hold_earlier", d.HoldEarlier >= 0 && d.HoldEarlier <= 24*time.Hour, "is not between 0 and 1d"},
 	}
 }

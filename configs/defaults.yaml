@@ -119,6 +119,7 @@ decide:
   max_staleness: 30s
   remember: 1h
   retention: 30d
+  hold_earlier: 1h
 
 # Webhook receivers, which get alerts in addition to the alerts topic:
 #   webhooks: [{name: desk, url: "https://desk.example.com/alerts", format: cloudevents, events: [opened], secret_file: /run/secrets/desk}]

@@ -182,6 +182,8 @@ var keys = []Key{
 	{Path: "decide.max_staleness", Help: "how far the tables may be behind before requests get the fallback"},
 	{Path: "decide.remember", Help: "how long a request counts in rules if its event doesn't arrive"},
 	{Path: "decide.retention", Help: "how long recorded answers are kept; applied when their topic is created"},
+	{Path: "decide.hold_earlier", Help: "in verdicts, a match also holds unshipped orders of the same card or " +
+		"customer that are up to this much older (0s: off)"},
 
 	{Path: "webhooks",
 		Help: "webhook receivers for alerts and incidents: [{name, url or url_file, format, events, min_severity, " +
