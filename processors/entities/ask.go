@@ -21,6 +21,7 @@ type Question struct {
 	At          int64  // when to read the features, in Unix milliseconds
 	// IsNew means that the event is the entity's newest, even if others have a slightly later time.
 	IsNew    bool
+	ReadsAll bool        // the readings will also be used for other events
 	Expected []*Expected // earlier questions, oldest first
 }
 
@@ -39,37 +40,72 @@ type Asker struct {
 // clockSkew is how far, in milliseconds, the clocks of a shop, its providers and weir are assumed to differ.
 const clockSkew = 60_000
 
-// Ask returns the findings that Step would send for the event, without the events that they cite, and how many of the
-// expected events it counted. The argument "series" is the partition's row SeriesKey.
-//
-// Unlike Step, Ask doesn't write a row, doesn't judge other events again, and reads only the series that it needs.
-func (a *Asker) Ask(set *rule.Set, row, series []byte, q *Question) (found []*table.Finding, counted int, err error) {
-	plan := set.Plan(kindOf(q.Key))
-	if plan == nil {
-		return nil, 0, nil
-	}
-	if _, err := a.own.Parse(q.Observation); err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", errRecord, err)
+// Readings are an entity's features at the time of a question. They never change.
+type Readings struct {
+	Counted int // how many expected events they include
+
+	plan   *rule.Plan
+	values []reading // by index in Plan.Readings
+}
+
+// Read reads the features that rules need to judge the event, or all features if q.ReadsAll is set. The argument
+// "series" is the partition's row SeriesKey. Unlike Step, it writes no row and doesn't judge other events again.
+func (a *Asker) Read(set *rule.Set, row, series []byte, q *Question) (*Readings, error) {
+	plan, err := a.collect(set, q)
+	if err != nil {
+		return nil, err
 	}
 	s := &a.s
 	s.shape.fit(plan, set.Grace)
-	a.collect(set, q.Observation)
 	if _, err := s.begin(row, nil); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	m := a.momentOf(q)
-	if counted, err = a.index(row, series, q, &m); err != nil {
-		return nil, 0, err
+	isRead := func(i int) bool {
+		return q.ReadsAll || slices.ContainsFunc(a.asked, func(x question) bool { return slices.Contains(x.part.Readings, i) })
 	}
-	s.moment++
+	a.needed = append(a.needed[:0], make([]bool, len(plan.Series))...)
+	for i := range plan.Readings {
+		if isRead(i) {
+			a.needed[plan.Readings[i].Series] = true
+		}
+	}
+	m, r := a.momentOf(q), &Readings{plan: plan, values: make([]reading, len(plan.Readings))}
+	if r.Counted, err = a.index(row, series, q, &m); err != nil {
+		return nil, err
+	}
+	for i := range r.values {
+		if x := &r.values[i]; isRead(i) {
+			x.value, _, x.lost = s.index.read(&plan.Readings[i], &m)
+		}
+	}
+	return r, nil
+}
+
+// Fit reports whether the readings were made for an entity under the given rules. The receiver may be nil.
+func (r *Readings) Fit(set *rule.Set, key string) bool {
+	return r != nil && r.plan == set.Plan(kindOf(key))
+}
+
+// Judge returns the findings that Step would send for the event, without the events that they cite.
+func (a *Asker) Judge(set *rule.Set, q *Question, r *Readings) (found []*table.Finding, err error) {
+	if _, err := a.collect(set, q); err != nil {
+		return nil, err
+	}
+	s := &a.s
 	for i := range a.asked {
 		x := &a.asked[i]
 		p := x.part
-		s.operands = s.operands[:0]
+		if slices.ContainsFunc(p.Readings, func(k int) bool { return r.values[k].lost }) {
+			continue
+		}
+		s.values, s.operands = s.values[:0], s.operands[:0]
+		for _, k := range p.Readings {
+			s.values = append(s.values, r.values[k].value)
+		}
 		if k := slices.IndexFunc(a.own.Gates, func(g table.Gate) bool { return g.Part == p.ID }); k >= 0 {
 			s.operands = append(s.operands, a.own.Gates[k].Operands...)
 		}
-		if !s.readings(p, &m) || p.Holds(s.evidence.Of(s.operands, s.values, a.own.Currency)) != rule.True {
+		if p.Holds(s.evidence.Of(s.operands, s.values, a.own.Currency)) != rule.True {
 			continue
 		}
 		f := x.identity(&moment{at: a.own.AtMs, hash: a.own.IDHash}, []byte(a.own.OrderID), q.Key)
@@ -77,12 +113,15 @@ func (a *Asker) Ask(set *rule.Set, row, series []byte, q *Question) (found []*ta
 		f.Predicates, _ = p.Explain(&s.evidence)
 		found = append(found, f)
 	}
-	return found, counted, nil
+	return found, nil
 }
 
-// collect lists the parts that ask about the observation b, and marks the series that they read.
-func (a *Asker) collect(set *rule.Set, b []byte) {
-	plan := a.s.shape.plan
+// collect parses the question's observation, lists the parts that ask about it, and returns the entity's plan.
+func (a *Asker) collect(set *rule.Set, of *Question) (*rule.Plan, error) {
+	plan, b := set.Plan(kindOf(of.Key)), of.Observation
+	if _, err := a.own.Parse(b); err != nil || plan == nil {
+		return nil, cmp.Or(err, errRecord)
+	}
 	a.asked = a.asked[:0]
 	for g := gatesOf(b); g.next(); {
 		if q := g.question(parts{set}); q.part != nil {
@@ -98,15 +137,11 @@ func (a *Asker) collect(set *rule.Set, b []byte) {
 			a.asked = append(a.asked, q)
 		}
 	}
-	a.needed = append(a.needed[:0], make([]bool, len(plan.Series))...)
-	for _, q := range a.asked {
-		for _, i := range q.part.Readings {
-			a.needed[plan.Readings[i].Series] = true
-		}
-	}
+	return plan, nil
 }
 
-// IsJudged reports whether any rule asks the entity about an encoded observation. If none does, Ask finds nothing.
+// IsJudged reports whether any rule asks the entity about an encoded observation. If none does, there is no need
+// to read its row.
 func IsJudged(set *rule.Set, key string, observation []byte) bool {
 	plan := set.Plan(kindOf(key))
 	return plan != nil && (observation[gatesAt] > 0 || len(plan.OpenOf(observation[typeAt])) > 0)

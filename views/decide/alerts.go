@@ -32,22 +32,39 @@ func (w *work) addAlerts() {
 		}
 	}
 	for i, key := range keys {
-		row, err := w.rows.Case(key)
-		if w.fail(err); len(row) == 0 {
-			continue
-		}
-		var c table.Case
-		if w.skimmed, err = skim(w.skimmed[:0], row, rule.EntityID(w.orderID)); err == nil {
-			err = c.UnmarshalVT(w.skimmed)
-		}
-		if err != nil {
-			w.fail(fmt.Errorf("corrupt row in the alerts table: %w", err))
-			continue
-		}
-		for _, a := range c.Alerts {
+		for _, a := range w.caseOf(key).GetAlerts() {
 			w.addAlert(a, i < current)
 		}
 	}
+}
+
+// caseOf returns an entity's alerts as skim leaves them, or nil.
+func (w *work) caseOf(entity string) *table.Case {
+	key, isReusable := hotKey{entity: entity}, w.isNew && slices.Contains(w.hot, entity)
+	if isReusable {
+		if c := w.recent.cases.get(key, w.now); c != nil {
+			return c
+		}
+	}
+	row, err := w.rows.Case(entity)
+	if w.fail(err); len(row) == 0 {
+		return nil
+	}
+	c, orderID := new(table.Case), rule.EntityID(w.orderID)
+	if w.isNew {
+		orderID = ""
+	}
+	if w.skimmed, err = skim(w.skimmed[:0], row, orderID); err == nil {
+		err = c.UnmarshalVT(w.skimmed)
+	}
+	if err != nil {
+		w.fail(fmt.Errorf("corrupt row in the alerts table: %w", err))
+		return nil
+	}
+	if isReusable {
+		w.recent.cases.put(key, w.now, c)
+	}
+	return c
 }
 
 // addAlert adds the effect of an alert. With isCurrent, the request itself involves the alert's entity.
@@ -68,14 +85,14 @@ func (w *work) addAlert(a *table.Alert, isCurrent bool) {
 	ok := false
 	switch {
 	case a.Status == alert.FalsePositive && (isActive || score >= 0):
-		w.dismiss(a, false)
-	case a.Status == alert.Closed && score >= 0:
-		w.dismiss(a, true)
+		w.dismiss(a) // for the rest of the episode
+	case a.Status == alert.Closed && score >= 0 && !slices.Contains(w.ofAttempt, a.Rule):
+		w.dismiss(a) // closing says less, so an attack that goes on stays blocked
 	case !Counts(w.set, a):
 	case score >= 0:
 		reason, ok = ReasonOf(r, assessment.FromOrder, a.Entity, score, textAt(a, score))
 	case isActive && isCurrent:
-		reason, ok = entityReason(r, a)
+		reason, ok = EntityReason(r, a)
 	}
 	if reason.Alert = a.Id; ok {
 		w.addReason(&reason, isShadow)
@@ -90,23 +107,18 @@ func textAt(a *table.Alert, score int64) string {
 	return a.Reason
 }
 
-// dismiss removes the matches that would join an alert on which an analyst has decided. A false positive clears the
-// entity for the rest of the episode. Closing says less, so it doesn't let an attack with new attempts through.
-func (w *work) dismiss(a *table.Alert, isOnlyClosed bool) {
-	r := w.set.Rule(a.Rule)
-	if isOnlyClosed && w.payment != nil && r.ActionAt(a.Score) == assessment.Block {
-		return
-	}
+// dismiss removes the request's matches that belong to an alert on which an analyst has decided.
+func (w *work) dismiss(a *table.Alert) {
 	w.result.Reasons = slices.DeleteFunc(w.result.Reasons, func(x assessment.Reason) bool {
 		return x.Rule == a.Rule && x.Entity == a.Entity && x.Alert == "" && x.Action != assessment.Approve
 	})
 }
 
-// entityReason returns the reason for an active alert that other orders raised.
+// EntityReason returns the reason for an active alert that other orders raised.
 //
 // If the entity may be shared, the alert says little about this shopper. It counts only if its rule couldn't judge the
 // request itself, with half its score, and it can at most challenge.
-func entityReason(r *rule.Rule, a *table.Alert) (assessment.Reason, bool) {
+func EntityReason(r *rule.Rule, a *table.Alert) (assessment.Reason, bool) {
 	reason, ok := ReasonOf(r, assessment.FromEntity, a.Entity, a.Score, a.Reason)
 	if kind, _, _ := strings.Cut(a.Entity, ":"); slices.Contains(ownKinds, kind) {
 		return reason, ok
@@ -135,7 +147,7 @@ func skim(b, row []byte, orderID string) ([]byte, error) {
 		if number != caseAlerts {
 			return nil
 		}
-		hasOrder := bytes.Contains(value, id)
+		hasOrder := len(id) > 0 && bytes.Contains(value, id)
 		kept = kept[:0]
 		err := eachField(value, func(number protowire.Number, field, _ []byte) error {
 			switch number {

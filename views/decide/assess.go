@@ -103,12 +103,15 @@ type work struct {
 	orderID   string
 	orderHash uint64
 
-	row      *table.Order
-	reusedAt int64        // set if the row was another order's, with the same id
-	payment  *table.Entry // nil if the request has none
-	played   []played     // the order before the payment
-	result   Result
-	err      error
+	row       *table.Order
+	reusedAt  int64        // set if the row was another order's, with the same id
+	payment   *table.Entry // nil if the request has none
+	played    []played     // the order before the payment
+	hot       []string     // entities for which isHot holds
+	isNew     bool         // the stream has no event of the order
+	ofAttempt []string     // rules that match the payment attempt
+	result    Result
+	err       error
 }
 
 func (w *work) fail(err error) { w.err = cmp.Or(w.err, err) }
@@ -167,7 +170,12 @@ func (w *work) judge() {
 			if others = others[1:]; i > 0 {
 				q.Expected = insertByTime(q.Expected, memos[0].expectedOf(xxhash.Sum64String(x.Key)))
 			}
-			found = append(found, w.ask(&q)...)
+			found = append(found, w.ask(&q, p.memo.currency)...)
+		}
+		if p.entry == w.payment {
+			for _, f := range found {
+				w.ofAttempt = append(w.ofAttempt, f.Rule)
+			}
 		}
 		source := assessment.FromEvent
 		if p.memo.isReplay {
@@ -189,19 +197,40 @@ func insertByTime(list []*entities.Expected, e *entities.Expected) []*entities.E
 	return slices.Insert(list, i, e)
 }
 
-// ask evaluates the parts of rules that one entity decides. If its row can't be read, the recent requests still count,
-// so that an attack stays blocked. But the row might have disproved a match, so that takes at least minBurst of them.
-func (w *work) ask(q *entities.Question) []*table.Finding {
-	row, series, err := w.rows.Entity(q.Key)
-	if w.fail(err); err != nil {
-		if row, series = nil, nil; len(q.Expected) < minBurst {
+// ask evaluates the parts of rules that one entity decides.
+func (w *work) ask(q *entities.Question, currency string) []*table.Finding {
+	var readings *entities.Readings
+	key := hotKey{q.Key, currency}
+	if q.ReadsAll = q.IsNew && !w.req.DryRun && isHot(q.Expected, w.now); q.ReadsAll {
+		w.hot, readings = append(w.hot, q.Key), w.recent.readings.get(key, w.now)
+	}
+	if !readings.Fit(w.set, q.Key) {
+		var isWhole bool
+		if readings, isWhole = w.read(q); readings == nil {
 			return nil
 		}
+		if q.ReadsAll && isWhole {
+			w.recent.readings.put(key, w.now, readings)
+		}
 	}
-	found, counted, err := w.asker.Ask(w.set, row, series, q)
+	found, err := w.asker.Judge(w.set, q, readings)
 	w.fail(err)
-	w.result.Recent = max(w.result.Recent, counted)
+	w.result.Recent = max(w.result.Recent, readings.Counted)
 	return found
+}
+
+// read returns an entity's features, or nil. If its row can't be read, the recent requests still count, so that an attack
+// stays blocked. But the row might have disproved a match, so that takes at least minBurst of them.
+func (w *work) read(q *entities.Question) (readings *entities.Readings, isWhole bool) {
+	row, series, rowErr := w.rows.Entity(q.Key)
+	if w.fail(rowErr); rowErr != nil {
+		if row, series = nil, nil; len(q.Expected) < minBurst {
+			return nil, false
+		}
+	}
+	readings, err := w.asker.Read(w.set, row, series, q)
+	w.fail(err)
+	return readings, rowErr == nil
 }
 
 const minBurst = 32

@@ -7,5 +7,6 @@
 //	alerts.go what the stream's alerts add to an answer
 //	weigh.go  the precedence of actions, which verdicts share
 //	recent.go requests that count before their events
+//	hot.go    shares the work on an entity among the requests of a burst
 //	memo.go   what is remembered of a request, and shared with other servers
 package decide

@@ -32,7 +32,7 @@ type played struct {
 func (w *work) play() {
 	row, err := w.rows.Order(w.orderID)
 	if w.fail(err); row == nil {
-		row = new(table.Order)
+		row, w.isNew = new(table.Order), err == nil
 	}
 	w.row, row.Earlier, row.Raised = row, nil, nil
 	if extra := len(row.Entries) - maxEntries; extra > 0 {

@@ -89,14 +89,14 @@ func (w *work) addMatches(found []*table.Finding, source string) {
 			return cmp.Compare(a.Score, b.Score)
 		})
 		if reason, ok := ReasonOf(r, source, f.Entity, best.Score, best.Reason); ok {
-			reason.Observed = observedValues(parts)
+			reason.Observed = ObservedValues(parts)
 			w.addReason(&reason, r.State == rule.Shadow)
 		}
 	}
 }
 
-// observedValues returns the comparisons of a match, except those that could reveal personal data.
-func observedValues(parts []*table.Finding) (values []assessment.Value) {
+// ObservedValues returns the comparisons of a match, except those that could reveal personal data.
+func ObservedValues(parts []*table.Finding) (values []assessment.Value) {
 	for _, f := range parts {
 		for _, p := range f.Predicates {
 			isNumber := strings.ContainsAny(p.Operator, "<>")

@@ -10,6 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/processors/entities"
+	"weir/topology/table"
 )
 
 // DefaultRecentBytes is the default memory limit of a Recent.
@@ -31,6 +32,9 @@ type Recent struct {
 	byEntity map[uint64][]*entities.Expected // by the hash of kind:id; oldest first
 	queue    queue
 	bytes    int
+
+	readings hotCache[entities.Readings]
+	cases    hotCache[table.Case]
 }
 
 // NewRecent returns a Recent that keeps each request for at most the given time, in about maxBytes of memory.
@@ -59,6 +63,8 @@ func (r *Recent) Add(shared []byte, at time.Time) error {
 
 // Forget drops the requests that involve any of the entities, written as kind:id. An order is order:ID.
 func (r *Recent) Forget(keys ...string) {
+	r.readings.clear()
+	r.cases.clear()
 	hashes := make(map[uint64]bool, len(keys))
 	for _, key := range keys {
 		hashes[xxhash.Sum64String(key)] = true
