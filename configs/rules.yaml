@@ -38,6 +38,26 @@ features:
     agg: distinct
     windows: [10m]
 
+  - name: tried_cards
+    help: Distinct cards tried per IP address, for small amounts or by shoppers without an account of a week or older
+    on: payment.attempted
+    where: >
+      terms.origin == "checkout" and (not known(customer_age) or customer_age < 7d or approx(amount, "EUR") <= 5)
+    key: ip
+    value: card.fingerprint
+    agg: distinct
+    windows: [10m]
+
+  - name: approved_orders
+    help: Orders with an approved payment per IP address, of the kind that tried_cards counts
+    on: [payment.authorized, payment.captured]
+    where: >
+      terms.origin == "checkout" and (not known(customer_age) or customer_age < 7d or approx(amount, "EUR") <= 5)
+    key: ip
+    value: order
+    agg: distinct
+    windows: [10m]
+
   - name: declined_cards_of_customer
     help: Distinct cards declined per customer
     on: payment.failed
@@ -375,6 +395,7 @@ rules:
     typology: card_testing
     severity: critical
     score: 85
+    action: challenge
     entity: ip
     cooldown: 30m
     on: payment.failed
@@ -429,6 +450,56 @@ rules:
           12:04 payment.failed o4 amount=9.00 EUR card=card4 ip=198.51.100.7 decline=expired_card
           12:05 order.created  o5 customer=c5 total=9.00 EUR terms.origin=renewal
           12:05 payment.failed o5 amount=9.00 EUR card=card5 ip=198.51.100.7 decline=expired_card
+        alerts: none
+
+  - id: card_testing_attempts
+    title: Many cards tried from one IP address
+    reason: >-
+      Within ten minutes, ten or more different cards were tried from one IP address without an approved payment, and
+      they were most of the cards tried there. Someone is testing a list of stolen cards.
+    source: tuned on generated shop data, seeds 1–5
+    typology: card_testing
+    severity: high
+    score: 90
+    action: block
+    entity: ip
+    cooldown: 30m
+    # Blocked attempts are never declined, so this rule counts attempts. Approved orders tell an office or a mobile
+    # network from a bot. Established customers on the same address aren't affected, except for small amounts.
+    on: payment.attempted
+    when: >
+      known(card) and (not known(customer_age) or customer_age < 7d or approx(amount, "EUR") <= 5) and
+      tried_cards >= approved_orders + 10 and tried_cards > 2 * approved_orders
+    unless: ip in @trusted_networks or terms.origin != "checkout"
+    tests:
+      - name: ten cards in five minutes
+        events: |
+          12:00 order.created o1 customer=c1 total=9.00 EUR
+          12:00 payment.attempted o1 amount=9.00 EUR card=card1 ip=198.51.100.7
+          12:01 payment.attempted o1 amount=9.00 EUR card=card2 ip=198.51.100.7
+          12:01 payment.attempted o1 amount=9.00 EUR card=card3 ip=198.51.100.7
+          12:02 payment.attempted o1 amount=9.00 EUR card=card4 ip=198.51.100.7
+          12:02 payment.attempted o1 amount=9.00 EUR card=card5 ip=198.51.100.7
+          12:03 payment.attempted o1 amount=9.00 EUR card=card6 ip=198.51.100.7
+          12:03 payment.attempted o1 amount=9.00 EUR card=card7 ip=198.51.100.7
+          12:04 payment.attempted o1 amount=9.00 EUR card=card8 ip=198.51.100.7
+          12:04 payment.attempted o1 amount=9.00 EUR card=card9 ip=198.51.100.7
+          12:05 payment.attempted o1 amount=9.00 EUR card=card10 ip=198.51.100.7
+        alerts: ip:198.51.100.7 hits 1
+      - name: one of the ten is approved
+        events: |
+          12:00 order.created o1 customer=c1 total=9.00 EUR
+          12:00 payment.authorized o1 amount=9.00 EUR card=card1 ip=198.51.100.7
+          12:00 payment.attempted o1 amount=9.00 EUR card=card1 ip=198.51.100.7
+          12:01 payment.attempted o1 amount=9.00 EUR card=card2 ip=198.51.100.7
+          12:01 payment.attempted o1 amount=9.00 EUR card=card3 ip=198.51.100.7
+          12:02 payment.attempted o1 amount=9.00 EUR card=card4 ip=198.51.100.7
+          12:02 payment.attempted o1 amount=9.00 EUR card=card5 ip=198.51.100.7
+          12:03 payment.attempted o1 amount=9.00 EUR card=card6 ip=198.51.100.7
+          12:03 payment.attempted o1 amount=9.00 EUR card=card7 ip=198.51.100.7
+          12:04 payment.attempted o1 amount=9.00 EUR card=card8 ip=198.51.100.7
+          12:04 payment.attempted o1 amount=9.00 EUR card=card9 ip=198.51.100.7
+          12:05 payment.attempted o1 amount=9.00 EUR card=card10 ip=198.51.100.7
         alerts: none
 
   - id: card_testing_failed_orders

@@ -68,6 +68,7 @@ func printSummary(a *app, d *rule.Document, set *rule.Set) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
+	printLateRules(a, set)
 	for _, warning := range set.Warnings() {
 		fmt.Fprintln(a.err, "warning: "+warning.String())
 	}
@@ -75,6 +76,17 @@ func printSummary(a *app, d *rule.Document, set *rule.Set) error {
 		fmt.Fprintln(a.err, "warning: "+warning)
 	}
 	return nil
+}
+
+// printLateRules lists the fraud rules that can't judge the order or payment that a checkout asks about.
+func printLateRules(a *app, set *rule.Set) {
+	heading := "\nThese rules can't match before payment. POST /v1/decide sees only their alerts on earlier events:\n"
+	for _, r := range set.Rules() {
+		if r.State.Evaluated() && r.Typology != rule.Operations && !r.BeforePayment() {
+			fmt.Fprintf(a.out, "%s  %s\n", heading, r.ID)
+			heading = ""
+		}
+	}
 }
 
 // counted is "3 live, 1 shadow".

@@ -61,7 +61,8 @@ func (a *Asker) Read(set *rule.Set, row, series []byte, q *Question) (*Readings,
 		return nil, err
 	}
 	isRead := func(i int) bool {
-		return q.ReadsAll || slices.ContainsFunc(a.asked, func(x question) bool { return slices.Contains(x.part.Readings, i) })
+		reads := func(x question) bool { return slices.Contains(x.part.Readings, i) }
+		return q.ReadsAll || slices.ContainsFunc(a.asked, reads)
 	}
 	a.needed = append(a.needed[:0], make([]bool, len(plan.Series))...)
 	for i := range plan.Readings {

@@ -7,8 +7,8 @@ import (
 	"weir/topology/table"
 )
 
-// Expected is an event that a checkout has asked about, as one entity sees it. The event may arrive later, perhaps under
-// other ids, or never.
+// Expected is an event that a checkout has asked about, as one entity sees it. The event may arrive later, perhaps
+// under other ids, or never.
 type Expected struct {
 	First, At int64  // when it was first and last asked about, in Unix milliseconds
 	Order     uint64 // xxhash64 of the order id, as rule.EntityID shortens it
@@ -16,7 +16,8 @@ type Expected struct {
 	Values    []table.SeriesValue
 }
 
-// An event of another order id can stand for a request if its time is in this range around the request, in milliseconds.
+// An event of another order id can stand for a request if its time is in this range around the request, in
+// milliseconds.
 const (
 	earlyBy = 2_000
 	lateBy  = 30 * 60_000
@@ -33,8 +34,8 @@ type arrival struct {
 // matcher pairs expected values with arrivals, so that a request and its event count once.
 //
 // It compares values of a series, not events, because an attempt often arrives only as its outcome, with the provider's
-// ids. A value pairs with one of the same order, preferably an equal one. Failing that, it pairs with one from around the
-// same time whose order nobody asked about, since a checkout may have asked with the id of its cart.
+// ids. A value pairs with one of the same order, preferably an equal one. Failing that, it pairs with one from around
+// the same time whose order nobody asked about, since a checkout may have asked with the id of its cart.
 type matcher struct {
 	expected  []*Expected
 	ownOrder  uint64

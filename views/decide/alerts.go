@@ -138,8 +138,9 @@ const (
 	alertHistory  = 25
 )
 
-// skim appends an encoded table.Case to b, with only its alerts, and these without explanations, history and most hits of
-// other orders. In an attack, a row has thousands of hits, and decoding them would take longer than the whole answer.
+// skim appends an encoded table.Case to b, with only its alerts, and these without explanations, history and most hits
+// of other orders. In an attack, a row has thousands of hits, and decoding them would take longer than the whole
+// answer.
 func skim(b, row []byte, orderID string) ([]byte, error) {
 	id := []byte(orderID)
 	var kept []byte

@@ -185,9 +185,9 @@ func (w *work) judge() {
 	}
 }
 
-// insertByTime adds an event, which may be nil, to a sorted list.
+// insertByTime adds an event to a sorted list, unless it is nil or has no values.
 func insertByTime(list []*entities.Expected, e *entities.Expected) []*entities.Expected {
-	if e == nil {
+	if e == nil || len(e.Values) == 0 {
 		return list
 	}
 	i := len(list)
@@ -219,8 +219,8 @@ func (w *work) ask(q *entities.Question, currency string) []*table.Finding {
 	return found
 }
 
-// read returns an entity's features, or nil. If its row can't be read, the recent requests still count, so that an attack
-// stays blocked. But the row might have disproved a match, so that takes at least minBurst of them.
+// read returns an entity's features, or nil. If its row can't be read, the recent requests still count, so that an
+// attack stays blocked. But the row might have disproved a match, so that takes at least minBurst of them.
 func (w *work) read(q *entities.Question) (readings *entities.Readings, isWhole bool) {
 	row, series, rowErr := w.rows.Entity(q.Key)
 	if w.fail(rowErr); rowErr != nil {

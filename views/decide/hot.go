@@ -15,8 +15,8 @@ const (
 	reuseAtMost  = 200 // milliseconds, while another request is reading the rows again
 )
 
-// isHot reports whether an entity gets at least hotPerSecond requests. It must also have as many as Recent can count, so
-// that all limits up to maxPerEntity are exact.
+// isHot reports whether an entity gets at least hotPerSecond requests. It must also have as many as Recent can count,
+// so that all limits up to maxPerEntity are exact.
 func isHot(expected []*entities.Expected, now int64) bool {
 	return len(expected) >= maxPerEntity && expected[len(expected)-hotPerSecond].At > now-1000
 }

@@ -51,7 +51,8 @@ func (w *work) play() {
 	}
 }
 
-// recallOrder finds the order of a request that has only a payment. If it isn't in the row, it may have been asked about.
+// recallOrder finds the order of a request that has only a payment. If it isn't in the row, it may have been asked
+// about.
 func (w *work) recallOrder() {
 	created := w.row.Creation()
 	if created != nil {
@@ -71,8 +72,8 @@ func (w *work) recallOrder() {
 	w.add(created, asked.id, asked.at, false).isReplay = true
 }
 
-// playOrder applies an order.created. If the row has one already, the request's facts replace the stored ones, since the
-// shopper may have changed the address or the cart. The order keeps its time, and so still counts once.
+// playOrder applies an order.created. If the row has one already, the request's facts replace the stored ones, since
+// the shopper may have changed the address or the cart. The order keeps its time, and so still counts once.
 func (w *work) playOrder(ev event.Event) {
 	stored := w.row.Creation().CloneVT()
 	if stored != nil {

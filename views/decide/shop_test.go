@@ -1,0 +1,188 @@
+package decide
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/sim/shop"
+)
+
+// answered is a request about one event of a generated shop.
+type answered struct {
+	event  *event.Event
+	rules  []string // that matched the event itself
+	action assessment.Action
+}
+
+// askShop plays a generated month, and asks right before each order and each payment attempt. With otherIDs, the
+// checkout knows neither the events' ids nor the payment ids.
+func askShop(w *world, s *shop.Shop, otherIDs bool) (answers []answered) {
+	for r, ok := s.Next(); ok; r, ok = s.Next() {
+		w.wait(r.Due.Time().Sub(w.now))
+		if r.Type == event.OrderCreated || r.Type == event.PaymentAttempted {
+			req, a := w.request(string(r.Value)), answered{event: w.parse(string(r.Value))}
+			if otherIDs {
+				req.Events[0].ID, req.Events[0].PaymentID = "asked-"+a.event.ID, ""
+			}
+			result := w.answer(req)
+			for _, reason := range append(result.Reasons, result.Shadow...) {
+				if reason.Source == assessment.FromEvent {
+					a.rules = append(a.rules, reason.Rule)
+				}
+			}
+			slices.Sort(a.rules)
+			a.action = result.Action
+			answers = append(answers, a)
+		}
+		w.send(string(r.Value))
+	}
+	w.wait(time.Hour)
+	return answers
+}
+
+// The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/actions.md has the figures for 100,000.
+func TestAnswersAgreeWithTheStream(t *testing.T) {
+	size, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_DECIDE_ORDERS"), "1500"))
+	check(t, err)
+	mix, err := shop.ParseMix("default")
+	check(t, err)
+	for seed, otherIDs := range []bool{false, true} {
+		t.Run(fmt.Sprint("other ids ", otherIDs), func(t *testing.T) {
+			w := newWorld(t, "")
+			w.shareAfter = 50 * time.Millisecond
+			s, err := shop.New(shop.Options{Seed: int64(7 + seed), Start: noon, Rate: float64(size) / (30 * 86_400),
+				Orders: int64(size), LifeScale: 1, Rhythm: true, Fraud: mix, Truth: true})
+			check(t, err)
+			answers := askShop(w, s, otherIDs)
+			matched, differing, strongest := 0, 0, map[string]assessment.Action{}
+			for _, a := range answers {
+				found := w.streamRules(a.event)
+				if matched += min(len(found), 1); !slices.Equal(found, a.rules) {
+					differing++
+					t.Logf("%s of %s: the answer has %v, the stream %v", a.event.Type, a.event.OrderID, a.rules, found)
+				}
+				strongest[a.event.OrderID] = assessment.Stronger(strongest[a.event.OrderID], a.action)
+			}
+			honest, fraud := map[assessment.Action]int{}, map[assessment.Action]int{}
+			for _, truth := range append(s.Told(), s.Close()...) {
+				for _, id := range truth.Orders {
+					if action, ok := strongest[id]; ok && truth.Pattern != "" {
+						fraud[action]++
+						delete(strongest, id)
+					}
+				}
+			}
+			for _, action := range strongest {
+				honest[action]++
+			}
+			t.Logf("%d answers, %d with matches, %d differ; honest orders: %v; fraud: %v", len(answers), matched, differing,
+				honest, fraud)
+			if matched == 0 || differing*1000 > len(answers) || honest[assessment.Block]*10_000 > len(strongest) {
+				t.Error("want some matches, at most 0.1% that differ, and at most 1 in 10,000 honest orders blocked")
+			}
+		})
+	}
+}
+
+func TestCardTestsAreBlockedFromTheCardThatReachesTheLimit(t *testing.T) {
+	const limit = 10
+	sent := map[string]func(w *world, order, card string, isBlocked bool){
+		"no events": func(*world, string, string, bool) {},
+		"all events": func(w *world, order, card string, _ bool) {
+			w.send(w.order(order, fromIP), w.payment("attempted", order, card), w.payment("failed", order, card))
+		},
+		"only the provider's declines": func(w *world, order, card string, isBlocked bool) {
+			if !isBlocked {
+				w.send(w.payment("failed", "provider-"+order, card, fromIP))
+			}
+		},
+	}
+	for _, pause := range []time.Duration{2 * time.Second, 20 * time.Millisecond} {
+		for name, send := range sent {
+			t.Run(fmt.Sprint(name, " every ", pause), func(t *testing.T) {
+				w, cards := newWorld(t, ""), 1674
+				if name == "all events" && os.Getenv("WEIR_DECIDE_ORDERS") == "" {
+					cards = 350 // the simulator needs seconds for all of them, with a transaction each
+				}
+				for n := 1; n <= cards; n++ {
+					order, card := fmt.Sprint("o", n), fmt.Sprint("card", n)
+					result := w.ask(w.order(order, fromIP), w.payment("attempted", order, card))
+					isBlocked := result.Action == assessment.Block
+					if isBlocked != (n >= limit) {
+						t.Fatalf("card %d: %s, because of %+v", n, result.Action, result.Reasons)
+					}
+					send(w, order, card, isBlocked)
+					w.wait(pause)
+				}
+			})
+		}
+	}
+}
+
+func TestCardTestsOnOneOrderAreBlocked(t *testing.T) {
+	w := newWorld(t, "")
+	w.send(w.order("o1", fromIP))
+	for n := 1; n <= 2*maxEntries; n++ {
+		w.wait(time.Second)
+		card := fmt.Sprint("card", n)
+		attempt := w.payment("attempted", "o1", card, `"payment_id":"p1"`)
+		if got := w.ask(attempt).Action; (got == assessment.Block) != (n >= 10) {
+			t.Fatalf("card %d: %s", n, got)
+		}
+		w.send(attempt, w.payment("failed", "o1", card, `"payment_id":"p1"`))
+	}
+}
+
+// Guests on a campus pay every three seconds, one in eight is declined, and the outcomes take five seconds to arrive.
+func TestABusySharedAddressIsNotBlocked(t *testing.T) {
+	w := newWorld(t, "")
+	w.lag = 5 * time.Second
+	for n := 1; n <= 400; n++ {
+		order, card, outcome := fmt.Sprint("o", n), fmt.Sprint("card", n), "authorized"
+		if got := w.ask(w.order(order, fromIP), w.payment("attempted", order, card)); got.Action == assessment.Block {
+			t.Fatalf("shopper %d is blocked: %+v", n, got.Reasons)
+		}
+		if n%8 == 0 {
+			outcome = "failed"
+		}
+		w.send(w.order(order, fromIP), w.payment(outcome, order, card))
+		w.wait(3 * time.Second)
+	}
+}
+
+// BenchmarkAssess answers 1,000 requests in each second of simulated time. It reports only the time in Assess.
+func BenchmarkAssess(b *testing.B) {
+	for _, c := range []struct {
+		name              string
+		isHot, withEvents bool
+	}{{"new cards", false, false}, {"hot card", true, false}, {"hot card with events", true, true}} {
+		b.Run(c.name, func(b *testing.B) {
+			w := newWorld(b, "")
+			var took time.Duration
+			for n := 0; b.Loop(); n++ {
+				id, card := fmt.Sprint("o", n), "hot"
+				if !c.isHot {
+					card = id
+				}
+				client := fmt.Sprintf(`"client":{"ip":"11.%d.%d.1","device_id":%q}`, n/256%256, n%256, id)
+				events := []string{w.order(id, customer(id), client), w.payment("attempted", id, card)}
+				req, began := w.request(events...), time.Now()
+				w.answer(req)
+				if took += time.Since(began); c.withEvents {
+					w.send(events...)
+				}
+				if w.now = w.now.Add(time.Millisecond); n%100 == 0 {
+					w.wait(0)
+				}
+			}
+			b.ReportMetric(float64(took.Nanoseconds())/float64(b.N), "ns/op")
+		})
+	}
+}
