@@ -1,0 +1,208 @@
+package push
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology/assessment"
+)
+
+// wooShop stands in for WooCommerce's REST API, with one order. It fails the test on any change of status except the
+// two that weir may make.
+type wooShop struct {
+	*testing.T
+	order    wooOrder
+	notes    []wooNote // newest first
+	readOnly bool
+	requests int
+	loseAt   int // the request whose response is lost
+	edits    int
+	target   Target
+	memo     string
+}
+
+func newWooShop(t *testing.T, status, method string) *wooShop {
+	s := &wooShop{T: t, order: wooOrder{ID: 727, Number: "727", Status: status, Method: method,
+		Created: placed.Format(wooTime), Meta: []wooMeta{{"_plugin", map[string]any{"a": 1}}}}}
+	var err error
+	if s.target, err = NewWooCommerce(standIn(t, s)+"/shop/", secretFile(t, "ck_a:cs_b"), []string{"stripe"}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.target.Close)
+	return s
+}
+
+func (s *wooShop) touch() {
+	s.edits++
+	s.order.Modified = placed.Add(time.Duration(s.edits) * time.Minute).Format(wooTime)
+}
+
+func (s *wooShop) addNote(text string) { s.notes = slices.Insert(s.notes, 0, wooNote{text}) }
+
+func (s *wooShop) setStatus(status string) {
+	s.addNote("Order status changed from " + s.order.Status + " to " + status + ".")
+	s.order.Status = status
+	s.touch()
+}
+
+func (s *wooShop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if key, secret, _ := r.BasicAuth(); key != "ck_a" || secret != "cs_b" || s.readOnly && r.Method != http.MethodGet {
+		http.Error(w, `{"code":"woocommerce_rest_authentication_error","message":"no write permissions"}`, 401)
+		return
+	}
+	var in struct {
+		Status, Note string
+		Meta         []wooMeta `json:"meta_data"`
+		Customer     bool      `json:"customer_note"`
+	}
+	_ = json.NewDecoder(r.Body).Decode(&in)
+	var out any = &s.order
+	switch r.Method + " " + strings.TrimPrefix(r.URL.Path, "/shop/wp-json/wc/v3/") {
+	case "GET orders":
+		found := []wooOrder{{ID: 1, Number: "other"}}
+		if q := r.URL.Query(); q.Get("after") < s.order.Created && s.order.Created < q.Get("before") &&
+			q.Get("dates_are_gmt") == "true" {
+			found = append(found, wooOrder{ID: s.order.ID, Number: s.order.Number})
+		}
+		out = found
+	case "GET orders/727":
+	case "PUT orders/727":
+		if step := s.order.Status + ">" + in.Status; step != "processing>on-hold" && step != "on-hold>processing" {
+			s.Errorf("weir changed the status: %s", step)
+		}
+		s.order.Meta = append(slices.DeleteFunc(s.order.Meta, func(m wooMeta) bool { return m.Key == holdKey }), in.Meta...)
+		s.setStatus(in.Status)
+	case "GET orders/727/notes":
+		out = append([]wooNote{}, s.notes...)
+	case "POST orders/727/notes":
+		if in.Customer || strings.Contains(in.Note, "<") || strings.Contains(in.Note, "203.0.113.7") {
+			s.Errorf("note %+v", in)
+		}
+		s.addNote(in.Note)
+		out = s.notes[0]
+	case "POST orders/batch":
+		out = []any{}
+	default:
+		http.Error(w, `{"code":"woocommerce_rest_shop_order_invalid_id","message":"Invalid ID."}`, 404)
+		return
+	}
+	if s.requests++; s.requests == s.loseAt {
+		w.WriteHeader(http.StatusGatewayTimeout)
+		return
+	}
+	fmt.Fprint(w, "\ufeff", string(encode(out)))
+}
+
+// expect sends a change, retries it after a failure, and checks the outcome, the status and weir's number of notes.
+func (s *wooShop) expect(id string, action assessment.Action, want outcome, status string, notes int) {
+	s.Helper()
+	r := result{outcome: failed}
+	for try := 0; try < 2 && r.outcome == failed; try++ {
+		c := newChange(id, s.order.number(), action)
+		c.memo = s.memo
+		r = s.target.send(s.Context(), c)
+		s.memo = r.memo
+	}
+	own := slices.DeleteFunc(slices.Clone(s.notes), func(n wooNote) bool { return !n.isOwn() })
+	if r.outcome != want || s.order.Status != status || len(own) != notes {
+		s.Fatalf("got %+v, status %s and notes %q; want %s, %s and %d", r, s.order.Status, own, want, status, notes)
+	}
+}
+
+func TestWooCommerceHoldsAndReleasesOnceWhicheverResponseIsLost(t *testing.T) {
+	for lost := range 17 {
+		s := newWooShop(t, "processing", "stripe")
+		s.loseAt = lost
+		s.expect("1", review, delivered, "on-hold", 1)
+		s.expect("2", block, delivered, "on-hold", 2)
+		s.expect("3", approve, delivered, "processing", 3)
+	}
+}
+
+func TestWooCommerceFindsCustomOrderNumbers(t *testing.T) {
+	for _, number := range []any{"WEB-12/3", "1001", 1001.0} {
+		s := newWooShop(t, "processing", "stripe")
+		s.order.Number = number
+		// This is the order's id, but another order's number.
+		if r := s.target.send(t.Context(), newChange("1", "727", block)); r.outcome != refused {
+			t.Errorf("got %+v", r)
+		}
+		s.expect("1", block, delivered, "on-hold", 1)
+	}
+	s := newWooShop(t, "processing", "stripe")
+	if r := s.target.send(t.Context(), newChange("1", "9", block)); r.outcome != refused {
+		t.Errorf("an unknown order: %+v", r)
+	}
+	s.order.Created = placed.AddDate(0, -1, 0).Format(wooTime)
+	s.expect("1", block, refused, "processing", 0)
+	s.order.Created = placed.Add(time.Hour).Format(wooTime)
+	s.expect("1", block, delivered, "on-hold", 1)
+}
+
+func TestWooCommerceChangesOnlyProcessingOrders(t *testing.T) {
+	for status, c := range map[string]struct {
+		hold, release outcome
+		notes         int
+	}{
+		"pending": {waiting, skipped, 0}, "failed": {waiting, skipped, 0}, "completed": {skipped, skipped, 0},
+		"cancelled": {skipped, skipped, 0}, "refunded": {skipped, skipped, 0},
+		"on-hold": {waiting, delivered, 1}, "packing": {waiting, delivered, 1},
+	} {
+		s := newWooShop(t, status, "stripe")
+		s.expect("1", block, c.hold, status, c.notes)
+		s.expect("1", block, c.hold, status, c.notes)
+		s.expect("2", approve, c.release, status, 2*c.notes)
+	}
+	s := newWooShop(t, "on-hold", "bacs")
+	s.expect("1", block, waiting, "on-hold", 1)
+	s.setStatus("processing") // the transfer has arrived
+	s.expect("1", block, delivered, "on-hold", 2)
+}
+
+func TestWooCommerceReleasesOnlyItsOwnHoldsAndCapturesNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		meanwhile func(*wooShop)
+		want      outcome
+		status    string
+	}{
+		"a plugin saved it": {(*wooShop).touch, delivered, "processing"},
+		"a comment":         {func(s *wooShop) { s.addNote("called the customer") }, delivered, "processing"},
+		"released by staff": {func(s *wooShop) { s.setStatus("processing") }, delivered, "processing"},
+		"held again by staff": {func(s *wooShop) {
+			s.setStatus("processing")
+			s.setStatus("on-hold")
+		}, manual, "on-hold"},
+		"another gateway": {func(s *wooShop) { s.order.Method = "vipps" }, manual, "on-hold"},
+		"only authorized": {func(s *wooShop) {
+			s.order.Meta = append(s.order.Meta, wooMeta{"_stripe_charge_captured", "no"})
+		}, manual, "on-hold"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newWooShop(t, "processing", "stripe")
+			s.expect("1", block, delivered, "on-hold", 1)
+			c.meanwhile(s)
+			s.expect("1", block, delivered, s.order.Status, 1) // a retry after a crash doesn't overrule the staff
+			s.expect("2", approve, c.want, c.status, 2)
+		})
+	}
+}
+
+func TestWooCommerceKeysAreTested(t *testing.T) {
+	s := newWooShop(t, "processing", "stripe")
+	if _, err := s.target.Test(t.Context()); err != nil || s.edits > 0 {
+		t.Errorf("%v after %d changes", err, s.edits)
+	}
+	s.readOnly = true
+	if _, err := s.target.Test(t.Context()); err == nil || !strings.Contains(err.Error(), "read/write key") {
+		t.Errorf("a key that can only read: %v", err)
+	}
+	s.expect("1", block, failed, "processing", 0)
+	if _, err := NewWooCommerce("https://shop.example.com", secretFile(t, "ck_a"), nil); err == nil {
+		t.Error("a key without its secret was accepted")
+	}
+}
