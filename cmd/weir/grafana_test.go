@@ -28,6 +28,8 @@ import (
 	"weir/views/audit"
 	"weir/views/query"
 	rows "weir/views/sink"
+	"weir/views/verdict/push"
+	"weir/views/webhook"
 )
 
 const (
@@ -343,11 +345,16 @@ func engineOf(t *testing.T, up *running) served {
 	return engine
 }
 
-// servedElsewhere are the metrics of a sink, and of a server that keeps an audit log.
+// servedElsewhere are the metrics of a sink, and of a server that keeps an audit log and holds orders.
 func servedElsewhere(t *testing.T, up *running) served {
 	t.Helper()
 	reg := prometheus.NewRegistry()
 	rows.NewHealth(reg, "")
+	target, err := push.NewWebhook(webhook.Receiver{URL: up.api})
+	if err != nil {
+		t.Fatal(err)
+	}
+	push.New(push.Config{Targets: []push.Target{target}, Registry: reg})
 	cfg := configs.Config{Kafka: client.Config{Brokers: []string{up.kafka}}}
 	log, err := audit.Open(cfg.Kafka, cfg.AuditTopic(), reg, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -361,6 +368,9 @@ func servedElsewhere(t *testing.T, up *running) served {
 	page := ""
 	for _, f := range families {
 		page += f.GetName() + " 0\n"
+		for _, label := range f.Metric[0].Label {
+			page += f.GetName() + "{" + label.GetName() + `=""} 0` + "\n"
+		}
 	}
 	return servedBy(page)
 }

@@ -42,6 +42,7 @@ var elsewhere = map[string]string{
 	"helm":                   "needs Kubernetes",
 	"weir sink postgres":     "TestPostgresAgreesWithTheAPIAfterKills",
 	"weir sink parquet":      "TestFilesAgreeWithExportsAfterKills",
+	"weir verdicts test":     "TestOrdersAreHeldAndReleasedAcrossAKill",
 	"weir backup":            "TestBackupOfUpUnderLoadResumesExactly",
 	"weir restore":           "TestBackupOfUpUnderLoadResumesExactly",
 	"weir up --data":         "TestBackupOfUpUnderLoadResumesExactly starts the restored folder",

@@ -50,7 +50,7 @@ func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {
 		}
 	}
 	_, broker := cluster(t)
-	rules := writeFile(t, "rules.yaml", "version: 1\nrules:\n  - {id: big, title: Large order, reason: It is large., "+
+	rules := writeFile(t, "rules.yaml", "rules:\n  - {id: big, title: Large order, reason: It is large., "+
 		"severity: high, score: 60, action: review, entity: customer, on: order.created, when: 'coupon == \"BIG\"'}\n")
 	config := installation(broker, "shop-") + fmt.Sprintf("session_timeout: 6s\nrules: {file: %q}\n"+
 		"verdicts: {webhook: {url: %q, secret_file: %q}}\n", rules, shop.URL,
@@ -80,6 +80,6 @@ func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {
 	expect(second, "held order:meanwhile")
 	var v struct{ Reasons []struct{ Alert string } }
 	second.must("/v1/orders/big/verdict", &v)
-	send(second, "/v1/alerts/"+v.Reasons[0].Alert+"/decisions", `{"action":"false_positive","by":"ana"}`)
+	send(second, "/v1/alerts/"+v.Reasons[0].Alert+"/decisions", `{"action":"false_positive","author":"ana"}`)
 	expect(second, "released order:big")
 }

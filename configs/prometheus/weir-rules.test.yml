@@ -142,6 +142,28 @@ tests:
           - {labels: '{alertname="WeirWebhooksBehind"}', value: 1}
           - {labels: '{alertname="WeirWebhooksFail"}', value: 1}
 
+  - name: a shop that is down, then refuses a hold, and then no leader
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x90'}
+      - {series: 'weir_verdict_push_delay_seconds{target="shopify"}', values: '0+60x15 0x75'}
+      - {series: 'weir_verdict_pushes_total{target="shopify", outcome="refused"}', values: '0x30 1x60'}
+      - {series: 'weir_verdict_push_leader{instance="a"}', values: '1x70 0x20'}
+      - {series: 'weir_verdict_push_leader{instance="b"}', values: '0x90'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 8m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: [{labels: '{alertname="WeirOrdersNotHeld"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 25m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="WeirOrdersNotHeld"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 60m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{labels: '{alertname="WeirOrdersNotHeld"}', value: 1}]
+
   - name: a silent provider, while one view server restarts
     interval: 1m
     input_series:

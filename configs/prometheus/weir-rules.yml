@@ -200,6 +200,18 @@ groups:
           description: 'Additional series are counted under the label value (other). Remove a label from the metric, or raise max_series.'
           runbook: 'docs/runbook.md#weirseriesoverlimit'
 
+      - alert: WeirOrdersNotHeld
+        expr: >-
+          max(weir_verdict_push_delay_seconds) > 300
+          or sum(increase(weir_verdict_pushes_total{outcome="refused"}[15m])) > 0
+          or sum(weir_verdict_push_leader) == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'Holds or releases are not reaching the shop'
+          description: 'A target is down or refused a change, or no view server is elected. Suspicious orders may ship.'
+          runbook: 'docs/runbook.md#weirordersnotheld'
+
       - alert: WeirWebhooksFail
         expr: sum by (receiver) (increase(weir_webhook_deliveries_total{outcome="dead_letter"}[15m])) > 0
         labels: {severity: page}

@@ -208,7 +208,14 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 	if v != nil && v.Action != verdict.Pending {
 		action = s.needs(v.Action, r.cfg.Hold)
 	}
-	if action == "" || action != assessment.Approve && !holdable && !s.Held {
+	if alert := laterAlert(v); alert != "" && alert != s.Later && s.mayBeHeld() {
+		s.Later = alert
+		if err := r.ledger.put(ctx, id, s); err != nil {
+			return nil, err
+		}
+	}
+	isRelease := action == assessment.Approve
+	if action == "" || isRelease && r.isStillSuspect(s, v) || !isRelease && !holdable && !s.Held {
 		delete(r.jobs, id)
 		return nil, nil
 	}
@@ -216,6 +223,31 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		r.jobs[id] = &job{action: action, since: now}
 	}
 	return &change{orderID: id, placed: placedAt(row), action: action, score: v.Score, reasons: v.Reasons}, nil
+}
+
+// laterAlert returns the id of the alert on a later order that is among a verdict's reasons, or "".
+func laterAlert(v *verdict.Verdict) string {
+	if v != nil {
+		for _, reason := range v.Reasons {
+			if reason.Source == assessment.FromLater {
+				return reason.Alert
+			}
+		}
+	}
+	return ""
+}
+
+// isStillSuspect reports whether an approving verdict may only have lost sight of a later order, as happens when the
+// card's row drops old events. The hold then lasts until the later order's alert is decided, or the order is allowed.
+func (r *reconciler) isStillSuspect(s state, v *verdict.Verdict) bool {
+	if s.Later == "" || len(v.Reasons) > 0 && v.Reasons[0].Action == assessment.Approve {
+		return false
+	}
+	counts, err := r.cfg.Source.Counts(s.Later)
+	if err != nil {
+		r.warn(err)
+	}
+	return counts || err != nil
 }
 
 // track adds an order to the sweeps, or removes it.

@@ -30,6 +30,8 @@ type world struct {
 	lag      time.Duration
 	rows     map[string]*table.Order
 	verdicts map[string]assessment.Action
+	reasons  []assessment.Reason // of every verdict
+	isOpen   bool                // every alert counts
 	changes  Changes
 	topic    map[string][]byte
 	crash    func() bool // reports whether the next write fails
@@ -152,12 +154,14 @@ func (w *world) Of(id string, _ time.Time) (*verdict.Verdict, error) {
 	if w.verdicts[id] == "" {
 		return nil, errors.New("partition is missing")
 	}
-	return &verdict.Verdict{Action: w.verdicts[id]}, nil
+	return &verdict.Verdict{Action: w.verdicts[id], Reasons: w.reasons}, nil
 }
 
 func (w *world) Affected(entity string) ([]string, error) {
 	return []string{strings.TrimPrefix(entity, "card:")}, nil
 }
+
+func (w *world) Counts(string) (bool, error) { return w.isOpen, nil }
 
 func (*world) Name() string                         { return nameWebhook }
 func (*world) Test(context.Context) (string, error) { return "", nil }
@@ -254,6 +258,23 @@ func TestAnOldHoldIsStillReleased(t *testing.T) {
 	w.restart()
 	w.verdicts["a"] = approve
 	w.expect(3*time.Second, "a approve 2")
+}
+
+func TestAHoldForALaterOrderLastsAsLongAsItsAlert(t *testing.T) {
+	for _, clear := range []func(*world){
+		func(w *world) { w.isOpen = false },
+		func(w *world) { w.reasons = []assessment.Reason{{List: "allow", Action: approve}} },
+	} {
+		w := newWorld(t)
+		w.isOpen, w.reasons = true, []assessment.Reason{{Source: assessment.FromLater, Alert: "a-1"}}
+		w.place("a", review)
+		w.expect(time.Minute, "a review 1")
+		w.restart()
+		w.reasons, w.verdicts["a"] = nil, approve
+		w.expect(time.Minute, "")
+		clear(w)
+		w.expect(time.Minute, "a approve 2")
+	}
 }
 
 func TestSweepsFindChangesThatTouchNoRow(t *testing.T) {

@@ -28,6 +28,8 @@ type Source interface {
 	Order(id string) (*table.Order, error)
 	Of(id string, now time.Time) (*verdict.Verdict, error)
 	Affected(entity string) ([]string, error)
+	// Counts reports whether an alert exists and still has an effect.
+	Counts(alertID string) (bool, error)
 }
 
 // Changes lists the orders whose rows have changed, and the entities whose alerts or list entries have.

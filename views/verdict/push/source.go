@@ -2,11 +2,13 @@ package push
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views"
+	"weir/views/decide"
 	"weir/views/verdict"
 )
 
@@ -58,3 +60,13 @@ func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Or
 }
 
 func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }
+
+func (t *tables) Counts(alertID string) (bool, error) {
+	id, entity, err := t.views.Alerts.Find(alertID)
+	if err != nil || id == "" {
+		return false, err
+	}
+	c, err := t.Rows.Case(entity)
+	counts := func(a *table.Alert) bool { return a.Id == id && decide.Counts(t.Rules.Load(), a) }
+	return slices.ContainsFunc(c.GetAlerts(), counts), err
+}

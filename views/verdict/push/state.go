@@ -14,7 +14,7 @@ import (
 // so that an alert's expiry doesn't ship a forgotten order.
 const keepFor = 30 * 24 * time.Hour
 
-// state is what one target has been sent about one order. It contains nothing about the customer.
+// state is what one target has been sent about one order. It doesn't name the customer.
 type state struct {
 	// Settled is the last verdict that the target accepted or refused for good. Empty means approve.
 	Settled assessment.Action `json:"settled,omitempty"`
@@ -25,6 +25,8 @@ type state struct {
 	Placed   int64             `json:"placed_ms"`
 	Updated  int64             `json:"updated_ms"`
 	Memo     string            `json:"memo,omitempty"` // what the target needs for the release
+	// Later is the id of the alert on a later order, if that is one of the reasons for the hold.
+	Later string `json:"later,omitempty"`
 }
 
 func (s state) exists() bool { return s.Sequence > 0 }
@@ -61,6 +63,9 @@ func (s state) begin(action assessment.Action, placed, now time.Time) state {
 func (s state) settle(o outcome, memo string) state {
 	s.Held = s.Sending != assessment.Approve && (o == delivered || s.Held)
 	s.Settled, s.Sending, s.Memo = s.Sending, "", memo
+	if !s.Held {
+		s.Later = ""
+	}
 	return s
 }
 
