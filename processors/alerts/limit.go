@@ -133,7 +133,7 @@ func MayHaveTrimmed(a *table.Alert, atMs int64) bool {
 	return foldedHits(a) > 0 && len(a.HitsKept) > 0 && a.StartedMs <= atMs && atMs <= a.HitsKept[oldestWhole(a)].AtMs
 }
 
-// MayHaveDropped reports whether a row may have dropped an alert with a hit at the given time, to stay within its limit.
+// MayHaveDropped reports whether a full row may have dropped an alert with a hit at the given time.
 func MayHaveDropped(c *table.Case, atMs int64) bool {
 	isOlder := func(a *table.Alert) bool { return a.Episode == alert.Ended && a.LastMs < atMs } // it is dropped first
 	return len(c.GetAlerts()) >= maxAlerts && !slices.ContainsFunc(c.Alerts, isOlder)

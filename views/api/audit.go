@@ -49,6 +49,7 @@ var personalReads = map[string]string{
 	"get-order": access.ActionView, "related-alerts": access.ActionView, "list-dead-letters": access.ActionView,
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
+	"get-verdict":    access.ActionView,
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
 	"list-assessments":  access.ActionSearch,
 	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
@@ -200,6 +201,9 @@ func setAuditActor(ctx context.Context, who access.Identity) {
 // something.
 func (s *server) audited(w http.ResponseWriter, r *http.Request, who access.Identity, next http.Handler) {
 	action, n := s.actions[r.Pattern], &auditDetails{who: who}
+	if action == access.ActionView && who.Role == access.Checkout { // it sees no personal data, and asks for each order
+		action = ""
+	}
 	if action == "" && s.isQuery[r.Pattern] {
 		if n.about = searchedFor(r.URL.Query()); len(n.about) > 0 {
 			action = access.ActionSearch

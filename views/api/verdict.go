@@ -58,5 +58,6 @@ func (s *server) getVerdict(ctx context.Context, in *verdictInput) (*verdictOutp
 	case !isComplete:
 		v.MarkIncomplete()
 	}
+	v.Reasons = forCheckout(ctx, v.Reasons)
 	return &verdictOutput{v}, nil
 }

@@ -38,13 +38,13 @@ func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
 		if !o.has(h) {
 			continue
 		}
-		if found, ok := r.reasonOf(a, assessment.FromOrder, h.Score); ok {
+		if found, ok := r.reasonOf(a, assessment.FromOrder, h.Score, h.AtMs); ok {
 			found.Observed = observed(a, h)
 			reasons = append(reasons, reason{found, h.AtMs})
 		}
 	}
 	if e := o.trimmedFrom(a); e != nil {
-		if found, ok := r.reasonOf(a, assessment.FromOrder, a.Score); ok {
+		if found, ok := r.reasonOf(a, assessment.FromOrder, a.Score, e.AtMs); ok {
 			reasons = append(reasons, reason{withoutBlock(found), e.AtMs})
 		}
 	}
@@ -60,24 +60,29 @@ func (o *order) trimmedFrom(a *table.Alert) *table.Entry {
 	return o.find(a.Entity, func(e *table.Entry) bool { return alerts.MayHaveTrimmed(a, e.AtMs) })
 }
 
-// personalKinds are the kinds of entity that describe the shopper. An alert on a seller or a product says nothing about
-// the orders that it has no hit on.
-var personalKinds = []string{"card", "customer", "email", "device", "ip", "address"}
-
-// during returns the reason for an alert that was active when the shopper checked out. The one payment that succeeds
-// in a card-testing attack has no hit of its own. The shopper may also be a stranger on the same network, so this
-// can't block.
+// during returns the reason for an alert that was active when the shopper checked out, with the weight that it has in
+// answers. The one payment that succeeds in a card-testing attack has no hit of its own.
 func (r *reader) during(o *order, a *table.Alert) []reason {
-	found, ok := r.reasonOf(a, assessment.FromEntity, a.Score)
-	if !ok || !slices.Contains(personalKinds, kindOf(a.Entity)) {
+	of := r.set.Rule(a.Rule)
+	found, ok := r.reasonOf(a, assessment.FromEntity, a.Score, 0)
+	if !ok || of == nil {
 		return nil
 	}
-	endMs := a.LastMs + r.set.Rule(a.Rule).Cooldown.Milliseconds()
-	e := o.find(a.Entity, func(e *table.Entry) bool { return isCheckout(e) && a.StartedMs <= e.AtMs && e.AtMs <= endMs })
+	endMs := a.LastMs + of.Cooldown.Milliseconds()
+	e := o.find(a.Entity, func(e *table.Entry) bool {
+		return isCheckout(e) && a.StartedMs <= e.AtMs && e.AtMs <= endMs
+	})
 	if e == nil {
 		return nil
 	}
-	return []reason{{withoutBlock(found), e.AtMs}}
+	if isConfirmed(a) { // the analyst confirmed other orders
+		return []reason{{withoutBlock(found), e.AtMs}}
+	}
+	if found, ok = decide.EntityReason(of, a); !ok {
+		return nil
+	}
+	found.Alert = a.Id
+	return []reason{{found, e.AtMs}}
 }
 
 func withoutBlock(r assessment.Reason) assessment.Reason {
@@ -87,9 +92,9 @@ func withoutBlock(r assessment.Reason) assessment.Reason {
 	return r
 }
 
-// reasonOf returns the reason for an alert, or false if the alert has no weight. Confirmed fraud always has weight,
-// even if the rule has none or no longer exists.
-func (r *reader) reasonOf(a *table.Alert, source string, score int64) (assessment.Reason, bool) {
+// reasonOf returns the reason for a hit of an alert, or false if it has no weight. Confirmed fraud always has weight,
+// even if the rule has none or no longer exists. As in answers, closing an alert doesn't let an attack go on.
+func (r *reader) reasonOf(a *table.Alert, source string, score, atMs int64) (assessment.Reason, bool) {
 	if a.Shadow || a.Typology == rule.Operations {
 		return assessment.Reason{}, false
 	}
@@ -104,7 +109,8 @@ func (r *reader) reasonOf(a *table.Alert, source string, score int64) (assessmen
 	of := r.set.Rule(a.Rule)
 	found, ok := decide.ReasonOf(of, source, a.Entity, score, text)
 	found.Alert = a.Id
-	return found, ok && of.State == rule.Live && decide.Counts(r.set, a)
+	goesOn := found.Action == assessment.Block && isClosedBefore(a, atMs)
+	return found, ok && of.State == rule.Live && (decide.Counts(r.set, a) || goesOn)
 }
 
 // isConfirmed reports whether an analyst confirmed an alert. Closing it afterwards only clears the queue.
@@ -120,15 +126,18 @@ func isConfirmed(a *table.Alert) bool {
 	return false
 }
 
-// observed returns the comparisons behind a hit. An alert keeps those of its first and its last hit.
-func observed(a *table.Alert, h *table.HitRef) (values []assessment.Value) {
-	for _, f := range slices.Concat(a.First, a.Latest) {
-		if f.Hit != h.Hit {
-			continue
-		}
-		for _, p := range f.Predicates {
-			values = append(values, assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold})
+// isClosedBefore reports whether an alert is closed, and had no hit as late as the given time when that happened.
+func isClosedBefore(a *table.Alert, atMs int64) bool {
+	for _, c := range slices.Backward(a.History) {
+		if c.What == alert.Close {
+			return a.Status == alert.Closed && c.AtMs < atMs
 		}
 	}
-	return values
+	return false
+}
+
+// observed returns the comparisons behind a hit. An alert keeps those of its first and its last hit.
+func observed(a *table.Alert, h *table.HitRef) []assessment.Value {
+	isOther := func(f *table.Finding) bool { return f.Hit != h.Hit }
+	return decide.ObservedValues(slices.DeleteFunc(slices.Concat(a.First, a.Latest), isOther))
 }

@@ -86,7 +86,7 @@ func (o *order) find(entity string, test func(*table.Entry) bool) *table.Entry {
 	return nil
 }
 
-// payers returns the order's cards and its customer. A guest is known by the e-mail address.
+// payers returns the order's cards and its customer. A guest is known by the email address.
 func (o *order) payers() []string {
 	person := "email"
 	if slices.ContainsFunc(o.entities, func(entity string) bool { return kindOf(entity) == "customer" }) {

@@ -41,7 +41,7 @@ func (r *reader) later(o *order, now time.Time) []reason {
 	return nil
 }
 
-var payerNames = map[string]string{"card": "card", "customer": "customer", "email": "e-mail address"}
+var payerNames = map[string]string{"card": "card", "customer": "customer", "email": "email address"}
 
 // cause returns the deciding reason if an order's own hits are enough to hold or block it.
 func (r *reader) cause(o *order, now time.Time) (assessment.Reason, bool) {

@@ -1,8 +1,6 @@
 package pipeline
 
 import (
-	"time"
-
 	"weir/configs"
 	"weir/views"
 	"weir/views/decide"
@@ -15,5 +13,6 @@ func newJudge(cfg *configs.Config, deps Deps, tables *views.Views) *verdict.Judg
 		return nil
 	}
 	return &verdict.Judge{Rows: views.VerdictRows{Views: tables}, Rules: deps.Rules, Observe: cfg.Decide.Observing(),
-		Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: time.Hour, Listed: deps.Lists.Lookup}
+		Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: cfg.Decide.HoldEarlier,
+		Listed: deps.Lists.Lookup}
 }

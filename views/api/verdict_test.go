@@ -1,0 +1,50 @@
+package api_test
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology/access"
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/topology/table"
+	"weir/topology/testkit/ruletest"
+	"weir/views/api"
+	verdicts "weir/views/verdict"
+)
+
+// oneOrder implements the rows of a shop with the order o-1, and a stream that is always up to date.
+type oneOrder struct{}
+
+func (oneOrder) Await(context.Context) error                { return nil }
+func (oneOrder) Case(string) (*table.Case, error)           { return nil, nil }
+func (oneOrder) Events(string, int) ([]*table.Place, error) { return nil, nil }
+func (oneOrder) Order(string) (*table.Order, error) {
+	return &table.Order{Created: true, CustomerId: "ann", Entries: []*table.Entry{{Type: uint32(event.OrderCreated)}}}, nil
+}
+
+func TestCheckoutsGetVerdictsWithoutPersonalDataOrAudit(t *testing.T) {
+	audit := new(auditLog)
+	judge := &verdicts.Judge{Rows: oneOrder{}, Rules: rule.NewCurrent(ruletest.Compile(t, "rules: []")),
+		Listed: func(entities []string, _ string, _ time.Time) []assessment.Reason {
+			return []assessment.Reason{{Source: assessment.FromList, Action: assessment.Block, Entity: entities[0]}}
+		}}
+	g := openGuarded(t, func(d *api.Deps) {
+		d.Audit, d.Verdicts, d.Stream = &api.Auditor{Log: audit}, judge, oneOrder{}
+	})
+	for role, record := range map[access.Role]string{access.Checkout: "", access.Viewer: "viewer view order:o-1 done"} {
+		w := g.as(role, http.MethodGet, "/v1/orders/o-1/verdict", "")
+		body := w.Body.String()
+		if !strings.Contains(body, `"action":"block","complete":true`) ||
+			strings.Contains(body, "customer:ann") != (role == access.Viewer) {
+			t.Errorf("%s: got %d %s", role, w.Code, body)
+		}
+		if got := audit.take(); got != record {
+			t.Errorf("%s: audit record %q, want %q", role, got, record)
+		}
+	}
+}
