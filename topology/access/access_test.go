@@ -115,3 +115,14 @@ func TestInvalidTokenErrorsSuggestAFix(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckoutRanksBelowViewer(t *testing.T) {
+	for _, role := range []Role{Viewer, Analyst, Admin} {
+		if Checkout.Includes(role) || !role.Includes(Checkout) {
+			t.Errorf("checkout doesn't rank below %s", role)
+		}
+	}
+	if unknown := Checkout + 1; Anyone.Includes(Checkout) || unknown.Includes(Viewer) || Admin.Includes(unknown) {
+		t.Error("an unknown or missing role has a rank")
+	}
+}

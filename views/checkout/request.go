@@ -69,6 +69,12 @@ type part struct {
 	event  *event.Event
 }
 
+// takeTime gives p the time of another part.
+func (p *part) takeTime(from *part) {
+	p.fields["time"], p.event.At = from.fields["time"], from.event.At
+	p.record = p.fields.encode()
+}
+
 // question is a parsed request.
 type question struct {
 	parts    []*part // the order comes first
@@ -83,12 +89,11 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 		return nil, err
 	}
 	first, last := q.parts[0], q.parts[len(q.parts)-1]
-	for _, name := range []string{"order_id", "currency"} {
-		first.fields.inherit(name, last.fields)
-		last.fields.inherit(name, first.fields)
-	}
-	first.fields.inherit("time", last.fields)
+	last.fields.inherit("order_id", first.fields)
+	last.fields.inherit("currency", first.fields)
+	first.fields.inherit("order_id", last.fields)
 	q.unplaced = !first.fields.has("order_id")
+	firstHasTime, lastHasTime := first.fields.has("time"), last.fields.has("time")
 	for _, p := range q.parts {
 		if q.unplaced {
 			p.fields.setText("order_id", unplacedPrefix+id)
@@ -96,9 +101,13 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 		if err := q.parsePart(parser, p, id, now); err != nil {
 			return nil, err
 		}
-		if p.event.At.Time().After(now) { // the payment mustn't come before its order
-			last.fields.inherit("time", p.fields)
-		}
+	}
+	switch { // a time that weir filled in mustn't put the payment before its order
+	case first.event.At <= last.event.At:
+	case !lastHasTime:
+		last.takeTime(first)
+	case !firstHasTime:
+		first.takeTime(last)
 	}
 	if first.event.OrderID != last.event.OrderID {
 		return nil, &InvalidError{"body.payment.order_id", "differs from order.order_id; give it only once"}

@@ -102,3 +102,13 @@ func TestASubscriptionEndsWhenItsMetricGetsPersonalData(t *testing.T) {
 	w.hub.Resync()
 	c.until("the refusal", func() bool { return len(c.errors) > 0 && c.errors[0].Status == http.StatusForbidden })
 }
+
+func TestCheckoutCannotConnect(t *testing.T) {
+	var role atomic.Int32
+	role.Store(int32(access.Checkout))
+	c := dial(t, startWith(t, live.DefaultLimits(), signedIn(&role)).url, nil).hello()
+	c.until("the refusal", func() bool { return c.closed != nil })
+	if c.frames["welcome"] > 0 {
+		t.Errorf("welcomed, then closed with %v", c.closed)
+	}
+}

@@ -1,0 +1,102 @@
+package checkout
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology/event"
+)
+
+var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC)
+
+func TestInvalidRequestsNameTheirField(t *testing.T) {
+	for body, want := range map[string]string{
+		``:                                    "body: invalid JSON",
+		`{"order":{"total":1,"total":2}}`:     "body: invalid JSON",
+		`[]`:                                  "body: not a JSON object",
+		`null`:                                "body: has neither",
+		`{"order":{},"payment":null}`:         "body: has neither",
+		`{"order_id":"o1"}`:                   "body: has neither",
+		`{"order":[1]}`:                       "body.order: not a JSON object",
+		`{"payment":{"amount":"1.00"}}`:       "body.payment.currency: ",
+		`{"payment":{"time":"noon"}}`:         "body.payment.time: ",
+		`{"order":{"type":"payment.failed"}}`: "body.order.type: must be order.created",
+
+		`{"order":{"currency":"EUR","total":"1.001"}}`:               "body.order.total: ",
+		`{"order":{"order_id":"o1"},"payment":{"order_id":"o2"}}`:    "body.payment.order_id: differs",
+		`{"order":{"order_id":"` + strings.Repeat("x", 2000) + `"}}`: "body.order.order_id: ",
+		`{"order":{"order_id":"o1"},"payment":{"time":"noon"}}`:      "body.payment.time: ",
+		`{"order":{"order_id":"o1"},"payment":{"currency":"euros"}}`: "body.payment.currency: ",
+	} {
+		_, err := parse(event.Canonical(), []byte(body), "id", noon)
+		if _, ok := errors.AsType[*InvalidError](err); !ok || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%.80s: got %v, want %q", body, err, want)
+		}
+	}
+}
+
+func TestWarningsNameWhatWeakensTheAnswer(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"card":{"bin":"424242","last4":"4242","expiry":"03/30"},"checks":{"cvc":"pass"},"method":null`: "",
+
+		`"card":{"fingerprnt":"f"}`:           "payment.card.fingerprnt is ignored; did you mean card.fingerprint?",
+		`"ip":"198.51.100.7"`:                 "payment.ip is ignored; did you mean client.ip?",
+		`"total":"1.00"`:                      "payment.total is ignored: it belongs to another type of event",
+		`"card":"tok_1"`:                      "payment.card is ignored: it belongs to another type of event, or has",
+		`"card":{"last4":"4242"}`:             "payment.card has no fingerprint",
+		`"client":{"ip":"10.0.0.1"}`:          "payment.client.ip is a private address",
+		`"client":{"ip":"8.8.8.8, 10.0.0.1"}`: "payment.client.ip is a list",
+		`"checks":{"cvc":"maybe"}`:            "payment.checks.cvc: ",
+		`"time":"2026-03-14T11:00:00Z"`:       "payment.time is 1h0m0s behind",
+		`"time":"2026-03-14T13:00:00Z"`:       "payment.time: 2026-03-14T13:00:00Z is more than 5m0s ahead",
+		`"snapshot":{"summary":true}`:         "payment.snapshot is ignored",
+		`"method":"card"},"ordr":{"total":1`:  "ordr is ignored; did you mean order?",
+	} {
+		q, err := parse(event.Canonical(), []byte(`{"payment":{"order_id":"o1",`+fields+`}}`), "id", noon)
+		if err != nil {
+			t.Fatalf("%s: %v", fields, err)
+		}
+		if got := strings.Join(q.warnings, "\n"); len(q.warnings) != min(len(want), 1) || !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want %q", fields, got, want)
+		}
+	}
+}
+
+func TestWarningsAreLimited(t *testing.T) {
+	body := `{"order":{"order_id":"o1"`
+	for i := range 100 {
+		body += fmt.Sprintf(`,"%d%s":1`, i, strings.Repeat("é", 500))
+	}
+	q, err := parse(event.Canonical(), []byte(body+"}}"), "id", noon)
+	if err != nil || len(q.warnings) != maxWarnings || len(q.warnings[0]) > 2*maxName {
+		t.Errorf("got %+v, %v", q, err)
+	}
+}
+
+func TestPaymentNeverComesBeforeItsOrderByDefault(t *testing.T) {
+	for _, c := range []struct{ order, payment, want string }{
+		{"", "", "12:00 12:00"},
+		{"11:00", "", "11:00 12:00"},
+		{"12:02", "", "12:02 12:02"},
+		{"", "11:58", "11:58 11:58"},
+		{"14:00", "14:00", "12:00 12:00"},
+	} {
+		at := func(clock string) string {
+			if clock == "" {
+				return ""
+			}
+			return "2026-03-14T" + clock + ":00Z"
+		}
+		body := fmt.Sprintf(`{"order":{"time":%q},"payment":{"order_id":"o1","time":%q}}`, at(c.order), at(c.payment))
+		q, err := parse(event.Canonical(), []byte(body), "id", noon)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := q.events()[0].At.Time().Format("15:04 ") + q.last().At.Time().Format("15:04"); got != c.want {
+			t.Errorf("%s: got %s, want %s", body, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package views
+
+import (
+	"testing"
+	"time"
+)
+
+func TestStalenessIsThatOfTheSlowestFraudTable(t *testing.T) {
+	v := Open(Deps{})
+	r, ordersOnly := v.FraudRows(true), v.FraudRows(false)
+	start := r.started.Truncate(time.Second)
+	r.started = start
+	check := func(when string, r *FraudRows, after, want time.Duration) {
+		t.Helper()
+		if got := r.Staleness(start.Add(after)); got != want {
+			t.Errorf("%s: got %v, want %v", when, got, want)
+		}
+	}
+	v.Orders.asOf.Store(start.Add(-time.Hour).UnixMilli())
+	check("right after the start, in an idle shop", r, time.Second, time.Second)
+	v.Orders.NoteWaiting(5)
+	check("right after the start, with processors down", r, time.Second, time.Hour+time.Second)
+
+	v.Orders.NoteCaughtUp(start.Add(time.Minute))
+	v.Alerts.NoteCaughtUp(start.Add(time.Minute))
+	v.Entities.NoteCaughtUp(start.Add(20 * time.Second))
+	v.Entities.asOf.Store(start.Add(time.Minute).UnixMilli())
+	check("one group works on a backlog", r, time.Minute, 40*time.Second)
+	check("without rules", ordersOnly, time.Minute, 0)
+}
