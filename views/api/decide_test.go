@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/processors/orders"
+	ordersgroup "weir/processors/orders"
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -34,7 +34,7 @@ func (emptyShop) Send([][]byte) error                    { return nil }
 
 // blockEverything makes the server answer checkouts, with a reason that names a card which they didn't send.
 func blockEverything(d *api.Deps) {
-	d.Checkout = checkout.New(checkout.Config{Settings: decide.Settings{Orders: orders.DefaultSettings()},
+	d.Checkout = checkout.New(checkout.Config{Settings: decide.Settings{Orders: ordersgroup.DefaultSettings()},
 		Timeout: time.Minute, Parser: event.Canonical(), Tables: emptyShop{}, Records: emptyShop{}, Sender: emptyShop{},
 		Logger: slog.New(slog.DiscardHandler),
 		Listed: func([]string, string, time.Time) []assessment.Reason {

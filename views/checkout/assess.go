@@ -33,10 +33,7 @@ type finding struct {
 
 // assess returns what can be found out about a request within the timeout.
 func (s *Service) assess(req *decide.Request) finding {
-	set := new(rule.Set)
-	if s.c.Rules != nil {
-		set = s.c.Rules.Load()
-	}
+	set := s.c.Rules.Load()
 	stale := s.c.Tables.Staleness(req.Now)
 	f := s.assessInTime(set, req)
 	if f.fallback == "" && stale > s.c.MaxStaleness {

@@ -42,18 +42,17 @@ func TestWarningsNameWhatWeakensTheAnswer(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"card":{"bin":"424242","last4":"4242","expiry":"03/30"},"checks":{"cvc":"pass"},"method":null`: "",
 
-		`"card":{"fingerprnt":"f"}`:           "payment.card.fingerprnt is ignored; did you mean card.fingerprint?",
-		`"ip":"198.51.100.7"`:                 "payment.ip is ignored; did you mean client.ip?",
-		`"total":"1.00"`:                      "payment.total is ignored: it belongs to another type of event",
-		`"card":"tok_1"`:                      "payment.card is ignored: it belongs to another type of event, or has",
-		`"card":{"last4":"4242"}`:             "payment.card has no fingerprint",
-		`"client":{"ip":"10.0.0.1"}`:          "payment.client.ip is a private address",
-		`"client":{"ip":"8.8.8.8, 10.0.0.1"}`: "payment.client.ip is a list",
-		`"checks":{"cvc":"maybe"}`:            "payment.checks.cvc: ",
-		`"time":"2026-03-14T11:00:00Z"`:       "payment.time is 1h0m0s behind",
-		`"time":"2026-03-14T13:00:00Z"`:       "payment.time: 2026-03-14T13:00:00Z is more than 5m0s ahead",
-		`"snapshot":{"summary":true}`:         "payment.snapshot is ignored",
-		`"method":"card"},"ordr":{"total":1`:  "ordr is ignored; did you mean order?",
+		`"card":{"fingerprnt":"f"}`:          "payment.card.fingerprnt is ignored; did you mean card.fingerprint?",
+		`"ip":"198.51.100.7"`:                "payment.ip is ignored; did you mean client.ip?",
+		`"total":"1.00"`:                     "payment.total is ignored: it belongs to another type of event",
+		`"card":"tok_1"`:                     "payment.card is ignored: it belongs to another type of event, or has",
+		`"card":{"last4":"4242"}`:            "payment.card has no fingerprint",
+		`"client":{"ip":"10.0.0.1"}`:         "payment.client.ip is a private address",
+		`"checks":{"cvc":"maybe"}`:           "payment.checks.cvc: ",
+		`"time":"2026-03-14T11:00:00Z"`:      "payment.time is 1h0m0s behind",
+		`"time":"2026-03-14T13:00:00Z"`:      "payment.time: 2026-03-14T13:00:00Z is more than 5m0s ahead",
+		`"snapshot":{"summary":true}`:        "payment.snapshot is ignored",
+		`"method":"card"},"ordr":{"total":1`: "ordr is ignored; did you mean order?",
 	} {
 		q, err := parse(event.Canonical(), []byte(`{"payment":{"order_id":"o1",`+fields+`}}`), "id", noon)
 		if err != nil {

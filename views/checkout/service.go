@@ -67,6 +67,10 @@ type Service struct {
 
 // New returns a Service.
 func New(c Config) *Service {
+	if c.Rules == nil { // the lists still act
+		none, _ := rule.Compile(new(rule.Document)) // can't fail
+		c.Rules = rule.NewCurrent(none)
+	}
 	return &Service{stats: newStats(), c: c, working: make(chan struct{}, maxWorking),
 		turns: map[string]chan struct{}{}}
 }

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/processors/orders"
 	"weir/topology/assessment"
@@ -27,7 +27,7 @@ rules:
   - id: many_cards
     entity: ip
     on: payment.attempted
-    when: distinct(card of payment.attempted by ip, 10m) >= 3
+    when: distinct(card, 10m) >= 3
     score: 90
     action: block
   - id: large
@@ -128,6 +128,17 @@ func ask(t *testing.T, s *Service, r Request) *Response {
 	return got
 }
 
+func countOf(t *testing.T, c prometheus.Counter) float64 {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(c)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families[0].GetMetric()[0].GetCounter().GetValue()
+}
+
 func TestBurstIsBlockedAtTheLimit(t *testing.T) {
 	for name, orderIDs := range map[string][]string{
 		"an order for each card": {"o1", "o2", "o3"}, "one order": {"o1", "o1", "o1"}, "no order id": {"", "", ""},
@@ -141,7 +152,7 @@ func TestBurstIsBlockedAtTheLimit(t *testing.T) {
 		if fmt.Sprint(got) != "[approve approve block]" {
 			t.Errorf("%s: got %v", name, got)
 		}
-		if n := testutil.ToFloat64(s.answers.WithLabelValues("approve")); n != 2 {
+		if n := countOf(t, s.answers.WithLabelValues("approve")); n != 2 {
 			t.Errorf("%s: counted %v approvals, want 2", name, n)
 		}
 	}

@@ -67,9 +67,6 @@ func (q *question) inspect(parser *event.Parser, now time.Time) {
 		if e.Client.IP != "" && event.IPEntity(e.Client.IP) == "" {
 			q.warn("%s.client.ip is a private address, which rules don't count; send the shopper's address", p.name)
 		}
-		if strings.Contains(e.Client.IP, ",") {
-			q.warn("%s.client.ip is a list; send only the shopper's address", p.name)
-		}
 		if e.Card != (event.Card{}) && e.Card.Fingerprint == "" {
 			q.warn("payment.card has no fingerprint, nor all of bin, last4 and expiry, so rules can't recognize the card")
 		}
