@@ -189,6 +189,13 @@ func canaryEvents() []string {
 	return events
 }
 
+// canaryRequest asks about an order that is never placed.
+const canaryRequest = `{"order":{"order_id":"o-asked","currency":"EUR","total":"5.00","buyer_name":"<buyer_name>",` +
+	`"customer_id":"<customer_id>","email_hash":"<email_hash>","shipping_address_hash":"<shipping_address_hash>",` +
+	`"client":{"ip":"<client.ip>","device_id":"<client.device_id>","session_id":"<client.session_id>",` +
+	`"user_agent":"<client.user_agent>"}},"payment":{"amount":"5.00","currency":"EUR","phone":"<phone>",` +
+	`"card":{"fingerprint":"<card.fingerprint>","bin":"<card.bin>","last4":"<card.last4>"}}}`
+
 // reply is a complete HTTP response.
 type reply struct {
 	status int
@@ -274,5 +281,7 @@ func (r *running) plantCanaries(token string) (alert string) {
 	post("/v1/alerts/"+alert+"/decisions",
 		withCanaries(`{"action":"comment","author":"ann","reason":"<comment>: called <buyer_name> at <phone>"}`))
 	r.awaitAnswer(token, "/v1/alerts/"+alert, canaries["comment"])
+	post("/v1/decide", withCanaries(canaryRequest))
+	r.awaitAnswer(token, "/v1/orders/o-asked/assessments", canaries["card.fingerprint"])
 	return alert
 }

@@ -37,6 +37,10 @@ var examples = map[string]example{
 	"list-entities": {paths: []string{"/v1/entities/{kind}", "/v1/entities/customer?prefix={customer}"}},
 	"get-entity":    {paths: []string{"/v1/entities/{entity}"}},
 
+	"get-assessment":         {paths: []string{"/v1/assessments/{assessment}"}},
+	"list-assessments":       {paths: []string{"/v1/assessments", "/v1/assessments?limit=1"}},
+	"list-order-assessments": {paths: []string{"/v1/orders/o-asked/assessments"}},
+
 	"list-alerts": {paths: []string{"/v1/alerts", "/v1/alerts?limit=1", "/v1/alerts?q={customer}",
 		"/v1/alerts?entity=customer:{customer}"}},
 	"get-alert":      {paths: []string{"/v1/alerts/{alert}"}},
@@ -144,6 +148,8 @@ var subscriptions = map[string][]string{
 	"alerts":  {"alerts", "alerts?entity=customer:{customer}"},
 	"orders":  {"orders/o-1", "orders?id=o-1"},
 	"status":  {"status"},
+
+	"assessments": {"assessments", "assessments?order=o-asked"},
 }
 
 // refusedWithMasks matches the requests that are forbidden for masked roles, because their responses can't be masked.

@@ -314,6 +314,11 @@ func (r *running) discover(token string) discovered {
 			add("watched", a.ID)
 		}
 	}
+	var asked struct{ Assessments []struct{ ID string } }
+	r.decode(token, "/v1/orders/o-asked/assessments", &asked)
+	for _, a := range asked.Assessments {
+		add("assessment", a.ID)
+	}
 	var metrics struct{ Metrics []api.MetricInfo }
 	r.decode(token, "/v1/metrics", &metrics)
 	for _, m := range metrics.Metrics {

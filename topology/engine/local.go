@@ -16,11 +16,11 @@ type Local struct {
 	path string
 }
 
-const localBuffer = 1 << 20
+const localBuffer = 2 << 20
 
 // OpenLocal opens or creates the database at path. It replaces a corrupt database with an empty one.
 func OpenLocal(path string, log *slog.Logger) (*Local, error) {
-	tuned := tuning{seldomRead: true, buffer: localBuffer}
+	tuned := tuning{buffer: localBuffer}
 	db, err := openLevel(path, tuned, log)
 	if isDamaged(err) {
 		log.Warn("local database is corrupt; rebuilding it", "path", path, "error", err)

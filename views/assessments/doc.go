@@ -9,7 +9,8 @@
 //	writer.go   writes records, and keeps them readable until the copy has them
 //	share.go    passes other servers' requests on
 //	follow.go   keeps the local copy current
-//	store.go    the local copy: its keys, and how a record changes them
+//	store.go    the local copy: its keys and their expiry
+//	batch.go    how a record changes the copy
 //	list.go     finds records in the copy
 //	tally.go    the counts of one minute
 //	summary.go  adds up the minutes of a window

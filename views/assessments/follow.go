@@ -13,6 +13,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/retry"
+	"weir/topology/table"
 )
 
 const (
@@ -175,16 +176,20 @@ func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 	}
 	for _, r := range records {
 		_, id := splitKey(r.Key)
-		f.unstored.remove(string(id))
+		f.unstored.remove(id)
 	}
 	f.skipped.Add(float64(f.waiting.add(b.answered)))
-	if len(b.erased) == 0 {
-		return nil
+	var entities []string
+	for _, e := range b.erased {
+		if now.Sub(e.At) < f.cfg.Remember {
+			entities = append(append(entities, e.Asked.Entities...), table.OrderEntity(e.OrderID))
+		}
 	}
-	if f.cfg.Forget != nil {
-		f.cfg.Forget(b.erased...)
+	if len(entities) > 0 && f.cfg.Forget != nil {
+		f.cfg.Forget(entities...)
 	}
-	if f.cfg.Kafka.Dial != nil { // as for the tables, only `weir up` rewrites its files after an erasure
+	// As with the tables, only `weir up` rewrites its files after an erasure.
+	if len(b.erased) > 0 && f.cfg.Kafka.Dial != nil {
 		return f.st.db.Purge()
 	}
 	return nil

@@ -1,14 +1,14 @@
 package assessments
 
 import (
-	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"weir/topology/assessment"
 	"weir/topology/client"
@@ -21,7 +21,7 @@ const (
 	keyID      = "i" // id → stamp
 	keyOrder   = "o" // length of the order id, order id, place → flags
 	keyNotable = "n" // place → flags, for the few records that aren't plain approvals
-	keyBlocked = "b" // order id → place of the order's newest record, if that blocks it
+	keyLatest  = "l" // order id → action and place of its latest record
 	keyMinute  = "t" // stamp of a minute → tally
 	keyState   = "p" // → position, in JSON
 
@@ -51,7 +51,8 @@ const (
 	isFallback flags = 1 << (iota + 1)
 	isCompared
 	isDifferent
-	isOwn // this server answered, so it also compares
+	isMissed // it differs, and the stream's action is stronger
+	isOwn    // this server answered, so it also compares
 	isErased
 
 	notable = actionBits | isFallback | isDifferent
@@ -139,185 +140,6 @@ func (st *store) continues(topic string, spans map[int32]client.Span) bool {
 		}
 	}
 	return true
-}
-
-// batch collects changes that are written together with the position, so that every record counts exactly once.
-type batch struct {
-	st      *store
-	cutoff  time.Time // older records have expired
-	values  map[string][]byte
-	minutes map[string]*tally
-	newest  map[string]string // the latest place that was written for each order
-	err     error             // the first failed read
-
-	answered []string // places of this server's new records
-	erased   []string // entities of the records that were erased
-}
-
-func (st *store) begin(now time.Time) *batch {
-	return &batch{st: st, cutoff: now.Add(-st.retention()), values: map[string][]byte{}, minutes: map[string]*tally{},
-		newest: map[string]string{}}
-}
-
-func (b *batch) get(key string) []byte {
-	value, changed := b.values[key]
-	if !changed && b.err == nil {
-		value, b.err = b.st.db.Get(key)
-	}
-	return value
-}
-
-// at returns the entry at a place, or nil.
-func (b *batch) at(place string) *entry {
-	e, err := decode(b.get(keyRecord + place))
-	b.err = cmp.Or(b.err, err)
-	return e
-}
-
-func (b *batch) minute(at time.Time) *tally {
-	key := keyMinute + stamp(at.Truncate(time.Minute))
-	if b.minutes[key] == nil {
-		b.minutes[key] = new(tally)
-		b.err = cmp.Or(b.minutes[key].merge(b.get(key)), b.err)
-	}
-	return b.minutes[key]
-}
-
-var errInvalid = errors.New("its id, order, time or action is missing, or doesn't match its key")
-
-// apply applies a record of the topic, and returns an error if it is invalid. Applying it again changes nothing.
-func (b *batch) apply(key, value []byte, own, erased bool) error {
-	order, id := splitKey(key)
-	var old *entry
-	if at := b.get(keyID + string(id)); at != nil {
-		old = b.at(string(at) + string(id))
-	}
-	if value == nil {
-		if old != nil && old.OrderID == string(order) {
-			b.remove(old)
-		}
-		return nil
-	}
-	e := new(entry)
-	if err := json.Unmarshal(value, &e.Record); err != nil {
-		return err
-	}
-	if e.ID == "" || e.ID != string(id) || e.OrderID != string(order) || e.At.IsZero() || !e.Action.Valid() ||
-		!chosen(&e.Record).Valid() {
-		return errInvalid
-	}
-	e.flags = flags(slices.Index(actions, chosen(&e.Record)))
-	e.mark(isFallback, e.Fallback != "")
-	e.mark(isCompared, e.Later != nil)
-	e.mark(isDifferent, e.Later != nil && e.Later.Differs)
-	e.mark(isErased, erased)
-	if old != nil && old.At.Before(b.cutoff) {
-		b.remove(old)
-		old = nil
-	}
-	switch {
-	case e.At.Before(b.cutoff):
-	case old == nil:
-		e.mark(isOwn, own)
-		b.insert(e, value)
-	case erased && old.flags&isErased == 0:
-		b.erased = append(append(b.erased, old.Asked.Entities...), "order:"+old.OrderID)
-		b.replace(old, e, value)
-	case old.flags&isErased != 0 && !erased: // a comparison that crossed the erasure
-	case old.place() == e.place() && (erased || e.Later != nil):
-		b.replace(old, e, value)
-	} // otherwise it is a copy, or another server's answer to the same Idempotency-Key; the first answer stays
-	return nil
-}
-
-func (b *batch) insert(e *entry, value []byte) {
-	place := e.place()
-	b.values[keyID+e.ID] = []byte(place[:stampSize])
-	b.put(e, value)
-	if e.flags&(isOwn|isCompared) == isOwn {
-		b.answered = append(b.answered, place)
-	}
-	blocked := string(b.get(keyBlocked + e.OrderID))
-	if blocked > place {
-		return
-	}
-	if blocked != "" {
-		b.unblock(b.at(blocked))
-	}
-	if chosen(&e.Record) == assessment.Block && !b.hasNewer(e) {
-		b.values[keyBlocked+e.OrderID] = []byte(place)
-		b.minute(e.At).addBlocked(&e.Record, 1)
-	}
-}
-
-// hasNewer reports whether the entry's order has a later record. Two servers' records may arrive out of order.
-func (b *batch) hasNewer(e *entry) bool {
-	place := e.place()
-	if b.newest[e.OrderID] > place {
-		return true
-	}
-	prefix, found := orderPrefix(e.OrderID), false
-	b.err = cmp.Or(b.err, b.st.db.Scan(prefix+place+"\x00", prefix+afterAll, false, func(_, _ []byte) bool {
-		found = true
-		return false
-	}))
-	return found
-}
-
-// unblock stops counting an entry's order as blocked.
-func (b *batch) unblock(e *entry) {
-	if e != nil {
-		b.values[keyBlocked+e.OrderID] = nil
-		b.minute(e.At).addBlocked(&e.Record, -1)
-	}
-}
-
-// put stores and counts an entry.
-func (b *batch) put(e *entry, value []byte) {
-	place, stored := e.place(), append([]byte{byte(e.flags)}, value...)
-	b.values[keyRecord+place], b.values[orderPrefix(e.OrderID)+place] = stored, stored[:1]
-	if e.flags&notable != 0 {
-		b.values[keyNotable+place] = stored[:1]
-	}
-	b.newest[e.OrderID] = max(b.newest[e.OrderID], place)
-	b.minute(e.At).add(&e.Record, 1)
-}
-
-func (b *batch) replace(old, e *entry, value []byte) {
-	if old.place() != e.place() || old.OrderID != e.OrderID {
-		b.remove(old)
-		b.insert(e, value)
-		return
-	}
-	if old.flags&notable != 0 {
-		b.values[keyNotable+old.place()] = nil
-	}
-	b.minute(old.At).add(&old.Record, -1)
-	e.flags |= old.flags & isOwn
-	b.put(e, value)
-}
-
-func (b *batch) remove(e *entry) {
-	place := e.place()
-	for _, key := range []string{keyRecord + place, keyID + e.ID, orderPrefix(e.OrderID) + place, keyNotable + place} {
-		b.values[key] = nil
-	}
-	b.minute(e.At).add(&e.Record, -1)
-	if string(b.get(keyBlocked+e.OrderID)) == place {
-		b.unblock(e)
-	}
-}
-
-func (b *batch) commit() error {
-	for key, t := range b.minutes {
-		b.values[key] = t.encode()
-	}
-	state, err := json.Marshal(b.st.position)
-	if err = cmp.Or(b.err, err); err != nil {
-		return err
-	}
-	b.values[keyState] = state
-	return b.st.db.Write(b.values)
 }
 
 const expireAtOnce = 2_000 // records

@@ -46,27 +46,33 @@ const (
 	observed = "o"
 )
 
-// add counts a record if n is 1, and takes it back if n is -1.
-func (t *tally) add(r *assessment.Record, n int64) {
-	count := func(index int, holds bool) {
-		if holds {
+// add counts an entry if n is 1, and takes it back if n is -1. The other add methods do the same.
+func (t *tally) add(e *entry, n int64) {
+	t.counts[countTotal] += n
+	t.counts[countActions+slices.Index(actions, e.Action)] += n
+	t.counts[countTook+min(int(math.Log2(float64(max(e.TookUS, 1)))*bucketsPerDoubling), tookBuckets-1)] += n
+	if e.Would != "" {
+		t.counts[countWould+slices.Index(actions, e.Would)] += n
+	}
+	if e.Fallback != "" {
+		t.counts[countFallbacks] += n
+	}
+	t.addComparison(e.flags, n)
+}
+
+func (t *tally) addComparison(of flags, n int64) {
+	for index, flag := range [...]flags{countCompared: isCompared, countDiffering: isDifferent, countMissed: isMissed} {
+		if of&flag != 0 {
 			t.counts[index] += n
 		}
 	}
-	count(countTotal, true)
-	count(countActions+slices.Index(actions, r.Action), true)
-	count(countWould+slices.Index(actions, r.Would), r.Would != "")
-	count(countFallbacks, r.Fallback != "")
-	count(countTook+min(int(math.Log2(float64(max(r.TookUS, 1)))*bucketsPerDoubling), tookBuckets-1), true)
-	if later := r.Later; later != nil {
-		count(countCompared, true)
-		count(countDiffering, later.Differs)
-		count(countMissed, later.Differs && assessment.Stronger(chosen(r), later.Action) != chosen(r))
-	}
 }
 
-// addBlocked counts a blocked order and its amount if n is 1, and takes them back if n is -1.
+// addBlocked counts an order and its amount, if its latest record blocks it.
 func (t *tally) addBlocked(r *assessment.Record, n int64) {
+	if chosen(r) != assessment.Block {
+		return
+	}
 	key := observed
 	if r.Action == assessment.Block {
 		key = enforced

@@ -21,16 +21,16 @@ const (
 func keyOf(r *assessment.Record) []byte { return []byte(r.OrderID + "/" + r.ID) }
 
 // splitKey returns the order id and the assessment id in a key.
-func splitKey(key []byte) (order, id []byte) {
+func splitKey(key []byte) (order, id string) {
 	at := bytes.LastIndexByte(key, '/')
-	return key[:max(at, 0)], key[at+1:]
+	return string(key[:max(at, 0)]), string(key[at+1:])
 }
 
 // byOrder keeps the records of an order in one partition.
 func byOrder() kgo.Partitioner {
 	return kgo.StickyKeyPartitioner(func(key []byte, partitions int) int {
 		order, _ := splitKey(key)
-		return int(client.Partition(order, int32(partitions)))
+		return int(client.Partition([]byte(order), int32(partitions)))
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 // admin.
 var leastRoles = map[string]access.Role{
 	"metrics": access.Viewer, "alerts": access.Viewer, "orders": access.Viewer, "status": access.Viewer,
+	"assessments": access.Viewer,
 }
 
 // Private configures masking for clients that may not see personal data.

@@ -10,6 +10,7 @@
 //	traces.go      finds the customer's orders, cards, addresses and custom fields
 //	tables.go      sends a request and waits until every partition has applied it
 //	streams.go     finds and deletes records in weir's streams
+//	assessments.go anonymizes the answers given before payments
 //	edit.go        drops or anonymizes a single record
 //	rewrite.go     preserves other customers' records by copying them to the end of the topic
 //	transaction.go writes records atomically and fences earlier commands

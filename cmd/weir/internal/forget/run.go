@@ -95,7 +95,8 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	e.books(ctx, r, o, out)
 	if err = client.Diagnose(cfg.Kafka, e.open(ctx)); err == nil {
 		defer e.writer.Close()
-		err = errors.Join(e.lists(ctx, r, o.KeepLists, out), e.streams(ctx, r, o.TrimAlerts, out))
+		err = errors.Join(e.lists(ctx, r, o.KeepLists, out), e.assessments(ctx, r, out),
+			e.streams(ctx, r, o.TrimAlerts, out))
 		err = errors.Join(err, e.reportComments(ctx, r, out), e.files(ctx, r, partitions, out), e.left(ctx, shared, out))
 	}
 	if err != nil {
