@@ -192,3 +192,21 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: 'ALERTS{alertname="WeirSinkFails", alertstate="firing", instance="db", severity="ticket"}', value: 1}
+
+  - name: answers that are fine for an hour, and then fall back, differ and get lost
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x120'}
+      - {series: 'weir_decide_answers_total{action="approve"}', values: '0+1000x120'}
+      - {series: 'weir_decide_fallbacks_total{cause="stale"}', values: '0+1x60 560+500x59'}
+      - {series: 'weir_assessments_compared_total', values: '0+1000x120'}
+      - {series: 'weir_assessments_differing_total', values: '0+1x60 260+200x59'}
+      - {series: 'weir_assessments_unrecorded_total{instance="s"}', values: '0x60 1+1x59'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 60m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="WeirAnswersDiffer"}', value: 1}
+          - {labels: '{alertname="WeirAnswersFallBack"}', value: 1}
+          - {labels: '{alertname="WeirAnswersUnrecorded"}', value: 1}

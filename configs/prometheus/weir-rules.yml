@@ -166,6 +166,36 @@ groups:
           description: 'They are only in the log of that instance. Save it before it is rotated.'
           runbook: 'docs/runbook.md#weirauditrecordsunstored'
 
+      - alert: WeirAnswersFallBack
+        expr: |
+          sum(increase(weir_decide_fallbacks_total[5m])) / sum(increase(weir_decide_answers_total[5m])) > 0.05
+          and sum(increase(weir_decide_fallbacks_total[5m])) >= 3
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the answers to checkouts are fallbacks'
+          description: 'These payments are not fully checked.'
+          runbook: 'docs/runbook.md#weiranswersfallback'
+
+      - alert: WeirAnswersDiffer
+        expr: |
+          sum(increase(weir_assessments_differing_total[1h])) / sum(increase(weir_assessments_compared_total[1h])) > 0.01
+          and sum(increase(weir_assessments_differing_total[1h])) >= 5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the answers to checkouts differ from what the stream found later'
+          description: 'The checkout may not send a field that the rules need.'
+          runbook: 'docs/runbook.md#weiranswersdiffer'
+
+      - alert: WeirAnswersUnrecorded
+        expr: sum by (instance) (increase(weir_assessments_unrecorded_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value | humanize }} answers of {{ $labels.instance }} were not written to Kafka'
+          description: 'They are missing from the Decisions page and the sinks, and other servers did not count them.'
+          runbook: 'docs/runbook.md#weiranswersunrecorded'
+
       - alert: WeirRuleBroken
         expr: sum by (rule) (increase(weir_rule_broken_total[15m])) > 0
         labels: {severity: ticket}
