@@ -5,6 +5,7 @@ import { explore } from './explore.mjs'
 import { demo } from './demo.mjs'
 import { guards } from './guards.mjs'
 import { importing } from './import.mjs'
+import { lists } from './lists.mjs'
 import { live } from './live.mjs'
 import { look } from './look.mjs'
 import { monitors } from './monitors.mjs'
@@ -27,6 +28,7 @@ work(at)
 explore(at)
 guards(at)
 monitors(at)
+lists(at)
 orders(at)
 live(at)
 demo(at)

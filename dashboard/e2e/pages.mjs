@@ -19,6 +19,7 @@ export async function pages(shop) {
     ...(ip ? [{ name: 'entity', path: '/entities/ip/' + encodeURIComponent(ip.entity.slice(3)) }] : []),
     { name: 'rules', path: '/rules' },
     { name: 'rule', path: '/rules/' + alert.rule },
+    { name: 'lists', path: '/lists' },
     { name: 'metrics', path: '/metric-definitions' },
     { name: 'metric', path: '/metric-definitions/revenue' },
     { name: 'metric-new', path: '/metric-definitions/new' },

@@ -8,6 +8,7 @@ import { useAsk, query } from './api.js'
 import { me, present } from './store.js'
 import { tell } from './notice.js'
 import { to } from './router.js'
+import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
 import { STATUS, changeWord, entityOf, eventWord, isOver, kindWord, plural, predicate, sentence, short, value } from './say.js'
 
@@ -36,7 +37,7 @@ export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
     <div><dt>Assignee</dt><dd class="row"><${Person} name=${a.assignee} mine=${a.assignee === me.value} />
         <small class="ell">${a.assignee ? a.assignee === me.value ? 'You' : a.assignee : 'Unassigned'}</small>
         <button class="link sm" onClick=${onAssign} title="Shortcut: i">${a.assignee && a.assignee === me.value ? 'Unassign' : 'Assign to me'}</button></dd></div>
-  </dl></header>`
+  </dl><${ListActions} entity=${a.entity} reason=${a.title} /></header>`
 }
 
 export function Why({ a }) {

@@ -7,6 +7,7 @@ import { useAsk } from './api.js'
 import { me, present } from './store.js'
 import { route, to } from './router.js'
 import { ordersLink } from './ui/links.js'
+import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
 import { STATUS, eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence } from './say.js'
 
@@ -20,6 +21,7 @@ export function Entity() {
   return html`<main class="main" id="main" tabindex="-1">
     <div class="head"><${Icon} name=${kindIcon(kind)} size="20" /><h1 class="ell" title=${id}>${e?.name || id}</h1>
         <p>${kindWord(kind)}</p>${e?.score > 0 && html`<${Pill} of=${[e.score >= 70 ? 'bad' : 'warn', `Case score ${e.score}`, 'flag']} />`}</div>
+    <${ListActions} entity=${kind + ':' + id} />
     <${Asked} of=${answer} missing=${'No data for this ' + kindNoun(kind)} height=${400}>${e && html`
       <section class="panel facts-panel"><dl class="facts">
         <div><dt>Case score</dt><dd>${e.score} <small>of 100</small></dd></div>

@@ -28,6 +28,7 @@ export const PAGES = {
   '/customers': { title: 'Customers', under: 'orders', load: entity },
   '/entities': { title: 'Entities', under: 'orders', load: entity },
   '/rules': { title: 'Rules', icon: 'rule', key: 'r', divider: true, load: () => import('./rules.js').then(m => m.Rules) },
+  '/lists': { title: 'Lists', icon: 'list', key: 'l', load: () => import('./pages/lists/lists.js').then(m => m.Lists) },
   '/metric-definitions': {
     title: 'Metrics', icon: 'metric', key: 'm', load: () => import('./pages/metrics/metrics.js').then(m => m.Metrics),
   },

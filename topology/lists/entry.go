@@ -32,9 +32,10 @@ type Origin struct {
 	Reason string `json:"reason,omitempty"`
 	Rule   string `json:"rule,omitempty"` // set if a rule added the entry
 	Alert  string `json:"alert,omitempty"`
-	// Removed marks an entry that a person removed at the time Added. It matches nothing, and keeps rules from adding
-	// the entity again for the same alerts.
+	// Removed marks an entry that matches nothing, and only exists to remember RemovedAt.
 	Removed bool `json:"removed,omitempty"`
+	// RemovedAt is when a person last took the entity off the list. Alerts that started earlier don't add it again.
+	RemovedAt event.UnixMilli `json:"removed_ms,omitempty"`
 }
 
 // Active reports whether the entry is on its list at the given time. It ignores when the entry was added.

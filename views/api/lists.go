@@ -187,8 +187,7 @@ func (s *server) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 	return out, nil
 }
 
-// searchedInList returns the audit subject of a search. It has the form of a search for customers, from which
-// `weir forget` can remove an id.
+// searchedInList returns the audit subject of a search.
 func searchedInList(in *entriesInput) []string {
 	if in.Q == "" {
 		return []string{"list:" + in.Name}
@@ -197,7 +196,7 @@ func searchedInList(in *entriesInput) []string {
 	if hashed, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
 		return []string{hashed} // weir never stores email addresses
 	}
-	return []string{"customer:" + term + "…"}
+	return []string{"list:" + term + "…"}
 }
 
 func entryOfCursor(cursor string) (*lists.Entry, error) {
@@ -288,6 +287,10 @@ func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 		if e.Entity, err = s.listedEntity(b.Kind, value); err != nil {
 			return nil, wrongField(fmt.Sprintf("body.values[%d]", i), err.Error(), nil)
 		}
+		// With ranges of their own, users could find a masked address by binary search.
+		if hides(ctx) && b.Kind == "ip" && strings.Contains(value, "/") {
+			return nil, s.needsPersonalData(ctx)
+		}
 		if !seen[e.Entity] {
 			seen[e.Entity], entries, about = true, append(entries, e), append(about, e.Entity)
 		}
@@ -309,6 +312,9 @@ func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 // entityInPath normalizes the value in a path, and makes it the subject of the audit record.
 func (s *server) entityInPath(ctx context.Context, in *ListedValue, detail string) (string, error) {
 	entity, err := s.listedEntity(in.Kind, in.ID)
+	if exact := in.Kind + ":" + in.ID; len(s.Lists.Of(exact)) > 0 { // rules add ids as events spell them
+		entity, err = exact, nil
+	}
 	if err != nil {
 		setAuditDetail(ctx, detail, "list") // the value may be a card number
 		return "", wrongField("path.id", err.Error(), nil)
@@ -319,10 +325,6 @@ func (s *server) entityInPath(ctx context.Context, in *ListedValue, detail strin
 
 func (s *server) removeEntry(ctx context.Context, in *removeEntryInput) (*entriesOutput, error) {
 	entity, err := s.entityInPath(ctx, &in.ListedValue, "list "+in.Name)
-	if _, ok := s.Lists.Get(in.Name, in.Kind+":"+in.ID); ok { // a rule can add values that people can't
-		entity, err = in.Kind+":"+in.ID, nil
-		setAuditDetail(ctx, "list "+in.Name, entity)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -342,7 +344,8 @@ func (s *server) entityLists(ctx context.Context, in *ListedValue) (*entriesOutp
 		return nil, err
 	}
 	now := s.Now()
-	return showEntries(slices.DeleteFunc(s.Lists.Covering(entity), func(e lists.Entry) bool { return !e.Active(now) })), nil
+	inactive := func(e lists.Entry) bool { return !e.Active(now) }
+	return showEntries(slices.DeleteFunc(s.Lists.Covering(entity), inactive)), nil
 }
 
 var errNoListStore = errors.New("this server doesn't follow the lists")

@@ -52,10 +52,17 @@ func (s *Store) Remove(ctx context.Context, list, entity string, filled bool, no
 		case !filled && old.Rule == "":
 			return Changes{Delete: []lists.Entry{old}}, nil
 		}
-		return Changes{Put: []lists.Entry{{List: list, Entity: entity, Added: millis(now),
-			Until: millis(now.Add(rememberRemoval)), Origin: lists.Origin{Alert: old.Alert, Removed: true}}}}, nil
+		marker := removal(old, millis(now))
+		marker.Alert = old.Alert // its events may be dated after the removal
+		return Changes{Put: []lists.Entry{marker}}, nil
 	})
 	return old, err
+}
+
+// removal returns the entry that remembers that a person removed e.
+func removal(e lists.Entry, at event.UnixMilli) lists.Entry {
+	return lists.Entry{List: e.List, Entity: e.Entity, Until: at + event.UnixMilli(rememberRemoval.Milliseconds()),
+		Origin: lists.Origin{Removed: true, RemovedAt: at}}
 }
 
 func millis(t time.Time) event.UnixMilli { return event.UnixMilli(t.UnixMilli()) }

@@ -187,38 +187,52 @@ func reconcile(set *rule.Set, entity string, c *table.Case, have []lists.Entry, 
 	if table.IsStandIn(id) {
 		return changes
 	}
-	current := map[string]lists.Entry{} // by list
+	want, refuted := map[string]lists.Entry{}, map[string]bool{} // by list
 	for _, e := range have {
-		if slices.ContainsFunc(c.GetAlerts(), func(a *table.Alert) bool { return isRefuted(a) && cites(e, a) }) &&
-			!e.Removed {
-			changes.Delete = append(changes.Delete, e)
-		} else {
-			current[e.List] = e
+		refutes := func(a *table.Alert) bool { return isRefuted(a) && cites(e, a) }
+		if refuted[e.List] = !e.Removed && slices.ContainsFunc(c.GetAlerts(), refutes); !refuted[e.List] {
+			want[e.List] = e
+		} else if e.RemovedAt != 0 {
+			want[e.List] = removal(e, e.RemovedAt)
 		}
 	}
 	for _, a := range c.GetAlerts() {
 		r := set.Rule(a.Rule)
-		if r == nil || r.AddTo == nil || r.State != rule.Live || r.Entity != kind || !adds(a, now) {
+		if r == nil || r.AddTo == nil || r.State != rule.Live || r.Entity != kind || !adds(a) {
 			continue
 		}
+		// A refuted alert may have extended the entry of an older, confirmed one.
+		if !isRecent(a, now) && (!refuted[r.AddTo.List] || a.Status != alert.Confirmed) {
+			continue
+		}
+		old, listed := want[r.AddTo.List]
 		e := lists.Entry{List: r.AddTo.List, Entity: entity, Added: millis(now),
-			Origin: lists.Origin{Reason: r.Title, Rule: r.ID, Alert: a.Id}}
+			Origin: lists.Origin{Reason: r.Title, Rule: r.ID, Alert: a.Id, RemovedAt: old.RemovedAt}}
 		if r.AddTo.For > 0 { // an event's clock may be ahead
 			e.Until = min(event.UnixMilli(a.LastMs), e.Added) + event.UnixMilli(r.AddTo.For.Milliseconds())
-		}
-		old, listed := current[e.List]
-		if !e.Active(now) || listed && !replaces(e, old, a, r.AddTo.For, now) {
-			continue
 		}
 		if listed && old.Active(now) {
 			e.Added = old.Added
 		}
-		sameList := func(other lists.Entry) bool { return other.List == e.List }
-		current[e.List] = e
-		changes.Put = append(slices.DeleteFunc(changes.Put, sameList), e)
-		changes.Delete = slices.DeleteFunc(changes.Delete, sameList)
+		if e.Active(now) && (!listed || replaces(e, old, a, r.AddTo.For, now)) {
+			want[e.List] = e
+		}
+	}
+	for _, e := range have {
+		if _, ok := want[e.List]; !ok {
+			changes.Delete = append(changes.Delete, e)
+		}
+	}
+	for _, e := range want {
+		if !slices.Contains(have, e) {
+			changes.Put = append(changes.Put, e)
+		}
 	}
 	return changes
+}
+
+func isRecent(a *table.Alert, now time.Time) bool {
+	return a.Episode == alert.Active || a.LastMs > now.Add(-catchUp).UnixMilli()
 }
 
 func isRefuted(a *table.Alert) bool {
@@ -231,16 +245,15 @@ func cites(e lists.Entry, a *table.Alert) bool {
 
 // adds reports whether an alert puts its entity on a list. Alerts over their rule's limit don't, so that a faulty rule
 // can't block every customer.
-func adds(a *table.Alert, now time.Time) bool {
-	return !a.Shadow && !a.Held && !isRefuted(a) && a.Status != alert.Closed &&
-		(a.Episode == alert.Active || a.LastMs > now.Add(-catchUp).UnixMilli())
+func adds(a *table.Alert) bool {
+	return !a.Shadow && !a.Held && !isRefuted(a) && a.Status != alert.Closed
 }
 
 // replaces reports whether the entry for an alert should replace the stored one.
 func replaces(e, old lists.Entry, a *table.Alert, duration time.Duration, now time.Time) bool {
 	switch {
-	case old.Removed:
-		return !cites(old, a) && a.StartedMs > int64(old.Added)
+	case a.StartedMs <= int64(old.RemovedAt) || old.Removed && cites(old, a):
+		return false
 	case !old.Active(now):
 		return true
 	case old.Rule == "" || old.Until == 0: // a person's entry, or one that can't be extended

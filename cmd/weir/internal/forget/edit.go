@@ -78,11 +78,11 @@ const ellipsis = "…"
 // searchParameter matches the search term in an export URL.
 var searchParameter = regexp.MustCompile(`[?&](q|prefix)=[^&]*`)
 
-// withoutSearch removes the id from the audit record of an alert or customer search.
+// withoutSearch removes the id from the audit record of an alert, customer or list search.
 func withoutSearch(search *erasure.Search, d *access.Deed) {
 	kind, typed, _ := strings.Cut(d.About, ":")
 	typed, isSearch := strings.CutSuffix(typed, ellipsis)
-	if !isSearch || kind != "alert" && kind != "customer" {
+	if !isSearch || kind != "alert" && kind != "customer" && kind != "list" {
 		return
 	}
 	d.About = kind + ":" + search.WithoutTyped(typed) + ellipsis

@@ -1,0 +1,99 @@
+package api_test
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology/access"
+	"weir/topology/lists"
+	"weir/views/api"
+	liststore "weir/views/lists"
+	"weir/views/personal"
+)
+
+// localLists is a list store without Kafka.
+type localLists struct{ lists.Table }
+
+func (l *localLists) Add(_ context.Context, entries []lists.Entry) ([]lists.Entry, error) {
+	for _, e := range entries {
+		l.Put(e)
+	}
+	return entries, nil
+}
+
+func (l *localLists) Remove(_ context.Context, list, entity string, _ bool, _ time.Time) (lists.Entry, error) {
+	e, ok := l.Get(list, entity)
+	if !ok {
+		return e, liststore.ErrNotListed
+	}
+	l.Delete(e)
+	return e, nil
+}
+
+func TestListRoutes(t *testing.T) {
+	mask, err := personal.New("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	store, audit := new(localLists), new(auditLog)
+	g := openGuarded(t, func(d *api.Deps) {
+		d.Lists, d.ListStore, d.Audit = &store.Table, store, &api.Auditor{Log: audit}
+		d.Privacy = &api.Privacy{Mask: mask, Least: access.Admin}
+	})
+	const block = "/v1/lists/block/entries"
+	card, admin, analyst := mask.Hide("SECRET-card"), access.Admin, access.Analyst
+	for _, c := range []struct {
+		role          access.Role
+		request, body string
+		status        int
+		want, audited string
+	}{
+		{analyst, "POST " + block, `{"kind":"card","values":["` + card + `"],"for":"30d","reason":"SECRET-why"}`, 200,
+			`"value":"` + card, "analyst add-list-entries card:SECRET-card done"},
+		{admin, "POST " + block, `{"kind":"ip","values":["198.51.100.9/24","198.51.100.0/24"]}`, 200,
+			`"until":null,"author":"the admin"}],"total":1`, "ip:198.51.100.0/24"},
+		{analyst, "POST " + block, `{"kind":"ip","values":["198.51.0.0/17"]}`, 403, "", ""},
+		{admin, "POST " + block, `{"kind":"ip","values":["203.0.113.1","10.0.0.1"]}`, 422, "values[1]: a private", ""},
+		{admin, "POST " + block, `{"kind":"card","values":["~AAAAAAAAAAAAAAAA"]}`, 422, "no longer valid", ""},
+		{admin, "POST " + block, `{"kind":"card","values":["f"],"until":"2001-01-01T00:00:00Z"}`, 422, "until", ""},
+		{admin, "POST " + block, `{"kind":"card","values":["f"],"for":"0s"}`, 422, "invalid duration", ""},
+		{admin, "POST /v1/lists/blocked/entries", `{"kind":"card","values":["f"]}`, 404, "block, challenge", ""},
+		{access.Viewer, "GET /v1/lists", "", 200, `{"name":"block","action":"block","entries":2,`, ""},
+		{admin, "GET " + block + "?q=secret-w", "", 200, `"total":1`, "admin search list:secret-w… done"},
+		{admin, "GET " + block + "?q=198.51.100.7", "", 200, `"total":1`, ""},
+		{admin, "GET " + block + "?kind=customer", "", 200, `"total":0`, ""},
+		{analyst, "GET " + block + "?q=CRET-c", "", 200, `"total":0`, ""},
+		{analyst, "GET " + block + "?q=" + card, "", 200, `"total":1`, ""},
+		{analyst, "GET /v1/entities/card/" + card + "/lists", "", 200, `"list":"block"`, "view card:SECRET-card"},
+		{admin, "GET /v1/entities/ip/198.51.100.7/lists", "", 200, `"value":"198.51.100.0/24"`, ""},
+		{admin, "DELETE " + block + "/ip/198.51.100.0%2F24", "", 200, "", "remove-list-entry ip:198.51.100.0/24"},
+		{analyst, "DELETE " + block + "/card/" + card, "", 200, "hidden for your role", ""},
+		{analyst, "DELETE " + block + "/card/" + card, "", 404, "", ""},
+	} {
+		method, path, _ := strings.Cut(c.request, " ")
+		w := g.as(c.role, method, path, c.body)
+		if body, audited := w.Body.String(), audit.take(); w.Code != c.status || !strings.Contains(body, c.want) ||
+			!strings.Contains(audited, c.audited) || c.role < admin && secretsIn(body) != nil {
+			t.Errorf("%s %s as %s: got %d %s, audited as %q", c.request, c.body, c.role, w.Code, body, audited)
+		}
+	}
+
+	g.as(admin, http.MethodPost, block, `{"kind":"card","values":["a","b","c"]}`)
+	seen := map[string]bool{}
+	for page := (api.StoredEntries{}); len(seen) == 0 || page.Next != ""; {
+		w := g.as(access.Viewer, http.MethodGet, block+"?limit=2&cursor="+page.Next, "")
+		if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil || page.Total != 3 || w.Code != http.StatusOK {
+			t.Fatalf("got %d %s", w.Code, w.Body)
+		}
+		for _, e := range page.Entries {
+			seen[e.Value] = true
+		}
+	}
+	if len(seen) != 3 {
+		t.Errorf("the pages have %v", seen)
+	}
+}
