@@ -21,6 +21,7 @@ rules:
 `
 
 func TestListsFromTheAPIToRulesAndBack(t *testing.T) {
+	longForm(t)
 	t.Parallel()
 	settings, folder := fmt.Sprintf("rules: {file: %s}", secretFile(t, listRules)), filepath.Join(t.TempDir(), "shop")
 	up := startUp(t, settings, "--data", folder, "--partitions", "2")
@@ -54,6 +55,14 @@ func TestListsFromTheAPIToRulesAndBack(t *testing.T) {
 	}
 	pay("unlisted", "203.0.113.9")
 	up.awaitAnswer("", "/v1/alerts?rule=blocked_network", `"total":1,`)
+
+	for ip, want := range map[string]bool{"203.0.113.200": true, "203.0.114.1": false} {
+		got := up.request("", http.MethodPost, "/v1/decide?dry_run=true",
+			`{"order":{"order_id":"asked","currency":"EUR","total":"9.00","client":{"ip":"`+ip+`"}}}`)
+		if got.status != http.StatusOK || strings.Contains(got.body, `"list":"block"`) != want {
+			t.Errorf("the answer for %s is %s", ip, got)
+		}
+	}
 
 	send(http.MethodPost, "/v1/alerts/"+blocked("honest")+"/decisions", `{"action":"false_positive","author":"ann"}`)
 	up.awaitAnswer("", "/v1/lists/block/entries?q=honest", `"total":0`)

@@ -10,7 +10,10 @@ const notice = signal(null) // {text, undo, bad}
 let timer = 0
 const NOTICE_MS = 20_000
 
-/** Tells something politely. undo is called by its button and by the key u, for as long as the notice stands. */
+/**
+ * Tells something politely. undo is called by its button and by the key u, for as long as the notice stands.
+ * @param {string} text @param {{undo?: (() => void) | null, bad?: boolean}} options
+ */
 export function tell(text, { undo = null, bad = false } = {}) {
   clearTimeout(timer)
   notice.value = { text, undo, bad }

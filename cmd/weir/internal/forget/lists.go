@@ -4,12 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"weir/topology/broker"
 	"weir/topology/erasure"
+	"weir/topology/retry"
 	"weir/views/doctor"
 	"weir/views/lists"
 )
+
+// tombstoneAge is a little longer than the embedded broker keeps a tombstone for its readers.
+const tombstoneAge = 5 * time.Second
 
 // lists deletes the customer's entries from the stored lists, unless keep is set.
 func (e *eraser) lists(ctx context.Context, r *erasure.Request, keep bool, out *Receipt) error {
@@ -30,6 +35,7 @@ func (e *eraser) lists(ctx context.Context, r *erasure.Request, keep bool, out *
 			Why: fmt.Sprintf("%d list entries, because of --keep-lists", done.Kept)})
 	}
 	if len(done.Keys) > 0 && doctor.IsEmbedded(ctx, e.cl) { // the key of a tombstone contains the value too
+		retry.Pause(ctx, tombstoneAge)
 		if err := broker.Purge(ctx, e.cl, topic.Name, done.Keys...); err != nil && !errors.Is(err, broker.ErrNoPurge) {
 			return fmt.Errorf("purging topic %s: %w", topic.Name, err)
 		}

@@ -44,6 +44,7 @@ const DURATIONS = [
   ['365d', '1 year'],
   ['', 'Until removed'],
 ]
+const REFRESH_MS = 15_000 // each request scans all entries
 const MAX_VALUES = 10_000
 
 const kindTitle = (kind: string) => (kind === 'bin' ? 'BIN' : kindWord(kind))
@@ -54,7 +55,7 @@ function effectOf(list: List) {
 }
 
 export function Lists() {
-  const answer = useAsk('/v1/lists', { every: 5000 })
+  const answer = useAsk('/v1/lists', { every: REFRESH_MS })
   const lists: List[] = answer.data?.lists ?? []
   const shown = lists.find(l => l.name === route.value.params.get('list')) ?? lists[0]
   return (
@@ -85,7 +86,7 @@ function Entries({ list, changed }: { list: List; changed: () => void }) {
   const q = route.value.params.get('q') ?? ''
   const [cursors, setCursors] = useState<string[]>([])
   const [adding, add] = useState(false)
-  const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, { every: 5000 })
+  const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, { every: REFRESH_MS })
   const entries: Entry[] = answer.data?.entries ?? []
   const reload = () => {
     answer.reload()
