@@ -86,7 +86,9 @@ function Entries({ list, changed }: { list: List; changed: () => void }) {
   const q = route.value.params.get('q') ?? ''
   const [cursors, setCursors] = useState<string[]>([])
   const [adding, add] = useState(false)
-  const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, { every: REFRESH_MS })
+  const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, {
+    every: REFRESH_MS,
+  })
   const entries: Entry[] = answer.data?.entries ?? []
   const reload = () => {
     answer.reload()
@@ -202,7 +204,12 @@ function Add({ list, close, added }: { list: List; close: () => void; added: () 
     if (values.length === 0 || values.length > MAX_VALUES) return say(`Enter 1 to ${number(MAX_VALUES)} values.`)
     setBusy(true)
     try {
-      const entries = await addEntries(list.name, { kind, values, for: duration || undefined, reason: String(form.get('reason')) })
+      const entries = await addEntries(list.name, {
+        kind,
+        values,
+        for: duration || undefined,
+        reason: String(form.get('reason')),
+      })
       if (entries) {
         tell(`Added ${plural(entries.length, 'value')} to the ${list.name} list`)
         added()
@@ -240,9 +247,7 @@ function Add({ list, close, added }: { list: List; close: () => void; added: () 
           Duration
           <select class="field" value={duration} onChange={e => setDuration(e.currentTarget.value)}>
             {DURATIONS.map(([value, title]) => (
-              <option value={value}>
-                {title}
-              </option>
+              <option value={value}>{title}</option>
             ))}
           </select>
         </label>
