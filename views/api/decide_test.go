@@ -83,7 +83,8 @@ func TestOtherMachinesNeedATokenToSendWithAnAnswer(t *testing.T) {
 	s := open(t)
 	blockEverything(&s.deps)
 	w := httptest.NewRecorder()
-	api.New(s.deps).ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/decide?send=true", strings.NewReader(aCheckout)))
+	r := httptest.NewRequest(http.MethodPost, "/v1/decide?send=true", strings.NewReader(aCheckout))
+	api.New(s.deps).ServeHTTP(w, r)
 	if w.Code != http.StatusForbidden {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}

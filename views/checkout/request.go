@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -88,10 +89,10 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 	if err != nil {
 		return nil, err
 	}
+	if len(q.parts) == 2 {
+		q.inherit()
+	}
 	first, last := q.parts[0], q.parts[len(q.parts)-1]
-	last.fields.inherit("order_id", first.fields)
-	last.fields.inherit("currency", first.fields)
-	first.fields.inherit("order_id", last.fields)
 	q.unplaced = !first.fields.has("order_id")
 	firstHasTime, lastHasTime := first.fields.has("time"), last.fields.has("time")
 	for _, p := range q.parts {
@@ -116,6 +117,20 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 	return q, nil
 }
 
+// inherit completes the payment from the order. An order that only has an id names a known order, so it is dropped.
+func (q *question) inherit() {
+	order, payment := q.parts[0].fields, q.parts[1].fields
+	order.inherit("order_id", payment)
+	payment.inherit("order_id", order)
+	payment.inherit("currency", order)
+	if !payment.has("amount") && order.has("total") && bytes.Equal(payment["currency"], order["currency"]) {
+		payment["amount"] = order["total"]
+	}
+	if len(order) == 1 && order.has("order_id") && bytes.Equal(payment["order_id"], order["order_id"]) {
+		q.parts = q.parts[1:]
+	}
+}
+
 // split returns the parts of a body, without parsing them as events.
 func split(body []byte) (*question, error) {
 	const shape = `send {"order": {…}, "payment": {…}}, or one of the two`
@@ -129,15 +144,16 @@ func split(body []byte) (*question, error) {
 	}
 	q := new(question)
 	for _, p := range []*part{{name: "order", of: event.OrderCreated}, {name: "payment", of: event.PaymentAttempted}} {
-		if top.has(p.name) {
-			if json.Unmarshal(top[p.name], &p.fields) != nil {
-				return nil, &InvalidError{"body." + p.name, "not a JSON object; " + shape}
-			}
+		isGiven := top.has(p.name) && string(top[p.name]) != "[]" // PHP encodes an empty object as a list
+		if isGiven && json.Unmarshal(top[p.name], &p.fields) != nil {
+			return nil, &InvalidError{"body." + p.name, "not a JSON object; " + shape}
+		}
+		if len(p.fields) > 0 {
 			q.parts = append(q.parts, p)
 		}
 		delete(top, p.name)
 	}
-	if !slices.ContainsFunc(q.parts, func(p *part) bool { return len(p.fields) > 0 }) {
+	if len(q.parts) == 0 {
 		return nil, &InvalidError{"body", "has neither an order nor a payment; " + shape}
 	}
 	q.warnOfOthers(top)

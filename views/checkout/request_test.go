@@ -64,8 +64,35 @@ func TestWarningsNameWhatWeakensTheAnswer(t *testing.T) {
 	}
 }
 
+func TestPartsCompleteEachOther(t *testing.T) {
+	const order = `"order":{"order_id":"o1","currency":"EUR","total":"9.00"}`
+	for fields, want := range map[string]string{
+		order + `,"payment":{"method":"card"}`:                   "order.created o1 900 EUR, payment.attempted o1 900 EUR",
+		order + `,"payment":{"amount":4}`:                        "order.created o1 900 EUR, payment.attempted o1 400 EUR",
+		order + `,"payment":{"currency":"USD"}`:                  "order.created o1 900 EUR, payment.attempted o1 0 USD",
+		order + `,"payment":[]`:                                  "order.created o1 900 EUR",
+		`"order":{},"payment":{"currency":"EUR"}`:                "payment.attempted unplaced-id 0 EUR",
+		`"order":{"order_id":"o1"},"payment":{"currency":"EUR"}`: "payment.attempted o1 0 EUR",
+	} {
+		q, err := parse(event.Canonical(), []byte("{"+fields+"}"), "id", noon)
+		if err != nil {
+			t.Fatalf("%s: %v", fields, err)
+		}
+		var got []string
+		for _, e := range q.events() {
+			got = append(got, fmt.Sprintf("%s %s %d %s", e.Type, e.OrderID, e.AmountMinor, e.Currency))
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s: got %q, want %s", fields, got, want)
+		}
+		if want == "order.created o1 900 EUR" && !strings.HasPrefix(fmt.Sprint(q.warnings), "[order.client.ip is missing") {
+			t.Errorf("%s: warnings: %q", fields, q.warnings)
+		}
+	}
+}
+
 func TestWarningsAreLimited(t *testing.T) {
-	body := `{"order":{"order_id":"o1"`
+	body := `{"order":{"order_id":"o1","client":{"ip":"198.51.100.7"}`
 	for i := range 100 {
 		body += fmt.Sprintf(`,"%d%s":1`, i, strings.Repeat("é", 500))
 	}

@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -99,6 +100,7 @@ func (s *Service) Ask(ctx context.Context, r Request) (*Response, error) {
 	if r.DryRun {
 		r.Key = ""
 	}
+	r.Body = bytes.TrimPrefix(r.Body, []byte("\ufeff")) // some .NET clients send a byte order mark
 	id := idOf(r.By, r.Key)
 	q, err := parse(s.c.Parser, r.Body, id, now)
 	if err == nil && r.Send {
@@ -152,7 +154,9 @@ func (s *Service) send(q *question) {
 }
 
 // answerOnce returns the recorded answer for a repeated key, and a new answer otherwise.
-func (s *Service) answerOnce(ctx context.Context, r *Request, q *question, id string, now time.Time) (*Response, error) {
+func (s *Service) answerOnce(ctx context.Context, r *Request, q *question, id string,
+	now time.Time,
+) (*Response, error) {
 	if r.Key == "" {
 		return s.answer(r, q, id, "", now), nil
 	}

@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,6 +56,11 @@ func (q *question) warnUnread(prefix, name string, known func() []string) {
 func (q *question) inspect(parser *event.Parser, now time.Time) {
 	if q.unplaced {
 		q.warn("order_id is missing, so weir can't match this request with the order's events, and may count it twice")
+	}
+	order := q.parts[0].event
+	isShopper := order.Type == event.OrderCreated && cmp.Or(order.Terms.Origin, "checkout") == "checkout"
+	if isShopper && order.Client.IP == "" && q.last().Client.IP == "" {
+		q.warn("order.client.ip is missing, so rules can't recognize card testing from one address")
 	}
 	for _, p := range q.parts {
 		e := p.event
