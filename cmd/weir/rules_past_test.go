@@ -71,6 +71,11 @@ func TestRuleFilesAreCheckedTestedAndPriced(t *testing.T) {
 			}
 		}
 	}
+	_, summary, _ := inProcess(t, "rules", "check", "../../configs/rules.yaml")
+	if _, late, _ := strings.Cut(summary, "can't match before payment"); !strings.Contains(late, "card_testing_ip\n") ||
+		strings.Contains(late, "velocity_card") || strings.Contains(late, "paid_not_shipped") {
+		t.Errorf("want only the fraud rules on later events:\n%s", summary)
+	}
 	failing := writeFile(t, "failing.yaml", strings.Replace(pastRules, "alerts: none", "alerts: ip:192.0.2.1", 1))
 	code, out, _ := inProcess(t, "rules", "test", failing)
 	if code != exitFailed ||

@@ -138,14 +138,21 @@ func TestWrongClocksDoNotHideRequests(t *testing.T) {
 }
 
 func TestRequestsAreForgotten(t *testing.T) {
+	erase := func(entity string) func(*world) {
+		return func(w *world) {
+			for _, r := range w.servers {
+				r.Forget(entity)
+			}
+		}
+	}
 	for name, forget := range map[string]func(w *world){
 		"after the time": func(w *world) {
 			for _, r := range w.servers {
 				r.remember = 500
 			}
 		},
-		"on erasure of the customer": func(w *world) { w.servers[0].Forget("customer:c1"); w.servers[1].Forget("customer:c1") },
-		"on erasure of the order":    func(w *world) { w.servers[0].Forget("order:o1"); w.servers[1].Forget("order:o1") },
+		"on erasure of the customer": erase("customer:c1"),
+		"on erasure of the order":    erase("order:o1"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, counting)
