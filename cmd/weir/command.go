@@ -45,6 +45,7 @@ type app struct {
 	certificate *certificate     // of the view server; nil: HTTP without TLS
 	groups      *status.Groups   // nil: none run here
 	lent        *engine.Lent     // nil: no group of this process lends the view server its table
+	hurry       *engine.Hurry    // nil unless groups and view server share this process
 	warnings    []string         // about the cluster, for /v1/status
 	demo        *demo.Shop       // nil: the data folder has no demo shop
 	upFolder    string           // the data folder of weir up; empty in other commands

@@ -18,6 +18,7 @@
 //	runs.go            groups a poll's records by key
 //	await.go           pauses partitions whose records can't be processed yet
 //	commit.go          when and how to commit, and what an abort discards
+//	hurry.go           commits sooner while a request waits for the results
 //	size.go            adapts the number of records per transaction
 //	session.go         the guarantees: transactions (exactly_once) or flush, then commit (at_least_once)
 //	positions.go       where to resume reading; counts missed records

@@ -125,6 +125,7 @@ func (s *Source) awaitedStages() (stages []flow.Stage) {
 
 // sampleOffsets implements sampler. It fails if any end offset is unknown, because a topic without ends counts as read.
 func (s *Source) sampleOffsets(ctx context.Context, stages []flow.Stage) (flow.Sample, error) {
+	s.Hurry.Ask()
 	sample := flow.Sample{Offsets: map[flow.Key][]int64{}}
 	var groups, topics []string
 	for _, stage := range stages {

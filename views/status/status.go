@@ -33,6 +33,7 @@ type Config struct {
 	Registry  prometheus.Gatherer // of this process, for the websocket; nil: it is not told
 	Receivers []string            // of webhooks
 	Warnings  []string            // about the cluster
+	Hurry     *engine.Hurry       // of the groups in this process; may be nil
 	Now       func() time.Time
 }
 

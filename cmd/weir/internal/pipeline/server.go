@@ -113,7 +113,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		return nil, err
 	}
 	state := status.New(status.Config{Admin: adm, Ping: cl.Ping, Names: cfg.Names(), Graph: graph, Views: tables, Rows: copies,
-		Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings})
+		Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings, Hurry: deps.Hurry})
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
 	monitor.Features = tables.Entities
 	base, origins := reachedAt(&cfg.Serve)
