@@ -60,7 +60,8 @@ func serve(t *testing.T, db *querytest.Table, address string, more ...func(*api.
 		}
 		served := api.Deps{Catalogue: querytest.Catalogue(), Metrics: db, Orders: noOrders{db}, Version: "test",
 			Ready: func() (bool, string) { return true, "" }, Dashboard: root(), PanelBook: noPanels{},
-			Coverage: &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
+			Assessments: noAssessments{},
+			Coverage:    &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
 		for _, f := range more {
 			f(&served, &pushed)
 		}

@@ -51,6 +51,7 @@ func (d *desk) serve(t *testing.T, address string, more ...func(*api.Deps, *live
 	t.Helper()
 	s := serve(t, d.db, address, append(more, func(served *api.Deps, pushed *live.Config) {
 		served.Alerts, served.Entities, served.Commands, served.Orders = d, entitiesOf{d}, d, ordersOf{d}
+		served.Verdicts, served.Stream = d.judge(), caughtUp{}
 		pushed.Topics = live.AlertTopics{Source: d, Others: pushed.Topics}
 	})...)
 	d.mu.Lock()

@@ -2,6 +2,7 @@
 import { after, before } from 'node:test'
 import { launch } from './browser.mjs'
 import { explore } from './explore.mjs'
+import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
 import { guards } from './guards.mjs'
 import { importing } from './import.mjs'
@@ -30,6 +31,7 @@ guards(at)
 monitors(at)
 lists(at)
 orders(at)
+decisions(at)
 live(at)
 demo(at)
 importing(at)

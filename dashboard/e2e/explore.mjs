@@ -69,7 +69,7 @@ export function explore(at) {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/explore')
     const got = await page.evaluate(async () => {
       const [{ rank }, { viewIn }, p, { loadFigures }, { zoneBy }, { curl }] = await Promise.all(
-        ['ui/metric/ranking', 'ui/metric/view', 'ui/metric/period', 'ui/metric/load', 'format', 'pages/explore/curl'].map(m => import(`/${m}.js`)))
+        ['ui/metric/ranking', 'ui/metric/view', 'ui/metric/period', 'ui/metric/load', 'format', 'ui/curl'].map(m => import(`/${m}.js`)))
       const windows = [['1m', 60, 2], ['1h', 3600, 90], ['1d', 86400, 1095]].map(([name, s, days]) =>
         ({ name, kind: 'tumbling', length_seconds: s, every_seconds: s, kept_seconds: days * 86400 }))
       const view = (name, kind, unit, params = '') => viewIn({ name, kind, unit, labels: [], windows }, new URLSearchParams(params))

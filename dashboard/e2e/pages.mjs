@@ -4,6 +4,7 @@ export async function pages(shop) {
   const alert = alerts.find(a => a.entity.startsWith('customer:')) ?? alerts[0], seen = await shop.get('/v1/alerts/' + alert.id)
   const order = seen.alert.explanation?.[0]?.events?.find(e => e.order_id)?.order_id ?? JSON.stringify(seen).match(/"order_id":"([^"]+)"/)[1]
   const customer = alert.entity.slice('customer:'.length), ip = alerts.find(a => a.entity.startsWith('ip:'))
+  const answers = await checkouts(shop, order)
   return [
     { name: 'today', path: '/' },
     { name: 'overview', path: '/overview?range=1h' },
@@ -15,6 +16,8 @@ export async function pages(shop) {
     { name: 'fraud', path: '/fraud/' + alert.id },
     { name: 'orders', path: '/orders' },
     { name: 'order', path: '/orders/' + order },
+    { name: 'decisions', path: '/decisions' },
+    { name: 'decision', path: '/decisions/' + answers.at(-1).id },
     { name: 'customer', path: '/customers/' + customer },
     ...(ip ? [{ name: 'entity', path: '/entities/ip/' + encodeURIComponent(ip.entity.slice(3)) }] : []),
     { name: 'rules', path: '/rules' },
@@ -27,6 +30,21 @@ export async function pages(shop) {
     { name: 'operations', path: '/operations' },
     { name: 'people', path: '/people' },
   ]
+}
+
+/** Asks about an order of the shop, six honest ones and twelve card tests. A second call gets the same answers. */
+async function checkouts(shop, order) {
+  const request = (name, total, ip) => ({
+    order: { order_id: 'cart-' + name, customer_id: 'c-' + name, currency: 'EUR', total, client: { ip } },
+    payment: { amount: total, method: 'card', card: { fingerprint: 'f-' + name } },
+  })
+  const answers = []
+  for (const body of [
+    { payment: { order_id: order, method: 'card', card: { fingerprint: 'f-second' } } },
+    ...Array.from({ length: 6 }, (_, i) => request('honest-' + i, `${20 + 13 * i}.90`, '198.51.100.' + (200 + i))),
+    ...Array.from({ length: 12 }, (_, i) => request('test-' + i, '1.50', '203.0.113.199')),
+  ]) answers.push(await shop.decide(body, body.order?.order_id ?? order))
+  return answers
 }
 
 /** When a page has drawn what it asked for. */

@@ -30,6 +30,8 @@ for (const { path } of canned.pages) {
   await Promise.all(waits)
   await page.context().close()
 }
+// The shop has no answer that differs, so the story that shows some rewrites these.
+canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')
 const records = [{ type: 'OrderPlaced', buyer: { id: '84f21' }, ship_to: 'NL' }, { type: 'OrderPaid' }, { type: 'CartSaved' }]
   .map((r, i) => JSON.stringify({ ...r, order_no: 'A-100482', created: 1773325921 + i, total_cents: 41280, cur: 'EUR' })).join('\n')
 canned.rest['/v1/connect/proposal'] = await shop.post('/v1/connect/proposal', { samples: [{ name: 'checkout', topic: 'checkout', text: records }] })

@@ -117,6 +117,12 @@ export class Shop {
 
   post(path, body) { return this.ask(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }) }
 
+  /** Asks as a checkout does, with an idempotency key. */
+  decide(body, key) {
+    const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key }
+    return this.ask('/v1/decide', { method: 'POST', headers, body: JSON.stringify(body) })
+  }
+
   async ask(path, options) {
     const res = await fetch(this.url + path, options)
     if (!res.ok) throw new Error(`${path}: ${res.status} ${await res.text()}`)

@@ -48,6 +48,8 @@ function bars(list, x, y, wide, base) {
   return d
 }
 
+const stacked = layers => layers[0].values.map((_, i) => layers.reduce((sum, l) => sum + l.values[i], 0))
+
 /** The size of an element, as it is laid out: [ref, [width, height]]. */
 export function useSize() {
   const ref = useRef(null), [size, measure] = useReducer((was, now) => was[0] === now[0] && was[1] === now[1] ? was : now, [0, 0])
@@ -66,8 +68,10 @@ export const useHatch = () => useRef('hatch-' + patterns++).current
 /**
  * values, before: lists by window of the line, null where there is nothing to tell; write(v): how a value is told; axis(v, top): how the axis tells it; range: names what is
  * shown, since an axis shrinks only for something new; marks: [{at, word}]; zoom(from, to): selects, without arguments goes back.
+ * layers: the parts of each value, [{word, class, values}], stacked from the bottom in the colours of their classes.
+ * @param {any} props
  */
-export function TimeBars({ line, values, before, write, axis, label, range, marks = [], zoom }) {
+export function TimeBars({ line, values, layers = [], before, write, axis, label, range, marks = [], zoom }) {
   const scale = useRef({ top: 0, range: '' }).current, hatch = useHatch(), [root, [width, height]] = useSize(), anchor = useRef(null)
   if (scale.range !== range) Object.assign(scale, { range, top: 0 })
   const top = scale.top = Math.max(scale.top, nice(Math.max(0, ...values, ...(before ?? []))))
@@ -107,12 +111,16 @@ export function TimeBars({ line, values, before, write, axis, label, range, mark
     ${width > 0 && html`<svg viewBox=${`0 0 ${width} ${height}`} aria-hidden="true"><${Hatch} id=${hatch} />
       ${ticks.map(([v, text]) => html`<path class="grid-l" d=${`M${g.left} ${y(v)}H${width - RIGHT}`} /><text x=${g.left - 6} y=${y(v) + 4} text-anchor="end">${text}</text>`)}
       ${times({ ...line, end }, g.across).map(([t, text]) => html`<text x=${xOf(t)} y=${height - 6} text-anchor=${xOf(t) < g.left + 20 ? 'start' : xOf(t) > width - 24 ? 'end' : 'middle'}>${text}</text>`)}
-      <path class="lg-bar" d=${bars(values.map((v, i) => i < line.closed ? v : null), x, y, wide, g.base)} />
+      ${!layers.length && html`<path class="lg-bar"
+        d=${bars(values.map((v, i) => i < line.closed ? v : null), x, y, wide, g.base)} />`}
       <path class="open-b" fill=${`url(#${hatch})`} d=${bars(values.map((v, i) => i < line.closed ? null : v), x, y, wide, g.base)} />
+      ${layers.map((l, n) => html`<path class=${l.class} fill="currentColor"
+        d=${bars(stacked(layers.slice(0, n + 1)), x, y, wide, g.base)} />`).reverse()}
       ${past && html`<path class="lg-halo" d=${past} /><path class="lg-dash" fill="none" d=${past} />`}
       ${shown.map(k => html`<${Mark} x=${xOf(k.at)} g=${g} />`)}
       ${markLabels(shown.map(k => ({ x: xOf(k.at), word: k.word })), width - RIGHT, CHAR).map(l => html`<text class="t" x=${l.left} y="13">${l.word}</text>`)}</svg>`}
-    <${Cross} g=${g} wide=${wide} values=${values} before=${before} write=${write} marks=${shown} /></div>
+    <${Cross} g=${g} wide=${wide} values=${values} layers=${layers}
+      before=${before} write=${write} marks=${shown} /></div>
     <${Said} of=${root} line=${line} values=${values} before=${before} write=${write} />`
 }
 
@@ -124,7 +132,7 @@ const beforeWord = line => line.beforeWord ?? 'Previous period'
 const indexOf = (t, line) => { const i = Math.floor((t - line.first) / line.step); return t != null && i >= 0 && i < line.count ? i : null }
 
 /** The cross and the selection that all charts share, over this one. */
-function Cross({ g, wide, values, before, write, marks }) {
+function Cross({ g, wide, values, layers, before, write, marks }) {
   const { line } = g, at = indexOf(cursor.value, line), s = brush.value
   const x = t => g.left + (t - line.first) / line.step * wide
   const band = s && { left: x(Math.max(line.first, Math.min(s.a, s.b))), width: (Math.abs(s.b - s.a) / line.step + 1) * wide }
@@ -134,7 +142,9 @@ function Cross({ g, wide, values, before, write, marks }) {
     ${at != null && html`<div class="cross-l" style=${{ left: mid + 'px', top: g.top + 'px', bottom: BOTTOM + 'px' }}></div>
     <div class="tip" style=${{ top: g.top + 'px', [right ? 'right' : 'left']: (right ? g.width - mid : mid) + 10 + 'px' }}>
       <div class="muted">${windowWord(t, line.step)}${at >= line.closed && ', open'}</div>
-      <table><tbody><tr><td>This window</td><td>${write(values[at])}</td></tr>${before && html`<tr><td>${beforeWord(line)}</td><td>${write(before[at])}</td></tr>`}
+      <table><tbody><tr><td>${line.word ?? 'This window'}</td><td>${write(values[at])}</td></tr>
+        ${layers.map(l => html`<tr><td>${l.word}</td><td>${write(l.values[at])}</td></tr>`)}
+        ${before && html`<tr><td>${beforeWord(line)}</td><td>${write(before[at])}</td></tr>`}
         ${marks.filter(k => k.at >= t && k.at < t + line.step).map(k => html`<tr><td colspan="2">${k.word}</td></tr>`)}</tbody></table></div>`}`
 }
 

@@ -27,9 +27,14 @@ function split(parts) {
 /** Minor units (a BigInt, a number or a decimal string) in major units. Exact up to 2^53 minor units, which drawing can live with. */
 export const major = (minor, exponent = 2) => Number(minor) / 10 ** exponent
 
+// The currencies without two decimals in ISO 4217. Intl has other numbers for some, such as HUF and IDR.
+const EXPONENTS = {
+  0: 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF',
+  3: 'BHD IQD JOD KWD LYD OMR TND',
+  4: 'CLF UYW',
+}
 /** Returns the decimal places of a currency that the server hasn't named yet. */
-export const exponentOf = currency =>
-  /^[A-Z]{3}$/.test(currency) ? fmt({ style: 'currency', currency }).resolvedOptions().maximumFractionDigits : 2
+export const exponentOf = currency => [0, 3, 4].find(n => EXPONENTS[n].split(' ').includes(currency)) ?? 2
 
 export function money(minor, currency, exponent = 2) {
   if (minor == null || !currency) return { text: '–', unit: '' }

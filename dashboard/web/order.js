@@ -5,6 +5,7 @@ import { Icon, Severity } from './icons.js'
 import { Asked, Dialog, EntityLink, Panel, Pill, State, copy } from './parts.js'
 import { query, useAsk } from './api.js'
 import { Attributes, attributeText } from './pages/order/attributes.js'
+import { AnswerEntry, AnswersAlone, Verdict, useAnswers } from './pages/order/checkout.js'
 import { paymentDetails, paymentWarnings, paysLater, termWords } from './pages/order/details.js'
 import { Orders } from './pages/orders/orders.js'
 import { ORDER_STATUS } from './ui/feed.js'
@@ -29,7 +30,8 @@ function Order() {
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
   const order = useAsk('/v1/orders/' + encodeURIComponent(id), { every: 5000 }), o = order.data
   const alerts = useAsk('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }), { every: 5000 })
-  const found = (alerts.data?.alerts ?? [])
+  const found = (alerts.data?.alerts ?? []), answers = useAnswers(id)
+  const onlyAsked = order.error?.status === 404 && answers.list.length > 0
   const [raw, showRaw] = useState(null)
   useEffect(() => { if (o) remember(id) }, [o?.order_id])
   return html`<main class="main" id="main" tabindex="-1">
@@ -38,10 +40,12 @@ function Order() {
       <button class="btn s hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')}>
           <${Icon} name="link" size="12" />Copy link</button><button class="btn s" onClick=${() => showRaw(o)} disabled=${!o}>
           <${Icon} name="code" size="12" />View JSON</button></div>
-    <${Asked} of=${order} missing="Order not found" height=${400}>${o && html`
+    <${Asked} of=${onlyAsked ? { data: true } : order} missing="Order not found" height=${400}>
+      ${onlyAsked && html`<${AnswersAlone} ...${answers} />`}${o && html`
       <${Facts} o=${o} />
-      <div class="grid"><${Timeline} o=${o} alerts=${found} by=${by} at=${at} onRaw=${showRaw} />
-        <div class="c4 col gap"><${Findings} o=${o} of=${alerts} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
+      <div class="grid"><${Timeline} o=${o} alerts=${found} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
+        <div class="c4 col gap"><${Verdict} id=${id} />
+          <${Findings} o=${o} of=${alerts} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
     ${raw && html`<${Dialog} title=${raw.topic ? `${eventWord(raw.type)} · ${raw.topic}/${raw.partition}@${raw.offset}` : 'Order ' + id} wide onClose=${() => showRaw(null)}>
         <div class="row raw-head"><span class="sm muted">as returned by the query API</span><span class="sp"></span>
         <button class="btn s" onClick=${async () => tell(await copy(JSON.stringify(raw, null, 2)) ? 'Copied' : 'Couldn’t copy to the clipboard')}>
@@ -82,18 +86,20 @@ function told(e, o) {
 }
 const HOLLOW = /failed|cancelled|returned|refunded|disputed|attempted|voided|warning/
 
-function Timeline({ o, alerts, by, at, onRaw }) {
+function Timeline({ o, alerts, answers, by, at, onRaw }) {
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
   for (const a of alerts) rows.push({ lane: 3, t: Date.parse(a.started), a, late: 0 })
+  for (const answer of answers.list) rows.push({ lane: 3, t: Date.parse(answer.at), answer, late: 0 })
   const { late: tells, replayed } = lateness(o.timeline)
   tells.forEach((late, i) => { rows[i].tells = late && !o.timeline[i].imported })
   rows.sort((x, y) => x.t - y.t || x.lane - y.lane)
   const promised = o.facts?.promised_at
   if (promised && !o.state.delivered_at && !o.state.cancelled_at) rows.push({ lane: 2, t: Date.parse(promised), todo: true, late: 0 })
   const first = [0, 1, 2, 3].map(l => rows.findIndex(r => r.lane === l)), last = [0, 1, 2, 3].map(l => rows.findLastIndex(r => r.lane === l)), late = rows.filter(r => r.tells).length
-  const lane = (i, r) => LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && first[l] < last[l] && i >= first[l] && i <= last[l] ? ' v' + (i === first[l] ? ' s' : i === last[l] ? ' e' : '') : '') + (r?.lane === l ? ' n' + (l === 3 ? ' tri' : l === 2 ? ' sq' : '') + (r.todo || r.e && (!r.e.counted || HOLLOW.test(r.e.type)) ? ' hol' : '') : '')} style=${{ '--lc': `var(${c})` }}></i>`)
+  const lane = (i, r) => LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && first[l] < last[l] && i >= first[l] && i <= last[l] ? ' v' + (i === first[l] ? ' s' : i === last[l] ? ' e' : '') : '') + (r?.lane === l ? ' n' + (l === 3 ? ' tri' : l === 2 ? ' sq' : '') + (r.todo || r.answer || r.e && (!r.e.counted || HOLLOW.test(r.e.type)) ? ' hol' : '') : '')} style=${{ '--lc': `var(${c})` }}></i>`)
   const said = [
     plural(o.timeline.length, 'event'), o.state.duplicates && plural(o.state.duplicates, 'duplicate') + ' ignored',
+    answers.more && `the newest ${answers.list.length} answers`,
     late && `${late} late`, replayed && `replayed ${f.durationText(replayed / 1000)} later`,
   ].filter(Boolean).join(', ')
   const box = useRef(null)
@@ -115,6 +121,7 @@ function Timeline({ o, alerts, by, at, onRaw }) {
         <div class="ct">${r.a ? html`<div class="row"><a class="ty ell link" href=${to('fraud', r.a.id)}>Alert: ${r.a.title}</a>
             <${Pill} of=${STATUS[r.a.status]} />${r.a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}</div><div class="row">
             <${Severity} of=${r.a.severity} /><span class="ell">score ${r.a.score}, ${plural(r.a.hits, 'hit')}</span></div>`
+        : r.answer ? html`<${AnswerEntry} of=${r.answer} />`
         : r.todo ? html`<div class="row"><span class="ty">Delivery</span></div><div class="row">
             <span class="ell">promised ${r.t > present() ? 'in ' + f.durationText((r.t - present()) / 1000) : f.durationText((present() - r.t) / 1000) + ' ago'}</span></div>`
         : html`<div class="row"><span class="ty ell">${eventWord(r.e.type)}</span>${r.tells && html`<${Pill} of=${['warn', 'Late ' + f.durationText(r.late / 1000), 'clock']} />`}${r.e.time_assumed && html`<${Pill} of=${['', 'Time assumed']} />`}${r.e.undone && html`<${Pill} of=${['', r.e.stated ? 'Already counted' : 'Undone', 'undo']} />`}${!r.e.counted && html`<${Pill} of=${['', 'Waiting for order', 'clock']} />`}<span class="sp"></span>
@@ -129,7 +136,7 @@ function Timeline({ o, alerts, by, at, onRaw }) {
 }
 
 function Delay({ r, arrival }) {
-  if (!r.e) return html`<span>${r.todo ? 'promised' : 'opened'}</span>`
+  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : 'opened'}</span>`
   if (!r.e.arrived_at) return html`<span>–</span>`
   if (arrival) return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
   const s = Math.max(0, r.late) / 1000

@@ -25,6 +25,10 @@ export const PAGES = {
   },
   '/fraud': { title: 'Fraud', icon: 'shield', key: 'f', phone: true, load: () => import('./fraud.js').then(m => m.Fraud) },
   '/orders': { title: 'Orders', icon: 'box', key: 'd', phone: true, load: () => import('./order.js').then(m => m.Page) },
+  '/decisions': {
+    title: 'Decisions', icon: 'gate', key: 'k',
+    load: () => import('./pages/decisions/decisions.js').then(m => m.Decisions),
+  },
   '/customers': { title: 'Customers', under: 'orders', load: entity },
   '/entities': { title: 'Entities', under: 'orders', load: entity },
   '/rules': { title: 'Rules', icon: 'rule', key: 'r', divider: true, load: () => import('./rules.js').then(m => m.Rules) },

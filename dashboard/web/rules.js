@@ -6,6 +6,7 @@ import { Asked, Dialog, Panel, Pill, Spark, State } from './parts.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from './ui/definition.js'
 import { SearchField } from './ui/search.js'
 import { Backtest } from './backtest.js'
+import { ActionField, RuleAction } from './pages/rules/action.js'
 import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from './pages/rules/coverage.js'
 import { ask, query, useAsk } from './api.js'
 import { route, set, to } from './router.js'
@@ -39,7 +40,7 @@ function Hours({ counts, from }) {
 function List() {
   const rules = useAsk('/v1/rules', { every: 5000 }), q = route.value.params.get('q') ?? '', hours = useHours()
   const right = useCounts({ status: 'confirmed' }), wrong = useCounts({ status: 'false_positive' }), coverage = useCoverage()
-  const all = rules.data?.rules ?? [], shown = all.filter(r => (r.id + ' ' + r.title + ' ' + r.state + ' ' + r.typology).toLowerCase().includes(q.toLowerCase()))
+  const all = rules.data?.rules ?? [], shown = all.filter(r => (r.id + ' ' + r.title + ' ' + r.state + ' ' + r.typology + ' ' + r.action).toLowerCase().includes(q.toLowerCase()))
   const states = Object.keys(RULE_STATE).map(s => [all.filter(r => r.state === s).length, s]).filter(([n]) => n)
   return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>Rules</h1>
       <p>${states.map(([n, s]) => `${n} ${s}`).join(', ')}${rules.data?.revision ? `; revision ${rules.data.revision}` : ''}</p>
@@ -51,13 +52,14 @@ function List() {
         <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
     <${Warnings} of=${coverage} />
     <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
-        <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state or typology.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
+        <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
     : html`<div class="scroll"><table class="tbl rules"><thead><tr><th scope="col">Rule</th><th scope="col" class="hide-s">State</th><th scope="col" class="hide-s">Severity</th>
         <th scope="col" class="r hide-s">Alerts, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th><th scope="col" class="r hide-s">Precision</th>
         <th scope="col" class="r hide-s">Sees</th><th scope="col" class="r hide-s">Changed</th></tr></thead>
       <tbody>${shown.map(r => { const off = r.state === 'draft' || r.state === 'retired', n = (right?.[r.id] ?? 0) + (wrong?.[r.id] ?? 0), counts = hours?.of(r.id)
         return html`<tr key=${r.id}><td class="b name">
-            <a class="plain" href=${to('rules', r.id)}>${r.title || sentence(r.id)}</a> <span class="muted sm w4">v${r.version}</span><span class="only-s coverage-beside"><${Pill} of=${RULE_STATE[r.state]} />
+            <a class="plain" href=${to('rules', r.id)}>${r.title || sentence(r.id)}</a> <span class="muted sm w4">v${r.version}</span>
+            <${RuleAction} of=${r} /><span class="only-s coverage-beside"><${Pill} of=${RULE_STATE[r.state]} />
             <${Sees} of=${coverage} id=${r.id} onlyProblems /></span></td><td class="hide-s">
             <${Pill} of=${RULE_STATE[r.state]} /></td><td class="hide-s"><${Severity} of=${r.severity} /></td>
             <td class="r hide-s">${off ? '–' : counts && f.number(counts.at(-1))}</td><td class="r">${off ? '–' : counts && f.number(sum(counts))}</td>
@@ -99,7 +101,7 @@ function Rule({ id }) {
     <${Asked} of=${fresh ? { data: true } : d.answer} missing="Rule not found" height=${400}>
       <${Removed} d=${d} />
       ${r && html`<${Figures} id=${id} r=${r} />`}
-      <div class="grid"><${Text} d=${d} />
+      <div class="grid"><${Text} d=${d}><${ActionField} d=${d} /><//>
         <div class="c5 col gap">${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
             <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you apply it.</li>
             <li>With <code>state: shadow</code>, its alerts are recorded separately and aren’t published.</li>

@@ -65,6 +65,10 @@ type Rule struct {
 	Text      string     `json:"text" doc:"the definition as YAML, without its state"`
 	Author    string     `json:"author" doc:"author of the last change"`
 	ChangedAt *time.Time `json:"changed_at" doc:"null if the built-in or configured rule has never been changed"`
+
+	Action        string   `json:"action" doc:"block, challenge, review, approve or none; empty if only its score counts"`
+	BandActions   []string `json:"band_actions,omitempty" doc:"other actions, which its bands have at higher scores"`
+	BeforePayment bool     `json:"before_payment" doc:"it can match an order or a payment attempt at the checkout"`
 }
 
 // RuleRevision is what one revision did to a rule.

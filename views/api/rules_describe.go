@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/query"
@@ -29,10 +31,23 @@ func DescribeRules(book rulebook.Book, set *rule.Set, problem string) Rules {
 		if c := compiled(set, r.ID); c != nil {
 			info.Title, info.Severity, info.Score, info.Kind = c.Title, string(c.Severity), c.Score, c.Kind
 			info.Entity, info.Typology, info.Reason = c.Entity, c.Typology, c.Reason
+			info.Action, info.BandActions = actionsOf(c)
+			info.BeforePayment = c.BeforePayment()
 		}
 		out.Rules = append(out.Rules, info)
 	}
 	return out
+}
+
+// actionsOf returns a rule's action at its own score, and the other actions that it has at higher scores.
+func actionsOf(r *rule.Rule) (own string, others []string) {
+	own = string(r.ActionAt(r.Score))
+	for score := r.Score + 1; score <= 100; score++ {
+		if action := string(r.ActionAt(score)); action != own && !slices.Contains(others, action) {
+			others = append(others, action)
+		}
+	}
+	return own, others
 }
 
 // compiled returns the rule with the given id, or nil if the set is nil or doesn't contain it.

@@ -57,12 +57,24 @@ const RECORD = '{"type":"OrderPlaced","order_no":"A-100482","total_cents":41280,
 const recognized = (path, body, canned) => path.endsWith('/samples')
   ? [{ samples: [{ name: 'checkout', topic: 'checkout', text: RECORD }] }]
   : [canned.rest['/v1/connect/proposal']]
+const ZERO = { approve: 0, review: 0, challenge: 0, block: 0 }
+/** Rewrites answers and their counts as they would be in observing mode. */
+const observing = o => walk(o, (_, v) => v?.took_us != null ? { ...v, action: 'approve', would: v.action } : v?.actions ? {
+  ...v, actions: { ...ZERO, approve: v.total }, would: v.actions,
+  ...v.series && { series: observing(v.series), blocked_orders: 0, blocked: [], would_block: v.blocked },
+} : v)
+function differing(o, path) {
+  const later = { action: 'review', differs: true, missed: ['card_many_customers'] }
+  if (path === '/v1/assessments/summary') return { ...o, compared: 7, differing: 3, missed: 2, fallbacks: 1 }
+  return path === '/v1/assessments' ? { ...o, assessments: o.assessments.map(a => ({ ...a, later, fallback: 'stale' })) } : o
+}
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
   fraud: {
     keys: { then: page => page.key('?') }, filters: { then: page => page.key('/') }, selected: { then: page => page.key('x') },
     who: { author: '', then: page => page.key('a') }, undo: { server: { post: decided }, then: page => page.key('a') }, conflict: { server: { post: refused }, then: page => page.key('a') },
   },
+  decisions: { observing: { server: { body: observing } }, differing: { server: { body: differing } } },
   order: { raw: { then: click('View JSON') } },
   rule: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhen: cardz > 2\n') } },
   metric: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhere: cardz > 2\n') }, remove: { then: click('Remove') } },
@@ -78,7 +90,7 @@ const OPENED = {
 const SERVER = { body: same, row: same, meta: same, post: valid }
 
 /** Pages that differ from another in a form only: the states that are worth a story. */
-const FEW = { 'metric-new': ['live', 'error'], people: ['live'] }
+const FEW = { 'metric-new': ['live', 'error'], people: ['live'], decision: ['live', 'long'] }
 
 /** All stories: {name: 'page/state', path, server, then, chip, author}. */
 export function stories(pages) {

@@ -20,7 +20,7 @@ import { SearchField } from '../../ui/search.js'
 import { hasRole, session } from '../../ui/session.js'
 import { AddPanel } from './addpanel.js'
 import { BreakdownChoice, Controls, addressWith, zoom } from './controls.js'
-import { curl } from './curl.js'
+import { curl } from '../../ui/curl.js'
 
 export function Explore({ id }: { id?: string }) {
   const answer = useCatalogue()

@@ -33,6 +33,7 @@ const CAN: [string, string][] = [
   ['View charts, orders, customers and alerts', 'viewer'],
   ['Decide on alerts', 'analyst'],
   ['Check and backtest rules', 'analyst'],
+  ['Try a checkout’s request', 'analyst'],
   ['Read dead letters', 'analyst'],
   ['Change rules and metrics', 'admin'],
   ['Connect topics, replay dead letters', 'admin'],
@@ -136,6 +137,9 @@ function Roles() {
           </tr>
         ))}
       </Listing>
+      <p class="sm muted">
+        A token with the role Checkout can only ask for decisions and verdicts, and send events. It can’t sign in.
+      </p>
     </Panel>
   )
 }
@@ -330,6 +334,7 @@ function Create({ close, created }: { close: () => void; created: () => void }) 
             {ROLES.map(r => (
               <option value={r}>{titled(r)}</option>
             ))}
+            <option value="checkout">Checkout</option>
           </select>
         </label>
         <label>

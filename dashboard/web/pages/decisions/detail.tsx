@@ -1,0 +1,96 @@
+// One answer in full: its reasons, what weir knew, and what the stream found later.
+import { useAsk } from '../../api.js'
+import { age, moment, number, zoneWord } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Asked, Dialog, EntityLink } from '../../parts.js'
+import { go, to } from '../../router.js'
+import { entityOf, kindWord } from '../../say.js'
+import {
+  Answer,
+  Reasons,
+  amountText,
+  fallbackText,
+  millis,
+  type Assessment,
+  type Recorded,
+} from '../../ui/assessment.js'
+import { difference, hasOrder } from './latest.js'
+
+/** Shows an answer with its reasons. */
+export const Explained = ({ of }: { of: Assessment }) => (
+  <div>
+    <div class="row">
+      <Answer of={of} />
+      <b class="b">Score {of.score}</b>
+      <span class="sp" />
+      <span class="sm muted">{millis(of.took_us)}</span>
+    </div>
+    {of.fallback && <p class="warn decisions-note">{fallbackText(of.fallback)}</p>}
+    {of.reasons.length ? <Reasons of={of.reasons} /> : <p class="muted decisions-note">No rule or list matched.</p>}
+    {!!of.shadow?.length && (
+      <>
+        <h3 class="decisions-note">Shadow rules, which had no effect</h3>
+        <Reasons of={of.shadow} />
+      </>
+    )}
+  </div>
+)
+
+function hindsight({ later }: Recorded) {
+  if (!later) return 'Not compared. That needs the order’s events, which a blocked attempt may never send.'
+  const result = later.differs ? `the answer would have been ${later.action}` : 'the answer was the same'
+  return `Once the events had arrived, ${result}. ${difference(later)}`
+}
+
+function Facts({ of }: { of: Recorded }) {
+  const { asked, known } = of
+  const entities = (asked.entities ?? []).filter(e => !e.startsWith('order:'))
+  const order = hasOrder(of) && (
+    <a class="link" href={to('orders', of.order_id)}>
+      {of.order_id}
+    </a>
+  )
+  const rows = [
+    ['Time', `${moment(Date.parse(of.at))} ${zoneWord()}`],
+    ['Order', order],
+    ['Payment', of.payment_id],
+    ['Amount', asked.amount && amountText(asked)],
+    ...entities.map(e => [kindWord(entityOf(e).kind), <EntityLink of={e} full />]),
+    ['Asked by', asked.by],
+    ['Revision of the rules', String(known.rules_revision)],
+    ['Data behind the stream', age(known.stale_ms / 1000)],
+    ['Requests counted before their events', number(known.recent_requests)],
+    ['Id', of.id],
+  ]
+  return (
+    <dl class="dl decisions-facts">
+      {rows.map(
+        ([name, value]) =>
+          value && (
+            <>
+              <dt>{name}</dt>
+              <dd>{value}</dd>
+            </>
+          ),
+      )}
+    </dl>
+  )
+}
+
+export function Detail({ id }: { id: string }) {
+  const answer = useAsk('/v1/assessments/' + encodeURIComponent(id), { every: 5000 })
+  const found: Recorded | null = answer.data
+  return (
+    <Dialog title="Answer" wide onClose={() => go('/decisions' + location.search)}>
+      <Asked of={answer} missing="Answer not found">
+        {found && (
+          <div class="col form">
+            <Explained of={found} />
+            <p class={found.later?.differs ? 'warn' : 'sm muted'}>{hindsight(found)}</p>
+            <Facts of={found} />
+          </div>
+        )}
+      </Asked>
+    </Dialog>
+  )
+}

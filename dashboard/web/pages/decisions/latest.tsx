@@ -1,0 +1,178 @@
+// Lists of answers: the newest, and those that the stream disagreed with.
+import type { ComponentChildren } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import { query, useAsk } from '../../api.js'
+import { hms, newDay, number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Asked, Panel, State } from '../../parts.js'
+import { route, set, to } from '../../router.js'
+import { sentence, short } from '../../say.js'
+import { Answer, amountText, millis, why, type Recorded } from '../../ui/assessment.js'
+import { share, type Summary } from './summary.js'
+
+const PAGE_SIZE = 15
+const FILTERS: Record<string, [title: string, params: object]> = {
+  '': ['All', {}],
+  stopped: ['Not approved', { action: 'review,challenge,block' }],
+  fallback: ['Fallbacks', { fallback: true }],
+  differs: ['Differed', { differs: true }],
+}
+
+/** Links to an answer's details, which open above the page as it is. */
+const DetailLink = ({ of, children }: { of: Recorded; children: ComponentChildren }) => (
+  <a class="link" href={to('decisions', of.id) + location.search} data-stay>
+    {children}
+  </a>
+)
+
+/** Reports whether the checkout named its order. Otherwise, weir made up the id. */
+export const hasOrder = (a: Recorded) => a.order_id !== 'unplaced-' + a.id
+
+export function Latest() {
+  const { params } = route.value
+  const show = Object.hasOwn(FILTERS, params.get('show') ?? '') ? (params.get('show') ?? '') : ''
+  const cursor = params.get('cursor')
+  const path = '/v1/assessments?' + query({ ...FILTERS[show][1], limit: PAGE_SIZE, cursor })
+  const answer = useAsk(path, { every: cursor ? 10_000 : 1000 })
+
+  // A busy checkout replaces every row each second, so the list holds still while somebody aims at one.
+  const [isPointed, point] = useState(false)
+  const box = useRef<HTMLDivElement>(null)
+  const shown = useRef({ path, data: answer.data })
+  const isHeld = (isPointed || !!box.current?.querySelector(':focus-visible')) && shown.current.path === path
+  if (!isHeld || !shown.current.data?.assessments.length) shown.current = { path, data: answer.data }
+  const list: Recorded[] = shown.current.data?.assessments ?? []
+  const next: string = shown.current.data?.next ?? ''
+
+  const filters = (
+    <div class="seg s" role="group" aria-label="Show">
+      {Object.entries(FILTERS).map(([value, [title]]) => (
+        <button aria-pressed={value === show} onClick={() => set({ show: value, cursor: '' }, false)}>
+          {title}
+        </button>
+      ))}
+    </div>
+  )
+  const paging = (
+    <>
+      <span class="sp" />
+      <button class="btn s" disabled={!cursor} onClick={() => set({ cursor: '' }, false)}>
+        Newest
+      </button>
+      <button class="btn s" disabled={!next} onClick={() => set({ cursor: next }, false)}>
+        Older
+      </button>
+    </>
+  )
+  return (
+    <Panel
+      id="p-latest"
+      title="Latest"
+      what={isHeld && !cursor ? 'paused while you read' : ''}
+      span={8}
+      controls={filters}
+      footer={(cursor || next) && paging}
+    >
+      <div
+        class="scroll"
+        ref={box}
+        onPointerEnter={e => point(e.pointerType === 'mouse')}
+        onPointerLeave={() => point(false)}
+      >
+        <Asked of={answer}>{list.length ? <Rows list={list} /> : <State icon="inbox" title="No such answers" />}</Asked>
+      </div>
+    </Panel>
+  )
+}
+
+const Rows = ({ list }: { list: Recorded[] }) => (
+  <table class="tbl flush">
+    <thead>
+      <tr>
+        <th scope="col">Time</th>
+        <th scope="col" class="hide-s">
+          Order
+        </th>
+        <th scope="col" class="r">
+          Amount
+        </th>
+        <th scope="col">Answer</th>
+        <th scope="col" class="hide-s">
+          Why
+        </th>
+        <th scope="col" class="r hide-s">
+          Took
+        </th>
+      </tr>
+    </thead>
+    <tbody>
+      {list.map(a => (
+        <tr key={a.id}>
+          <td>
+            <DetailLink of={a}>{`${newDay(Date.parse(a.at), Date.now())} ${hms(Date.parse(a.at))}`}</DetailLink>
+          </td>
+          <td class="hide-s">
+            {hasOrder(a) ? (
+              <a class="plain" href={to('orders', a.order_id)} title={a.order_id}>
+                {short(a.order_id)}
+              </a>
+            ) : (
+              <span class="muted">no id</span>
+            )}
+          </td>
+          <td class="r b">{amountText(a.asked)}</td>
+          <td>
+            <Answer of={a} />
+          </td>
+          <td
+            class={'decisions-why ell hide-s' + (a.fallback ? ' warn' : a.reasons.length ? '' : ' muted')}
+            title={why(a)}
+          >
+            {why(a)}
+          </td>
+          <td class="r muted hide-s">{millis(a.took_us)}</td>
+        </tr>
+      ))}
+    </tbody>
+  </table>
+)
+
+/** Says which rules made the stream's action differ from the answer. */
+export function difference({ missed = [], extra = [] }: NonNullable<Recorded['later']>) {
+  const named = (what: string, rules: string[]) => rules.length && `${what}: ${rules.join(', ')}.`
+  return [named('Matched only later', missed), named('Matched only at the checkout', extra)].filter(Boolean).join(' ')
+}
+
+export function Differing({ of: { from, compared, differing, missed } }: { of: Summary }) {
+  const answer = useAsk('/v1/assessments?differs=true&limit=3', { every: 5000 })
+  const all: Recorded[] = answer.data?.assessments ?? []
+  const list = all.filter(a => a.later?.differs && Date.parse(a.at) >= Date.parse(from))
+  const footer = `${share(differing, compared)}: ${number(missed)} too lenient, ${number(differing - missed)} too strict`
+  return (
+    <Panel id="p-differing" title="Differed later" what="once the events arrived" footer={differing > 0 && footer}>
+      <Asked of={answer}>
+        {list.length > 0 ? (
+          <ul class="reasons">
+            {list.map(a => (
+              <li key={a.id}>
+                <div class="row wrap">
+                  <Answer of={a} />
+                  <DetailLink of={a}>{short(a.order_id)}</DetailLink>
+                  <span class="sp" />
+                  {amountText(a.asked)}
+                </div>
+                <p class="sm muted">
+                  {sentence(a.later!.action)} in hindsight. {difference(a.later!)}
+                </p>
+              </li>
+            ))}
+          </ul>
+        ) : (
+          <State icon={compared ? 'check' : 'clock'} title={compared ? 'No differences' : 'Nothing compared yet'}>
+            When an order’s events arrive, weir judges them again and compares the result with its answer.
+          </State>
+        )}
+      </Asked>
+    </Panel>
+  )
+}

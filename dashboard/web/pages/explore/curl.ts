@@ -1,8 +1,0 @@
-// Writes requests as shell commands. Pure.
-
-/** Quotes a text for a POSIX shell. */
-const quote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`
-
-/** Returns a curl command for a URL. If the server requires sign-in, it takes the token from a variable. */
-export const curl = (url: string, needsToken: boolean) =>
-  `curl -sS --globoff ${needsToken ? '-H "Authorization: Bearer $WEIR_TOKEN" ' : ''}${quote(url)}`

@@ -1,0 +1,127 @@
+// weir's answers to a checkout, and the reasons behind an answer or a verdict.
+import { query } from '../api.js'
+import { exact, exponentOf, number } from '../format.js'
+import { h } from '../html.js'
+import { EntityLink, Pill } from '../parts.js'
+import { to } from '../router.js'
+import { amountOf, sentence, value } from '../say.js'
+
+export type Action = 'approve' | 'review' | 'challenge' | 'block'
+
+export interface Reason {
+  source: string
+  rule?: string
+  list?: string
+  title: string
+  text: string
+  action?: Action
+  score: number
+  entity?: string
+  alert?: string
+  observed?: { condition: string; observed: string; threshold?: string }[]
+}
+
+/** The response of POST /v1/decide. */
+export interface Assessment {
+  id: string
+  order_id: string
+  payment_id?: string
+  at: string
+  action: Action
+  /** Set only in observing mode, where `action` is always approve. */
+  would?: Action
+  score: number
+  reasons: Reason[]
+  shadow?: Reason[]
+  fallback?: string
+  known: { rules_revision: number; stale_ms: number; recent_requests: number }
+  took_us: number
+}
+
+/** An answer as it was recorded. */
+export interface Recorded extends Assessment {
+  asked: { by?: string; amount?: string; currency?: string; entities?: string[] }
+  later?: { action: Action; differs: boolean; missed?: string[]; extra?: string[] }
+}
+
+/** Each action's colour, word and icon, from weakest to strongest. */
+export const ANSWERS: Record<Action, string[]> = {
+  approve: ['good', 'Approved', 'check'],
+  review: ['warn', 'Review', 'eye'],
+  challenge: ['info', 'Challenged', 'key'],
+  block: ['bad', 'Blocked', 'x'],
+}
+
+const FALLBACKS: Record<string, string> = {
+  timeout: 'the checks took too long',
+  stale: 'its data was out of date',
+  unavailable: 'some of its data was unavailable',
+  overloaded: 'it was overloaded',
+}
+
+const SOURCES: Record<string, string> = {
+  order: 'an earlier event of this order',
+  entity: 'an active alert',
+  later: 'a later order',
+  analyst: 'an analyst’s decision',
+}
+
+export const fallbackText = (cause: string) => `weir couldn’t check everything, because ${FALLBACKS[cause] ?? cause}.`
+
+/** Formats microseconds as milliseconds. */
+export const millis = (us: number) => number(us / 1000, us < 1000 ? 2 : us < 10_000 ? 1 : 0) + ' ms'
+
+/** Formats an amount in minor units. Returns a dash if there is none. */
+export const amountText = ({ amount, currency }: { amount?: string; currency?: string }) =>
+  amount && currency ? exact({ amount, currency, exponent: exponentOf(currency) }) : '–'
+
+/** Summarizes an answer's reasons in one line. */
+export function why({ reasons, fallback }: Assessment) {
+  const titles = [...new Set(reasons.map(r => r.title))].join('; ')
+  return fallback ? `Fallback (${fallback})${titles && ': ' + titles}` : titles || 'No rule matched'
+}
+
+/** Shows an action. What weir only would have done never looks like something that it did. */
+export function Answer({ of: { action, would } }: { of: { action: Action; would?: Action } }) {
+  return <Pill of={would && would !== action ? ['', 'Would ' + would, ANSWERS[would][2]] : ANSWERS[action]} />
+}
+
+/** Reports whether a value was compared with a limit. The others only say to whom the rule applies. */
+const isLimit = (v: { threshold?: string }) => amountOf(v.threshold) != null
+
+/** Lists reasons, with links to their rules, lists and alerts. */
+export function Reasons({ of }: { of: Reason[] }) {
+  return (
+    <ul class="reasons">
+      {of.map(r => (
+        <li>
+          <div class="row wrap">
+            <a class="link" href={r.rule ? to('rules', r.rule) : '/lists?' + query({ list: r.list })}>
+              {r.title}
+            </a>
+            <span class="sp" />
+            <span class="sm muted">
+              {sentence([r.action, r.score > 0 && `score ${r.score}`].filter(Boolean).join(', '))}
+            </span>
+          </div>
+          {r.text !== r.title && <p class="sm">{r.text}</p>}
+          {r.observed?.filter(isLimit).map(v => (
+            <p class="sm muted">
+              <code>{v.condition}</code>: <b class="b">{value(v.observed)}</b>
+              {`, limit ${value(v.threshold)}`}
+            </p>
+          ))}
+          <p class="row wrap sm muted">
+            {SOURCES[r.source] && <span>From {SOURCES[r.source]}</span>}
+            {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full />}
+            {r.alert && (
+              <a class="link" href={to('fraud', r.alert)}>
+                View alert
+              </a>
+            )}
+          </p>
+        </li>
+      ))}
+    </ul>
+  )
+}
