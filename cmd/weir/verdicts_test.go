@@ -12,6 +12,11 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/client"
+	"weir/topology/compacted"
 )
 
 func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {
@@ -71,13 +76,24 @@ func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {
 	replayed(t, config, broker, order("earlier", "BIG", time.Now().Add(-time.Hour)), order("big", "BIG", time.Now()),
 		order("plain", "", time.Now()))
 	expect(first, "test order:weir-test", "held order:big")
-	send(first, "/v1/lists/block/entries", `{"kind":"customer","values":["of-plain"]}`)
+	send(first, "/v1/lists/block/entries", `{"kind":"customer","values":["of-plain"],"author":"ana"}`)
 	expect(first, "held order:plain")
 
 	first.kill()
 	replayed(t, config, broker, order("meanwhile", "BIG", time.Now()))
 	second := startServe(t, config)
 	expect(second, "held order:meanwhile")
+	// Erasure takes the customer off the block list, but mustn't release the order.
+	if r := weir(t, invocation{args: []string{"forget", "customer", "of-plain", "--author", "ana",
+		"--config", file}}); r.code != 0 {
+		t.Fatal(r.err)
+	}
+	isDeleted := false
+	holds := compacted.Follower{Kafka: client.Config{Brokers: []string{broker}}, Topic: "shop-weir-holds",
+		Take: func(r *kgo.Record) { isDeleted = isDeleted || string(r.Key) == "order/webhook/plain" && r.Value == nil }}
+	second.wait("the erased customer's hold is deleted", func() bool {
+		return holds.Load(t.Context()) == nil && isDeleted
+	})
 	var v struct{ Reasons []struct{ Alert string } }
 	second.must("/v1/orders/big/verdict", &v)
 	send(second, "/v1/alerts/"+v.Reasons[0].Alert+"/decisions", `{"action":"false_positive","author":"ana"}`)

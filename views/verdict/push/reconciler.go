@@ -168,6 +168,9 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 			}
 		}
 	}
+	if c.Sweep {
+		r.sweptAt = time.Time{}
+	}
 	if len(r.sweep) == 0 && r.now().Sub(r.sweptAt) >= sweepEvery {
 		r.sweep, r.sweptAt = slices.Collect(maps.Keys(r.open)), r.now()
 	}

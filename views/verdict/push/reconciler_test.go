@@ -283,6 +283,8 @@ func TestSweepsFindChangesThatTouchNoRow(t *testing.T) {
 	w.expect(time.Second, "")
 	w.verdicts["a"] = block
 	w.expect(sweepEvery+time.Second, "a block 1")
+	w.verdicts["a"], w.changes.Sweep = approve, true
+	w.expect(2*time.Second, "a approve 2")
 }
 
 func TestLagDelaysReleasesAndABacklogDelaysHolds(t *testing.T) {

@@ -35,7 +35,8 @@ type Source interface {
 // Changes lists the orders whose rows have changed, and the entities whose alerts or list entries have.
 type Changes struct {
 	Orders, Entities []string
-	All              bool // too many to list
+	All              bool // too many orders to list
+	Sweep            bool // the entities may affect orders that Affected doesn't return
 }
 
 // Config holds the settings and dependencies of a Service.

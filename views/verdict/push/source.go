@@ -43,10 +43,10 @@ func (t *tables) Watch() (take func() Changes, stop func()) {
 	alerts, stopAlerts := t.views.Alerts.Feed()
 	take = func() (c Changes) {
 		c.Orders, c.All = orders.Take()
-		for _, feed := range []*views.Feed{alerts, &t.listed} {
-			entities, _ := feed.Take() // if there are too many, the next sweep finds their orders
-			c.Entities = append(c.Entities, entities...)
-		}
+		alerted, manyAlerted := alerts.Take()
+		listed, manyListed := t.listed.Take()
+		// An entity's row has only the orders that some feature needs, but a list entry affects them all.
+		c.Entities, c.Sweep = append(alerted, listed...), manyAlerted || manyListed || len(listed) > 0
 		return c
 	}
 	return take, func() {
