@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -21,6 +22,7 @@ import (
 	"weir/topology/products"
 	"weir/topology/tracing"
 	"weir/views/audit"
+	answers "weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/lists"
 	"weir/views/status"
@@ -52,6 +54,8 @@ type app struct {
 	tracer      *tracing.Tracer  // nil: no traces
 
 	newAliases bool // group aliases has never run
+
+	checkout atomic.Pointer[answers.Service] // for the demo shop; nil until the view server has started
 }
 
 // command adds the flags of c's settings to it, and makes it load the configuration before it calls run.

@@ -12,6 +12,8 @@ import (
 
 	"weir/configs"
 	"weir/topology"
+	"weir/topology/assessment"
+	answers "weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
 )
@@ -91,11 +93,24 @@ func (a *app) runDemo(ctx context.Context) error {
 		return err
 	}
 	out := demo.Output{Event: sink.send, Flush: sink.flush, Metrics: a.metrics.Current().Load(),
-		Zone: a.OrderSettings().Zone}
+		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked}
 	disconnect, err := out.ConnectRows(ctx, a.Kafka, a.Names())
 	if err != nil {
 		return firstOf(err, sink.close())
 	}
 	defer disconnect()
 	return firstOf(a.demo.Run(ctx, out), sink.close())
+}
+
+// isBlocked asks about one of the demo shop's payments. Without an answer, the shop takes the payment.
+func (a *app) isBlocked(ctx context.Context, key string, body []byte) bool {
+	service := a.checkout.Load()
+	if service == nil {
+		return false
+	}
+	answer, err := service.Ask(ctx, answers.Request{Body: body, By: "demo-shop", Key: key})
+	if err != nil && ctx.Err() == nil {
+		a.log.Warn("demo checkout got no answer; taking the payment", "error", err)
+	}
+	return err == nil && answer.Action == assessment.Block
 }

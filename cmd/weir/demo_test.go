@@ -75,6 +75,7 @@ func TestUpGeneratesHistoryOnlyOnFirstStart(t *testing.T) {
 			return status == http.StatusOK && len(found.Alerts) > 0
 		})
 	}
+	first.awaitAnswer("", "/v1/assessments", `"by":"demo-shop"`)
 	if first.get("/v1/alerts", &found); len(found.Alerts) > 12 {
 		t.Errorf("%d alerts for two attacks, a takeover and a ring", len(found.Alerts))
 	}

@@ -159,6 +159,7 @@ func runServer(ctx context.Context, a *app, ln *net.TCPListener) error {
 	if err != nil {
 		return firstOf(err, ln.Close())
 	}
+	a.checkout.Store(s.Checkout)
 	proxies, err := a.Serve.Proxies()
 	if err != nil {
 		return firstOf(err, ln.Close())

@@ -42,6 +42,10 @@ type state struct {
 	// Rows is the latest period whose orders are sent as metric rows. It is nil in a legacy shop.
 	Rows   *period    `json:"rows,omitempty"`
 	Staged []Scenario `json:"staged,omitempty"`
+	// FirstAttack is the start of a new shop's live attack, until that has begun.
+	FirstAttack time.Time `json:"first_attack,omitzero"`
+	// Blocked has the times from which payments and orders have no more events, by their ids.
+	Blocked map[string]event.UnixMilli `json:"blocked,omitempty"`
 }
 
 type period struct {
@@ -91,6 +95,8 @@ func Create(dir string, now time.Time) (*Shop, error) {
 		Staged: []Scenario{newScenario(Attack, now.Add(-150*time.Minute)), newScenario(Ring, now.Add(-80*time.Minute)),
 			newScenario(takeover, now.Add(-110*time.Minute)), newScenario(Attack, now.Add(20*time.Second))},
 	}}
+	s.state.FirstAttack = s.state.Staged[len(s.state.Staged)-1].From
+	s.state.Staged[0].Until = s.state.Staged[0].From.Add(quickOrders * fraudPace * time.Second) // nothing stopped it
 	return s, s.update(func(*state) {})
 }
 
@@ -163,6 +169,12 @@ func (s *Shop) update(change func(*state)) error {
 	next.Staged = slices.DeleteFunc(slices.Clone(next.Staged), func(old Scenario) bool {
 		return old.Until.Add(lifetime).Before(next.Sent.Time()) // all its events are sent
 	})
+	next.Blocked = map[string]event.UnixMilli{}
+	for id, at := range s.state.Blocked {
+		if at.Add(lifetime) >= next.Sent {
+			next.Blocked[id] = at
+		}
+	}
 	change(&next)
 	if err := statefile.WriteJSON(s.file, next); err != nil {
 		return err

@@ -152,6 +152,8 @@ type broker struct {
 	rows   totals
 	events map[string]event.Event // by id
 	resent int
+
+	isBlocked func(context.Context, string, []byte) bool
 }
 
 var errCrashed = errors.New("crashed")
@@ -168,6 +170,7 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	defer stop()
 	parser := event.Canonical()
 	out := Output{Metrics: compileMetrics(t), Row: b.rows.addEncoded, Flush: func() error { return nil },
+		IsBlocked: b.isBlocked,
 		Event: func(_, _ string, value []byte) error {
 			if crashAfter--; crashAfter == -1 {
 				return errCrashed

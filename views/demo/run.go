@@ -16,6 +16,8 @@ type Output struct {
 	Event func(stream, key string, value []byte) error
 	Row   func(key string, value []byte) error // a delta for the metrics group
 	Flush func() error                         // returns when everything sent is stored
+	// IsBlocked, if set, asks weir before a payment. It gets an idempotency key and a body for POST /v1/decide.
+	IsBlocked func(ctx context.Context, key string, body []byte) bool
 
 	Metrics *metric.Set
 	Zone    *time.Location // the shop's; nil means UTC
@@ -127,7 +129,7 @@ func (out *Output) storeRows(ctx context.Context, until time.Time) error {
 func (s *Shop) sendEvents(ctx context.Context, out Output, c clock) error {
 	st, began := s.snapshot(), c.now()
 	first, previous := st.Sent.Time().Unix(), began
-	due := map[int64][]event.Event{}
+	due := map[int64][]planned{}
 	pos := position{shop: s, out: out, sent: st.Sent, savedAt: began}
 	var value []byte
 	second := first - int64(lifetime/time.Second) // orders from before the restart are still open
@@ -142,15 +144,15 @@ func (s *Shop) sendEvents(ctx context.Context, out Output, c clock) error {
 			break
 		}
 		previous = now
+		if err := s.postponeFirstAttack(second, now); err != nil {
+			return err
+		}
 		if !isRows {
 			events := eventsOf(second, s.snapshot().Staged)
 			if template, ok := arrival(second); ok && st.Accounts {
 				events = append(events, accountEvents(template, second)...)
 			}
-			for _, e := range events {
-				at := e.At.Time().Unix()
-				due[at] = append(due[at], e)
-			}
+			plan(due, events)
 		}
 		events := due[second]
 		delete(due, second)
@@ -161,9 +163,14 @@ func (s *Shop) sendEvents(ctx context.Context, out Output, c clock) error {
 		if err := pos.advance(event.UnixMilli(second*1000), now, second == st.Rows.To.Unix()); err != nil {
 			return err
 		}
-		slices.SortStableFunc(events, func(a, b event.Event) int { return cmp.Compare(a.At, b.At) })
+		slices.SortStableFunc(events, func(a, b planned) int { return cmp.Compare(a.At, b.At) })
 		for i := range events {
-			value = event.AppendJSON(value[:0], &events[i])
+			if happens, err := s.happens(ctx, out, &events[i], now); err != nil {
+				return err
+			} else if !happens {
+				continue
+			}
+			value = event.AppendJSON(value[:0], &events[i].Event)
 			key := cmp.Or(events[i].OrderID, events[i].CustomerID)
 			if err := out.Event(events[i].Type.Stream(), key, value); err != nil {
 				return err

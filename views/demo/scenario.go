@@ -18,9 +18,16 @@ const (
 // fraudPace is the number of seconds between the orders of an attack or a ring.
 const fraudPace = 2
 
+// An attack begins with a few quick orders of two cards each. Then the tester keeps trying cards on one more order,
+// for long enough that visitors see the checkout block them.
+const (
+	quickOrders = 4
+	lastCards   = 16
+)
+
 var durations = map[string]time.Duration{
 	Outage: 15 * time.Minute,
-	Attack: 4 * fraudPace * time.Second,
+	Attack: (quickOrders + 1) * fraudPace * time.Second,
 	Ring:   8 * fraudPace * time.Second,
 
 	takeover: time.Second,
@@ -79,6 +86,9 @@ func (s Scenario) fraud(second int64) []event.Event {
 		o.created.CustomerCreatedAt = event.UnixMilli(s.From.Add(-10 * time.Minute).UnixMilli())
 		o.created.Items = []event.Item{{ProductID: "p-004", Category: "books", Quantity: 1, PriceMinor: 199}}
 		o.created.AmountMinor, o.method, o.stolen = 199, "card", true
+		if n == quickOrders {
+			return o.play(lastCards, "incorrect_cvc")
+		}
 		return o.play(2, "incorrect_cvc")
 	}
 	o := newOrder(british+n, second)

@@ -1,0 +1,77 @@
+package demo
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+)
+
+// askWithin limits the age of a payment attempt that the checkout asks about. Older ones are history.
+const askWithin = 5 * time.Second
+
+// planned is an event that isn't due yet.
+type planned struct {
+	event.Event
+	order    *event.Event // the order.created of its order, if it has one
+	succeeds bool         // it belongs to the payment that the rest of the order depends on
+}
+
+// plan adds the events of one second's orders to those that are due in each second.
+func plan(due map[int64][]planned, events []event.Event) {
+	orders, captured := map[string]*event.Event{}, map[string]bool{}
+	for i := range events {
+		switch e := &events[i]; e.Type {
+		case event.OrderCreated:
+			orders[e.OrderID] = e
+		case event.PaymentCaptured:
+			captured[e.PaymentID] = true
+		}
+	}
+	for _, e := range events {
+		at := e.At.Time().Unix()
+		due[at] = append(due[at], planned{e, orders[e.OrderID], captured[e.PaymentID]})
+	}
+}
+
+// happens reports whether an event takes place. It asks weir before a payment attempt. A blocked attempt never reaches
+// the provider, so it has no events, and the order isn't shipped.
+func (s *Shop) happens(ctx context.Context, out Output, e *planned, now time.Time) (bool, error) {
+	blocked := s.snapshot().Blocked
+	for _, id := range []string{e.PaymentID, e.OrderID} {
+		if since, ok := blocked[id]; ok && e.At >= since {
+			return false, nil
+		}
+	}
+	if e.Type != event.PaymentAttempted || out.IsBlocked == nil || now.Sub(e.At.Time()) > askWithin {
+		return true, nil
+	}
+	body := event.AppendJSON([]byte(`{"order":`), e.order)
+	body = event.AppendJSON(append(body, `,"payment":`...), &e.Event)
+	if !out.IsBlocked(ctx, e.PaymentID, append(body, '}')) {
+		return true, nil
+	}
+	id := e.PaymentID
+	if e.succeeds {
+		id = e.OrderID
+	}
+	return false, s.update(func(st *state) { st.Blocked[id] = e.At })
+}
+
+// postponeFirstAttack delays a new shop's attack if its second has come while the history is still being sent. The
+// checkout doesn't ask about history, so nobody would see the attack being blocked.
+func (s *Shop) postponeFirstAttack(second int64, now time.Time) error {
+	from := s.snapshot().FirstAttack
+	if from.Unix() != second {
+		return nil
+	}
+	return s.update(func(st *state) {
+		st.FirstAttack = time.Time{}
+		i := slices.IndexFunc(st.Staged, func(old Scenario) bool { return old.Scenario == Attack && old.From.Equal(from) })
+		if i >= 0 && now.Sub(from) > askWithin {
+			st.Staged[i] = newScenario(Attack, now.Add(askWithin))
+			st.FirstAttack = st.Staged[i].From
+		}
+	})
+}
