@@ -383,7 +383,7 @@ var keys = []Key{
 	{Path: "bench.interval", Flag: "interval", On: []string{"bench"},
 		Help: "minimum interval between updates that the WebSocket clients request"},
 	{Path: "bench.queries", Flag: "queries", On: []string{"bench"},
-		Help: "with --clients, also send this many metric queries per second"},
+		Help: "metric queries per second with --clients, or requests per second with --decide"},
 	{Path: "process.stock_goka", Flag: "stock-goka", On: []string{"process", "bench"},
 		Help: "run on unmodified goka, for comparison only; a crash can lose or duplicate events"},
 

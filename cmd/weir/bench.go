@@ -33,6 +33,7 @@ func (w *workloadFlag) Set(text string) error {
 
 func newBench(sys system) *cobra.Command {
 	workload := workloadFlag("w")
+	var decide, hot bool
 	c := command(sys, &cobra.Command{
 		Use:   "bench",
 		Short: "Measure throughput, CPU and latency on a Kafka cluster",
@@ -43,15 +44,24 @@ and system time.`,
 			`With --clients, it measures live push instead. A view server follows generated events on an embedded broker,
 and the given number of websockets subscribe to typical dashboard data. The result shows how long updates take to
 reach the clients, and what each connection costs.`,
+			`With --decide, it measures POST /v1/decide instead: 1,000 requests per second (--queries) beside a shop with
+200 orders per second. It uses Kafka if brokers are configured, and otherwise an embedded broker.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092
   weir bench --brokers 127.0.0.1:9092 --config default --runs 3 --rate 0
   weir bench --brokers 127.0.0.1:9092 --stock-goka --rate 0
   weir bench --clients 10000 --subs 3 --stuck 1%
+  weir bench --decide --hot
   weir bench --brokers 127.0.0.1:9092 --config all --profiles bench`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
+		if decide {
+			return a.inBenchDir(func(binary, dir string) error { return runBenchDecide(ctx, a, hot, binary, dir) })
+		}
+		if hot {
+			return &usageError{errors.New("--hot needs --decide")}
+		}
 		if a.Bench.Clients > 0 && workload != benchAll {
 			return a.inBenchDir(func(binary, dir string) error { return runBenchClients(ctx, a, binary, dir) })
 		}
@@ -66,6 +76,8 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		})
 	})
 	c.AddCommand(newBenchFloor(sys))
+	c.Flags().BoolVar(&decide, "decide", false, "benchmark answers to checkouts instead")
+	c.Flags().BoolVar(&hot, "hot", false, "with --decide, use the same card in all requests")
 	c.Flags().Var(&workload, configFlag, "workload to measure: w (reference workload with its own metrics and rules), "+
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
 		"shop (realistic shop events with the built-in metrics and rules), all (every performance goal, in one table)")

@@ -10,6 +10,9 @@ import (
 // shopRate is how many orders a second the shop takes; their parcels arrive within the hour.
 const shopRate = 20
 
+// streams maps the name of a stream to its number in a record.
+var streams = map[string]int{"orders": 0, "payments": 1, "shipments": 2}
+
 // shopEvents gives the events of a shop with n honest orders, fraud planted among them, in the order in which they are
 // produced: what weir's shipped metrics and rules are made for. W repeats its customers every few minutes and has a new address for
 // each order.
@@ -23,7 +26,6 @@ func shopEvents(n int, send func(record)) error {
 	if err != nil {
 		return fmt.Errorf("starting the event generator: %w", err)
 	}
-	streams := map[string]int{"orders": 0, "payments": 1, "shipments": 2}
 	for {
 		r, ok := s.Next()
 		if !ok {

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"weir/cmd/weir/internal/bench"
+)
+
+// runBenchDecide measures answers to checkouts: on Kafka if brokers are configured, and otherwise on `weir up`.
+func runBenchDecide(ctx context.Context, a *app, hot bool, binary, dir string) error {
+	options, err := a.benchOptions(bench.Shop, binary, dir)
+	if err != nil {
+		return err
+	}
+	o := bench.DecideOptions{Options: options, Hot: hot}
+	o.Rate = cmp.Or(a.Bench.Queries, benchQueries)
+	if !a.isGiven("kafka.brokers") {
+		up := a.benchClients(binary, dir).Up
+		o.Up = func(listen, kafka string) []string { return append(up(listen, kafka), "--generate", "0") }
+	} else if _, err := a.probe(ctx); err != nil {
+		return err
+	}
+	d, err := bench.RunDecide(ctx, o)
+	if err == nil {
+		fmt.Fprintf(a.out, "DECIDE %s\n", d)
+	}
+	return err
+}

@@ -1,0 +1,254 @@
+package bench
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"weir/topology/assessment"
+	"weir/topology/client"
+)
+
+// DecideOptions describe a load of checkouts that ask before they pay.
+type DecideOptions struct {
+	Options      // of the workload Shop; Rate is in answers per second
+	Hot     bool // all requests have the same card
+	// Up returns the arguments of a `weir up` without a shop. If it is nil, a process and a view server run on Kafka.
+	Up func(listen, kafka string) []string
+}
+
+// Decisions is what the checkouts saw, and what they cost the server.
+type Decisions struct {
+	options   DecideOptions
+	latency   []time.Duration // from when a request was due until its answer was read
+	roundTrip []time.Duration // from when it was sent
+	took      []time.Duration // as the server reports it
+	actions   map[assessment.Action]int
+	fallbacks int
+	cores     float64 // the server's CPU use under the load
+	shopCores float64 // and with only the shop
+	load      string
+}
+
+func (d *Decisions) String() string {
+	ms := func(all []time.Duration) string {
+		slices.Sort(all)
+		at := func(q float64) float64 { return quantile(all, q).Seconds() * 1000 }
+		return fmt.Sprintf("p50=%.2f p99=%.2f p999=%.2f max=%.2f", at(.5), at(.99), at(.999), at(1))
+	}
+	o := &d.options
+	text := fmt.Sprintf("embedded=%v hot=%v rate=%d/s orders=%d/s answers=%d fallbacks=%d", o.Up != nil, o.Hot, o.Rate,
+		decideOrders, len(d.latency), d.fallbacks)
+	for _, action := range assessment.Actions() {
+		text += fmt.Sprintf(" %s=%d", action, d.actions[action])
+	}
+	return text + fmt.Sprintf("\nLATENCY_MS %s\nROUND_TRIP_MS %s\nSERVER_MS %s\n"+
+		"CPU ms_per_answer=%.2f cores=%.2f cores_without_requests=%.2f load=%s",
+		ms(d.latency), ms(d.roundTrip), ms(d.took), (d.cores-d.shopCores)*1000/float64(o.Rate), d.cores, d.shopCores, d.load)
+}
+
+// RunDecide measures POST /v1/decide on a view server that also follows a live shop.
+func RunDecide(ctx context.Context, o DecideOptions) (d *Decisions, err error) {
+	warm, measured := int(o.Warm.Seconds()*float64(o.Rate)), int(o.Measure.Seconds()*float64(o.Rate))
+	if measured < 1 || warm+measured > maxCheckouts {
+		return nil, fmt.Errorf("%d requests are out of range (1 to %d); change --queries or --measure",
+			warm+measured, maxCheckouts)
+	}
+	bodies, err := checkouts(warm+measured, o.Hot)
+	if err != nil {
+		return nil, err
+	}
+	server, produce, stop, err := startDeciding(ctx, o)
+	defer func() { err = errors.Join(err, stop()) }()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return runShop(ctx, produce) })
+	g.Go(func() error {
+		defer cancel()
+		d = &Decisions{options: o, actions: map[assessment.Action]int{}}
+		return errors.Join(d.measure(ctx, server, bodies, warm), server.check())
+	})
+	return d, g.Wait()
+}
+
+// startDeciding starts weir, and returns its view server and a function that sends it an event. The caller must call
+// stop, even after an error.
+func startDeciding(
+	ctx context.Context, o DecideOptions,
+) (server *child, produce func(record), stop func() error, err error) {
+	var all children
+	var cl *kgo.Client
+	var refused atomic.Pointer[error]
+	prefix := ""
+	stop = func() (err error) {
+		if first := refused.Load(); first != nil {
+			err = fmt.Errorf("producing the shop's events: %w", *first)
+		}
+		err = errors.Join(err, all.stop())
+		if cl != nil {
+			if prefix != "" {
+				o.removeTopics(kadm.NewClient(cl), prefix)
+			}
+			cl.Close()
+		}
+		return err
+	}
+	if o.Up != nil {
+		all, o.Kafka, err = startEmbedded(ctx, o)
+	}
+	if err == nil {
+		cl, err = o.Kafka.Client(kgo.ProducerLinger(5 * time.Millisecond))
+	}
+	if err == nil && o.Up == nil {
+		prefix = newPrefix()
+		if err = topicsOf(prefix).create(ctx, kadm.NewClient(cl), o.Partitions); err == nil {
+			all, err = startBoth(ctx, o.Options, prefix)
+		}
+	}
+	if err != nil {
+		return nil, nil, stop, err
+	}
+	t := topicsOf(prefix)
+	return all[len(all)-1], func(r record) {
+		cl.Produce(ctx, &kgo.Record{Topic: t[r.stream], Key: []byte(r.key), Value: []byte(r.value)},
+			func(_ *kgo.Record, err error) {
+				if err != nil {
+					refused.CompareAndSwap(nil, &err)
+				}
+			})
+	}, stop, nil
+}
+
+// startEmbedded starts `weir up`, and returns the settings for its broker.
+func startEmbedded(ctx context.Context, o DecideOptions) (all children, kafka client.Config, err error) {
+	var addresses [2]string
+	for i := range addresses {
+		if addresses[i], err = freeAddress(); err != nil {
+			return nil, kafka, err
+		}
+	}
+	up, err := startProcess("up", o.Binary, nil, addresses[0], o.Up(addresses[0], addresses[1])...)
+	if err != nil {
+		return nil, kafka, err
+	}
+	return children{up}, client.Config{Brokers: addresses[1:]}, awaitReady(ctx, up)
+}
+
+// measure sends the requests. The shop's own cost grows as its orders age, so it is measured both before and after.
+func (d *Decisions) measure(ctx context.Context, server *child, bodies [][]byte, warm int) error {
+	o := &d.options
+	cores := func(during func() error) (float64, error) {
+		began, cpu := time.Now(), server.cpu()
+		err := during()
+		return float64(server.cpu()-cpu) / float64(time.Since(began)), err
+	}
+	idle := func() error { return wait(ctx, o.Measure/4) }
+	if err := wait(ctx, o.Warm); err != nil {
+		return err
+	}
+	before, err := cores(idle)
+	if err != nil {
+		return err
+	}
+	a := &asker{url: "http://" + server.listen + "/v1/decide", rate: o.Rate, bodies: bodies, progress: o.Progress,
+		client: &http.Client{Timeout: queryTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxCheckoutsAtOnce}}}
+	defer a.client.CloseIdleConnections()
+	if err := a.ask(ctx, 0, warm, &Decisions{actions: map[assessment.Action]int{}}); err != nil {
+		return err
+	}
+	profiled := server.profile(ctx, o.Profiles, "decide")
+	if d.cores, err = cores(func() error { return a.ask(ctx, warm, len(bodies), d) }); err != nil {
+		return err
+	}
+	d.load = loadAverage()
+	if err := errors.Join(<-profiled, wait(ctx, o.Warm)); err != nil { // the last answers are recorded and compared
+		return err
+	}
+	after, err := cores(idle)
+	d.shopCores = (before + after) / 2
+	return err
+}
+
+// maxCheckoutsAtOnce limits the connections. If the server falls behind, further requests wait, and count as late.
+const maxCheckoutsAtOnce = 64
+
+// asker sends requests on a fixed schedule, whether or not earlier ones have been answered.
+type asker struct {
+	url      string
+	rate     int
+	bodies   [][]byte
+	client   *http.Client
+	progress func(what string, done, of int)
+}
+
+// ask sends a range of the requests, and adds their answers to d.
+func (a *asker) ask(ctx context.Context, from, to int, d *Decisions) error {
+	g, asking := errgroup.WithContext(ctx)
+	g.SetLimit(maxCheckoutsAtOnce)
+	var mu sync.Mutex
+	began := time.Now()
+	for n := from; n < to && asking.Err() == nil; n++ {
+		due := began.Add(time.Duration(n-from) * time.Second / time.Duration(a.rate))
+		time.Sleep(time.Until(due))
+		g.Go(func() error {
+			sent := time.Now()
+			answer, read, err := a.post(asking, n)
+			if err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			d.latency, d.roundTrip = append(d.latency, read.Sub(due)), append(d.roundTrip, read.Sub(sent))
+			d.took = append(d.took, time.Duration(answer.TookUS)*time.Microsecond)
+			if d.actions[answer.Action]++; answer.Fallback != "" {
+				d.fallbacks++
+			}
+			return nil
+		})
+		if n%a.rate == 0 {
+			a.progress("asking", n, len(a.bodies))
+		}
+	}
+	return errors.Join(g.Wait(), ctx.Err())
+}
+
+// post sends one request, and returns the answer and when it was read.
+func (a *asker) post(ctx context.Context, n int) (answer assessment.Assessment, read time.Time, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.url, bytes.NewReader(a.bodies[n]))
+	if err != nil {
+		return answer, read, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Idempotency-Key", "bench-"+strconv.Itoa(n))
+	res, err := a.client.Do(req)
+	if err != nil {
+		return answer, read, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	if read = time.Now(); err != nil {
+		return answer, read, err
+	}
+	if res.StatusCode != http.StatusOK {
+		return answer, read, fmt.Errorf("%s returned %s: %s", a.url, res.Status, body)
+	}
+	err = json.Unmarshal(body, &answer)
+	return answer, read, err
+}
