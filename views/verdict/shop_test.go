@@ -64,7 +64,8 @@ func newShop(t *testing.T, rules string) *shop {
 	groups := simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
 		Metrics: metric.NewCurrent(none), Rules: current, UpTo: topology.GroupAlerts})
 	s := &shop{t: t}
-	if s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: time.Minute}, groups...); err != nil {
+	s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: time.Minute}, groups...)
+	if err != nil {
 		t.Fatal(err)
 	}
 	s.judge = &Judge{Rows: s, Rules: current, Thresholds: decide.DefaultThresholds(), HoldEarlier: time.Hour}
