@@ -290,6 +290,33 @@ func TestStreamIsBoundedByAge(t *testing.T) {
 	}
 }
 
+func TestTableExpiresOnlyWithTheDeletePolicyAndItsOwnRetention(t *testing.T) {
+	b := quiet(t, Config{DataDir: t.TempDir(), Retention: time.Hour, RetentionBytes: 1000})
+	cl := client(t, b.Addr())
+	for topic, c := range map[string]struct {
+		configs map[string]*string
+		start   int64
+	}{
+		"expires":  {config("cleanup.policy", "compact,delete", "retention.ms", "3600000"), 1},
+		"compact":  {config("cleanup.policy", "compact", "retention.ms", "3600000"), 0},
+		"no-limit": {config("cleanup.policy", "compact,delete"), 0},
+	} {
+		create(t, cl, topic, 1, c.configs)
+		for i, age := range []time.Duration{2 * time.Hour, 0, 0, 0} {
+			if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte{byte(i)},
+				Value: make([]byte, 1000), Timestamp: time.Now().Add(-age)}).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := b.tidier.tidy(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if p := b.cluster.PartitionInfo(topic, 0); p.LogStartOffset != c.start {
+			t.Errorf("topic %s starts at %d, want %d", topic, p.LogStartOffset, c.start)
+		}
+	}
+}
+
 // A log that lost its last file would start again at offset 0, and every group would stand behind its end.
 func TestLastBatchOutlivesRetention(t *testing.T) {
 	dir := t.TempDir()

@@ -56,7 +56,7 @@ func (s *Service) follow(ctx context.Context, found func()) error {
 		f.st.Next[p], f.ends[p] = max(f.st.Next[p], span.From), span.To
 	}
 	err = s.consume(ctx, f.st.Next, func(records []*kgo.Record) (time.Duration, error) {
-		idle, err := f.take(records)
+		idle, err := f.take(ctx, records)
 		if len(records) > 0 && s.complete.Load() {
 			retry.Pause(ctx, gather)
 		}
@@ -135,8 +135,8 @@ type follower struct {
 	failure error // of the local copy
 }
 
-// take implements taker.
-func (f *follower) take(records []*kgo.Record) (idle time.Duration, err error) {
+// take applies new records and deletes expired ones; see taker.
+func (f *follower) take(ctx context.Context, records []*kgo.Record) (idle time.Duration, err error) {
 	now := time.Now()
 	if len(records) > 0 {
 		f.active, err = now, f.apply(records, now)
@@ -150,12 +150,26 @@ func (f *follower) take(records []*kgo.Record) (idle time.Duration, err error) {
 			idle = gather
 		}
 	}
-	maps.DeleteFunc(f.ends, func(p int32, end int64) bool { return f.st.Next[p] >= end || now.Sub(f.active) > settle })
+	maps.DeleteFunc(f.ends, func(p int32, end int64) bool { return f.st.Next[p] >= end })
+	if len(f.ends) > 0 && now.Sub(f.active) > settle {
+		f.checkSilence(ctx)
+	}
 	if f.complete.Store(len(f.ends) == 0); len(f.ends) > 0 {
 		idle = min(idle, time.Second)
 	}
 	f.failure = errors.Join(err, f.st.failed())
 	return idle, f.failure
+}
+
+// checkSilence accepts that the missing offsets have no records, unless Kafka is away.
+func (f *follower) checkSilence(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if _, _, err := client.Bounds(ctx, kadm.NewClient(f.producer), f.cfg.Topic.Name); err != nil {
+		f.active = time.Now()
+	} else {
+		clear(f.ends)
+	}
 }
 
 // apply writes records to the copy, and then starts what depends on them.
@@ -179,14 +193,14 @@ func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 		f.unstored.remove(id)
 	}
 	f.skipped.Add(float64(f.waiting.add(b.answered)))
-	var entities []string
+	var orders []string // not their cards and addresses, whose other requests may be an attack
 	for _, e := range b.erased {
 		if now.Sub(e.At) < f.cfg.Remember {
-			entities = append(append(entities, e.Asked.Entities...), table.OrderEntity(e.OrderID))
+			orders = append(orders, table.OrderEntity(e.OrderID))
 		}
 	}
-	if len(entities) > 0 && f.cfg.Forget != nil {
-		f.cfg.Forget(entities...)
+	if len(orders) > 0 && f.cfg.Forget != nil {
+		f.cfg.Forget(orders...)
 	}
 	// As with the tables, only `weir up` rewrites its files after an erasure.
 	if len(b.erased) > 0 && f.cfg.Kafka.Dial != nil {

@@ -22,7 +22,7 @@ type Hooks struct {
 	Compare func(*assessment.Record) (*assessment.Comparison, bool)
 	// Share receives what other servers passed to Record, and after a restart also this server's earlier requests.
 	Share func(shared []byte, at time.Time)
-	// Forget receives the entities of an erased record, as kind:id.
+	// Forget receives the orders of erased records, as order:ID.
 	Forget func(entities ...string)
 }
 

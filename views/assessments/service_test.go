@@ -188,9 +188,7 @@ func TestErasureReachesTheCopyAndRecentRequests(t *testing.T) {
 	if got := must(s.Summary(time.Hour)).Blocked; !slices.Equal(got, []Blocked{{"EUR", "5996", 2}}) {
 		t.Errorf("the erasure changed the blocked money to %v", got)
 	}
-	eventually(t, "the customer is forgotten", func() bool {
-		return strings.Contains(s.noted(&s.forgotten), "customer:c-o-1")
-	})
+	eventually(t, "only that order is forgotten", func() bool { return s.noted(&s.forgotten) == "order:o-1" })
 
 	s.stop()
 	s = newServer(t, kafka, dir).start(t)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -121,7 +122,7 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 		return err
 	}
 	for _, t := range from.Topics {
-		if t.RetentionMs >= 0 || t.Cleanup != client.Delete {
+		if t.RetentionMs >= 0 || !strings.Contains(string(t.Cleanup), string(client.Delete)) {
 			continue
 		}
 		unlimited := []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}} // TopicSpec can't express this
