@@ -103,7 +103,7 @@ export function ListActions({ entity, reason }: { entity: string; reason?: strin
       {mayChange && !isOn('allow') && !isOn('block') && (
         <>
           <button class="btn s" disabled={!answer.data} onClick={() => add('block', 'Blocked for 30 days', '30d')}>
-            <Icon name="off" size="14" />
+            <Icon name="x" size="14" />
             Block this {kindNoun(kind)} for 30 days
           </button>
           <button class="btn s" disabled={!answer.data} onClick={() => add('allow', 'Added to the allow list')}>

@@ -72,7 +72,7 @@ export function Lists() {
               aria-pressed={l === shown}
               onClick={() => set({ list: l.name, q: '' }, false)}
             >
-              {l.action ? sentence(l.name) : '@' + l.name} <small>{number(l.entries)}</small>
+              {l.action ? sentence(l.name) : '@' + l.name} {l.entries > 0 && <small>{number(l.entries)}</small>}
             </button>
           ))}
         </div>
@@ -117,7 +117,7 @@ function Entries({ list, changed }: { list: List; changed: () => void }) {
       </p>
       <Asked of={answer}>
         {entries.length === 0 ? (
-          <State icon={q ? 'search' : 'inbox'} title={q ? 'No matching entries' : 'This list is empty'}>
+          <State icon={q ? 'search' : 'inbox'} title={q ? 'No matching entries' : 'No stored entries'}>
             {q ? 'Try the whole value.' : 'Analysts add values here, or from an alert. Rules add them with add_to.'}
           </State>
         ) : (
@@ -155,11 +155,11 @@ function Row({ entry: e, reload }: { entry: Entry; reload: () => void }) {
     <tr>
       <td class="lists-value">
         {hasPage ? (
-          <a class="link mono" href={to(...entityPath(`${e.kind}:${e.value}`))}>
+          <a class="link" href={to(...entityPath(`${e.kind}:${e.value}`))}>
             {e.value}
           </a>
         ) : (
-          <span class="mono">{e.value}</span>
+          e.value
         )}
         <div class="sm muted">{kindTitle(e.kind)}</div>
       </td>
