@@ -21,8 +21,8 @@ const fraudPace = 2
 // An attack begins with a few quick orders of two cards each. Then the tester keeps trying cards on one more order,
 // for long enough that visitors see the checkout block them.
 const (
-	quickOrders = 4
-	lastCards   = 16
+	quickOrders = 3
+	lastCards   = 18
 )
 
 var durations = map[string]time.Duration{
