@@ -38,8 +38,9 @@ type Decisions struct {
 	took      []time.Duration // as the server reports it
 	actions   map[assessment.Action]int
 	fallbacks int
-	cores     float64 // the server's CPU use under the load
-	shopCores float64 // and with only the shop
+	lasted    time.Duration // longer than planned if the server fell behind
+	cores     float64       // the server's CPU use under the load
+	shopCores float64       // and with only the shop
 	load      string
 }
 
@@ -57,7 +58,8 @@ func (d *Decisions) String() string {
 	}
 	return text + fmt.Sprintf("\nLATENCY_MS %s\nROUND_TRIP_MS %s\nSERVER_MS %s\n"+
 		"CPU ms_per_answer=%.2f cores=%.2f cores_without_requests=%.2f load=%s",
-		ms(d.latency), ms(d.roundTrip), ms(d.took), (d.cores-d.shopCores)*1000/float64(o.Rate), d.cores, d.shopCores, d.load)
+		ms(d.latency), ms(d.roundTrip), ms(d.took), (d.cores-d.shopCores)*d.lasted.Seconds()*1000/float64(len(d.latency)),
+		d.cores, d.shopCores, d.load)
 }
 
 // RunDecide measures POST /v1/decide on a view server that also follows a live shop.
@@ -174,10 +176,11 @@ func (d *Decisions) measure(ctx context.Context, server *child, bodies [][]byte,
 		return err
 	}
 	profiled := server.profile(ctx, o.Profiles, "decide")
+	began := time.Now()
 	if d.cores, err = cores(func() error { return a.ask(ctx, warm, len(bodies), d) }); err != nil {
 		return err
 	}
-	d.load = loadAverage()
+	d.lasted, d.load = time.Since(began), loadAverage()
 	if err := errors.Join(<-profiled, wait(ctx, o.Warm)); err != nil { // the last answers are recorded and compared
 		return err
 	}
