@@ -136,8 +136,8 @@ func arrayOf[V, P any](rows []sink.Row, column int, valid func(V) P) pgtype.Flat
 	return all
 }
 
-// sweep deletes a partition's rows that Kafka no longer has: those whose generation or offset is below a limit. It works
-// in batches, because a single transaction over millions of rows would time out.
+// sweep deletes a partition's rows that Kafka no longer has: those whose generation or offset is below a limit. It
+// works in batches, because a single transaction over millions of rows would time out.
 func sweep(
 	ctx context.Context, conn *pgx.Conn, table string, partition int32, column string, below int64,
 ) (all int64, err error) {
