@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -46,6 +47,7 @@ type Deps struct {
 	Ranges    *normal.Ranges // nil: no metric has a normal range
 	Orders    Orders
 	Ready     func() (ready bool, missing string)
+	KafkaAway func() bool
 	Status    StatusSource        // nil: only tables are told
 	RuleBook  RuleBook            // nil: no rules
 	Book      Book                // of metrics; nil: they can't be changed here
@@ -113,6 +115,7 @@ type server struct {
 	overview overview
 	replies  replies
 	recent   queryCache
+	wasReady atomic.Bool
 	roles    map[string]access.Role // that routes need, by pattern
 	actions  map[string]string      // what the audit log calls operations, by pattern; those that are missing don't go there
 
@@ -342,8 +345,14 @@ func (s *server) healthz(context.Context, *struct{}) (*healthOutput, error) {
 	return out, nil
 }
 
-func (s *server) readyz(context.Context, *struct{}) (*healthOutput, error) {
-	if ready, missing := s.Ready(); !ready {
+type readyInput struct {
+	Kafka string `query:"kafka" enum:"required,optional" doc:"optional: once ready, stay so while Kafka is away"`
+}
+
+func (s *server) readyz(_ context.Context, in *readyInput) (*healthOutput, error) {
+	if ready, missing := s.Ready(); ready {
+		s.wasReady.Store(true)
+	} else if in.Kafka != "optional" || !s.wasReady.Load() || s.KafkaAway == nil || !s.KafkaAway() {
 		return nil, tryAgain(&unready{huma.ErrorModel{Status: http.StatusServiceUnavailable, Title: http.StatusText(http.StatusServiceUnavailable),
 			Detail: "not ready: " + missing + ". Queries return the data available so far, with meta.partial set"}, s.tables()})
 	}

@@ -234,6 +234,28 @@ func TestAmountsThatNoEventHadAreUnknown(t *testing.T) {
 	}
 }
 
+func TestAReadyServerCanStayInServiceWithoutKafka(t *testing.T) {
+	s, away := open(t), false
+	s.deps.KafkaAway = func() bool { return away }
+	s.Handler = api.New(s.deps)
+	for _, step := range []struct {
+		missing, query string
+		away           bool
+		want           int
+	}{
+		{"restoring; Kafka is unreachable", "?kafka=optional", true, 503},
+		{"", "?kafka=optional", false, 200},
+		{"Kafka is unreachable", "?kafka=optional", true, 200},
+		{"Kafka is unreachable", "", true, 503},
+		{"rebuilding a table", "?kafka=optional", false, 503},
+	} {
+		s.ready, away = step.missing, step.away
+		if got := s.get(t, "/readyz"+step.query, nil).Code; got != step.want {
+			t.Errorf("%+v: got %d", step, got)
+		}
+	}
+}
+
 func TestHealthAndReadiness(t *testing.T) {
 	s := open(t)
 	if s.get(t, "/healthz", nil).Code != 200 || s.get(t, "/readyz", nil).Code != 200 {

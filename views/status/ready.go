@@ -93,6 +93,9 @@ func (s *Source) Ready(groups *Groups) (bool, string) {
 	return len(given) == 0, strings.Join(given, "; ")
 }
 
+// KafkaAway reports whether the latest attempt to reach Kafka failed.
+func (s *Source) KafkaAway() bool { return s.unreached() != "" }
+
 func (s *Source) unreached() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

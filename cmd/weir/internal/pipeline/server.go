@@ -118,8 +118,8 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	monitor.Features = tables.Entities
 	base, origins := reachedAt(&cfg.Serve)
 	served := api.Deps{
-		Letters: letters,
-		Events:  events, EventTokens: tokens,
+		Letters: letters, KafkaAway: state.KafkaAway,
+		Events: events, EventTokens: tokens,
 		Catalogue: catalogue, Metrics: tables.Metrics, Orders: tables.Orders, Ready: func() (bool, string) { return state.Ready(deps.Groups) },
 		Alerts: tables.Alerts, Entities: tables.Entities,
 		OrderList: tables.List, OrderRetention: cfg.Orders.Retention,

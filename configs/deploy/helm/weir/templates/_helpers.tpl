@@ -169,6 +169,7 @@ spec:
   ports: [{name: http, port: 8080, targetPort: http}]
 {{- end }}
 
+{{/* Takes the path of the readiness probe. */}}
 {{- define "weir.probes" -}}
 # A pod is live once it listens, but ready only once its tables are restored and its groups run, so updates wait.
 startupProbe:
@@ -181,7 +182,7 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 6
 readinessProbe:
-  httpGet: {path: /readyz, port: http}
+  httpGet: {path: {{ quote . }}, port: http}
   periodSeconds: 5
   timeoutSeconds: 3
 {{- end }}

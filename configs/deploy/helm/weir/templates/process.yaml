@@ -28,7 +28,7 @@ spec:
             - {name: WEIR_PROCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
           ports: [{name: http, containerPort: 8080}]
-          {{- include "weir.probes" . | nindent 10 }}
+          {{- include "weir.probes" "/readyz" | nindent 10 }}
           resources: {{ toYaml .Values.process.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}

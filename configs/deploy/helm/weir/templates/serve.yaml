@@ -30,7 +30,7 @@ spec:
             - {name: WEIR_ACCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
           ports: [{name: http, containerPort: 8080}]
-          {{- include "weir.probes" . | nindent 10 }}
+          {{- include "weir.probes" "/readyz?kafka=optional" | nindent 10 }}
           lifecycle: {preStop: {sleep: {seconds: 5}}} # wait for the Service to stop routing requests here
           resources: {{ toYaml .Values.serve.resources | nindent 12 }}
           volumeMounts:

@@ -29,7 +29,7 @@ spec:
             - {name: WEIR_SINK_POSTGRES_PASSWORD_FILE, value: /run/secrets/database/password}
             {{- end }}
           ports: [{name: http, containerPort: 8080}]
-          {{- include "weir.probes" . | nindent 10 }}
+          {{- include "weir.probes" "/readyz" | nindent 10 }}
           resources: {{ toYaml .Values.sink.resources | nindent 12 }}
           volumeMounts:
             {{- if .Values.sink.passwordSecret }}
