@@ -153,8 +153,8 @@ func (c *compiler) findSubjects() {
 	}
 }
 
-// Entities appends the entities of an event to a list, as kind:id, unless the list has them already. These are the kinds
-// that lists can hold, and all others that fraud rules raise alerts on, except the order itself.
+// Entities appends the entities of an event to a list, as kind:id, unless the list has them already. These are the
+// kinds that lists can hold, and all others that fraud rules raise alerts on, except the order itself.
 func (s *Set) Entities(list []string, f *Facts) []string {
 	add := func(kind, id string) {
 		if key := kind + ":" + clip(id); id != "" && !slices.Contains(list, key) {

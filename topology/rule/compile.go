@@ -87,8 +87,8 @@ func (c *compiler) rule(def *Definition) {
 	fail := func(key string, err error) { c.problem(def.at, "rule "+def.ID, key, err) }
 	before := len(c.problems)
 	r := &Rule{ID: def.ID, Version: 1, State: cmp.Or(def.State, Live), Title: def.Title, Reason: def.Reason, Source: def.Source, Typology: def.Typology,
-		Severity: Severity(cmp.Or(def.Severity, string(Medium))), Late: cmp.Or(def.Late, Revise), Entity: def.Entity, Text: def.Text, Tests: def.Tests,
-		Action: def.Action}
+		Severity: Severity(cmp.Or(def.Severity, string(Medium))), Late: cmp.Or(def.Late, Revise), Entity: def.Entity, Text: def.Text, Tests: def.Tests}
+	r.Action = def.Action
 	c.facts(r, def, fail)
 	kinds := 0
 	for kind, given := range map[string]bool{"when": def.When != "", "reconcile": def.Reconcile != nil, "sequence": def.Sequence != nil,
