@@ -22,6 +22,8 @@ locals {
     "weir-incident-events" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.ms" = "604800000" } }
     "weir-monitors" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
     "weir-panels" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
+    "weir-assessments" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact,delete", "min.insync.replicas" = "2", "retention.ms" = "2592000000" } }
+    "weir-lists" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
   }
 }
 

@@ -14,6 +14,8 @@ spec:
     acls:
       - resource: {type: topic, name: "weir-alerts-table", patternType: literal}
         operations: [Read, DescribeConfigs]
+      - resource: {type: topic, name: "weir-assessments", patternType: literal}
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Write]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}

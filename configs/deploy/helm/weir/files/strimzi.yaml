@@ -322,6 +322,35 @@ spec:
     cleanup.policy: "compact"
     min.insync.replicas: "2"
 ---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-assessments"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-assessments"
+  partitions: 8
+  replicas: 3
+  config:
+    cleanup.policy: "compact,delete"
+    min.insync.replicas: "2"
+    retention.ms: "2592000000"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-lists"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-lists"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
 # weir topics
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaUser
@@ -349,6 +378,8 @@ spec:
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-assessments", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
@@ -371,6 +402,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-intake-shipments-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-lists", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-metrics-table", patternType: literal}
@@ -437,6 +470,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-intake-shipments-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-lists", patternType: literal}
+        operations: [Read]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-metrics-table", patternType: literal}
@@ -493,6 +528,8 @@ spec:
         operations: [Read]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-assessments", patternType: literal}
+        operations: [Read, Write, Create, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
@@ -515,6 +552,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-intake-shipments-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-lists", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
         operations: [Read, Write]
       - resource: {type: topic, name: "weir-metrics-table", patternType: literal}
