@@ -147,7 +147,8 @@ export function Differing({ of: { from, compared, differing, missed } }: { of: S
   const answer = useAsk('/v1/assessments?differs=true&limit=3', { every: 5000 })
   const all: Recorded[] = answer.data?.assessments ?? []
   const list = all.filter(a => a.later?.differs && Date.parse(a.at) >= Date.parse(from))
-  const footer = `${share(differing, compared)}: ${number(missed)} too lenient, ${number(differing - missed)} too strict`
+  const kinds = `${number(missed)} too lenient, ${number(differing - missed)} too strict`
+  const footer = `${share(differing, compared)}: ${kinds}`
   return (
     <Panel id="p-differing" title="Differed later" what="once the events arrived" footer={differing > 0 && footer}>
       <Asked of={answer}>

@@ -110,10 +110,14 @@ export function Answers({ of, range }: { of: Summary; range: string }) {
   const layers = ACTIONS.slice(1)
     .reverse()
     .map(a => ({ word: ANSWERS[a][1], class: 'decisions-' + a, values: of.series.map(p => count(p, a)) }))
-  const title = `Not approved, per ${of.step_seconds === 60 ? 'minute' : durationText(of.step_seconds).replace('m', 'min')}`
-  const what = observed(of) ? `${share(observed(of), of.total)} as weir would have answered` : ''
+  const step = of.step_seconds === 60 ? 'minute' : durationText(of.step_seconds).replace('m', 'min')
+  const title = 'Not approved, per ' + step
+  const footer =
+    observed(of) > 0 &&
+    observed(of) < of.total &&
+    `In observing mode, ${plural(observed(of), 'payment')} went through. They count as weir would have answered.`
   return (
-    <Panel id="p-answers" title="Answers" what={what}>
+    <Panel id="p-answers" title="Answers" footer={footer}>
       {of.total === 0 ? (
         <None />
       ) : (
@@ -154,7 +158,7 @@ export function Latency({ of, range }: { of: Summary; range: string }) {
     <Panel
       id="p-latency"
       title="Time to answer"
-      what="in weir, without the network"
+      what="inside weir"
       footer={of.total > 0 && 'Bars: 99th percentile. Dashed line: median.'}
     >
       {of.total === 0 ? (
