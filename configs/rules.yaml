@@ -49,10 +49,11 @@ features:
     windows: [10m]
 
   - name: approved_orders
-    help: Orders with an approved payment per IP address, of the kind that tried_cards counts
+    help: Orders with an approved payment per IP address, of the kind that tried_cards counts, except card checks
     on: [payment.authorized, payment.captured]
     where: >
-      terms.origin == "checkout" and (not known(customer_age) or customer_age < 7d or approx(amount, "EUR") <= 5)
+      terms.origin == "checkout" and (not known(customer_age) or customer_age < 7d or approx(amount, "EUR") <= 5) and
+      (not known(amount) or amount > 0)
     key: ip
     value: order
     agg: distinct
@@ -73,6 +74,16 @@ features:
     key: email
     value: card.fingerprint
     agg: distinct
+    windows: [1h]
+
+  - name: declines_of_card
+    help: Declines at checkout that a wrong security code or expiry date may have caused, per card
+    on: payment.failed
+    where: >
+      terms.origin == "checkout" and (not known(decline.reason) or
+      decline.reason not in ["insufficient_funds", "authentication_required", "processing_error"])
+    key: card
+    agg: count
     windows: [1h]
 
   - name: failed_orders_of_ip
@@ -486,6 +497,29 @@ rules:
           12:04 payment.attempted o1 amount=9.00 EUR card=card9 ip=198.51.100.7
           12:05 payment.attempted o1 amount=9.00 EUR card=card10 ip=198.51.100.7
         alerts: ip:198.51.100.7 hits 1
+      - name: ten cards pass a check without an amount to pay
+        events: |
+          12:01 order.created o1 total=0.00 EUR ip=198.51.100.7
+          12:01 payment.authorized o1 amount=0.00 EUR card=card1
+          12:02 order.created o2 total=0.00 EUR ip=198.51.100.7
+          12:02 payment.authorized o2 amount=0.00 EUR card=card2
+          12:03 order.created o3 total=0.00 EUR ip=198.51.100.7
+          12:03 payment.authorized o3 amount=0.00 EUR card=card3
+          12:04 order.created o4 total=0.00 EUR ip=198.51.100.7
+          12:04 payment.authorized o4 amount=0.00 EUR card=card4
+          12:05 order.created o5 total=0.00 EUR ip=198.51.100.7
+          12:05 payment.authorized o5 amount=0.00 EUR card=card5
+          12:06 order.created o6 total=0.00 EUR ip=198.51.100.7
+          12:06 payment.authorized o6 amount=0.00 EUR card=card6
+          12:07 order.created o7 total=0.00 EUR ip=198.51.100.7
+          12:07 payment.authorized o7 amount=0.00 EUR card=card7
+          12:08 order.created o8 total=0.00 EUR ip=198.51.100.7
+          12:08 payment.authorized o8 amount=0.00 EUR card=card8
+          12:09 order.created o9 total=0.00 EUR ip=198.51.100.7
+          12:09 payment.authorized o9 amount=0.00 EUR card=card9
+          12:10 order.created o10 total=0.00 EUR ip=198.51.100.7
+          12:10 payment.authorized o10 amount=0.00 EUR card=card10
+        alerts: ip:198.51.100.7 hits 1
       - name: one of the ten is approved
         events: |
           12:00 order.created o1 customer=c1 total=9.00 EUR
@@ -500,6 +534,99 @@ rules:
           12:04 payment.attempted o1 amount=9.00 EUR card=card8 ip=198.51.100.7
           12:04 payment.attempted o1 amount=9.00 EUR card=card9 ip=198.51.100.7
           12:05 payment.attempted o1 amount=9.00 EUR card=card10 ip=198.51.100.7
+        alerts: none
+
+  - id: card_testing_order
+    title: Many cards tried on one order
+    reason: >-
+      Five or more different cards were tried on one order. Most shoppers have only one or two, so someone may be using
+      one cart to test a list of stolen cards.
+    source: an estimate; check it against your own payments
+    typology: card_testing
+    severity: high
+    score: 75
+    action: challenge
+    entity: order
+    on: payment.attempted
+    when: order_cards >= 5
+    unless: terms.origin != "checkout"
+    bands:
+      - when: order_cards >= 10
+        score: 90
+        action: block
+        reason: Ten or more different cards were tried on one order. Someone is testing a list of stolen cards.
+    tests:
+      - name: six cards from six addresses
+        events: |
+          12:00 order.created o1 total=9.00 EUR
+          12:01 payment.attempted o1 amount=9.00 EUR card=card1 ip=198.51.100.1
+          12:02 payment.attempted o1 amount=9.00 EUR card=card2 ip=198.51.100.2
+          12:03 payment.attempted o1 amount=9.00 EUR card=card3 ip=198.51.100.3
+          12:04 payment.attempted o1 amount=9.00 EUR card=card4 ip=198.51.100.4
+          12:05 payment.attempted o1 amount=9.00 EUR card=card5 ip=198.51.100.5
+          12:06 payment.attempted o1 amount=9.00 EUR card=card6 ip=198.51.100.6
+        alerts: order:o1 hits 2
+      - name: friends share a bill
+        events: |
+          12:00 order.created o1 total=9.00 EUR
+          12:01 payment.captured o1 amount=1.80 EUR payment=p1 card=card1
+          12:02 payment.captured o1 amount=1.80 EUR payment=p2 card=card2
+          12:03 payment.captured o1 amount=1.80 EUR payment=p3 card=card3
+          12:04 payment.captured o1 amount=1.80 EUR payment=p4 card=card4
+          12:05 payment.captured o1 amount=1.80 EUR payment=p5 card=card5
+        alerts: none
+      - name: a renewal tries each stored card
+        events: |
+          12:00 order.created o1 total=9.00 EUR terms.origin=renewal
+          12:01 payment.failed o1 amount=9.00 EUR payment=p1 card=card1
+          12:02 payment.failed o1 amount=9.00 EUR payment=p2 card=card2
+          12:03 payment.failed o1 amount=9.00 EUR payment=p3 card=card3
+          12:04 payment.failed o1 amount=9.00 EUR payment=p4 card=card4
+          12:05 payment.failed o1 amount=9.00 EUR payment=p5 card=card5
+        alerts: none
+
+  - id: card_details_guessed
+    title: One card declined repeatedly
+    reason: >-
+      The card was declined five or more times within an hour, and not for lack of funds. Someone may be guessing its
+      security code or expiry date.
+    source: an estimate; check it against your own payments
+    typology: card_testing
+    severity: medium
+    score: 60
+    action: challenge
+    entity: card
+    cooldown: 1d
+    on: payment.failed
+    when: declines_of_card >= 5
+    unless: terms.origin != "checkout"
+    tests:
+      - name: five wrong security codes
+        events: |
+          12:00 order.created o1 total=9.00 EUR
+          12:01 payment.failed o1 amount=9.00 EUR payment=p1 card=card1 decline=incorrect_cvc
+          12:02 payment.failed o1 amount=9.00 EUR payment=p2 card=card1 decline=incorrect_cvc
+          12:03 payment.failed o1 amount=9.00 EUR payment=p3 card=card1 decline=incorrect_cvc
+          12:04 payment.failed o1 amount=9.00 EUR payment=p4 card=card1 decline=incorrect_cvc
+          12:05 payment.failed o1 amount=9.00 EUR payment=p5 card=card1 decline=incorrect_cvc
+        alerts: card:card1 hits 1
+      - name: insufficient funds
+        events: |
+          12:00 order.created o1 total=9.00 EUR
+          12:01 payment.failed o1 amount=9.00 EUR payment=p1 card=card1 decline=insufficient_funds
+          12:02 payment.failed o1 amount=9.00 EUR payment=p2 card=card1 decline=insufficient_funds
+          12:03 payment.failed o1 amount=9.00 EUR payment=p3 card=card1 decline=insufficient_funds
+          12:04 payment.failed o1 amount=9.00 EUR payment=p4 card=card1 decline=insufficient_funds
+          12:05 payment.failed o1 amount=9.00 EUR payment=p5 card=card1 decline=insufficient_funds
+        alerts: none
+      - name: a renewal is retried
+        events: |
+          12:00 order.created o1 total=9.00 EUR terms.origin=renewal
+          12:01 payment.failed o1 amount=9.00 EUR payment=p1 card=card1 decline=expired_card
+          12:02 payment.failed o1 amount=9.00 EUR payment=p2 card=card1 decline=expired_card
+          12:03 payment.failed o1 amount=9.00 EUR payment=p3 card=card1 decline=expired_card
+          12:04 payment.failed o1 amount=9.00 EUR payment=p4 card=card1 decline=expired_card
+          12:05 payment.failed o1 amount=9.00 EUR payment=p5 card=card1 decline=expired_card
         alerts: none
 
   - id: card_testing_failed_orders

@@ -97,7 +97,7 @@ func Entity(kind, value string) (string, error) {
 		value = provider.EmailHashes(value)[0]
 	case kind == "bin" && !binText.MatchString(value):
 		err = errors.New("a BIN has 6 to 8 digits")
-	case kind == "card" && isCardNumber(value):
+	case kind == "card" && IsCardNumber(value):
 		err = errors.New("this looks like a card number; use the card's fingerprint, as shown on its order")
 	}
 	if err != nil {
@@ -142,11 +142,11 @@ func rangeOf(entity string) (netip.Prefix, bool) {
 	return netip.Prefix{}, false
 }
 
-var cardNumberText = regexp.MustCompile(`^[2-6][0-9]{14,15}$`)
+var cardNumberText = regexp.MustCompile(`^(4[0-9]{12}|3[0689][0-9]{12}|[2-6][0-9]{14,15}|[3-6][0-9]{16,18})$`)
 
-// isCardNumber reports whether text has the length and the check digit of a payment card's number.
-func isCardNumber(text string) bool {
-	digits := strings.NewReplacer(" ", "", "-", "").Replace(text)
+// IsCardNumber reports whether text has the prefix, length and check digit of a payment card's number.
+func IsCardNumber(text string) bool {
+	digits := strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), "-", "")
 	if !cardNumberText.MatchString(digits) {
 		return false
 	}

@@ -300,7 +300,7 @@ func (c *coverer) field(name string, of *field, f *frame) gaps {
 // derivedFields maps further names in the rule language to the event field or type that they are computed from.
 var derivedFields = map[string]string{
 	"client.network": "client.ip", "order_country": "country", "top_price": "items.price",
-	"order_age": "order.created", "order_created_at": "order.created",
+	"order_age": "order.created", "order_created_at": "order.created", "order_cards": "card.fingerprint",
 }
 
 // milestoneTypes maps the milestones to the event types that reach them.

@@ -3,6 +3,8 @@ package rule
 import (
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -171,6 +173,8 @@ var fields = map[string]field{
 	"card.country":     cardText((*table.Card).GetCountry),
 	"card.funding":     cardText((*table.Card).GetFunding),
 
+	"order_cards": unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
+
 	"ip":                clientText((*table.Client).GetIp),
 	"device":            clientText((*table.Client).GetDeviceId),
 	"client.ip":         clientText((*table.Client).GetIp),
@@ -222,6 +226,43 @@ var fields = map[string]field{
 		}
 		return float64(most), priced && f.currency != "" && f.currency == f.facts.Order.Currency
 	}},
+}
+
+// maxOrderCards is where orderCards stops counting, which bounds its cost.
+const maxOrderCards = 50
+
+// orderCards counts the event's card and the others that were tried on its order until then. It leaves out others that
+// have paid, because several people may share a bill.
+func orderCards(fr *frame) (float64, bool) {
+	f := fr.facts
+	own := f.Order.CardOf(f.Entry).GetFingerprint()
+	if own == "" {
+		return 0, false
+	}
+	cards := append(make([]uint64, 0, 8), xxhash.Sum64String(own))
+	add := func(card uint64, limit int) {
+		if len(cards) < limit && !slices.Contains(cards, card) {
+			cards = append(cards, card)
+		}
+	}
+	for _, e := range f.Order.Entries {
+		isApproval := counts(e, event.PaymentAuthorized) || counts(e, event.PaymentCaptured)
+		if isApproval && e.AtMs <= int64(f.At) && (e.AmountMinor > 0 || e.NoAmount) && len(cards) < maxOrderCards {
+			if card := f.Order.CardOf(e).GetFingerprint(); card != "" {
+				add(xxhash.Sum64String(card), maxOrderCards)
+			}
+		}
+	}
+	paid := len(cards) - 1
+	for _, e := range f.Order.Entries {
+		if card := e.Card.GetFingerprint(); card != "" && e.AtMs <= int64(f.At) {
+			add(xxhash.Sum64String(card), paid+maxOrderCards)
+		}
+	}
+	for _, card := range f.AskedCards {
+		add(card, paid+maxOrderCards)
+	}
+	return float64(len(cards) - paid), true
 }
 
 // accountCreatedAt returns when the customer's account was created, or 0 for a guest. Shops create a customer record at

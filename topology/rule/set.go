@@ -313,6 +313,9 @@ type Facts struct {
 	Partition int32
 	// Imported means that the event only fills features: no rule is asked about it.
 	Imported bool
+
+	// AskedCards has the xxhash64 of each card fingerprint that a checkout has asked about for this order.
+	AskedCards []uint64
 }
 
 // Observed is what follows from one event for fraud. Its memory is used again.

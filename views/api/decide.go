@@ -116,15 +116,15 @@ func (s *server) auditDryRun(r *http.Request, who access.Identity, got *checkout
 	}
 }
 
-// forCheckout removes from reasons what a checkout's token may not see: entities and alerts. For other roles, it
-// returns the reasons unchanged.
+// forCheckout removes from reasons what a checkout's token may not see: entities, alerts, and observed values,
+// which tell a shopper's history. For other roles, it returns the reasons unchanged.
 func forCheckout(ctx context.Context, reasons []assessment.Reason) []assessment.Reason {
 	if access.From(ctx).Role != access.Checkout {
 		return reasons
 	}
 	reasons = slices.Clone(reasons)
 	for i := range reasons {
-		reasons[i].Entity, reasons[i].Alert = "", ""
+		reasons[i].Entity, reasons[i].Alert, reasons[i].Observed = "", "", nil
 	}
 	return reasons
 }

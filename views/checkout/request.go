@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -15,6 +16,7 @@ import (
 
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/lists"
 )
 
 // InvalidError is returned for a request that can't be answered as it is.
@@ -42,6 +44,14 @@ func (m members) inherit(name string, from members) {
 	if !m.has(name) && from.has(name) {
 		m[name] = from[name]
 	}
+}
+
+// object returns the fields of a nested object, or nil if the field isn't one.
+func (m members) object(name string) (nested members) {
+	if m[name].Kind() != '{' || json.Unmarshal(m[name], &nested) != nil {
+		return nil
+	}
+	return nested
 }
 
 // setText sets a field to a string that needs no escaping.
@@ -76,6 +86,22 @@ func (p *part) takeTime(from *part) {
 	p.record = p.fields.encode()
 }
 
+// refuseCardNumber returns an error if the card has a card number in any field. Even one that weir doesn't read would
+// reach the source topics with send=true.
+func (p *part) refuseCardNumber() error {
+	values := members{"card": p.fields["card"]}
+	for name, value := range p.fields.object("card") {
+		values["card."+name] = value
+	}
+	for path, value := range values {
+		if lists.IsCardNumber(strings.Trim(string(value), `"`)) {
+			return &InvalidError{"body." + p.name + "." + shorten(path),
+				"looks like a card number, which weir must never get; send your payment provider's fingerprint"}
+		}
+	}
+	return nil
+}
+
 // question is a parsed request.
 type question struct {
 	parts    []*part // the order comes first
@@ -88,6 +114,11 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 	q, err := split(body)
 	if err != nil {
 		return nil, err
+	}
+	for _, p := range q.parts {
+		if err := p.refuseCardNumber(); err != nil {
+			return nil, err
+		}
 	}
 	if len(q.parts) == 2 {
 		q.inherit()
@@ -122,7 +153,18 @@ func (q *question) inherit() {
 	order, payment := q.parts[0].fields, q.parts[1].fields
 	order.inherit("order_id", payment)
 	payment.inherit("order_id", order)
-	payment.inherit("currency", order)
+	// The stream keeps the facts of an order's first request, so each attempt has to say who made it.
+	for _, name := range []string{"currency", "customer_id", "email_hash"} {
+		payment.inherit(name, order)
+	}
+	if client := payment.object("client"); client != nil {
+		ofOrder := order.object("client")
+		for name := range ofOrder {
+			client.inherit(name, ofOrder)
+		}
+		payment["client"] = client.encode()
+	}
+	payment.inherit("client", order)
 	if !payment.has("amount") && order.has("total") && bytes.Equal(payment["currency"], order["currency"]) {
 		payment["amount"] = order["total"]
 	}

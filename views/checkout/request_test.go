@@ -42,17 +42,18 @@ func TestWarningsNameWhatWeakensTheAnswer(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"card":{"bin":"424242","last4":"4242","expiry":"03/30"},"checks":{"cvc":"pass"},"method":null`: "",
 
-		`"card":{"fingerprnt":"f"}`:          "payment.card.fingerprnt is ignored; did you mean card.fingerprint?",
-		`"ip":"198.51.100.7"`:                "payment.ip is ignored; did you mean client.ip?",
-		`"total":"1.00"`:                     "payment.total is ignored: it belongs to another type of event",
-		`"card":"tok_1"`:                     "payment.card is ignored: it belongs to another type of event, or has",
-		`"card":{"last4":"4242"}`:            "payment.card has no fingerprint",
-		`"client":{"ip":"10.0.0.1"}`:         "payment.client.ip is a private address",
-		`"checks":{"cvc":"maybe"}`:           "payment.checks.cvc: ",
-		`"time":"2026-03-14T11:00:00Z"`:      "payment.time is 1h0m0s behind",
-		`"time":"2026-03-14T13:00:00Z"`:      "payment.time: 2026-03-14T13:00:00Z is more than 5m0s ahead",
-		`"snapshot":{"summary":true}`:        "payment.snapshot is ignored",
-		`"method":"card"},"ordr":{"total":1`: "ordr is ignored; did you mean order?",
+		`"card":{"fingerprnt":"f"}`:            "payment.card.fingerprnt is ignored; did you mean card.fingerprint?",
+		`"ip":"198.51.100.7"`:                  "payment.ip is ignored; did you mean client.ip?",
+		`"total":"1.00"`:                       "payment.total is ignored: it belongs to another type of event",
+		`"card":"tok_1"`:                       "payment.card is ignored: it belongs to another type of event, or has",
+		`"card":{"last4":"4242"}`:              "payment.card has no fingerprint",
+		`"client":{"ip":"10.0.0.1"}`:           "payment.client.ip is a private address",
+		`"client":{"ip":"11.0.0.1, 11.0.0.2"}`: "payment.client.ip is a list",
+		`"checks":{"cvc":"maybe"}`:             "payment.checks.cvc: ",
+		`"time":"2026-03-14T11:00:00Z"`:        "payment.time is 1h0m0s behind",
+		`"time":"2026-03-14T13:00:00Z"`:        "payment.time: 2026-03-14T13:00:00Z is more than 5m0s ahead",
+		`"snapshot":{"summary":true}`:          "payment.snapshot is ignored",
+		`"method":"card"},"ordr":{"total":1`:   "ordr is ignored; did you mean order?",
 	} {
 		q, err := parse(event.Canonical(), []byte(`{"payment":{"order_id":"o1",`+fields+`}}`), "id", noon)
 		if err != nil {
@@ -87,6 +88,50 @@ func TestPartsCompleteEachOther(t *testing.T) {
 		}
 		if want == "order.created o1 900 EUR" && !strings.HasPrefix(fmt.Sprint(q.warnings), "[order.client.ip is missing") {
 			t.Errorf("%s: warnings: %q", fields, q.warnings)
+		}
+	}
+}
+
+func TestThePaymentInheritsWhoMadeIt(t *testing.T) {
+	const order = `{"order":{"order_id":"o1","customer_id":"c1","email_hash":"e1",` +
+		`"client":{"ip":"11.0.0.1","device_id":"d1","sesion_id":"s"}},"payment":{`
+	for fields, want := range map[string]string{
+		`"method":"card"`:             "c1 e1 11.0.0.1 d1",
+		`"client":{"device_id":"d2"}`: "c1 e1 11.0.0.1 d2",
+
+		`"email_hash":"e2","client":{"ip":"11.0.0.2"}`: "c1 e2 11.0.0.2 d1",
+	} {
+		q, err := parse(event.Canonical(), []byte(order+fields+"}}"), "id", noon)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sent, err := event.Canonical().Parse(q.parts[1].record, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join([]string{sent.CustomerID, sent.EmailHash, sent.Client.IP, sent.Client.DeviceID}, " ")
+		if got != want || len(q.warnings) != 1 {
+			t.Errorf("%s: got %s and %q, want %s and one warning", fields, got, q.warnings, want)
+		}
+	}
+}
+
+func TestCardNumbersAreRefused(t *testing.T) {
+	for card, want := range map[string]string{
+		`{"fingerprint":"4111111111111111"}`:    "body.payment.card.fingerprint",
+		`{"fingerprint":"4111 1111 1111 1111"}`: "body.payment.card.fingerprint",
+		`{"fingerprint":4222222222222}`:         "body.payment.card.fingerprint",
+		`{"fingerprint":"6205500000000000004"}`: "body.payment.card.fingerprint",
+		`{"bin":"36227206271667"}`:              "body.payment.card.bin",
+		`{"number":"378282246310005"}`:          "body.payment.card.number",
+		`"4111111111111111"`:                    "body.payment.card",
+		`{"fingerprint":"4111111111111112"}`:    "",
+		`{"fingerprint":"9111111111111110"}`:    "",
+	} {
+		_, err := parse(event.Canonical(), []byte(`{"payment":{"order_id":"o1","card":`+card+`}}`), "id", noon)
+		isRefused := strings.HasPrefix(fmt.Sprint(err), want+": looks like a card number")
+		if want == "" && err != nil || want != "" && !isRefused {
+			t.Errorf("%s: got %v, want an error at %q", card, err, want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"encoding/base32"
 	"log/slog"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -97,6 +98,9 @@ type Response struct {
 // *InvalidError for a faulty request, and otherwise only fails if ctx ends.
 func (s *Service) Ask(ctx context.Context, r Request) (*Response, error) {
 	now := time.Now()
+	if key, err := strconv.Unquote(r.Key); err == nil && r.Key[0] == '"' { // the IETF draft's form
+		r.Key = key
+	}
 	if r.DryRun {
 		r.Key = ""
 	}

@@ -19,10 +19,21 @@ const (
 	oldTime = 5 * time.Minute
 )
 
+// warn adds a warning, unless it only repeats one about the order for a field that the payment has inherited.
 func (q *question) warn(format string, args ...any) {
-	if len(q.warnings) < maxWarnings {
-		q.warnings = append(q.warnings, fmt.Sprintf(format, args...))
+	text := fmt.Sprintf(format, args...)
+	rest, isOfPayment := strings.CutPrefix(text, "payment.")
+	if len(q.warnings) < maxWarnings && (!isOfPayment || !slices.Contains(q.warnings, "order."+rest)) {
+		q.warnings = append(q.warnings, text)
 	}
+}
+
+// shorten cuts a field's name to maxName.
+func shorten(name string) string {
+	if len(name) > maxName {
+		return strings.ToValidUTF8(name[:maxName], "") + "…"
+	}
+	return name
 }
 
 // warnOfOthers reports the fields that a body has besides its order and payment.
@@ -37,9 +48,7 @@ func (q *question) warnUnread(prefix, name string, known func() []string) {
 	if len(q.warnings) >= maxWarnings {
 		return
 	}
-	if len(name) > maxName {
-		name = strings.ToValidUTF8(name[:maxName], "") + "…"
-	}
+	name = shorten(name)
 	names := known()
 	nested := slices.IndexFunc(names, func(k string) bool { return strings.HasSuffix(k, "."+name) })
 	switch {
@@ -72,6 +81,10 @@ func (q *question) inspect(parser *event.Parser, now time.Time) {
 		}
 		if e.Client.IP != "" && event.IPEntity(e.Client.IP) == "" {
 			q.warn("%s.client.ip is a private address, which rules don't count; send the shopper's address", p.name)
+		}
+		if slices.Contains(p.fields.object("client")["ip"], ',') {
+			q.warn("%s.client.ip is a list, and the shopper can forge its first entry; send only the address that "+
+				"your own proxy saw", p.name)
 		}
 		if e.Card != (event.Card{}) && e.Card.Fingerprint == "" {
 			q.warn("payment.card has no fingerprint, nor all of bin, last4 and expiry, so rules can't recognize the card")

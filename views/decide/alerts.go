@@ -19,13 +19,18 @@ import (
 // strangers.
 var ownKinds = []string{"customer", "card", "email", "device"}
 
-// maxEarlierEntities limits how many entities of an order's earlier payments are checked for alerts.
-const maxEarlierEntities = 8
+// maxEarlierEntities limits how many entities of an order's earlier events are checked for alerts.
+const maxEarlierEntities = 64
 
 // addAlerts adds what the stream has found: matches on the order's earlier events, and active alerts on its entities.
 func (w *work) addAlerts() {
 	current := len(w.result.Entities)
 	keys := append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID))
+	for _, key := range w.replaced {
+		if !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
 	for _, e := range slices.Backward(w.row.Entries) {
 		if event.Type(e.Type).IsPayment() && e != w.payment && len(keys) <= current+maxEarlierEntities {
 			keys = w.set.Entities(keys, w.factsAt(e))

@@ -70,6 +70,7 @@ func Assess(s *Settings, set *rule.Set, rows Rows, recent *Recent, req *Request)
 		orderID: id, orderHash: xxhash.Sum64String(rule.EntityID(id))}
 	w.result.Reasons = []assessment.Reason{}
 	w.play()
+	w.recallCards()
 	w.observe()
 	w.addListed()
 	w.judge()
@@ -107,6 +108,8 @@ type work struct {
 	reusedAt  int64        // set if the row was another order's, with the same id
 	payment   *table.Entry // nil if the request has none
 	played    []played     // the order before the payment
+	cards     []uint64     // see rule.Facts.AskedCards
+	replaced  []string     // entities of the stored order, whose facts the request has replaced
 	hot       []string     // entities for which isHot holds
 	isNew     bool         // the stream has no event of the order
 	ofAttempt []string     // rules that match the payment attempt
@@ -129,12 +132,15 @@ func (w *work) observe() {
 	for i, p := range w.played {
 		m, o := p.memo, &w.observed[i]
 		w.set.Observe(w.factsAt(p.entry), o)
-		m.entities = make([]entityMemo, 0, len(w.result.Entities)+1)
+		m.entities = make([]entityMemo, 0, len(w.result.Entities)+2)
 		for _, x := range o.Observations {
 			_, err := w.parsed.Parse(x.Body)
 			w.fail(err)
 			m.currency = w.parsed.Currency
 			m.add(xxhash.Sum64String(x.Key), slices.Clone(w.parsed.Values))
+		}
+		if p.entry == w.payment {
+			w.addCard(m)
 		}
 		for _, key := range append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID)) {
 			if hash := xxhash.Sum64String(key); m.expectedOf(hash) == nil {

@@ -357,6 +357,13 @@ func TestAlertsOnEarlierEvents(t *testing.T) {
 	w.expect(w.checkout("o1", "second"), "block: stolen/order")
 }
 
+func TestMatchesOfAnOrderCountAfterItsEmailChanges(t *testing.T) {
+	w := newWorld(t, `rules: [{id: declined, entity: email, on: payment.failed, when: known(card)}]`)
+	w.send(w.order("o1", `"email_hash":"first"`), w.payment("failed", "o1", "a"))
+	w.wait(time.Second)
+	w.expect(w.checkout("o1", "b", `"email_hash":"second"`), "review: declined/order")
+}
+
 func (w *world) decideOn(entity, action string) {
 	var c table.Case
 	check(w.t, c.UnmarshalVT(w.cluster.Row(topology.GroupAlerts, entity)))

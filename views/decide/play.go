@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/rule"
@@ -77,8 +79,9 @@ func (w *work) recallOrder() {
 func (w *work) playOrder(ev event.Event) {
 	stored := w.row.Creation().CloneVT()
 	if stored != nil {
+		w.replaced = w.set.Entities(nil, w.factsAt(stored))
 		if w.step(&ev); w.out.Reused {
-			w.row, w.reusedAt, stored = new(table.Order), w.now, nil
+			w.row, w.reusedAt, w.replaced, stored = new(table.Order), w.now, nil, nil
 		} else {
 			w.dropEntries(func(e *table.Entry) bool { return event.Type(e.Type) == event.OrderCreated || e.EventId == ev.ID })
 			w.row.Created, ev.ID, ev.At = false, stored.EventId, event.UnixMilli(stored.AtMs)
@@ -129,6 +132,26 @@ func (w *work) playAttempt(request *event.Event) {
 	}
 }
 
+// cardsKey returns the key under which Recent lists the cards of the order. No entity has such a key.
+func (w *work) cardsKey() string { return "cards\x00" + w.orderID }
+
+// addCard adds the payment's card to a memo.
+func (w *work) addCard(m *memo) {
+	if card := w.payment.Card.GetFingerprint(); card != "" {
+		m.add(xxhash.Sum64String(w.cardsKey()), []table.SeriesValue{{Bits: xxhash.Sum64String(card)}})
+	}
+}
+
+// recallCards finds the cards of the order's earlier requests, whose events may never come.
+func (w *work) recallCards() {
+	if w.payment.GetCard().GetFingerprint() == "" {
+		return
+	}
+	stub := *w.played[len(w.played)-1].memo
+	w.addCard(&stub)
+	w.cards = w.recent.exchangeCards(&stub, w.now, w.req.DryRun)
+}
+
 // apply adds an event to the row, in place of any earlier copy, and returns its entry.
 func (w *work) apply(ev *event.Event) *table.Entry {
 	isIt := func(e *table.Entry) bool { return e.EventId == ev.ID && event.Type(e.Type) == ev.Type }
@@ -160,5 +183,6 @@ func (w *work) add(e *table.Entry, id uint64, at int64, isNew bool) *memo {
 }
 
 func (w *work) factsAt(e *table.Entry) *rule.Facts {
-	return &rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: w.orderID, Order: w.row, Entry: e}
+	return &rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: w.orderID, Order: w.row, Entry: e,
+		AskedCards: w.cards}
 }

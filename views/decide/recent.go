@@ -107,6 +107,25 @@ func (r *Recent) exchange(own []*memo, keys []string, now int64, dryRun bool) []
 	return others
 }
 
+// exchangeCards returns the cards that were asked about for an order. The stub is an attempt's memo with nothing but its
+// card. Unless this is a dry run, concurrent requests see the stub until exchange replaces it.
+func (r *Recent) exchangeCards(stub *memo, now int64, dryRun bool) (cards []uint64) {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range r.byEntity[stub.entities[0].key] {
+		if e.At > now-r.remember {
+			cards = append(cards, e.Values[0].Bits)
+		}
+	}
+	if !dryRun && r.byID[stub.id] == nil {
+		r.put(stub)
+	}
+	return cards
+}
+
 // order returns the remembered order.created of an order, or nil.
 func (r *Recent) order(id string, now int64) *memo {
 	if r == nil {

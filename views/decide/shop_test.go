@@ -140,6 +140,50 @@ func TestCardTestsOnOneOrderAreBlocked(t *testing.T) {
 	}
 }
 
+func TestCardTestsOnOneOrderAreStoppedWhateverElseChanges(t *testing.T) {
+	for name, sends := range map[string]func(action assessment.Action) bool{
+		"no events":              func(assessment.Action) bool { return false },
+		"all events":             func(assessment.Action) bool { return true },
+		"only those not blocked": func(a assessment.Action) bool { return a != assessment.Block },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, got := newWorld(t, ""), ""
+			for n := 1; n <= 14; n++ {
+				card := fmt.Sprint("card", n)
+				client := fmt.Sprintf(`"client":{"ip":"11.0.%d.1","device_id":"d%[1]d"}`, n)
+				order, attempt := w.order("o1", client), w.payment("attempted", "o1", card, client)
+				w.ask(order, attempt) // a repeat is no other card
+				action := w.ask(order, attempt).Action
+				if got += string(action[0]); sends(action) {
+					w.send(order, attempt, w.payment("failed", "o1", card, client))
+				}
+				w.wait(time.Second)
+			}
+			if want := "aaaacccccbbbbb"; got != want {
+				t.Errorf("got the actions %s, want %s", got, want)
+			}
+			w.expect(w.checkout("o2", "honest", `"client":{"ip":"11.0.1.1"}`), "approve:")
+		})
+	}
+}
+
+func TestGuessingACardsDetailsIsChallenged(t *testing.T) {
+	for code, want := range map[string]string{
+		"incorrect_cvc": "aaaaacc", "generic_decline": "aaaaacc", "": "aaaaacc", "insufficient_funds": "aaaaaaa",
+	} {
+		w, got := newWorld(t, ""), ""
+		for n := range len(want) {
+			got += string(w.checkout("o1", "a").Action[0])
+			w.send(w.order("o1"), w.event("payment.failed", fmt.Sprint("f", n), "o1", `"card":{"fingerprint":"a"}`,
+				fmt.Sprintf(`"payment_id":"p%d","decline_code":%q`, n, code)))
+			w.wait(time.Second)
+		}
+		if got != want {
+			t.Errorf("%q: got the actions %s, want %s", code, got, want)
+		}
+	}
+}
+
 // Guests on a campus pay every three seconds, one in eight is declined, and the outcomes take five seconds to arrive.
 func TestABusySharedAddressIsNotBlocked(t *testing.T) {
 	w := newWorld(t, "")
