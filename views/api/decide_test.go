@@ -38,7 +38,8 @@ func blockEverything(d *api.Deps) {
 		Timeout: time.Minute, Parser: event.Canonical(), Tables: emptyShop{}, Records: emptyShop{}, Sender: emptyShop{},
 		Logger: slog.New(slog.DiscardHandler),
 		Listed: func([]string, string, time.Time) []assessment.Reason {
-			return []assessment.Reason{{Source: assessment.FromList, Action: assessment.Block, Entity: "card:SECRET"}}
+			return []assessment.Reason{{Source: assessment.FromList, Action: assessment.Block, Entity: "card:SECRET",
+				Observed: []assessment.Value{{Condition: "count(1h) > 1", Observed: "SECRET"}}}}
 		}})
 }
 

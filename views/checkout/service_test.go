@@ -200,6 +200,9 @@ func TestRepeatedKeyGetsTheFirstAnswer(t *testing.T) {
 	if got := ask(t, w.service(t), r); !got.Replayed || !reflect.DeepEqual(got.Assessment, w.records[0].Assessment) {
 		t.Errorf("from another server, with the fields reordered: %+v", got)
 	}
+	if r.Key = `"k"`; !ask(t, s, r).Replayed {
+		t.Error("the key in quotes is another key")
+	}
 	r.Body = attempt("o1", "f1", "1.01")
 	if _, err := s.Ask(t.Context(), r); err == nil || !strings.Contains(err.Error(), "already used") {
 		t.Errorf("another body: %v", err)

@@ -340,6 +340,15 @@ rules:
 	}
 }
 
+func TestObservedValuesAreTheRulesOwnComparisons(t *testing.T) {
+	w := newWorld(t, `rules: [{id: r, entity: customer, when: "count(1h) < count(1d) + 2"}]`)
+	got := w.checkout("o1", "a", customer("c1")).Reasons[0].Observed
+	want := []assessment.Value{{Condition: "count(1h) < count(1d) + 2", Observed: "1", Threshold: "3"}}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 func TestAlertsOnEarlierEvents(t *testing.T) {
 	w := newWorld(t, actions)
 	w.send(w.order("o1"), w.payment("failed", "o1", "a", `"decline_code":"stolen_card"`),

@@ -95,15 +95,18 @@ func (w *work) addMatches(found []*table.Finding, source string) {
 	}
 }
 
-// ObservedValues returns the comparisons of a match, except those that could reveal personal data.
+// ObservedValues returns the comparisons of a match, each once, except those that could reveal personal data. It leaves
+// out the definitions of features that an alert lists beside a comparison.
 func ObservedValues(parts []*table.Finding) (values []assessment.Value) {
 	for _, f := range parts {
 		for _, p := range f.Predicates {
 			isNumber := strings.ContainsAny(p.Operator, "<>")
 			isPersonal := rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) ||
 				!isNumber && p.Operator != "" && rule.ReadsPersonal(p.Text, false)
-			if !isPersonal {
-				values = append(values, assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold})
+			isDefinition := p.Operator == "" && p.Text == p.Feature
+			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold}
+			if !isPersonal && !isDefinition && !slices.Contains(values, v) {
+				values = append(values, v)
 			}
 		}
 	}
