@@ -35,7 +35,7 @@ type Known struct {
 
 // Reason is one match that speaks for or against an order.
 type Reason struct {
-	Source   string  `json:"source" enum:"event,order,entity,list,later,analyst"`
+	Source   string  `json:"source" enum:"event,order,entity,list,later,analyst,answer"`
 	Rule     string  `json:"rule,omitempty"`
 	List     string  `json:"list,omitempty"`
 	Title    string  `json:"title"`
@@ -55,6 +55,7 @@ const (
 	FromList    = "list"    // a value is on a list
 	FromLater   = "later"   // in a verdict: a later order of the same card or customer matched
 	FromAnalyst = "analyst" // in a verdict: an analyst decided on the alert
+	FromAnswer  = "answer"  // in a verdict: a rule matched only in the answer before payment
 )
 
 // Value is one comparison of a rule, with what weir observed.
@@ -95,4 +96,6 @@ type Comparison struct {
 	Differs bool      `json:"differs"`
 	Missed  []string  `json:"missed,omitempty" doc:"rules that matched only in the stream"`
 	Extra   []string  `json:"extra,omitempty" doc:"rules that matched only in the answer"`
+
+	Mismatched []string `json:"mismatched,omitempty" doc:"kinds of entity that differ between request and events"`
 }

@@ -57,6 +57,10 @@ func (s *Service) follow(ctx context.Context, found func()) error {
 	}
 	err = s.consume(ctx, f.st.Next, func(records []*kgo.Record) (time.Duration, error) {
 		idle, err := f.take(ctx, records)
+		if len(records) > 0 {
+			s.denied.Store(false)
+		}
+		s.following.Store(true)
 		if len(records) > 0 && s.complete.Load() {
 			retry.Pause(ctx, gather)
 		}

@@ -18,6 +18,7 @@ import (
 const (
 	defaultLimit = 50
 	maxLimit     = 500
+	maxOfOrder   = 100
 	maxScanned   = 250_000 // index entries for one page
 )
 
@@ -156,6 +157,27 @@ func (s *Service) List(f *Filter) (*List, error) {
 	}
 	list.Partial = partial
 	return list, nil
+}
+
+// OfOrder returns an order's newest records, newest first, and whether it is sure that none are missing. If Kafka's
+// ACLs don't cover the topic, nothing is recorded, so there is nothing to wait for.
+func (s *Service) OfOrder(id string) (records []assessment.Record, complete bool) {
+	own := s.unstored.newestOf(id) // look here first: a record leaves only after the copy has it
+	if st := s.store.Load(); st != nil {
+		complete = s.following.Load() && s.complete.Load()
+		if list, err := st.list(&Filter{order: id, limit: maxOfOrder, before: afterAll}, time.Now()); err == nil {
+			records = list.Assessments
+		} else {
+			complete = false
+		}
+	}
+	var r assessment.Record
+	isStored := func(stored assessment.Record) bool { return stored.ID == r.ID }
+	if own != nil && json.Unmarshal(own, &r) == nil && !slices.ContainsFunc(records, isStored) {
+		records = append(records, r)
+		slices.SortStableFunc(records, func(a, b assessment.Record) int { return b.At.Compare(a.At) })
+	}
+	return records, complete || s.denied.Load()
 }
 
 func (st *store) list(f *Filter, now time.Time) (*List, error) {

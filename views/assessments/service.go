@@ -46,9 +46,11 @@ type Service struct {
 	unstored unstored
 	warned   atomic.Int64 // when a lost record was last logged, in Unix seconds
 
-	store    atomic.Pointer[store] // nil while the local copy is closed
-	complete atomic.Bool           // the copy has everything that the topic had when following began
-	waiting  waiting
+	store     atomic.Pointer[store] // nil while the local copy is closed
+	complete  atomic.Bool           // the copy has everything that the topic had when following began
+	following atomic.Bool           // new records reach the copy
+	denied    atomic.Bool           // Kafka's ACLs don't cover the topic
+	waiting   waiting
 }
 
 // New returns a Service that accepts records immediately. They are buffered until Run has created the topic.
@@ -67,7 +69,12 @@ func (s *Service) Run(ctx context.Context) error {
 	exists := make(chan struct{})
 	found := sync.OnceFunc(func() { close(exists) })
 	parts.Go(func() {
-		s.repeat(ctx, "cannot record or read assessments", func() error { return s.follow(ctx, found) })
+		s.repeat(ctx, "cannot record or read assessments", func() error {
+			err := s.follow(ctx, found)
+			s.denied.Store(client.IsDenied(err))
+			s.following.Store(false)
+			return err
+		})
 		s.closeStore(nil)
 	})
 	parts.Go(func() {

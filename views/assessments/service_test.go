@@ -135,6 +135,29 @@ func TestServersShareAnswersAndResumeAfterARestart(t *testing.T) {
 	eventually(t, "the counters", func() bool { return valueOf(first.differing) == 1 })
 }
 
+func TestOfOrderHasOwnAnswersAtOnceAndIsCompleteOnceLoaded(t *testing.T) {
+	t.Parallel()
+	s, now := newServer(t, newCluster(t), t.TempDir()), time.Now()
+	found := func() string {
+		records, complete := s.OfOrder("o-1")
+		ids := ""
+		for _, r := range records {
+			ids += r.ID
+		}
+		return fmt.Sprint(ids, " ", complete)
+	}
+	s.Record(answer("a", "o-1", now.Add(-time.Second), assessment.Review), nil)
+	s.Record(answer("x", "o-2", now, assessment.Review), nil)
+	if got := found(); got != "a false" {
+		t.Errorf("before the copy is open: got %q", got)
+	}
+	s.start(t).awaitCounts(t, 2, 0)
+	s.Record(answer("b", "o-1", now, assessment.Review), nil)
+	if got := found(); got != "ba true" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestCopyOfAReplacedTopicIsRebuilt(t *testing.T) {
 	t.Parallel()
 	kafka, dir := newCluster(t), t.TempDir()

@@ -1,6 +1,7 @@
 package assessments
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync"
@@ -33,7 +34,7 @@ func (s *Service) Record(r *assessment.Record, shared []byte) {
 		s.lose(err)
 		return
 	}
-	s.unstored.put(r.ID, value)
+	s.unstored.put(r.ID, r.OrderID, value)
 	record := &kgo.Record{Key: keyOf(r), Value: value, Timestamp: r.At,
 		Headers: []kgo.RecordHeader{{Key: headerServer, Value: s.name}, {Key: headerShared, Value: shared}}}
 	s.producer.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) {
@@ -71,33 +72,60 @@ func (s *Service) flush(ctx context.Context) {
 // once. If the copy never gets them, the older half is dropped at the limit.
 type unstored struct {
 	mu           sync.Mutex
-	newer, older map[string][]byte // by id
-	bytes        int               // in newer
+	newer, older map[string]unstoredRecord // by id
+	newest       map[string]string         // the id of each order's newest record
+	bytes        int                       // in newer
 }
 
-func (u *unstored) put(id string, value []byte) {
+type unstoredRecord struct {
+	order string
+	value []byte
+}
+
+func (u *unstored) put(id, order string, value []byte) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.newer == nil || u.bytes > maxBufferedBytes/2 {
-		u.newer, u.older, u.bytes = map[string][]byte{}, u.newer, 0
+	if u.newer == nil {
+		u.newer, u.newest = map[string]unstoredRecord{}, map[string]string{}
 	}
-	u.bytes += len(value) - len(u.newer[id])
-	u.newer[id] = value
+	if u.bytes > maxBufferedBytes/2 {
+		for id, dropped := range u.older {
+			u.unindex(id, dropped.order)
+		}
+		u.newer, u.older, u.bytes = map[string]unstoredRecord{}, u.newer, 0
+	}
+	u.bytes += len(value) - len(u.newer[id].value)
+	u.newer[id], u.newest[order] = unstoredRecord{order, value}, id
+}
+
+func (u *unstored) unindex(id, order string) {
+	if u.newest[order] == id {
+		delete(u.newest, order)
+	}
+}
+
+// newestOf returns an order's newest record, or nil.
+func (u *unstored) newestOf(order string) []byte {
+	u.mu.Lock()
+	id := u.newest[order]
+	u.mu.Unlock()
+	return u.get(id)
 }
 
 func (u *unstored) get(id string) []byte {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if value := u.newer[id]; value != nil {
+	if value := u.newer[id].value; value != nil {
 		return value
 	}
-	return u.older[id]
+	return u.older[id].value
 }
 
 func (u *unstored) remove(id string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.bytes -= len(u.newer[id])
+	u.bytes -= len(u.newer[id].value)
+	u.unindex(id, cmp.Or(u.newer[id].order, u.older[id].order))
 	delete(u.newer, id)
 	delete(u.older, id)
 }

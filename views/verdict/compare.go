@@ -30,6 +30,9 @@ func (j *Judge) Compare(rec *assessment.Record, judgedUpTo, now time.Time) (*ass
 	var entries []*table.Entry
 	for _, asked := range rec.Asked.Events {
 		e := o.entryFor(rec, asked)
+		if e == nil && isPayment(asked) {
+			e = r.otherCard(o, rec)
+		}
 		if e == nil || !e.Counted || max(e.ArrivedAtMs, o.row.Creation().GetArrivedAtMs()) >= judgedUpTo.UnixMilli() {
 			return nil, false
 		}
@@ -37,13 +40,67 @@ func (j *Judge) Compare(rec *assessment.Record, judgedUpTo, now time.Time) (*ass
 	}
 	j.large.lend(r, judgedUpTo)
 	found, unclear := r.foundAt(o, entries)
+	found, unclear = r.withoutTies(o, entries, rec, found, unclear)
 	if r.err != nil {
 		return nil, false
 	}
 	j.large.keep(r, judgedUpTo)
 	c := r.compare(rec, found, unclear)
-	c.At = now.UTC()
+	c.At, c.Mismatched = now.UTC(), o.mismatched(rec, entries)
 	return c, true
+}
+
+// otherCard returns the attempt that followed an answer although it has another card, or nil.
+func (r *reader) otherCard(o *order, rec *assessment.Record) *table.Entry {
+	records := r.answersOf(o)
+	for _, e := range o.row.Entries {
+		if isAttempt(e) && !r.lacksAnswers {
+			if a := o.answerFor(e, records); a != nil && a.ID == rec.ID {
+				return e
+			}
+		}
+	}
+	return nil
+}
+
+// mismatched returns the kinds of entity whose values differ between a request and its events. Kinds aren't personal.
+func (o *order) mismatched(rec *assessment.Record, entries []*table.Entry) (kinds []string) {
+	sent := slices.Clone(o.entitiesOf[o.row.Creation()])
+	for _, e := range entries {
+		sent = append(sent, o.entitiesOf[e]...)
+	}
+	for _, entity := range slices.Concat(sent, rec.Asked.Entities) {
+		if slices.Contains(sent, entity) != slices.Contains(rec.Asked.Entities, entity) {
+			kinds = append(kinds, kindOf(entity))
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
+// withoutTies lets the answer stand where the stream may have judged events in another order than they happened. Many
+// providers' times are whole seconds, so within one second, a hit can land on a neighbouring order.
+func (r *reader) withoutTies(o *order, entries []*table.Entry, rec *assessment.Record, found []assessment.Reason,
+	unclear []string,
+) ([]assessment.Reason, []string) {
+	isTied := func(match assessment.Reason, others []assessment.Reason) bool {
+		isSame := func(other assessment.Reason) bool {
+			return other.Rule == match.Rule && other.Source != assessment.FromEntity
+		}
+		return !slices.ContainsFunc(others, isSame) && slices.ContainsFunc(entries, func(e *table.Entry) bool {
+			from, to := e.AtMs-e.AtMs%1000, e.AtMs-e.AtMs%1000
+			if from == e.AtMs {
+				to += 999
+			}
+			return slices.ContainsFunc(r.ordersOf(match.Entity, from, to), func(id string) bool { return id != o.id })
+		})
+	}
+	for _, given := range rec.Reasons {
+		if given.Source == assessment.FromEvent && given.Entity != "" && isTied(given, found) {
+			unclear = append(unclear, given.Rule)
+		}
+	}
+	return slices.DeleteFunc(found, func(f assessment.Reason) bool { return isTied(f, rec.Reasons) }), unclear
 }
 
 // compare weighs the stream's hits with the answer's other reasons. The answer's matches of unclear rules stand.
@@ -126,8 +183,7 @@ func (o *order) entryFor(rec *assessment.Record, asked assessment.Event) *table.
 		if asked.ID != "" && e.EventId == asked.ID {
 			return e
 		}
-		card := e.Card.GetFingerprint()
-		isSameCard := slices.Contains(rec.Asked.Entities, "card:"+rule.EntityID(card))
+		card, isSameCard := e.Card.GetFingerprint(), hasCardOf(rec, e)
 		if hasCard && card != "" && !isSameCard {
 			continue
 		}

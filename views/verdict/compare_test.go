@@ -38,7 +38,7 @@ func TestCompare(t *testing.T) {
 			false_positive busy_card card:k`, "review", []assessment.Reason{match}, "review false [] []"},
 		"no order":   {busy, "approve", nil, "not ready"},
 		"no payment": {placed, "approve", nil, "not ready"},
-		"another card": {placed + "12:00:11 payment.attempted o amount=9.00 EUR card=m payment=p",
+		"another card, while the order's answers are unknown": {placed + "12:00:11 payment.attempted o amount=9.00 EUR card=m payment=p",
 			"approve", nil, "not ready"},
 		"an earlier attempt": {placed + "12:00:01 payment.attempted o amount=9.00 EUR card=k payment=x",
 			"approve", nil, "not ready"},

@@ -1,9 +1,12 @@
 // Package verdict says whether an order may be captured or shipped, from what the stream has found and what analysts
-// have decided. It only reads rows, so a verdict changes when they do, and there is nothing to store or to erase.
+// have decided. It only reads rows and recorded answers, so a verdict changes when they do, and there is nothing to
+// store or to erase.
 //
 //	verdict.go   Judge.Of: an order's reasons → approve, review or block
 //	order.go     reads rows; what an order's own row says
 //	matches.go   alerts and analysts' decisions as reasons
+//	lists.go     list entries as reasons
+//	answers.go   answers before payment as reasons; which event belongs to which answer
 //	related.go   later orders that hold earlier ones; Judge.Affected
 //	compare.go   Judge.Compare: an answer before payment against the stream's hits
 package verdict

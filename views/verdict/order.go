@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
@@ -17,10 +18,14 @@ type reader struct {
 	orders map[string]*order
 	cases  map[string]*table.Case
 	err    error
+
+	answers      map[string][]assessment.Record // by order
+	lacksAnswers bool
 }
 
 func (j *Judge) newReader() *reader {
-	return &reader{Judge: j, set: j.Rules.Load(), orders: map[string]*order{}, cases: map[string]*table.Case{}}
+	return &reader{Judge: j, set: j.Rules.Load(), orders: map[string]*order{}, cases: map[string]*table.Case{},
+		answers: map[string][]assessment.Record{}}
 }
 
 // order returns an order, or nil if it is unknown.
@@ -114,6 +119,51 @@ func (o *order) newestAttempt() *table.Entry {
 		}
 	}
 	return nil
+}
+
+func isApproval(e *table.Entry) bool {
+	return !e.Undone && (e.EventType() == event.PaymentAuthorized || e.EventType() == event.PaymentCaptured)
+}
+
+// payments returns the attempts that were approved, oldest first, or else the newest attempt.
+func (o *order) payments() (attempts []*table.Entry) {
+	for _, e := range o.row.Entries {
+		if isApproval(e) {
+			if attempt := o.attemptOf(e); !slices.Contains(attempts, attempt) {
+				attempts = append(attempts, attempt)
+			}
+		}
+	}
+	if newest := o.newestAttempt(); len(attempts) == 0 && newest != nil {
+		return []*table.Entry{newest}
+	}
+	return attempts
+}
+
+// attemptOf returns the attempt that an outcome answers: the newest with its card, or else with its payment id, or else
+// the newest of all. An outcome that has a card of its own, under an id of its own, stands for itself.
+func (o *order) attemptOf(outcome *table.Entry) *table.Entry {
+	card := outcome.Card.GetFingerprint()
+	best, bestRank := outcome, 0
+	for _, e := range o.row.Entries {
+		own, rank := e.Card.GetFingerprint(), 0
+		switch {
+		case !isAttempt(e) || e == outcome && card == "":
+			continue
+		case card != "" && own == card:
+			rank = 3
+		case e.Reference == outcome.Reference:
+			rank = 2
+		case card == "" && e.EventType() == event.PaymentAttempted:
+			rank = 1
+		default:
+			continue
+		}
+		if rank >= bestRank {
+			best, bestRank = e, rank
+		}
+	}
+	return best
 }
 
 // checkoutMs returns when the shopper last tried to pay, or else when the order began.

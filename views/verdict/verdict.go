@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"weir/topology/assessment"
-	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/decide"
@@ -23,6 +22,7 @@ type Verdict struct {
 	Complete bool                `json:"complete" doc:"the stream has judged all events sent before the request"`
 	Score    int64               `json:"score" doc:"the combined score of the reasons, 0 to 100"`
 	Reasons  []assessment.Reason `json:"reasons" doc:"the deciding reason first"`
+	Paid     bool                `json:"paid" doc:"a payment was authorized or captured; the action is only about fraud"`
 	Shipped  bool                `json:"shipped" doc:"a parcel has left, so it is too late to hold the order"`
 }
 
@@ -48,9 +48,11 @@ type Rows interface {
 
 // Judge works out verdicts. It is safe for concurrent use.
 type Judge struct {
-	Rows       Rows
-	Rules      *rule.Current
-	Listed     func(entities []string, ip string, at time.Time) []assessment.Reason // nil if there are no lists
+	Rows   Rows
+	Rules  *rule.Current
+	Listed func(entities []string, ip string, at time.Time) []assessment.Reason // nil if there are no lists
+	// Answers returns an order's answers before payment, newest first, and false if some may be missing. It may be nil.
+	Answers    func(orderID string) (records []assessment.Record, complete bool)
 	Thresholds decide.Thresholds
 	Observe    bool // every verdict approves, and Would has the real action
 	// HoldEarlier is how much older than an order with a match the orders of its card or customer may be, and still be
@@ -68,13 +70,14 @@ func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
 		return nil, r.err
 	}
 	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now))
+	reasons = append(reasons, r.answered(o, reasons)...)
 	if r.err != nil {
 		return nil, r.err
 	}
 	action, score, weighed := j.weigh(o, reasons)
 	v := j.verdict(orderID, action, now)
-	v.Score, v.Reasons, v.Shipped = score, weighed, o.hasShipped()
-	if o.isWaiting() {
+	v.Score, v.Reasons, v.Paid, v.Shipped = score, weighed, slices.ContainsFunc(o.row.Entries, isApproval), o.hasShipped()
+	if o.isWaiting() || r.lacksAnswers {
 		v.MarkIncomplete()
 	}
 	return v, nil
@@ -95,7 +98,7 @@ func (j *Judge) verdict(orderID string, action assessment.Action, now time.Time)
 	return v
 }
 
-// reason is a reason with the event time at which it arose. That is 0 for lists and approve rules.
+// reason is a reason with the event time at which it arose. That is 0 for lists, approve rules and answers.
 type reason struct {
 	assessment.Reason
 	atMs int64
@@ -155,28 +158,3 @@ func distinct(reasons []assessment.Reason) []assessment.Reason {
 
 // approvals returns the reasons of the approve rules that match an order.
 func (r *reader) approvals(o *order) []reason { return timeless(decide.Approvals(r.set, o.id, o.row)) }
-
-// listed returns the reasons from the lists. Any card or address that the order has used can stop it. But only the
-// order itself and its newest payment can be allowed, so that trying a trusted card first doesn't help a thief.
-func (r *reader) listed(o *order, now time.Time) (reasons []reason) {
-	if r.Listed == nil {
-		return nil
-	}
-	payment := o.newestAttempt()
-	for _, e := range o.row.Entries {
-		isCurrent := e == payment || event.Type(e.Type) == event.OrderCreated
-		entities := o.entitiesOf[e]
-		if bin := e.Card.GetBin(); bin != "" {
-			entities = append(slices.Clip(entities), "bin:"+bin)
-		}
-		for _, found := range r.Listed(entities, o.row.ClientOf(e).GetIp(), now) {
-			isKnown := slices.ContainsFunc(reasons, func(k reason) bool {
-				return k.List == found.List && k.Entity == found.Entity
-			})
-			if !isKnown && (isCurrent || found.Action != assessment.Approve) {
-				reasons = append(reasons, reason{Reason: found})
-			}
-		}
-	}
-	return reasons
-}

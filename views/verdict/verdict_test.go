@@ -172,7 +172,7 @@ func TestLists(t *testing.T) {
 		want o4 review list/review
 		12:01 payment.attempted o1 amount=9.00 EUR card=k1
 		12:01 payment.attempted o2 amount=9.00 EUR card=k2
-		want o1 block list/block
+		want o1 review list/block
 		want o2 review order/large`)
 }
 

@@ -41,7 +41,7 @@ export interface Assessment {
 /** An answer as it was recorded. */
 export interface Recorded extends Assessment {
   asked: { by?: string; amount?: string; currency?: string; entities?: string[] }
-  later?: { action: Action; differs: boolean; missed?: string[]; extra?: string[] }
+  later?: { action: Action; differs: boolean; missed?: string[]; extra?: string[]; mismatched?: string[] }
 }
 
 /** Each action's colour, word and icon, from weakest to strongest. */
@@ -63,6 +63,7 @@ const SOURCES: Record<string, string> = {
   order: 'an earlier event of this order',
   entity: 'an active alert',
   later: 'a later order',
+  answer: 'the answer at checkout',
   analyst: 'an analyst’s decision',
 }
 

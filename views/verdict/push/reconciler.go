@@ -218,7 +218,7 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		}
 	}
 	isRelease := action == assessment.Approve
-	if action == "" || isRelease && r.isStillSuspect(s, v) || !isRelease && !holdable && !s.Held {
+	if action == "" || isRelease && (!v.Complete || r.isStillSuspect(s, v)) || !isRelease && !holdable && !s.Held {
 		delete(r.jobs, id)
 		return nil, nil
 	}

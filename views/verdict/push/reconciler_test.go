@@ -24,6 +24,8 @@ const approve, review, block = assessment.Approve, assessment.Review, assessment
 
 // world is a Source and a Target in memory, with a clock and a topic.
 type world struct {
+	incomplete bool // of all verdicts
+
 	*testing.T
 	mu       sync.Mutex // for tests that run a Service
 	now      time.Time
@@ -154,7 +156,7 @@ func (w *world) Of(id string, _ time.Time) (*verdict.Verdict, error) {
 	if w.verdicts[id] == "" {
 		return nil, errors.New("partition is missing")
 	}
-	return &verdict.Verdict{Action: w.verdicts[id], Reasons: w.reasons}, nil
+	return &verdict.Verdict{Action: w.verdicts[id], Reasons: w.reasons, Complete: !w.incomplete}, nil
 }
 
 func (w *world) Affected(entity string) ([]string, error) {
@@ -192,6 +194,17 @@ func TestAHoldIsOnlyStrengthenedOrReleased(t *testing.T) {
 		w.restart()
 		w.expect(time.Minute, "")
 	}
+}
+
+func TestAnIncompleteVerdictReleasesNothing(t *testing.T) {
+	w := newWorld(t)
+	w.incomplete = true
+	w.place("a", review)
+	w.expect(time.Second, "a review 1")
+	w.judge("a", approve)
+	w.expect(time.Minute, "")
+	w.incomplete = false
+	w.expect(time.Minute, "a approve 2")
 }
 
 func TestHoldingOnlyBlockedOrders(t *testing.T) {

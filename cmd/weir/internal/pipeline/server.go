@@ -162,6 +162,9 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	if err != nil {
 		return nil, err
 	}
+	if served.Verdicts != nil {
+		served.Verdicts.Answers = records.OfOrder
+	}
 	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records)
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
