@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/processors/orders"
 	"weir/topology/alert"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -98,12 +99,12 @@ func (r *reader) answered(o *order, known []reason) (reasons []reason) {
 			isPaying && slices.ContainsFunc(a.Asked.Entities, isAllowable)
 		for _, given := range a.Reasons {
 			isKnown := func(k reason) bool { return k.Rule == given.Rule && k.Score >= given.Score }
-			if given.Source == assessment.FromList || slices.ContainsFunc(known, isKnown) || o.disproves(a.Record, given) {
+			if given.Source != assessment.FromList && slices.ContainsFunc(known, isKnown) || o.disproves(a.Record, given) {
 				continue
 			}
 			found, ok := r.stillCounts(o, given, a.At.UnixMilli())
 			switch {
-			case !ok, found.Action == assessment.Approve && !isPaying:
+			case !ok, found.Action == assessment.Approve && (!isPaying || orders.IsErased(o.row)):
 				continue
 			case found.Action == assessment.Approve:
 			case found.Alert != "":
@@ -139,6 +140,10 @@ func (o *order) disproves(rec *assessment.Record, given assessment.Reason) bool 
 // stillCounts returns an answer's match with the weight that it has now. It returns false if the rule has none anymore,
 // or if an analyst has dismissed the match.
 func (r *reader) stillCounts(o *order, given assessment.Reason, atMs int64) (assessment.Reason, bool) {
+	if given.Source == assessment.FromList { // listed looks these up again, unless their values were erased
+		return assessment.Reason{Source: assessment.FromAnswer, Action: assessment.Review, Title: given.Title,
+			Text: "A listed value has been erased since."}, given.Entity == "" && given.Action != assessment.Approve
+	}
 	of := r.set.Rule(given.Rule)
 	found, ok := decide.ReasonOf(of, assessment.FromAnswer, given.Entity, given.Score, given.Text)
 	if !ok || of.State != rule.Live {

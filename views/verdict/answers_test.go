@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/assessment"
 	"weir/topology/sim/lines"
+	"weir/topology/table"
 )
 
 // answering is a shop with lists and with recorded answers for the order o.
@@ -162,6 +163,32 @@ func TestADecisionOnTheAlertReleasesAnAnswersHold(t *testing.T) {
 		}
 		s.play(decision + " busy_card card:z\nwant o approve")
 	}
+}
+
+func TestErasureNeverApproves(t *testing.T) {
+	s := newAnswering(t)
+	s.play(checkout("12:00", "o", "customer=c channel=staff", "card=k"))
+	name := table.StandPrefix + strings.Repeat("a", 26)
+	s.judge.Rows = erasedRows{s.shop, name}
+	s.play("want o review order/")
+	s.lists["customer:"+name] = assessment.Approve
+	s.play("want o approve list/approve")
+
+	s = newAnswering(t)
+	s.answer(0, "review", "", assessment.Reason{Source: assessment.FromList, List: "review", Action: "review"})
+	s.play(placed + charged + "want o review answer/")
+}
+
+// erasedRows gives every order an erased customer's name.
+type erasedRows struct {
+	*shop
+	name string
+}
+
+func (e erasedRows) Order(id string) (*table.Order, error) {
+	row, err := e.shop.Order(id)
+	row.CustomerId = e.name
+	return row, err
 }
 
 func TestThreeDSecureSettlesAnAnswersChallenge(t *testing.T) {

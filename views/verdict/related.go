@@ -31,7 +31,7 @@ func (r *reader) later(o *order, now time.Time) []reason {
 			if next == nil || next == o || next.checkoutMs() < from {
 				continue
 			}
-			if cause, ok := r.cause(next, now); ok {
+			if cause, ok := r.cause(next, payer, now); ok {
 				return []reason{{assessment.Reason{Source: assessment.FromLater, Rule: cause.Rule, Title: cause.Title,
 					Alert: cause.Alert, Entity: payer, Action: assessment.Review,
 					Text: "A later order with the same " + payerNames[kindOf(payer)] + " matched."}, next.checkoutMs()}}
@@ -43,10 +43,15 @@ func (r *reader) later(o *order, now time.Time) []reason {
 
 var payerNames = map[string]string{"card": "card", "customer": "customer", "email": "email address"}
 
-// cause returns the deciding reason if an order's own hits are enough to hold or block it.
-func (r *reader) cause(o *order, now time.Time) (assessment.Reason, bool) {
+// cause returns the deciding reason if an order's own hits are enough to hold or block it. The order may have
+// lost its payer in an erasure.
+func (r *reader) cause(o *order, payer string, now time.Time) (assessment.Reason, bool) {
 	var reasons []reason
-	for _, entity := range o.entities {
+	entities := o.entities
+	if !slices.Contains(entities, payer) {
+		entities = append(slices.Clip(entities), payer)
+	}
+	for _, entity := range entities {
 		for _, a := range r.caseOf(entity).GetAlerts() {
 			reasons = append(reasons, r.hits(o, a)...)
 		}

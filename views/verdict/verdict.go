@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/rule"
 	"weir/topology/table"
@@ -69,7 +70,7 @@ func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
 	if o == nil {
 		return nil, r.err
 	}
-	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now))
+	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now), o.erased())
 	reasons = append(reasons, r.answered(o, reasons)...)
 	if r.err != nil {
 		return nil, r.err
@@ -156,5 +157,21 @@ func distinct(reasons []assessment.Reason) []assessment.Reason {
 	})
 }
 
-// approvals returns the reasons of the approve rules that match an order.
-func (r *reader) approvals(o *order) []reason { return timeless(decide.Approvals(r.set, o.id, o.row)) }
+// approvals returns the reasons of the approve rules that match an order. They don't apply to an erased order, because
+// it may have had a confirmed alert.
+func (r *reader) approvals(o *order) []reason {
+	if orders.IsErased(o.row) {
+		return nil
+	}
+	return timeless(decide.Approvals(r.set, o.id, o.row))
+}
+
+// erased returns a reason to hold an order that has lost its card and addresses, and with them their alerts.
+func (o *order) erased() []reason {
+	if !orders.IsErased(o.row) {
+		return nil
+	}
+	return timeless([]assessment.Reason{{Source: assessment.FromOrder, Action: assessment.Review, Title: "Erased",
+		Text: "The customer was erased, so weir can't check the order's card and addresses anymore. " +
+			"To release the order, put the name that replaced the customer on the allow list."}})
+}

@@ -138,9 +138,15 @@ const Rows = ({ list }: { list: Recorded[] }) => (
 )
 
 /** Says which rules made the stream's action differ from the answer. */
-export function difference({ missed = [], extra = [] }: NonNullable<Recorded['later']>) {
+export function difference({ missed = [], extra = [], mismatched = [] }: NonNullable<Recorded['later']>) {
   const named = (what: string, rules: string[]) => rules.length && `${what}: ${rules.join(', ')}.`
-  return [named('Matched only later', missed), named('Matched only at the checkout', extra)].filter(Boolean).join(' ')
+  return [
+    named('Matched only later', missed),
+    named('Matched only at the checkout', extra),
+    named('Different in the events', mismatched),
+  ]
+    .filter(Boolean)
+    .join(' ')
 }
 
 export function Differing({ of: { from, compared, differing, missed } }: { of: Summary }) {
