@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"weir/topology/access"
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/topology/testkit/eventtest"
 	"weir/views"
 	"weir/views/api"
+	"weir/views/assessments"
 	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"
@@ -46,7 +48,7 @@ func openPrivate(t *testing.T, minRole access.Role) *guarded {
 	}
 	privacy := &api.Privacy{Mask: mask, Least: minRole}
 	g := openGuarded(t, func(d *api.Deps) {
-		d.Privacy = privacy
+		d.Privacy, d.Assessments = privacy, privateAnswers{}
 		rows := api.LiveRows{Deps: new(api.Deps)}
 		*rows.Deps = *d
 		metrics := live.MetricTopics{Catalogue: d.Catalogue, Source: d.Metrics}
@@ -90,6 +92,28 @@ func openPrivate(t *testing.T, minRole access.Role) *guarded {
 			{Text: "last(client.ip by customer)", Type: "text", Known: true, String: "SECRET-feature"}}}
 	}
 	return g
+}
+
+// privateAnswers has one assessment, with a secret in each personal field.
+type privateAnswers struct{}
+
+func (privateAnswers) Get(id string) (*assessment.Record, error) {
+	reason := assessment.Reason{Source: assessment.FromEvent, Rule: "velocity", Entity: "customer:SECRET-customer",
+		Observed: []assessment.Value{{Condition: "client.ip != last(client.ip by customer)",
+			Observed: "SECRET-observed", Threshold: "SECRET-threshold"}}}
+	return &assessment.Record{
+		Assessment: assessment.Assessment{ID: id, OrderID: "o-1", At: noon, Action: assessment.Review,
+			Reasons: []assessment.Reason{reason}, Shadow: []assessment.Reason{reason}},
+		Asked: assessment.Asked{Entities: []string{"card:SECRET-card", "ip:SECRET-ip"}}}, nil
+}
+
+func (p privateAnswers) List(*assessments.Filter) (*assessments.List, error) {
+	r, err := p.Get("1")
+	return &assessments.List{Assessments: []assessment.Record{*r}}, err
+}
+
+func (privateAnswers) Summary(time.Duration) (*assessments.Summary, error) {
+	return new(assessments.Summary), nil
 }
 
 func secretsIn(text string) []string {
@@ -171,14 +195,14 @@ func (g *guarded) frames(t *testing.T, role access.Role, topic, filter string) s
 func TestEverySubscriptionMasksPersonalData(t *testing.T) {
 	g := openPrivate(t, access.Analyst)
 	topics := map[string]string{"metrics": "metrics/orders", "alerts": "alerts", "orders": "orders/o-1",
-		"status": "status"}
+		"status": "status", "assessments": "assessments"}
 	for name := range live.LeastRoles() {
 		topic := topics[name]
 		unmasked, hidden := g.frames(t, access.Analyst, topic, ""), g.frames(t, access.Viewer, topic, "")
 		if found := secretsIn(hidden); len(found) > 0 {
 			t.Errorf("%s shows %v", topic, found)
 		}
-		if isPersonal := name == "alerts" || name == "orders"; isPersonal != (len(secretsIn(unmasked)) > 0) {
+		if isPersonal := name != "metrics" && name != "status"; isPersonal != (len(secretsIn(unmasked)) > 0) {
 			t.Errorf("%s shows an analyst %v", topic, secretsIn(unmasked))
 		}
 	}
