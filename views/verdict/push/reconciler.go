@@ -225,7 +225,8 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 	if j := r.jobs[id]; j == nil || j.action != action {
 		r.jobs[id] = &job{action: action, since: now}
 	}
-	return &change{orderID: id, placed: placedAt(row), action: action, score: v.Score, reasons: v.Reasons}, nil
+	return &change{orderID: id, row: row, placed: placedAt(row), action: action, score: v.Score,
+		reasons: v.Reasons}, nil
 }
 
 // laterAlert returns the id of the alert on a later order that is among a verdict's reasons, or "".

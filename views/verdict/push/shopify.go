@@ -60,8 +60,10 @@ func NewShopify(storeURL, clientID, secretFile string) (Target, error) {
 
 func (*shopify) Name() string { return nameShopify }
 
-// knows relies on Shopify's webhooks giving each order its numeric id.
-func (*shopify) knows(id string, row *table.Order) bool { return row.Created && isNumber(id) }
+// knows relies on Shopify's webhooks giving each order its numeric id. No other order in any store has that id.
+func (*shopify) knows(id string, row *table.Order) bool {
+	return row.Created && isNumber(id) && (isFrom(nameShopify, row) || !isFrom(nameWooCommerce, row))
+}
 
 func (s *shopify) send(ctx context.Context, c *change) result {
 	var data struct {

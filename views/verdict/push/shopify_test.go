@@ -115,6 +115,13 @@ func TestShopifyGetsRiskAssessments(t *testing.T) {
 	}
 }
 
+func TestAFactDoesNotRepeatItsTitle(t *testing.T) {
+	c := &change{action: block, reasons: []assessment.Reason{{Title: "big", Text: "big"}, {Title: "New", Text: "Today."}}}
+	if got := facts(c); got[0]["description"] != "big" || got[1]["description"] != "New: Today." {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestShopifysBucketSetsThePause(t *testing.T) {
 	s, target := newStore(t, "", "shpat_1")
 	s.points = 15

@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"weir/topology/lists"
@@ -15,14 +16,18 @@ import (
 type tables struct {
 	*verdict.Judge
 	views  *views.Views
-	listed views.Feed
+	listed sync.Map // a *views.Feed for each watcher, because taking from a feed empties it
 }
 
 // FromTables returns the Source that reads a view server's tables. The stored lists may be nil.
 func FromTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
 	t := &tables{Judge: judge, views: v}
 	if stored != nil {
-		stored.Subscribe(t.listed.Note)
+		stored.Subscribe(func(entity string) {
+			for feed := range t.listed.Range {
+				feed.(*views.Feed).Note(entity)
+			}
+		})
 	}
 	return t
 }
@@ -38,13 +43,21 @@ func (t *tables) CaughtUpAt() time.Time {
 	return alerts
 }
 
+// listFeed starts collecting the entities whose list entries change, until stop is called.
+func (t *tables) listFeed() (feed *views.Feed, stop func()) {
+	feed = new(views.Feed)
+	t.listed.Store(feed, nil)
+	return feed, func() { t.listed.Delete(feed) }
+}
+
 func (t *tables) Watch() (take func() Changes, stop func()) {
 	orders, stopOrders := t.views.Orders.Feed()
 	alerts, stopAlerts := t.views.Alerts.Feed()
+	entries, stopEntries := t.listFeed()
 	take = func() (c Changes) {
 		c.Orders, c.All = orders.Take()
 		alerted, manyAlerted := alerts.Take()
-		listed, manyListed := t.listed.Take()
+		listed, manyListed := entries.Take()
 		// An entity's row has only the orders that some feature needs, but a list entry affects them all.
 		c.Entities, c.Sweep = append(alerted, listed...), manyAlerted || manyListed || len(listed) > 0
 		return c
@@ -52,6 +65,7 @@ func (t *tables) Watch() (take func() Changes, stop func()) {
 	return take, func() {
 		stopOrders()
 		stopAlerts()
+		stopEntries()
 	}
 }
 

@@ -38,10 +38,18 @@ type Target interface {
 	send(ctx context.Context, c *change) result
 }
 
+// isFrom reports whether a shop system's webhooks have reported an order. Their event ids start with its name.
+func isFrom(system string, row *table.Order) bool {
+	return slices.ContainsFunc(row.GetEntries(), func(e *table.Entry) bool {
+		return strings.HasPrefix(e.EventId, system+":")
+	})
+}
+
 // change is a hold, a stronger hold, or a release.
 type change struct {
 	id       string // the same for every retry
 	orderID  string
+	row      *table.Order
 	sequence int64
 	at       time.Time
 	placed   time.Time
@@ -61,7 +69,11 @@ const maxReasons = 10
 func (c *change) sentences() []string {
 	var all []string
 	for _, r := range c.reasons {
-		if text := strings.TrimSuffix(r.Title+": "+r.Text, ": "); !slices.Contains(all, text) {
+		text := r.Title
+		if r.Text != "" && r.Text != r.Title {
+			text += ": " + r.Text
+		}
+		if !slices.Contains(all, text) {
 			all = append(all, text)
 		}
 	}

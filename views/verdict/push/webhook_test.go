@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/table"
 	"weir/views/webhook"
 )
 
@@ -35,6 +36,7 @@ var placed = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 func newChange(id, order string, action assessment.Action) *change {
 	return &change{id: id, orderID: order, sequence: 1, action: action, at: placed, placed: placed, score: 85,
+		row:  &table.Order{Currency: "EUR", TotalMinor: 2935},
 		link: "https://weir.example.com/orders/" + order, reasons: []assessment.Reason{{Source: "order", Rule: "r",
 			Title: "Cards <b>", Text: "Too many.", Score: 85, Entity: "ip:203.0.113.7", Alert: "a-1",
 			Observed: []assessment.Value{{Condition: "ip", Observed: "203.0.113.7"}}}}}

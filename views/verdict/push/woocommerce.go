@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/topology/client"
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/webhook"
 )
@@ -21,8 +22,10 @@ import (
 const (
 	wooOrders = "wp-json/wc/v3/orders"
 	// wooFields keeps the customer's name and address out of the responses.
-	wooFields = "id,number,status,payment_method,date_created_gmt,date_modified_gmt,meta_data"
+	wooFields = "id,number,status,currency,total,payment_method,date_created_gmt,date_modified_gmt,meta_data"
 	wooTime   = "2006-01-02T15:04:05"
+	// wooSlack is how far an order's time in WooCommerce may be from the time in its webhook.
+	wooSlack = 2 * time.Second
 
 	// holdKey is the custom field that identifies weir's hold. It is set in the same request as the status.
 	holdKey = "_weir_hold"
@@ -57,12 +60,16 @@ func NewWooCommerce(shopURL, keyFile string, releaseMethods []string) (Target, e
 
 func (*wooCommerce) Name() string { return nameWooCommerce }
 
-func (*wooCommerce) knows(_ string, row *table.Order) bool { return row.Created }
+func (*wooCommerce) knows(_ string, row *table.Order) bool {
+	return row.Created && (isFrom(nameWooCommerce, row) || !isFrom(nameShopify, row))
+}
 
 type wooOrder struct {
 	ID       int64     `json:"id"`
 	Number   any       `json:"number"` // a string, unless a plugin makes it a number
 	Status   string    `json:"status"`
+	Currency string    `json:"currency"`
+	Total    any       `json:"total"` // like Number
 	Method   string    `json:"payment_method"`
 	Created  string    `json:"date_created_gmt"`
 	Modified string    `json:"date_modified_gmt"`
@@ -75,16 +82,21 @@ type wooMeta struct {
 }
 
 type wooNote struct {
-	Note string `json:"note"`
+	Note    string `json:"note"`
+	Author  string `json:"author"` // "system", unless a person wrote the note
+	Created string `json:"date_created_gmt"`
 }
 
 func (o *wooOrder) path() string { return wooOrders + "/" + strconv.FormatInt(o.ID, 10) }
 
-func (o *wooOrder) number() string {
-	if n, ok := o.Number.(float64); ok {
+func (o *wooOrder) number() string { return wooText(o.Number) }
+
+// wooText returns a JSON string or number as a string.
+func wooText(value any) string {
+	if n, ok := value.(float64); ok {
 		return strconv.FormatFloat(n, 'f', -1, 64)
 	}
-	text, _ := o.Number.(string)
+	text, _ := value.(string)
 	return text
 }
 
@@ -103,7 +115,7 @@ func (w *wooCommerce) send(ctx context.Context, c *change) result {
 	switch {
 	case err != nil:
 	case o == nil:
-		r.outcome, r.err = refused, errors.New("the shop has no order with this number")
+		r.outcome, r.err = refused, errors.New("the shop has no order with this number, time and total")
 	case slices.Contains([]string{"completed", "cancelled", "refunded", "trash"}, o.Status):
 		r.outcome, r.err = skipped, fmt.Errorf("the order's status is %s", o.Status)
 	case c.isRelease():
@@ -123,11 +135,10 @@ func (w *wooCommerce) send(ctx context.Context, c *change) result {
 // find returns the order whose number is weir's order id, or nil. Plugins can make the number differ from the id, and
 // the API can't search by number. So it looks among the orders created at that time, and only then tries the id.
 func (w *wooCommerce) find(ctx context.Context, c *change) (*wooOrder, error) {
-	const slack = 2 * time.Second
 	var around []wooOrder
 	if err := w.call(ctx, http.MethodGet, wooOrders, url.Values{"_fields": {"id,number"}, "per_page": {"100"},
-		"after": {c.placed.UTC().Add(-slack).Format(wooTime)}, "before": {c.placed.UTC().Add(slack).Format(wooTime)},
-		"dates_are_gmt": {"true"}}, nil, &around); err != nil {
+		"after": {c.placed.UTC().Add(-wooSlack).Format(wooTime)}, "dates_are_gmt": {"true"},
+		"before": {c.placed.UTC().Add(wooSlack).Format(wooTime)}}, nil, &around); err != nil {
 		return nil, err
 	}
 	path := wooOrders + "/" + c.orderID
@@ -143,12 +154,26 @@ func (w *wooCommerce) find(ctx context.Context, c *change) (*wooOrder, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	// An id from another source of events may happen to be the number of an unrelated order.
-	created, _ := time.Parse(wooTime, o.Created)
-	if o.number() != c.orderID || created.Sub(c.placed).Abs() > 24*time.Hour {
+	if !o.isSubjectOf(c) {
 		return nil, nil
 	}
 	return &o, nil
+}
+
+// isSubjectOf reports whether o is the order that a change is about. The number isn't enough: it is small, so an order
+// from another sales channel may have it too.
+func (o *wooOrder) isSubjectOf(c *change) bool {
+	created, _ := time.Parse(wooTime, o.Created)
+	apart := created.Sub(c.placed).Abs()
+	if o.number() != c.orderID || apart > 24*time.Hour {
+		return false
+	}
+	// The staff may have edited the total. A release is safe anyway, because it only touches what weir has marked.
+	if c.isRelease() || o.meta(holdKey) != "" || isFrom(nameWooCommerce, c.row) && apart <= wooSlack {
+		return true
+	}
+	total, currency, ok := event.ParseAmount(wooText(o.Total), o.Currency)
+	return ok && currency == c.row.Currency && (total == c.row.TotalMinor || total == c.row.CreatedTotalMinor)
 }
 
 // hold puts a paid order on hold, and sets memo to the time of that change.
@@ -163,6 +188,8 @@ func (w *wooCommerce) hold(ctx context.Context, o *wooOrder, c *change, memo *st
 		if err := w.setStatus(ctx, o, wooOnHold, c.id); err != nil {
 			return failed, err
 		}
+		*memo = o.Modified
+	case o.Status == wooOnHold && o.meta(holdKey) == c.id && *memo == "": // the response was lost
 		*memo = o.Modified
 	case o.Status != wooOnHold || o.meta(holdKey) == "":
 		// The order awaits a bank transfer or a capture, or has a custom status. It is held if it becomes processing.
@@ -185,10 +212,12 @@ func (w *wooCommerce) release(ctx context.Context, o *wooOrder, c *change) (outc
 		}
 		return delivered, w.note(ctx, o, c.id, cleared)
 	}
+	// A note doesn't change the order's date_modified. One may also come between the hold and weir's own note.
+	byStaff := func(n wooNote) bool { return !n.isOwn() && n.Author != "system" && c.memo != "" && n.Created > c.memo }
 	obstacle := ""
 	switch {
-	case o.Modified != c.memo && !isLatest(notes, hold):
-		obstacle = "the order has changed since weir held it"
+	case !isLatest(notes, hold) || slices.ContainsFunc(notes, byStaff):
+		obstacle = "the order has other notes since weir held it"
 	case !slices.Contains(w.releaseMethods, o.Method) || o.meta("_stripe_charge_captured") == "no":
 		obstacle = "changing the status might capture the payment"
 	}
@@ -203,16 +232,18 @@ func (w *wooCommerce) release(ctx context.Context, o *wooOrder, c *change) (outc
 
 func tag(id string) string { return notePrefix + id + "]" }
 
-func (n wooNote) isOwn() bool { return strings.Contains(n.Note, notePrefix) }
+func (n wooNote) isOwn() bool {
+	return strings.HasPrefix(n.Note, "weir ") && strings.Contains(n.Note, notePrefix)
+}
 
 // isLatest reports whether only weir has added notes since the given hold. Every change of status adds one, so the
 // staff can't have released the order and held it again for their own reasons.
 func isLatest(newestFirst []wooNote, hold string) bool {
 	for _, n := range newestFirst {
-		if strings.Contains(n.Note, tag(hold)) {
-			return true
-		} else if !n.isOwn() {
+		if !n.isOwn() {
 			break
+		} else if strings.Contains(n.Note, tag(hold)) {
+			return true
 		}
 	}
 	return false
@@ -231,7 +262,8 @@ func (w *wooCommerce) setStatus(ctx context.Context, o *wooOrder, status, hold s
 }
 
 func (w *wooCommerce) notes(ctx context.Context, o *wooOrder) (notes []wooNote, err error) {
-	err = w.call(ctx, http.MethodGet, o.path()+"/notes", url.Values{"_fields": {"note"}}, nil, &notes)
+	err = w.call(ctx, http.MethodGet, o.path()+"/notes", url.Values{"_fields": {"note,author,date_created_gmt"}},
+		nil, &notes)
 	return notes, err
 }
 

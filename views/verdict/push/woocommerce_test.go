@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/table"
 )
 
 // wooShop stands in for WooCommerce's REST API, with one order. It fails the test on any change of status except the
@@ -28,7 +29,8 @@ type wooShop struct {
 
 func newWooShop(t *testing.T, status, method string) *wooShop {
 	s := &wooShop{T: t, order: wooOrder{ID: 727, Number: "727", Status: status, Method: method,
-		Created: placed.Format(wooTime), Meta: []wooMeta{{"_plugin", map[string]any{"a": 1}}}}}
+		Currency: "EUR", Total: "29.35", Created: placed.Format(wooTime),
+		Meta: []wooMeta{{"_plugin", map[string]any{"a": 1}}}}}
 	var err error
 	if s.target, err = NewWooCommerce(standIn(t, s)+"/shop/", secretFile(t, "ck_a:cs_b"), []string{"stripe"}); err != nil {
 		t.Fatal(err)
@@ -42,7 +44,9 @@ func (s *wooShop) touch() {
 	s.order.Modified = placed.Add(time.Duration(s.edits) * time.Minute).Format(wooTime)
 }
 
-func (s *wooShop) addNote(text string) { s.notes = slices.Insert(s.notes, 0, wooNote{text}) }
+func (s *wooShop) addNote(text string) {
+	s.notes = slices.Insert(s.notes, 0, wooNote{Note: text, Author: "system"})
+}
 
 func (s *wooShop) setStatus(status string) {
 	s.addNote("Order status changed from " + s.order.Status + " to " + status + ".")
@@ -170,8 +174,16 @@ func TestWooCommerceReleasesOnlyItsOwnHoldsAndCapturesNothing(t *testing.T) {
 		want      outcome
 		status    string
 	}{
-		"a plugin saved it": {(*wooShop).touch, delivered, "processing"},
-		"a comment":         {func(s *wooShop) { s.addNote("called the customer") }, delivered, "processing"},
+		"a plugin saved it":          {(*wooShop).touch, delivered, "processing"},
+		"a comment":                  {func(s *wooShop) { s.addNote("Customer called, do not ship") }, manual, "on-hold"},
+		"a comment that quotes weir": {func(s *wooShop) { s.addNote("Keep it: " + s.notes[0].Note) }, manual, "on-hold"},
+		"a comment just before weir's note": {func(s *wooShop) {
+			s.notes = slices.Insert(s.notes, 1, wooNote{"Do not ship", "ann", placed.Add(time.Hour).Format(wooTime)})
+		}, manual, "on-hold"},
+		"a comment from before the hold": {func(s *wooShop) {
+			s.notes = append(s.notes, wooNote{"Gift wrap", "ann", placed.Format(wooTime)})
+		}, delivered, "processing"},
+		"another total":     {func(s *wooShop) { s.order.Total = "5.00" }, delivered, "processing"},
 		"released by staff": {func(s *wooShop) { s.setStatus("processing") }, delivered, "processing"},
 		"held again by staff": {func(s *wooShop) {
 			s.setStatus("processing")
@@ -204,5 +216,43 @@ func TestWooCommerceKeysAreTested(t *testing.T) {
 	s.expect("1", block, failed, "processing", 0)
 	if _, err := NewWooCommerce("https://shop.example.com", secretFile(t, "ck_a"), nil); err == nil {
 		t.Error("a key without its secret was accepted")
+	}
+}
+
+func orderWithEvent(id string) *table.Order {
+	return &table.Order{Created: true, Currency: "EUR", TotalMinor: 2935, Entries: []*table.Entry{{EventId: id}}}
+}
+
+func TestOrdersAreOnlySentToTheSystemThatReportedThem(t *testing.T) {
+	for id, want := range map[string][2]bool{
+		"shopify:727:created": {true, false}, "woocommerce:727:created": {false, true}, "own-727": {true, true},
+	} {
+		row := orderWithEvent(id)
+		if got := [2]bool{new(shopify).knows("727", row), new(wooCommerce).knows("727", row)}; got != want {
+			t.Errorf("%s: Shopify and WooCommerce know it: %v, want %v", id, got, want)
+		}
+	}
+}
+
+func TestWooCommerceLeavesAnotherOrderWithTheSameNumberAlone(t *testing.T) {
+	for _, c := range []struct {
+		event, currency string
+		total           any
+		apart           time.Duration
+		want            outcome
+	}{
+		{"till-727", "EUR", "29.35", time.Minute, delivered},
+		{"till-727", "EUR", 29.35, 0, delivered},
+		{"till-727", "EUR", "80.00", 0, refused},
+		{"till-727", "USD", "29.35", 0, refused},
+		{"woocommerce:727:created", "EUR", "80.00", 0, delivered},       // edited by the staff
+		{"woocommerce:727:created", "EUR", "80.00", time.Hour, refused}, // from a second shop
+	} {
+		s, hold := newWooShop(t, "processing", "stripe"), newChange("1", "727", block)
+		s.order.Currency, s.order.Total, s.order.Created = c.currency, c.total, placed.Add(c.apart).Format(wooTime)
+		hold.row = orderWithEvent(c.event)
+		if r := s.target.send(t.Context(), hold); r.outcome != c.want || (len(s.notes) > 0) != (c.want == delivered) {
+			t.Errorf("%+v: got %+v and the notes %q", c, r, s.notes)
+		}
 	}
 }
