@@ -92,13 +92,13 @@ func Entity(kind, value string) (string, error) {
 		value, err = network(event.Unpaste(value))
 	case kind == "email" && strings.Contains(value, "@"):
 		if value = event.Unpaste(value); strings.HasPrefix(value, "@") || strings.ContainsAny(value, "* <>,") {
-			err = errors.New("use one whole email address, or its hash; weir only has hashes, so it can't match domains")
+			err = errNotEmail
 		}
 		value = provider.EmailHashes(value)[0]
 	case kind == "bin" && !binText.MatchString(value):
 		err = errors.New("a BIN has 6 to 8 digits")
 	case kind == "card" && IsCardNumber(value):
-		err = errors.New("this looks like a card number; use the card's fingerprint, as shown on its order")
+		err = errCardNumber
 	}
 	if err != nil {
 		return "", err
@@ -112,11 +112,14 @@ const minBits4, minBits6 = 8, 19
 // network normalizes an IP address or range. Any other text is kept, because a shop may send hashed addresses.
 func network(text string) (string, error) {
 	if prefix, ok := event.ParseRange(text); ok && !prefix.IsSingleIP() {
-		switch prefix = prefix.Masked(); {
+		switch {
 		case prefix.Bits() < minBits4 || prefix.Addr().Is6() && prefix.Bits() < minBits6:
 			return "", fmt.Errorf("the range is too wide (maximum /%d for IPv4, /%d for IPv6)", minBits4, minBits6)
 		case event.IPEntity(prefix.Addr().String()) == "":
 			return "", errPrivate
+		case prefix != prefix.Masked(): // a mistyped length would cover far more than was meant
+			return "", errors.New("a range must start at its first address (198.51.100.0/24, not 198.51.100.7/24); " +
+				"for one address, leave out the length")
 		}
 		return prefix.String(), nil
 	} else if ok {
@@ -124,7 +127,7 @@ func network(text string) (string, error) {
 	}
 	ip, err := event.ParseConstant("client.ip", text)
 	if err != nil || ip == "" {
-		return "", errors.New("invalid IP address or range (examples: 198.51.100.7, 198.51.100.0/24)")
+		return "", errNotIP
 	}
 	if ip = event.IPEntity(ip); ip == "" {
 		return "", errPrivate
@@ -140,20 +143,4 @@ func rangeOf(entity string) (netip.Prefix, bool) {
 		return event.ParseRange(text)
 	}
 	return netip.Prefix{}, false
-}
-
-var cardNumberText = regexp.MustCompile(`^(4[0-9]{12}|3[0689][0-9]{12}|[2-6][0-9]{14,15}|[3-6][0-9]{16,18})$`)
-
-// IsCardNumber reports whether text has the prefix, length and check digit of a payment card's number.
-func IsCardNumber(text string) bool {
-	digits := strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), "-", "")
-	if !cardNumberText.MatchString(digits) {
-		return false
-	}
-	sum := 0
-	for i := range len(digits) {
-		d := int(digits[len(digits)-1-i]-'0') << (i % 2)
-		sum += d/10 + d%10
-	}
-	return sum%10 == 0
 }

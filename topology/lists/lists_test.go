@@ -33,7 +33,8 @@ func TestValuesAreNormalizedLikeEvents(t *testing.T) {
 		{"ip", "::ffff:198.51.100.7", "ip:198.51.100.7"},
 		{"ip", "198.51.100.7:443,", "ip:198.51.100.7"},
 		{"ip", "198.51.100.7/32", "ip:198.51.100.7"},
-		{"ip", "198.51.100.7/24", "ip:198.51.100.0/24"},
+		{"ip", "198.51.100.0/24", "ip:198.51.100.0/24"},
+		{"ip", "5.101.218.7/8", "first address"},
 		{"ip", "2001:DB8:1:2::9", "ip:2001:db8:1:2::/64"},
 		{"ip", "9f86d081884c7d65", "ip:9f86d081884c7d65"},
 		{"ip", "198.51.100.*", "invalid IP address"},
@@ -47,6 +48,22 @@ func TestValuesAreNormalizedLikeEvents(t *testing.T) {
 		got, err := Entity(c.kind, c.value)
 		if err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %q: got %q, %v; want %s", c.kind, c.value, got, err, c.want)
+		}
+	}
+}
+
+func TestMistakes(t *testing.T) {
+	for entity, want := range map[string]string{
+		"email:mailinator.com": "can't match domains", "email:9f86d081884c7d65": "",
+		"address:969 Market, San Francisco": "shipping_address_hash", "address:sha256:q1+/Zw==": "",
+		"card:Visa 4242": "fingerprint", "card:****4242": "fingerprint", "ip:example.com": "invalid IP",
+		"ip:2001:db8::/32": "", "ip:198.51.100.7": "", "customer:ann@example.com": "", "text:SPRING 10": "",
+		"text:card 4242 4242 4242 4242, 12/30": "card number", "text:4242424242424241": "",
+		"customer:4242-4242-4242-4242": "card number", "device:30569309025904": "card number",
+		"email:6205500000000000004": "card number", "customer:42424242-4242-4242-a1b2-c3d4e5f6a7b8": "",
+	} {
+		if err := Mistake(entity); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", entity, err, want)
 		}
 	}
 }

@@ -189,12 +189,12 @@ func (s *server) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 
 // searchedInList returns the audit subject of a search.
 func searchedInList(in *entriesInput) []string {
-	if in.Q == "" {
-		return []string{"list:" + in.Name}
-	}
-	term := in.Q
+	term := strings.TrimSpace(in.Q)
 	if hashed, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
 		return []string{hashed} // weir never stores email addresses
+	}
+	if term == "" || strings.ContainsAny(term, " ,@") || lists.HasCardNumber(term) {
+		return []string{"list:" + in.Name} // erasure couldn't find a name or a street address
 	}
 	return []string{"list:" + term + "…"}
 }
@@ -239,7 +239,56 @@ func (s *server) listedEntity(kind, value string) (string, error) {
 	if maskText.MatchString(value) {
 		return "", errors.New("this mask is no longer valid; reload the page, or use the real value")
 	}
-	return lists.Entity(kind, value)
+	entity, err := lists.Entity(kind, value)
+	if err != nil {
+		return "", err
+	}
+	if err := lists.Mistake(entity); err != nil {
+		if _, _, unknown := s.entity(kind, entity[len(kind)+1:]); unknown != nil {
+			return "", err
+		}
+	}
+	return entity, nil
+}
+
+// listedEntities normalizes the values of a request, and drops duplicates. Its error reports every invalid value.
+func (s *server) listedEntities(ctx context.Context, b *NewEntries) (entities []string, err error) {
+	const maxInDetail = 5
+	var wrong []error
+	var detail []string
+	seen := map[string]bool{}
+	for i, value := range b.Values {
+		if b.Kind == "ip" {
+			if value = lists.StripComment(value); value == "" {
+				continue
+			}
+		}
+		entity, err := s.listedEntity(b.Kind, value)
+		switch {
+		case err != nil:
+			problem := &huma.ErrorDetail{Message: err.Error(), Location: fmt.Sprintf("body.values[%d]", i)}
+			if !lists.HasCardNumber(value) {
+				problem.Value = value
+			}
+			if wrong = append(wrong, problem); len(wrong) <= maxInDetail {
+				detail = append(detail, fmt.Sprintf("values[%d]: %v", i, err))
+			}
+		case hides(ctx) && b.Kind == "ip" && strings.Contains(value, "/"):
+			// With ranges of their own, users could find a masked address by binary search.
+			return nil, s.needsPersonalData(ctx)
+		case !seen[entity]:
+			seen[entity], entities = true, append(entities, entity)
+		}
+	}
+	if more := len(wrong) - maxInDetail; more > 0 {
+		detail = append(detail, fmt.Sprintf("and %d more", more))
+	}
+	if len(wrong) > 0 {
+		return nil, huma.Error422UnprocessableEntity(strings.Join(detail, "\n"), wrong...)
+	} else if len(entities) == 0 {
+		return nil, wrongField("body.values", "there are only comments and blank lines", nil)
+	}
+	return entities, nil
 }
 
 var maskText = regexp.MustCompile(`^\s*~[A-Za-z0-9_-]{12,}\s*$`)
@@ -276,26 +325,26 @@ func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 	if e.Author == "" {
 		return nil, wrongField("body.author", "missing; pass the name of the person who adds the values", nil)
 	}
+	if lists.HasCardNumber(b.Reason) {
+		return nil, wrongField("body.reason", "contains what looks like a card number; leave it out", nil)
+	}
+	if b.Kind == "text" && lists.ActionOf(in.Name) != "" {
+		return nil, wrongField("body.kind", "text has no effect on answers and verdicts; use the value's own kind, "+
+			"such as ip, or a list that the rules declare", nil)
+	}
 	var err error
 	if e.Until, err = b.expiry(now); err != nil {
 		return nil, err
 	}
-	var entries []lists.Entry
-	var about []string
-	seen := map[string]bool{}
-	for i, value := range b.Values {
-		if e.Entity, err = s.listedEntity(b.Kind, value); err != nil {
-			return nil, wrongField(fmt.Sprintf("body.values[%d]", i), err.Error(), nil)
-		}
-		// With ranges of their own, users could find a masked address by binary search.
-		if hides(ctx) && b.Kind == "ip" && strings.Contains(value, "/") {
-			return nil, s.needsPersonalData(ctx)
-		}
-		if !seen[e.Entity] {
-			seen[e.Entity], entries, about = true, append(entries, e), append(about, e.Entity)
-		}
+	about, err := s.listedEntities(ctx, b)
+	if err != nil {
+		return nil, err
 	}
-	if len(about) > maxSearched {
+	var entries []lists.Entry
+	for _, e.Entity = range about {
+		entries = append(entries, e)
+	}
+	if len(about) > maxSearched || b.Kind == "text" { // erasure may not recognize a person in free text
 		setAuditDetail(ctx, fmt.Sprintf("%d values of kind %s", len(about), b.Kind), "list:"+in.Name)
 	} else {
 		setAuditDetail(ctx, "list "+in.Name, about...)
@@ -319,7 +368,11 @@ func (s *server) entityInPath(ctx context.Context, in *ListedValue, detail strin
 		setAuditDetail(ctx, detail, "list") // the value may be a card number
 		return "", wrongField("path.id", err.Error(), nil)
 	}
-	setAuditDetail(ctx, detail, entity)
+	if in.Kind == "text" { // as in addEntries
+		setAuditDetail(ctx, detail, "list")
+	} else {
+		setAuditDetail(ctx, detail, entity)
+	}
 	return entity, nil
 }
 
@@ -332,7 +385,11 @@ func (s *server) removeEntry(ctx context.Context, in *removeEntryInput) (*entrie
 		return nil, s.listProblem(errNoListStore)
 	}
 	old, err := s.ListStore.Remove(ctx, in.Name, entity, len(s.fillersOf(in.Name)) > 0, s.Now())
-	if err != nil {
+	covers := func(e lists.Entry) bool { return e.List == in.Name && e.Active(s.Now()) }
+	if errors.Is(err, liststore.ErrNotListed) && slices.ContainsFunc(s.Lists.Covering(entity), covers) {
+		return nil, huma.Error404NotFound("the value has no entry of its own, but an IP range or a shorter BIN on " +
+			"this list still covers it; search the list for the value, and remove that entry")
+	} else if err != nil {
 		return nil, s.listProblem(err)
 	}
 	return showEntries([]lists.Entry{old}), nil

@@ -216,7 +216,7 @@ function Add({ list, close, added }: { list: List; close: () => void; added: () 
         close()
       }
     } catch (e) {
-      say((e as Error).message.replace(/^values\[(\d+)\]/, (_, i) => values[Number(i)]))
+      say((e as Error).message.replace(/^values\[(\d+)\]/gm, (_, i) => values[Number(i)]))
     }
     setBusy(false)
   }
@@ -258,7 +258,7 @@ function Add({ list, close, added }: { list: List; close: () => void; added: () 
           </span>
         </label>
         {problem && (
-          <p class="bad sm" role="alert">
+          <p class="bad sm lists-problem" role="alert">
             {problem}
           </p>
         )}

@@ -1,0 +1,74 @@
+package lists
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"weir/topology/event"
+)
+
+var (
+	errCardNumber = errors.New("this looks like a card number; use the card's fingerprint, as shown on its order")
+	errNotEmail   = errors.New("use one whole email address, or its hash; weir only has hashes, so it can't match domains")
+	errNotIP      = errors.New("invalid IP address or range (examples: 198.51.100.7, 198.51.100.0/24)")
+
+	// errNotHash has the error for each kind whose values are usually hashes.
+	errNotHash = map[string]error{
+		"card":    errors.New("use the card's fingerprint, as shown on its order"),
+		"address": errors.New("use the shipping_address_hash of an order; weir can't match a street address"),
+		"email":   errNotEmail,
+		"ip":      errNotIP,
+	}
+	domainText = regexp.MustCompile(`\.\pL{2,}$`)
+)
+
+// Mistake returns an error if an entity is valid, but almost certainly not what was meant: a card number, or plain text
+// in place of a hash. Shops choose their own ids, so ignore the error if events have named the entity.
+func Mistake(entity string) error {
+	kind, value, _ := strings.Cut(entity, ":")
+	switch {
+	case IsCardNumber(event.Unpaste(value)) || kind == "text" && HasCardNumber(value):
+		return errCardNumber
+	case strings.ContainsFunc(value, unicode.IsSpace) || strings.ContainsAny(value, `,;*@"`) ||
+		strings.HasPrefix(value, "#") || domainText.MatchString(value):
+		return errNotHash[kind]
+	}
+	return nil
+}
+
+// StripComment removes the comment from a line of a published list of IP ranges. The result may be empty.
+func StripComment(line string) string {
+	if at := strings.IndexAny(line, "#;"); at >= 0 {
+		line = line[:at]
+	}
+	return event.TrimText(line)
+}
+
+var (
+	cardNumberText = regexp.MustCompile(`^(4[0-9]{12}|3[0689][0-9]{12}|[2-6][0-9]{14,15}|[3-6][0-9]{16,18})$`)
+	separators     = strings.NewReplacer(" ", "", "-", "", ".", "", "\u00A0", "")
+	// printedNumber matches digits that are grouped as on a card, or not at all.
+	printedNumber = regexp.MustCompile(`\b(\d{14,19}|\d{4}([ .-]\d{4}){3}|\d{4}[ .-]\d{6}[ .-]\d{4,5})\b`)
+)
+
+// HasCardNumber reports whether free text contains a payment card's number.
+func HasCardNumber(text string) bool {
+	return IsCardNumber(text) || slices.ContainsFunc(printedNumber.FindAllString(text, -1), IsCardNumber)
+}
+
+// IsCardNumber reports whether text has the prefix, length and check digit of a payment card's number.
+func IsCardNumber(text string) bool {
+	digits := separators.Replace(text)
+	if !cardNumberText.MatchString(digits) {
+		return false
+	}
+	sum := 0
+	for i := range len(digits) {
+		d := int(digits[len(digits)-1-i]-'0') << (i % 2)
+		sum += d/10 + d%10
+	}
+	return sum%10 == 0
+}
