@@ -129,7 +129,8 @@ func (a *app) withCluster(ctx context.Context, fn func(*backup.Cluster) error) e
 		return err
 	}
 	defer cl.Close()
-	c := &backup.Cluster{Config: &a.Config, Admin: kadm.NewClient(cl), ID: info.ID, Version: buildVersion()}
+	c := &backup.Cluster{Config: &a.Config, Admin: kadm.NewClient(cl), ID: info.ID, Version: buildVersion(),
+		Logger: a.log}
 	return client.Diagnose(a.Kafka, fn(c))
 }
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -36,6 +37,7 @@ type Cluster struct {
 	Admin   *kadm.Client
 	ID      string // Kafka cluster id
 	Version string
+	Logger  *slog.Logger // may be nil
 }
 
 // Origin describes the installation that a cluster backup was taken from.
@@ -114,9 +116,14 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	}
 	var names []string
 	for _, s := range cfg.OptionalTopics() {
-		_, err := client.Describe(ctx, c.Admin, s.Name) // older ACLs may not cover the topic
-		if !client.IsDenied(err) && s != cfg.IncidentEventsTopic() {
+		if s == cfg.IncidentEventsTopic() {
+			continue
+		}
+		// Older ACLs may not cover the topic.
+		if _, err := client.Describe(ctx, c.Admin, s.Name); !client.IsDenied(err) {
 			specs = append(specs, s)
+		} else if c.Logger != nil {
+			c.Logger.Warn("not allowed to read a topic; if it exists, the backup lacks it", "topic", s.Name)
 		}
 	}
 	for _, s := range append(specs, cfg.TokensTopic(), cfg.AuditTopic(), cfg.ErasuresTopic()) {
