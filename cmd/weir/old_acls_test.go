@@ -23,7 +23,8 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		t.Error("a hold was sent without a record of it")
 	}))
 	defer shop.Close()
-	settings := fmt.Sprintf("topics: {partitions: 2}\nrules: {file: %q}\nverdicts: {webhook: {url: %q, secret_file: %q}}\n",
+	settings := fmt.Sprintf("topics: {partitions: 2}\nrules: {file: %q}\n"+
+		"verdicts: {webhook: {url: %q, secret_file: %q}}\n",
 		writeFile(t, "rules.yaml", "rules: [{id: big, action: review, entity: customer, on: order.created, "+
 			"when: total > 10.00}]\n"),
 		shop.URL, writeFile(t, "secret", "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="))
