@@ -32,10 +32,11 @@ func newTableExport(sys system) *cobra.Command {
 		tables = append(tables, t.Name)
 	}
 	return command(sys, &cobra.Command{
-		Use:   "export " + strings.Join(tables, "|"),
+		Use:   "export orders|metrics|alerts|decisions",
 		Short: "Export a table, such as orders or alerts, as CSV, NDJSON or Parquet",
 		Long: long(`Writes a table to a file or standard output. --from and --to filter by the time when an order was
 placed, a metric's window started, an alert started, or a decision or assessment was made.`,
+			`The table assessments, with weir's answers to checkouts, can be exported too.`,
 			`Times look like 2026-05-01, 2026-05-01T12:00:00Z or now-7d. --from is inclusive and --to is
 exclusive.`,
 			`With --partition, each hour or day (UTC) gets its own file, which replaces any earlier version.
@@ -43,6 +44,7 @@ Export the last few days regularly to pick up late changes. S3 credentials are r
 CLI, for example from AWS_ACCESS_KEY_ID. Set AWS_ENDPOINT_URL to use another S3-compatible server.`),
 		Example: `  weir export orders --from 2026-05-01 --to 2026-06-01 --output may.parquet
   weir export alerts --from now-7d > alerts.csv
+  weir export assessments --from now-1d > answers.csv
   weir export metrics --format ndjson | jq .
   weir export orders --partition hour --from now-3d --output s3://lake/weir`,
 		ValidArgs: tables,
