@@ -56,7 +56,8 @@ func (s *wooShop) setStatus(status string) {
 
 func (s *wooShop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if key, secret, _ := r.BasicAuth(); key != "ck_a" || secret != "cs_b" || s.readOnly && r.Method != http.MethodGet {
-		http.Error(w, `{"code":"woocommerce_rest_authentication_error","message":"no write permissions"}`, 401)
+		http.Error(w, `{"code":"woocommerce_rest_authentication_error","message":"no write permissions"}`,
+			http.StatusUnauthorized)
 		return
 	}
 	var in struct {
