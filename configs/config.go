@@ -363,6 +363,9 @@ type Bench struct {
 	Stuck    Share         `yaml:"stuck"`
 	Interval time.Duration `yaml:"interval"`
 	Queries  int           `yaml:"queries"`
+	// Decide measures answers to checkouts. With Hot, all requests use one card.
+	Decide bool `yaml:"decide"`
+	Hot    bool `yaml:"hot"`
 }
 
 // Output is how commands print what they found.

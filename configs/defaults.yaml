@@ -248,6 +248,8 @@ bench:
   stuck: 1%
   interval: 1s
   queries: 0
+  decide: false
+  hot: false
 plan:
   orders_per_day: 0
   events_per_order: 8.4         # as in the demo shop

@@ -382,6 +382,8 @@ var keys = []Key{
 		Help: "percentage of WebSocket clients that never read"},
 	{Path: "bench.interval", Flag: "interval", On: []string{"bench"},
 		Help: "minimum interval between updates that the WebSocket clients request"},
+	{Path: "bench.decide", Flag: "decide", On: []string{"bench"}, Help: "benchmark answers to checkouts instead"},
+	{Path: "bench.hot", Flag: "hot", On: []string{"bench"}, Help: "with --decide, use the same card in all requests"},
 	{Path: "bench.queries", Flag: "queries", On: []string{"bench"},
 		Help: "metric queries per second with --clients, or requests per second with --decide"},
 	{Path: "process.stock_goka", Flag: "stock-goka", On: []string{"process", "bench"},

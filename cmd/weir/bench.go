@@ -33,7 +33,6 @@ func (w *workloadFlag) Set(text string) error {
 
 func newBench(sys system) *cobra.Command {
 	workload := workloadFlag("w")
-	var decide, hot bool
 	c := command(sys, &cobra.Command{
 		Use:   "bench",
 		Short: "Measure throughput, CPU and latency on a Kafka cluster",
@@ -56,10 +55,10 @@ figures exclude startup and the first third of the events. Machines vary, so com
   weir bench --brokers 127.0.0.1:9092 --config all --profiles bench`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
-		if decide {
-			return a.inBenchDir(func(binary, dir string) error { return runBenchDecide(ctx, a, hot, binary, dir) })
+		if a.Bench.Decide {
+			return a.inBenchDir(func(binary, dir string) error { return runBenchDecide(ctx, a, binary, dir) })
 		}
-		if hot {
+		if a.Bench.Hot {
 			return &usageError{errors.New("--hot needs --decide")}
 		}
 		if a.Bench.Clients > 0 && workload != benchAll {
@@ -76,8 +75,6 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		})
 	})
 	c.AddCommand(newBenchFloor(sys))
-	c.Flags().BoolVar(&decide, "decide", false, "benchmark answers to checkouts instead")
-	c.Flags().BoolVar(&hot, "hot", false, "with --decide, use the same card in all requests")
 	c.Flags().Var(&workload, configFlag, "workload to measure: w (reference workload with its own metrics and rules), "+
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
 		"shop (realistic shop events with the built-in metrics and rules), all (every performance goal, in one table)")

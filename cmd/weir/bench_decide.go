@@ -9,12 +9,12 @@ import (
 )
 
 // runBenchDecide measures answers to checkouts: on Kafka if brokers are configured, and otherwise on `weir up`.
-func runBenchDecide(ctx context.Context, a *app, hot bool, binary, dir string) error {
+func runBenchDecide(ctx context.Context, a *app, binary, dir string) error {
 	options, err := a.benchOptions(bench.Shop, binary, dir)
 	if err != nil {
 		return err
 	}
-	o := bench.DecideOptions{Options: options, Hot: hot}
+	o := bench.DecideOptions{Options: options, Hot: a.Bench.Hot}
 	o.Rate = cmp.Or(a.Bench.Queries, benchQueries)
 	if !a.isGiven("kafka.brokers") {
 		up := a.benchClients(binary, dir).Up
