@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -47,11 +48,30 @@ func (m members) inherit(name string, from members) {
 }
 
 // object returns the fields of a nested object, or nil if the field isn't one.
-func (m members) object(name string) (nested members) {
-	if m[name].Kind() != '{' || json.Unmarshal(m[name], &nested) != nil {
+func (m members) object(name string) members {
+	if m[name].Kind() != '{' {
 		return nil
 	}
-	return nested
+	return membersOf(m[name])
+}
+
+var decoders = sync.Pool{New: func() any { return new(jsontext.Decoder) }}
+
+// membersOf splits a valid JSON object into its fields, which share its memory. null has none.
+func membersOf(object []byte) members {
+	in, _ := decoders.Get().(*jsontext.Decoder)
+	defer decoders.Put(in)
+	in.Reset(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true))
+	m := members{}
+	for _, err := in.ReadToken(); err == nil && in.PeekKind() == '"'; {
+		token, _ := in.ReadToken()
+		name := token.String()
+		var value jsontext.Value
+		value, err = in.ReadValue()
+		end := int(in.InputOffset())
+		m[name] = object[end-len(value) : end : end]
+	}
+	return m
 }
 
 // setText sets a field to a string that needs no escaping.
@@ -176,18 +196,18 @@ func (q *question) inherit() {
 // split returns the parts of a body, without parsing them as events.
 func split(body []byte) (*question, error) {
 	const shape = `send {"order": {…}, "payment": {…}}, or one of the two`
-	var top members
-	if err := json.Unmarshal(body, &top); err != nil {
-		if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-			return nil, &InvalidError{"body", fmt.Sprintf("invalid JSON at byte %d (%v); %s", syntax.ByteOffset,
-				syntax.Err, shape)}
-		}
+	var whole jsontext.Value
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](json.Unmarshal(body, &whole)); ok {
+		return nil, &InvalidError{"body", fmt.Sprintf("invalid JSON at byte %d (%v); %s", syntax.ByteOffset,
+			syntax.Err, shape)}
+	}
+	if kind := whole.Kind(); kind != '{' && kind != 'n' {
 		return nil, &InvalidError{"body", "not a JSON object; " + shape}
 	}
-	q := new(question)
+	top, q := membersOf(whole), new(question)
 	for _, p := range []*part{{name: "order", of: event.OrderCreated}, {name: "payment", of: event.PaymentAttempted}} {
 		isGiven := top.has(p.name) && string(top[p.name]) != "[]" // PHP encodes an empty object as a list
-		if isGiven && json.Unmarshal(top[p.name], &p.fields) != nil {
+		if p.fields = top.object(p.name); isGiven && p.fields == nil {
 			return nil, &InvalidError{"body." + p.name, "not a JSON object; " + shape}
 		}
 		if len(p.fields) > 0 {

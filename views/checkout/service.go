@@ -62,6 +62,7 @@ type Service struct {
 	working chan struct{} // holds a token for each assessment in progress, including those that have timed out
 
 	loggedMinute atomic.Int64 // when a failed read was last logged
+	asked        atomic.Int64
 
 	mu    sync.Mutex
 	turns map[string]chan struct{} // by the id of each answer in progress; closed when it is done
@@ -98,6 +99,7 @@ type Response struct {
 // *InvalidError for a faulty request, and otherwise only fails if ctx ends.
 func (s *Service) Ask(ctx context.Context, r Request) (*Response, error) {
 	now := time.Now()
+	s.asked.Add(1)
 	if key, err := strconv.Unquote(r.Key); err == nil && r.Key[0] == '"' { // the IETF draft's form
 		r.Key = key
 	}
@@ -123,6 +125,14 @@ func (s *Service) Ask(ctx context.Context, r Request) (*Response, error) {
 	}
 	out.Warnings = q.warnings
 	return out, nil
+}
+
+// Asked returns the number of requests so far. The receiver may be nil.
+func (s *Service) Asked() int64 {
+	if s == nil {
+		return 0
+	}
+	return s.asked.Load()
 }
 
 // idOf returns an assessment's id, which every server derives alike from a token's name and an idempotency key.
