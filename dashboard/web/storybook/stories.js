@@ -34,7 +34,7 @@ export const STATES = {
   loading: { chip: /^(Live|Connecting)/, server: { rest: 'never', frames: 'never' } },
   empty: { chip: /^Live/, server: { body: empty, rows: () => [] } },
   quiet: { chip: /^Live· quiet for 12 min/, server: { meta: m => ({ ...m, as_of: new Date(Date.now() - 12 * 60e3).toISOString() }) } },
-  stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: new Date(Date.now() - 14_000).toISOString(), caught_up_at: new Date(Date.now() - 14_000).toISOString(), lag_records: 4211 }) } },
+  stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: new Date(Date.now() - 14_000).toISOString(), caught_up_at: new Date(Date.now() - 14_000).toISOString(), lag_records: 421 }) } },
   recovering: { chip: /^Recovering/, server: { meta: m => ({ ...m, lag_records: 98_233, partitions: { present: 9, expected: 12 } }) } },
   reconnecting: { chip: /^Reconnecting/, then: page => page.away(1006) },
   offline: { chip: /^Offline/, then: page => page.away(4401) },
