@@ -3,6 +3,7 @@ package checkout
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"weir/topology/assessment"
@@ -54,10 +55,13 @@ func (s *Service) assessInTime(set *rule.Set, req *decide.Request) finding {
 	default:
 		return s.assessWithoutTables(set, req, assessment.FallbackOverloaded)
 	}
-	done := make(chan finding, 1)
+	done, tables := make(chan finding, 1), &stoppable{Tables: s.c.Tables}
+	defer tables.stopped.Store(true)
 	go func() {
 		defer func() { <-s.working }()
-		done <- s.run(set, s.c.Tables, req)
+		if !tables.stopped.Load() {
+			done <- s.run(set, tables, req)
+		}
 	}()
 	deadline := time.NewTimer(s.c.Timeout - time.Since(req.Now))
 	defer deadline.Stop()
@@ -125,6 +129,23 @@ func (r *rows) Listed(entities []string, ip string, at time.Time) []assessment.R
 }
 
 var errSkipped = errors.New("there is no time to read the tables")
+
+// stoppable skips the reads of an assessment that nobody waits for anymore. They would keep a busy server overloaded.
+type stoppable struct {
+	Tables
+	stopped atomic.Bool
+}
+
+func (t *stoppable) current() Tables {
+	if t.stopped.Load() {
+		return noTables{}
+	}
+	return t.Tables
+}
+
+func (t *stoppable) Order(id string) (*table.Order, error)     { return t.current().Order(id) }
+func (t *stoppable) Entity(key string) ([]byte, []byte, error) { return t.current().Entity(key) }
+func (t *stoppable) Case(entity string) ([]byte, error)        { return t.current().Case(entity) }
 
 // noTables fails every read.
 type noTables struct{}

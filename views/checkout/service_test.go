@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,6 +45,7 @@ type world struct {
 	listed  map[string]assessment.Action // by entity
 
 	read             func() error // runs on each read of an order
+	entityReads      atomic.Int64
 	stale            time.Duration
 	noTopic, sendErr error
 }
@@ -55,10 +57,14 @@ func (w *world) Order(string) (*table.Order, error) {
 	return nil, w.read()
 }
 
-func (w *world) Entity(string) ([]byte, []byte, error) { return nil, nil, nil }
-func (w *world) Case(string) ([]byte, error)           { return nil, nil }
-func (w *world) Staleness(time.Time) time.Duration     { return w.stale }
-func (w *world) CanSend() error                        { return w.noTopic }
+func (w *world) Entity(string) ([]byte, []byte, error) {
+	w.entityReads.Add(1)
+	return nil, nil, nil
+}
+
+func (w *world) Case(string) ([]byte, error)       { return nil, nil }
+func (w *world) Staleness(time.Time) time.Duration { return w.stale }
+func (w *world) CanSend() error                    { return w.noTopic }
 
 func (w *world) Send(events [][]byte) error {
 	for _, e := range events {
@@ -246,6 +252,19 @@ func TestPanicGivesTheFallback(t *testing.T) {
 	got := ask(t, s, Request{Body: attempt("o1", "f1", "1.00")})
 	if got.Action != assessment.Challenge || got.Fallback != assessment.FallbackUnavailable || got.Reasons == nil {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestReadingStopsAfterTheTimeout(t *testing.T) {
+	for delay, readsOn := range map[time.Duration]bool{0: true, time.Hour: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &world{read: func() error { time.Sleep(delay); return nil }}
+			ask(t, w.service(t), Request{Body: attempt("o1", "f1", "1.00")})
+			time.Sleep(2 * delay)
+			if reads := w.entityReads.Load(); reads > 0 != readsOn {
+				t.Errorf("the order took %v, and %d entities were read", delay, reads)
+			}
+		})
 	}
 }
 
