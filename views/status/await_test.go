@@ -29,6 +29,12 @@ func (c *chain) change(f func()) {
 	time.Sleep(time.Second)
 }
 
+func (c *chain) sampled() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.samples
+}
+
 // await starts to wait, and returns a channel for the result.
 func (c *chain) await(ctx context.Context) chan error {
 	stages := []flow.Stage{{Reader: "first", Topics: []string{"a"}}, {Reader: "second", Topics: []string{"b"}}}
@@ -72,8 +78,8 @@ func TestAwaitFollowsAnEventThroughEveryStage(t *testing.T) {
 		if err := errors.Join(<-first, <-second); err != nil {
 			t.Fatal(err)
 		}
-		before := c.samples
-		if time.Sleep(time.Minute); c.samples != before {
+		before := c.sampled()
+		if time.Sleep(time.Minute); c.sampled() != before {
 			t.Error("polling continues without waiters")
 		}
 	})
@@ -95,8 +101,8 @@ func TestAwaitLimitsWaitersAndSharesSamples(t *testing.T) {
 		if err := <-first; !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want the context's error", err)
 		}
-		if time.Sleep(time.Second); c.samples > 60 {
-			t.Errorf("%d samples in two seconds", c.samples)
+		if time.Sleep(time.Second); c.sampled() > 60 {
+			t.Errorf("%d samples in two seconds", c.sampled())
 		}
 	})
 }
