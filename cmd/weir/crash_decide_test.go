@@ -133,7 +133,7 @@ func TestCheckoutsSurviveKills(t *testing.T) {
 	t.Parallel()
 	away, every, inTime := time.Duration(0), 40*time.Millisecond, 5*time.Second // other tests share the machine
 	if os.Getenv("WEIR_CRASH") != "" {
-		away, every, inTime = time.Minute, 10*time.Millisecond, time.Second
+		away, every, inTime = time.Minute, 2*time.Millisecond, time.Second
 	}
 	dir := t.TempDir()
 	settings := broker.Config{Listen: fmt.Sprint("127.0.0.1:", freePort(t)), DataDir: filepath.Join(dir, "kafka")}
