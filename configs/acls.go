@@ -201,6 +201,10 @@ func (a *acls) webhooks() {
 			a.Allow(client.GroupACL, n.In(group), client.OpRead)
 			a.Allow(client.TopicACL, n.In(topic), client.OpRead)
 		}
+		if group := r.CasesGroup(); group != "" {
+			a.Allow(client.GroupACL, n.In(group), client.OpRead)
+			a.Allow(client.TopicACL, n.In(topology.CaseEvents), client.OpRead)
+		}
 	}
 }
 
@@ -221,7 +225,10 @@ func (a *acls) serve() {
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
 	a.books()
-	a.incidents()
+	a.elected(topology.Incidents, topology.IncidentEvents)
+	if a.NotifiesCases() {
+		a.elected(topology.Cases, topology.CaseEvents)
+	}
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)
 	a.holds()
@@ -247,13 +254,13 @@ func (a *acls) serve() {
 	}
 }
 
-// incidents adds the ACLs for electing the view server that publishes incidents, and for publishing them.
-func (a *acls) incidents() {
+// elected adds the ACLs for electing the view server that writes the topics `state` and `events`, and for writing them.
+func (a *acls) elected(state, events string) {
 	n := a.Names()
-	a.Allow(client.TopicACL, n.In(topology.Incidents), client.OpCreate, client.OpRead, client.OpWrite)
-	a.Allow(client.TopicACL, n.In(topology.IncidentEvents), client.OpCreate, client.OpWrite)
-	a.Allow(client.GroupACL, n.In(topology.Incidents), client.OpRead)
-	a.Allow(client.TxnACL, n.In(topology.Incidents)+"-writer", client.OpWrite)
+	a.Allow(client.TopicACL, n.In(state), client.OpCreate, client.OpRead, client.OpWrite)
+	a.Allow(client.TopicACL, n.In(events), client.OpCreate, client.OpWrite)
+	a.Allow(client.GroupACL, n.In(state), client.OpRead)
+	a.Allow(client.TxnACL, n.In(state)+"-writer", client.OpWrite)
 }
 
 // sink adds the ACLs for reading the exported tables and the current metric definitions.

@@ -186,8 +186,9 @@ var keys = []Key{
 		"customer that are up to this much older (0s: off)"},
 
 	{Path: "webhooks",
-		Help: "webhook receivers for alerts and incidents: [{name, url or url_file, format, events, min_severity, " +
-			"rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, skip_older}]"},
+		Help: "webhook receivers for alerts, cases and incidents: [{name, url or url_file, format, events, " +
+			"min_severity, rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, " +
+			"skip_older}]"},
 
 	{Path: "verdicts.hold", Help: "weakest verdict that holds an order", OneOf: []string{"review", "block"}},
 	{Path: "verdicts.within", Help: "maximum age of an order that weir holds"},

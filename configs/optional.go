@@ -16,6 +16,9 @@ func (c *Config) OptionalTopics() []client.TopicSpec {
 	if c.Verdicts.On() {
 		topics = append(topics, c.HoldsTopic())
 	}
+	if c.NotifiesCases() {
+		topics = append(topics, c.CasesTopic(), c.CaseEventsTopic())
+	}
 	return topics
 }
 
