@@ -18,6 +18,7 @@
 //	approx.go     approx(), which converts money to one currency
 //	field.go      fields of events and orders that conditions can name
 //	attribute.go  the same for the shop's own fields
+//	vocabulary.go all names of the language, for editors
 //	compile.go    Document → Set: series, readings, clauses, parts
 //	action.go     what a match means for a payment: actions, approve rules, add_to
 //	ignored.go    reports keys that have no effect
