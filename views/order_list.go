@@ -9,20 +9,35 @@ import (
 
 	"weir/topology/retry"
 	rows "weir/topology/table"
+	"weir/views/links"
 	"weir/views/orderlist"
 	"weir/views/query"
 )
 
-// OrderList keeps an index of the orders table. It costs nothing until somebody first asks for a list.
+// OrderList keeps the indexes of the orders table. It costs nothing until somebody first asks for a list or for links.
 type OrderList struct {
 	orders  *Orders
 	changed changedCases
-	index   atomic.Pointer[orderlist.Index]
+	index   atomic.Pointer[orderIndexes]
 	behind  atomic.Bool // the table is being read again, or couldn't be read
+	feeds   sync.Map    // the open *LinkFeed
 
 	start  sync.Once
 	wanted chan struct{} // closed by the first request
 	usable chan struct{} // closed once the first index is complete, or has taken firstWait
+}
+
+// orderIndexes are built together, from one pass over the table.
+type orderIndexes struct {
+	list  *orderlist.Index
+	links links.Index
+}
+
+func newOrderIndexes() *orderIndexes { return &orderIndexes{list: orderlist.New()} }
+
+func (x *orderIndexes) put(id string, row *rows.Order) (touched []links.Key) {
+	x.list.Put(id, row)
+	return x.links.Put(id, row)
 }
 
 const (
@@ -46,22 +61,31 @@ func newOrderList(o *Orders) *OrderList {
 func (l *OrderList) List(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
 	each func(id string, o *rows.Order),
 ) (orderlist.Result, error) {
+	x, partial, err := l.indexes(ctx)
+	if err != nil {
+		return orderlist.Result{}, err
+	}
+	r, err := x.list.List(ctx, f, after, limit, l.orders, each)
+	r.Partial = partial
+	return r, err
+}
+
+// indexes returns the current indexes, and starts building them if nobody has asked before.
+func (l *OrderList) indexes(ctx context.Context) (x *orderIndexes, partial bool, err error) {
 	if ok, _ := l.orders.recovered(); !ok {
-		return orderlist.Result{}, l.orders.incomplete()
+		return nil, true, l.orders.incomplete()
 	}
 	l.start.Do(func() {
-		l.index.Store(orderlist.New())
+		l.index.Store(newOrderIndexes())
 		close(l.wanted)
 	})
 	select {
 	case <-l.usable:
 	case <-ctx.Done():
-		return orderlist.Result{}, ctx.Err()
+		return nil, true, ctx.Err()
 	}
-	partial := l.changed.overflowed() || l.behind.Load()
-	r, err := l.index.Load().List(ctx, f, after, limit, l.orders, each)
-	r.Partial = partial
-	return r, err
+	partial = l.changed.overflowed() || l.behind.Load() // before the load, so that an outdated index never looks complete
+	return l.index.Load(), partial, nil
 }
 
 // follow builds the index once it is wanted, and keeps it up to date until ctx ends.
@@ -109,17 +133,19 @@ func (l *OrderList) renew(ctx context.Context, first bool) error {
 		} else if err != nil {
 			return err
 		}
-		index.Put(id, row)
+		if touched := index.put(id, row); !all {
+			l.eachFeed(func(f *LinkFeed) { f.note(id, touched) })
+		}
 		return ctx.Err()
 	}
 	if all {
 		l.behind.Store(true)
 		if !first {
-			index = orderlist.New()
+			index = newOrderIndexes()
 		}
 		err := l.orders.Each(ctx, func(id string, row *rows.Order) {
 			if pace(); row.Created {
-				index.Put(id, row)
+				index.put(id, row)
 			} else { // another partition may have a row that knows the order
 				keys = append(keys, id)
 			}
@@ -135,7 +161,11 @@ func (l *OrderList) renew(ctx context.Context, first bool) error {
 		}
 	}
 	l.index.Store(index)
+	if all {
+		l.eachFeed(func(f *LinkFeed) { f.orders.keepAll() })
+	}
 	l.behind.Store(false)
+	l.eachFeed(func(f *LinkFeed) { f.orders.signal() })
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/topology/table"
+	"weir/views/links"
 	"weir/views/query"
 )
 
@@ -61,14 +62,6 @@ func statesOf(o *table.Order) (bits uint32) {
 		}
 	}
 	return bits
-}
-
-// sortTime returns when an order was created or, if that is unknown, when its first event happened.
-func sortTime(o *table.Order) int64 {
-	if !o.Created && len(o.Entries) > 0 {
-		return o.Entries[0].AtMs
-	}
-	return o.CreatedAtMs
 }
 
 // Filter is a checked Query.
@@ -236,7 +229,7 @@ func (f *Filter) field(name string, scope metric.Scope) *metric.Field {
 // matches reports whether an order passes the filter. It decides from the row what a scan decides from hashes.
 func (f *Filter) matches(id string, o *table.Order) bool {
 	isFound := f.partOfID != "" && strings.Contains(id, f.partOfID) || f.customer != "" && o.CustomerId == f.customer
-	if f.searches() && !isFound || !f.created.has(sortTime(o)) || statesOf(o)&f.states != f.states {
+	if f.searches() && !isFound || !f.created.has(links.TimeOf(o)) || statesOf(o)&f.states != f.states {
 		return false
 	}
 	for _, either := range f.all {

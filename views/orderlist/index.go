@@ -10,6 +10,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // Index holds what is needed to find orders. It is safe for concurrent use.
@@ -135,7 +136,7 @@ func (x *Index) Put(id string, row *table.Order) {
 
 func (x *Index) add(id string, position int, o *table.Order) {
 	order := &metric.Facts{Order: o}
-	s := slot{created: sortTime(o), idBytes: uint16(len(id)), items: uint16(min(len(o.Items), math.MaxUint16))}
+	s := slot{created: links.TimeOf(o), idBytes: uint16(len(id)), items: uint16(min(len(o.Items), math.MaxUint16))}
 	x.list = appendWord(x.appendHashes(x.list[:0], x.shared, order, nil), statesOf(o))
 	s.profile = x.profiles.add(x.list)
 	x.record = x.appendHashes(x.record[:0], x.own, order, nil)

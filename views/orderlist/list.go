@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // Rows reads an order's row. It returns nil if there is none.
@@ -39,7 +40,7 @@ func (x *Index) List(ctx context.Context, f *Filter, after *Key, limit int, rows
 		if int(k.Position) < len(o.GetEarlier()) {
 			o = o.Earlier[k.Position]
 		}
-		if o != nil && sortTime(o) == k.Created && f.matches(k.ID, o) {
+		if o != nil && links.TimeOf(o) == k.Created && f.matches(k.ID, o) {
 			each(k.ID, o)
 		} else {
 			r.Total--

@@ -1,0 +1,10 @@
+// Package links finds the orders of a customer, card, device, address, email address or IP address.
+//
+// The index holds order ids, times, and hashes of entities. Everything else comes from the orders' rows.
+//
+//	entities.go  which entities an order has
+//	index.go     stores orders and finds them
+//	postings.go  the sorted set behind the index
+//
+// The package does no I/O. views.OrderList keeps an index up to date.
+package links

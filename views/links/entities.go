@@ -1,0 +1,57 @@
+package links
+
+import (
+	"hash/maphash"
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+// Entities returns the customers, email addresses, shipping address, IP addresses, devices and cards of an order, in
+// the form that alerts use: kind:id. It includes those of failed payments. A nil row has none.
+func Entities(row *table.Order) (entities []string) {
+	add := func(kind, id string) {
+		if id == "" {
+			return
+		}
+		if entity := kind + ":" + rule.EntityID(id); !slices.Contains(entities, entity) {
+			entities = append(entities, entity)
+		}
+	}
+	addClient := func(c *table.Client) {
+		add("ip", event.IPEntity(c.GetIp()))
+		add("device", c.GetDeviceId())
+	}
+	add("customer", row.GetCustomerId())
+	add("email", row.GetEmailHash())
+	add("address", row.GetShippingAddressHash())
+	addClient(row.GetClient())
+	for _, e := range row.GetEntries() {
+		if event.Type(e.Type).IsPayment() {
+			add("customer", row.CustomerOf(e))
+			add("email", row.EmailOf(e))
+			add("card", e.Card.GetFingerprint())
+			addClient(e.Client)
+		}
+	}
+	return entities
+}
+
+// TimeOf returns when an order was created or, if that is unknown, when its first event happened.
+func TimeOf(row *table.Order) int64 {
+	if !row.Created && len(row.Entries) > 0 {
+		return row.Entries[0].AtMs
+	}
+	return row.CreatedAtMs
+}
+
+// Key is the hash of an entity. It differs between processes, so never store it or sort results by it.
+type Key uint64
+
+// seed is random so that nobody can choose an id with the same hash as somebody else's.
+var seed = maphash.MakeSeed()
+
+// KeyOf returns the hash of an entity, given as kind:id.
+func KeyOf(entity string) Key { return Key(maphash.String(seed, entity)) }

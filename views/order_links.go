@@ -1,0 +1,71 @@
+package views
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"weir/views/links"
+)
+
+// Links returns the index of each entity's orders. The first call starts building it and waits up to a second. While
+// complete is false, orders may be missing. Don't keep the index: a rebuild replaces it.
+func (l *OrderList) Links(ctx context.Context) (index *links.Index, complete bool, err error) {
+	x, partial, err := l.indexes(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	return &x.links, !partial, nil
+}
+
+// LinkChanges is what has changed in the orders table. The index of links already reflects it.
+type LinkChanges struct {
+	Orders   []string    // rows that were written or deleted
+	Entities []links.Key // the entities that those rows have, or had before
+	All      bool        // the index was built or rebuilt, or too much changed to list it
+}
+
+// LinkFeed collects changes for one reader. Its memory is bounded.
+type LinkFeed struct {
+	orders   changedCases
+	mu       sync.Mutex // makes an order and its entities one change
+	entities map[links.Key]struct{}
+}
+
+// Feed starts collecting changes, until stop is called. It doesn't start the index: Links does.
+func (l *OrderList) Feed() (f *LinkFeed, stop func()) {
+	f = &LinkFeed{orders: changedCases{wake: make(chan struct{}, 1)}, entities: map[links.Key]struct{}{}}
+	l.feeds.Store(f, nil)
+	return f, func() { l.feeds.Delete(f) }
+}
+
+// Wake returns a channel that receives when there may be something to take, or the index has become complete.
+func (f *LinkFeed) Wake() <-chan struct{} { return f.orders.wake }
+
+// Take returns the changes since the last call.
+func (f *LinkFeed) Take() (c LinkChanges) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if c.Orders, c.All = f.orders.take(); !c.All {
+		c.Entities = slices.Collect(maps.Keys(f.entities))
+	}
+	f.entities = map[links.Key]struct{}{}
+	return c
+}
+
+func (f *LinkFeed) note(order string, entities []links.Key) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.orders.keep(order) {
+		for _, k := range entities {
+			f.entities[k] = struct{}{}
+		}
+	}
+}
+
+func (l *OrderList) eachFeed(fn func(*LinkFeed)) {
+	for f := range l.feeds.Range {
+		fn(f.(*LinkFeed))
+	}
+}
