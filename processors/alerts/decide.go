@@ -46,13 +46,15 @@ func (s *step) decide(d *table.Decision) {
 		s.out.count(CounterRefused, 1)
 		return
 	}
+	c := &table.Change{SeenAtMs: d.SeenAtMs, AtMs: a.LastMs, What: d.Action, Author: d.Author, Reason: d.Reason,
+		Decision: d.Id}
 	switch d.Action {
 	case alert.Snooze:
-		a.SnoozedUntilMs = d.UntilMs
+		c.FormerUntilMs, a.SnoozedUntilMs = a.SnoozedUntilMs, d.UntilMs
 	case alert.Assign:
-		a.Assignee = d.Assignee
+		c.FormerAssignee, a.Assignee = a.Assignee, d.Assignee
 	}
-	record(a, &table.Change{SeenAtMs: d.SeenAtMs, AtMs: a.LastMs, What: d.Action, Author: d.Author, Reason: d.Reason, Decision: d.Id})
+	record(a, c)
 	if status := alert.StatusAfter(d.Action); status != "" {
 		a.Status = status
 	}
@@ -79,6 +81,9 @@ func (s *step) alertOf(id string) *table.Alert {
 	}
 	return nil
 }
+
+// Accepts reports whether the group would apply a decision to an alert in its current state.
+func Accepts(a *table.Alert, d *table.Decision) bool { return refusal(a, d) == "" }
 
 // refusal tells why a decision cannot be taken; "" if it can.
 func refusal(a *table.Alert, d *table.Decision) string {

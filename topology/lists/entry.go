@@ -36,6 +36,17 @@ type Origin struct {
 	Removed bool `json:"removed,omitempty"`
 	// RemovedAt is when a person last took the entity off the list. Alerts that started earlier don't add it again.
 	RemovedAt event.UnixMilli `json:"removed_ms,omitempty"`
+	// Decision is set if a decision on a case added or removed the entry.
+	Decision string `json:"decision,omitempty"`
+	// Former is the entry of an earlier decision that this one replaced, so that an undo can restore it.
+	Former Former `json:"former,omitzero"`
+}
+
+// Former is what a decision on a case remembers of an entry that it extended or removed.
+type Former struct {
+	Decision string          `json:"decision"`
+	Author   string          `json:"author"`
+	Until    event.UnixMilli `json:"until_ms,omitempty"`
 }
 
 // Active reports whether the entry is on its list at the given time. It ignores when the entry was added.
@@ -69,7 +80,7 @@ func Decode(key string, value []byte) (e Entry, err error) {
 
 // Kinds returns the kinds of values that a list can contain. The kind "text" is for rule conditions on any other field.
 func Kinds() []string {
-	return []string{"card", "customer", "email", "device", "ip", "address", "bin", "text"}
+	return []string{"card", "customer", "email", "device", "ip", "address", "bin", "text", "order"}
 }
 
 const maxValueBytes = 512

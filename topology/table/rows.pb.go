@@ -3280,15 +3280,17 @@ func (x *Pending) GetAtMs() int64 {
 
 // Change is an entry of an alert's history.
 type Change struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	SeenAtMs      int64                  `protobuf:"varint,1,opt,name=seen_at_ms,json=seenAtMs,proto3" json:"seen_at_ms,omitempty"` // wall clock of a decision; 0 where event time did it
-	AtMs          int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`               // event time of what was seen
-	What          string                 `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`                            // opened, ended, withdrawn, merged, or a decision's action
-	Author        string                 `protobuf:"bytes,4,opt,name=author,proto3" json:"author,omitempty"`
-	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	Decision      string                 `protobuf:"bytes,6,opt,name=decision,proto3" json:"decision,omitempty"` // its id
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	SeenAtMs       int64                  `protobuf:"varint,1,opt,name=seen_at_ms,json=seenAtMs,proto3" json:"seen_at_ms,omitempty"` // wall clock of a decision; 0 where event time did it
+	AtMs           int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`               // event time of what was seen
+	What           string                 `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`                            // opened, ended, withdrawn, merged, or a decision's action
+	Author         string                 `protobuf:"bytes,4,opt,name=author,proto3" json:"author,omitempty"`
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	Decision       string                 `protobuf:"bytes,6,opt,name=decision,proto3" json:"decision,omitempty"`                                   // its id
+	FormerAssignee string                 `protobuf:"bytes,7,opt,name=former_assignee,json=formerAssignee,proto3" json:"former_assignee,omitempty"` // assign: the assignee that it replaced, for undo
+	FormerUntilMs  int64                  `protobuf:"varint,8,opt,name=former_until_ms,json=formerUntilMs,proto3" json:"former_until_ms,omitempty"` // snooze: the end of the snooze before it, for undo
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Change) Reset() {
@@ -3358,6 +3360,20 @@ func (x *Change) GetDecision() string {
 		return x.Decision
 	}
 	return ""
+}
+
+func (x *Change) GetFormerAssignee() string {
+	if x != nil {
+		return x.FormerAssignee
+	}
+	return ""
+}
+
+func (x *Change) GetFormerUntilMs() int64 {
+	if x != nil {
+		return x.FormerUntilMs
+	}
+	return 0
 }
 
 // Decision is a record of weir-alert-commands, key entity.
@@ -4145,7 +4161,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x03hit\x18\x03 \x01(\x06R\x03hit\x12\x16\n" +
 	"\x06clause\x18\x04 \x01(\rR\x06clause\x12)\n" +
 	"\x05parts\x18\x05 \x03(\v2\x13.weir.table.FindingR\x05parts\x12\x13\n" +
-	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\"\x9b\x01\n" +
+	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\"\xec\x01\n" +
 	"\x06Change\x12\x1c\n" +
 	"\n" +
 	"seen_at_ms\x18\x01 \x01(\x03R\bseenAtMs\x12\x13\n" +
@@ -4153,7 +4169,9 @@ const file_rows_proto_rawDesc = "" +
 	"\x04what\x18\x03 \x01(\tR\x04what\x12\x16\n" +
 	"\x06author\x18\x04 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bdecision\x18\x06 \x01(\tR\bdecision\"\x92\x02\n" +
+	"\bdecision\x18\x06 \x01(\tR\bdecision\x12'\n" +
+	"\x0fformer_assignee\x18\a \x01(\tR\x0eformerAssignee\x12&\n" +
+	"\x0fformer_until_ms\x18\b \x01(\x03R\rformerUntilMs\"\x92\x02\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05alert\x18\x02 \x01(\tR\x05alert\x12\x16\n" +

@@ -995,6 +995,8 @@ func (m *Change) CloneVT() *Change {
 	r.Author = m.Author
 	r.Reason = m.Reason
 	r.Decision = m.Decision
+	r.FormerAssignee = m.FormerAssignee
+	r.FormerUntilMs = m.FormerUntilMs
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2866,6 +2868,12 @@ func (this *Change) EqualVT(that *Change) bool {
 		return false
 	}
 	if this.Decision != that.Decision {
+		return false
+	}
+	if this.FormerAssignee != that.FormerAssignee {
+		return false
+	}
+	if this.FormerUntilMs != that.FormerUntilMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -6254,6 +6262,18 @@ func (m *Change) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.FormerUntilMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FormerUntilMs))
+		i--
+		dAtA[i] = 0x40
+	}
+	if len(m.FormerAssignee) > 0 {
+		i -= len(m.FormerAssignee)
+		copy(dAtA[i:], m.FormerAssignee)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerAssignee)))
+		i--
+		dAtA[i] = 0x3a
+	}
 	if len(m.Decision) > 0 {
 		i -= len(m.Decision)
 		copy(dAtA[i:], m.Decision)
@@ -8215,6 +8235,13 @@ func (m *Change) SizeVT() (n int) {
 	l = len(m.Decision)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.FormerAssignee)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.FormerUntilMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.FormerUntilMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17358,6 +17385,57 @@ func (m *Change) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Decision = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 7:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerAssignee", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.FormerAssignee = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerUntilMs", wireType)
+			}
+			m.FormerUntilMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.FormerUntilMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -27944,6 +28022,61 @@ func (m *Change) UnmarshalVTUnsafe(dAtA []byte) error {
 			}
 			m.Decision = stringValue
 			iNdEx = postIndex
+		case 7:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerAssignee", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			var stringValue string
+			if intStringLen > 0 {
+				stringValue = unsafe.String(&dAtA[iNdEx], intStringLen)
+			}
+			m.FormerAssignee = stringValue
+			iNdEx = postIndex
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerUntilMs", wireType)
+			}
+			m.FormerUntilMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.FormerUntilMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
