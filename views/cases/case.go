@@ -1,0 +1,143 @@
+package cases
+
+import (
+	"strings"
+	"time"
+
+	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// Case is a group of alerts about the same people. It never changes once it is built, so readers need no lock.
+type Case struct {
+	ID       string // made from its oldest alert
+	Revision string // changes when an alert is added or removed, but not with hits or decisions
+	Sentence string // has counts, but no ids
+	Severity string // of its most severe alert
+	Score    int64  // of its highest-scoring alert
+	// Started and Last are the times of its first and latest hit.
+	Started, Last event.UnixMilli
+
+	Alerts  []*Alert // oldest first
+	Reasons []Reason // one for each rule, strongest first
+	Members []Member // those who share the same things are adjacent
+	Orders  []Order  // newest first
+	Shared  []Link   // what two or more members use, most members first
+	Ignored []Link   // what would have linked strangers, with the reason
+	Block   []string // the cards and devices that a block would list, as kind:id, sorted
+	Spared  []Link   // the cards and devices that a block leaves out, with the reason
+	Against []string // sentences about what speaks against fraud; they have no ids
+
+	AtRisk    Money
+	Stoppable Money // the part of AtRisk that hasn't been dispatched
+}
+
+// Alert is what a case keeps of an alert. Its explanation and history stay in the alerts table.
+type Alert struct {
+	ID, Entity                  string
+	Formerly                    []string
+	Rule, Title, Reason         string
+	Typology, Severity          string
+	Status, Assignee            string // see StatusAt for snoozed alerts
+	Score, Hits, Revision       int64
+	Started, Last, SnoozedUntil event.UnixMilli
+}
+
+// Reason sums up the alerts that one rule raised in a case.
+type Reason struct {
+	Alert  *Alert // the one with the highest score
+	Alerts int
+}
+
+// Member is a person in a case.
+type Member struct {
+	Entity      string          // customer:id; for a guest email:hash, or else order:id
+	Opened      event.UnixMilli // when the account was created; 0 if unknown
+	Established bool
+	TakenOver   bool  // probably a victim
+	Orders      []int // indexes into Case.Orders, newest first
+	Uses        []int // indexes into Case.Shared, ascending
+	AtRisk      Money
+}
+
+// Order is an order in a case.
+type Order struct {
+	ID, Member string
+	State      string          // one of the State constants
+	Placed     event.UnixMilli // or the time of its first event, if order.created is missing
+	Dispatched event.UnixMilli // 0 if it wasn't
+	Currency   string          // empty if the total is unknown
+	Total      int64           // in minor units of Currency, like Risk
+	Risk       int64           // the total less refunds; 0 unless AtRisk is set
+	Declines   int
+	AtRisk     bool
+	Stoppable  bool // at risk and not dispatched, so a hold would stop it
+}
+
+// The states of an order.
+const (
+	StateUnpaid    = "unpaid" // it may still be paid
+	StateDeclined  = "declined"
+	StatePaid      = "paid" // authorized or captured
+	StateShipped   = "shipped"
+	StateDelivered = "delivered"
+	StateDisputed  = "disputed"
+	StateRefunded  = "refunded"
+	StateCancelled = "cancelled"
+	StateUnknown   = "unknown" // its row has expired or hasn't arrived yet
+)
+
+// Link is a card, device, address, email address, IP address or customer id in a case's orders.
+type Link struct {
+	Entity  string // kind:id
+	Last4   string // of a card, if known
+	Members int    // how many of the case's members used it
+	Why     string // in Ignored and Spared: a sentence without ids
+}
+
+// Money is the value of some orders, each counted once.
+type Money struct {
+	Minor       int64 // in Currency
+	Currency    string
+	Orders      int              // all of them, including those that Minor leaves out
+	Unconverted map[string]int64 // minor units by currency, for orders without an exchange rate
+	LeftOut     int              // orders without an exchange rate or without a total
+}
+
+const idPrefix = "k-"
+
+// IDOf returns the id that a case has if the given alert is its oldest.
+func IDOf(alertID string) string { return idPrefix + alertID }
+
+// AlertOf returns the id of the alert that a case id was made from. The case that has this alert now, under that id or
+// a newer one, is the case that is meant.
+func AlertOf(caseID string) (alertID string, ok bool) { return strings.CutPrefix(caseID, idPrefix) }
+
+// Includes reports whether an alert belongs in a case. Shadow, withdrawn and operations alerts don't.
+func Includes(a *table.Alert) bool {
+	return !a.Shadow && a.Status != alert.Withdrawn && a.Typology != "operations"
+}
+
+// StatusAt returns the alert's status at a wall clock time.
+func (a *Alert) StatusAt(now time.Time) string {
+	if a.Status == alert.Snoozed && now.UnixMilli() >= int64(a.SnoozedUntil) {
+		return alert.Open
+	}
+	return a.Status
+}
+
+// StatusAt returns the case's status at a wall clock time, and whether it has open alerts beside decided ones.
+func (c *Case) StatusAt(now time.Time) (status string, reopened bool) {
+	has := map[string]bool{}
+	for _, a := range c.Alerts {
+		has[a.StatusAt(now)] = true
+	}
+	reopened = has[alert.Open] && (has[alert.Confirmed] || has[alert.FalsePositive] || has[alert.Closed])
+	for _, status := range []string{alert.Open, alert.Acknowledged, alert.Snoozed, alert.Confirmed, alert.FalsePositive} {
+		if has[status] {
+			return status, reopened
+		}
+	}
+	return alert.Closed, false
+}
