@@ -18,7 +18,7 @@ const (
 // kind is the last word of the event's type: opened, ended, ….
 func kind(e *alert.Event) string { return strings.TrimPrefix(e.Type, typePrefix) }
 
-// parse reads a record of the topic alerts, or of the topic of incident events. A record that it rejects isn't sent.
+// parse reads a record of the topic alerts, or of incident or case events. A record that it rejects isn't sent.
 func parse(value []byte) (*alert.Event, error) {
 	e := new(alert.Event)
 	err := json.Unmarshal(value, e)
@@ -28,6 +28,9 @@ func parse(value []byte) (*alert.Event, error) {
 			return nil, err
 		}
 		return envelopeOf(in), nil
+	}
+	if isCase(e) {
+		return caseEnvelope(value)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("invalid alert event: %w", err)

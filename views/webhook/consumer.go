@@ -81,9 +81,12 @@ func New(cfg Config) (*Webhooks, error) {
 		if text := r.Warning(); text != "" {
 			log.Warn(text, "receiver", r.Name)
 		}
-		err := w.add(cfg, r, false, all, log)
+		err := w.add(cfg, r, "", topology.Alerts, all, log)
 		if err == nil && r.IncidentsGroup() != "" {
-			err = w.add(cfg, r, true, all, log)
+			err = w.add(cfg, r, incidentsSuffix, topology.IncidentEvents, all, log)
+		}
+		if err == nil && r.CasesGroup() != "" {
+			err = w.add(cfg, r, casesSuffix, topology.CaseEvents, all, log)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("webhooks: %s: %w", r.Name, err)
@@ -92,20 +95,17 @@ func New(cfg Config) (*Webhooks, error) {
 	return w, nil
 }
 
-// add sets up the delivery of either alerts or incidents to a receiver. Each has its own consumer group, so an incident
+// add sets up the delivery of alerts, incidents or cases to a receiver. Each has its own consumer group, so an incident
 // never waits behind a burst of alerts.
-func (w *Webhooks) add(cfg Config, r Receiver, ofIncidents bool, all *stats, log *slog.Logger) error {
-	name, topic := r.Name, topology.Alerts
-	if ofIncidents {
-		name, topic = r.Name+incidentsSuffix, topology.IncidentEvents
-	}
+func (w *Webhooks) add(cfg Config, r Receiver, suffix, topic string, all *stats, log *slog.Logger) error {
+	name := r.Name + suffix
 	group := cfg.Names.In(GroupPrefix + name)
 	if r.Format == Alertmanager {
 		m, err := newMirror(cfg, r, all.of(name), log)
 		if err != nil {
 			return err
 		}
-		if ofIncidents {
+		if topic == topology.IncidentEvents {
 			m.group, m.table, m.ofIncidents = group, cfg.Names.In(topology.Incidents), true
 		}
 		w.mirrors = append(w.mirrors, m)

@@ -65,7 +65,7 @@ func (c *courier) accept(ctx context.Context, records []record) {
 			if d := c.schedule.addRefused(r); d != nil {
 				c.work.Go(func() { c.putAway(ctx, d, letter{record: r, why: err.Error()}) })
 			}
-		case c.receiver.Wants(e, r.at):
+		case c.receiver.takes(e, r.value, r.at):
 			c.schedule.add(r, e)
 		default:
 			c.schedule.pass(r.partition, r.offset)

@@ -22,6 +22,7 @@
 //	receiver.go      what a receiver is and which alerts it wants
 //	alert.go         the CloudEvent, as far as it is looked into
 //	incident.go      incidents, which a receiver can get beside alerts: their events and bodies
+//	case.go          the same for cases
 //	format.go        bodies: slack.go, alertmanager.go
 //	firing.go        what Alertmanagers must hear of; pure
 //	mirror.go        keeps them at that (Kafka, HTTP)

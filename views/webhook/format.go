@@ -27,6 +27,10 @@ func format(f Format, u *url.URL, e *alert.Event, raw []byte, link string, now t
 			body, err := slackIncident(raw, link)
 			return message{u, typeJSON, body}, err
 		}
+		if isCase(e) {
+			body, err := slackCase(raw, link)
+			return message{u, typeJSON, body}, err
+		}
 		body, err := slackBody(e, link)
 		return message{u, typeJSON, body}, err
 	case Alertmanager:

@@ -109,6 +109,8 @@ func (p *poster) request(ctx context.Context, e *alert.Event, raw []byte, now ti
 	link := linkTo(p.publicURL, e.Data.Alert)
 	if isIncident(e) {
 		link = linkToIncident(p.publicURL, e.Data.ID)
+	} else if isCase(e) {
+		link = linkToCase(p.publicURL, e.Data.ID)
 	}
 	m, err := format(p.receiver.Format, u, e, raw, link, now)
 	if err != nil {

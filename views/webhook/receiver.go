@@ -70,7 +70,7 @@ const Hidden = "(set, not shown)"
 
 var (
 	formats    = []Format{CloudEvents, Slack, Alertmanager}
-	kinds      = []string{"opened", "updated", "ended", "withdrawn", "moved", "decided", eventIncidents}
+	kinds      = []string{"opened", "updated", "ended", "withdrawn", "moved", "decided", eventIncidents, eventCases}
 	severities = []string{"low", "medium", "high", "critical"}
 	validName  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,62}$`)
 )
@@ -203,6 +203,8 @@ func (r Receiver) mistakes() []error {
 		"skip_older: %s is out of range (1m to 365d)", r.SkipOlder)
 	fail(r.SkipOlder != 0 && r.Format == Alertmanager,
 		"skip_older: not supported with format alertmanager, which always receives all open alerts; remove it")
+	fail(r.CasesGroup() != "" && r.Format == Alertmanager,
+		"events: cases is not supported with format alertmanager; use cloudevents or slack")
 	return errs
 }
 

@@ -102,8 +102,8 @@ func (c *Cluster) Save(ctx context.Context, to io.Writer) error {
 	})
 }
 
-// topics returns the existing topics that belong to weir. It skips the topics of alerts and incident events, whose
-// consumers would otherwise see them twice after a restore.
+// topics returns the existing topics that belong to weir. It skips the topics of alerts and of incident and case
+// events, whose consumers would otherwise see them twice after a restore.
 func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	cfg := c.Config
 	specs, err := cfg.TopicSpecs()
@@ -116,7 +116,7 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	}
 	var names []string
 	for _, s := range cfg.OptionalTopics() {
-		if s == cfg.IncidentEventsTopic() {
+		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() {
 			continue
 		}
 		// Older ACLs may not cover the topic.
