@@ -1,0 +1,7 @@
+// Package find searches for orders, customers, cards and the like by the start of their id.
+//
+//	find.go   turns what somebody typed into lookups, and ranks the results
+//	names.go  the sorted ids of the customers and cards that have orders
+//
+// The package does no I/O. views.Views looks up ids in the tables, and views/api describes the results.
+package find
