@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/retry"
 	rows "weir/topology/table"
+	"weir/views/find"
 	"weir/views/links"
 	"weir/views/orderlist"
 	"weir/views/query"
@@ -31,13 +32,16 @@ type OrderList struct {
 type orderIndexes struct {
 	list  *orderlist.Index
 	links links.Index
+	names find.Names
 }
 
 func newOrderIndexes() *orderIndexes { return &orderIndexes{list: orderlist.New()} }
 
 func (x *orderIndexes) put(id string, row *rows.Order) (touched []links.Key) {
 	x.list.Put(id, row)
-	return x.links.Put(id, row)
+	touched = x.links.Put(id, row)
+	x.names.Add(row, &x.links)
+	return touched
 }
 
 const (
