@@ -80,6 +80,7 @@ type alertsInput struct {
 	Q           string   `query:"q" doc:"part of a title or entity (case-insensitive), name=value for a custom field that the rule compares, or a full order or alert id"`
 	MinScore    string   `query:"min_score" doc:"minimum score of the alert or its case, 0 to 100" example:"50"`
 	Shadow      string   `query:"shadow" doc:"alerts from shadow rules: exclude (default), only or include"`
+	Resolved    string   `query:"resolved" doc:"operations alerts whose missing event has arrived, or is no longer expected: include (default), exclude or only"`
 	StartedFrom string   `query:"started_from" doc:"earliest first hit, inclusive: RFC 3339, a date, now-1h (now is the watermark) or wall-1h" example:"now-24h"`
 	StartedTo   string   `query:"started_to" doc:"exclusive"`
 	LastFrom    string   `query:"last_from" doc:"earliest last hit, inclusive"`
@@ -95,7 +96,7 @@ func (in *alertsInput) params() url.Values {
 	v := url.Values{}
 	for name, value := range map[string]string{"q": in.Q, "min_score": in.MinScore, "shadow": in.Shadow,
 		"started_from": in.StartedFrom, "started_to": in.StartedTo, "last_from": in.LastFrom, "last_to": in.LastTo,
-		"sort": in.Sort, "limit": in.Limit, "cursor": in.Cursor} {
+		"sort": in.Sort, "limit": in.Limit, "cursor": in.Cursor, "resolved": in.Resolved} {
 		if value != "" {
 			v.Set(name, value)
 		}
@@ -176,6 +177,7 @@ func summaries(alerts []search.Alert) []search.Summary {
 type AlertDetail struct {
 	Alert    *alert.Alert `json:"alert"`
 	OrderIDs []string     `json:"order_ids" doc:"up to 100 orders that triggered the alert, newest first"`
+	Resolved bool         `json:"resolved,omitempty" doc:"an operations alert whose missing event has arrived, or is no longer expected"`
 	Case     Case         `json:"case"`
 	Meta     query.Meta   `json:"meta"`
 }
@@ -213,7 +215,7 @@ func (s *server) getAlert(_ context.Context, in *alertInput) (*alertOutput, erro
 		return nil, err
 	}
 	body := AlertDetail{Alert: s.shown(c, a), OrderIDs: search.OrdersOf(a, maxOrderIDs), Meta: progress.Meta(),
-		Case: Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)}}
+		Case: Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)}, Resolved: search.IsResolved(a)}
 	return &alertOutput{etag(a), body}, nil
 }
 

@@ -287,6 +287,7 @@ func (s *server) register(a huma.API) {
 	s.registerShop(a)
 	s.registerDemo(a)
 	s.registerUndo(a)
+	s.registerFindings(a)
 	s.registerRuleTests(a)
 	s.registerLag(a)
 	s.registerCounted(a)

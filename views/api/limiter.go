@@ -26,7 +26,8 @@ const (
 
 // queries lists the operations that may read many rows. They are subject to the per-client limits.
 var queries = []string{"query-metric", "list-alerts", "hourly-alerts", "list-entities", "get-customer-timeline",
-	"list-orders", "get-order-totals", "list-assessments", "summarize-assessments", "list-lists", "list-list-entries"}
+	"list-orders", "get-order-totals", "list-assessments", "summarize-assessments", "list-lists", "list-list-entries",
+	"list-findings"}
 
 // clientLimiter limits the number of in-flight requests per client.
 type clientLimiter struct {

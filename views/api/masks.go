@@ -73,6 +73,8 @@ var maskings = declare(
 	impersonal[alert.Window](),
 	impersonal[Facets](),
 	impersonal[HourlyAlerts](),
+	impersonal[FindingList](),
+	impersonal[ClosedFindings](),
 	shows[alert.Alert]("ID Formerly Rule Title Reason Severity Typology Status SnoozedUntil Assignee Episode "+
 		"Started Last"),
 	shows[search.Summary]("ID Rule Title Reason Severity Typology Status Assignee Episode"),

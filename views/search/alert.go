@@ -23,6 +23,7 @@ type Alert struct {
 	Status, Severity, Episode         unique.Handle[string]
 	Currency, Assignee                unique.Handle[string]
 	Shadow, Held, RiskUnknown         bool
+	Resolved                          bool  // see IsResolved
 	Score, CaseScore                  int64 // 0 to 100
 	Hits, Orders, RiskMinor, Revision int64
 	RiskLeftOut                       int64
@@ -31,6 +32,7 @@ type Alert struct {
 
 	formerly                      []string
 	orders                        []uint64 // hashes of order ids
+	stakes                        []stake  // of an operations alert: the orders that are still affected
 	folded                        string   // the entity in small letters
 	attributes                    string   // the shop's own fields that its rule found, in small letters: avs_result=mismatch
 	rule, title, status, severity uint32   // the texts' numbers in the index
@@ -57,6 +59,7 @@ func Of(entity string, c *table.Case, now time.Time) []Alert {
 			RiskMinor: a.RiskMinor, RiskLeftOut: a.RiskLeftOut, Revision: a.Revision,
 			Started: event.UnixMilli(a.StartedMs), Last: event.UnixMilli(a.LastMs), attributes: attributesOf(a),
 			orders: hashesOf(OrdersOf(a, MaxOrders)), risk: risk, priority: float64(max(a.Score, caseScore)) * max(1, risk),
+			Resolved: IsResolved(a), stakes: stakesOf(a),
 		})
 		if last := &out[len(out)-1]; last.Status == snoozed {
 			last.SnoozedUntil = event.UnixMilli(a.SnoozedUntilMs)
@@ -83,6 +86,7 @@ type Summary struct {
 	Revision     int64        `json:"revision" doc:"for If-Match"`
 	Shadow       bool         `json:"shadow,omitempty" doc:"raised by a shadow rule, so it was recorded but not published"`
 	Held         bool         `json:"held,omitempty" doc:"exceeded its rule's limit, so it was recorded but not published"`
+	Resolved     bool         `json:"resolved,omitempty" doc:"an operations alert whose missing event has arrived, or is no longer expected. It needs no decision, whatever its status"`
 	Started      time.Time    `json:"started" doc:"first hit"`
 	Last         time.Time    `json:"last" doc:"last hit"`
 	Hits         int64        `json:"hits"`
@@ -96,7 +100,7 @@ func (a *Alert) Summary() Summary {
 	s := Summary{ID: a.ID, Rule: a.Rule.Value(), Title: a.Title.Value(), Reason: a.Reason.Value(), Entity: a.Entity, Severity: a.Severity.Value(),
 		Score: a.Score, CaseScore: a.CaseScore, Typology: a.Typology.Value(), Status: a.Status.Value(), Assignee: a.Assignee.Value(),
 		Episode: a.Episode.Value(), Revision: a.Revision, Shadow: a.Shadow, Held: a.Held, Started: a.Started.Time(), Last: a.Last.Time(),
-		Hits: a.Hits, Orders: a.Orders, Weight: a.risk,
+		Hits: a.Hits, Orders: a.Orders, Weight: a.risk, Resolved: a.Resolved,
 		AtRisk: alert.AtRisk(a.RiskMinor, a.Currency.Value(), a.RiskUnknown, a.RiskLeftOut)}
 	if a.SnoozedUntil != 0 {
 		until := a.SnoozedUntil.Time()
@@ -155,6 +159,7 @@ func (a *Alert) same(b *Alert) bool {
 		a.Status == b.Status && a.Severity == b.Severity && a.Episode == b.Episode && a.Currency == b.Currency && a.Assignee == b.Assignee &&
 		a.Shadow == b.Shadow && a.Held == b.Held && a.Score == b.Score && a.CaseScore == b.CaseScore && a.Hits == b.Hits && a.Orders == b.Orders &&
 		a.RiskMinor == b.RiskMinor && a.RiskUnknown == b.RiskUnknown && a.RiskLeftOut == b.RiskLeftOut &&
+		a.Resolved == b.Resolved &&
 		a.Revision == b.Revision && a.Started == b.Started && a.Last == b.Last && a.SnoozedUntil == b.SnoozedUntil &&
 		a.attributes == b.attributes && slices.Equal(a.formerly, b.formerly) && slices.Equal(a.orders, b.orders)
 }

@@ -3,4 +3,6 @@
 // and facets, views/live for what has to be shown anew.
 //
 // The index holds what the queue shows of an alert. Explanations and histories stay in the rows.
+//
+// findings.go sums up the operations alerts by rule.
 package search

@@ -51,7 +51,7 @@ type Query struct {
 	text                                                    string
 	network                                                 string // the entity of the IP address in Text, if it is one
 	MinScore                                                int64
-	Shadow                                                  string
+	Shadow, Resolved                                        string
 	StartedFrom, StartedTo, LastFrom, LastTo                query.Bound // from inclusive, to exclusive
 	Sort                                                    Sort
 	Limit                                                   int
@@ -76,7 +76,7 @@ func (q *Query) Moves() bool {
 
 // parameters are the names that Parse knows.
 var parameters = []string{"status", "rule", "severity", "entity", "kind", "episode", "assignee", "q", "min_score", "shadow",
-	"started_from", "started_to", "last_from", "last_to", "sort", "limit", "cursor"}
+	"started_from", "started_to", "last_from", "last_to", "sort", "limit", "cursor", "resolved"}
 
 // Parse checks the parameters of a question. Errors are *query.ParamError.
 //
@@ -84,6 +84,7 @@ var parameters = []string{"status", "rule", "severity", "entity", "kind", "episo
 //	q                     part of a title, an entity or name=value of an own field; or a whole order id or alert id
 //	min_score             0 to 100, of the alert or of its case
 //	shadow                exclude (default), only, include: alerts of rules in shadow
+//	resolved              include (default), exclude, only: operations alerts that no longer wait for anything
 //	started_…, last_…     from and to: RFC 3339, a date, or now-1h / wall-1h, of the first and of the last hit
 //	sort                  priority (default), newest, recent, risk
 //	limit, cursor         a page: 1 to 500 (default 100), and where it begins
@@ -179,6 +180,9 @@ func (q *Query) parseTexts(params url.Values) (err error) {
 	if q.Shadow, err = one(params, "shadow", "exclude", shadows); err != nil {
 		return err
 	}
+	if q.Resolved, err = one(params, "resolved", "include", shadows); err != nil {
+		return err
+	}
 	score, err := one(params, "min_score", "0", nil)
 	if err != nil {
 		return err
@@ -225,7 +229,7 @@ func (q *Query) parsePage(params url.Values) error {
 func (q *Query) canonical(params url.Values) string {
 	v := url.Values{"status": q.Status, "rule": q.Rule, "severity": q.Severity, "entity": q.Entity, "kind": q.Kind, "episode": q.Episode,
 		"assignee": q.Assignee, "q": {q.text}, "min_score": {strconv.FormatInt(q.MinScore, 10)}, "shadow": {q.Shadow}, "sort": {string(q.Sort)}}
-	for _, name := range []string{"started_from", "started_to", "last_from", "last_to"} {
+	for _, name := range []string{"started_from", "started_to", "last_from", "last_to", "resolved"} {
 		if text := params.Get(name); text != "" {
 			v.Set(name, text)
 		}

@@ -168,6 +168,8 @@ func (m *matcher) rest(a *Alert) bool {
 	switch {
 	case q.Shadow == "exclude" && a.Shadow, q.Shadow == "only" && !a.Shadow:
 		return false
+	case q.Resolved == "exclude" && a.Resolved, q.Resolved == "only" && !a.Resolved:
+		return false
 	case max(a.Score, a.CaseScore) < q.MinScore, !m.times.hold(a.Started, a.Last):
 		return false
 	case q.Entity != nil && !slices.Contains(q.Entity, a.Entity),
