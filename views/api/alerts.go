@@ -215,7 +215,8 @@ func (s *server) getAlert(_ context.Context, in *alertInput) (*alertOutput, erro
 		return nil, err
 	}
 	body := AlertDetail{Alert: s.shown(c, a), OrderIDs: search.OrdersOf(a, maxOrderIDs), Meta: progress.Meta(),
-		Case: Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)}, Resolved: search.IsResolved(a)}
+		Case: Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)},
+		Resolved: search.IsResolved(a)}
 	return &alertOutput{etag(a), body}, nil
 }
 
