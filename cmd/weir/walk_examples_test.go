@@ -85,6 +85,7 @@ var examples = map[string]example{
 	"add-list-entries": {paths: []string{"/v1/lists/review/entries"},
 		body: `{"kind":"customer","values":["<customer_id>","walked"],"author":"ann","reason":"<comment>"}`},
 	"list-list-entries": {paths: []string{"/v1/lists/review/entries?limit=1", "/v1/lists/review/entries?q={customer}"}},
+	"get-entity-links":  {paths: []string{"/v1/entities/customer/{customer}/links"}},
 	"get-entity-lists":  {paths: []string{"/v1/entities/customer/{customer}/lists"}},
 	"remove-list-entry": {paths: []string{"/v1/lists/allow/entries/customer/{customer}"}, status: http.StatusNotFound},
 

@@ -53,6 +53,7 @@ var personalReads = map[string]string{
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
 	"list-assessments":  access.ActionSearch,
 	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
+	"get-entity-links": access.ActionView,
 }
 
 // unaudited lists the operations that use POST but change nothing. The editors call them on every keystroke.

@@ -37,6 +37,7 @@ func (s *server) registerEntities(a huma.API) {
 		Summary: "List entities of one kind by id prefix", Errors: []int{503},
 		Description: "Results are sorted by id. Use this to find a customer when you know only the start of the id."},
 		s.listEntities)
+	s.registerEntityLinks(a)
 	s.registerTimeline(a)
 	route(a, access.Viewer, huma.Operation{OperationID: "get-customer", Method: http.MethodGet, Path: "/v1/customers/{id}", Tags: []string{"entities"},
 		Summary: "Get a customer with their recent orders, features and alerts", Errors: []int{404, 503}}, s.getCustomer)

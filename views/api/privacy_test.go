@@ -137,6 +137,7 @@ func TestEveryRouteMasksPersonalData(t *testing.T) {
 			"/v1/customers/1":          {"/v1/customers/SECRET-customer"},
 			"/v1/customers/1/timeline": {"/v1/customers/SECRET-customer/timeline"},
 			"/v1/entities/1":           {"/v1/entities/customer?limit=1", "/v1/entities/ip"},
+			"/v1/entities/1/1/links":   {"/v1/entities/customer/SECRET-customer/links", "/v1/entities/ip/SECRET-ip/links"},
 			"/v1/entities/1/1":         {"/v1/entities/customer/SECRET-customer", "/v1/entities/ip/SECRET-ip"},
 		} {
 			if path == from {

@@ -2,10 +2,9 @@ package api
 
 import (
 	"context"
-	"slices"
 
-	"weir/topology/event"
 	"weir/topology/table"
+	"weir/views/links"
 	"weir/views/query"
 	"weir/views/search"
 )
@@ -40,8 +39,8 @@ type relatedOutput struct{ Body Related }
 
 // The bounds of looking for what is related.
 const (
-	relatedOrders   = 20
-	relatedEntities = 100
+	relatedOrders   = 500
+	relatedEntities = 5000
 )
 
 func (s *server) relatedAlerts(_ context.Context, in *relatedInput) (*relatedOutput, error) {
@@ -54,18 +53,23 @@ func (s *server) relatedAlerts(_ context.Context, in *relatedInput) (*relatedOut
 		return nil, err
 	}
 	out := Related{Orders: search.OrdersOf(a, relatedOrders), Entities: []SharedEntity{{a.Entity, []string{}}}, Alerts: []RelatedAlert{}, Meta: progress.Meta()}
+	places := map[string]int{a.Entity: 0} // in out.Entities
 	for _, id := range out.Orders {
 		row, _, err := s.Orders.Get(id)
 		if err != nil {
 			return nil, s.problem(err)
 		}
-		for _, key := range entitiesOf(id, row) {
-			i := slices.IndexFunc(out.Entities, func(e SharedEntity) bool { return e.Entity == key })
-			if i < 0 {
+		if row == nil {
+			continue
+		}
+		for _, key := range append([]string{table.OrderEntity(id)}, links.Entities(row)...) {
+			i, known := places[key]
+			if !known {
 				if len(out.Entities) >= relatedEntities {
 					continue
 				}
 				i = len(out.Entities)
+				places[key] = i
 				out.Entities = append(out.Entities, SharedEntity{Entity: key})
 			}
 			out.Entities[i].Orders = append(out.Entities[i].Orders, id)
@@ -80,38 +84,11 @@ func (s *server) relatedAlerts(_ context.Context, in *relatedInput) (*relatedOut
 		return nil, s.problem(err)
 	}
 	for i := range shared {
-		out.Alerts = append(out.Alerts, RelatedAlert{shared[i].Summary(), append([]string{}, shared[i].Orders...)})
+		out.Alerts = append(out.Alerts, relatedAlert(&shared[i]))
 	}
 	return &relatedOutput{out}, nil
 }
 
-// entitiesOf are who and what an order ties together: what an honest shop's orders seldom share. Products and sellers are not among them.
-func entitiesOf(id string, row *table.Order) []string {
-	if row == nil {
-		return nil
-	}
-	var out []string
-	add := func(kind, id string) {
-		if key := kind + ":" + id; id != "" && !slices.Contains(out, key) {
-			out = append(out, key)
-		}
-	}
-	client := func(c *table.Client) {
-		add("ip", event.IPEntity(c.GetIp()))
-		add("device", c.GetDeviceId())
-	}
-	add("order", id)
-	add("customer", row.CustomerId)
-	add("email", row.EmailHash)
-	add("address", row.ShippingAddressHash)
-	client(row.Client)
-	for _, e := range row.Entries {
-		if event.Type(e.Type).IsPayment() {
-			add("customer", row.CustomerOf(e))
-			add("email", row.EmailOf(e))
-			add("card", e.Card.GetFingerprint())
-			client(e.Client)
-		}
-	}
-	return out
+func relatedAlert(a *search.Shared) RelatedAlert {
+	return RelatedAlert{a.Summary(), append([]string{}, a.Orders...)}
 }

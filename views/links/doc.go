@@ -5,6 +5,7 @@
 //	entities.go  which entities an order has
 //	index.go     stores orders and finds them
 //	postings.go  the sorted set behind the index
+//	around.go    an entity's people, and what else they use
 //
 // The package does no I/O. views.OrderList keeps an index up to date.
 package links

@@ -3,6 +3,7 @@ package links
 import (
 	"hash/maphash"
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/rule"
@@ -16,7 +17,7 @@ func Entities(row *table.Order) (entities []string) {
 		if id == "" {
 			return
 		}
-		if entity := kind + ":" + rule.EntityID(id); !slices.Contains(entities, entity) {
+		if entity := entityOf(kind, id); !slices.Contains(entities, entity) {
 			entities = append(entities, entity)
 		}
 	}
@@ -37,6 +38,30 @@ func Entities(row *table.Order) (entities []string) {
 		}
 	}
 	return entities
+}
+
+func entityOf(kind, id string) string { return kind + ":" + rule.EntityID(id) }
+
+// HasKind reports whether Entities returns entities of a kind.
+func HasKind(kind string) bool {
+	return slices.Contains([]string{"customer", "email", "address", "ip", "device", "card"}, kind)
+}
+
+// PersonOf returns an order's customer or, for a guest, their email address. It returns "" if neither is known.
+func PersonOf(row *table.Order) string {
+	entities := Entities(row)
+	for _, entity := range entities {
+		if isPerson(entity, entities) {
+			return entity
+		}
+	}
+	return ""
+}
+
+// isPerson reports whether one of an order's entities stands for its buyer.
+func isPerson(entity string, all []string) bool {
+	isCustomer := func(e string) bool { return strings.HasPrefix(e, "customer:") }
+	return isCustomer(entity) || strings.HasPrefix(entity, "email:") && !slices.ContainsFunc(all, isCustomer)
 }
 
 // TimeOf returns when an order was created or, if that is unknown, when its first event happened.
