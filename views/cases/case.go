@@ -12,7 +12,7 @@ import (
 // Case is a group of alerts about the same people. It never changes once it is built, so readers need no lock.
 type Case struct {
 	ID       string // made from its oldest alert
-	Revision string // changes when an alert is added or removed, but not with hits or decisions
+	Revision string // changes with its set of alerts and their stored statuses, but not with hits or comments
 	Sentence string // has counts, but no ids
 	Severity string // of its most severe alert
 	Score    int64  // of its highest-scoring alert
@@ -28,9 +28,12 @@ type Case struct {
 	Block   []string // the cards and devices that a block would list, as kind:id, sorted
 	Spared  []Link   // the cards and devices that a block leaves out, with the reason
 	Against []string // sentences about what speaks against fraud; they have no ids
+	// Entities lists everything that its alerts are about or its orders involve, as kind:id, sorted.
+	Entities []string
 
 	AtRisk    Money
-	Stoppable Money // the part of AtRisk that hasn't been dispatched
+	Shipped   Money // the part of AtRisk that has been dispatched
+	Stoppable Money // the part of AtRisk that a hold would stop
 }
 
 // Alert is what a case keeps of an alert. Its explanation and history stay in the alerts table.

@@ -1,0 +1,255 @@
+package cases
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/table"
+	"weir/views/search"
+)
+
+// companionTime is how long before and after a case's orders other people's count as part of it.
+const companionTime = 7 * day
+
+// describe turns a group into a case.
+func (j *Joiner) describe(g *group) *Case {
+	c := &Case{ID: IDOf(g.alerts[0].ID), Started: g.alerts[0].Started}
+	c.addAlerts(g.alerts)
+	j.addCompanions(g)
+	visits := slices.SortedFunc(maps.Values(g.visits), func(a, b visit) int {
+		return cmp.Or(cmp.Compare(b.Placed, a.Placed), strings.Compare(a.ID, b.ID))
+	})
+	j.addOrders(c, g, visits)
+	j.addLinks(c, g, visits)
+	c.Sentence, c.Against = sentence(c), against(c, visits)
+	return c
+}
+
+func (c *Case) addAlerts(alerts []*input) {
+	revision := xxhash.New()
+	for _, in := range alerts {
+		c.Alerts, c.Last, c.Score = append(c.Alerts, in.Alert), max(c.Last, in.Last), max(c.Score, in.Score)
+		_, _ = revision.WriteString(in.ID + in.Status) // can't fail
+		if slices.Index(search.Severities, in.Severity) > slices.Index(search.Severities, c.Severity) {
+			c.Severity = in.Severity
+		}
+		i := slices.IndexFunc(c.Reasons, func(r Reason) bool { return r.Alert.Rule == in.Rule })
+		if i < 0 {
+			i, c.Reasons = len(c.Reasons), append(c.Reasons, Reason{Alert: in.Alert})
+		}
+		if c.Reasons[i].Alerts++; in.Score > c.Reasons[i].Alert.Score {
+			c.Reasons[i].Alert = in.Alert
+		}
+	}
+	slices.SortStableFunc(c.Reasons, func(a, b Reason) int { return cmp.Compare(b.Alert.Score, a.Alert.Score) })
+	c.Revision = strconv.FormatUint(revision.Sum64(), 16)
+}
+
+// addCompanions adds the orders that no rule has matched, but that new accounts placed with the group's cards and
+// devices at about the same time. Rules count one entity at a time, so they miss the edges of a ring.
+func (j *Joiner) addCompanions(g *group) {
+	type span struct {
+		from, to event.UnixMilli
+		people   map[string]bool
+	}
+	spans, members := map[string]*span{}, map[string]bool{}
+	for _, v := range g.visits {
+		members[v.person] = true
+		for _, e := range v.links {
+			if kindOf(e) != kindCard && kindOf(e) != kindDevice {
+				continue
+			}
+			s := cmp.Or(spans[e], &span{v.Placed, v.Placed, map[string]bool{}})
+			s.from, s.to, s.people[v.person], spans[e] = min(s.from, v.Placed), max(s.to, v.Placed), true, s
+		}
+	}
+	if len(members) < 2 {
+		return
+	}
+	for e, s := range spans {
+		if users := j.crowdOf(e).users; users < 2 || 4*len(s.people) < users {
+			continue
+		}
+		for _, id := range j.ordersOf(e) {
+			if _, has := g.visits[id]; has {
+				continue
+			}
+			o := j.order(id)
+			if o == nil || o.Placed < s.from-companionTime || o.Placed > s.to+companionTime {
+				continue
+			}
+			if person := j.personOf(o); (o.hasNewAccount() || o.disputed) && !j.standingOf(person).takenOver {
+				g.visits[id] = visit{order: o, person: person}
+			}
+		}
+	}
+}
+
+// addOrders lists a case's orders and members, and adds up their money.
+func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
+	none := Money{Currency: j.options.Exchange.Base}
+	c.AtRisk, c.Stoppable, c.Shipped = none, none, none
+	indexes := map[string]int{}
+	member := func(person string) *Member {
+		i, known := indexes[person]
+		if !known {
+			s := j.standingOf(person)
+			i, indexes[person] = len(c.Members), len(c.Members)
+			c.Members = append(c.Members, Member{Entity: person, Established: s.established, TakenOver: s.takenOver, AtRisk: none})
+		}
+		return &c.Members[i]
+	}
+	c.Orders = make([]Order, len(visits))
+	for i, v := range visits {
+		c.Orders[i] = v.Order
+		c.Orders[i].Member = v.person
+		m := member(v.person)
+		m.Orders, m.Opened = append(m.Orders, i), cmp.Or(m.Opened, v.opened)
+		if !v.AtRisk {
+			continue
+		}
+		j.addMoney(&c.AtRisk, v.order)
+		j.addMoney(&m.AtRisk, v.order)
+		if v.Stoppable {
+			j.addMoney(&c.Stoppable, v.order)
+		} else if v.Dispatched != 0 {
+			j.addMoney(&c.Shipped, v.order)
+		}
+	}
+	for _, in := range g.alerts {
+		if len(in.footprint.visits) == 0 && isPerson(in.Entity) && !in.footprint.loose {
+			member(in.Entity) // an alert about an account
+		}
+	}
+}
+
+func (j *Joiner) addMoney(m *Money, o *order) {
+	m.Orders++
+	if o.Currency == "" {
+		m.LeftOut++
+	} else if minor, ok := j.options.Exchange.Convert(o.Risk, o.Currency, o.Placed); ok {
+		m.Minor += minor
+	} else {
+		if m.Unconverted == nil {
+			m.Unconverted = map[string]int64{}
+		}
+		m.Unconverted[o.Currency] += o.Risk
+		m.LeftOut++
+	}
+}
+
+// thing is an entity in a case's orders.
+type thing struct {
+	Link
+	members []int // indexes into Case.Members
+	firm    bool  // an order that is suspicious itself has it
+	victims bool  // the owner of an account that was taken over used it
+}
+
+// addLinks lists what a case's members share, which links were ignored, and what a block would list.
+func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
+	things := map[string]*thing{}
+	thingOf := func(entity string) *thing {
+		if things[entity] == nil {
+			things[entity] = &thing{Link: Link{Entity: entity}}
+		}
+		return things[entity]
+	}
+	for _, in := range g.alerts {
+		t := thingOf(in.Entity)
+		t.firm = t.firm || !in.footprint.loose
+	}
+	for i, m := range c.Members {
+		owners := j.ownersEntities(m, g, visits)
+		for _, at := range m.Orders {
+			v := visits[at]
+			for _, e := range v.entities {
+				t := thingOf(e)
+				if n := len(t.members); n == 0 || t.members[n-1] != i {
+					t.members = append(t.members, i)
+				}
+				t.Last4, t.firm, t.victims = cmp.Or(t.Last4, v.last4[e]), t.firm || v.firm, t.victims || owners[e]
+			}
+		}
+	}
+	c.Entities = slices.Sorted(maps.Keys(things))
+	var shared []*thing
+	for _, e := range c.Entities {
+		t := things[e]
+		t.Members = len(t.members)
+		if j.classify(c, t, g.ignored[e]) {
+			shared = append(shared, t)
+		}
+	}
+	slices.SortStableFunc(c.Ignored, func(a, b Link) int { return cmp.Compare(b.Members, a.Members) })
+	slices.SortStableFunc(shared, func(a, b *thing) int { return cmp.Compare(b.Members, a.Members) })
+	for i, t := range shared {
+		c.Shared = append(c.Shared, t.Link)
+		for _, m := range t.members {
+			c.Members[m].Uses = append(c.Members[m].Uses, i)
+		}
+	}
+	slices.SortStableFunc(c.Members, func(a, b Member) int {
+		return cmp.Or(trueFirst(a.Uses != nil, b.Uses != nil), slices.Compare(a.Uses, b.Uses))
+	})
+}
+
+// classify adds a thing to the case's lists of ignored, blocked and spared things. It reports whether it links members.
+func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
+	kind := kindOf(t.Entity)
+	because := func(why string) Link { return Link{t.Entity, t.Last4, t.Members, why} }
+	if !isPerson(t.Entity) && !isThing(t.Entity) {
+		if kind == kindIP && t.Members > 1 {
+			c.Ignored = append(c.Ignored, because(whyIP))
+		}
+		return false
+	}
+	hub := j.crowdOf(t.Entity).hub
+	if why := cmp.Or(hub, refused); why != "" {
+		c.Ignored = append(c.Ignored, because(why))
+	}
+	if (kind == kindCard || kind == kindDevice) && !table.IsStandIn(idOf(t.Entity)) {
+		switch {
+		case hub != "":
+			c.Spared = append(c.Spared, because(hub))
+		case t.victims:
+			c.Spared = append(c.Spared, because(whyVictim))
+		case !t.firm && t.Members < 2:
+			c.Spared = append(c.Spared, because(whyUnproven))
+		case j.crowdOf(t.Entity).users > 4*max(t.Members, 1):
+			c.Spared = append(c.Spared, because(whyOthers))
+		default:
+			c.Block = append(c.Block, t.Entity)
+		}
+	}
+	return hub == "" && t.Members > 1
+}
+
+// ownersEntities returns what a member used in good standing before their account was taken over. An established
+// account counts as taken over if the case's orders come from a device that its earlier ones didn't use.
+func (j *Joiner) ownersEntities(m Member, g *group, visits []visit) map[string]bool {
+	if !m.TakenOver && !m.Established || len(m.Orders) == 0 {
+		return nil
+	}
+	first := visits[m.Orders[len(m.Orders)-1]]
+	orders, _ := j.sample(m.Entity)
+	owners := map[string]bool{}
+	for _, o := range orders {
+		_, inCase := g.visits[o.ID]
+		if !inCase && o.isGood() && (o.Placed < first.Placed-day || clientOf(o) != clientOf(first.order)) {
+			for _, e := range o.entities {
+				owners[e] = true
+			}
+		}
+	}
+	if !m.TakenOver && !slices.ContainsFunc(m.Orders, func(i int) bool { return !owners[clientOf(visits[i].order)] }) {
+		return nil
+	}
+	return owners
+}

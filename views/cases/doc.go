@@ -1,0 +1,15 @@
+// Package cases joins alerts into cases: one for each fraudster or ring. It does no I/O and has no clock.
+//
+// A case is a function of the alerts and orders alone, so every view server derives the same cases, whatever the order
+// of events. Decisions change a case's status, but never which alerts it has. docs/cases.md explains the rules.
+//
+//	case.go       what a case consists of
+//	joiner.go     keeps cases up to date, and rebuilds only what a change can affect
+//	memo.go       caches results, and tracks what each was computed from
+//	order.go      what is kept of an order
+//	sharing.go    tells people from shared ids, and personal things from hubs
+//	footprint.go  finds the orders of an alert, and what it may be joined by
+//	join.go       groups alerts
+//	describe.go   lists a group's members, orders, links and money, and what to block
+//	words.go      writes the sentences
+package cases

@@ -1,0 +1,309 @@
+package cases
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+	"unique"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// The typologies that joining depends on.
+const (
+	typologyTakeover    = "account_takeover"
+	typologyBustOut     = "bust_out"
+	typologyCardTesting = "card_testing"
+)
+
+// input is an alert with the state that the joiner keeps for it.
+type input struct {
+	*Alert
+	evidence
+	footprint *footprint
+	region    *region
+	removed   bool
+}
+
+// evidence is what an alert says about orders.
+type evidence struct {
+	mentions []mention       // sorted by order
+	from, to event.UnixMilli // the span of the windows on the alert's own entity; 0 if it has none
+}
+
+// mention is an order that an alert names.
+type mention struct {
+	order    string
+	at       event.UnixMilli
+	hit      bool
+	adverse  bool   // cited for a refund, a dispute or a lost parcel
+	currency string // of a hit with a known total
+	total    int64
+}
+
+func (e *evidence) equal(other *evidence) bool {
+	return e.from == other.from && e.to == other.to && slices.Equal(e.mentions, other.mentions)
+}
+
+func (a *Alert) equal(other *Alert) bool { return reflect.DeepEqual(a, other) }
+
+func newInput(entity string, a *table.Alert) *input {
+	intern := func(s string) string { return unique.Make(s).Value() }
+	return &input{evidence: evidenceOf(entity, a), Alert: &Alert{
+		ID: a.Id, Entity: entity, Formerly: a.Formerly, Rule: intern(a.Rule), Title: intern(a.Title),
+		Reason: intern(a.Reason), Typology: intern(a.Typology), Severity: intern(a.Severity), Status: intern(a.Status),
+		Assignee: a.Assignee, Score: a.Score, Hits: a.Hits, Revision: a.Revision, Started: event.UnixMilli(a.StartedMs),
+		Last: event.UnixMilli(a.LastMs), SnoozedUntil: event.UnixMilli(a.SnoozedUntilMs),
+	}}
+}
+
+func evidenceOf(entity string, a *table.Alert) (e evidence) {
+	addHit := func(order string, atMs int64, currency string, total int64, unknown bool) {
+		if unknown {
+			currency, total = "", 0
+		}
+		e.mentions = append(e.mentions, mention{order, event.UnixMilli(atMs), true, false, currency, total})
+	}
+	for _, h := range a.HitsKept {
+		addHit(h.OrderId, h.AtMs, h.Currency, h.RiskMinor, h.RiskUnknown)
+	}
+	for _, f := range slices.Concat(a.First, a.Latest) {
+		addHit(f.OrderId, f.AtMs, f.Currency, f.RiskMinor, f.RiskUnknown)
+		for _, p := range f.Predicates {
+			e.addCited(entity, p)
+		}
+	}
+	if e.from != 0 {
+		e.to = event.UnixMilli(a.LastMs)
+	}
+	// Of an order's mentions, keep the strongest and then the newest.
+	slices.SortFunc(e.mentions, func(a, b mention) int {
+		return cmp.Or(strings.Compare(a.order, b.order), trueFirst(a.hit, b.hit), trueFirst(a.adverse, b.adverse),
+			cmp.Compare(b.at, a.at), cmp.Compare(b.total, a.total))
+	})
+	e.mentions = slices.CompactFunc(e.mentions, func(a, b mention) bool { return a.order == b.order })
+	e.mentions = slices.Clone(slices.DeleteFunc(e.mentions, func(m mention) bool { return m.order == "" }))
+	return e
+}
+
+// addCited adds the orders behind a condition. It leaves out a person's ordinary orders in windows longer than a day,
+// which are the history that the rule compares with, and the orders of other shared entities, such as a product.
+func (e *evidence) addCited(entity string, p *table.Predicate) {
+	from, to := event.UnixMilli(p.FromMs), event.UnixMilli(p.ToMs)
+	if p.Entity == entity && from != 0 {
+		e.from = min(cmp.Or(e.from, from), from)
+	}
+	if p.Entity != entity && !isPerson(p.Entity) && !isThing(p.Entity) {
+		return
+	}
+	isHistory := isPerson(p.Entity) && to-from > day
+	for _, cited := range p.Events {
+		t, _ := event.ParseType(cited.Type)
+		adverse := t == event.PaymentRefunded || t == event.PaymentDisputed || t == event.PaymentFraudWarning ||
+			t == event.ShipmentFailed || t == event.ShipmentReturned
+		if adverse || !isHistory {
+			e.mentions = append(e.mentions, mention{order: cited.OrderId, at: event.UnixMilli(cited.AtMs), adverse: adverse})
+		}
+	}
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// isThing reports whether an entity is a card, device or shipping address.
+func isThing(entity string) bool {
+	kind := kindOf(entity)
+	return kind == kindCard || kind == kindDevice || kind == kindAddress
+}
+
+// footprint is the orders of an alert, and what it may be joined by.
+type footprint struct {
+	run
+	alert  *input
+	visits []visit // each order once
+	// loose is set if the alert is about something that strangers share, so that it joins none of them.
+	loose bool
+	nodes []*node // of everything that it may have in common with another alert
+}
+
+// visit is an order in a footprint.
+type visit struct {
+	*order
+	person string
+	firm   bool     // it is suspicious itself, and not just for using a hub
+	links  []string // the cards, devices, addresses and email addresses that it may be joined by
+}
+
+func (f *footprint) expire(j *Joiner) { j.untraced = append(j.untraced, f.alert) }
+
+// trace gives an alert a new footprint.
+func (j *Joiner) trace(in *input) {
+	f := &footprint{alert: in}
+	f.owner, in.footprint = f, f
+	j.track(&f.run, func() {
+		f.visits = j.visitsOf(in)
+		j.markFirm(f)
+		for i := range f.visits {
+			if v := &f.visits[i]; v.firm {
+				v.links = j.linksOf(v, in)
+			}
+		}
+	})
+	register := func(entity string) {
+		n := j.node(entity)
+		if last := len(n.footprints) - 1; last < 0 || n.footprints[last] != f {
+			n.footprints = appendLive(n.footprints, f, func(f *footprint) bool { return f.stale })
+			f.nodes = append(f.nodes, n)
+		}
+	}
+	register(in.Entity)
+	for _, v := range f.visits {
+		register(v.entity)
+		if v.firm {
+			register(v.person)
+		}
+		for _, entity := range v.links {
+			register(entity)
+		}
+	}
+}
+
+// isHub reports whether an alert's entity is shared by strangers. IP addresses, products and the like always are.
+func (j *Joiner) isHub(entity string) bool {
+	if isPerson(entity) || isThing(entity) {
+		return j.crowdOf(entity).hub != ""
+	}
+	return kindOf(entity) != kindOrder
+}
+
+// visitsOf returns an alert's orders: its hits, those that its evidence cites, and those that used its card, device or
+// address in the rule's window.
+func (j *Joiner) visitsOf(in *input) (visits []visit) {
+	var others []*order
+	named, accused, clients := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, m := range in.mentions {
+		named[m.order] = true
+		o := j.order(m.order)
+		known := o != nil && m.at >= o.since
+		if m.hit && !known {
+			o = missingOrder(m, in.Entity)
+		}
+		switch {
+		case m.hit || known && m.adverse:
+			v := visit{order: o, person: j.personOf(o)}
+			visits, accused[v.person], clients[clientOf(o)] = append(visits, v), true, true
+		case known:
+			others = append(others, o)
+		}
+	}
+	if isThing(in.Entity) && in.from != 0 && !j.isHub(in.Entity) {
+		for _, id := range j.ordersOf(in.Entity) {
+			o := j.order(id)
+			if o != nil && o.Placed <= in.from {
+				break
+			}
+			if o != nil && o.Placed <= in.to && !named[id] {
+				others = append(others, o)
+			}
+		}
+	}
+	for _, o := range others {
+		person := j.personOf(o)
+		s := j.standingOf(person)
+		isOwners := s.takenOver && accused[person] && !clients[clientOf(o)]
+		isBystander := s.established && !accused[person] && !j.isHub(in.Entity)
+		isRelated := accused[person] || isTopic(in.Entity) || slices.Contains(o.entities, in.Entity) ||
+			j.sharesThing(o, visits)
+		if isRelated && !isOwners && !isBystander {
+			visits = append(visits, visit{order: o, person: person})
+		}
+	}
+	return visits
+}
+
+// isTopic reports whether an alert is about something that orders aren't indexed by, such as a product or a seller.
+func isTopic(entity string) bool {
+	kind := kindOf(entity)
+	return !isPerson(entity) && !isThing(entity) && kind != kindIP && kind != kindOrder
+}
+
+// sharesThing reports whether an order has a card, device or address that isn't a hub in common with one of the first
+// visits. A rule about a customer may cite the orders on their device, which can be a placeholder.
+func (j *Joiner) sharesThing(o *order, visits []visit) bool {
+	const maxCompared = 64
+	return slices.ContainsFunc(o.entities, func(e string) bool {
+		uses := func(v visit) bool { return slices.Contains(v.entities, e) }
+		return isThing(e) && slices.ContainsFunc(visits[:min(len(visits), maxCompared)], uses) && !j.isHub(e)
+	})
+}
+
+// clientOf returns what tells an intruder's orders from the owner's: the device, or else the shipping address.
+func clientOf(o *order) string { return cmp.Or(o.first(kindDevice), o.first(kindAddress)) }
+
+// missingOrder returns what a hit says about an order that has no row.
+func missingOrder(m mention, entity string) *order {
+	o := &order{entity: table.OrderEntity(m.order), Order: Order{ID: m.order, State: StateUnknown, Placed: m.at,
+		Currency: m.currency, Total: m.total, Risk: m.total, AtRisk: true}}
+	if kindOf(entity) != kindOrder {
+		o.entities = []string{entity}
+	}
+	return o
+}
+
+// markFirm decides which of an alert's orders may join it to other alerts.
+func (j *Joiner) markFirm(f *footprint) {
+	in := f.alert
+	isOther := func(v visit) bool { return v.person != f.visits[0].person }
+	if !j.isHub(in.Entity) || len(f.visits) > 0 && !slices.ContainsFunc(f.visits, isOther) {
+		for i := range f.visits {
+			f.visits[i].firm = true
+		}
+		return
+	}
+	f.loose = true
+	if kindOf(in.Entity) != kindIP || in.Typology != typologyCardTesting {
+		return
+	}
+	// A card tester may have nothing but the IP address in common between orders. If honest shoppers use that address
+	// too, only the orders that failed are the tester's for sure.
+	hub := j.crowdOf(in.Entity).hub
+	for i := range f.visits {
+		v := &f.visits[i]
+		failed := v.Declines > 0 && !v.paid || v.disputed
+		v.firm = hub != whyTrusted && !j.standingOf(v.person).established && (hub == "" || failed)
+		f.loose = f.loose && !v.firm
+	}
+	if !f.loose {
+		f.visits = slices.DeleteFunc(f.visits, func(v visit) bool { return j.standingOf(v.person).established })
+	}
+}
+
+// linksOf returns the entities by which an order may join other people's.
+func (j *Joiner) linksOf(v *visit, in *input) (entities []string) {
+	for _, e := range v.entities {
+		if e == v.person || !isThing(e) && !isPerson(e) || j.isHub(e) {
+			continue
+		}
+		if e == in.Entity || !j.standingOf(v.person).takenOver || !j.usedBefore(v.person, e, v.Placed) {
+			entities = append(entities, e)
+		}
+	}
+	return entities
+}
+
+// usedBefore reports whether a person used an entity in good standing more than a day before the given time.
+func (j *Joiner) usedBefore(person, entity string, at event.UnixMilli) bool {
+	orders, _ := j.sample(person)
+	return slices.ContainsFunc(orders, func(o *order) bool {
+		return o.Placed < at-day && o.isGood() && slices.Contains(o.entities, entity)
+	})
+}

@@ -1,0 +1,246 @@
+package cases
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/topology/event"
+)
+
+const (
+	// maxGap is the longest pause after which an entity still links different people.
+	maxGap = 30 * day
+	// maxChain is how many alerts a case can gather through single links if it spans more than maxGap.
+	maxChain = 10
+)
+
+// group is the alerts of one case.
+type group struct {
+	alerts      []*input
+	visits      map[string]visit  // by order id
+	ignored     map[string]string // why, by entity
+	first, last event.UnixMilli
+	parent      *group // set once it has been merged into another
+}
+
+func (g *group) root() *group {
+	for g.parent != nil {
+		g = g.parent
+	}
+	return g
+}
+
+// merge joins two groups. It moves the smaller into the larger, which keeps the paths to roots short.
+func merge(a, b *group) {
+	if a, b = a.root(), b.root(); a == b {
+		return
+	}
+	if len(a.alerts) < len(b.alerts) {
+		a, b = b, a
+	}
+	a.alerts, a.first, a.last = append(a.alerts, b.alerts...), min(a.first, b.first), max(a.last, b.last)
+	b.parent, b.alerts = a, nil
+}
+
+// use is an alert's order that involves an entity.
+type use struct {
+	group  *group
+	person string
+	at     event.UnixMilli
+}
+
+// join divides a region's alerts, which are sorted by age, into cases.
+func (j *Joiner) join(alerts []*input) []*group {
+	var firm, loose []*group
+	for _, in := range alerts {
+		g := &group{alerts: []*input{in}, first: in.Started, last: in.Last}
+		if in.footprint.loose {
+			loose = append(loose, g)
+		} else {
+			firm = append(firm, g)
+		}
+	}
+	var ignored map[string]string
+	if len(firm) > 1 {
+		ignored = j.joinFirm(firm)
+	}
+	joinEpisodes(loose)
+	groups := attach(roots(firm), roots(loose))
+	for _, g := range groups {
+		g.ignored = ignored
+		slices.SortFunc(g.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
+	}
+	return groups
+}
+
+// joinFirm merges groups of one alert by orders, people and things. It returns the links that it refused.
+func (j *Joiner) joinFirm(groups []*group) (ignored map[string]string) {
+	owners, uses, alerted := map[string]*group{}, map[string][]use{}, map[string]bool{}
+	claim := func(entity string, g *group) {
+		if owner := owners[entity]; owner != nil {
+			merge(owner, g)
+		} else {
+			owners[entity] = g
+		}
+	}
+	alerts := make([]*input, len(groups))
+	for i, g := range groups {
+		alerts[i] = g.alerts[0]
+	}
+	for i, g := range groups {
+		in := alerts[i]
+		alerted[in.Entity] = true
+		switch {
+		case j.isHub(in.Entity):
+		case isThing(in.Entity) && len(in.footprint.visits) == 0:
+			uses[in.Entity] = append(uses[in.Entity], use{g, in.Entity, in.Started})
+		case !isThing(in.Entity):
+			claim(in.Entity, g)
+		}
+		for _, v := range in.footprint.visits {
+			if v.firm {
+				claim(v.entity, g)
+				claim(v.person, g)
+			}
+			for _, entity := range v.links {
+				uses[entity] = append(uses[entity], use{g, v.person, v.Placed})
+			}
+		}
+	}
+	// An email address is a guest's name, and also a link between the accounts that have it.
+	for entity, list := range uses {
+		if owner := owners[entity]; owner != nil {
+			uses[entity] = append(list, use{owner, entity, list[0].at})
+		}
+	}
+	return j.joinByThings(uses, alerted)
+}
+
+// joinByThings merges the groups that use the same card, device, address or email address.
+func (j *Joiner) joinByThings(uses map[string][]use, alerted map[string]bool) (ignored map[string]string) {
+	type pair struct {
+		entity string
+		a, b   use
+	}
+	var singles, refused []pair
+	reasons := map[string]string{}
+	for entity, list := range uses {
+		if len(list) < 2 {
+			continue
+		}
+		people := map[string]bool{}
+		for _, u := range list {
+			people[u.person] = true
+		}
+		users := j.crowdOf(entity).users
+		// An address is weak evidence, so most of its users must have alerts.
+		convincing := alerted[entity] || 2*len(people) > users || kindOf(entity) != kindAddress && 4*len(people) >= users
+		slices.SortStableFunc(list, func(a, b use) int { return cmp.Compare(a.at, b.at) })
+		for i := 1; i < len(list); i++ {
+			p := pair{entity, list[i-1], list[i]}
+			switch {
+			case !convincing:
+				refused, reasons[entity] = append(refused, p), whyFew
+			case p.b.at-p.a.at > maxGap:
+				refused, reasons[entity] = append(refused, p), whyLongAgo
+			case len(people) > 2 || alerted[entity]:
+				merge(p.a.group, p.b.group)
+			default:
+				singles = append(singles, p)
+			}
+		}
+	}
+	// Something that only two people share may be a coincidence, and coincidences must not add up to a giant case.
+	slices.SortStableFunc(singles, func(p, q pair) int {
+		return cmp.Or(cmp.Compare(p.b.at, q.b.at), strings.Compare(p.entity, q.entity))
+	})
+	for _, p := range singles {
+		a, b := p.a.group.root(), p.b.group.root()
+		if len(a.alerts)+len(b.alerts) > maxChain && max(a.last, b.last)-min(a.first, b.first) > maxGap {
+			refused, reasons[p.entity] = append(refused, p), whyChain
+		} else {
+			merge(a, b)
+		}
+	}
+	ignored = map[string]string{}
+	for _, p := range refused {
+		if p.a.group.root() != p.b.group.root() {
+			ignored[p.entity] = reasons[p.entity]
+		}
+	}
+	return ignored
+}
+
+// joinEpisodes merges loose alerts that are about the same entity at the same time.
+func joinEpisodes(groups []*group) {
+	latest := map[string]*group{}
+	for _, g := range groups {
+		entity := g.alerts[0].Entity
+		if before := latest[entity]; before != nil && g.first <= before.root().last+hour {
+			merge(before, g)
+		}
+		latest[entity] = g
+	}
+}
+
+// roots returns the groups that weren't merged into others, with their orders.
+func roots(groups []*group) []*group {
+	groups = slices.DeleteFunc(groups, func(g *group) bool { return g.parent != nil })
+	for _, g := range groups {
+		slices.SortFunc(g.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
+		g.visits = map[string]visit{}
+		for _, in := range g.alerts {
+			for _, v := range in.footprint.visits {
+				if known, ok := g.visits[v.ID]; !ok || v.firm && !known.firm {
+					g.visits[v.ID] = v
+				}
+			}
+		}
+	}
+	slices.SortFunc(groups, func(a, b *group) int { return compareAlerts(a.alerts[0].Alert, b.alerts[0].Alert) })
+	return groups
+}
+
+// attach adds each loose group to the case that has three quarters of its orders, without adding the other orders. A
+// group that has no such case becomes one, with the orders that no other case has.
+func attach(firm, loose []*group) []*group {
+	owners := map[string]*group{}
+	for _, g := range firm {
+		for id, v := range g.visits {
+			if v.firm {
+				owners[id] = g
+			}
+		}
+	}
+	for _, g := range firm {
+		maps.DeleteFunc(g.visits, func(id string, _ visit) bool {
+			owners[id] = cmp.Or(owners[id], g)
+			return owners[id] != g
+		})
+	}
+	slices.SortStableFunc(loose, func(a, b *group) int { return cmp.Compare(len(b.visits), len(a.visits)) })
+	for _, g := range loose {
+		shares := map[*group]int{}
+		var home *group
+		for id := range g.visits {
+			owner := owners[id]
+			if shares[owner]++; owner != nil && 4*shares[owner] >= 3*len(g.visits) {
+				home = owner
+			}
+		}
+		if home != nil {
+			home.alerts = append(home.alerts, g.alerts...)
+			continue
+		}
+		if shares[nil] > 0 {
+			maps.DeleteFunc(g.visits, func(id string, _ visit) bool { return owners[id] != nil })
+			for id := range g.visits {
+				owners[id] = g
+			}
+		}
+		firm = append(firm, g)
+	}
+	return firm
+}
