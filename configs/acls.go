@@ -8,6 +8,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/event/provider"
 	"weir/views/sink"
+	"weir/views/triage"
 	"weir/views/webhook"
 )
 
@@ -224,6 +225,7 @@ func (a *acls) serve() {
 	}
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
+	a.Allow(client.TxnACL, triage.TransactionalID(n.In(topology.Commands)), client.OpWrite)
 	a.books()
 	a.elected(topology.Incidents, topology.IncidentEvents)
 	if a.NotifiesCases() {

@@ -60,7 +60,7 @@ type StoredEntries struct {
 
 // NewEntries is the body of POST /v1/lists/{name}/entries.
 type NewEntries struct {
-	Kind   string     `json:"kind" enum:"card,customer,email,device,ip,address,bin,text"`
+	Kind   string     `json:"kind" enum:"card,customer,email,device,ip,address,bin,text,order"`
 	Values []string   `json:"values" minItems:"1" maxItems:"10000" nullable:"false" doc:"values, or their masks"`
 	For    string     `json:"for,omitempty" maxLength:"32" doc:"how long the entries last, such as 30d"`
 	Until  *time.Time `json:"until,omitempty" doc:"instead of for; without either, the entries never expire"`
@@ -76,7 +76,7 @@ type listsOutput struct {
 
 type entriesInput struct {
 	Name   string `path:"name" maxLength:"128" example:"block"`
-	Kind   string `query:"kind" enum:"card,customer,email,device,ip,address,bin,text"`
+	Kind   string `query:"kind" enum:"card,customer,email,device,ip,address,bin,text,order"`
 	Q      string `query:"q" maxLength:"1024" doc:"part of a value, author or reason; with masks, a whole value"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of entries per page"`
 	Cursor string `query:"cursor" maxLength:"2048" doc:"value of next from the previous page"`
@@ -89,7 +89,7 @@ type addEntriesInput struct {
 
 // ListedValue names a value in a path.
 type ListedValue struct {
-	Kind string `path:"kind" maxLength:"64" doc:"card, customer, email, device, ip, address, bin or text" example:"card"`
+	Kind string `path:"kind" maxLength:"64" doc:"card, customer, email, device, ip, address, bin, text or order" example:"card"`
 	ID   string `path:"id" maxLength:"1024" doc:"the value; write the slash of an IP range as %2F" example:"fp_1"`
 }
 
@@ -244,7 +244,13 @@ func (s *server) listedEntity(kind, value string) (string, error) {
 		return "", err
 	}
 	if err := lists.Mistake(entity); err != nil {
-		if _, _, unknown := s.entity(kind, entity[len(kind)+1:]); unknown != nil {
+		id := entity[len(kind)+1:]
+		if kind == "order" {
+			if row, _, _ := s.Orders.Get(id); row != nil {
+				return entity, nil
+			}
+		}
+		if _, _, unknown := s.entity(kind, id); unknown != nil {
 			return "", err
 		}
 	}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/table"
+	"weir/views/triage"
 )
 
 // TriageState is the part of an alert that decisions change.
@@ -101,43 +101,17 @@ func (s *server) canUndo(t UndoTarget) (status int, detail string, err error) {
 	return http.StatusOK, "", nil
 }
 
-// actionFor maps a status to the action that moves an open alert there.
-var actionFor = map[string]string{
-	alert.Acknowledged: alert.Acknowledge, alert.Confirmed: alert.Confirm, alert.Closed: alert.Close,
-	alert.FalsePositive: alert.MarkFalsePositive, alert.Snoozed: alert.Snooze,
-}
-
 // undoSteps returns the decisions that restore an alert's earlier state, in the order in which they must be applied.
-func undoSteps(base *table.Decision, t UndoTarget) (steps []*table.Decision) {
-	add := func(action string) *table.Decision {
-		d := base.CloneVT()
-		d.Id, d.Alert, d.Action = fmt.Sprint(base.Id, "/", t.ID, "/", action), t.ID, action
-		steps = append(steps, d)
-		return d
-	}
-	before, after := t.Before, t.After
-	if before.Assignee != after.Assignee {
-		add(alert.Assign).Assignee = before.Assignee
-	}
-	if before.Status == alert.Snoozed && before.untilMs() <= base.SeenAtMs {
-		before = TriageState{Status: alert.Open} // the snooze has run out
-	}
-	if before.Status == after.Status && before.untilMs() == after.untilMs() {
-		return steps
-	}
-	if after.Status != alert.Open {
-		add(alert.Reopen)
-	}
-	if action := actionFor[before.Status]; action != "" {
-		add(action).UntilMs = before.untilMs()
-	}
-	return steps
+func undoSteps(base *table.Decision, t UndoTarget) []*table.Decision {
+	d := base.CloneVT()
+	d.Id, d.Alert = base.Id+"/"+t.ID, t.ID
+	return triage.Steps(d, t.After.state(), t.Before.state())
 }
 
-// untilMs returns the end of the snooze, or 0 if the alert isn't snoozed.
-func (t TriageState) untilMs() int64 {
-	if t.Status != alert.Snoozed || t.Until == nil {
-		return 0
+func (t TriageState) state() triage.State {
+	state := triage.State{Status: t.Status, Assignee: t.Assignee}
+	if t.Status == alert.Snoozed && t.Until != nil {
+		state.UntilMs = t.Until.UnixMilli()
 	}
-	return t.Until.UnixMilli()
+	return state
 }

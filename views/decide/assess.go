@@ -244,7 +244,8 @@ const minBurst = 32
 // addListed adds the reasons from lists. The order and the payment may come from different IP addresses.
 func (w *work) addListed() {
 	ip, orderIP := w.row.ClientOf(w.payment).GetIp(), w.row.Client.GetIp()
-	reasons := w.rows.Listed(w.result.Entities, cmp.Or(ip, orderIP), w.req.Now)
+	entities := append(slices.Clip(w.result.Entities), table.OrderEntity(rule.EntityID(w.orderID)))
+	reasons := w.rows.Listed(entities, cmp.Or(ip, orderIP), w.req.Now)
 	if ip != "" && orderIP != "" && ip != orderIP {
 		reasons = append(reasons, w.rows.Listed(nil, orderIP, w.req.Now)...)
 	}

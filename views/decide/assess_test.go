@@ -260,6 +260,13 @@ rules:
 	}
 }
 
+func TestAHeldOrderCannotBePaidWithAnotherCard(t *testing.T) {
+	w := newWorld(t, "")
+	w.listed = map[string]assessment.Action{"order:held": assessment.Block}
+	w.expect(w.checkout("held", "new"), "block: block/list")
+	w.expect(w.checkout("other", "new"), "approve:")
+}
+
 func TestUnreadableRowsLeaveListsAndBursts(t *testing.T) {
 	w := newWorld(t, "")
 	w.broken, w.listed = errors.New("no partition"), map[string]assessment.Action{"card:listed": assessment.Review}

@@ -23,19 +23,27 @@ var (
 // reason, but keeps the time when it was added, so that it still matches events from before the change.
 func (s *Store) Add(ctx context.Context, entries []lists.Entry) ([]lists.Entry, error) {
 	return entries, s.update(ctx, func() (Changes, error) {
-		size := s.Table.Len()
 		for i, e := range entries {
-			if old, ok := s.Table.Get(e.List, e.Entity); !ok {
-				size++
-			} else if old.Active(time.UnixMilli(int64(e.Added))) {
+			if old, ok := s.Table.Get(e.List, e.Entity); ok && old.Active(time.UnixMilli(int64(e.Added))) {
 				entries[i].Added = old.Added
 			}
 		}
-		if size > max(maxEntries, s.Table.Len()) {
+		if !Fits(s.Table, entries) {
 			return Changes{}, ErrFull
 		}
 		return Changes{Put: entries}, nil
 	})
+}
+
+// Fits reports whether the lists have room for entries.
+func Fits(t *lists.Table, entries []lists.Entry) bool {
+	size := t.Len()
+	for _, e := range entries {
+		if _, ok := t.Get(e.List, e.Entity); !ok {
+			size++
+		}
+	}
+	return size <= max(maxEntries, t.Len())
 }
 
 // rememberRemoval is how long rules won't add an entity again for the alerts that it had when it was removed.
@@ -52,15 +60,15 @@ func (s *Store) Remove(ctx context.Context, list, entity string, filled bool, no
 		case !filled && old.Rule == "":
 			return Changes{Delete: []lists.Entry{old}}, nil
 		}
-		marker := removal(old, millis(now))
+		marker := Removal(old, millis(now))
 		marker.Alert = old.Alert // its events may be dated after the removal
 		return Changes{Put: []lists.Entry{marker}}, nil
 	})
 	return old, err
 }
 
-// removal returns the entry that remembers that a person removed e.
-func removal(e lists.Entry, at event.UnixMilli) lists.Entry {
+// Removal returns the entry that remembers that a person removed e.
+func Removal(e lists.Entry, at event.UnixMilli) lists.Entry {
 	return lists.Entry{List: e.List, Entity: e.Entity, Until: at + event.UnixMilli(rememberRemoval.Milliseconds()),
 		Origin: lists.Origin{Removed: true, RemovedAt: at}}
 }

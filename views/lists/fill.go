@@ -193,7 +193,7 @@ func reconcile(set *rule.Set, entity string, c *table.Case, have []lists.Entry, 
 		if refuted[e.List] = !e.Removed && slices.ContainsFunc(c.GetAlerts(), refutes); !refuted[e.List] {
 			want[e.List] = e
 		} else if e.RemovedAt != 0 {
-			want[e.List] = removal(e, e.RemovedAt)
+			want[e.List] = Removal(e, e.RemovedAt)
 		}
 	}
 	for _, a := range c.GetAlerts() {

@@ -92,7 +92,8 @@ type Changes struct{ Put, Delete []lists.Entry }
 // Len returns the number of changed entries.
 func (c Changes) Len() int { return len(c.Put) + len(c.Delete) }
 
-func (c Changes) records() (records []*kgo.Record) {
+// Records returns the Kafka records of the changes, without a topic.
+func (c Changes) Records() (records []*kgo.Record) {
 	for _, e := range c.Put {
 		value, _ := json.Marshal(e) // can't fail for strings and numbers
 		records = append(records, &kgo.Record{Key: []byte(e.Key()), Value: value})
@@ -105,7 +106,7 @@ func (c Changes) records() (records []*kgo.Record) {
 
 // Write stores changes without waiting for Table to have them.
 func (s *Store) Write(ctx context.Context, c Changes) error {
-	for records := range slices.Chunk(c.records(), maxWritten) {
+	for records := range slices.Chunk(c.Records(), maxWritten) {
 		err := s.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error {
 			return cl.ProduceSync(ctx, records...).FirstErr()
 		})
@@ -114,6 +115,11 @@ func (s *Store) Write(ctx context.Context, c Changes) error {
 		}
 	}
 	return nil
+}
+
+// Sync waits until Table has all changes that any server stored before the call.
+func (s *Store) Sync(ctx context.Context) error {
+	return s.update(ctx, func() (Changes, error) { return Changes{}, nil })
 }
 
 // update waits until Table has the changes of all servers, writes the changes that plan returns, and waits until
@@ -127,7 +133,7 @@ func (s *Store) update(ctx context.Context, plan func() (Changes, error)) error 
 		if err != nil || changes.Len() == 0 {
 			return err
 		}
-		return s.writeAndWait(ctx, cl, changes.records()...)
+		return s.writeAndWait(ctx, cl, changes.Records()...)
 	})
 }
 

@@ -30,6 +30,17 @@ func (s *Source) Await(ctx context.Context) error {
 	return s.waiters.await(ctx, s.awaitedStages, s.sampleOffsets)
 }
 
+// AwaitDecisions waits until this server's table of alerts includes all decisions that were written before the call.
+// Unlike Await, it doesn't wait for a backlog of events.
+func (s *Source) AwaitDecisions(ctx context.Context) error {
+	return s.deciders.await(ctx, func() []flow.Stage {
+		return []flow.Stage{
+			{Reader: s.Names.In(topology.GroupAlerts), Topics: []string{s.Names.In(topology.Commands)}},
+			{Reader: copyOf, Topics: []string{s.Names.In(topology.TableAlerts)}},
+		}
+	}, s.sampleOffsets)
+}
+
 // waiters are the callers of Await.
 type waiters struct {
 	mu        sync.Mutex

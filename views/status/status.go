@@ -56,7 +56,7 @@ type Source struct {
 	changes []api.GroupChange
 	begun   map[behindKey]int64 // how far behind a partition was when it was first seen so
 
-	waiters waiters
+	waiters, deciders waiters
 
 	within time.Duration // the cluster has to answer
 }

@@ -120,7 +120,8 @@ func timeless(all []assessment.Reason) (reasons []reason) {
 func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []assessment.Reason) {
 	passedAt, passed := o.authenticated()
 	isConfirmed := slices.ContainsFunc(all, func(r reason) bool {
-		return r.Source == assessment.FromAnalyst && r.Action == assessment.Block
+		isHeld := r.Source == assessment.FromList && kindOf(r.Entity) == "order"
+		return (r.Source == assessment.FromAnalyst || isHeld) && r.Action == assessment.Block
 	})
 	open, settled, isAnyHeld := []assessment.Reason{}, []assessment.Reason(nil), false
 	for _, r := range all {

@@ -155,7 +155,7 @@ func TestOrdersOfDroppedAlertsStayHeld(t *testing.T) {
 func TestLists(t *testing.T) {
 	s := newShop(t, testRules)
 	actions := map[string]assessment.Action{"card:bad": assessment.Block, "card:good": assessment.Approve,
-		"bin:400000": assessment.Challenge, "10.0.0.1": assessment.Review}
+		"bin:400000": assessment.Challenge, "10.0.0.1": assessment.Review, "order:held": assessment.Block}
 	s.judge.Listed = func(entities []string, ip string, _ time.Time) (reasons []assessment.Reason) {
 		for _, e := range append(slices.Clone(entities), ip) {
 			if a := actions[e]; a != "" {
@@ -165,7 +165,9 @@ func TestLists(t *testing.T) {
 		return reasons
 	}
 	s.play(checkout("12:00", "o1", "", "card=bad") + checkout("12:00", "o2", "coupon=large", "card=good") +
-		checkout("12:00", "o3", "", "card.bin=400000") + checkout("12:00", "o4", "ip=10.0.0.1", "") + `
+		checkout("12:00", "o3", "", "card.bin=400000") + checkout("12:00", "o4", "ip=10.0.0.1", "") +
+		checkout("12:00", "held", "", "card=good") + `
+		want held block list/block
 		want o1 block list/block
 		want o2 approve list/approve
 		want o3 review list/challenge

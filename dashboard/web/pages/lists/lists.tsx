@@ -35,6 +35,7 @@ const KINDS = [
   ['ip', 'IP addresses or ranges, such as 198.51.100.0/24'],
   ['address', 'Hashes of shipping addresses'],
   ['bin', 'The first 6 to 8 digits of cards'],
+  ['order', 'Order ids'],
   ['text', 'Values of any other field, for rule conditions'],
 ]
 const DURATIONS = [

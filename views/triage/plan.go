@@ -1,0 +1,180 @@
+package triage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/processors/alerts"
+	"weir/topology/alert"
+	"weir/topology/lists"
+	"weir/topology/rule"
+	"weir/topology/table"
+	"weir/views/cases"
+	liststore "weir/views/lists"
+)
+
+// Alert identifies an alert and its row.
+type Alert struct{ ID, Entity string }
+
+// Case is what a decision needs to know about one case.
+type Case struct {
+	Alerts []Alert  // oldest first
+	Block  []string // the values to block, as kind:id
+	Hold   []string // the ids of the orders to hold
+}
+
+// CaseOf returns a case with the values of some kinds to block, and optionally its orders to hold. The victim of an
+// account takeover is never blocked.
+func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
+	for _, a := range c.Alerts {
+		out.Alerts = append(out.Alerts, Alert{a.ID, a.Entity})
+	}
+	block := func(entity string) {
+		if kind, id, _ := strings.Cut(entity, ":"); slices.Contains(kinds, kind) && !table.IsStandIn(id) {
+			out.Block = append(out.Block, kind+":"+rule.EntityID(id))
+		}
+	}
+	for _, entity := range c.Block {
+		block(entity)
+	}
+	for _, m := range c.Members {
+		if !m.TakenOver {
+			block(m.Entity)
+		}
+	}
+	for _, o := range c.Orders {
+		if hold && o.Stoppable {
+			out.Hold = append(out.Hold, o.ID)
+		}
+	}
+	return out
+}
+
+// plan collects the writes of one decision or undo.
+type plan struct {
+	base     *table.Decision
+	blockFor time.Duration
+	lists    *lists.Table
+
+	commands []*table.Decision
+	changes  liststore.Changes
+	listed   map[string]bool // entities that an earlier case of this decision has dealt with
+	result   Result
+}
+
+func newPlan(base *table.Decision, blockFor time.Duration, stored *lists.Table) *plan {
+	return &plan{base: base, blockFor: blockFor, lists: stored, listed: map[string]bool{},
+		result: Result{Blocked: map[string]int{}, Unblocked: map[string]int{}}}
+}
+
+func (p *plan) now() time.Time { return time.UnixMilli(p.base.SeenAtMs) }
+
+func (p *plan) isEmpty() bool { return len(p.commands) == 0 && p.changes.Len() == 0 }
+
+// A command's id is decision/case/alert, where the case is numbered within its decision. The first two are the part,
+// which list entries carry too. That ties an entry to a case without storing the case's id, which changes in merges
+// and erasures.
+
+// partOf returns the part of a command's id.
+func partOf(id string) string {
+	decision, rest, _ := strings.Cut(id, "/")
+	number, _, _ := strings.Cut(rest, "/")
+	return id[:min(len(id), len(decision)+1+len(number))]
+}
+
+// belongsTo reports whether a command's id or a part belongs to a decision.
+func belongsTo(id, decision string) bool {
+	rest, ok := strings.CutPrefix(id, decision)
+	return ok && strings.HasPrefix(rest, "/")
+}
+
+// addCase plans the decision on one case. The alerts are its current ones, and blocks has the entries of earlier
+// decisions by part.
+func (p *plan) addCase(number int, c Case, current []*table.Alert, blocks func(part string) []lists.Entry) {
+	if len(current) == 0 {
+		return
+	}
+	part := fmt.Sprint(p.base.Id, "/", number)
+	commands, entries := len(p.commands), p.changes.Len()
+	p.addCommands(part, current)
+	switch earlier := earlierParts(current); p.base.Action {
+	case alert.Confirm:
+		p.block(part, c, earlier)
+	case alert.MarkFalsePositive:
+		for _, other := range earlier {
+			p.lift(part, blocks(other))
+		}
+	}
+	if len(p.commands) == commands && p.changes.Len() > entries { // the history must show who changed the lists
+		d := command(p.base, part, current[0])
+		d.Action = alert.Comment
+		if strings.TrimSpace(d.Reason) == "" {
+			d.Reason = "changed the block list"
+		}
+		p.commands = append(p.commands, d)
+	}
+	if len(p.commands) > commands {
+		p.result.Cases++
+	}
+}
+
+// addCommands adds a command for each alert that the decision changes.
+func (p *plan) addCommands(part string, current []*table.Alert) {
+	action := p.base.Action
+	all := func(is func(*table.Alert) bool) bool {
+		return !slices.ContainsFunc(current, func(a *table.Alert) bool { return !is(a) })
+	}
+	isVerdict := action == alert.Confirm || action == alert.MarkFalsePositive
+	reopensFirst := isVerdict && all(func(a *table.Alert) bool { return a.Status == alert.Closed })
+	keepsVerdicts := action == alert.Close && !all(isDecided) // closing a reopened case dismisses only what is new
+	if action == alert.Comment {
+		current = current[:1]
+	}
+	for _, a := range current {
+		d := command(p.base, part, a)
+		switch {
+		case reopensFirst:
+			p.commands = append(p.commands, Steps(d, State{Status: a.Status}, State{Status: alert.StatusAfter(action)})...)
+		case keepsVerdicts && isDecided(a), action == alert.Assign && a.Assignee == d.Assignee, !alerts.Accepts(a, d):
+			continue
+		default:
+			p.commands = append(p.commands, d)
+		}
+		p.result.Alerts++
+	}
+}
+
+func isDecided(a *table.Alert) bool {
+	return a.Status == alert.Confirmed || a.Status == alert.FalsePositive || a.Status == alert.Closed
+}
+
+// command returns a decision's command for one alert. A history is sorted by time, so the command is dated after the
+// alert's last one even if another server's clock is ahead.
+func command(base *table.Decision, part string, a *table.Alert) *table.Decision {
+	d := base.CloneVT()
+	d.Id, d.Alert, d.Entity = part+"/"+a.Id, a.Id, a.Entity
+	for _, c := range a.History {
+		d.SeenAtMs = max(d.SeenAtMs, c.SeenAtMs+1)
+	}
+	return d
+}
+
+// earlierParts returns the parts of the decisions that may have blocked a case, sorted.
+func earlierParts(current []*table.Alert) (parts []string) {
+	for _, a := range current {
+		for _, c := range a.History {
+			if c.What == alert.Confirm || c.What == alert.Comment {
+				parts = append(parts, partOf(c.Decision))
+			}
+		}
+	}
+	slices.Sort(parts)
+	return slices.Compact(parts)
+}
+
+// has reports whether an alert's history includes a decision.
+func has(a *table.Alert, decision string) bool {
+	return slices.ContainsFunc(a.History, func(c *table.Change) bool { return belongsTo(c.Decision, decision) })
+}

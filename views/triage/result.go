@@ -1,0 +1,140 @@
+package triage
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/topology/alert"
+	"weir/topology/lists"
+	"weir/topology/window"
+)
+
+// Result reports what a decision or an undo did, or would do.
+type Result struct {
+	Taken    bool // this server's tables show the change
+	Repeated bool // an earlier request made the change
+	Summary  string
+
+	Cases, Alerts, Skipped             int
+	Blocked, Unblocked                 map[string]int // by kind
+	Held, Released                     int
+	AlreadyListed, EndsSooner, Allowed int
+}
+
+func (r *Result) countAdded(e lists.Entry) {
+	if e.Kind() == orderKind {
+		r.Held++
+	} else {
+		r.Blocked[e.Kind()]++
+	}
+}
+
+func (r *Result) countRemoved(e lists.Entry) {
+	if e.Kind() == orderKind {
+		r.Released++
+	} else {
+		r.Unblocked[e.Kind()]++
+	}
+}
+
+// phrase is a verb in two tenses, and the rest of its clause.
+type phrase struct{ present, past, rest string }
+
+// phrases describes each action. An undo has none.
+var phrases = map[string]phrase{
+	alert.Confirm:           {"marks", "marked", "%s as fraud"},
+	alert.MarkFalsePositive: {"marks", "marked", "%s as not fraud"},
+	alert.Acknowledge:       {"acknowledges", "acknowledged", "%s"},
+	alert.Snooze:            {"snoozes", "snoozed", "%s"},
+	alert.Close:             {"closes", "closed", "%s"},
+	alert.Reopen:            {"reopens", "reopened", "%s"},
+	alert.Assign:            {"changes", "changed", "the assignee of %s"},
+	alert.Comment:           {"comments", "commented", "on %s"},
+	"":                      {"undoes", "undid", "the decision on %s"},
+}
+
+// summarize sets the summary. It has only counts, so it needs no mask.
+func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
+	if r.Cases == 0 {
+		r.Summary = "Nothing changes."
+		return
+	}
+	var clauses []string
+	add := func(p phrase, object string) {
+		if object == "" {
+			return
+		}
+		verb := p.present
+		if isDone {
+			verb = p.past
+		}
+		clauses = append(clauses, verb+" "+fmt.Sprintf(p.rest, object))
+	}
+	blocks := phrase{"blocks", "blocked", "%s"}
+	if action == alert.Confirm {
+		blocks.rest += " " + duration(blockFor)
+	}
+	add(phrases[action], count(r.Cases, "case", "cases"))
+	add(blocks, countKinds(r.Blocked))
+	add(phrase{"holds", "held", "%s"}, count(r.Held, "order", "orders"))
+	add(phrase{"unblocks", "unblocked", "%s"}, countKinds(r.Unblocked))
+	add(phrase{"lifts", "lifted", "the hold on %s"}, count(r.Released, "order", "orders"))
+	text := list(clauses)
+	r.Summary = strings.ToUpper(text[:1]) + text[1:] + "."
+	for _, warning := range []string{
+		count(r.EndsSooner, "value is already blocked, but for a shorter time.",
+			"values are already blocked, but for a shorter time."),
+		count(r.Allowed, "value is also on the allow list, which wins at checkout.",
+			"values are also on the allow list, which wins at checkout."),
+		count(r.Skipped, "alert had changed in the meantime, and stays as it is.",
+			"alerts had changed in the meantime, and stay as they are."),
+	} {
+		r.Summary = strings.TrimSpace(r.Summary + " " + warning)
+	}
+}
+
+func duration(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d == 0:
+		return "permanently"
+	case d%day == 0:
+		return "for " + count(int(d/day), "day", "days")
+	}
+	return "for " + window.FormatSpan(d)
+}
+
+// count returns a number with its noun, or "" for 0.
+func count(n int, one, many string) string {
+	switch n {
+	case 0:
+		return ""
+	case 1:
+		return "1 " + one
+	}
+	digits := strconv.Itoa(n)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits + " " + many
+}
+
+func countKinds(byKind map[string]int) string {
+	var counts []string
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		counts = append(counts, count(byKind[kind], kind, kind+"s"))
+	}
+	return list(counts)
+}
+
+// list joins items as in "a, b and c".
+func list(items []string) string {
+	if len(items) < 2 {
+		return strings.Join(items, "")
+	}
+	return strings.Join(items[:len(items)-1], ", ") + " and " + items[len(items)-1]
+}
