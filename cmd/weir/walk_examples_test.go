@@ -37,6 +37,9 @@ var examples = map[string]example{
 	"list-entities": {paths: []string{"/v1/entities/{kind}", "/v1/entities/customer?prefix={customer}"}},
 	"get-entity":    {paths: []string{"/v1/entities/{entity}"}},
 
+	"search":         {paths: []string{"/v1/search?q=o-", "/v1/search?q={customer}", "/v1/search?q={alert}"}},
+	"search-by-post": {body: `{"q":"o-1"}`},
+
 	"get-assessment":         {paths: []string{"/v1/assessments/{assessment}"}},
 	"list-assessments":       {paths: []string{"/v1/assessments", "/v1/assessments?limit=1"}},
 	"list-order-assessments": {paths: []string{"/v1/orders/o-asked/assessments"}},

@@ -4,6 +4,7 @@ import { launch } from './browser.mjs'
 import { explore } from './explore.mjs'
 import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
+import { find } from './find.mjs'
 import { guards } from './guards.mjs'
 import { importing } from './import.mjs'
 import { lists } from './lists.mjs'
@@ -31,6 +32,7 @@ guards(at)
 monitors(at)
 lists(at)
 orders(at)
+find(at)
 decisions(at)
 live(at)
 demo(at)

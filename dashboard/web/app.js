@@ -11,6 +11,7 @@ import { catalogue, failure, fresh, held, me, open, overTime, paused, range, set
 import { PAGES } from './pages.js'
 import { hasRole, session, signOut, signedOut } from './ui/session.js'
 import { DemoBanner } from './ui/demo.js'
+import { FIND_KEYS, Find } from './ui/find/find.js'
 import { SignIn } from './pages/signin/signin.js'
 import { declare, go, pageOf, route } from './router.js'
 import { number } from './format.js'
@@ -23,10 +24,24 @@ function switchTheme() {
   try { localStorage.setItem('weir-theme', root.dataset.theme) } catch { /* private windows keep nothing */ }
 }
 
-function Top({ timed }) {
+/** Returns the pages that the user may open, and the shell's actions, for the search dialog. */
+function commands(showKeys) {
+  const pages = Object.entries(PAGES).filter(([, p]) => p.icon && hasRole(p.role))
+  const action = (icon, name, words, run, aside) => ({ group: 'Do', icon, name, words, run, aside })
+  return [
+    ...pages.map(([at, { icon, title, key }]) =>
+      ({ group: 'Go to', icon, name: title, href: addressOf(at), aside: key && 'g ' + key })),
+    action('theme', 'Switch theme', 'dark light mode', switchTheme),
+    action('pause', paused.value ? 'Resume updates' : 'Pause updates', 'live', () => setPaused(!paused.value), 'p'),
+    action('key', 'Show keyboard shortcuts', 'keys help', showKeys, '?'),
+  ]
+}
+
+function Top({ timed, onKeys }) {
   const [viewing, view] = useState(false)
   return html`<header class="top">
   <a class="brand" href="/" aria-label="weir, today"><${Mark} /><span>weir</span></a>
+  <${Find} commands=${() => commands(onKeys)} compact=${timed} />
   ${timed && range.value && html`<${RangePicker} />`}
   <${Updates} hide />
   ${timed && range.value && html`<span class="vr"></span><${Filters} />`}
@@ -120,6 +135,7 @@ function Page() {
 
 const KEYS = [[['j', 'k'], 'next or previous alert'], [['Enter'], 'open the alert'], [['a'], 'acknowledge'], [['f'], 'mark as false positive'], [['c'], 'mark as fraud'], [['s'], 'snooze'], [['e'], 'close'], [['r'], 'reopen'],
   [['i'], 'assign to me'], [['x'], 'select for a bulk action'], [['u'], 'undo the last decision'], [['/'], 'search'], [['p'], 'pause or resume'],
+  [FIND_KEYS, 'find anything'],
   ...Object.values(PAGES).filter(p => p.key).map(p => [['g', p.key], 'go to ' + p.title]), [['?'], 'show these shortcuts'], [['←', '→'], 'move through a chart'], [['Esc'], 'close or go back']]
 
 function App() {
@@ -133,7 +149,8 @@ function Shell() {
   const [keys, showKeys] = useState(false), [page] = route.value.path
   const pages = Object.entries(PAGES).filter(([, p]) => p.key).map(([at, p]) => ['g ' + p.key, () => go(addressOf(at))])
   useKeys({ '?': () => showKeys(true), p: () => setPaused(!paused.value), ...Object.fromEntries(pages) })
-  return html`<a class="skip" href="#main">Skip to content</a><${Top} timed=${pageOf(page)?.overTime} />
+  return html`<a class="skip" href="#main">Skip to content</a>
+      <${Top} timed=${pageOf(page)?.overTime} onKeys=${() => showKeys(true)} />
       <${Rail} page=${pageOf(page)?.under ?? page} /><div class="banner"><${DemoBanner} /></div>
       <${Page} /><${Notice} /><${Who} />
   ${keys && html`<${Dialog} title="Keyboard shortcuts" onClose=${() => showKeys(false)} wide><dl class="keysheet-l">${KEYS.map(([k, what]) => html`<div>

@@ -104,6 +104,7 @@ type Deps struct {
 	Stream   Stream            // required with Verdicts
 	Checkout *checkout.Service // nil: checkouts aren't answered here
 
+	Finder         Finder        // nil: nothing can be searched here
 	OrderList      OrderLister   // nil: orders can't be listed
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
 }
@@ -292,6 +293,7 @@ func (s *server) register(a huma.API) {
 	s.registerLag(a)
 	s.registerCounted(a)
 	s.registerVerdict(a)
+	s.registerSearch(a)
 	describe(a)
 }
 

@@ -49,6 +49,7 @@ var personalReads = map[string]string{
 	"get-order": access.ActionView, "related-alerts": access.ActionView, "list-dead-letters": access.ActionView,
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
+	"search": access.ActionSearch, "search-by-post": access.ActionSearch,
 	"get-verdict":    access.ActionView,
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
 	"list-assessments":  access.ActionSearch,
@@ -237,7 +238,7 @@ func (s *server) audited(w http.ResponseWriter, r *http.Request, who access.Iden
 		return
 	}
 	for _, d.About = range n.about {
-		if r.Method == http.MethodGet || d.Outcome == access.Refused {
+		if r.Method == http.MethodGet || action == access.ActionSearch || d.Outcome == access.Refused {
 			s.Audit.noteOnce(d)
 		} else {
 			s.Audit.note(d)

@@ -120,6 +120,10 @@ var maskings = declare(
 	impersonal[PanelList](), // panels can't filter by personal labels
 	impersonal[panels.Panel](),
 
+	shows[SearchGroup]("Kind"),
+	edits("Kind ID Title Status Severity", maskSearchResult),
+	impersonal[SearchCase](),
+
 	impersonal[listsOutput](),
 	shows[StoredEntries](""),
 	edits("List Kind Author Reason Rule Alert", maskStoredEntry),

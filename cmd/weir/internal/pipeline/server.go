@@ -122,7 +122,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		Events: events, EventTokens: tokens,
 		Catalogue: catalogue, Metrics: tables.Metrics, Orders: tables.Orders, Ready: func() (bool, string) { return state.Ready(deps.Groups) },
 		Alerts: tables.Alerts, Entities: tables.Entities,
-		OrderList: tables.List, OrderRetention: cfg.Orders.Retention,
+		Finder: tables, OrderList: tables.List, OrderRetention: cfg.Orders.Retention,
 		Commands: &commands{cfg.Kafka, cl, cfg.Names().In(topology.Commands), commandsWithin},
 		Status:   state, Coverage: monitor, ProductName: deps.Products.Name,
 		Topology: graph,

@@ -1,0 +1,132 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/access"
+	"weir/views/find"
+	"weir/views/personal"
+)
+
+// Finder looks up ids by their start.
+type Finder interface {
+	IDs(ctx context.Context, kind, prefix string, limit int) (ids []string, complete bool, err error)
+}
+
+// SearchRequest is the body of POST /v1/search.
+type SearchRequest struct {
+	Q     string `json:"q" query:"q" required:"true" maxLength:"1024" doc:"the start of an id, kind:id, or a whole email address" example:"o-10"`
+	Kind  string `json:"kind,omitempty" query:"kind" enum:"case,customer,order,card,device,ip,email,address,alert" doc:"finds only this kind"`
+	Limit int    `json:"limit,omitempty" query:"limit" minimum:"1" maximum:"50" default:"5" doc:"maximum number of results of each kind"`
+}
+
+// SearchResults is the response body of /v1/search.
+type SearchResults struct {
+	Groups       []SearchGroup `json:"groups" doc:"one for each kind that has results; those with an exact result come first"`
+	WholeIDsOnly bool          `json:"whole_ids_only" doc:"your role sees masks, so personal ids are found only in full, or by their mask"`
+	Partial      bool          `json:"partial" doc:"a table or index is still being read, so results and counts may be missing"`
+}
+
+// SearchGroup holds the results of one kind.
+type SearchGroup struct {
+	Kind    string         `json:"kind" enum:"case,customer,order,card,device,ip,email,address,alert"`
+	Results []SearchResult `json:"results" doc:"exact results first"`
+	More    bool           `json:"more" doc:"there are more results than the limit"`
+}
+
+// SearchResult is an order, alert, case or entity that a search found.
+type SearchResult struct {
+	Kind     string      `json:"kind" enum:"case,customer,order,card,device,ip,email,address,alert"`
+	ID       string      `json:"id"`
+	Exact    bool        `json:"exact" doc:"q is the whole id, or the email address"`
+	ByEmail  bool        `json:"by_email,omitempty" doc:"a customer or order that has the email address"`
+	Title    string      `json:"title,omitempty" doc:"of an alert or case"`
+	Status   string      `json:"status,omitempty" doc:"of an order, alert or case"`
+	Severity string      `json:"severity,omitempty" doc:"of an alert or case"`
+	Entity   string      `json:"entity,omitempty" doc:"kind:id of an order's customer, or of what an alert is about"`
+	Total    *Money      `json:"total,omitempty" doc:"of an order"`
+	At       *time.Time  `json:"at,omitempty" doc:"when an order was created, an alert or case started, or an entity last ordered"`
+	Orders   *int        `json:"orders,omitempty" doc:"number of orders of a case or entity; absent while unknown"`
+	Alerts   *int        `json:"alerts,omitempty" doc:"number of alerts in a case or about an entity, without those in shadow; absent while unknown"`
+	Case     *SearchCase `json:"case,omitempty" doc:"a case that it is part of"`
+}
+
+// SearchCase is the case that a search result is part of.
+type SearchCase struct {
+	ID       string `json:"id"`
+	Title    string `json:"title"`
+	Severity string `json:"severity"`
+}
+
+type searchOutput struct{ Body SearchResults }
+
+func (s *server) registerSearch(a huma.API) {
+	route(a, access.Viewer, huma.Operation{OperationID: "search", Method: http.MethodGet, Path: "/v1/search",
+		Tags: []string{"search"}, Errors: []int{503},
+		Summary:     "Find orders, customers, cards, devices, IP addresses, alerts and cases by the start of an id",
+		Description: "To search for an email address, use POST, which keeps it out of URLs."}, s.search)
+	route(a, access.Viewer, huma.Operation{OperationID: "search-by-post", Method: http.MethodPost, Path: "/v1/search",
+		Tags: []string{"search"}, Errors: []int{503},
+		Summary: "Search like GET /v1/search, with the text in the body"},
+		func(ctx context.Context, in *struct{ Body SearchRequest }) (*searchOutput, error) {
+			return s.search(ctx, &in.Body)
+		})
+}
+
+func (s *server) search(ctx context.Context, in *SearchRequest) (*searchOutput, error) {
+	if s.Finder == nil {
+		return nil, huma.Error503ServiceUnavailable("this server can't search")
+	}
+	q := find.Query{Text: in.Q, Kind: in.Kind, Limit: cmp.Or(in.Limit, 5), Mask: personal.From(ctx)}
+	if sent := sentParams(ctx); sent.Has("q") { // find must know that the text was a mask
+		q.Text = sent.Get("q")
+	}
+	l := s.newLookup(ctx)
+	groups, err := find.Search(l, q)
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	out := SearchResults{Groups: []SearchGroup{}, WholeIDsOnly: hides(ctx)}
+	for _, g := range groups {
+		group := SearchGroup{Kind: g.Kind, More: g.More}
+		for _, hit := range g.Hits {
+			r := SearchResult{Kind: g.Kind, ID: hit.ID, Exact: hit.Exact, ByEmail: hit.ByEmail}
+			if err := l.describe(&r); err != nil {
+				return nil, s.problem(err)
+			}
+			group.Results = append(group.Results, r)
+		}
+		out.Groups = append(out.Groups, group)
+	}
+	out.Partial = l.partial
+	setAuditDetail(ctx, "", singledOut(out.Groups)...)
+	return &searchOutput{out}, nil
+}
+
+// singledOut returns the subjects of a search's audit records: the exact results or, if there are none, the only
+// result. The text itself is never recorded. It may be half of an email address, which erasure couldn't recognize.
+func singledOut(groups []SearchGroup) (exact []string) {
+	var all []string
+	for _, g := range groups {
+		for _, r := range g.Results {
+			if all = append(all, r.Kind+":"+r.ID); r.Exact && !(r.ByEmail && r.Kind == "order") {
+				exact = append(exact, r.Kind+":"+r.ID)
+			}
+		}
+	}
+	if len(all) == 1 && !groups[0].More {
+		return all
+	}
+	return exact
+}
+
+func maskSearchResult(m *personal.Mask, r *SearchResult) {
+	if find.IsPersonal(r.Kind) {
+		r.ID = m.Hide(r.ID)
+	}
+}

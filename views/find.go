@@ -1,0 +1,63 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"weir/topology/rule"
+	"weir/views/query"
+)
+
+// IDs returns the first ids of a kind that start with prefix, sorted. The kind is order, alert, or that of an entity.
+// If a table or an index isn't ready, it returns what the others have, and complete is false.
+func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []string, complete bool, err error) {
+	complete = true
+	add := func(found []string, failure error) {
+		var starting *query.NotReadyError
+		if errors.As(failure, &starting) {
+			complete = false
+		} else if failure != nil {
+			err = failure
+		}
+		ids = append(ids, found...)
+	}
+	switch kind {
+	case "order":
+		add(v.Orders.keys("", prefix, limit))
+	case "alert":
+		if !v.Alerts.Missing() {
+			add(v.Alerts.index.IDs(prefix, limit), v.Alerts.searchable())
+		}
+	default: // any of the three may be the only one that still knows an entity
+		prefix = rule.EntityID(prefix)
+		add(v.Entities.keys(kind+":", prefix, limit))
+		add(v.Alerts.keys(kind+":", prefix, limit))
+		x, partial, failure := v.List.indexes(ctx)
+		if add(nil, failure); failure == nil {
+			add(x.names.IDs(kind, prefix, limit, &x.links), nil)
+		}
+		complete = complete && !partial
+	}
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	return ids[:min(len(ids), limit)], complete, err
+}
+
+// keys returns the first keys that start with head and then prefix, without the head. A missing table has none.
+func (v *view) keys(head, prefix string, limit int) ([]string, error) {
+	start := max(head+prefix, firstKey) // skips reserved rows
+	if v.Missing() {
+		return nil, nil
+	}
+	if ok, _ := v.recovered(); !ok {
+		return nil, v.incomplete()
+	}
+	s, release, err := v.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	keys, err := s.Keys(start, head+prefix+lastKey, limit, len(head))
+	return keys, v.readError(err)
+}

@@ -1,0 +1,52 @@
+package views_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"weir/topology"
+	"weir/topology/table"
+)
+
+func TestIDsComeFromEveryTableThatHasThem(t *testing.T) {
+	k := startKafka(t)
+	k.createTables()
+	k.create(topology.TableEntities, topology.TableAlerts)
+	encode := func(m interface{ MarshalVT() ([]byte, error) }) []byte {
+		data, err := m.MarshalVT()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return data
+	}
+	rows := []row{
+		marks(topology.TableOrders, 0, noon, nil),
+		{topology.TableEntities, "customer:c-features", -1, []byte("row")},
+		{topology.TableEntities, "customer:c-order-1", -1, []byte("row")},
+		{topology.TableAlerts, "customer:c-alert", -1, encode(&table.Case{Alerts: []*table.Alert{{Id: "abcd01"}}})},
+	}
+	for i := range 3 {
+		order := &table.Order{Created: true, CustomerId: fmt.Sprint("c-order-", i)}
+		rows = append(rows, row{topology.TableOrders, fmt.Sprint("o-", i), -1, encode(order)})
+	}
+	k.write(rows...)
+	v, _, _ := k.open(t.TempDir())
+	until(t, "the views to be ready", ready(v))
+	finds := func(kind, prefix string, limit int, want ...string) {
+		t.Helper()
+		until(t, fmt.Sprintf("%s %q to find %q", kind, prefix, want), func() bool {
+			ids, complete, err := v.IDs(t.Context(), kind, prefix, limit)
+			return err == nil && complete && slices.Equal(ids, want)
+		})
+	}
+	finds("order", "", 9, "o-0", "o-1", "o-2")
+	finds("order", "o", 2, "o-0", "o-1")
+	finds("order", "\x00", 9)
+	finds("alert", "abc", 9, "abcd01")
+	finds("customer", "c-", 9, "c-alert", "c-features", "c-order-0", "c-order-1", "c-order-2")
+
+	// An erasure gives the customer's orders another name.
+	k.write(row{topology.TableOrders, "o-2", -1, encode(&table.Order{Created: true, CustomerId: "erased"})})
+	finds("customer", "c-order", 9, "c-order-0", "c-order-1")
+}
