@@ -2,21 +2,24 @@
 import { useState } from 'preact/hooks'
 import { html } from './html.js'
 import { Icon, Severity } from './icons.js'
-import { Asked, EntityLink, Meter, Person, Pill, Place, copy } from './parts.js'
+import { Asked, EntityLink, Meter, Person, Pill, copy } from './parts.js'
 import { Graph } from './graph.js'
 import { useAsk, query } from './api.js'
 import { me, present } from './store.js'
 import { tell } from './notice.js'
 import { to } from './router.js'
+import { EvidenceRows } from './ui/evidence.js'
 import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
-import { STATUS, changeWord, entityOf, eventWord, isOver, kindWord, plural, predicate, sentence, short, value } from './say.js'
+import { STATUS, changeWord, entityOf, eventWord, isOver, kindWord, plural, predicate, reading, sentence, short, value } from './say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
   const left = risk?.orders_left_out
   if (!left || risk.unknown) return plural(orders, 'order')
   return html`<span title="The other orders are in a different currency or have no total">${orders - left} of ${orders} orders</span>`
 }
+
+const isInCase = a => !a.shadow && a.status !== 'withdrawn' && a.typology !== 'operations'
 
 export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
   const now = present()
@@ -25,12 +28,13 @@ export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
     <${Severity} of=${a.severity} /><h2 tabindex="-1" class="ell title" title=${a.title}>${a.title}</h2>
         <${Pill} of=${STATUS[a.status]} />${a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}${a.held && html`<${Pill} of=${['', 'Suppressed', 'pause']} />`}
     <span class="sp"></span>${place && html`<span class="sm muted nw">${place}</span>`}
+    ${isInCase(a) && html`<a class="link sm nw" href=${to('cases', 'k-' + a.id)}>View case</a>`}
     ${onNext && html`<button class="btn s sq" onClick=${onNext} aria-label="Next alert"><${Icon} name="down" size="14" /></button>`}
     <button class="btn s sq only-m" onClick=${onContext} aria-label="Show related entities"><${Icon} name="share" size="14" /></button>
     <button class="btn s sq hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard', {})} aria-label="Copy link">
         <${Icon} name="link" size="14" /></button></div>
   <dl class="facts">
-    <div><dt>Score</dt><dd title="This alert’s score. The case score combines all rules that match the same entity.">${a.score} <small>${a.case_score > a.score ? `case ${a.case_score}` : 'of 100'}</small></dd></div>
+    <div><dt>Score</dt><dd title="This alert’s score. The combined score covers all rules that match the same entity.">${a.score} <small>${a.case_score > a.score ? `combined ${a.case_score}` : 'of 100'}</small></dd></div>
     <div><dt>At risk</dt><dd>${f.exact(a.at_risk)} <small>${ordersAtRisk(a)}</small></dd></div>
     <div><dt>${kindWord(entityOf(a.entity).kind)}</dt><dd><${EntityLink} of=${a.entity} /></dd></div>
     <div><dt>Episode${a.episode === 'ended' ? ' (ended)' : ''}</dt><dd>${f.ago(a.started, now)} <small>${plural(a.hits, 'hit')}</small></dd></div>
@@ -40,9 +44,12 @@ export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
   </dl><${ListActions} entity=${a.entity} reason=${a.title} /></header>`
 }
 
-export function Why({ a }) {
+/** Explains an alert. `evidence` is the field of that name in GET /v1/alerts/{id}. */
+export function Why({ a, evidence = { first: a.explanation, latest: a.latest, triggers: a.triggers } }) {
   const [which, choose] = useState('')
-  const latest = a.latest?.length ? a.latest : null, shown = which !== 'first' && latest ? latest : a.explanation
+  const latest = evidence.latest?.length ? evidence.latest : null
+  const shown = which !== 'first' && latest ? latest : evidence.first
+  const triggers = shown.some(p => p.events?.length) ? [] : (evidence.triggers ?? []).toReversed()
   const measured = shown.filter(tells), plain = shown.filter(p => !tells(p))
   return html`<div class="row why-head"><h2>Why this fired</h2>
       <span class="muted sm ell">${shown.length === 1 ? '' : shown.length === 2 ? 'both met' : `all ${shown.length} met`}</span>
@@ -56,6 +63,8 @@ export function Why({ a }) {
   ${plain.length > 0 && html`<div class="reason">${plain.map(p => { const said = predicate(p); return html`<div class="also" key=${p.text}><span>
       <b class="b">${said.what}</b>${said.limit && html` <span class="muted">· ${said.limit}${said.of ? `, the ${said.of}` : ''}</span>`}</span>
       <code class="muted">${p.text}</code></div>` })}</div>`}
+  ${triggers.length > 0 && html`<div class="reason"><b class="b">Triggered by</b>
+      <${EvidenceRows} events=${triggers} /></div>`}
   ${shown.length === 0 && html`<p class="muted">This rule matched a sequence of events, so there are no values to show. See the timeline.</p>`}`
 }
 
@@ -66,25 +75,19 @@ const FEW = 3
 function Reason({ p, owner }) {
   const [all, showAll] = useState(false)
   const said = predicate(p), events = [...(p.events ?? [])].reverse(), total = p.events_total ?? events.length
+  const where = reading(p.feature)?.where
   const times = said.ratio == null ? '' : !said.over ? `${f.number(said.ratio * 100)} % of the limit` : said.ratio === 1 ? 'at the limit' : `${f.number(said.ratio, said.ratio < 10 ? 1 : 0)}× the limit`
   return html`<div class="reason"><div class="meter"><div class="t">
       <b>${said.what}</b>${said.limit && html`<span class="muted">· ${said.limit}${said.of ? `, the ${said.of}` : ''}</span>`}
       <span class="x">${times}</span></div>
     ${said.ratio != null && html`<${Meter} ratio=${said.ratio} over=${said.over} label=${`${said.what}: ${value(p.observed)} against ${value(p.threshold)}`} />`}</div>
     ${p.window && html`<div class="sm muted">${p.window.from ? `Window ${range(p.window.from, p.window.to)} ${f.zoneWord()}, sliding` : `All stored history up to ${f.moment(Date.parse(p.window.to))} ${f.zoneWord()}`}${p.entity && p.entity !== owner && html`, ${kindWord(entityOf(p.entity).kind)} <${EntityLink} of=${p.entity} />`}</div>`}
-    ${events.slice(0, all ? events.length : FEW).map((e, i) => html`${dayOf(events, i, p.window?.to)}<div class="ev" key=${e.topic + e.partition + '@' + e.offset}>
-        <span class="muted" title=${f.moment(Date.parse(e.time)) + ' ' + f.zoneWord()}>${f.hms(Date.parse(e.time))}</span>
-        <span class="ell">${eventWord(e.type)}</span><${Place} p=${e} /></div>`)}
+    ${where && html`<div class="sm muted">Counts only events where <code>${where}</code></div>`}
+    <${EvidenceRows} events=${events.slice(0, all ? events.length : FEW)} since=${p.window?.to} />
     ${events.length > FEW && html`<button class="btn ghost s more" onClick=${() => showAll(!all)} aria-expanded=${all}>
         <${Icon} name=${all ? 'up' : 'down'} size="12" />${all ? 'Show fewer events' : 'Show ' + plural(events.length - FEW, 'more event')}</button>`}
     ${total > events.length && (all || events.length <= FEW) && html`<div class="sm muted">Showing the latest ${events.length} of ${plural(total, 'event')}.</div>`}
     <code class="muted said-as" title="Condition as written in the rule">${p.text}</code></div>`
-}
-
-/** The day over an event, where it is another than that of the event above, or of the window's end over the first. */
-function dayOf(events, i, end) {
-  const above = events[i - 1]?.time ?? end, day = f.newDay(Date.parse(events[i].time), above && Date.parse(above))
-  return day && html`<div class="sm muted">${day}</div>`
 }
 
 /** 11 Mar 14:19:51 – 14:29:51 */
@@ -94,7 +97,7 @@ function range(from, to) {
 }
 
 export function Context({ a, open, onClose, onSelect }) {
-  const related = useAsk(`/v1/alerts/${a.id}/related`, { version: a.hits })
+  const related = useAsk(`/v1/alerts/${a.id}/related?limit=100`, { version: a.hits })
   const past = useAsk('/v1/alerts?' + query({ rule: a.rule, last_from: 'now-30d', shadow: 'include', limit: 1 }))
   const entities = withCited(related.data?.entities ?? [], a), others = related.data?.alerts ?? []
   const standing = others.filter(o => o.status === 'open' || o.status === 'acknowledged')

@@ -1,7 +1,7 @@
 // What an alert's orders are connected to, as a small picture: the alert's entity in the middle, cards and customers to the right, where
 // they came from to the left, orders below. Everything in it is a link, and a list beside it says the same in words.
 import { html } from './html.js'
-import { PATH } from './icons.js'
+import { Icon, PATH } from './icons.js'
 import { entityOf, entityPath, kindIcon, kindWord, plural } from './say.js'
 import { to } from './router.js'
 import { fitted } from './ui/fit.js'
@@ -37,6 +37,9 @@ const Glyph = ({ name, x, y, size = 12 }) => html`<path class="gl" d=${PATH[name
 
 export function Graph({ centre, entities, alerts }) {
   const { nodes, more } = layout(centre, entities, alerts), me = entityOf(centre)
+  const drawn = new Set([centre, ...nodes.map(n => n.key)])
+  const rest = entities.filter(e => !drawn.has(e.entity))
+    .sort((a, b) => b.orders.length - a.orders.length || a.entity.localeCompare(b.entity))
   const say = `${kindWord(me.kind)} ${me.id} is connected to ${plural(entities.length - 1, 'entity', 'entities')} through its orders, and to ${plural(alerts.length, 'other alert')}`
   return html`<div class="ch graph" role="group" aria-label=${say}><svg viewBox=${`0 0 ${W} ${H}`}>
     ${nodes.map(n => html`<path class=${'ge' + (n.alerts ? ' hot' : '')} d=${n.side === 'below' ? `M${X} ${Y}Q${X} ${(Y + n.y) / 2} ${n.x} ${n.y}` : `M${X} ${Y}Q${(X + n.x) / 2} ${n.y} ${n.x} ${n.y}`} />`)}
@@ -50,5 +53,15 @@ export function Graph({ centre, entities, alerts }) {
     ${more.below > 0 && html`<text text-anchor="end" x=${W} y=${H - 26}>+${more.below}</text>`}${more.right > 0 && html`<text x="219" y=${Y + 31 * 2.5 + 10}>+${more.right}</text>`}${more.left > 0 && html`<text x="40" y=${H - 2}>+${more.left}</text>`}
     <g class="gm"><circle cx=${X} cy=${Y} r="17" /><${Glyph} name=${kindIcon(me.kind)} x=${X} y=${Y} size=${16} />
         <text text-anchor="middle" x=${X} y=${Y + 33} class="b">${label(me.kind, me.id, 112)}</text></g>
-  </svg></div>`
+  </svg></div>
+  ${rest.length > 0 && html`<details class="graph-rest"><summary class="link sm">Show ${rest.length} more</summary>
+    <ul class="linked">${rest.map(e => html`<${Rest} key=${e.entity} e=${e} />`)}</ul></details>`}`
+}
+
+/** Lists an entity that has no room in the picture. */
+function Rest({ e }) {
+  const { kind, id } = entityOf(e.entity)
+  return html`<li><${Icon} name=${kindIcon(kind)} size="14" />
+    <a class="link ell" href=${to(...entityPath(e.entity))} title=${`${kindWord(kind)} ${id}`}>${id}</a>
+    <span class="sm muted">${kindWord(kind)}${kind !== 'order' && ' · ' + plural(e.orders.length, 'order')}</span></li>`
 }

@@ -50,6 +50,7 @@ const VALUES = {
   units: 'quantity', 'client.network': 'networks',
 }
 const FIELDS = { customer_age: 'account age', total: 'order total', amount: 'amount', ip: 'IP address', 'card.country': 'card country', 'card.funding': 'card type' }
+const IDS = { card: 'card fingerprint', customer: 'customer id', device: 'device id', email: 'email address' }
 const one = words => words.split(' or ')
   .map(w => w.replace(/([^s])(ies|sses|s)\b/, (_, c, e) => c + { ies: 'y', sses: 'ss', s: '' }[e])).join(' or ')
 const list = (table, names) => names.split(', ').map(n => table[n] ?? n.replaceAll('_', ' ')).join(' or ')
@@ -111,14 +112,17 @@ export function predicate(p) {
   const text = p.text.replace(/approx\((\w+), "\w+"\)/g, '$1')
   const [left, right] = p.operator ? text.split(` ${p.operator} `) : [text]
   let what
-  const known = /^known\((.+)\)$/.exec(p.text)
-  if (!r && known) what = `${sentence(FIELDS[known[1]] ?? known[1])} is known`
+  const known = /^(not )?known\(([^()]+)\)$/.exec(p.text)
+  const name = known && (IDS[known[2]] ?? FIELDS[known[2]] ?? known[2])
+  if (!r && known) what = `${sentence(name)} is ${known[1] ? 'missing' : 'present'}`
   else if (!r) what = p.operator ? `${sentence(FIELDS[left] ?? left)} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
+  else if (r.agg === 'distinct' && !VALUES[r.value]) what = `${seen} ${readingWords(r)}` // no plural to undo
   else if (r.agg === 'count' || r.agg === 'distinct') { const words = readingWords(r); what = `${seen} ${p.observed === '1' ? one(words) : words}` }
   else if (r.agg === 'sum' || r.agg.startsWith('since')) what = `${seen} ${readingWords(r)}`
   else what = `${sentence(readingWords(r))}: ${seen}`
   const limit = p.operator ? `${LIMITS[p.operator] ?? p.operator} ${value(p.threshold)}` : ''
-  const ratio = a != null && b > 0 && /^[<>]=?$/.test(p.operator) ? a / b : null
+  const isAny = p.operator === '>=' && p.threshold === '1' // not a limit: 5 aren't five times as bad
+  const ratio = !isAny && a != null && b > 0 && /^[<>]=?$/.test(p.operator) ? a / b : null
   return { what, limit, ratio, over: p.operator?.startsWith('>'), of: right && /^[a-z_.]+$/.test(right) && right !== p.threshold ? FIELDS[right] ?? right.replaceAll('_', ' ') : '' }
 }
 

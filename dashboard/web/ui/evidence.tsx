@@ -1,0 +1,87 @@
+// Shows the events behind a condition, with their cards, amounts and decline codes.
+import * as f from '../format.js'
+import { Fragment, h } from '../html.js'
+import { EntityLink } from '../parts.js'
+import { to } from '../router.js'
+import { eventWord, short } from '../say.js'
+
+export interface Card {
+  fingerprint?: string
+  last4?: string
+  country?: string
+}
+
+export interface EvidenceEvent {
+  topic: string
+  partition: number
+  offset: number
+  time: string
+  type: string
+  order_id?: string
+  customer_id?: string
+  amount?: { amount: string; currency: string; exponent: number }
+  card?: Card
+  method?: string
+  decline_code?: string
+  decline_reason?: string
+}
+
+/** Returns a card's name. Roles that see masks get a mask for its last digits too, which isn't worth showing. */
+export const cardName = ({ last4, fingerprint }: Card) =>
+  /^\d+$/.test(last4 ?? '') ? '•••• ' + last4 : short(fingerprint ?? '', 10) || 'card'
+
+export const CardLink = ({ card }: { card: Card }) =>
+  card.fingerprint ? (
+    <a class="link nw" href={to('entities', 'card', card.fingerprint)} title={'Card ' + card.fingerprint}>
+      {cardName(card)}
+    </a>
+  ) : (
+    <span class="nw">{cardName(card)}</span>
+  )
+
+/** Lists events in the given order. A date is shown above each event whose day differs from the previous or `since`. */
+export const EvidenceRows = ({ events, since }: { events: EvidenceEvent[]; since?: string }) => (
+  <>
+    {events.map((e, i) => {
+      const above = events[i - 1]?.time ?? since
+      const day = f.newDay(Date.parse(e.time), above && Date.parse(above))
+      return (
+        <Fragment key={i}>
+          {day && <div class="sm muted">{day}</div>}
+          <Row e={e} />
+        </Fragment>
+      )
+    })}
+  </>
+)
+
+function Row({ e }: { e: EvidenceEvent }) {
+  const at = Date.parse(e.time)
+  const place = `${e.topic}/${e.partition}@${e.offset}`
+  const decline = e.decline_code || e.decline_reason
+  return (
+    <div class="ev evidence">
+      <span class="muted" title={`${f.moment(at)} ${f.zoneWord()}`}>
+        {f.hms(at)}
+      </span>
+      <span class="evidence-facts">
+        {e.order_id ? (
+          <a
+            class="link evidence-event"
+            href={`${to('orders', e.order_id)}?event=${encodeURIComponent(place)}`}
+            title={`Order ${e.order_id}, ${place}`}
+          >
+            {eventWord(e.type)}
+          </a>
+        ) : (
+          <span title={place}>{eventWord(e.type)}</span>
+        )}
+        {e.card ? <CardLink card={e.card} /> : e.method && <span>{e.method}</span>}
+        {e.card?.country && <span class="muted">{e.card.country}</span>}
+        {decline && <code class="warn">{decline}</code>}
+        {e.customer_id && <EntityLink of={'customer:' + e.customer_id} full={false} />}
+      </span>
+      <b class="b nw">{e.amount && f.exact(e.amount)}</b>
+    </div>
+  )
+}
