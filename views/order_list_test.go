@@ -2,12 +2,14 @@ package views_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"weir/topology"
 	"weir/topology/table"
 	"weir/views"
+	"weir/views/links"
 	"weir/views/orderlist"
 )
 
@@ -33,12 +35,20 @@ func TestOrderListFollowsTheTable(t *testing.T) {
 	k.write(order(1, "c-1"), order(2, "c-2"), order(3, "c-2"), order(4, "c-2"), order(5, "c-2"))
 	dir := t.TempDir()
 	v, _, stop := k.open(dir)
+	feed, stopFeed := v.List.Feed()
+	defer stopFeed()
 	lists(v, orderlist.Query{}, "5: o-5 o-4")
+	until(t, "the feed to report the first index", func() bool { return feed.Take().All })
 
 	expired, damaged := row{topology.TableOrders, "o-2", -1, nil}, row{topology.TableOrders, "o-3", -1, []byte{0xff}}
 	k.write(order(6, "c-2"), order(1, "erased"), expired, damaged)
 	lists(v, orderlist.Query{}, "4: o-6 o-5")
 	lists(v, orderlist.Query{Customer: "erased"}, "1: o-1")
+	var lost []links.Key
+	until(t, "the feed to report the erased customer", func() bool {
+		lost = append(lost, feed.Take().Entities...)
+		return slices.Contains(lost, links.KeyOf("customer:c-1"))
+	})
 
 	var many []row // more than one transaction reports by key
 	for n := range 17_000 {
@@ -50,4 +60,11 @@ func TestOrderListFollowsTheTable(t *testing.T) {
 	stop()
 	v, _, _ = k.open(dir)
 	lists(v, orderlist.Query{Customer: "c-2"}, "3: o-6 o-5")
+	index, complete, err := v.List.Links(t.Context())
+	if err != nil || !complete {
+		t.Fatal(complete, err)
+	}
+	if uses, _ := index.Orders("customer:c-2", links.Span{}, 9); fmt.Sprint(uses) != "[{o-6 6} {o-5 5} {o-4 4}]" {
+		t.Errorf("the customer's orders are %v", uses)
+	}
 }

@@ -178,6 +178,7 @@ type AlertDetail struct {
 	Alert    *alert.Alert `json:"alert"`
 	OrderIDs []string     `json:"order_ids" doc:"up to 100 orders that triggered the alert, newest first"`
 	Resolved bool         `json:"resolved,omitempty" doc:"an operations alert whose missing event has arrived, or is no longer expected"`
+	Evidence Evidence     `json:"evidence" doc:"the explanation with cards, amounts and decline codes"`
 	Case     Case         `json:"case"`
 	Meta     query.Meta   `json:"meta"`
 }
@@ -215,8 +216,8 @@ func (s *server) getAlert(_ context.Context, in *alertInput) (*alertOutput, erro
 		return nil, err
 	}
 	body := AlertDetail{Alert: s.shown(c, a), OrderIDs: search.OrdersOf(a, maxOrderIDs), Meta: progress.Meta(),
-		Case: Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)},
-		Resolved: search.IsResolved(a)}
+		Case:     Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)},
+		Resolved: search.IsResolved(a), Evidence: s.evidenceOf(a)}
 	return &alertOutput{etag(a), body}, nil
 }
 

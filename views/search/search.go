@@ -277,27 +277,36 @@ type Shared struct {
 func (x *Index) Sharing(entities, orders []string, but string, limit int) []Shared {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	hashes := make([]uint64, len(orders))
-	for i, order := range orders {
-		hashes[i] = xxhash.Sum64String(order)
+	isAsked, places := make(map[string]bool, len(entities)), make(map[uint64]int, len(orders))
+	for _, entity := range entities {
+		isAsked[entity] = true
 	}
+	for i, order := range orders {
+		places[xxhash.Sum64String(order)] = i
+	}
+	isShared := func(hash uint64) bool { _, ok := places[hash]; return ok }
 	best := ranking{x: x, sort: ByPriority}
 	for s := range x.slots {
 		a := &x.slots[s]
 		if a.ID == "" || a.ID == but {
 			continue
 		}
-		if slices.Contains(entities, a.Entity) || slices.ContainsFunc(a.orders, func(h uint64) bool { return slices.Contains(hashes, h) }) {
+		if isAsked[a.Entity] || slices.ContainsFunc(a.orders, isShared) {
 			best.offer(int32(s), limit)
 		}
 	}
 	out := make([]Shared, 0, len(best.slots))
 	for _, s := range best.sorted() {
 		a := Shared{Alert: x.slots[s]}
-		for i, order := range orders {
-			if slices.Contains(a.Alert.orders, hashes[i]) {
-				a.Orders = append(a.Orders, order)
+		var shared []int
+		for _, hash := range a.orders {
+			if isShared(hash) {
+				shared = append(shared, places[hash])
 			}
+		}
+		slices.Sort(shared)
+		for _, i := range shared {
+			a.Orders = append(a.Orders, orders[i])
 		}
 		out = append(out, a)
 	}
