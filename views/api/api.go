@@ -25,6 +25,7 @@ import (
 	"weir/views/live"
 	"weir/views/normal"
 	"weir/views/query"
+	"weir/views/queue"
 	"weir/views/signin"
 	verdicts "weir/views/verdict"
 )
@@ -67,6 +68,7 @@ type Deps struct {
 	Prom      http.Handler        // /prometheus/api/v1/; nil: 404
 	Dashboard http.Handler        // everything else; nil: 404
 	Profiles  http.Handler        // /debug/pprof/; nil: 404
+	Cases     *queue.Service      // nil: as Alerts
 	// Assessments is nil if this server records no answers.
 	Assessments Assessments
 	// MonitorBook and PanelBook are nil if this server doesn't have them.
@@ -269,6 +271,7 @@ func (s *server) register(a huma.API) {
 	s.registerDefinitions(a)
 	s.registerBacktests(a)
 	s.registerAlerts(a)
+	s.registerCases(a)
 	s.registerIncidents(a)
 	s.registerAssessments(a)
 	s.registerMonitors(a)

@@ -52,7 +52,9 @@ var personalReads = map[string]string{
 	"search": access.ActionSearch, "search-by-post": access.ActionSearch,
 	"get-verdict":    access.ActionView,
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
-	"list-assessments":  access.ActionSearch,
+	"list-assessments": access.ActionSearch,
+	"get-case":         access.ActionView, "list-case-members": access.ActionView, "list-case-orders": access.ActionView,
+	"list-case-alerts":  access.ActionView,
 	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
 	"get-entity-links": access.ActionView,
 }

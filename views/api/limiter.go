@@ -25,7 +25,8 @@ const (
 )
 
 // queries lists the operations that may read many rows. They are subject to the per-client limits.
-var queries = []string{"search", "search-by-post",
+var queries = []string{"list-cases",
+	"search", "search-by-post",
 	"query-metric", "list-alerts", "hourly-alerts", "list-entities", "get-customer-timeline",
 	"get-entity-links",
 	"list-orders", "get-order-totals", "list-assessments", "summarize-assessments", "list-lists", "list-list-entries",

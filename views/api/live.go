@@ -26,7 +26,8 @@ var (
 func (p *Privacy) Live(rows LiveRows, alerts live.AlertSource, metrics live.MetricTopics) (live.Topics, *live.Private) {
 	status := &live.StatusTopics{Source: rows,
 		Others: live.OrderTopics{Source: rows, Others: live.AlertTopics{Source: alerts, Others: metrics}}}
-	all := live.AssessmentTopics{Source: liveAssessments{LiveRows: rows}, Others: status}
+	all := live.AssessmentTopics{Source: liveAssessments{LiveRows: rows},
+		Others: live.CaseTopics{Source: liveCases{LiveRows: rows}, Others: status}}
 	if p == nil {
 		return all, nil
 	}
@@ -37,6 +38,7 @@ func (p *Privacy) Live(rows LiveRows, alerts live.AlertSource, metrics live.Metr
 		"status":  &live.StatusTopics{Source: rows, Others: metrics},
 		"orders":  live.OrderTopics{Source: maskedOrders{rows, p.Mask}, Others: metrics},
 		"alerts":  live.AlertTopics{Source: alerts, Whole: true, Mask: maskAlert, Others: metrics},
+		"cases":   live.CaseTopics{Source: liveCases{rows, p.Mask}, Others: metrics},
 		"metrics": metrics,
 
 		"assessments": live.AssessmentTopics{Source: liveAssessments{rows, p.Mask}, Others: metrics},

@@ -146,7 +146,7 @@ components:
           id: {$ref: '#/components/schemas/id'}
           topic:
             type: string
-            pattern: '^(metrics/.+|alerts|orders|orders/.+|status|assessments)$'
+            pattern: '^(metrics/.+|alerts|orders|orders/.+|status|assessments|cases)$'
           filter:
             type: object
             description: The parameters of the query API.

@@ -14,6 +14,7 @@ import (
 var leastRoles = map[string]access.Role{
 	"metrics": access.Viewer, "alerts": access.Viewer, "orders": access.Viewer, "status": access.Viewer,
 	"assessments": access.Viewer,
+	"cases":       access.Viewer,
 }
 
 // Private configures masking for clients that may not see personal data.

@@ -34,6 +34,7 @@ import (
 	"weir/views/panics"
 	"weir/views/prom"
 	"weir/views/query"
+	"weir/views/queue"
 	"weir/views/signin"
 	"weir/views/status"
 )
@@ -59,6 +60,8 @@ type Server struct {
 	pushVerdicts func(context.Context) error
 	// assessments records the answers to checkouts.
 	assessments *assessments.Service
+	// cases joins alerts into cases.
+	cases *queue.Service
 	// backtests is nil where there is no rule book.
 	backtests *rules.Backtests
 }
@@ -132,6 +135,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		SignIn: signIn, Audit: auditor, Privacy: privacy, Exposed: cfg.IsExposed(),
 		QueriesPerClient: cfg.Serve.QueriesPerClient,
 	}
+	served.Cases = newQueue(deps, tables, catalogue, hub.AlertsChanged)
 	served.Verdicts, served.Stream = newJudge(cfg, deps, tables), state
 	if deps.Registry != nil {
 		deps.Registry.MustRegister(&status.Tables{Views: tables}, status.Lags{Source: state}, monitor)
@@ -176,7 +180,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	*rows.Deps = served
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
-		assessments: records, pushVerdicts: pushVerdicts,
+		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts,
 		Checkout: served.Checkout, fillLists: fillLists}, nil
 }
 
@@ -269,13 +273,14 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.fillLists(hub) }()
 	go func() { ended <- s.pushVerdicts(hub) }()
 	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
+	go func() { ended <- s.cases.Run(tables) }()
 	err := listen(ctx)
 	if s.backtests != nil {
 		s.backtests.Close()
 	}
 	stopHub()
 	stopTables()
-	for range 10 {
+	for range 11 {
 		if e := <-ended; err == nil {
 			err = e
 		}

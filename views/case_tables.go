@@ -1,0 +1,65 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	rows "weir/topology/table"
+	"weir/views/links"
+	"weir/views/query"
+	"weir/views/queue"
+)
+
+// CaseTables returns the tables that cases are made from.
+func (v *Views) CaseTables() queue.Tables { return caseTables{v.Alerts, v.List} }
+
+// caseTables treats a corrupt row as missing, so that it can't block all cases. The indexes of both tables log it.
+type caseTables struct {
+	alerts *Alerts
+	list   *OrderList
+}
+
+func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
+	alerts, stopAlerts := t.alerts.Feed()
+	orders, stopOrders := t.list.Feed()
+	take = func() (c queue.Changes) {
+		c.Alerts, c.AllAlerts = alerts.Take()
+		o := orders.Take()
+		c.Orders, c.Entities, c.AllOrders = o.Orders, o.Entities, o.All
+		return c
+	}
+	return take, func() { stopAlerts(); stopOrders() }
+}
+
+func (t caseTables) EachAlerts(ctx context.Context, fn func(entity string, row *rows.Case)) error {
+	if ok, _ := t.alerts.recovered(); !ok {
+		return t.alerts.incomplete()
+	}
+	return t.alerts.scan(firstKey, lastKey, func(key string, value []byte) error {
+		if row, err := decodeCase(key, value); err == nil {
+			fn(strings.Clone(key), row)
+		}
+		return ctx.Err()
+	})
+}
+
+func (t caseTables) Alerts(entity string) (*rows.Case, error) {
+	row, err := t.alerts.Case(entity)
+	if errors.As(err, new(*brokenError)) {
+		return nil, nil
+	}
+	return row, err
+}
+
+func (t caseTables) Order(id string) (*rows.Order, error) {
+	row, _, err := t.list.orders.Get(id)
+	if errors.Is(err, errUndecodable) {
+		return nil, nil
+	}
+	return row, err
+}
+
+func (t caseTables) Links(ctx context.Context) (*links.Index, bool, error) { return t.list.Links(ctx) }
+
+func (t caseTables) Progress() query.Progress { return t.alerts.Progress() }

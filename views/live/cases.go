@@ -1,0 +1,72 @@
+package live
+
+import (
+	"encoding/json"
+	"errors"
+	"net/url"
+
+	"weir/views/query"
+	"weir/views/queue"
+)
+
+// CaseSource lists cases.
+type CaseSource interface {
+	// CaseState starts joining alerts, if nobody has asked for cases before.
+	CaseState() (queue.State, error)
+	// CaseRows returns the first page of the cases that match a filter, by id, and the row "totals".
+	CaseRows(f *queue.Filter) (map[string]json.RawMessage, error)
+}
+
+// CaseTopics serves the topic cases, and leaves the others to Others.
+type CaseTopics struct {
+	Source CaseSource
+	Others Topics
+}
+
+// Open implements Topics.
+func (c CaseTopics) Open(topic string, filter map[string][]string) (Feed, error) {
+	if topic != "cases" {
+		return c.Others.Open(topic, filter)
+	}
+	if _, ok := filter["cursor"]; ok {
+		return nil, &Problem{Title: "Bad parameter", Status: 422, Param: "cursor",
+			Detail: "subscriptions always show the first page; omit cursor"}
+	}
+	f, err := queue.Parse(url.Values(filter))
+	if err != nil {
+		return nil, asProblem(err)
+	}
+	return &caseFeed{source: c.Source, filter: f}, nil
+}
+
+// caseFeed keeps the first page of one filter current.
+type caseFeed struct {
+	source  CaseSource
+	filter  *queue.Filter
+	version uint64 // of the cases in the rows
+	heldRows
+}
+
+func (f *caseFeed) Key() string { return "cases?" + f.filter.Key() }
+
+func (f *caseFeed) Info() json.RawMessage { return json.RawMessage(`{}`) }
+
+func (f *caseFeed) Touch(c Changed) bool { return c.Alerts || c.All || c.Second }
+
+func (f *caseFeed) Refresh() ([]Op, error) {
+	state, err := f.source.CaseState()
+	if errors.As(err, new(*query.NotReadyError)) {
+		return nil, &Problem{Title: "Not ready", Status: 503, Detail: err.Error()}
+	} else if err != nil {
+		return nil, err
+	}
+	if f.fresh = state.Progress; f.rows != nil && state.Version == f.version {
+		return nil, nil
+	}
+	rows, err := f.source.CaseRows(f.filter)
+	if err != nil {
+		return nil, err
+	}
+	f.version = state.Version
+	return f.replace(rows), nil
+}

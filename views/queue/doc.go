@@ -1,0 +1,17 @@
+// Package queue keeps a view server's cases up to date, and answers queries about them from memory.
+//
+//	alerts table ─┐
+//	              ├─► Service ─► cases.Joiner ─► index ─► views/api, live push, webhooks
+//	orders table ─┘
+//
+// Nothing is stored. The service starts with the first request, and then rebuilds only the cases that a change touches.
+//
+//	service.go  starts and paces the updates, and serves readers
+//	update.go   applies the tables' changes, in one goroutine
+//	source.go   reads orders for the joiner
+//	entry.go    a case with its status and history
+//	index.go    finds cases by id, alert or order
+//	filter.go   parses a query
+//	search.go   filters, counts, sorts and pages
+//	total.go    adds up the money of many cases
+package queue

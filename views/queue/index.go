@@ -1,0 +1,160 @@
+package queue
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+	"weir/views/cases"
+	"weir/views/query"
+)
+
+// index holds all cases. Service guards it with a lock.
+type index struct {
+	entries  []*Entry       // in no order
+	position map[string]int // in entries, by case id
+	byAlert  map[string]*Entry
+	byOrder  entriesBy
+	overlaps map[string]struct{} // the orders that are in several cases
+	snoozed  map[*Entry]struct{}
+
+	exchange query.Exchange
+}
+
+func newIndex() *index {
+	return &index{position: map[string]int{}, byAlert: map[string]*Entry{}, byOrder: entriesBy{},
+		overlaps: map[string]struct{}{}, snoozed: map[*Entry]struct{}{}}
+}
+
+// entriesBy maps a key to its cases. Most keys have one.
+type entriesBy map[string][]*Entry
+
+func (m entriesBy) add(key string, e *Entry) {
+	if !slices.Contains(m[key], e) {
+		m[key] = append(m[key], e)
+	}
+}
+
+func (m entriesBy) remove(key string, e *Entry) {
+	if m[key] = slices.DeleteFunc(m[key], func(other *Entry) bool { return other == e }); len(m[key]) == 0 {
+		delete(m, key)
+	}
+}
+
+// apply adds or replaces some cases, and removes others.
+func (x *index) apply(changed []*Entry, removed []string) {
+	for _, id := range removed {
+		x.remove(id)
+	}
+	for _, e := range changed { // before any is added, so that alerts can move between cases
+		x.remove(e.ID)
+	}
+	for _, e := range changed {
+		x.add(e)
+	}
+}
+
+// rebuilt is like apply, but returns a new index and leaves x unchanged.
+func (x *index) rebuilt(changed []*Entry, removed []string) *index {
+	gone, next := make(map[string]bool, len(removed)), newIndex()
+	for _, id := range removed {
+		gone[id] = true
+	}
+	for _, e := range changed {
+		next.add(e)
+	}
+	for _, e := range x.entries {
+		if _, replaced := next.position[e.ID]; !replaced && !gone[e.ID] {
+			next.add(e)
+		}
+	}
+	return next
+}
+
+func (x *index) add(e *Entry) {
+	x.position[e.ID], x.entries = len(x.entries), append(x.entries, e)
+	for _, a := range e.Alerts {
+		for _, id := range a.Formerly {
+			if x.byAlert[id] == nil { // a current id wins
+				x.byAlert[id] = e
+			}
+		}
+		x.byAlert[a.ID] = e
+	}
+	for i := range e.Orders {
+		id := e.Orders[i].ID
+		if x.byOrder.add(id, e); len(x.byOrder[id]) > 1 {
+			x.overlaps[id] = struct{}{}
+		}
+	}
+	if e.SnoozedUntil != 0 {
+		x.snoozed[e] = struct{}{}
+	}
+}
+
+func (x *index) remove(id string) {
+	at, ok := x.position[id]
+	if !ok {
+		return
+	}
+	e, last := x.entries[at], len(x.entries)-1
+	x.entries[at], x.position[x.entries[last].ID] = x.entries[last], at
+	x.entries = slices.Delete(x.entries, last, last+1)
+	delete(x.position, id)
+	delete(x.snoozed, e)
+	for _, a := range e.Alerts {
+		for _, id := range append([]string{a.ID}, a.Formerly...) {
+			if x.byAlert[id] == e { // a former id may be another alert's current one
+				delete(x.byAlert, id)
+			}
+		}
+	}
+	for i := range e.Orders {
+		id := e.Orders[i].ID
+		if x.byOrder.remove(id, e); len(x.byOrder[id]) < 2 {
+			delete(x.overlaps, id)
+		}
+	}
+}
+
+// awake returns new entries for the cases in which a snooze has ended.
+func (x *index) awake(now time.Time) (entries []*Entry) {
+	for e := range x.snoozed {
+		if e.SnoozedUntil <= event.UnixMilli(now.UnixMilli()) {
+			entries = append(entries, newEntry(e.Case, e.Decisions, now))
+		}
+	}
+	return entries
+}
+
+// find returns the case that has an id now, or that absorbed the case with that id. It returns nil if there is none.
+func (x *index) find(id string) *Entry {
+	if alertID, ok := cases.AlertOf(id); ok {
+		return x.byAlert[alertID]
+	}
+	return nil
+}
+
+// set is a set of cases.
+type set map[*Entry]struct{}
+
+func (s set) add(entries ...*Entry) {
+	for _, e := range entries {
+		if e != nil {
+			s[e] = struct{}{}
+		}
+	}
+}
+
+func (s set) has(e *Entry) bool {
+	_, ok := s[e]
+	return ok
+}
+
+func sortedKeys[V any](m map[string]V) []string {
+	if len(m) == 0 {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m))
+}

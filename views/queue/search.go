@@ -1,0 +1,171 @@
+package queue
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/views/cases"
+	"weir/views/search"
+)
+
+// Answer is a page of cases. Its figures cover all pages.
+type Answer struct {
+	Cases             []*Entry
+	Next              string // the next page's cursor; empty on the last page
+	Total             int
+	AtRisk, Stoppable cases.Money
+	Counts            TabCounts
+}
+
+// TabCounts has the number of cases in each tab. It ignores the filters on status and assignee.
+type TabCounts struct {
+	Open     int            `json:"open" doc:"cases that need a decision, including acknowledged ones"`
+	Reopened int            `json:"reopened" doc:"open cases that had been decided"`
+	Snoozed  int            `json:"snoozed"`
+	Decided  int            `json:"decided" doc:"confirmed, false_positive or closed"`
+	Assigned map[string]int `json:"assigned" doc:"open cases by assignee"`
+}
+
+func (c *TabCounts) add(e *Entry) {
+	switch {
+	case needsDecision(e.Status):
+		c.Open++
+		if e.Reopened {
+			c.Reopened++
+		}
+		if e.Assignee != "" {
+			c.Assigned[e.Assignee]++
+		}
+	case e.Status == alert.Snoozed:
+		c.Snoozed++
+	default:
+		c.Decided++
+	}
+}
+
+// rankings has the orders in which cases can be sorted. The highest rank comes first.
+var rankings = map[string]func(*Entry) float64{
+	"money":  func(e *Entry) float64 { return e.weight },
+	"newest": func(e *Entry) float64 { return float64(e.Started) },
+	"oldest": func(e *Entry) float64 { return -float64(e.Started) },
+	"recent": func(e *Entry) float64 { return float64(e.Last) },
+	"severity": func(e *Entry) float64 { // the fraction sorts by money, and stays below 1
+		return float64(slices.Index(search.Severities, e.Severity)) + e.weight/(e.weight+1000)
+	},
+	"decided": func(e *Entry) float64 {
+		if d := e.Verdict(); d != nil {
+			return float64(d.At)
+		}
+		return 0
+	},
+}
+
+// Rank returns a case's rank in the filter's order. The highest comes first, and ties are sorted by id.
+func (f *Filter) Rank(e *Entry) float64 { return rankings[f.sort](e) }
+
+type ranked struct {
+	rank  float64
+	id    string
+	entry *Entry
+}
+
+func compareRanked(a, b ranked) int {
+	if a.rank != b.rank {
+		return cmp.Compare(b.rank, a.rank)
+	}
+	return strings.Compare(a.id, b.id)
+}
+
+func (x *index) search(f *Filter) *Answer {
+	a := &Answer{Counts: TabCounts{Assigned: map[string]int{}}}
+	sum, rank := newTotal(x), rankings[f.sort]
+	var best []ranked // sorted, with one more than a page, to know whether there is another
+	x.each(f, func(e *Entry) {
+		if a.Counts.add(e); !f.matchesTab(e) {
+			return
+		}
+		a.Total++
+		sum.add(e)
+		r := ranked{rank(e), e.ID, e}
+		if f.after != nil && compareRanked(r, *f.after) <= 0 || len(best) > f.limit && compareRanked(r, best[f.limit]) > 0 {
+			return
+		}
+		i, _ := slices.BinarySearchFunc(best, r, compareRanked)
+		best = slices.Insert(best[:min(len(best), f.limit)], i, r)
+	})
+	if len(best) > f.limit {
+		best = best[:f.limit]
+		a.Next = f.cursorAfter(best[f.limit-1])
+	}
+	for _, r := range best {
+		a.Cases = append(a.Cases, r.entry)
+	}
+	a.AtRisk, a.Stoppable = sum.atRisk, sum.stoppable
+	return a
+}
+
+// each calls fn for the cases that match a filter, ignoring status and assignee.
+func (x *index) each(f *Filter, fn func(*Entry)) {
+	alerts, orders, ordersAsEntities := set{}, set{}, set{}
+	for _, id := range f.alert {
+		alerts.add(x.byAlert[id])
+	}
+	for _, id := range f.order {
+		orders.add(x.byOrder[id]...)
+	}
+	for _, entity := range f.entity {
+		if id, ok := strings.CutPrefix(entity, "order:"); ok {
+			ordersAsEntities.add(x.byOrder[id]...)
+		}
+	}
+	matchesText := x.textMatcher(f.text)
+	for _, e := range x.entries {
+		if (len(f.alert) == 0 || alerts.has(e)) && (len(f.order) == 0 || orders.has(e)) && f.matchesAlerts(e) &&
+			(len(f.entity) == 0 || ordersAsEntities.has(e) || slices.ContainsFunc(f.entity, e.involves)) &&
+			(f.text == "" || matchesText(e)) {
+			fn(e)
+		}
+	}
+}
+
+func (e *Entry) involves(entity string) bool {
+	_, found := slices.BinarySearch(e.Entities, entity)
+	return found
+}
+
+// textMatcher returns a test for the filter q. Parts of ids don't match, because they would let a role that sees masks
+// find an id one character at a time.
+func (x *index) textMatcher(text string) func(*Entry) bool {
+	named, lower, network := set{}, strings.ToLower(text), ""
+	named.add(x.find(text), x.byAlert[text])
+	named.add(x.byOrder[text]...)
+	if addr, ok := event.ParseAddress(strings.TrimPrefix(lower, "ip:")); ok {
+		network = "ip:" + event.IPEntity(addr.String())
+	}
+	return func(e *Entry) bool {
+		return named.has(e) || strings.Contains(e.text, lower) || slices.ContainsFunc(e.Entities, func(entity string) bool {
+			_, id, _ := strings.Cut(entity, ":")
+			return id == text || entity == text || entity == network
+		})
+	}
+}
+
+func (f *Filter) matchesAlerts(e *Entry) bool {
+	hasRule := func(r cases.Reason) bool { return slices.Contains(f.rule, r.Alert.Rule) }
+	hasTypology := func(r cases.Reason) bool { return slices.Contains(f.typology, r.Alert.Typology) }
+	return (len(f.severity) == 0 || slices.Contains(f.severity, e.Severity)) &&
+		(len(f.rule) == 0 || slices.ContainsFunc(e.Reasons, hasRule)) &&
+		(len(f.typology) == 0 || slices.ContainsFunc(e.Reasons, hasTypology)) &&
+		(f.reopened == "" || e.Reopened == (f.reopened == "true"))
+}
+
+func (f *Filter) matchesTab(e *Entry) bool {
+	hasStatus := func(s string) bool {
+		return s == e.Status || s == alert.Open && needsDecision(e.Status) || s == decided && isDecided(e.Status)
+	}
+	return (len(f.status) == 0 || slices.ContainsFunc(f.status, hasStatus)) &&
+		(len(f.assignee) == 0 || slices.Contains(f.assignee, cmp.Or(e.Assignee, unassigned)))
+}

@@ -1,0 +1,220 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"weir/views/cases"
+	"weir/views/query"
+)
+
+const (
+	// After each update the service rests for minRest, or restFactor times as long as the update took, up to maxRest.
+	// So a burst of alerts takes at most a quarter of a core.
+	minRest, maxRest, restFactor = 100 * time.Millisecond, 5 * time.Second, 3
+	retryAfter                   = time.Second
+	// firstWait is how long a request waits for the first cases, before it is told to retry.
+	firstWait = 2 * time.Second
+	// syncWait limits how long Sync waits.
+	syncWait = 20 * time.Second
+)
+
+// Config holds the dependencies of a Service.
+type Config struct {
+	Tables Tables
+	// Options returns the shop's settings. All cases are rebuilt when the version or the base currency changes.
+	Options func() (options cases.Options, version string, err error)
+	// OnChange, if set, is called after cases have changed. It must not block.
+	OnChange func()
+	Logger   *slog.Logger
+	Now      func() time.Time // defaults to time.Now
+}
+
+// Service keeps all cases in memory. Its methods may be called concurrently.
+type Service struct {
+	cfg    Config
+	start  func()
+	wanted chan struct{} // closed by the first request
+	built  chan struct{} // closed after the first successful update
+	syncs  chan syncRequest
+
+	mu      sync.RWMutex
+	index   *index
+	state   State
+	problem error // why the last update failed
+}
+
+// State describes the cases that an answer was read from.
+type State struct {
+	Version  uint64 // changes whenever a case does
+	Partial  bool   // the index of orders is being rebuilt, or the last update failed
+	Progress query.Progress
+}
+
+// Meta returns the freshness of an answer.
+func (s State) Meta() query.Meta {
+	m := s.Progress.Meta()
+	m.Partial = m.Partial || s.Partial
+	return m
+}
+
+type syncRequest struct {
+	entities []string
+	done     chan struct{}
+}
+
+// New returns a service that is idle until it is first asked for cases. Run must be running by then.
+func New(cfg Config) *Service {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	s := &Service{cfg: cfg, wanted: make(chan struct{}), built: make(chan struct{}), syncs: make(chan syncRequest)}
+	s.start = sync.OnceFunc(func() { close(s.wanted) })
+	return s
+}
+
+func notReady(why string) error { return &query.NotReadyError{Table: "the list of cases", Why: why} }
+
+var errIndexing = notReady("orders are being indexed")
+
+// read calls fn with the index locked. The first requests wait briefly for it to be built.
+func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
+	s.start()
+	select {
+	case <-s.built:
+	case <-ctx.Done():
+	case <-time.After(firstWait):
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.index == nil {
+		return State{}, cmp.Or(s.problem, notReady("alerts are being joined"))
+	}
+	fn(s.index)
+	return s.state, nil
+}
+
+// State returns the current state.
+func (s *Service) State(ctx context.Context) (State, error) { return s.read(ctx, func(*index) {}) }
+
+// Search returns a page of the cases that match a filter.
+func (s *Service) Search(ctx context.Context, f *Filter) (a *Answer, state State, err error) {
+	state, err = s.read(ctx, func(x *index) { a = x.search(f) })
+	return a, state, err
+}
+
+// Find returns a case by its id or a former one. It returns nil if there is none.
+func (s *Service) Find(ctx context.Context, id string) (e *Entry, state State, err error) {
+	state, err = s.read(ctx, func(x *index) { e = x.find(id) })
+	return e, state, err
+}
+
+// All returns every case that matches a filter, sorted by id. A nil filter matches all cases. It fails if the cases may
+// be incomplete.
+func (s *Service) All(ctx context.Context, f *Filter) (all []*Entry, err error) {
+	f = cmp.Or(f, new(Filter))
+	state, err := s.read(ctx, func(x *index) {
+		x.each(f, func(e *Entry) {
+			if f.matchesTab(e) {
+				all = append(all, e)
+			}
+		})
+	})
+	if err != nil || state.Partial {
+		return nil, cmp.Or(err, errIndexing)
+	}
+	slices.SortFunc(all, func(a, b *Entry) int { return strings.Compare(a.ID, b.ID) })
+	return all, nil
+}
+
+// Sync waits until the cases reflect all changes that the tables have reported, and the current rows of the given
+// entities. It fails if the cases may be incomplete.
+func (s *Service) Sync(ctx context.Context, entities ...string) error {
+	if _, err := s.State(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, syncWait)
+	defer cancel()
+	request := syncRequest{entities, make(chan struct{})}
+	select {
+	case s.syncs <- request:
+	case <-ctx.Done():
+	}
+	select {
+	case <-request.done:
+	case <-ctx.Done():
+		return notReady("alerts are being joined")
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.state.Partial {
+		return cmp.Or(s.problem, errIndexing)
+	}
+	return nil
+}
+
+// Run keeps the cases up to date, from the first request until ctx ends.
+func (s *Service) Run(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-s.wanted:
+	}
+	take, stop := s.cfg.Tables.Watch()
+	defer stop()
+	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables}, histories: histories{}, allAlerts: true}
+	for waiting := []syncRequest(nil); ctx.Err() == nil; {
+		began := time.Now()
+		err := u.update(ctx, take, waiting)
+		rest := min(max(restFactor*time.Since(began), minRest), maxRest)
+		if errors.Is(err, errIndexing) {
+			rest = minRest
+		}
+		if err != nil && ctx.Err() == nil && s.fail(err) {
+			rest = retryAfter
+		}
+		for _, r := range waiting {
+			close(r.done)
+		}
+		waiting = s.rest(ctx, rest)
+	}
+	return nil
+}
+
+// fail marks the cases as incomplete. It reports whether the error is unexpected.
+func (s *Service) fail(err error) bool {
+	s.mu.Lock()
+	isNew := s.problem == nil || s.problem.Error() != err.Error()
+	s.problem, s.state.Partial = err, true
+	s.mu.Unlock()
+	unexpected := !errors.As(err, new(*query.NotReadyError))
+	if unexpected && isNew {
+		s.cfg.Logger.Warn("cannot update cases; retrying", "error", err)
+	}
+	return unexpected
+}
+
+// rest pauses, unless somebody waits for an update. It returns all who do.
+func (s *Service) rest(ctx context.Context, d time.Duration) (waiting []syncRequest) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	case r := <-s.syncs:
+		waiting = append(waiting, r)
+	}
+	for {
+		select {
+		case r := <-s.syncs:
+			waiting = append(waiting, r)
+		default:
+			return waiting
+		}
+	}
+}

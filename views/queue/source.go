@@ -1,0 +1,57 @@
+package queue
+
+import (
+	"context"
+
+	"weir/topology/table"
+	"weir/views/links"
+	"weir/views/query"
+)
+
+// Tables reads the view server's copies of the alerts and orders tables.
+type Tables interface {
+	// Watch starts collecting changes. Each call of take returns those since the call before.
+	Watch() (take func() Changes, stop func())
+	// EachAlerts calls fn for every row of the alerts table.
+	EachAlerts(ctx context.Context, fn func(entity string, row *table.Case)) error
+	// Alerts returns an entity's row, or nil if it has none.
+	Alerts(entity string) (*table.Case, error)
+	// Order returns an order's row, or nil if there is none.
+	Order(id string) (*table.Order, error)
+	// Links returns the index of each entity's orders, and whether it is complete.
+	Links(ctx context.Context) (index *links.Index, complete bool, err error)
+	// Progress reports how current the alerts table is.
+	Progress() query.Progress
+}
+
+// Changes lists the rows that have changed.
+type Changes struct {
+	Alerts    []string // entities
+	Orders    []string
+	Entities  []links.Key // of those orders, before and after the change
+	AllAlerts bool        // any row of the alerts table may have changed
+	AllOrders bool        // the index of links has been built or rebuilt
+}
+
+// source implements cases.Source.
+type source struct {
+	ctx    context.Context // ends a long update when the server stops
+	tables Tables
+	links  *links.Index
+}
+
+func (s *source) Order(id string) (*table.Order, error) {
+	if err := s.ctx.Err(); err != nil {
+		return nil, err
+	}
+	return s.tables.Order(id)
+}
+
+func (s *source) OrdersOf(entity string, limit int) ([]string, error) {
+	uses, _ := s.links.Orders(entity, links.Span{}, limit)
+	ids := make([]string, len(uses))
+	for i, u := range uses {
+		ids[i] = u.Order
+	}
+	return ids, nil
+}

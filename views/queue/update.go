@@ -1,0 +1,144 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"weir/topology/table"
+	"weir/views/cases"
+	"weir/views/query"
+)
+
+// maxInPlace is how many cases may change while readers wait. For more, a new index is built without the lock.
+const maxInPlace = 5000
+
+// updater holds what only the goroutine of Run uses.
+type updater struct {
+	*Service
+	source    *source
+	joiner    *cases.Joiner
+	histories histories // has a key for each row that the joiner knows
+	version   string    // of the joiner's options
+	indexed   bool      // the index of links has been complete once
+
+	allAlerts, allOrders bool // what is left to do, also after a failed update
+}
+
+// update applies the changes since the last call.
+func (u *updater) update(ctx context.Context, take func() Changes, waiting []syncRequest) error {
+	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
+	options, version, err := u.cfg.Options()
+	if err != nil {
+		return err
+	}
+	changes := take()
+	index, complete, err := u.cfg.Tables.Links(ctx)
+	if u.indexed = u.indexed || complete || changes.AllOrders; err != nil || !u.indexed {
+		u.allAlerts, u.allOrders = true, true
+		return cmp.Or(err, errIndexing)
+	}
+	u.source.links, version = index, options.Exchange.Base+" "+version
+	u.touchOrders(&changes, options, version)
+	for _, r := range waiting {
+		changes.Alerts = append(changes.Alerts, r.entities...)
+	}
+	if err := u.readAlerts(ctx, &changes); err != nil {
+		return err
+	}
+	changed, removed, err := u.joiner.Update()
+	if err != nil {
+		return err
+	}
+	u.publish(changed, removed, options.Exchange, State{Partial: !complete, Progress: progress})
+	return nil
+}
+
+func (u *updater) touchOrders(c *Changes, options cases.Options, version string) {
+	if u.joiner == nil || u.allOrders || c.AllOrders || version != u.version {
+		if u.joiner == nil {
+			u.joiner = cases.NewJoiner(u.source, options)
+		} else {
+			u.joiner.Reset(options)
+		}
+		u.version, u.allOrders = version, false
+		return
+	}
+	for _, id := range c.Orders {
+		u.joiner.Touch("order:" + id)
+	}
+	for _, key := range c.Entities {
+		u.joiner.TouchKey(key)
+	}
+}
+
+// readAlerts passes the changed rows to the joiner. If it fails, the next call reads all rows.
+func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
+	defer func() { u.allAlerts = err != nil }()
+	if !u.allAlerts && !c.AllAlerts {
+		for _, entity := range slices.Compact(slices.Sorted(slices.Values(c.Alerts))) {
+			row, err := u.cfg.Tables.Alerts(entity)
+			if err != nil {
+				return err
+			}
+			u.setAlerts(entity, row)
+		}
+		return nil
+	}
+	seen := make(map[string]bool, len(u.histories))
+	err = u.cfg.Tables.EachAlerts(ctx, func(entity string, row *table.Case) {
+		seen[entity] = true
+		u.setAlerts(entity, row)
+	})
+	for entity := range u.histories {
+		if err == nil && !seen[entity] {
+			u.setAlerts(entity, nil)
+		}
+	}
+	return err
+}
+
+func (u *updater) setAlerts(entity string, row *table.Case) {
+	if slices.ContainsFunc(row.GetAlerts(), cases.Includes) {
+		u.histories.set(entity, row)
+		u.joiner.SetAlerts(entity, row)
+	} else if _, known := u.histories[entity]; known {
+		delete(u.histories, entity)
+		u.joiner.SetAlerts(entity, nil)
+	}
+}
+
+// publish shows the changes to readers, all at once.
+func (u *updater) publish(changed []*cases.Case, removed []string, exchange query.Exchange, state State) {
+	now, x := u.cfg.Now(), u.index // only this goroutine writes, so it can read without the lock
+	isFirst := x == nil
+	if isFirst {
+		x = newIndex()
+	}
+	entries := make([]*Entry, len(changed))
+	for i, c := range changed {
+		entries[i] = newEntry(c, u.histories.of(c), now)
+	}
+	if len(entries)+len(removed) > maxInPlace {
+		x = x.rebuilt(entries, removed)
+		u.mu.Lock()
+	} else {
+		u.mu.Lock()
+		x.apply(entries, removed)
+	}
+	awake := x.awake(now)
+	x.apply(awake, nil)
+	x.exchange, state.Version = exchange, u.state.Version
+	hasChanged := isFirst || len(entries)+len(removed)+len(awake) > 0 || state.Partial != u.state.Partial
+	if hasChanged {
+		state.Version++
+	}
+	u.index, u.state, u.problem = x, state, nil
+	u.mu.Unlock()
+	if isFirst {
+		close(u.built)
+	}
+	if hasChanged && u.cfg.OnChange != nil {
+		u.cfg.OnChange()
+	}
+}
