@@ -51,6 +51,11 @@ var examples = map[string]example{
 	"decide-alert":   {paths: []string{"/v1/alerts/{watched}/decisions"}, body: `{` + aComment + `}`},
 	"decide-alerts":  {body: `{"alerts":[{"id":"{watched}"}],` + aComment + `}`},
 
+	"decide-case": {paths: []string{"/v1/cases/k-{watched}/decisions"}, body: `{` + aComment + `}`},
+	"decide-cases": {body: `{"filter":"entity=customer:{customer}","action":"confirm","block":{"kinds":["customer"]},` +
+		`"hold":true,"dry_run":true}`},
+	"undo-case-decision": {body: `{"decision":"0123456789abcdef01234567","author":"ann"}`, status: http.StatusNotFound},
+
 	"get-rule": {paths: []string{"/v1/rules/{rule}"}},
 	"put-rule": {paths: []string{"/v1/rules/walked"},
 		body: `{"yaml":"when: customer == '<customer_id>'\nstate: draft","author":"ann","comment":"<comment>"}`},

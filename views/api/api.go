@@ -27,6 +27,7 @@ import (
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/signin"
+	"weir/views/triage"
 	verdicts "weir/views/verdict"
 )
 
@@ -105,6 +106,7 @@ type Deps struct {
 	Verdicts *verdicts.Judge   // nil: there are none
 	Stream   Stream            // required with Verdicts
 	Checkout *checkout.Service // nil: checkouts aren't answered here
+	Triage   *triage.Service   // nil: cases can't be decided here
 
 	Finder         Finder        // nil: nothing can be searched here
 	OrderList      OrderLister   // nil: orders can't be listed
@@ -292,6 +294,7 @@ func (s *server) register(a huma.API) {
 	s.registerDemo(a)
 	s.registerUndo(a)
 	s.registerFindings(a)
+	s.registerCaseDecisions(a)
 	s.registerRuleTests(a)
 	s.registerLag(a)
 	s.registerCounted(a)

@@ -182,6 +182,7 @@ type auditDetails struct {
 	who    access.Identity
 	about  []string // subjects; each gets its own audit record
 	detail string
+	skip   bool // the request gets no record
 }
 
 type auditDetailsKey struct{}
@@ -191,6 +192,13 @@ type auditDetailsKey struct{}
 func setAuditDetail(ctx context.Context, detail string, about ...string) {
 	if n, ok := ctx.Value(auditDetailsKey{}).(*auditDetails); ok {
 		n.about, n.detail = about, detail
+	}
+}
+
+// skipAudit leaves a request out of the audit log, because it neither changes nor shows anything.
+func skipAudit(ctx context.Context) {
+	if n, ok := ctx.Value(auditDetailsKey{}).(*auditDetails); ok {
+		n.skip = true
 	}
 }
 
@@ -236,7 +244,7 @@ func (s *server) audited(w http.ResponseWriter, r *http.Request, who access.Iden
 		d.Action, d.About, d.Detail = access.ActionExport, n.about[0], r.URL.RequestURI()
 		s.Audit.note(d)
 		return
-	case action == "":
+	case action == "" || n.skip:
 		return
 	}
 	for _, d.About = range n.about {

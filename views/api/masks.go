@@ -94,6 +94,7 @@ var maskings = declare(
 	shows[RelatedAlert]("SharedOrders"),
 	shows[decisionOutput]("ETag"),
 	shows[Decided]("Decision"),
+	impersonal[CasesDecided](),
 	shows[BulkResult]("ID Detail Decision"),
 
 	impersonal[CaseTotals](),

@@ -173,6 +173,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
+	served.Triage = newTriage(cfg, deps, tables.Alerts, state)
 	pushVerdicts, err := newHolds(cfg, deps, tables, served.Verdicts)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,315 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/access"
+	"weir/topology/alert"
+	"weir/topology/table"
+	"weir/topology/window"
+	liststore "weir/views/lists"
+	"weir/views/personal"
+	"weir/views/queue"
+	"weir/views/triage"
+)
+
+type caseDecisionInput struct {
+	ID   string `path:"id" maxLength:"64" doc:"current or former id of the case"`
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
+	Body CaseDecision
+}
+
+type casesDecisionInput struct {
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
+	Body CasesDecision
+}
+
+type casesUndoInput struct{ Body CasesUndo }
+
+type casesDecidedOutput struct {
+	Status int
+	Body   CasesDecided
+}
+
+func (s *server) registerCaseDecisions(a huma.API) {
+	tags := []string{"cases"}
+	const whole = "The alerts, blocks and holds change together or not at all. Status 202 means that the change is " +
+		"stored, but not yet processed."
+	route(a, access.Analyst, huma.Operation{OperationID: "decide-case", Method: http.MethodPost,
+		Path: "/v1/cases/{id}/decisions", Tags: tags, Summary: "Decide a case", Description: whole,
+		Errors: []int{404, 409, 412, 503}}, s.decideCase)
+	route(a, access.Analyst, huma.Operation{OperationID: "decide-cases", Method: http.MethodPost,
+		Path: "/v1/cases/decisions", Tags: tags, Summary: "Decide many cases, by their ids or by a filter",
+		Description: whole, Errors: []int{404, 409, 412, 503}, MaxBodyBytes: 2 << 20}, s.decideCases)
+	route(a, access.Analyst, huma.Operation{OperationID: "undo-case-decision", Method: http.MethodPost,
+		Path: "/v1/cases/undo", Tags: tags, Summary: "Undo a decision on cases",
+		Description: "Skips alerts that have been decided again since. It is safe to retry. " + whole,
+		Errors:      []int{404, 409, 503}}, s.undoCaseDecision)
+}
+
+func (s *server) decideCase(ctx context.Context, in *caseDecisionInput) (*casesDecidedOutput, error) {
+	return s.decideSelection(ctx, in.Key, &CasesDecision{CaseAction: in.Body.CaseAction,
+		Cases: []CaseTarget{{ID: in.ID, Revision: in.Body.Revision}}})
+}
+
+func (s *server) decideCases(ctx context.Context, in *casesDecisionInput) (*casesDecidedOutput, error) {
+	switch b := &in.Body; {
+	case (len(b.Cases) == 0) == (b.Filter == nil):
+		return nil, wrongField("body.cases", "pass either cases or filter", nil)
+	case b.Filter == nil && b.Expected != nil:
+		return nil, wrongField("body.expected", "only applies to a filter", nil)
+	case b.Filter != nil && b.Expected == nil && b.Revision == "" && !b.DryRun:
+		return nil, wrongField("body.expected", "missing; pass the number of cases that you expect to match", nil)
+	}
+	return s.decideSelection(ctx, in.Key, &in.Body)
+}
+
+func (s *server) decideSelection(ctx context.Context, key string, b *CasesDecision) (*casesDecidedOutput, error) {
+	if b.DryRun {
+		b.Author = cmp.Or(b.Author, "dry run")
+		if b.Filter == nil { // a filter is a search
+			skipAudit(ctx)
+		}
+	}
+	d, err := s.caseCommand(ctx, key, &b.DecisionBody, b)
+	if err != nil {
+		return nil, err
+	}
+	kinds, blockFor, err := b.blocking()
+	if err != nil {
+		return nil, err
+	}
+	var selected []*queue.Entry
+	request := triage.Request{Decision: d, BlockFor: blockFor, IsFiltered: b.Filter != nil}
+	request.Cases = func(ctx context.Context) (all []triage.Case, err error) {
+		if selected, err = s.selectCases(ctx, b); err != nil {
+			return nil, err
+		}
+		for _, c := range selected {
+			all = append(all, triage.CaseOf(c.Case, kinds, b.Hold))
+		}
+		return all, nil
+	}
+	decide := s.Triage.Decide
+	if b.DryRun {
+		decide = s.Triage.Preview
+	}
+	result, err := decide(ctx, request)
+	if errors.Is(err, triage.ErrUnchanged) && len(selected) == 1 {
+		err = fmt.Errorf("%w; the case's status is %s", err, selected[0].Status)
+	}
+	if err != nil {
+		setAuditDetail(ctx, d.Action)
+		return nil, s.triageProblem(err)
+	}
+	out := s.decided(ctx, d.Id, result)
+	out.Body.Revision = revisionOfAll(selected)
+	if b.DryRun {
+		out.Status, out.Body.Decision = http.StatusOK, ""
+		setAuditDetail(ctx, "dry run")
+		return out, nil
+	}
+	var about []string
+	if len(selected) <= maxSearched && !result.Repeated { // otherwise the alerts' histories tell which cases it was
+		for _, c := range selected {
+			about = append(about, "case:"+c.ID)
+		}
+	}
+	setAuditDetail(ctx, fmt.Sprintf("%s %s: %s", d.Action, d.Id, result.Summary), about...)
+	return out, nil
+}
+
+// decideAtOnce makes one decision on alerts that are in no case. Like a decision on cases, it is made as a whole and
+// can be undone by its id. The request is whatever a retry repeats, such as the handler's input.
+func (s *server) decideAtOnce(ctx context.Context, key string, request any, b *DecisionBody, alerts []triage.Alert) (
+	*casesDecidedOutput, error) {
+	d, err := s.caseCommand(ctx, key, b, request)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.Triage.Decide(ctx, triage.Request{Decision: d, IsFiltered: true,
+		Cases: func(context.Context) ([]triage.Case, error) { return []triage.Case{{Alerts: alerts}}, nil }})
+	if err != nil {
+		return nil, s.triageProblem(err)
+	}
+	return s.decided(ctx, d.Id, result), nil
+}
+
+func (s *server) undoCaseDecision(ctx context.Context, in *casesUndoInput) (*casesDecidedOutput, error) {
+	d, err := s.caseCommand(ctx, "", &DecisionBody{Author: in.Body.Author, Reason: "undone"}, nil)
+	if err != nil {
+		return nil, err
+	}
+	d.Id = in.Body.Decision
+	setAuditDetail(ctx, "undo "+d.Id)
+	result, err := s.Triage.Undo(ctx, d)
+	if errors.Is(err, triage.ErrUnchanged) {
+		err = fmt.Errorf("%w; the decision was only a comment, or its alerts have been decided again since", err)
+	}
+	if err != nil {
+		return nil, s.triageProblem(err)
+	}
+	setAuditDetail(ctx, fmt.Sprintf("undo %s: %s", d.Id, result.Summary))
+	return s.decided(ctx, d.Id, result), nil
+}
+
+// caseCommand checks a decision, and gives it an id that every server derives from the key and the request alike.
+func (s *server) caseCommand(ctx context.Context, key string, b *DecisionBody, request any) (*table.Decision, error) {
+	if s.Triage == nil || s.Cases == nil {
+		return nil, noFraud()
+	}
+	d, err := s.decision(ctx, "", b)
+	if err != nil {
+		return nil, err
+	}
+	// The alerts group counts bytes, and would refuse the commands after the list entries were stored.
+	for _, text := range []struct {
+		field, value string
+		limit        int
+	}{{"author", d.Author, 200}, {"assignee", d.Assignee, 200}, {"reason", d.Reason, 2000}} {
+		if len(text.value) > text.limit {
+			return nil, wrongField("body."+text.field, fmt.Sprintf("too long (maximum %d bytes)", text.limit), nil)
+		}
+	}
+	asked, err := json.Marshal([]any{cmp.Or(key, rand.Text()), d.Author, request})
+	if err != nil {
+		return nil, wrongField("body.until", "invalid time", nil)
+	}
+	d.Id = shortHash(asked)
+	return d, nil
+}
+
+func shortHash(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:12])
+}
+
+// blocking returns the kinds of values to block, and for how long; 0 is permanent.
+func (b *CaseAction) blocking() (kinds []string, span time.Duration, err error) {
+	switch {
+	case b.Action != alert.Confirm && b.Block != nil:
+		return nil, 0, wrongField("body.block", "only applies to the action confirm", nil)
+	case b.Action != alert.Confirm && b.Hold:
+		return nil, 0, wrongField("body.hold", "only applies to the action confirm", nil)
+	case b.Block == nil:
+		return nil, 0, nil
+	}
+	if kinds = b.Block.Kinds; kinds == nil {
+		kinds = []string{"card", "device"}
+	}
+	if b.Block.For == "forever" {
+		return kinds, 0, nil
+	}
+	if span, err = window.ParseSpan(cmp.Or(b.Block.For, "30d")); err != nil || span < time.Second || span > maxListedFor {
+		return nil, 0, wrongField("body.block.for", "invalid duration (examples: 12h, 30d, forever)", b.Block.For)
+	}
+	return kinds, span, nil
+}
+
+// selectCases returns the cases of a request, sorted by id. It fails if they aren't what the analyst saw.
+func (s *server) selectCases(ctx context.Context, b *CasesDecision) (selected []*queue.Entry, err error) {
+	if err = s.Cases.Sync(ctx); err != nil {
+		return nil, s.problem(err)
+	}
+	if b.Filter != nil {
+		if selected, err = s.filteredCases(ctx, *b.Filter); err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range b.Cases {
+		c, _, err := s.findCase(ctx, t.ID)
+		if err != nil {
+			return nil, err
+		}
+		if t.Revision != "" && t.Revision != c.Revision {
+			return nil, huma.Error412PreconditionFailed(fmt.Sprintf("case %s has new alerts, or somebody else has "+
+				"decided it; nothing was changed. Review it again", t.ID))
+		}
+		selected = append(selected, c)
+	}
+	slices.SortFunc(selected, func(a, b *queue.Entry) int { return strings.Compare(a.ID, b.ID) })
+	selected = slices.CompactFunc(selected, func(a, b *queue.Entry) bool { return a.ID == b.ID }) // after a merge
+	if b.Expected != nil && *b.Expected != len(selected) {
+		return nil, huma.Error412PreconditionFailed(fmt.Sprintf("the number of matching cases is now %d, not %d; "+
+			"nothing was changed. Review them again", len(selected), *b.Expected))
+	}
+	if b.Revision != "" && b.Revision != revisionOfAll(selected) {
+		return nil, huma.Error412PreconditionFailed("the cases have changed since the dry run; nothing was changed. " +
+			"Review them again")
+	}
+	return selected, nil
+}
+
+// filteredCases returns the cases that match a query string, which may contain masks.
+func (s *server) filteredCases(ctx context.Context, filter string) ([]*queue.Entry, error) {
+	params, err := url.ParseQuery(strings.TrimPrefix(filter, "?"))
+	if err != nil {
+		return nil, wrongField("body.filter", "invalid query string (example: status=open&severity=high)", nil)
+	}
+	revealed := hides(ctx) && personal.From(ctx).RevealFilters(params)
+	if _, err := queue.Parse(params); err != nil && revealed { // the error may quote a real value
+		return nil, wrongField("body.filter", redactedDetail(http.StatusUnprocessableEntity), nil)
+	} else if err != nil {
+		return nil, wrongField("body.filter", err.Error(), nil)
+	}
+	return s.matchingCases(ctx, params)
+}
+
+// revisionOfAll combines the revisions of sorted cases.
+func revisionOfAll(sorted []*queue.Entry) string {
+	switch len(sorted) {
+	case 0:
+		return ""
+	case 1:
+		return sorted[0].Revision
+	}
+	var all []byte
+	for _, c := range sorted {
+		all = fmt.Appendln(all, c.ID, c.Revision)
+	}
+	return shortHash(all)
+}
+
+// decided builds the response to a change. It waits briefly for the cases, so that the client's next request shows it.
+func (s *server) decided(ctx context.Context, id string, r triage.Result) *casesDecidedOutput {
+	out := &casesDecidedOutput{Status: http.StatusAccepted, Body: CasesDecided{Decision: id, Taken: r.Taken,
+		Repeated: r.Repeated, Summary: r.Summary, Cases: r.Cases, Alerts: r.Alerts, Skipped: r.Skipped,
+		Blocked: r.Blocked, Held: r.Held, Unblocked: r.Unblocked, Released: r.Released,
+		AlreadyListed: r.AlreadyListed, EndsSooner: r.EndsSooner, Allowed: r.Allowed}}
+	if out.Body.Taken = r.Taken && s.Cases.Sync(ctx) == nil; out.Body.Taken {
+		out.Status = http.StatusOK
+	}
+	return out
+}
+
+func (s *server) triageProblem(err error) error {
+	var problem huma.StatusError
+	var unavailable triage.UnavailableError
+	switch {
+	case errors.As(err, &problem):
+		return err
+	case errors.Is(err, triage.ErrUnknown):
+		return huma.Error404NotFound(err.Error())
+	case errors.Is(err, triage.ErrUnchanged), errors.Is(err, triage.ErrTooLarge), errors.Is(err, liststore.ErrFull):
+		return huma.Error409Conflict(err.Error())
+	case errors.As(err, &unavailable), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		s.Logger.Warn("cannot write a decision on cases", "error", err)
+		return tryAgain(huma.Error503ServiceUnavailable("the decision may not have been stored: " + err.Error() +
+			". It is safe to retry with the same Idempotency-Key"))
+	}
+	return s.problem(err)
+}
