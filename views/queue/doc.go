@@ -14,4 +14,5 @@
 //	filter.go   parses a query
 //	search.go   filters, counts, sorts and pages
 //	total.go    adds up the money of many cases
+//	announce.go lists all cases for webhooks
 package queue

@@ -62,6 +62,8 @@ type Server struct {
 	assessments *assessments.Service
 	// cases joins alerts into cases.
 	cases *queue.Service
+	// announceCases publishes the events of cases for webhooks.
+	announceCases func(context.Context) error
 	// backtests is nil where there is no rule book.
 	backtests *rules.Backtests
 }
@@ -182,7 +184,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
 		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts,
-		Checkout: served.Checkout, fillLists: fillLists}, nil
+		Checkout: served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -273,6 +275,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.uploads.Run(hub) }()
 	go func() { ended <- s.fillLists(hub) }()
 	go func() { ended <- s.pushVerdicts(hub) }()
+	go func() { ended <- s.announceCases(hub) }()
 	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
 	go func() { ended <- s.cases.Run(tables) }()
 	err := listen(ctx)
@@ -281,7 +284,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	}
 	stopHub()
 	stopTables()
-	for range 11 {
+	for range 12 {
 		if e := <-ended; err == nil {
 			err = e
 		}

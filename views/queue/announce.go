@@ -1,0 +1,66 @@
+package queue
+
+import (
+	"context"
+	"time"
+
+	"weir/topology/alert"
+	"weir/views/caseevents"
+	"weir/views/cases"
+)
+
+// maxCopyDelay is how far the copy of the alerts may be behind. An older one would announce states that are over.
+const maxCopyDelay = time.Minute
+
+// Snapshots returns a function that lists all cases for webhooks. The function isn't safe for concurrent use.
+func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error) {
+	var last *caseevents.Snapshot
+	var version uint64
+	return func(ctx context.Context) (*caseevents.Snapshot, error) {
+		state, err := s.State(ctx)
+		if err != nil {
+			return nil, err
+		}
+		p := s.cfg.Tables.Progress()
+		if state.Meta().Partial || p.LagRecords > 0 && s.cfg.Now().Sub(p.CurrentAt()) > maxCopyDelay {
+			return nil, notReady("the tables are being read")
+		}
+		if last == nil || state.Version != version {
+			all, err := s.All(ctx, nil)
+			if err != nil {
+				return nil, err
+			}
+			last, version = snapshotOf(all), state.Version
+		}
+		return last, nil
+	}
+}
+
+// snapshotOf resolves ids from the entries themselves, because the index may have changed since they were read.
+func snapshotOf(all []*Entry) *caseevents.Snapshot {
+	caseOf := map[string]string{} // by alert id
+	s := &caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Resolve: func(id string) string {
+		alertID, _ := cases.AlertOf(id)
+		return caseOf[alertID]
+	}}
+	for i, e := range all {
+		for _, a := range e.Alerts {
+			caseOf[a.ID] = e.ID
+			for _, id := range a.Formerly {
+				caseOf[id] = e.ID
+			}
+		}
+		scope := caseevents.Scope{Severity: e.Severity}
+		for _, r := range e.Reasons {
+			scope.Rules = append(scope.Rules, r.Alert.Rule)
+		}
+		s.Cases[i] = caseevents.Case{ID: e.ID, Alias: cases.IDOf(e.Alerts[len(e.Alerts)-1].ID), Sentence: e.Sentence,
+			Status: e.Status, Scope: scope, Alerts: len(e.Alerts), Members: len(e.Members), Orders: len(e.Orders),
+			AtRisk: eventMoney(&e.AtRisk), Stoppable: eventMoney(&e.Stoppable), LastAt: e.Last.Time().UTC()}
+	}
+	return s
+}
+
+func eventMoney(m *cases.Money) *alert.Money {
+	return alert.AtRisk(m.Minor, m.Currency, m.Orders > 0 && m.LeftOut == m.Orders, int64(m.LeftOut))
+}
