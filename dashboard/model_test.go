@@ -114,7 +114,7 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		{"late payment", `late([0, 0], [60, 600], [61, 600], [660, 660])`, `{"late":[false,true,true,false],"replayed":0}`},
 		{"late order with a timely payment", `late([0, 600], [600, 600])`, `{"late":[true,false],"replayed":0}`},
 
-		{"delayed parcel has shipped", `say.isOver({ typology: 'operations', episode: 'ended' })`, `true`},
+		{"delayed parcel has shipped", `say.isOver({ typology: 'operations', resolved: true })`, `true`},
 		{"delayed parcel has not shipped", `say.isOver({ typology: 'operations', episode: 'active' })`, `false`},
 		{"fraud is not over when its episode ends", `say.isOver({ typology: 'card_testing', episode: 'ended' })`, `false`},
 

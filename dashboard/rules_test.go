@@ -122,7 +122,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	p.eval(`window.confirm = says => { window.asked = says; return false }; [...document.querySelectorAll('.vers .btn')].at(-1).click()`)
 	p.until("the differences to the first version", `[...document.querySelectorAll('.diff .ins, .diff .del')].map(e => e.textContent).join('; ')`, "removed: when: count(1h) >= 4; added: when: count(1h) >= 3")
 	p.mustFit()
-	p.eval(`document.querySelector('.rail a[href="/fraud"]').click()`)
+	p.eval(`document.querySelector('.rail a[href="/cases"]').click()`)
 	const stays = "/rules/velocity: This rule has unsaved changes. Discard them?"
 	p.until("the unsaved edit to be asked about", `location.pathname + ': ' + window.asked`, stays)
 	p.eval(`window.asked = ''; history.back()`)
@@ -132,7 +132,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	p.eval(`[...document.querySelectorAll('button')].find(b => b.textContent === 'Edit').click()`)
 	const typed = `String(document.querySelector('textarea')?.value.includes('>= 3'))`
 	p.until("the edit, with times of another zone", typed, "true")
-	p.eval(`window.confirm = () => true; document.querySelector('.rail a[href="/fraud"]').click()`)
+	p.eval(`window.confirm = () => true; document.querySelector('.rail a[href="/cases"]').click()`)
 	p.until("that it can be left", `location.pathname`, "/fraud")
 	p.visit(s.url + "/rules/velocity")
 	p.until("the rule as it is", `String(document.querySelector('textarea')?.value.includes('>= 4'))`, "true")

@@ -6,6 +6,7 @@ import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
 import { find } from './find.mjs'
 import { guards } from './guards.mjs'
+import { hour } from './hour.mjs'
 import { importing } from './import.mjs'
 import { lists } from './lists.mjs'
 import { live } from './live.mjs'
@@ -36,5 +37,6 @@ find(at)
 decisions(at)
 live(at)
 demo(at)
+hour(at)
 importing(at)
 storybook(at)

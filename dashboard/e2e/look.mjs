@@ -15,11 +15,19 @@ const RIGHT = {
       const [captured, failed, unanswered] = await Promise.all(['captured', 'failed', 'unanswered'].map(what => shop.total('payments_' + what)))
       return written(page, `f.percent(${captured / (captured + failed + unanswered)}) + '%'`)
     })
-    await agrees(page, 'open alerts', tile('Open alerts'), async () => String((await shop.get('/v1/alerts?status=open&limit=1')).total))
+    await agrees(page, 'open alerts', tile('Open alerts'), async () => String((await shop.get('/v1/alerts?status=open&resolved=exclude&limit=1')).total))
     await agrees(page, 'orders created', text('.fun b'), async () => written(page, `f.number(${await shop.created(1)})`))
   },
+  async cases(page, shop) {
+    await agrees(page, 'the queue', `[...document.querySelectorAll('.cases-what a')].map(a => a.textContent).join('; ')`,
+      async () => (await shop.get('/v1/cases?status=open')).cases.map(c => c.sentence).join('; '))
+  },
+  async findings(page, shop) {
+    const { findings } = await shop.get('/v1/findings')
+    await shows(page, 'a row for each rule', `document.querySelectorAll('.cases-finding').length`, findings.length)
+  },
   async fraud(page, shop) {
-    const { alerts } = await shop.get('/v1/alerts?status=open&status=acknowledged&sort=priority&limit=100')
+    const { alerts } = await shop.get('/v1/alerts?status=open&status=acknowledged&resolved=exclude&sort=priority&limit=100')
     const rows = await written(page, `${JSON.stringify(alerts.map(a => [a.title, a.case_score, a.score, a.at_risk]))}.map(([t, c, s, m]) => [t, Math.max(c, s), f.exact(m)].join(' ')).join('; ')`)
     await shows(page, 'the queue', `[...document.querySelectorAll('.q')].map(q => ['.rule', '.score b', '.amt'].map(s => q.querySelector(s).textContent).join(' ')).join('; ')`, rows)
     const id = await page.evaluate(`location.pathname.split('/')[2]`), { alert } = await shop.get('/v1/alerts/' + id)

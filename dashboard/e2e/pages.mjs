@@ -13,6 +13,8 @@ export async function pages(shop) {
     { name: 'monitor-new', path: '/monitors/new' },
     { name: 'explore', path: '/explore' },
     { name: 'explore-metric', path: '/explore/payment_success_rate?range=6h&compare=previous' },
+    { name: 'cases', path: '/cases' },
+    { name: 'findings', path: '/cases?tab=operations' },
     { name: 'fraud', path: '/fraud/' + alert.id },
     { name: 'orders', path: '/orders' },
     { name: 'order', path: '/orders/' + order },

@@ -7,7 +7,7 @@ import { Dialog, Fresh, Mark, State } from './parts.js'
 import { Filters, RangePicker, Updates, View } from './controls.js'
 import { useAsk } from './api.js'
 import { Notice, Who, askWho, useKeys } from './notice.js'
-import { catalogue, failure, fresh, held, me, open, overTime, paused, range, setPaused, start, waiting } from './store.js'
+import { catalogue, failure, fresh, held, me, openCases, overTime, paused, range, setPaused, start, waiting } from './store.js'
 import { PAGES } from './pages.js'
 import { hasRole, session, signOut, signedOut } from './ui/session.js'
 import { DemoBanner } from './ui/demo.js'
@@ -88,7 +88,7 @@ const Progress = () => fresh.value.meta && html`<div class="foot"><b>${fresh.val
 function Rail({ page }) {
   const [more, showMore] = useState(false)
   const dead = html`<${Badge} n=${useDeadLetters(page)} what="dead letters" kind="warn" />`
-  const badges = { '/fraud': html`<${Badge} n=${open.value?.total} what="open alerts" />`, '/operations': dead }
+  const badges = { '/cases': html`<${Badge} n=${openCases.value?.total} what="open cases" />`, '/operations': dead }
   const pages = Object.entries(PAGES).filter(([, p]) => p.icon && hasRole(p.role))
   const link = ([at, p]) => html`<a href=${addressOf(at)} class=${p.phone ? null : 'wide-rail'} title=${p.title}
       aria-current=${at === '/' + page ? 'page' : null}><${Icon} name=${p.icon} /><span>${p.title}</span>
@@ -110,17 +110,17 @@ route.subscribe(({ path, params }) => {
 
 const loaded = signal({}) // page → its component, or the error that it could not be had by
 
-async function load(page) {
+async function load(name, script) {
   let got
-  try { got = await pageOf(page).load() } catch (e) { got = e }
-  loaded.value = { ...loaded.value, [page]: got }
+  try { got = await script() } catch (e) { got = e }
+  loaded.value = { ...loaded.value, [name]: got }
 }
 
 function Page() {
   const { path } = route.value, [page, id] = path
   useEffect(() => { document.title = [id, pageOf(page)?.title, 'weir'].filter(Boolean).join(' · ') }, [page, id])
-  const had = loaded.value[page], known = !!pageOf(page)
-  useEffect(() => { if (known && !had) load(page) }, [page])
+  const known = pageOf(page), item = id && known?.item, name = item ? page + '/item' : page, had = loaded.value[name]
+  useEffect(() => { if (known && !had) load(name, item || known.load) }, [name])
   if (!known) return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>Page not found</h1></div><section class="panel alone"><div class="body">
       <${State} icon="inbox" title="This page doesn’t exist"><a class="link" href="/">Go to Today</a><//></div></section></main>`
   if (!catalogue.value || !had) return html`<main class="main" id="main" tabindex="-1">${failure.value ? html`<section class="panel alone"><div class="body">
@@ -130,11 +130,14 @@ function Page() {
         <div class="sk w"></div></div></section>`)}</div>`}</main>`
   if (had instanceof Error) return html`<main class="main" id="main" tabindex="-1"><section class="panel alone"><div class="body">
       <${State} icon="warn" title="Couldn’t load this page" action=${html`<button class="btn s" onClick=${() => location.reload()}>Reload</button>`}>The server is unreachable, or its version has changed since you opened the dashboard.<//></div></section></main>`
-  return html`<${had} key=${page} id=${id} />`
+  return html`<${had} key=${name} id=${id} />`
 }
 
-const KEYS = [[['j', 'k'], 'next or previous alert'], [['Enter'], 'open the alert'], [['a'], 'acknowledge'], [['f'], 'mark as false positive'], [['c'], 'mark as fraud'], [['s'], 'snooze'], [['e'], 'close'], [['r'], 'reopen'],
-  [['i'], 'assign to me'], [['x'], 'select for a bulk action'], [['u'], 'undo the last decision'], [['/'], 'search'], [['p'], 'pause or resume'],
+const KEYS = [[['j', 'k'], 'next or previous case or alert'], [['Enter'], 'open it'], [['b'], 'block a case as fraud'],
+  [['f'], 'mark as not fraud'], [['c'], 'mark an alert as fraud'], [['a'], 'acknowledge an alert'], [['s'], 'snooze'],
+  [['e'], 'close'], [['r'], 'reopen'], [['i'], 'assign to me'], [['x'], 'select; with Shift, a range of cases'],
+  [['*'], 'select all cases that match'], [['.'], 'show new cases'], [['z'], 'undo the last decision'],
+  [['/'], 'search'], [['p'], 'pause or resume'],
   [FIND_KEYS, 'find anything'],
   ...Object.values(PAGES).filter(p => p.key).map(p => [['g', p.key], 'go to ' + p.title]), [['?'], 'show these shortcuts'], [['←', '→'], 'move through a chart'], [['Esc'], 'close or go back']]
 

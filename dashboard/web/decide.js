@@ -1,7 +1,12 @@
 // Taking decisions on alerts: written once, taken in order, refused where somebody was faster, and undone.
 import { ask } from './api.js'
 
-const key = () => [...crypto.getRandomValues(new Uint8Array(12))].map(b => b.toString(16).padStart(2, '0')).join('')
+export const SNOOZES = [[1, '1 h'], [4, '4 h'], [24, '1 d'], [168, '1 week']]
+export const REASONS = ['card testing', 'stolen card', 'account takeover', 'promo abuse', 'refund abuse', 'reshipping',
+  'known customer', 'office network', 'gift', 'test order', 'customer confirmed', 'duplicate alert']
+
+export const idempotencyKey = () =>
+  [...crypto.getRandomValues(new Uint8Array(12))].map(b => b.toString(16).padStart(2, '0')).join('')
 
 /** The statuses in which an action may be taken, as the server has them. */
 const ALLOWED = {
@@ -18,7 +23,7 @@ const untouched = (seen, now) => seen.status === now.status && (seen.assignee ??
 /**
  * Decides on one alert as it was seen: {taken, alert}. Throws an Error; its conflict is the alert as it is now where somebody decided first.
  */
-export async function decide(seen, decision, again = true, idempotency = key()) {
+export async function decide(seen, decision, again = true, idempotency = idempotencyKey()) {
   try {
     const { body } = await ask(`/v1/alerts/${seen.id}/decisions`, { method: 'POST', body: decision, headers: { 'If-Match': `"${seen.revision}"`, 'Idempotency-Key': idempotency } })
     return body
@@ -32,7 +37,7 @@ export async function decide(seen, decision, again = true, idempotency = key()) 
 
 /** Decides on many: a list of {id, status, detail, alert}, in their order. Alerts that only had more hits meanwhile are decided on again. */
 export async function decideAll(seen, decision) {
-  const post = list => ask('/v1/alerts/decisions', { method: 'POST', body: { ...decision, alerts: list.map(a => ({ id: a.id, revision: a.revision })) }, headers: { 'Idempotency-Key': key() } }).then(r => r.body.results)
+  const post = list => ask('/v1/alerts/decisions', { method: 'POST', body: { ...decision, alerts: list.map(a => ({ id: a.id, revision: a.revision })) }, headers: { 'Idempotency-Key': idempotencyKey() } }).then(r => r.body.results)
   const results = []
   for (let i = 0; i < seen.length; i += 200) results.push(...await post(seen.slice(i, i + 200)))
   const again = results.flatMap((r, i) => r.status === 412 && r.alert && untouched({ ...seen[i], history: null }, r.alert) ? [i] : [])

@@ -1,4 +1,4 @@
-// Fraud triage in three panes: the queue, why the alert fired, what it is connected to. What is open, how it is sorted and which alert is
+// The page Alerts, in three panes: the queue, why the alert fired, what it is connected to. What is open, how it is sorted and which alert is
 // looked at stand in the address.
 import { useEffect, useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks'
 import { html } from './html.js'
@@ -8,7 +8,7 @@ import { Head, Why, Context } from './alert.js'
 import { Queue, SORTS, TABS } from './list.js'
 import { query, useAsk } from './api.js'
 import { arrange, without } from './queue.js'
-import { decide, decideAll, may, undo } from './decide.js'
+import { REASONS, SNOOZES, decide, decideAll, may, undo } from './decide.js'
 import { hasRole } from './ui/session.js'
 import { go, route, to } from './router.js'
 import { offersUndo, tell, undoLast, useKeys, who } from './notice.js'
@@ -16,8 +16,6 @@ import { countOpen, followAlerts, frames, me } from './store.js'
 import * as f from './format.js'
 import { STATUS, entityOf, kindNoun, plural, short } from './say.js'
 
-const SNOOZES = [[1, '1 h'], [4, '4 h'], [24, '1 d'], [168, '1 week']]
-const REASONS = ['card testing', 'stolen card', 'account takeover', 'promo abuse', 'refund abuse', 'reshipping', 'known customer', 'office network', 'gift', 'test order', 'customer confirmed', 'duplicate alert']
 const REORDER_MS = 2000
 const wide = matchMedia('(min-width: 640px)')
 
@@ -46,7 +44,11 @@ export function Fraud() {
   const [, redraw] = useReducer(n => n + 1, 0)
   const { path, params } = route.value, chosen = path[1] ?? ''
   const { tab, base, full } = filterOf(params), key = JSON.stringify(full)
-  const feed = useAlerts(full), counts = useAsk('/v1/alerts?' + query({ ...base, limit: 1 }), { every: 3000 })
+  const feed = useAlerts(full), { resolved } = TABS[tab][1]
+  const countsOf = resolved => '/v1/alerts?' + query({ ...base, resolved, limit: 1 })
+  const waiting = useAsk(countsOf('exclude'), { every: 3000 })
+  const rest = useAsk(resolved === 'exclude' ? null : countsOf(resolved), { every: 3000 })
+  const counts = resolved === 'exclude' ? waiting : rest
   const mine = useAsk(me.value ? '/v1/alerts?' + query({ ...base, ...TABS.mine[1], assignee: me.value, limit: 1 }) : null, { every: 5000 })
   const work = useRef({ view: { ids: [], rows: new Map(), waiting: 0 }, key: '', at: 0, timer: 0, finished: new Map(), focus: false }).current
   const list = useRef(null)
@@ -55,7 +57,7 @@ export function Fraud() {
   const view = current(work, feed, key, full.sort, list.current, checked, redraw)
   const at = view.ids.indexOf(chosen), row = view.rows.get(chosen)
   const detail = useAsk(chosen ? '/v1/alerts/' + encodeURIComponent(chosen) : null, { version: row && !row.gone ? row.revision : '' })
-  const alert = detail.data?.alert
+  const alert = detail.data && Object.assign(detail.data.alert, { resolved: detail.data.resolved })
 
   // At once, before a click or a key: later, these would undo what it chose or typed.
   useLayoutEffect(() => { if (!chosen && wide.matches && view.ids.length) select(view.ids[0]) })
@@ -80,7 +82,8 @@ export function Fraud() {
     work.view = without(seen, gone)
     if (gone.includes(chosen)) { work.focus = wide.matches && !!list.current?.contains(document.activeElement); select(wide.matches ? next : '') } else detail.reload()
     countOpen()
-    counts.reload()
+    waiting.reload()
+    rest.reload()
   }
 
   function offerUndo(text, changes) {
@@ -153,7 +156,7 @@ export function Fraud() {
   const inList = e => list.current?.contains(e.target)
 
   return html`<main class="triage" id="main" tabindex="-1">
-    <${Queue} ...${{ view, feed, tab, full, base, counts: counts.data, mine: mine.data?.total, chosen, checked, toggle, check, release, list, redraw }} ...${{ filters, showFilters, askBulk, select: pick }} />
+    <${Queue} ...${{ view, feed, tab, full, base, counts: counts.data, waiting: waiting.data, mine: mine.data?.total, chosen, checked, toggle, check, release, list, redraw }} ...${{ filters, showFilters, askBulk, select: pick }} />
     ${!chosen ? html`<div class="dhead nothing"></div>
         <section class="why" aria-label="Reasons">${feed?.ready && html`<${State} icon="inbox" title="No alert selected">Select an alert, or switch to another tab.<//>`}</section>
         <aside class="ctx"></aside>`
@@ -195,7 +198,7 @@ function current(work, feed, key, sort, list, checked, redraw) {
 
 /** What else the rules say about the entity. */
 const Others = ({ of }) => html`<div class="reason sunk">
-    <b class="b">Other alerts for this ${kindNoun(entityOf(of.entity).kind)}</b> <span class="sm muted nw">case score ${of.score}</span>
+    <b class="b">Other alerts for this ${kindNoun(entityOf(of.entity).kind)}</b> <span class="sm muted nw">combined score ${of.score}</span>
   <ul class="rel">${of.alerts.slice(0, 6).map(o => html`<li key=${o.id}><a href=${to('fraud', o.id) + location.search} data-stay>
       <${Severity} of=${o.severity} /><span class="ell">${o.title}</span>
       <span class="sm muted ell">${STATUS[o.status][1]}, ${plural(o.hits, 'hit')}${o.shadow ? ', shadow' : ''}</span></a></li>`)}</ul></div>`

@@ -160,7 +160,7 @@ const LEAK_ROWS = 5, LEAK_LIMIT = 100
 
 function Leak({ rule, title, none }) {
   const feed = useRef(null), now = present()
-  useEffect(() => { feed.current = followAlerts({ rule, status: ['open', 'acknowledged'], episode: 'active', sort: 'risk', limit: String(LEAK_LIMIT) }, 1000); return () => feed.current.close() }, [])
+  useEffect(() => { feed.current = followAlerts({ rule, status: ['open', 'acknowledged'], resolved: 'exclude', sort: 'risk', limit: String(LEAK_LIMIT) }, 1000); return () => feed.current.close() }, [])
   const list = feed.current, all = list?.ready ? [...list.rows.values()].sort(comparing('risk')) : [], [box, shown] = useStill(all, a => a.id, LEAK_ROWS)
   const body = list?.error ? html`<${State} icon=${list.error.status === 503 ? 'inbox' : 'warn'} title=${list.error.status === 503 ? 'Alerts aren’t available yet' : 'Couldn’t load alerts'}>${sentenceOf(list.error.detail)} Retrying automatically.<//>`
     : !list?.ready ? html`<div class="sk c"></div>` : all.length === 0 ? html`<${State} icon="check" title="No affected orders" action=${html`<a class="btn s" href=${to('rules', rule)}>View rule</a>`}>${none}<//>`

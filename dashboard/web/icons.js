@@ -80,7 +80,7 @@ const SHAPES = {
   low: html`<circle cx="7" cy="7" r="4.6" fill="none" stroke="currentColor" stroke-width="1.6" />`,
 }
 /** bare: the shape alone, where the word stands beside it anyway. */
-export const Severity = ({ of, bare }) => {
+export const Severity = ({ of, bare = false }) => {
   const [name, word] = SEVERITY[of] ?? SEVERITY.low
   return html`<span class=${'sev ' + name}><svg viewBox="0 0 14 14" aria-hidden="true">${SHAPES[name]}</svg>${!bare && word}</span>`
 }

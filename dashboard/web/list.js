@@ -3,28 +3,27 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { html } from './html.js'
 import { Icon, Severity } from './icons.js'
 import { Person, State, sentenceOf } from './parts.js'
-import { atRisk } from './queue.js'
 import { set } from './router.js'
 import { fresh, me, paused, present } from './store.js'
 import * as f from './format.js'
 import { SEVERITY, STATUS, entityOf, isOver, kindWord, plural, sentence, short } from './say.js'
 
+const WAITING = { status: ['open', 'acknowledged'], resolved: 'exclude' }
 export const TABS = {
-  open: ['Open', { status: ['open', 'acknowledged'] }], mine: ['Mine', { status: ['open', 'acknowledged'] }], snoozed: ['Snoozed', { status: ['snoozed'] }],
+  open: ['Open', WAITING], mine: ['Mine', WAITING], snoozed: ['Snoozed', { status: ['snoozed'], resolved: 'exclude' }],
+  resolved: ['Resolved', { status: ['open', 'acknowledged', 'snoozed'], resolved: 'only' }],
   closed: ['Closed', { status: ['confirmed', 'false_positive', 'closed', 'withdrawn'] }],
 }
 export const SORTS = { priority: 'Priority', newest: 'Newest', recent: 'Latest hit', risk: 'Amount at risk' }
 
-export function Queue({ view, feed, tab, full, base, counts, mine, chosen, checked, toggle, check, release, list, redraw, filters, showFilters, askBulk, select }) {
-  const now = present(), rows = view.ids.map(id => view.rows.get(id)), sums = atRisk(rows.filter(r => !r.gone))
-  const s = counts?.facets.status ?? {}, n = { open: (s.open ?? 0) + (s.acknowledged ?? 0), mine, snoozed: s.snoozed ?? 0 }
+export function Queue({ view, feed, tab, full, base, counts, waiting, mine, chosen, checked, toggle, check, release, list, redraw, filters, showFilters, askBulk, select }) {
+  const now = present(), rows = view.ids.map(id => view.rows.get(id))
+  const s = counts?.facets.status ?? {}, w = waiting?.facets.status ?? {}
+  const n = { open: (w.open ?? 0) + (w.acknowledged ?? 0), mine, snoozed: w.snoozed ?? 0 }
   const p = feed?.meta?.partitions, partial = p && p.present < p.expected, total = counts && TABS[tab][1].status.reduce((t, x) => t + (s[x] ?? 0), 0)
-  const others = sums.length > 1 ? ` +${sums.length - 1}` : ''
   const cut = total > rows.length && rows.length >= Number(full.limit) // there are more
-  const risk = sums.length > 0 && `${f.exact(sums[0])} at risk${others}${cut ? ` in the first ${rows.length}` : ''}`
   return html`<section class="queue" aria-label="Alert queue">
-    <div class="row q-head"><h1>Fraud</h1>
-        <span class="muted sm ell" title=${sums.map(f.exact).join(' + ')}>${risk}</span>
+    <div class="row q-head"><h1>Alerts</h1><a class="link sm" href="/cases">Group into cases</a>
         <span class="sp"></span>
       <label class="btn ghost s pick"><span class="sr">Sort by</span>
           <select value=${full.sort} onChange=${e => set({ sort: e.target.value === 'priority' ? '' : e.target.value })}>${Object.entries(SORTS).map(([k, w]) => html`<option value=${k}>${w}</option>`)}</select>
@@ -60,10 +59,10 @@ export function Queue({ view, feed, tab, full, base, counts, mine, chosen, check
 
 const Row = ({ a, now, on, tab, checked }) => html`<div class=${'q' + (a.status === 'open' && !a.gone ? '' : ' read') + (a.gone ? ' gone' : '') + (checked ? ' ckd' : '')} id=${'q-' + a.id} data-id=${a.id} role="option" tabindex=${tab ? 0 : -1} aria-selected=${on} aria-checked=${checked}>
   <span class="ck" aria-hidden="true"><i><${Icon} name="check" size="12" /></i></span>
-  <span class="line"><${Severity} of=${a.severity} /><span class="score" title=${`Score ${a.score} of 100, case ${a.case_score}`}>
+  <span class="line"><${Severity} of=${a.severity} /><span class="score" title=${`Score ${a.score} of 100, combined ${a.case_score}`}>
       <i style=${{ '--p': Math.max(a.score, a.case_score) + '%' }}></i><b>${Math.max(a.score, a.case_score)}</b></span><span class="sp"></span>
       <span class="amt">${f.exact(a.at_risk)}</span></span>
-  <span class="line two"><span class="says"><span class="rule">${a.title}</span> <span class="sm muted about">${a.gone ? 'no longer in this list' : a.status === 'open' ? short(entityOf(a.entity).id) + (a.hits > 1 ? ` · ${a.hits} hits` : '') + (isOver(a) ? ' · ended' : '') : STATUS[a.status][1] + (a.shadow ? ', shadow' : '')}</span></span>
+  <span class="line two"><span class="says"><span class="rule">${a.title}</span> <span class="sm muted about">${a.gone ? 'no longer in this list' : a.status === 'open' ? short(entityOf(a.entity).id) + (a.hits > 1 ? ` · ${a.hits} hits` : '') + (isOver(a) ? ' · resolved' : '') : STATUS[a.status][1] + (a.shadow ? ', shadow' : '')}</span></span>
       <span class="sm muted nw" title=${f.moment(Date.parse(a.started)) + ' ' + f.zoneWord()}>${f.ago(a.started, now)}</span>
       <${Person} name=${a.assignee} mine=${a.assignee === me.value} /></span></div>`
 

@@ -82,7 +82,7 @@ export function Overview() {
   const newest = useRef(null), top = topBy(), v = look(), list = wanted(v, top)
   useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value])])
   useEffect(() => {
-    newest.current = followAlerts({ status: 'open', sort: 'newest', limit: '5' }, 500)
+    newest.current = followAlerts({ status: 'open', resolved: 'exclude', sort: 'newest', limit: '5' }, 500)
     return () => { unfollow(); newest.current.close() }
   }, [])
   const zoom = useZoom(), marks = useMarks()

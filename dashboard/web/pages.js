@@ -2,6 +2,7 @@
 // After g, its `key` opens it. Pages `overTime` share range, currency and filters. `load` gets a page's script when it is first opened.
 // On phones, only pages marked `phone` are in the bar; the others are under More. A `divider` starts a group.
 // Where people sign in, a page with a `role` is in the navigation of those who have it.
+// `item` loads another page for the addresses that end with an id.
 // Pages whose addresses end with an id are also in `pages` of dashboard.go, since an id may look like a file's name.
 const entity = () => import('./entity.js').then(m => m.Entity)
 
@@ -23,7 +24,11 @@ export const PAGES = {
   '/monitors': {
     title: 'Monitors', icon: 'bell', key: 'a', load: () => import('./pages/monitors/monitors.js').then(m => m.Monitors),
   },
-  '/fraud': { title: 'Fraud', icon: 'shield', key: 'f', phone: true, load: () => import('./fraud.js').then(m => m.Fraud) },
+  '/cases': {
+    title: 'Cases', icon: 'shield', key: 'f', phone: true,
+    load: () => import('./pages/cases/cases.js').then(m => m.Cases),
+  },
+  '/fraud': { title: 'Alerts', under: 'cases', load: () => import('./fraud.js').then(m => m.Fraud) },
   '/orders': { title: 'Orders', icon: 'box', key: 'd', phone: true, load: () => import('./order.js').then(m => m.Page) },
   '/decisions': {
     title: 'Decisions', icon: 'gate', key: 'k',

@@ -16,8 +16,8 @@ export const kindIcon = kind => KIND_ICONS[kind] ?? 'dot'
 /** kind:id in two. */
 export const entityOf = key => { const i = key.indexOf(':'); return { kind: key.slice(0, i), id: key.slice(i + 1) } }
 export const entityPath = key => { const { kind, id } = entityOf(key); return kind === 'order' ? ['orders', id] : kind === 'customer' ? ['customers', id] : ['entities', kind, id] }
-/** Whether an order's trouble is over: the parcel left after all. The alert still waits for a decision. */
-export const isOver = a => a.typology === 'operations' && a.episode === 'ended'
+/** Whether an order's trouble is over: the parcel left after all. The alert needs no decision. */
+export const isOver = a => !!a.resolved
 /** An id that is too long keeps its end, which tells ids apart. */
 export const short = (id, n = 14) => id.length > n ? '…' + id.slice(1 - n) : id
 export const sentence = s => { const t = (s ?? '').replaceAll('_', ' '); return t.slice(0, 1).toUpperCase() + t.slice(1) }

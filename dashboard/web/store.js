@@ -31,6 +31,8 @@ export const aged = computed(() => ['offline', 'reconnecting', 'stale'].includes
 export const frames = signal(0) // grows with every repaint
 export const waiting = signal(null) // records that are not counted yet; null: not known
 export const open = signal(null) // alerts that wait for somebody: {total, critical}; null: not known
+/** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first; null if unknown. */
+export const openCases = signal(null)
 
 const kept = name => { try { return localStorage.getItem(name) ?? '' } catch { return '' } } // private windows keep nothing
 export const me = signal(kept('weir-author')) // whose decisions these are
@@ -165,11 +167,15 @@ export const unfollow = () => follow([])
 export const again = () => follow(wanted)
 
 /** Follows a list of alerts by the filters of GET /v1/alerts: {rows, ready, error, meta, close}. Where it cannot be had it is asked for again. */
-export function followAlerts(filter, interval = 250, told = () => {}) {
+export const followAlerts = (filter, interval = 250, told = () => {}) => followList('alerts', filter, interval, told)
+/** Does the same for the filters of GET /v1/cases. */
+export const followCases = (filter, told) => followList('cases', filter, 1000, told)
+
+function followList(topic, filter, interval, told) {
   const list = { rows: new Map(), ready: false, error: null, meta: null, sub: null, close }
   let again = 0
   function subscribe() {
-    list.sub = live.subscribe('alerts', filter, { interval, onchange: () => { changed(list); told() }, onerror: () => { changed(list); clearTimeout(again); again = setTimeout(() => { list.sub.close(); subscribe() }, 5000) } })
+    list.sub = live.subscribe(topic, filter, { interval, onchange: () => { changed(list); told() }, onerror: () => { changed(list); clearTimeout(again); again = setTimeout(() => { list.sub.close(); subscribe() }, 5000) } })
   }
   function close() { clearTimeout(again); list.sub.close(); lists.delete(list) }
   subscribe()
@@ -179,11 +185,23 @@ export function followAlerts(filter, interval = 250, told = () => {}) {
 
 let bell = null // follows the newest open alert: whether there are alerts at all is learnt without a request that fails
 
-/** Counts the alerts that are open, for the rail. */
-export async function countOpen() {
+let caseBell = null // the same for cases
+
+/** Counts the open alerts and cases. */
+export function countOpen() {
+  countAlerts()
+  countCases()
+}
+
+function countCases() {
+  if (!caseBell?.sub.ready || caseBell.sub.error) return
+  ask('/v1/cases?status=open&limit=1').then(({ body }) => { openCases.value = body }, () => {}) // the last count stays
+}
+
+async function countAlerts() {
   if (!bell?.sub.ready || bell.sub.error) { if (bell?.sub.error?.status === 503) open.value = null; return }
   try {
-    const res = await fetch(at('/v1/alerts?status=open&limit=1'))
+    const res = await fetch(at('/v1/alerts?status=open&resolved=exclude&limit=1'))
     if (!res.ok) throw res
     const body = await res.json()
     open.value = { total: body.total, critical: body.facets.severity.critical ?? 0 }
@@ -331,7 +349,8 @@ function hear(f) {
 function begin(body) {
   live = connect({ url: new URL(at('/v1/ws'), location.href).href.replace(/^http/, 'ws'), onchange: hear })
   setInterval(() => { if (newest) fresh.value = newest }, 500)
-  bell = followAlerts({ status: 'open', sort: 'newest', limit: '1' }, 1000, () => paused.value || countOpen())
+  bell = followAlerts({ status: 'open', sort: 'newest', limit: '1' }, 1000, () => paused.value || countAlerts())
+  caseBell = followCases({ status: 'open', limit: '1' }, () => paused.value || countCases())
   adopt(body)
   effect(readAddress)
 }

@@ -14,8 +14,8 @@ interface Demo {
 // The button's words before the name (a phone hides them), what happens, and where it shows.
 const SCENARIOS: Record<string, string[]> = {
   outage: ['Stage an', 'Card payments in France are failing.', 'See Today in about two minutes', '/'],
-  attack: ['Stage an', 'Someone is testing stolen cards.', 'See the alert', '/fraud?rule=card_testing_ip'],
-  ring: ['Stage a', 'New accounts share one device.', 'See the alert', '/fraud?rule=promo_abuse_device'],
+  attack: ['Stage an', 'Someone is testing stolen cards.', 'See the case', '/cases?rule=card_testing_ip'],
+  ring: ['Stage a', 'New accounts share one device.', 'See the case', '/cases?rule=promo_abuse_device'],
 }
 
 // An attack or a ring is over within seconds, so its note stays a while longer.

@@ -14,6 +14,7 @@ import { OrderFeed } from '../../ui/feed.js'
 import { exploreLink, ordersLink } from '../../ui/links.js'
 import { hasRole } from '../../ui/session.js'
 import { coverageNote, shop } from '../../ui/shop.js'
+import { OpenCases } from './cases.js'
 import { RecentChart, SPAN } from './charts.js'
 import { type Day, definition, sales, useDay, useMetric, useSoFar, weekdayOf, writer } from './figures.js'
 import { IncidentRow } from './incidents.js'
@@ -163,6 +164,7 @@ function Report(props: { day: Day; list: IncidentList | null; reload: () => void
           {rows(open)}
         </>
       )}
+      {!wall && <OpenCases />}
       {!wall && <Live day={day} incidents={open} small={small} />}
       {!(wall && open.length) && (
         <>

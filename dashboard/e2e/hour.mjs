@@ -1,0 +1,106 @@
+// An analyst's hour in the demo shop, by keyboard alone. It needs its own weir.
+import test from 'node:test'
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { accessible, close, fits, open, shows, text } from './browser.mjs'
+import { up } from './demo.mjs'
+import { until } from './shop.mjs'
+
+const LOADING_MS = 300_000
+const ROWS = `[...document.querySelectorAll('.cases-row:not(.gone) a')].map(a => a.id.slice(5))`
+const CURRENT = `document.querySelector('.cases-row[aria-current] a')?.id.slice(5)`
+const DIALOG = `document.querySelector('dialog[open]')?.ariaLabel ?? ''`
+const toast = text('.toast > span')
+
+export function hour(at) {
+  test('the demo’s queue is cleared by keyboard, with one decision for each incident', async t => {
+    const folder = mkdtempSync(join(tmpdir(), 'weir-e2e-hour-'))
+    process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+    const { url } = await up(t, folder)
+    const get = async path => (await fetch(url + path)).json()
+    const staged = () => JSON.parse(readFileSync(join(folder, 'data', 'demo.json'), 'utf8')).staged
+    await until('the staged incidents are over, and judged', async () => {
+      const end = Math.max(...staged().map(s => Date.parse(s.until)))
+      const [demo, list] = [await get('/v1/demo'), await get('/v1/cases?status=open')]
+      return [demo.progress === 1 && !list.meta.partial && Date.parse(list.meta.watermark) > end, list]
+    }, LOADING_MS)
+    const incidents = staged().length
+    assert.ok((await get('/v1/alerts?status=open&resolved=exclude')).total > 2 * incidents, 'many more alerts')
+
+    const page = await open(at().browser, url + '/', { author: 'ana' })
+    await workThrough(page, get, incidents)
+    await close(page)
+  })
+}
+
+export async function workThrough(page, get, incidents) {
+  const press = async (...keys) => { for (const key of keys) await page.keyboard.press(key) }
+  const count = async status => (await get('/v1/cases?status=' + status)).total
+  const listed = async () => (await get('/v1/lists/block/entries')).total
+  const queueHas = n => shows(page, 'the number of rows', ROWS + '.length', n)
+  async function decide(key, effect, notice) {
+    await press(key)
+    await shows(page, 'what it will do', text('.case-effect'), effect)
+    await press('Enter')
+    await shows(page, 'the notice', toast, notice)
+    await shows(page, 'the dialog', DIALOG, '')
+  }
+  async function undo(rows) {
+    await press('z')
+    await shows(page, 'the notice', toast, /^Undid /)
+    await press('.')
+    await queueHas(rows)
+  }
+
+  await shows(page, 'the cases on Today', text('.today-cases a'), new RegExp(`^${incidents} cases need a decision`))
+  await press('g', 'f')
+  await queueHas(incidents)
+  await shows(page, 'the badge', text('.rail a[title=Cases] .n'), `${incidents} open cases`)
+  const ids = await page.evaluate(ROWS), blocked = await listed()
+
+  // Reading, and keys that stray.
+  await press('j')
+  await shows(page, 'the second case', CURRENT, ids[1])
+  await press('Enter')
+  await shows(page, 'its page', `location.pathname + ' ' + !!document.querySelector('.case-dock')`, `/cases/${ids[1]} true`)
+  await page.goBack()
+  await shows(page, 'the same place in the queue', CURRENT, ids[1])
+  await press('k', 'g', 'b')
+  await shows(page, 'the first case', CURRENT, ids[0])
+  assert.equal(await page.evaluate(DIALOG), '', 'the key after g')
+  await press('b')
+  await shows(page, 'the effect', text('.case-effect'), /^Marks 1 case as fraud/)
+  await fits(page, 'the dialog')
+  assert.deepEqual(await accessible(page, 'the dialog'), [])
+  await press('Escape')
+  await shows(page, 'the dialog', DIALOG, '')
+  assert.equal(await count('open'), incidents, 'a key alone decides nothing')
+
+  // Mistakes, and their undo.
+  await decide('b', /^Marks 1 case as fraud.* blocks /, /^Marked 1 case as fraud.* blocked /)
+  await queueHas(incidents - 1)
+  assert.ok(await listed() > blocked)
+  await undo(incidents)
+  assert.equal(await listed(), blocked, 'the undo lifts the block')
+  await press('x', 'j', 'x')
+  await shows(page, 'the selection', text('.cases-bulk b'), '2 cases')
+  assert.deepEqual(await accessible(page, 'the selection'), [])
+  await press('*')
+  await decide('f', `Marks ${incidents} cases as not fraud.`, `Marked ${incidents} cases as not fraud.`)
+  await queueHas(0)
+  await undo(incidents)
+  await press('i')
+  await shows(page, 'the tab Mine', text('[role=tab]:nth-child(3)'), 'Mine 1')
+
+  // The work itself.
+  for (let left = incidents; left > 0; left--) {
+    await decide('b', /^Marks 1 case as fraud/, /^Marked 1 case as fraud/)
+    await queueHas(left - 1)
+  }
+  await shows(page, 'the empty queue', text('.cases-scroll .state b'), 'No cases need a decision')
+  assert.deepEqual([await count('open'), await count('confirmed')], [0, incidents])
+  const { alerts } = await get('/v1/alerts?status=open&limit=500')
+  assert.deepEqual(alerts.filter(a => a.typology !== 'operations'), [], 'no fraud alert is left')
+}

@@ -1,0 +1,100 @@
+// Loads the cases that the address asks for, and keeps their rows still while somebody works on them.
+import { useEffect, useReducer, useRef } from 'preact/hooks'
+import { query, useAsk } from '../../api.js'
+import { arrange, without } from '../../queue.js'
+import { followCases, me, paused } from '../../store.js'
+import { changes } from '../../ui/cases/decide.js'
+import type { CaseList, CaseRow } from '../../ui/cases/types.js'
+
+export const PAGE = 100
+export const MAX_ROWS = 500
+
+export const TABS = { fraud: 'Fraud', operations: 'Operations', mine: 'Mine', snoozed: 'Snoozed', closed: 'Closed' }
+export type Tab = keyof typeof TABS
+
+export const SORTS = {
+  money: 'Most money',
+  severity: 'Most severe',
+  newest: 'Newest',
+  oldest: 'Oldest',
+  decided: 'Last decided',
+}
+export const FILTERS = {
+  q: 'Search',
+  severity: 'Severity',
+  rule: 'Rule',
+  typology: 'Type',
+  entity: 'Entity',
+  order: 'Order',
+}
+
+/** Reads the address. `filter` has the parameters of GET /v1/cases that select cases, and `narrowed` the user's own. */
+export function viewOf(params: URLSearchParams) {
+  const among = <T extends object>(name: string, known: T) =>
+    Object.keys(known).find(key => key === params.get(name)) as keyof T | undefined
+  const tab = among('tab', TABS) ?? 'fraud'
+  const narrowed = Object.fromEntries(
+    Object.keys(FILTERS).flatMap(name => (params.get(name) ? [[name, params.get(name)!]] : [])),
+  )
+  const status = tab === 'snoozed' ? 'snoozed' : tab === 'closed' ? 'decided' : 'open'
+  return {
+    tab,
+    narrowed,
+    filter: { ...narrowed, status, ...(tab === 'mine' && { assignee: me.value || '?' }) },
+    sort: among('sort', SORTS) ?? (tab === 'closed' ? 'decided' : 'money'),
+    limit: Math.min(MAX_ROWS, Math.max(PAGE, Math.floor(Number(params.get('limit'))) || 0)),
+  }
+}
+
+/** Returns a page of cases. It reloads when the server pushes a change, after each decision, and every 5 s. */
+export function useCases(params: Record<string, string>) {
+  const path = '/v1/cases?' + query(params)
+  const asked = useAsk(path, { every: 5000, version: changes.value })
+  useEffect(() => {
+    let isSnapshot = true
+    const feed = followCases(params, () => {
+      if (!paused.value && (!isSnapshot || asked.error)) asked.reload()
+      isSnapshot = false
+    })
+    return feed.close
+  }, [path])
+  return asked as Omit<typeof asked, 'data'> & { data: CaseList | null }
+}
+
+/** `gone` marks a case that has left the list, but keeps its place until the list may move. */
+export type Shown = CaseRow & { gone?: boolean }
+
+const EMPTY = { ids: [] as string[], rows: new Map<string, Shown>(), waiting: 0 }
+
+/**
+ * Returns the rows to show. While `isBusy` reports that somebody is working in the list, rows keep their places and new
+ * ones are only counted. `scope` identifies the list: another one starts afresh.
+ */
+export function useStillRows(cases: CaseRow[] | undefined, scope: string, isBusy: () => boolean) {
+  const [, redraw] = useReducer((n: number) => n + 1, 0) as unknown as [number, () => void]
+  const state = useRef({ view: EMPTY, scope, releasing: false, decided: [] as string[] }).current
+  if (state.scope !== scope) Object.assign(state, { view: EMPTY, scope, decided: [] })
+  if (cases) {
+    state.view = arrange(state.view, new Map(cases.map(c => [c.id, c])), '', !state.releasing && isBusy())
+    state.view = without(
+      state.view,
+      state.decided.filter(id => state.view.rows.get(id)?.gone),
+    )
+    state.decided = state.decided.filter(id => state.view.ids.includes(id))
+    state.releasing = false
+  }
+  return {
+    rows: state.view.ids.map(id => state.view.rows.get(id)!),
+    waiting: state.view.waiting,
+    redraw,
+    /** Lets the list move once. */
+    release() {
+      state.releasing = true
+      redraw()
+    },
+    /** Notes the user's own decision: these rows go as soon as the server no longer lists them. */
+    decided(ids: string[]) {
+      state.decided = ids
+    },
+  }
+}

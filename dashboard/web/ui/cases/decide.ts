@@ -1,0 +1,96 @@
+// Sends decisions on cases, reports what they did, and offers to undo them.
+import { signal } from '@preact/signals'
+import { ask } from '../../api.js'
+import { idempotencyKey } from '../../decide.js'
+import { tell, who } from '../../notice.js'
+import { sentenceOf } from '../../parts.js'
+import { countOpen, me } from '../../store.js'
+
+export type Action = 'confirm' | 'false_positive' | 'snooze' | 'close' | 'reopen' | 'assign' | 'acknowledge' | 'comment'
+
+export interface Decision {
+  action: Action
+  reason?: string
+  until?: string
+  assignee?: string
+  block?: { kinds: string[]; for: string }
+  hold?: boolean
+}
+
+/** What a decision applies to: cases as the analyst saw them, or all that match a query of GET /v1/cases. */
+export type Target =
+  { cases: { id: string; revision: string }[] } | { filter: string; expected: number; revision?: string }
+
+/** The response to a decision, a dry run or an undo. */
+export interface Decided {
+  decision?: string
+  taken: boolean
+  summary: string
+  revision?: string
+}
+
+/** Counts this page's decisions and undos. Pass it to `useAsk` as `version`, to reload after each. */
+export const changes = signal(0)
+
+export const targetOf = (cases: { id: string; revision: string }[]): Target => ({
+  cases: cases.map(({ id, revision }) => ({ id, revision })),
+})
+
+export function changed() {
+  changes.value++
+  countOpen()
+}
+
+/** Asks what a decision would do. */
+export const dryRun = (target: Target, decision: Decision, signal: AbortSignal): Promise<Decided> =>
+  ask('/v1/cases/decisions', { method: 'POST', body: { ...target, ...decision, dry_run: true }, signal }).then(
+    a => a.body,
+  )
+
+/**
+ * Sends a decision, and shows its result with an undo. It throws if the server rejects it. `undone` replaces the
+ * server's summary of that undo.
+ */
+export async function send(path: string, body: object, { key = idempotencyKey(), undone = '' } = {}) {
+  const author = await who()
+  if (!author) return null
+  const answer = await ask(path, { method: 'POST', body: { ...body, author }, headers: { 'Idempotency-Key': key } })
+  const done: Decided = answer.body
+  tell(summaryOf(answer), { undo: done.decision && !isComment(body) ? () => undo(done.decision!, undone) : null })
+  changed()
+  return done
+}
+
+const isComment = (body: object) => (body as Decision).action === 'comment'
+const summaryOf = ({ body, status }: { body: Decided; status: number }) =>
+  body.summary + (status === 202 ? ' The change is saved, and will show up shortly.' : '')
+
+async function undo(decision: string, undone: string) {
+  try {
+    const answer = await ask('/v1/cases/undo', { method: 'POST', body: { decision, author: me.value } })
+    tell(undone || summaryOf(answer))
+    changed()
+  } catch (e: any) {
+    tell('Couldn’t undo. ' + sentenceOf(e.message), {
+      bad: true,
+      undo: mayRetry(e) ? () => undo(decision, undone) : null,
+    })
+  }
+}
+
+/** Reports whether the same request may succeed later. */
+export const mayRetry = (error: { status: number }) => error.status === 0 || error.status === 429 || error.status >= 500
+
+/** Decides without a dialog, and reports a failure in a notice. Returns null if nothing was decided. */
+export async function decideNow(target: Target, decision: Decision) {
+  try {
+    return await send('/v1/cases/decisions', { ...target, ...decision })
+  } catch (e: any) {
+    tell('Couldn’t save the decision. ' + sentenceOf(e.message), { bad: true })
+    changed()
+    return null
+  }
+}
+
+export const decideCase = (of: { id: string; revision: string }, decision: Decision) =>
+  decideNow(targetOf([of]), decision)

@@ -1,0 +1,96 @@
+// The buttons and keys that decide on cases. A key only opens the dialog, so a stray one decides nothing.
+import { useState } from 'preact/hooks'
+import { Fragment, h } from '../../html.js'
+import { undoLast, useKeys, who } from '../../notice.js'
+import { me } from '../../store.js'
+import { hasRole } from '../session.js'
+import { type Action, type Target, changes, decideNow, targetOf } from './decide.js'
+import { BLOCK, DecisionDialog, type Question, useDryRun } from './dialog.js'
+import { type CaseRow, isDecided } from './types.js'
+
+export { changes, decideCase } from './decide.js'
+
+/** The cases that a decision would apply to. */
+export interface Subject {
+  target: Target
+  name: string
+  statuses: string[]
+  /** All of them are assigned to the user. */
+  mine: boolean
+}
+
+export const subjectOf = (c: CaseRow): Subject => ({
+  target: targetOf([c]),
+  name: c.sentence,
+  statuses: [c.status],
+  mine: !!me.value && c.assignee === me.value,
+})
+
+const BUTTONS: { action: Action; word: string; key: string; fits: (status: string) => boolean; style?: string }[] = [
+  { action: 'assign', word: 'Assign to me', key: 'i', fits: s => !isDecided(s), style: 'ghost' },
+  { action: 'snooze', word: 'Snooze', key: 's', fits: s => !isDecided(s), style: 'ghost' },
+  { action: 'close', word: 'Close', key: 'e', fits: s => !isDecided(s), style: 'ghost' },
+  { action: 'reopen', word: 'Reopen', key: 'r', fits: s => isDecided(s) || s === 'snoozed' },
+  { action: 'false_positive', word: 'Not fraud', key: 'f', fits: s => !isDecided(s) || s === 'confirmed' },
+  { action: 'confirm', word: 'Block', key: 'b', fits: s => s !== 'closed', style: 'dan' },
+]
+
+/** Binds the keys that decide on a subject, and returns the buttons and the dialog to render. */
+export function useDecisions(subject: Subject | null, onDone?: (action: Action) => void) {
+  const [question, setQuestion] = useState<Question | null>(null)
+  const offered = subject && hasRole('analyst') ? BUTTONS.filter(b => subject.statuses.some(b.fits)) : []
+
+  async function begin(action: Action) {
+    const { target, name, mine } = subject!
+    const author = await who()
+    if (!author) return
+    if (action !== 'assign') setQuestion({ action, target, subject: name, onDone })
+    else if (await decideNow(target, { action, assignee: mine ? '' : author })) onDone?.(action)
+  }
+
+  const keys = offered.map(b => [b.key, (e: KeyboardEvent) => e.repeat || begin(b.action)])
+  useKeys({ ...Object.fromEntries(keys), u: undoLast, z: undoLast })
+  return {
+    buttons: offered.map(({ action, word, key, style = '' }) => (
+      <button key={action} class={`btn case-${action} ${style}`} onClick={() => begin(action)}>
+        {action === 'assign' && subject!.mine ? 'Unassign' : word}
+        <span class="kbd" aria-hidden="true">
+          {key}
+        </span>
+      </button>
+    )),
+    dialog: question && <DecisionDialog {...question} onClose={() => setQuestion(null)} />,
+  }
+}
+
+/** Returns a sentence that says what "Block" would do to a case that awaits a decision, or '' if that is unknown. */
+export function useBlockEffect(of: CaseRow | null) {
+  const asks = of && hasRole('analyst') && !isDecided(of.status)
+  const version = [changes.value, of?.stoppable]
+  return useDryRun(asks ? targetOf([of]) : null, BLOCK, version).effect?.summary ?? ''
+}
+
+export const VIEW_ONLY = 'Deciding on cases requires the analyst role.'
+
+/** The bar at the bottom of a case's page. Give the page's `main` the class `case-docked`, to leave room for it. */
+export function CaseDock({ of, onDone }: { of: CaseRow; onDone?: (action: Action) => void }) {
+  const { buttons, dialog } = useDecisions(subjectOf(of), onDone)
+  const effect = useBlockEffect(of)
+  return (
+    <>
+      <section class="case-dock case-actions" aria-label="Decision">
+        <p class="muted sm">
+          {hasRole('analyst')
+            ? effect && (
+                <>
+                  <b class="b">If you block:</b> {effect}
+                </>
+              )
+            : VIEW_ONLY}
+        </p>
+        {buttons}
+      </section>
+      {dialog}
+    </>
+  )
+}

@@ -1,0 +1,41 @@
+// Writes the money of cases. What couldn't be converted is named, never dropped.
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { plural } from '../../say.js'
+import type { CaseMoney } from './types.js'
+
+interface Amounts {
+  at_risk: CaseMoney
+  stoppable: CaseMoney
+}
+
+/** Returns the amount, followed by those in currencies without an exchange rate: "€120.00 + ¥5,000". */
+export function caseMoney(m: CaseMoney) {
+  const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(f.exact)
+  if (all.length > 2) return `${all[0]} + ${all.length - 1} currencies`
+  return all.join(' + ') || 'Unknown amount'
+}
+
+/** Explains what an amount leaves out. Returns '' if it covers all orders. */
+export function moneyNote(m: CaseMoney) {
+  if (!m.orders_left_out) return ''
+  const others = m.unconverted?.length ? ` Not converted: ${m.unconverted.map(f.exact).join(', ')}.` : ''
+  return `No total or no exchange rate for ${plural(m.orders_left_out, 'order')}.${others}`
+}
+
+/** Says how much of a case's money hasn't shipped. */
+export function stoppableText({ at_risk, stoppable }: Amounts) {
+  if (!at_risk.orders) return 'nothing at risk'
+  if (!stoppable.orders) return 'too late to stop'
+  return stoppable.orders === at_risk.orders ? 'all can be stopped' : `${caseMoney(stoppable)} can be stopped`
+}
+
+export function Totals({ of }: { of: Amounts }) {
+  const leftOut = of.at_risk.orders_left_out
+  return (
+    <span title={moneyNote(of.at_risk)}>
+      <b class="b">{caseMoney(of.at_risk)}</b> at risk, <b class="b">{caseMoney(of.stoppable)}</b> can still be stopped
+      {leftOut && !of.at_risk.unconverted ? <> ({plural(leftOut, 'order')} without a total)</> : null}
+    </span>
+  )
+}
