@@ -9,19 +9,16 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"weir/topology/event"
+	"weir/topology/alert"
 	"weir/topology/table"
 	"weir/views/search"
 )
-
-// companionTime is how long before and after a case's orders other people's count as part of it.
-const companionTime = 7 * day
 
 // describe turns a group into a case.
 func (j *Joiner) describe(g *group) *Case {
 	c := &Case{ID: IDOf(g.alerts[0].ID), Started: g.alerts[0].Started}
 	c.addAlerts(g.alerts)
-	j.addCompanions(g)
+	g.clearFalsePositives()
 	visits := slices.SortedFunc(maps.Values(g.visits), func(a, b visit) int {
 		return cmp.Or(cmp.Compare(b.Placed, a.Placed), strings.Compare(a.ID, b.ID))
 	})
@@ -51,42 +48,24 @@ func (c *Case) addAlerts(alerts []*input) {
 	c.Revision = strconv.FormatUint(revision.Sum64(), 16)
 }
 
-// addCompanions adds the orders that no rule has matched, but that new accounts placed with the group's cards and
-// devices at about the same time. Rules count one entity at a time, so they miss the edges of a ring.
-func (j *Joiner) addCompanions(g *group) {
-	type span struct {
-		from, to event.UnixMilli
-		people   map[string]bool
-	}
-	spans, members := map[string]*span{}, map[string]bool{}
-	for _, v := range g.visits {
-		members[v.person] = true
-		for _, e := range v.links {
-			if kindOf(e) != kindCard && kindOf(e) != kindDevice {
-				continue
-			}
-			s := cmp.Or(spans[e], &span{v.Placed, v.Placed, map[string]bool{}})
-			s.from, s.to, s.people[v.person], spans[e] = min(s.from, v.Placed), max(s.to, v.Placed), true, s
-		}
-	}
-	if len(members) < 2 {
+// clearFalsePositives takes the risk off the orders of alerts that were marked as not fraud, if the case has other
+// alerts too. A decision on those must not hold the cleared orders or block their cards.
+func (g *group) clearFalsePositives() {
+	isCleared := func(in *input) bool { return in.Status == alert.FalsePositive }
+	if n := countIf(g.alerts, isCleared); n == 0 || n == len(g.alerts) {
 		return
 	}
-	for e, s := range spans {
-		if users := j.crowdOf(e).users; users < 2 || 4*len(s.people) < users {
-			continue
+	suspect := map[string]bool{}
+	for _, in := range g.alerts {
+		for _, v := range in.footprint.visits {
+			suspect[v.ID] = suspect[v.ID] || !isCleared(in)
 		}
-		for _, id := range j.ordersOf(e) {
-			if _, has := g.visits[id]; has {
-				continue
-			}
-			o := j.order(id)
-			if o == nil || o.Placed < s.from-companionTime || o.Placed > s.to+companionTime {
-				continue
-			}
-			if person := j.personOf(o); (o.hasNewAccount() || o.disputed) && !j.standingOf(person).takenOver {
-				g.visits[id] = visit{order: o, person: person}
-			}
+	}
+	for id, v := range g.visits {
+		if isSuspect, named := suspect[id]; named && !isSuspect {
+			cleared := *v.order
+			cleared.AtRisk, cleared.Stoppable, cleared.Risk = false, false, 0
+			g.visits[id] = visit{order: &cleared, person: v.person, cleared: true}
 		}
 	}
 }
@@ -149,6 +128,7 @@ type thing struct {
 	Link
 	members []int // indexes into Case.Members
 	firm    bool  // an order that is suspicious itself has it
+	suspect bool  // an order that hasn't been cleared has it
 	victims bool  // the owner of an account that was taken over used it
 }
 
@@ -161,12 +141,18 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
 		}
 		return things[entity]
 	}
+	intrusions := map[string]bool{} // by order id
 	for _, in := range g.alerts {
 		t := thingOf(in.Entity)
-		t.firm = t.firm || !in.footprint.loose
+		if in.Status != alert.FalsePositive {
+			t.firm, t.suspect = t.firm || !in.footprint.loose, true
+		}
+		for _, v := range in.footprint.visits {
+			intrusions[v.ID] = intrusions[v.ID] || in.Typology == typologyTakeover
+		}
 	}
 	for i, m := range c.Members {
-		owners := j.ownersEntities(m, g, visits)
+		owners := j.ownersEntities(m, visits, intrusions)
 		for _, at := range m.Orders {
 			v := visits[at]
 			for _, e := range v.entities {
@@ -174,7 +160,8 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
 				if n := len(t.members); n == 0 || t.members[n-1] != i {
 					t.members = append(t.members, i)
 				}
-				t.Last4, t.firm, t.victims = cmp.Or(t.Last4, v.last4[e]), t.firm || v.firm, t.victims || owners[e]
+				t.Last4, t.victims = cmp.Or(t.Last4, v.last4[e]), t.victims || owners[e]
+				t.firm, t.suspect = t.firm || v.firm, t.suspect || !v.cleared
 			}
 		}
 	}
@@ -220,6 +207,8 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 			c.Spared = append(c.Spared, because(hub))
 		case t.victims:
 			c.Spared = append(c.Spared, because(whyVictim))
+		case !t.suspect:
+			c.Spared = append(c.Spared, because(whyCleared))
 		case !t.firm && t.Members < 2:
 			c.Spared = append(c.Spared, because(whyUnproven))
 		case j.crowdOf(t.Entity).users > 4*max(t.Members, 1):
@@ -231,25 +220,36 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 	return hub == "" && t.Members > 1
 }
 
-// ownersEntities returns what a member used in good standing before their account was taken over. An established
-// account counts as taken over if the case's orders come from a device that its earlier ones didn't use.
-func (j *Joiner) ownersEntities(m Member, g *group, visits []visit) map[string]bool {
-	if !m.TakenOver && !m.Established || len(m.Orders) == 0 {
+// ownersEntities returns what a member used in good standing before their account was taken over. Even without such an
+// alert, an established account counts as taken over if the case has orders from a device that it hadn't used.
+func (j *Joiner) ownersEntities(m Member, visits []visit, intrusions map[string]bool) map[string]bool {
+	if !m.TakenOver && !m.Established {
 		return nil
 	}
-	first := visits[m.Orders[len(m.Orders)-1]]
+	hasIntrusions := slices.ContainsFunc(m.Orders, func(i int) bool { return intrusions[visits[i].ID] })
+	suspects := map[string]*order{}
+	var first *order
+	for _, i := range m.Orders {
+		if v := visits[i]; intrusions[v.ID] || !hasIntrusions && !v.cleared {
+			suspects[v.ID], first = v.order, v.order
+		}
+	}
+	if first == nil {
+		return nil
+	}
 	orders, _ := j.sample(m.Entity)
 	owners := map[string]bool{}
 	for _, o := range orders {
-		_, inCase := g.visits[o.ID]
-		if !inCase && o.isGood() && (o.Placed < first.Placed-day || clientOf(o) != clientOf(first.order)) {
-			for _, e := range o.entities {
-				owners[e] = true
-			}
+		// An order that no rule matched is the intruder's if it came from the same device at about the same time.
+		isIntruders := suspects[o.ID] != nil || o.Placed >= first.Placed-day && clientOf(o) == clientOf(first)
+		for _, e := range o.entities {
+			owners[e] = owners[e] || !isIntruders && (o.isGood() || o.paid && o.Placed < first.Placed-day)
 		}
 	}
-	if !m.TakenOver && !slices.ContainsFunc(m.Orders, func(i int) bool { return !owners[clientOf(visits[i].order)] }) {
-		return nil
+	for _, o := range suspects {
+		if client := clientOf(o); m.TakenOver || client != "" && !owners[client] {
+			return owners
+		}
 	}
-	return owners
+	return nil
 }

@@ -138,9 +138,10 @@ type footprint struct {
 // visit is an order in a footprint.
 type visit struct {
 	*order
-	person string
-	firm   bool     // it is suspicious itself, and not just for using a hub
-	links  []string // the cards, devices, addresses and email addresses that it may be joined by
+	person  string
+	firm    bool     // it is suspicious itself, and not just for using a hub
+	cleared bool     // see clearFalsePositives
+	links   []string // the cards, devices, addresses and email addresses that it may be joined by
 }
 
 func (f *footprint) expire(j *Joiner) { j.untraced = append(j.untraced, f.alert) }
@@ -152,11 +153,7 @@ func (j *Joiner) trace(in *input) {
 	j.track(&f.run, func() {
 		f.visits = j.visitsOf(in)
 		j.markFirm(f)
-		for i := range f.visits {
-			if v := &f.visits[i]; v.firm {
-				v.links = j.linksOf(v, in)
-			}
-		}
+		j.findLinks(f)
 	})
 	register := func(entity string) {
 		n := j.node(entity)
@@ -287,23 +284,38 @@ func (j *Joiner) markFirm(f *footprint) {
 	}
 }
 
-// linksOf returns the entities by which an order may join other people's.
-func (j *Joiner) linksOf(v *visit, in *input) (entities []string) {
-	for _, e := range v.entities {
-		if e == v.person || !isThing(e) && !isPerson(e) || j.isHub(e) {
-			continue
-		}
-		if e == in.Entity || !j.standingOf(v.person).takenOver || !j.usedBefore(v.person, e, v.Placed) {
-			entities = append(entities, e)
+// findLinks gives each firm order the entities by which it may join other people's. What a victim used before the
+// takeover leads to their family, not to the intruder, so it is left out.
+func (j *Joiner) findLinks(f *footprint) {
+	victims := map[string]map[string]bool{}
+	for _, v := range f.visits {
+		if _, known := victims[v.person]; !known && v.firm && j.standingOf(v.person).takenOver {
+			victims[v.person] = j.usedBefore(v.person, f.alert.Started-day)
 		}
 	}
-	return entities
+	for i := range f.visits {
+		v := &f.visits[i]
+		for _, e := range v.entities {
+			// Without earlier orders to compare with, a card may well be the one that is saved in the account.
+			used, isVictim := victims[v.person]
+			isVictims := isVictim && (used[e] || len(used) == 0 && kindOf(e) == kindCard) && e != f.alert.Entity
+			if v.firm && e != v.person && (isThing(e) || isPerson(e)) && !isVictims && !j.isHub(e) {
+				v.links = append(v.links, e)
+			}
+		}
+	}
 }
 
-// usedBefore reports whether a person used an entity in good standing more than a day before the given time.
-func (j *Joiner) usedBefore(person, entity string, at event.UnixMilli) bool {
+// usedBefore returns what a person used for good orders before the given time.
+func (j *Joiner) usedBefore(person string, at event.UnixMilli) map[string]bool {
+	used := map[string]bool{}
 	orders, _ := j.sample(person)
-	return slices.ContainsFunc(orders, func(o *order) bool {
-		return o.Placed < at-day && o.isGood() && slices.Contains(o.entities, entity)
-	})
+	for _, o := range orders {
+		if o.Placed < at && o.isGood() {
+			for _, e := range o.entities {
+				used[e] = true
+			}
+		}
+	}
+	return used
 }

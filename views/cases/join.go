@@ -14,6 +14,8 @@ const (
 	maxGap = 30 * day
 	// maxChain is how many alerts a case can gather through single links if it spans more than maxGap.
 	maxChain = 10
+	// companionTime is how long before and after a case's orders those of new accounts count as part of it.
+	companionTime = 7 * day
 )
 
 // group is the alerts of one case.
@@ -67,9 +69,13 @@ func (j *Joiner) join(alerts []*input) []*group {
 		ignored = j.joinFirm(firm)
 	}
 	joinEpisodes(loose)
-	groups := attach(roots(firm), roots(loose))
-	for _, g := range groups {
+	firm = roots(firm)
+	for _, g := range firm {
 		g.ignored = ignored
+		j.addCompanions(g)
+	}
+	groups := attach(firm, roots(loose))
+	for _, g := range groups {
 		slices.SortFunc(g.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
 	}
 	return groups
@@ -203,8 +209,48 @@ func roots(groups []*group) []*group {
 	return groups
 }
 
+// addCompanions adds the orders that no rule has matched, but that new accounts placed with the group's cards and
+// devices at about the same time. Rules count one entity at a time, so they miss the edges of a ring.
+func (j *Joiner) addCompanions(g *group) {
+	type span struct {
+		from, to event.UnixMilli
+		people   map[string]bool
+	}
+	spans, members := map[string]*span{}, map[string]bool{}
+	for _, v := range g.visits {
+		members[v.person] = true
+		for _, e := range v.links {
+			if kindOf(e) != kindCard && kindOf(e) != kindDevice {
+				continue
+			}
+			s := cmp.Or(spans[e], &span{v.Placed, v.Placed, map[string]bool{}})
+			s.from, s.to, s.people[v.person], spans[e] = min(s.from, v.Placed), max(s.to, v.Placed), true, s
+		}
+	}
+	if len(members) < 2 {
+		return
+	}
+	for e, s := range spans {
+		if users := j.crowdOf(e).users; users < 2 || 4*len(s.people) < users || g.ignored[e] != "" {
+			continue
+		}
+		for _, id := range j.ordersOf(e) {
+			if _, has := g.visits[id]; has {
+				continue
+			}
+			o := j.order(id)
+			if o == nil || o.Placed < s.from-companionTime || o.Placed > s.to+companionTime {
+				continue
+			}
+			if person := j.personOf(o); (o.hasNewAccount() || o.disputed) && !j.standingOf(person).takenOver {
+				g.visits[id] = visit{order: o, person: person}
+			}
+		}
+	}
+}
+
 // attach adds each loose group to the case that has three quarters of its orders, without adding the other orders. A
-// group that has no such case becomes one, with the orders that no other case has.
+// group that has no such case becomes one, with the orders that no other case has, or else with all of them.
 func attach(firm, loose []*group) []*group {
 	owners := map[string]*group{}
 	for _, g := range firm {
@@ -221,26 +267,34 @@ func attach(firm, loose []*group) []*group {
 		})
 	}
 	slices.SortStableFunc(loose, func(a, b *group) int { return cmp.Compare(len(b.visits), len(a.visits)) })
+	crowds := map[string]*group{} // the first loose case that named each order
 	for _, g := range loose {
-		shares := map[*group]int{}
-		var home *group
-		for id := range g.visits {
-			owner := owners[id]
-			if shares[owner]++; owner != nil && 4*shares[owner] >= 3*len(g.visits) {
-				home = owner
-			}
-		}
-		if home != nil {
+		if home := cmp.Or(homeOf(g, owners), homeOf(g, crowds)); home != nil {
 			home.alerts = append(home.alerts, g.alerts...)
 			continue
 		}
-		if shares[nil] > 0 {
-			maps.DeleteFunc(g.visits, func(id string, _ visit) bool { return owners[id] != nil })
-			for id := range g.visits {
-				owners[id] = g
+		unowned := map[string]visit{}
+		for id, v := range g.visits {
+			if crowds[id] = cmp.Or(crowds[id], g); owners[id] == nil {
+				owners[id], unowned[id] = g, v
 			}
+		}
+		if len(unowned) > 0 {
+			g.visits = unowned
 		}
 		firm = append(firm, g)
 	}
 	return firm
+}
+
+// homeOf returns the owner of three quarters of a group's orders, or nil.
+func homeOf(g *group, owners map[string]*group) *group {
+	shares := map[*group]int{}
+	for id := range g.visits {
+		owner := owners[id]
+		if shares[owner]++; owner != nil && 4*shares[owner] >= 3*len(g.visits) {
+			return owner
+		}
+	}
+	return nil
 }

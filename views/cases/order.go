@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -65,7 +66,8 @@ func newOrder(entity string, row *table.Order) *order {
 		} else {
 			o.Risk = o.Total
 		}
-		o.Stoppable = o.Dispatched == 0 && o.State != StateDisputed && origin != event.OriginTill
+		handedOver := origin == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone && row.CapturedMinor > 0
+		o.Stoppable = o.Dispatched == 0 && o.State != StateDisputed && !handedOver
 	}
 	return o
 }
@@ -103,7 +105,7 @@ func (o *order) readPayments(row *table.Order) (state string) {
 	terms := row.Terms.GetPayment()
 	paysLater := terms == event.TermsOnDelivery || terms == event.TermsOnInvoice
 	switch {
-	case row.RefundedMinor > 0 && row.RefundedMinor >= max(row.CapturedMinor, row.TotalMinor):
+	case row.RefundedMinor > 0 && row.RefundedMinor >= cmp.Or(row.CapturedMinor, row.TotalMinor):
 		return StateRefunded
 	case chargedBack:
 		return StateDisputed

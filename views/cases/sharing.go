@@ -33,6 +33,7 @@ const (
 	whyChain     = "It is the only link to another case, and together they would span more than 30 days."
 	whyVictim    = "The account's owner used it before the takeover."
 	whyUnproven  = "Its order is in the case only because of something else that it shares."
+	whyCleared   = "Its orders were marked as not fraud."
 	whyOthers    = "Most of the people who use it aren't in this case."
 )
 
@@ -206,7 +207,6 @@ func (j *Joiner) countUsers(entity string, orders []*order) (t tally) {
 		since                   event.UnixMilli
 	}
 	users, firstUser := map[string]*user{}, map[string]*user{}
-	placeholders := commonEntities(orders)
 	for _, o := range orders {
 		person := j.personOf(o)
 		u := users[person]
@@ -222,7 +222,7 @@ func (j *Joiner) countUsers(entity string, orders []*order) (t tally) {
 			u.good, u.since = true, o.Placed
 		}
 		for _, e := range o.entities {
-			if kind := kindOf(e); e == entity || kind == kindIP || kind == kindCustomer || placeholders[e] {
+			if e == entity || !isThing(e) || hasSharedName(e) {
 				continue
 			}
 			if other := firstUser[e]; other == nil {
@@ -245,14 +245,4 @@ func (j *Joiner) countUsers(entity string, orders []*order) (t tally) {
 		}
 	}
 	return t
-}
-
-// commonEntities returns the entities that all orders have. A relay often has both a card and an email address, and
-// neither must make the other look like a ring's.
-func commonEntities(orders []*order) map[string]bool {
-	common := map[string]bool{}
-	for _, e := range orders[0].entities {
-		common[e] = !slices.ContainsFunc(orders, func(o *order) bool { return !slices.Contains(o.entities, e) })
-	}
-	return common
 }

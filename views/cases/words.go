@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"weir/topology/alert"
 )
 
 // sentence says what a case is about: what its members share, or else its strongest rule with the case's numbers.
@@ -57,6 +59,9 @@ func against(c *Case, visits []visit) (facts []string) {
 		facts = append(facts, "The customer is established and has had no disputes.")
 	} else if n > 0 {
 		facts = append(facts, fmt.Sprintf("Established customers without disputes: %s of %s.", number(n), number(len(c.Members))))
+	}
+	if n := countIf(c.Alerts, func(a *Alert) bool { return a.Status == alert.FalsePositive }); n > 0 && n < len(c.Alerts) {
+		facts = append(facts, "An analyst marked "+counted(n, "earlier alert")+" as not fraud.")
 	}
 	if paid > 0 && complete && !slices.ContainsFunc(visits, func(v visit) bool { return v.disputed }) {
 		facts = append(facts, "No payment has been disputed so far.")
