@@ -15,7 +15,9 @@ import (
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/api"
+	"weir/views/links"
 	"weir/views/live"
+	"weir/views/orderlist"
 	"weir/views/query"
 	"weir/views/query/querytest"
 	"weir/views/search"
@@ -51,6 +53,7 @@ func (d *desk) serve(t *testing.T, address string, more ...func(*api.Deps, *live
 	t.Helper()
 	s := serve(t, d.db, address, append(more, func(served *api.Deps, pushed *live.Config) {
 		served.Alerts, served.Entities, served.Commands, served.Orders = d, entitiesOf{d}, d, ordersOf{d}
+		served.OrderList = linksOf{d}
 		served.Verdicts, served.Stream = d.judge(), caughtUp{}
 		pushed.Topics = live.AlertTopics{Source: d, Others: pushed.Topics}
 	})...)
@@ -212,6 +215,24 @@ func (o ordersOf) Get(id string) (*table.Order, int32, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.orders[id], 3, nil
+}
+
+// linksOf indexes the desk's orders by entity. It can't list them by filter.
+type linksOf struct{ *desk }
+
+func (linksOf) List(context.Context, *orderlist.Filter, *orderlist.Key, int, func(string, *table.Order),
+) (orderlist.Result, error) {
+	return orderlist.Result{}, nil
+}
+
+func (l linksOf) Links(context.Context) (*links.Index, bool, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	x := new(links.Index)
+	for id, o := range l.orders {
+		x.Put(id, o)
+	}
+	return x, true, nil
 }
 
 // anAlert is an alert about 5 cards from one address, with an amount at risk and one order.

@@ -407,6 +407,9 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p.until("the customer's alerts", `document.querySelector('[aria-labelledby=p-alerts] a')?.getAttribute('href')`, "/fraud/one")
 	p.mustFit()
 	p.mustBeNamed()
+	p.visit(s.url + "/entities/card/fp-1") // no rule tracks it, so only its order knows it
+	p.until("the card's people", `document.querySelector('[aria-labelledby=p-people] a')?.textContent`, "c-1")
+	p.until("their alerts", `document.querySelector('[aria-labelledby=p-alerts] a')?.getAttribute('href')`, "/fraud/one")
 	for path, says := range map[string]string{"/orders/nothing": "Order not found",
 		"/customers/nobody": "No data for this customer", "/entities/ip/9.9.9.9": "No data for this IP address"} {
 		p.visit(s.url + path)

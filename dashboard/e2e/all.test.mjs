@@ -8,6 +8,7 @@ import { find } from './find.mjs'
 import { guards } from './guards.mjs'
 import { hour } from './hour.mjs'
 import { importing } from './import.mjs'
+import { links } from './links.mjs'
 import { lists } from './lists.mjs'
 import { live } from './live.mjs'
 import { look } from './look.mjs'
@@ -31,6 +32,7 @@ work(at)
 explore(at)
 guards(at)
 monitors(at)
+links(at)
 lists(at)
 orders(at)
 find(at)

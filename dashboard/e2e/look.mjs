@@ -40,12 +40,12 @@ const RIGHT = {
     await shows(page, 'each event by its place', `[...document.querySelectorAll('.lrow button.tpo')].map(e => e.textContent).sort().join(' ')`, o.timeline.map(e => `${e.topic}/${e.partition}@${e.offset}`).sort().join(' '))
   },
   async customer(page, shop) {
-    const c = await shop.get('/v1/customers/' + await page.evaluate(`location.pathname.split('/')[2]`))
-    await shows(page, 'the orders', `[...document.querySelectorAll('[aria-labelledby=p-orders] td:first-child')].map(e => e.textContent).join(' ')`, c.orders.toSorted((a, b) => a.created_at < b.created_at ? 1 : -1).map(o => o.order_id).join(' '))
-    await shows(page, 'the case score', `document.querySelector('.facts dd').textContent`, `${c.score} of 100`)
+    const c = await shop.get(`/v1/entities/customer/${await page.evaluate(`location.pathname.split('/')[2]`)}/links`)
+    await shows(page, 'the orders', `[...document.querySelectorAll('[aria-labelledby=p-orders] td:first-child')].map(e => e.textContent).join(' ')`, c.orders.map(o => o.order_id).join(' '))
+    await shows(page, 'the number of alerts', `parseInt(document.querySelector('.facts dd').textContent)`, c.alerts_total)
   },
   async entity(page, shop) {
-    const e = await shop.get('/v1/entities/ip/' + await page.evaluate(`location.pathname.split('/')[3]`))
+    const e = await shop.get(`/v1/entities/ip/${await page.evaluate(`location.pathname.split('/')[3]`)}/links`)
     await shows(page, 'the alerts', `document.querySelectorAll('[aria-labelledby=p-alerts] tbody tr').length`, e.alerts.length)
   },
   async rules(page, shop) {

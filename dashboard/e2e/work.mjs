@@ -152,8 +152,8 @@ export function work(at) {
   test('from an alert to its event: the order, its JSON', async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/fraud', { author: 'ana' })
     await drawn(page)
-    const place = await page.textContent('.ev a.tpo')
-    await page.click('.ev a.tpo')
+    const place = new URL(await page.getAttribute('.ev a.evidence-event', 'href'), shop.url).searchParams.get('event')
+    await page.click('.ev a.evidence-event')
     await shows(page, 'the order', `location.pathname.startsWith('/orders/')`, true)
     await shows(page, 'the event that was followed', text('.lrow.sel .tpo'), place)
     await page.click('.lrow.sel button.tpo')

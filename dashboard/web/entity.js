@@ -6,6 +6,7 @@ import { Asked, EntityLink, Panel, Person, Pill, Place, State } from './parts.js
 import { useAsk } from './api.js'
 import { me, present } from './store.js'
 import { route, to } from './router.js'
+import { Cases } from './pages/entity/cases.js'
 import { Neighbors, Orders, linksPath } from './pages/entity/links.js'
 import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
@@ -32,7 +33,7 @@ export function Entity() {
     <${Asked} of=${own} missing=${'No data for this ' + kindNoun(kind)} height=${400}>${e && html`
       <${Facts} e=${e} links=${links} alerts=${alerts} customer=${customer} />
       <div class="grid" key=${kind + ':' + id}>
-        <div class="c8 col gap">
+        <div class="c8 col gap"><${Cases} entity=${key} />
           <${Alerts} list=${alerts} entity=${key} pending=${hasLinks && (!links || links.meta.partial) && linked} />
           ${hasLinks && html`<${Orders} kind=${kind} id=${id} newest=${linked} />`}
           ${(e.events.length > 0 || !hasLinks) && html`<${Events} list=${e.events} />`}</div>
