@@ -88,7 +88,7 @@ func TestBrowserTriage(t *testing.T) {
 	p.until("what it is connected to", `document.querySelector('.graph').getAttribute('aria-label')`,
 		"IP address 3.3.3.3 is connected to 3 entities through its orders, and to 1 other alert")
 	p.until("the alert that shares its order", `document.querySelector('.ctx .rel a').getAttribute('href')`, "/fraud/other")
-	p.until("the count in the rail", `document.querySelector('.rail .n').firstChild.textContent`, "4")
+	p.until("the count on the tab", `document.querySelector('.queue .tabs .n').textContent`, "4")
 	p.mustFit()
 	p.mustBeNamed()
 
