@@ -234,7 +234,7 @@ func TestCaseDecisionsSurviveKills(t *testing.T) {
 		}()
 		for deadline := time.Now().Add(time.Minute); written() == before; { // no pause: the transaction is short
 			if time.Now().After(deadline) {
-				t.Fatalf("the decision wasn't written\n%s", victim.log)
+				t.Fatalf("the decision wasn't written\n%s", victim.log.String())
 			}
 		}
 		time.Sleep(rand.N(time.Duration(round)*50*time.Millisecond + 1)) // before or after the commit
