@@ -1,6 +1,7 @@
 // The dashboard as people use it: one shop, one browser, one thing after the other. cmd/weir's TestDashboardInABrowser runs it.
 import { after, before } from 'node:test'
 import { launch } from './browser.mjs'
+import { casePage } from './case.mjs'
 import { explore } from './explore.mjs'
 import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
@@ -38,6 +39,7 @@ orders(at)
 find(at)
 decisions(at)
 live(at)
+casePage(at)
 demo(at)
 hour(at)
 importing(at)

@@ -1,10 +1,13 @@
 // The pages there are, each with what makes it worth a look: chosen from what the shop knows.
+import { until } from './shop.mjs'
+
 export async function pages(shop) {
   const { alerts } = await shop.get('/v1/alerts?status=open&limit=50')
   const alert = alerts.find(a => a.entity.startsWith('customer:')) ?? alerts[0], seen = await shop.get('/v1/alerts/' + alert.id)
   const order = seen.alert.explanation?.[0]?.events?.find(e => e.order_id)?.order_id ?? JSON.stringify(seen).match(/"order_id":"([^"]+)"/)[1]
   const customer = alert.entity.slice('customer:'.length), ip = alerts.find(a => a.entity.startsWith('ip:'))
   const answers = await checkouts(shop, order)
+  const { cases } = await until('the cases are joined', () => shop.get('/v1/cases?limit=1'))
   return [
     { name: 'today', path: '/' },
     { name: 'overview', path: '/overview?range=1h' },
@@ -15,6 +18,7 @@ export async function pages(shop) {
     { name: 'explore-metric', path: '/explore/payment_success_rate?range=6h&compare=previous' },
     { name: 'cases', path: '/cases' },
     { name: 'findings', path: '/cases?tab=operations' },
+    { name: 'case', path: '/cases/' + cases[0].id },
     { name: 'fraud', path: '/fraud/' + alert.id },
     { name: 'orders', path: '/orders' },
     { name: 'order', path: '/orders/' + order },

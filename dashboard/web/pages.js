@@ -27,6 +27,7 @@ export const PAGES = {
   '/cases': {
     title: 'Cases', icon: 'shield', key: 'f', phone: true,
     load: () => import('./pages/cases/cases.js').then(m => m.Cases),
+    item: () => import('./pages/case/case.js').then(m => m.Case),
   },
   '/fraud': { title: 'Alerts', under: 'cases', load: () => import('./fraud.js').then(m => m.Fraud) },
   '/orders': { title: 'Orders', icon: 'box', key: 'd', phone: true, load: () => import('./order.js').then(m => m.Page) },

@@ -1,0 +1,175 @@
+// The page of one case: what happened, who is involved, and the one decision.
+import type { ComponentChildren } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { ask, query, useAsk } from '../../api.js'
+import { at } from '../../base.js'
+import { ago } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon, Severity } from '../../icons.js'
+import { tell, useKeys } from '../../notice.js'
+import { Asked, Panel, Pill, copy, sentenceOf } from '../../parts.js'
+import { go, to } from '../../router.js'
+import { STATUS, changeWord, plural } from '../../say.js'
+import { present } from '../../store.js'
+import { CaseDock, changes } from '../../ui/cases/dock.js'
+import { caseMoney } from '../../ui/cases/money.js'
+import type { CaseRow } from '../../ui/cases/types.js'
+import { hasRole } from '../../ui/session.js'
+import { When, date, ordersOf } from './cells.js'
+import { Days } from './days.js'
+import { Lanes } from './lanes.js'
+import { Against, Blocked, Evidence, Ignored, Reasons } from './reasons.js'
+import { Alerts, History, Orders } from './records.js'
+import type { Detail } from './types.js'
+
+export function Case({ id }: { id: string }) {
+  const path = '/v1' + to('cases', id)
+  const asked = useAsk(path, { every: 3000, version: changes.value })
+  const detail: Detail | null = asked.data
+  const current = detail?.case.id ?? id
+  useKeys({ j: () => openNext(current), Escape: () => go('/cases') })
+  useEffect(() => {
+    if (detail) document.title = `${detail.case.sentence} · weir`
+  }, [detail?.case.sentence, id])
+  return (
+    <main class="main case-page case-docked" id="main" tabIndex={-1}>
+      <div class="head">
+        <a class="link sm" href="/cases">
+          Cases
+        </a>
+        <span class="muted sm ell">{current}</span>
+        <span class="sp" />
+        <button class="btn s ghost hide-s" onClick={() => copyLink(current)}>
+          <Icon name="link" size="12" />
+          Copy link
+        </button>
+        <button class="btn s" title="Shortcut: j" onClick={() => openNext(current)}>
+          Next case
+        </button>
+      </div>
+      {!detail && <h1>Case</h1>}
+      <Asked of={asked} missing="This case doesn’t exist" height={320}>
+        {detail && <Sheet key={id} of={detail} id={id} path={path} />}
+      </Asked>
+    </main>
+  )
+}
+
+async function copyLink(id: string) {
+  const copied = await copy(location.origin + at(to('cases', id)))
+  tell(copied ? 'Link copied' : 'Couldn’t copy to the clipboard', { bad: !copied })
+}
+
+/** Opens the case after this one in the queue, or the queue's first if this one has left it. */
+async function openNext(id: string) {
+  try {
+    const cases: CaseRow[] = (await ask('/v1/cases?status=open&limit=500')).body.cases
+    const next = cases[cases.findIndex(c => c.id === id) + 1] ?? cases[0]
+    go(next && next.id !== id ? to('cases', next.id) : '/cases')
+    scrollTo(0, 0)
+  } catch (e) {
+    tell(`Couldn’t find the next case. ${sentenceOf((e as Error).message)}`, { bad: true })
+  }
+}
+
+function Sheet({ of, id, path }: { of: Detail; id: string; path: string }) {
+  const c = of.case
+  // The lists are reloaded when any of this changes.
+  const version = JSON.stringify([c.revision, c.status, c.counts, c.at_risk, of.orders.items, of.shared.items])
+  const lists = { of, path, version }
+  return (
+    <>
+      <div class="row case-title">
+        <Severity of={c.severity} bare={false} />
+        <h1>{c.sentence}</h1>
+        <Pill of={c.reopened ? ['warn', 'Reopened', 'undo'] : STATUS[c.status as keyof typeof STATUS]} />
+        {c.assignee && <span class="sm muted">Assigned to {c.assignee}</span>}
+      </div>
+      <Notes of={of} id={id} />
+      <Figures of={of} />
+      <div class="grid">
+        <div class="c8 col case-stack">
+          <Lanes {...lists} />
+          <Evidence of={of.reasons} />
+          {of.days.length > 0 && <Days of={of.days} />}
+          <Orders {...lists} />
+          <Alerts {...lists} />
+        </div>
+        <div class="c4 col case-stack">
+          <Reasons of={of.reasons} />
+          <Against of={of.against} />
+          {of.ignored.total > 0 && <Ignored of={of.ignored} />}
+          <Blocked of={of} />
+          {hasRole('analyst') && of.orders.total > 0 && <MakeRule id={c.id} />}
+          <History of={of} />
+        </div>
+      </div>
+      <CaseDock of={c} />
+    </>
+  )
+}
+
+function Notes({ of: { case: c, meta }, id }: { of: Detail; id: string }) {
+  const verdict = c.verdict && (
+    <>
+      {changeWord(c.verdict.what)} {c.verdict.author && `by ${c.verdict.author} `}on <When time={c.verdict.time} />.
+    </>
+  )
+  const note = (kind: string, icon: string, text: ComponentChildren) => (
+    <p class={'panel strip ' + kind}>
+      <Icon name={icon} size="14" />
+      <span>{text}</span>
+    </p>
+  )
+  return (
+    <>
+      {meta.partial && note('warn', 'refresh', 'weir is still catching up, so this case may be incomplete.')}
+      {id !== c.id && note('info', 'link', `Case ${id} is now part of this case.`)}
+      {c.reopened && note('warn', 'undo', <>This case has open alerts again. {verdict}</>)}
+      {!c.reopened && verdict && note('info', 'check', verdict)}
+      {c.snoozed_until &&
+        note(
+          'info',
+          'clock',
+          <>
+            Snoozed until <When time={c.snoozed_until} />.
+          </>,
+        )}
+    </>
+  )
+}
+
+function Figures({ of: { case: c, shipped, orders } }: { of: Detail }) {
+  const newest = orders.items[0]?.placed
+  const figures = [
+    ['Can still be stopped', caseMoney(c.stoppable), ordersOf(c.stoppable)],
+    ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
+    ['First alert', date(c.started), `${plural(c.counts.alerts, 'alert')} by ${plural(c.rules.length, 'rule')}`],
+    [
+      newest ? 'Last order' : 'Last activity',
+      `${ago(newest ?? c.last, present())} ago`,
+      <When time={newest ?? c.last} />,
+    ],
+  ]
+  return (
+    <dl class="panel case-figures">
+      {figures.map(([title, value, note]) => (
+        <div>
+          <dt>{title}</dt>
+          <dd>{value}</dd>
+          <dd>{note}</dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
+
+const MakeRule = ({ id }: { id: string }) => (
+  <Panel id="p-rule" title="Stop the next one" span={12}>
+    <p class="muted">Draft a rule from what these orders have in common, and see what it would have caught.</p>
+    <a class="btn case-note" href={'/rules/new?' + query({ case: id })}>
+      <Icon name="rule" />
+      Make a rule from this
+    </a>
+  </Panel>
+)

@@ -1,0 +1,47 @@
+// How the case's page writes times, sums, states and links.
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Pill } from '../../parts.js'
+import { to } from '../../router.js'
+import { entityOf, entityPath, kindWord, plural, sentence, short } from '../../say.js'
+import { present } from '../../store.js'
+import { moneyNote } from '../../ui/cases/money.js'
+import type { CaseMoney } from '../../ui/cases/types.js'
+import { cardName } from '../../ui/evidence.js'
+import type { Link } from './types.js'
+
+/** Returns a date, with its year if that isn't the current one. */
+export function date(time: string) {
+  const year = (t: number) => new Date(t + f.offset(t)).getUTCFullYear()
+  return f.day(Date.parse(time), year(Date.parse(time)) !== year(present()))
+}
+
+export const When = ({ time }: { time?: string }) =>
+  time ? (
+    <time dateTime={time} title={`${f.moment(Date.parse(time))} ${f.zoneWord()}`}>
+      {date(time)} {f.clock(Date.parse(time))}
+    </time>
+  ) : (
+    <>–</>
+  )
+
+/** Says how many orders a sum is about, and what it leaves out. */
+export const ordersOf = (sum: CaseMoney) => [plural(sum.orders, 'order'), moneyNote(sum)].filter(Boolean).join('. ')
+
+const STATE_STYLES: Record<string, string> = { paid: 'info', unpaid: 'warn', declined: 'bad', disputed: 'bad' }
+
+export const OrderState = ({ state }: { state: string }) => <Pill of={[STATE_STYLES[state] ?? '', sentence(state)]} />
+
+export const hrefOf = (link: Link) => to(...entityPath(link.entity))
+
+export function nameOf({ entity, last4 }: Link) {
+  const { kind, id } = entityOf(entity)
+  return kind === 'card' && last4 ? cardName({ last4, fingerprint: id }) : short(id, kind === 'ip' ? 40 : 14)
+}
+
+/** Links to a card, device or other entity by its kind and name. */
+export const Thing = ({ of }: { of: Link }) => (
+  <a class="link" href={hrefOf(of)} title={entityOf(of.entity).id}>
+    {kindWord(entityOf(of.entity).kind)} {nameOf(of)}
+  </a>
+)

@@ -1,0 +1,166 @@
+// Why a case looks like fraud, the events behind that, and what was left out of it.
+import { useState } from 'preact/hooks'
+import { number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Meter, Panel } from '../../parts.js'
+import { to } from '../../router.js'
+import { plural, predicate, sentence, value } from '../../say.js'
+import { EvidenceRows } from '../../ui/evidence.js'
+import { Thing } from './cells.js'
+import type { Condition, Detail, Link, Page, Reason } from './types.js'
+
+const FEW = 5
+
+/** Returns the conditions of the alert's latest hit, the deciding one first. */
+const conditionsOf = ({ evidence }: Reason) => (evidence?.latest?.length ? evidence.latest : (evidence?.first ?? []))
+
+/** Returns the first few items or all, and the button that switches between the two. */
+function useFew<T>(items: T[], what: string) {
+  const [all, setAll] = useState(false)
+  const button = items.length > FEW && (
+    <button class="btn ghost s case-note" aria-expanded={all} onClick={() => setAll(!all)}>
+      {all ? `Show fewer ${what}s` : `Show ${plural(items.length - FEW, 'more ' + what)}`}
+    </button>
+  )
+  return [all ? items : items.slice(0, FEW), button] as const
+}
+
+export function Reasons({ of }: { of: Reason[] }) {
+  const [shown, more] = useFew(of, 'reason')
+  return (
+    <Panel id="p-reasons" title="Why it looks like fraud" span={12}>
+      <ul class="case-reasons">
+        {shown.map(reason => {
+          const [deciding] = conditionsOf(reason)
+          return (
+            <li key={reason.alert.id}>
+              {deciding ? <Measure of={deciding} /> : <p class="b">{sentence(reason.alert.reason)}</p>}
+              <p class="sm muted">
+                <a class="link" href={to('fraud', reason.alert.id)}>
+                  {reason.alert.title}
+                </a>
+                {deciding && predicate(deciding).limit && ` · limit: ${predicate(deciding).limit}`}
+                {reason.alerts > 1 && ` · ${plural(reason.alerts, 'alert')}`}
+              </p>
+            </li>
+          )
+        })}
+      </ul>
+      {more}
+    </Panel>
+  )
+}
+
+function Measure({ of }: { of: Condition }) {
+  const { what, ratio, over } = predicate(of)
+  return (
+    <div class="meter">
+      <div class="t">
+        <b>{what}</b>
+        {over && ratio != null && (
+          <span class="x">{ratio === 1 ? 'at the limit' : `${number(ratio, ratio < 10 ? 1 : 0)}× the limit`}</span>
+        )}
+      </div>
+      {ratio != null && (
+        <Meter ratio={ratio} over={over} label={`${value(of.observed)} against ${value(of.threshold)}`} />
+      )}
+    </div>
+  )
+}
+
+export function Evidence({ of }: { of: Reason[] }) {
+  const [chosen, choose] = useState('')
+  const reason = of.find(r => r.alert.id === chosen) ?? of[0]
+  const conditions = conditionsOf(reason)
+  const choice = of.length > 1 && (
+    <select class="field" aria-label="Alert" value={reason.alert.id} onChange={e => choose(e.currentTarget.value)}>
+      {of.map(({ alert }) => (
+        <option value={alert.id}>{alert.title}</option>
+      ))}
+    </select>
+  )
+  return (
+    <Panel id="p-evidence" title="Evidence" span={12} controls={choice}>
+      <p class="sm muted">
+        {reason.alert.title}: <Thing of={reason.alert} />
+      </p>
+      {conditions.map((c, i) => {
+        const { what, limit } = predicate(c)
+        return (
+          <div key={`${reason.alert.id} ${i}`} class="case-condition">
+            <b class="b">{what}</b> {limit && <span class="muted">· {limit}</span>}
+            <Events of={c} />
+          </div>
+        )
+      })}
+      {!conditions.some(c => c.events?.length) && <Events of={{ events: reason.evidence?.triggers }} />}
+    </Panel>
+  )
+}
+
+function Events({ of: { events = [], events_total = 0 } }: { of: Partial<Condition> }) {
+  const [shown, more] = useFew([...events].reverse(), 'event')
+  return (
+    <>
+      <EvidenceRows events={shown} />
+      {more}
+      {shown.length === events.length && events_total > events.length && (
+        <p class="sm muted">
+          The latest {number(events.length)} of {plural(events_total, 'event')}.
+        </p>
+      )}
+    </>
+  )
+}
+
+export const Against = ({ of }: { of: string[] }) => (
+  <Panel id="p-against" title="What speaks against it" span={12}>
+    {of.length === 0 ? (
+      <p class="muted">Nothing that weir can see.</p>
+    ) : (
+      <ul class="case-points">
+        {of.map(text => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
+    )}
+  </Panel>
+)
+
+export const Ignored = ({ of }: { of: Page<Link> }) => (
+  <Panel id="p-ignored" title="Links that were ignored" span={12}>
+    <Links of={of} />
+  </Panel>
+)
+
+export const Blocked = ({ of: { block, spared } }: { of: Detail }) => (
+  <Panel id="p-block" title="What a block covers" span={12}>
+    {block.total > 0 ? <Links of={block} /> : <p class="muted">No card or device can safely be blocked.</p>}
+    {spared.total > 0 && (
+      <>
+        <h3 class="case-note">Left out</h3>
+        <Links of={spared} />
+      </>
+    )}
+  </Panel>
+)
+
+function Links({ of }: { of: Page<Link> }) {
+  const [shown, more] = useFew(of.items, 'item')
+  return (
+    <>
+      <ul class="case-points">
+        {shown.map(link => (
+          <li key={link.entity}>
+            <Thing of={link} />
+            {link.why && <p class="sm muted">{link.why}</p>}
+          </li>
+        ))}
+        {shown.length === of.items.length && of.total > shown.length && (
+          <li class="muted">and {number(of.total - shown.length)} more</li>
+        )}
+      </ul>
+      {more}
+    </>
+  )
+}
