@@ -248,7 +248,7 @@ function Preview({ of: r, onCase }: { of?: Result; onCase: (id: string) => void 
     <section class="find-preview" aria-label="Preview">
       <span class="sm muted">{kindWord(r.kind)}</span>
       <h2>{r.title ?? r.id}</h2>
-      {r.severity && <Severity of={r.severity} />}
+      {r.severity && <Severity of={r.severity} bare={false} />}
       <dl>
         {facts.map(([name, value]) => (
           <div key={name}>
@@ -259,7 +259,7 @@ function Preview({ of: r, onCase }: { of?: Result; onCase: (id: string) => void 
       </dl>
       {inCase && (
         <div class="find-case">
-          <Severity of={inCase.severity} />
+          <Severity of={inCase.severity} bare={false} />
           <p>{inCase.title}</p>
           <button class="btn s" onClick={() => onCase(inCase.id)}>
             Open case
