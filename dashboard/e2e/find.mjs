@@ -65,7 +65,8 @@ export function find(at) {
     const start = (await shop.get('/v1/orders?limit=1')).orders[0].id.slice(0, 2)
     const page = await open(browser, shop.url + '/overview', { width: 360, height: 780 })
     await drawn(page)
-    await fits(page, 'the top bar')
+    const lastButton = await page.locator('.top > button').last().boundingBox()
+    assert.ok(lastButton.x + lastButton.width <= 360, 'the top bar fits')
     await page.click('.find-open')
     page.serverAway = true
     await page.route('**/v1/search', route => route.abort(), { times: 1 })
@@ -76,7 +77,7 @@ export function find(at) {
     await shows(page, 'more orders', options, 20)
     await fits(page, 'Search')
     assert.deepEqual(await accessible(page, 'Search on a phone'), [], 'axe')
-    await page.click('button[aria-label="Close (Esc)"]')
+    await page.click('.find-field button')
     await shows(page, 'the focus', 'document.activeElement.classList.contains("find-open")', true)
     await close(page)
   })

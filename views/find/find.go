@@ -159,7 +159,9 @@ func (s *search) spellings(kind string) (all []string) {
 	case "ip": // an IPv6 address counts as its network
 		texts = append(texts, event.IPEntity(s.Text))
 	}
-	for _, text := range slices.Concat(texts, []string{strings.ToLower(s.Text), strings.ToUpper(s.Text)}) {
+	tag := strings.IndexAny(s.Text, "-_") + 1 // as in ord-A3E8
+	mixed := strings.ToLower(s.Text[:tag]) + strings.ToUpper(s.Text[tag:])
+	for _, text := range append(texts, strings.ToLower(s.Text), strings.ToUpper(s.Text), mixed) {
 		if text != "" && !slices.Contains(all, text) {
 			all = append(all, text)
 		}

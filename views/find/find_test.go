@@ -38,7 +38,7 @@ const bobHash = "5ff860bf1190596c7188ab851db691f0f3169c453936e9e1eba2f9a47f7a001
 var ids = shop{
 	"order":    {"1001", "10010", "1002", "#2001", "ORD-7", "o-1001"},
 	"customer": {"1001", "c-1", "c-10", "c-11", "c-12", "c-2", "100"},
-	"card":     {"c-card"},
+	"card":     {"c-card", "f-US7"},
 	"ip":       {"192.0.2.7", "192.0.2.71", "2001:db8:1:2::/64"},
 	"email":    {annHash, bobHash},
 	"alert":    {"c0ffee0123456789"},
@@ -77,6 +77,7 @@ func TestSearch(t *testing.T) {
 		"2001":                   "order: #2001! ip: 2001:db8:1:2::/64",
 		" \"c-12\",\u200b\n":     "customer: c-12!",
 		"C-12":                   "customer: c-12!",
+		"f-us":                   "card: f-US7",
 		"ord-":                   "order: ORD-7",
 		"card: c":                "card: c-card",
 		"192.0.2.7":              "ip: 192.0.2.7! 192.0.2.71",

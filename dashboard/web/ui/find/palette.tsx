@@ -141,9 +141,8 @@ export function Palette({ commands, early, close }: Props) {
           onInput={e => change(e.currentTarget.value, '')}
           onKeyDown={onKeyDown}
         />
-        <button class="btn ghost s" aria-label="Close (Esc)" onClick={close}>
-          <span class="kbd hide-s">Esc</span>
-          <span class="only-s">Close</span>
+        <button class="btn ghost s" onClick={close}>
+          Close <span class="kbd hide-s">Esc</span>
         </button>
       </div>
       {text && (
