@@ -20,16 +20,16 @@ type Finder interface {
 
 // SearchRequest is the body of POST /v1/search.
 type SearchRequest struct {
-	Q     string `json:"q" query:"q" required:"true" maxLength:"1024" doc:"the start of an id, kind:id, or a whole email address" example:"o-10"`
-	Kind  string `json:"kind,omitempty" query:"kind" enum:"case,customer,order,card,device,ip,email,address,alert" doc:"finds only this kind"`
-	Limit int    `json:"limit,omitempty" query:"limit" minimum:"1" maximum:"50" default:"5" doc:"maximum number of results of each kind"`
+	Q     string `json:"q" query:"q" required:"true" maxLength:"1024" doc:"start of an id, or an email address"`
+	Kind  string `json:"kind,omitempty" query:"kind" enum:"case,customer,order,card,device,ip,email,address,alert"`
+	Limit int    `json:"limit,omitempty" query:"limit" minimum:"1" maximum:"50" default:"5" doc:"per kind"`
 }
 
 // SearchResults is the response body of /v1/search.
 type SearchResults struct {
-	Groups       []SearchGroup `json:"groups" doc:"one for each kind that has results; those with an exact result come first"`
-	WholeIDsOnly bool          `json:"whole_ids_only" doc:"your role sees masks, so personal ids are found only in full, or by their mask"`
-	Partial      bool          `json:"partial" doc:"a table or index is still being read, so results and counts may be missing"`
+	Groups       []SearchGroup `json:"groups" doc:"one per kind; those with an exact result come first"`
+	WholeIDsOnly bool          `json:"whole_ids_only" doc:"your role finds personal ids only in full, or by mask"`
+	Partial      bool          `json:"partial" doc:"weir is still indexing, so results may be missing"`
 }
 
 // SearchGroup holds the results of one kind.
@@ -50,9 +50,9 @@ type SearchResult struct {
 	Severity string      `json:"severity,omitempty" doc:"of an alert or case"`
 	Entity   string      `json:"entity,omitempty" doc:"kind:id of an order's customer, or of what an alert is about"`
 	Total    *Money      `json:"total,omitempty" doc:"of an order"`
-	At       *time.Time  `json:"at,omitempty" doc:"when an order was created, an alert or case started, or an entity last ordered"`
-	Orders   *int        `json:"orders,omitempty" doc:"number of orders of a case or entity; absent while unknown"`
-	Alerts   *int        `json:"alerts,omitempty" doc:"number of alerts in a case or about an entity, without those in shadow; absent while unknown"`
+	At       *time.Time  `json:"at,omitempty" doc:"its start; for an entity, its latest order"`
+	Orders   *int        `json:"orders,omitempty" doc:"of a case or entity; absent while unknown"`
+	Alerts   *int        `json:"alerts,omitempty" doc:"of a case or entity, except those in shadow"`
 	Case     *SearchCase `json:"case,omitempty" doc:"a case that it is part of"`
 }
 
@@ -61,6 +61,7 @@ type SearchCase struct {
 	ID       string `json:"id"`
 	Title    string `json:"title"`
 	Severity string `json:"severity"`
+	Status   string `json:"status"`
 }
 
 type searchOutput struct{ Body SearchResults }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/views/links"
 	"weir/views/query"
+	"weir/views/queue"
 	"weir/views/search"
 )
 
@@ -15,9 +17,17 @@ import (
 type lookup struct {
 	*server
 	ctx     context.Context
-	links   *links.Index // nil while it is incomplete
+	links   *links.Index   // nil while it is incomplete
+	cases   *queue.Service // nil while there are none
 	partial bool
 }
+
+const (
+	// casesWait is how long a search waits for the first cases after a start.
+	casesWait = 300 * time.Millisecond
+	// caseClues is how many of an entity's newest orders and alerts are tried to find its case.
+	caseClues = 20
+)
 
 func (s *server) newLookup(ctx context.Context) *lookup {
 	l := &lookup{server: s, ctx: ctx}
@@ -25,6 +35,14 @@ func (s *server) newLookup(ctx context.Context) *lookup {
 		index, complete, _ := linker.Links(ctx) // an error means that it isn't complete
 		if l.partial = !complete; complete {
 			l.links = index
+		}
+	}
+	if s.Cases != nil && !s.Alerts.Missing() {
+		soon, cancel := context.WithTimeout(ctx, casesWait)
+		defer cancel()
+		state, err := s.Cases.State(soon)
+		if l.partial = l.partial || err != nil || state.Partial; err == nil {
+			l.cases = s.Cases
 		}
 	}
 	return l
@@ -42,7 +60,10 @@ func (l *lookup) unlessStarting(err error) error {
 
 func (l *lookup) IDs(kind, prefix string, limit int) ([]string, error) {
 	if kind == "case" {
-		return nil, nil
+		if l.cases == nil {
+			return nil, nil
+		}
+		return l.cases.IDs(l.ctx, prefix, limit)
 	}
 	ids, complete, err := l.Finder.IDs(l.ctx, kind, prefix, limit)
 	l.partial = l.partial || !complete
@@ -75,12 +96,39 @@ func (l *lookup) ByEmail(hash string, limit int) (customers, orders []string, er
 // describe fills in what is known of a result.
 func (l *lookup) describe(r *SearchResult) error {
 	switch r.Kind {
+	case "case":
+		return l.describeCase(r)
 	case "order":
 		return l.unlessStarting(l.describeOrder(r))
 	case "alert":
 		return l.unlessStarting(l.describeAlert(r))
 	}
 	return l.unlessStarting(l.describeEntity(r))
+}
+
+func (l *lookup) describeCase(r *SearchResult) error {
+	e, _, err := l.cases.Find(l.ctx, r.ID)
+	if e != nil {
+		orders, alerts := len(e.Orders), len(e.Alerts)
+		r.ID, r.Title, r.Status, r.Severity = e.ID, e.Sentence, e.Status, e.Severity
+		r.At, r.Orders, r.Alerts = instant(int64(e.Started)), &orders, &alerts
+	}
+	return err
+}
+
+// addCase names the first case that has any of the alerts or orders and, unless it is "", also involves the entity.
+func (l *lookup) addCase(r *SearchResult, entity string, alerts, orders []string) error {
+	if l.cases == nil {
+		return nil
+	}
+	found, err := l.cases.Holding(l.ctx, alerts, orders)
+	for _, e := range found {
+		if _, involved := slices.BinarySearch(e.Entities, entity); involved || entity == "" {
+			r.Case = &SearchCase{ID: e.ID, Title: e.Sentence, Severity: e.Severity, Status: e.Status}
+			break
+		}
+	}
+	return err
 }
 
 func (l *lookup) describeOrder(r *SearchResult) error {
@@ -93,7 +141,7 @@ func (l *lookup) describeOrder(r *SearchResult) error {
 	if row.CustomerId != "" {
 		r.Entity = "customer:" + row.CustomerId
 	}
-	return nil
+	return l.addCase(r, "", nil, []string{r.ID})
 }
 
 func (l *lookup) describeAlert(r *SearchResult) error {
@@ -102,29 +150,41 @@ func (l *lookup) describeAlert(r *SearchResult) error {
 		return err
 	}
 	row, err := l.Alerts.Case(entity)
+	if err != nil {
+		return err
+	}
 	for _, a := range search.Of(entity, row, l.Now()) {
 		if a.ID == id {
 			s := a.Summary()
 			r.ID, r.Title, r.Status, r.Severity, r.Entity, r.At = id, s.Title, s.Status, s.Severity, entity, &s.Started
 		}
 	}
-	return err
+	return l.addCase(r, "", []string{id}, nil)
 }
 
 func (l *lookup) describeEntity(r *SearchResult) error {
 	entity := r.Kind + ":" + r.ID
+	var alerts, orders []string
 	if l.links != nil {
-		newest, total := l.links.Orders(entity, links.Span{}, 1)
+		newest, total := l.links.Orders(entity, links.Span{}, caseClues)
 		if r.Orders = &total; total > 0 {
 			r.At = instant(newest[0].AtMs)
+		}
+		for _, use := range newest {
+			orders = append(orders, use.Order)
 		}
 	}
 	if l.Alerts == nil || l.Alerts.Missing() {
 		return nil
 	}
-	alerts, err := l.Alerts.Search(&search.Query{Entity: []string{entity}, Shadow: "exclude", Limit: 1})
-	if err == nil {
-		r.Alerts = &alerts.Total
+	own, err := l.Alerts.Search(
+		&search.Query{Entity: []string{entity}, Shadow: "exclude", Sort: search.ByRecent, Limit: caseClues})
+	if err != nil {
+		return err
 	}
-	return err
+	r.Alerts = &own.Total
+	for i := range own.Alerts {
+		alerts = append(alerts, own.Alerts[i].ID)
+	}
+	return l.addCase(r, entity, alerts, orders)
 }

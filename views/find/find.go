@@ -11,6 +11,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/event/provider"
+	"weir/views/cases"
 	"weir/views/personal"
 )
 
@@ -156,6 +157,8 @@ func (s *search) spellings(kind string) (all []string) {
 		} else {
 			texts = append(texts, "#"+s.Text)
 		}
+	case "case":
+		texts = append(texts, cases.IDOf(s.Text))
 	case "ip": // an IPv6 address counts as its network
 		texts = append(texts, event.IPEntity(s.Text))
 	}

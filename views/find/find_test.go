@@ -41,6 +41,7 @@ var ids = shop{
 	"card":     {"c-card", "f-US7"},
 	"ip":       {"192.0.2.7", "192.0.2.71", "2001:db8:1:2::/64"},
 	"email":    {annHash, bobHash},
+	"case":     {"k-c0ffee0123456789"},
 	"alert":    {"c0ffee0123456789"},
 }
 
@@ -69,7 +70,7 @@ func TestSearch(t *testing.T) {
 	ann := "customer: c-2! order: 1002! email: " + annHash + "!"
 	for text, want := range map[string]string{
 		"c":                      "customer: c-1 c-10 c-11 … card: c-card", // too short for a hash
-		"c0ff":                   "alert: c0ffee0123456789",
+		"c0ff":                   "case: k-c0ffee0123456789 alert: c0ffee0123456789",
 		"c-1":                    "customer: c-1! c-10 c-11 …",
 		"1001":                   "customer: 1001! order: 1001! 10010",
 		"1002":                   "order: 1002!",
@@ -78,6 +79,7 @@ func TestSearch(t *testing.T) {
 		" \"c-12\",\u200b\n":     "customer: c-12!",
 		"C-12":                   "customer: c-12!",
 		"f-us":                   "card: f-US7",
+		"K-C0":                   "case: k-c0ffee0123456789",
 		"ord-":                   "order: ORD-7",
 		"card: c":                "card: c-card",
 		"192.0.2.7":              "ip: 192.0.2.7! 192.0.2.71",
@@ -114,7 +116,7 @@ func TestMaskedUsersCannotProbeIDs(t *testing.T) {
 		annHash[:20]:                   "",
 		"c-1":                          "customer: c-1!",
 		"10":                           "order: 1001 10010 1002",
-		"c0ff":                         "alert: c0ffee0123456789",
+		"c0ff":                         "case: k-c0ffee0123456789 alert: c0ffee0123456789",
 		"customer:" + mask.Hide("c-1"): "customer: c-1!",
 		mask.Hide("1001"):              "customer: 1001!", // the order 1001 would reveal the value
 		mask.Hide("100"):               "customer: 100!",

@@ -20,7 +20,7 @@ export interface Result {
   at?: string
   orders?: number
   alerts?: number
-  case?: { id: string; title: string; severity: string }
+  case?: { id: string; title: string; severity: string; status: string }
 }
 
 export interface Answer {
@@ -47,7 +47,7 @@ const ICONS: Record<string, string> = { case: 'shield', alert: 'bell' }
 
 export const groupOf = (kind: string) => GROUPS[kind] ?? kindWord(kind) + 's'
 
-export function statusOf({ kind, status }: Result) {
+export function statusOf({ kind, status }: Pick<Result, 'kind' | 'status'>) {
   const words: Record<string, string[]> = kind === 'order' ? ORDER_STATUS : STATUS
   return status && (words[status]?.[1] ?? sentence(status))
 }

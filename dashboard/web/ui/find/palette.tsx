@@ -260,6 +260,7 @@ function Preview({ of: r, onCase }: { of?: Result; onCase: (id: string) => void 
         <div class="find-case">
           <Severity of={inCase.severity} bare={false} />
           <p>{inCase.title}</p>
+          <p class="muted">{statusOf({ kind: 'case', status: inCase.status })}</p>
           <button class="btn s" onClick={() => onCase(inCase.id)}>
             Open case
           </button>

@@ -1,0 +1,41 @@
+package queue
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// IDs returns the first ids of cases that start with prefix, sorted. A former id is found only if it is whole.
+func (s *Service) IDs(ctx context.Context, prefix string, limit int) (ids []string, err error) {
+	_, err = s.read(ctx, func(x *index) {
+		if x.find(prefix) != nil {
+			ids = []string{prefix}
+			return
+		}
+		for _, e := range x.entries {
+			if strings.HasPrefix(e.ID, prefix) {
+				ids = append(ids, e.ID)
+			}
+		}
+	})
+	slices.Sort(ids)
+	return ids[:min(len(ids), limit)], err
+}
+
+// Holding returns the cases that have any of the given alerts or orders, in that order and possibly with repeats.
+func (s *Service) Holding(ctx context.Context, alerts, orders []string) (found []*Entry, err error) {
+	_, err = s.read(ctx, func(x *index) {
+		for _, id := range alerts {
+			if e := x.byAlert[id]; e != nil {
+				found = append(found, e)
+			}
+		}
+		for _, id := range orders {
+			found = append(found, slices.SortedFunc(slices.Values(x.byOrder[id]), func(a, b *Entry) int {
+				return strings.Compare(a.ID, b.ID)
+			})...)
+		}
+	})
+	return found, err
+}
