@@ -37,7 +37,10 @@ export function find(at) {
     await shows(page, 'the customer', path, '/customers/' + order.customer_id)
 
     const [first] = (await shop.get('/v1/cases?limit=1')).cases
-    await search(page, first.id.slice(0, 10))
+    const [member] = (await shop.get(`/v1/cases/${first.id}/orders?limit=1`)).items
+    await search(page, member.id)
+    await shows(page, 'the case of an order', text('.find-case p'), first.sentence)
+    await page.fill(FIELD, first.id.slice(0, 10))
     await shows(page, 'the case', text('.find-preview h2'), first.sentence)
     await page.keyboard.press('Enter')
     await shows(page, 'its page', path, '/cases/' + first.id)

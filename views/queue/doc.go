@@ -13,6 +13,7 @@
 //	index.go    finds cases by id, alert or order
 //	filter.go   parses a query
 //	search.go   filters, counts, sorts and pages
+//	lookup.go   finds cases for the search dialog
 //	total.go    adds up the money of many cases
 //	announce.go lists all cases for webhooks
 package queue

@@ -4,5 +4,5 @@
 //
 // The index holds what the queue shows of an alert. Explanations and histories stay in the rows.
 //
-// findings.go sums up the operations alerts by rule.
+// findings.go sums up the operations alerts by rule, and prefix.go finds alerts by the start of their id.
 package search

@@ -87,7 +87,7 @@ const action = (icon: string, name: string, href: string, words = ''): Item => (
 
 /** Returns the actions that pages offer, as far as the user's role allows them. */
 export const pageActions = () => [
-  ...(hasRole('analyst') ? [action('plus', 'New rule', '/new-rule', 'create add')] : []),
+  ...(hasRole('analyst') ? [action('plus', 'New rule', '/rules/new', 'create add')] : []),
   ...(hasRole('analyst') ? [action('bell', 'New monitor', '/monitors/new', 'create add alert me')] : []),
   ...(hasRole('admin') ? [action('metric', 'New metric', '/metric-definitions/new', 'create add')] : []),
   action('list', 'Open the block list', '/lists?list=block', 'blocked unblock'),
@@ -98,7 +98,7 @@ export function actionsFor(text: string, best?: Result) {
   const caseId = best?.kind === 'case' ? best.id : best?.case?.id
   const actions = []
   if (caseId && hasRole('analyst')) {
-    actions.push(action('rule', `Make a rule from case ${caseId}`, '/new-rule?' + query({ case: caseId })))
+    actions.push(action('rule', `Make a rule from case ${caseId}`, '/rules/new?' + query({ case: caseId })))
   }
   // An email address must not end up in the address bar.
   if (!text.includes('@')) {
