@@ -51,6 +51,13 @@ var examples = map[string]example{
 	"decide-alert":   {paths: []string{"/v1/alerts/{watched}/decisions"}, body: `{` + aComment + `}`},
 	"decide-alerts":  {body: `{"alerts":[{"id":"{watched}"}],` + aComment + `}`},
 
+	"list-cases": {paths: []string{"/v1/cases", "/v1/cases?limit=1", "/v1/cases?q={customer}",
+		"/v1/cases?entity=customer:{customer}"}},
+	"get-case":          {paths: []string{"/v1/cases/k-{watched}"}},
+	"list-case-members": {paths: []string{"/v1/cases/k-{watched}/members"}},
+	"list-case-orders":  {paths: []string{"/v1/cases/k-{watched}/orders"}},
+	"list-case-alerts":  {paths: []string{"/v1/cases/k-{watched}/alerts?limit=1"}},
+
 	"decide-case": {paths: []string{"/v1/cases/k-{watched}/decisions"}, body: `{` + aComment + `}`},
 	"decide-cases": {body: `{"filter":"entity=customer:{customer}","action":"confirm","block":{"kinds":["customer"]},` +
 		`"hold":true,"dry_run":true}`},
@@ -157,6 +164,7 @@ var otherPaths = map[string]int{
 var subscriptions = map[string][]string{
 	"metrics": {"metrics/{metric}"},
 	"alerts":  {"alerts", "alerts?entity=customer:{customer}"},
+	"cases":   {"cases", "cases?entity=customer:{customer}"},
 	"orders":  {"orders/o-1", "orders?id=o-1"},
 	"status":  {"status"},
 

@@ -203,3 +203,18 @@ func caseChange(d *queue.Decision) CaseChange {
 	return CaseChange{What: d.Action, Time: d.At.Time(), Author: d.Author, Reason: d.Reason, Decision: d.ID,
 		Alerts: d.Alerts, Undone: d.Undone}
 }
+
+var caseColumns = []string{"id", "sentence", "severity", "score", "status", "reopened", "assignee", "entity", "rules",
+	"started", "last", "alerts", "members", "orders", "at_risk_amount", "at_risk_currency", "at_risk_exponent",
+	"stoppable_amount", "stoppable_currency", "stoppable_exponent", "orders_left_out", "revision"}
+
+func caseCells(c *CaseSummary) []any {
+	cells := []any{c.ID, c.Sentence, c.Severity, c.Score, c.Status, c.Reopened, c.Assignee, c.Entity,
+		strings.Join(c.Rules, " "), c.Started, c.Last, int64(c.Counts.Alerts), int64(c.Counts.Members),
+		int64(c.Counts.Orders)}
+	for _, m := range []*CaseMoney{&c.AtRisk, &c.Stoppable} {
+		cells = append(cells,
+			moneyCells(&Money{Amount: m.Amount, Currency: m.Currency, Exponent: m.Exponent, Unknown: m.Unknown})...)
+	}
+	return append(cells, int64(c.AtRisk.LeftOut), c.Revision)
+}

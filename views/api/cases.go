@@ -11,10 +11,13 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/access"
+	"weir/topology/alert"
+	"weir/topology/table"
 	"weir/views/cases"
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/queue"
+	"weir/views/search"
 )
 
 // casePageSize is the length of the first pages in a CaseDetail.
@@ -98,6 +101,32 @@ func (s *server) findCase(ctx context.Context, id string) (*queue.Entry, queue.S
 	return e, state, nil
 }
 
+// successorOf returns the id of what is left of a case whose oldest alert was withdrawn: the oldest case with one of
+// that alert's orders, or else with its entity. It returns any other id unchanged. Decisions must not use it, because
+// the result may be a case that the analyst hasn't seen.
+func (s *server) successorOf(ctx context.Context, id string) string {
+	const maxOrders = 20
+	alertID, ok := cases.AlertOf(id)
+	if !ok || s.Cases == nil {
+		return id
+	}
+	_, a, _ := s.alertByID(alertID)
+	if a.GetStatus() != alert.Withdrawn {
+		return id
+	}
+	orders := mapped(search.OrdersOf(a, maxOrders), func(id *string) string { return table.OrderEntity(*id) })
+	for _, entities := range [][]string{orders, {a.Entity}} {
+		f, err := queue.Parse(url.Values{"entity": entities, "sort": {"oldest"}, "limit": {"1"}})
+		if err != nil || len(entities) == 0 { // an id may be too long for a filter
+			continue
+		}
+		if found, _, err := s.Cases.Search(ctx, f); err == nil && found.Total > 0 {
+			return found.Cases[0].ID
+		}
+	}
+	return id
+}
+
 // matchingCases returns all cases that match a query string of GET /v1/cases, sorted by id. Its error is for the client.
 func (s *server) matchingCases(ctx context.Context, params url.Values) ([]*queue.Entry, error) {
 	if s.Cases == nil {
@@ -133,7 +162,7 @@ type caseInput struct {
 type caseOutput struct{ Body CaseDetail }
 
 func (s *server) getCase(ctx context.Context, in *caseInput) (*caseOutput, error) {
-	e, state, err := s.findCase(ctx, in.ID)
+	e, state, err := s.findCase(ctx, s.successorOf(ctx, in.ID))
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,8 @@ import (
 	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"
+	"weir/views/queue"
+	"weir/views/queue/queuetest"
 	"weir/views/search"
 )
 
@@ -47,8 +49,10 @@ func openPrivate(t *testing.T, minRole access.Role) *guarded {
 		t.Fatal(err)
 	}
 	privacy := &api.Privacy{Mask: mask, Least: minRole}
+	caseTables := new(queuetest.Tables)
 	g := openGuarded(t, func(d *api.Deps) {
 		d.Privacy, d.Assessments = privacy, privateAnswers{}
+		d.Cases = caseTables.Start(t, queue.Config{})
 		rows := api.LiveRows{Deps: new(api.Deps)}
 		*rows.Deps = *d
 		metrics := live.MetricTopics{Catalogue: d.Catalogue, Source: d.Metrics}
@@ -88,6 +92,8 @@ func openPrivate(t *testing.T, minRole access.Role) *guarded {
 				{Text: "card.country != country", Observed: "US", Operator: "!=", Threshold: "DE"}}}}
 		a.HitsKept = []*table.HitRef{{OrderId: "o-1", AtMs: at}}
 		g.alert(a)
+		caseTables.PutOrder("o-1", g.orders.rows["o-1"])
+		caseTables.PutAlerts(entity, a)
 		g.fraud.entities[entity] = &views.Entity{Events: []*table.Place{place}, Features: []views.EntityFeature{
 			{Text: "last(client.ip by customer)", Type: "text", Known: true, String: "SECRET-feature"}}}
 	}
@@ -133,6 +139,10 @@ func TestEveryRouteMasksPersonalData(t *testing.T) {
 		paths := []string{path}
 		for from, to := range map[string][]string{
 			"/v1/orders/1": {"/v1/orders/o-1"}, "/v1/alerts/1": {"/v1/alerts/a-customer", "/v1/alerts/a-ip"},
+			"/v1/cases/1":              {"/v1/cases/k-a-customer", "/v1/cases/k-a-ip"},
+			"/v1/cases/1/members":      {"/v1/cases/k-a-customer/members"},
+			"/v1/cases/1/orders":       {"/v1/cases/k-a-customer/orders"},
+			"/v1/cases/1/alerts":       {"/v1/cases/k-a-customer/alerts"},
 			"/v1/alerts/1/related":     {"/v1/alerts/a-ip/related"},
 			"/v1/customers/1":          {"/v1/customers/SECRET-customer"},
 			"/v1/customers/1/timeline": {"/v1/customers/SECRET-customer/timeline"},
@@ -196,7 +206,7 @@ func (g *guarded) frames(t *testing.T, role access.Role, topic, filter string) s
 func TestEverySubscriptionMasksPersonalData(t *testing.T) {
 	g := openPrivate(t, access.Analyst)
 	topics := map[string]string{"metrics": "metrics/orders", "alerts": "alerts", "orders": "orders/o-1",
-		"status": "status", "assessments": "assessments"}
+		"status": "status", "assessments": "assessments", "cases": "cases"}
 	for name := range live.LeastRoles() {
 		topic := topics[name]
 		unmasked, hidden := g.frames(t, access.Analyst, topic, ""), g.frames(t, access.Viewer, topic, "")

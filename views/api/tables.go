@@ -19,6 +19,8 @@ func tableOf(v any) tabular {
 		return metricTable{v}
 	case AlertList:
 		return listTable[search.Summary]{v.Next, alertColumns, v.Alerts, alertCells}
+	case CaseList:
+		return listTable[CaseSummary]{v.Next, caseColumns, v.Cases, caseCells}
 	case OrderList:
 		return v.table()
 	case Timeline:

@@ -20,10 +20,11 @@ const (
 	HTTP     = "http"
 	Live     = "live"
 	Backtest = "backtest"
+	Cases    = "cases"
 )
 
 func init() {
-	for _, in := range []string{HTTP, Live, Backtest} { // start at 0, or Prometheus would miss the first increase
+	for _, in := range []string{HTTP, Live, Backtest, Cases} { // start at 0, or Prometheus would miss the first increase
 		Counter.WithLabelValues(in)
 	}
 }

@@ -9,11 +9,14 @@
 //	service.go  starts and paces the updates, and serves readers
 //	update.go   applies the tables' changes, in one goroutine
 //	source.go   reads orders for the joiner
+//	trusted.go  follows the list of trusted networks
+//	rates.go    notices when exchange rates change
 //	entry.go    a case with its status and history
 //	index.go    finds cases by id, alert or order
 //	filter.go   parses a query
 //	search.go   filters, counts, sorts and pages
 //	lookup.go   finds cases for the search dialog
 //	total.go    adds up the money of many cases
+//	stats.go    the Prometheus gauge
 //	announce.go lists all cases for webhooks
 package queue

@@ -19,6 +19,7 @@ type index struct {
 	overlaps map[string]struct{} // the orders that are in several cases
 	snoozed  map[*Entry]struct{}
 
+	open     int // cases that need a decision
 	exchange query.Exchange
 }
 
@@ -88,6 +89,9 @@ func (x *index) add(e *Entry) {
 			x.overlaps[id] = struct{}{}
 		}
 	}
+	if needsDecision(e.Status) {
+		x.open++
+	}
 	if e.SnoozedUntil != 0 {
 		x.snoozed[e] = struct{}{}
 	}
@@ -103,6 +107,9 @@ func (x *index) remove(id string) {
 	x.entries = slices.Delete(x.entries, last, last+1)
 	delete(x.position, id)
 	delete(x.snoozed, e)
+	if needsDecision(e.Status) {
+		x.open--
+	}
 	for _, a := range e.Alerts {
 		for _, id := range append([]string{a.ID}, a.Formerly...) {
 			if x.byAlert[id] == e { // a former id may be another alert's current one

@@ -10,7 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"weir/views/cases"
+	"weir/topology/lists"
+	"weir/topology/rulebook"
+	"weir/views/panics"
 	"weir/views/query"
 )
 
@@ -28,8 +30,11 @@ const (
 // Config holds the dependencies of a Service.
 type Config struct {
 	Tables Tables
-	// Options returns the shop's settings. All cases are rebuilt when the version or the base currency changes.
-	Options func() (options cases.Options, version string, err error)
+	// Exchange returns the shop's base currency and rates.
+	Exchange func() (query.Exchange, error)
+	// Rules returns the rules in force, and Lists has the entries added at runtime. Either may be nil.
+	Rules func() rulebook.Book
+	Lists *lists.Table
 	// OnChange, if set, is called after cases have changed. It must not block.
 	OnChange func()
 	Logger   *slog.Logger
@@ -82,7 +87,11 @@ func New(cfg Config) *Service {
 
 func notReady(why string) error { return &query.NotReadyError{Table: "the list of cases", Why: why} }
 
-var errIndexing = notReady("orders are being indexed")
+var (
+	errIndexing = notReady("orders are being indexed")
+	errJoining  = notReady("alerts are being joined")
+	errPanicked = errors.New("joining alerts into cases panicked")
+)
 
 // read calls fn with the index locked. The first requests wait briefly for it to be built.
 func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
@@ -95,7 +104,7 @@ func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.index == nil {
-		return State{}, cmp.Or(s.problem, notReady("alerts are being joined"))
+		return State{}, cmp.Or(s.problem, errJoining)
 	}
 	fn(s.index)
 	return s.state, nil
@@ -150,7 +159,7 @@ func (s *Service) Sync(ctx context.Context, entities ...string) error {
 	select {
 	case <-request.done:
 	case <-ctx.Done():
-		return notReady("alerts are being joined")
+		return errJoining
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -169,16 +178,20 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	take, stop := s.cfg.Tables.Watch()
 	defer stop()
-	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables}, histories: histories{}, allAlerts: true}
+	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables},
+		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists)}
 	for waiting := []syncRequest(nil); ctx.Err() == nil; {
 		began := time.Now()
-		err := u.update(ctx, take, waiting)
+		var err error
+		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take, waiting) }) {
+			err, u.joiner = errPanicked, nil // its state can't be trusted
+		}
 		rest := min(max(restFactor*time.Since(began), minRest), maxRest)
 		if errors.Is(err, errIndexing) {
 			rest = minRest
 		}
 		if err != nil && ctx.Err() == nil && s.fail(err) {
-			rest = retryAfter
+			rest = max(rest, retryAfter)
 		}
 		for _, r := range waiting {
 			close(r.done)

@@ -19,16 +19,20 @@ type updater struct {
 	source    *source
 	joiner    *cases.Joiner
 	histories histories // has a key for each row that the joiner knows
-	version   string    // of the joiner's options
-	indexed   bool      // the index of links has been complete once
+	trusted   *trusted
+	rates     usedRates
+	base      string // the currency of the joiner's cases
+	indexed   bool   // the index of links has been complete once
 
-	allAlerts, allOrders bool // what is left to do, also after a failed update
+	// What is left to do, also after a failed update:
+	allAlerts, allOrders bool // read all rows again
+	replaceAll           bool // drop the cases of an earlier joiner
 }
 
 // update applies the changes since the last call.
 func (u *updater) update(ctx context.Context, take func() Changes, waiting []syncRequest) error {
 	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
-	options, version, err := u.cfg.Options()
+	exchange, err := u.cfg.Exchange()
 	if err != nil {
 		return err
 	}
@@ -38,8 +42,8 @@ func (u *updater) update(ctx context.Context, take func() Changes, waiting []syn
 		u.allAlerts, u.allOrders = true, true
 		return cmp.Or(err, errIndexing)
 	}
-	u.source.links, version = index, options.Exchange.Base+" "+version
-	u.touchOrders(&changes, options, version)
+	u.source.links = index
+	u.touchOrders(&changes, exchange)
 	for _, r := range waiting {
 		changes.Alerts = append(changes.Alerts, r.entities...)
 	}
@@ -50,18 +54,21 @@ func (u *updater) update(ctx context.Context, take func() Changes, waiting []syn
 	if err != nil {
 		return err
 	}
-	u.publish(changed, removed, options.Exchange, State{Partial: !complete, Progress: progress})
+	u.publish(changed, removed, exchange, State{Partial: !complete, Progress: progress})
 	return nil
 }
 
-func (u *updater) touchOrders(c *Changes, options cases.Options, version string) {
-	if u.joiner == nil || u.allOrders || c.AllOrders || version != u.version {
-		if u.joiner == nil {
-			u.joiner = cases.NewJoiner(u.source, options)
-		} else {
+// touchOrders passes the changed orders to the joiner. If a setting has changed, the joiner reads them all again.
+func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
+	now := u.cfg.Now()
+	if u.trusted.refresh(now) || u.rates.areOutdated(exchange, now) || exchange.Base != u.base || u.joiner == nil ||
+		u.allOrders || c.AllOrders {
+		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has}
+		if u.base, u.allOrders = exchange.Base, false; u.joiner != nil {
 			u.joiner.Reset(options)
+			return
 		}
-		u.version, u.allOrders = version, false
+		u.joiner, u.histories, u.allAlerts, u.replaceAll = cases.NewJoiner(u.source, options), histories{}, true, true
 		return
 	}
 	for _, id := range c.Orders {
@@ -112,7 +119,7 @@ func (u *updater) setAlerts(entity string, row *table.Case) {
 func (u *updater) publish(changed []*cases.Case, removed []string, exchange query.Exchange, state State) {
 	now, x := u.cfg.Now(), u.index // only this goroutine writes, so it can read without the lock
 	isFirst := x == nil
-	if isFirst {
+	if u.replaceAll {
 		x = newIndex()
 	}
 	entries := make([]*Entry, len(changed))
@@ -129,11 +136,11 @@ func (u *updater) publish(changed []*cases.Case, removed []string, exchange quer
 	awake := x.awake(now)
 	x.apply(awake, nil)
 	x.exchange, state.Version = exchange, u.state.Version
-	hasChanged := isFirst || len(entries)+len(removed)+len(awake) > 0 || state.Partial != u.state.Partial
+	hasChanged := u.replaceAll || len(entries)+len(removed)+len(awake) > 0 || state.Partial != u.state.Partial
 	if hasChanged {
 		state.Version++
 	}
-	u.index, u.state, u.problem = x, state, nil
+	u.index, u.state, u.problem, u.replaceAll = x, state, nil, false
 	u.mu.Unlock()
 	if isFirst {
 		close(u.built)

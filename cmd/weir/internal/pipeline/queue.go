@@ -4,16 +4,20 @@ import (
 	"time"
 
 	"weir/views"
-	"weir/views/cases"
 	"weir/views/query"
 	"weir/views/queue"
 )
 
 // newQueue returns the service that joins alerts into cases.
 func newQueue(deps Deps, tables *views.Views, catalogue *query.Catalogue, onChange func()) *queue.Service {
-	return queue.New(queue.Config{Tables: tables.CaseTables(), OnChange: onChange, Logger: deps.Logger,
-		Options: func() (cases.Options, string, error) {
-			exchange, err := catalogue.Exchange(tables.Metrics, time.Now())
-			return cases.Options{Exchange: exchange}, "", err
-		}})
+	cfg := queue.Config{Tables: tables.CaseTables(), Lists: deps.Lists, OnChange: onChange, Logger: deps.Logger,
+		Exchange: func() (query.Exchange, error) { return catalogue.Exchange(tables.Metrics, time.Now()) }}
+	if deps.Book != nil {
+		cfg.Rules = deps.Book.Used
+	}
+	cases := queue.New(cfg)
+	if deps.Registry != nil {
+		deps.Registry.MustRegister(cases)
+	}
+	return cases
 }

@@ -1,0 +1,61 @@
+package queue
+
+import (
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/window"
+	"weir/views/query"
+)
+
+// checkRatesEvery is the pause between two checks for changed exchange rates.
+const checkRatesEvery = 10 * time.Second
+
+// usedRates remembers the exchange rates that the cases were converted at. The rates file can change at any time.
+type usedRates struct {
+	rates     map[rateKey]usedRate
+	checkedAt time.Time
+}
+
+type rateKey struct {
+	currency string
+	day      event.UnixMilli
+}
+
+type usedRate struct {
+	at    event.UnixMilli
+	rate  event.Rate
+	known bool
+}
+
+// record forgets all rates, and returns an exchange that remembers those that are looked up from now on.
+func (u *usedRates) record(x query.Exchange) query.Exchange {
+	u.rates = map[rateKey]usedRate{}
+	if x.Rate == nil {
+		return x
+	}
+	return query.Exchange{Base: x.Base, Rate: func(currency string, at event.UnixMilli) (event.Rate, bool) {
+		key := rateKey{currency, window.Floor(at, 24*time.Hour)}
+		used, ok := u.rates[key]
+		if !ok {
+			used.at = at
+			used.rate, used.known = x.Rate(currency, at)
+			u.rates[key] = used
+		}
+		return used.rate, used.known
+	}}
+}
+
+// areOutdated reports whether a remembered rate has changed.
+func (u *usedRates) areOutdated(x query.Exchange, now time.Time) bool {
+	if x.Rate == nil || now.Sub(u.checkedAt).Abs() < checkRatesEvery {
+		return false
+	}
+	u.checkedAt = now
+	for key, used := range u.rates {
+		if rate, known := x.Rate(key.currency, used.at); rate != used.rate || known != used.known {
+			return true
+		}
+	}
+	return false
+}
