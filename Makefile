@@ -141,6 +141,7 @@ crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedde
 exact: ## compare features and alerts with slow reference code on EVENTS (1000000) random events
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run '$(SAMPLED)' ./cmd/weir
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
 
 .PHONY: kafka
 kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 17 and Maven)

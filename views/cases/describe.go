@@ -80,7 +80,8 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		if !known {
 			s := j.standingOf(person)
 			i, indexes[person] = len(c.Members), len(c.Members)
-			c.Members = append(c.Members, Member{Entity: person, Established: s.established, TakenOver: s.takenOver, AtRisk: none})
+			c.Members = append(c.Members,
+				Member{Entity: person, Established: s.established, TakenOver: s.takenOver, AtRisk: none})
 		}
 		return &c.Members[i]
 	}
@@ -221,11 +222,8 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 }
 
 // ownersEntities returns what a member used in good standing before their account was taken over. Even without such an
-// alert, an established account counts as taken over if the case has orders from a device that it hadn't used.
+// alert, an account that isn't new counts as taken over if the case has orders from a device that it hadn't used.
 func (j *Joiner) ownersEntities(m Member, visits []visit, intrusions map[string]bool) map[string]bool {
-	if !m.TakenOver && !m.Established {
-		return nil
-	}
 	hasIntrusions := slices.ContainsFunc(m.Orders, func(i int) bool { return intrusions[visits[i].ID] })
 	suspects := map[string]*order{}
 	var first *order
@@ -234,16 +232,16 @@ func (j *Joiner) ownersEntities(m Member, visits []visit, intrusions map[string]
 			suspects[v.ID], first = v.order, v.order
 		}
 	}
-	if first == nil {
+	if first == nil || !isPerson(m.Entity) || !m.TakenOver && first.hasNewAccount() {
 		return nil
 	}
 	orders, _ := j.sample(m.Entity)
 	owners := map[string]bool{}
 	for _, o := range orders {
-		// An order that no rule matched is the intruder's if it came from the same device at about the same time.
-		isIntruders := suspects[o.ID] != nil || o.Placed >= first.Placed-day && clientOf(o) == clientOf(first)
+		isEarlier := o.Placed < first.Placed-day && (o.paid || o.isGood())
+		isBeside := (m.TakenOver || m.Established) && o.isGood() && clientOf(o) != clientOf(first)
 		for _, e := range o.entities {
-			owners[e] = owners[e] || !isIntruders && (o.isGood() || o.paid && o.Placed < first.Placed-day)
+			owners[e] = owners[e] || suspects[o.ID] == nil && (isEarlier || isBeside)
 		}
 	}
 	for _, o := range suspects {

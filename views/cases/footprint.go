@@ -216,11 +216,13 @@ func (j *Joiner) visitsOf(in *input) (visits []visit) {
 	for _, o := range others {
 		person := j.personOf(o)
 		s := j.standingOf(person)
-		isOwners := s.takenOver && accused[person] && !clients[clientOf(o)]
+		// The rules miss some takeovers, so any old account may have an owner who isn't the intruder.
+		isOwners := accused[person] && !clients[clientOf(o)] && (s.takenOver || o.isGood() && !o.hasNewAccount())
+		isHistory := s.takenOver && kindOf(in.Entity) == kindCard && o.isGood() && o.Placed < in.Started-day
 		isBystander := s.established && !accused[person] && !j.isHub(in.Entity)
 		isRelated := accused[person] || isTopic(in.Entity) || slices.Contains(o.entities, in.Entity) ||
 			j.sharesThing(o, visits)
-		if isRelated && !isOwners && !isBystander {
+		if isRelated && !isOwners && !isHistory && !isBystander {
 			visits = append(visits, visit{order: o, person: person})
 		}
 	}

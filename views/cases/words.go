@@ -58,7 +58,7 @@ func against(c *Case, visits []visit) (facts []string) {
 	if n := countIf(c.Members, func(m Member) bool { return m.Established }); n == 1 && len(c.Members) == 1 {
 		facts = append(facts, "The customer is established and has had no disputes.")
 	} else if n > 0 {
-		facts = append(facts, fmt.Sprintf("Established customers without disputes: %s of %s.", number(n), number(len(c.Members))))
+		facts = append(facts, "Established customers without disputes: "+number(n)+" of "+number(len(c.Members))+".")
 	}
 	if n := countIf(c.Alerts, func(a *Alert) bool { return a.Status == alert.FalsePositive }); n > 0 && n < len(c.Alerts) {
 		facts = append(facts, "An analyst marked "+counted(n, "earlier alert")+" as not fraud.")
