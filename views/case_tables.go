@@ -60,6 +60,11 @@ func (t caseTables) Order(id string) (*rows.Order, error) {
 	return row, err
 }
 
-func (t caseTables) Links(ctx context.Context) (*links.Index, bool, error) { return t.list.Links(ctx) }
+func (t caseTables) Links(ctx context.Context) (*links.Index, bool, error) {
+	if t.alerts.Missing() { // without fraud detection, the index would be built for nothing
+		return nil, false, t.alerts.incomplete()
+	}
+	return t.list.Links(ctx)
+}
 
 func (t caseTables) Progress() query.Progress { return t.alerts.Progress() }

@@ -127,7 +127,7 @@ func (s *server) successorOf(ctx context.Context, id string) string {
 	return id
 }
 
-// matchingCases returns all cases that match a query string of GET /v1/cases, sorted by id. Its error is for the client.
+// matchingCases returns all cases that match a query of GET /v1/cases, sorted by id. Its error is for the client.
 func (s *server) matchingCases(ctx context.Context, params url.Values) ([]*queue.Entry, error) {
 	if s.Cases == nil {
 		return nil, noFraud()
@@ -249,7 +249,8 @@ func (s *server) listCaseOrders(ctx context.Context, in *caseOrdersInput) (*case
 	}
 	all := e.Orders
 	if in.Stoppable != "" {
-		all = slices.DeleteFunc(slices.Clone(all), func(o cases.Order) bool { return o.Stoppable != (in.Stoppable == "true") })
+		want := in.Stoppable == "true"
+		all = slices.DeleteFunc(slices.Clone(all), func(o cases.Order) bool { return o.Stoppable != want })
 	}
 	orders, err := caseOrders(all, Paging{Limit: in.Limit, Cursor: in.Cursor})
 	if err != nil {

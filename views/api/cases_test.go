@@ -100,7 +100,8 @@ func TestTheListsOfACaseArePaged(t *testing.T) {
 	g, tables, _ := openWithCases(t)
 	plantRing(tables, "r", 250)
 	d := readCases[api.CaseDetail](t, g, "/k-r0")
-	for list, cursor := range map[string]string{"members": d.Members.Next, "orders": d.Orders.Next, "alerts": d.Alerts.Next} {
+	cursors := map[string]string{"members": d.Members.Next, "orders": d.Orders.Next, "alerts": d.Alerts.Next}
+	for list, cursor := range cursors {
 		rest := readCases[struct {
 			Items []any
 			Total int

@@ -45,9 +45,9 @@ type Config struct {
 type Service struct {
 	cfg    Config
 	start  func()
-	wanted chan struct{} // closed by the first request
-	built  chan struct{} // closed after the first successful update
-	syncs  chan syncRequest
+	wanted chan struct{}      // closed by the first request
+	tried  chan struct{}      // closed after the first update, unless that only waited for the index of orders
+	syncs  chan chan struct{} // each is closed after the next update
 
 	mu      sync.RWMutex
 	index   *index
@@ -69,18 +69,13 @@ func (s State) Meta() query.Meta {
 	return m
 }
 
-type syncRequest struct {
-	entities []string
-	done     chan struct{}
-}
-
 // New returns a service that is idle until it is first asked for cases. Run must be running by then.
 func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	s := &Service{cfg: cfg, wanted: make(chan struct{}), built: make(chan struct{}), syncs: make(chan syncRequest)}
+	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{})}
 	s.start = sync.OnceFunc(func() { close(s.wanted) })
 	return s
 }
@@ -97,7 +92,7 @@ var (
 func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 	s.start()
 	select {
-	case <-s.built:
+	case <-s.tried:
 	case <-ctx.Done():
 	case <-time.After(firstWait):
 	}
@@ -143,21 +138,20 @@ func (s *Service) All(ctx context.Context, f *Filter) (all []*Entry, err error) 
 	return all, nil
 }
 
-// Sync waits until the cases reflect all changes that the tables have reported, and the current rows of the given
-// entities. It fails if the cases may be incomplete.
-func (s *Service) Sync(ctx context.Context, entities ...string) error {
+// Sync waits until the cases reflect all changes that the tables have reported. It fails if they may be incomplete.
+func (s *Service) Sync(ctx context.Context) error {
 	if _, err := s.State(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncWait)
 	defer cancel()
-	request := syncRequest{entities, make(chan struct{})}
+	done := make(chan struct{})
 	select {
-	case s.syncs <- request:
+	case s.syncs <- done:
 	case <-ctx.Done():
 	}
 	select {
-	case <-request.done:
+	case <-done:
 	case <-ctx.Done():
 		return errJoining
 	}
@@ -180,10 +174,11 @@ func (s *Service) Run(ctx context.Context) error {
 	defer stop()
 	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables},
 		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists)}
-	for waiting := []syncRequest(nil); ctx.Err() == nil; {
+	release := sync.OnceFunc(func() { close(s.tried) })
+	for waiting := []chan struct{}(nil); ctx.Err() == nil; {
 		began := time.Now()
 		var err error
-		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take, waiting) }) {
+		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take) }) {
 			err, u.joiner = errPanicked, nil // its state can't be trusted
 		}
 		rest := min(max(restFactor*time.Since(began), minRest), maxRest)
@@ -193,8 +188,11 @@ func (s *Service) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil && s.fail(err) {
 			rest = max(rest, retryAfter)
 		}
-		for _, r := range waiting {
-			close(r.done)
+		if !errors.Is(err, errIndexing) {
+			release()
+		}
+		for _, done := range waiting {
+			close(done)
 		}
 		waiting = s.rest(ctx, rest)
 	}
@@ -214,8 +212,8 @@ func (s *Service) fail(err error) bool {
 	return unexpected
 }
 
-// rest pauses, unless somebody waits for an update. It returns all who do.
-func (s *Service) rest(ctx context.Context, d time.Duration) (waiting []syncRequest) {
+// rest pauses until the next update, which a call of Sync brings forward. It returns the channels of those calls.
+func (s *Service) rest(ctx context.Context, d time.Duration) (waiting []chan struct{}) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):

@@ -30,7 +30,7 @@ type updater struct {
 }
 
 // update applies the changes since the last call.
-func (u *updater) update(ctx context.Context, take func() Changes, waiting []syncRequest) error {
+func (u *updater) update(ctx context.Context, take func() Changes) error {
 	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
 	exchange, err := u.cfg.Exchange()
 	if err != nil {
@@ -44,9 +44,6 @@ func (u *updater) update(ctx context.Context, take func() Changes, waiting []syn
 	}
 	u.source.links = index
 	u.touchOrders(&changes, exchange)
-	for _, r := range waiting {
-		changes.Alerts = append(changes.Alerts, r.entities...)
-	}
 	if err := u.readAlerts(ctx, &changes); err != nil {
 		return err
 	}
@@ -83,7 +80,7 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
 	defer func() { u.allAlerts = err != nil }()
 	if !u.allAlerts && !c.AllAlerts {
-		for _, entity := range slices.Compact(slices.Sorted(slices.Values(c.Alerts))) {
+		for _, entity := range c.Alerts {
 			row, err := u.cfg.Tables.Alerts(entity)
 			if err != nil {
 				return err
@@ -118,7 +115,6 @@ func (u *updater) setAlerts(entity string, row *table.Case) {
 // publish shows the changes to readers, all at once.
 func (u *updater) publish(changed []*cases.Case, removed []string, exchange query.Exchange, state State) {
 	now, x := u.cfg.Now(), u.index // only this goroutine writes, so it can read without the lock
-	isFirst := x == nil
 	if u.replaceAll {
 		x = newIndex()
 	}
@@ -142,9 +138,6 @@ func (u *updater) publish(changed []*cases.Case, removed []string, exchange quer
 	}
 	u.index, u.state, u.problem, u.replaceAll = x, state, nil, false
 	u.mu.Unlock()
-	if isFirst {
-		close(u.built)
-	}
 	if hasChanged && u.cfg.OnChange != nil {
 		u.cfg.OnChange()
 	}
