@@ -13,6 +13,8 @@
 //	labels.go   recall, precision, value caught
 //	history.go  the source topics' past as events
 //	tests.go    tests that stand beside rules
+//	sweep.go    one rule with several values of a threshold; threshold.go: finds thresholds and their values
+//	preview.go  the report of a sweep; matches.go: collects the orders that it matches
 //	warm.go     features that are new are filled from the past
 package backtest
 
@@ -61,6 +63,8 @@ type Options struct {
 	TempDir     string        // "": the system's
 	// Progress is told every now and then how many events were played.
 	Progress func(done int64)
+
+	sweep *Sweep // see Sweep.Configure
 }
 
 const (
@@ -88,6 +92,9 @@ func (o *Options) fill() error {
 	}
 	if o.Orders == (orders.Settings{}) {
 		o.Orders = orders.DefaultSettings()
+	}
+	if o.sweep != nil { // a preview reads its orders at the end
+		o.Orders.Retention = max(o.Orders.Retention, 2*PreviewPeriod)
 	}
 	if o.Idle == 0 {
 		o.Idle = defaultIdle
@@ -138,6 +145,9 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, fmt.Errorf("time limit of %s reached while warming up features with events before %s; run "+
 			"`weir rules backtest`, which has no limit", window.FormatSpan(o.MaxTime), o.From.UTC().Format(time.RFC3339))
 	}
+	if o.sweep != nil {
+		return r.preview()
+	}
 	return r.report()
 }
 
@@ -177,7 +187,7 @@ func (r *run) play(ctx context.Context) error {
 			r.partial = Cancelled
 		case err != nil:
 			return err
-		case r.MaxEvents > 0 && r.since >= r.MaxEvents:
+		case r.MaxEvents > 0 && r.since >= r.MaxEvents, r.sweep != nil && r.sweep.matches.full:
 			r.partial = EventLimit
 		case r.MaxTime > 0 && r.batch == 0 && time.Since(r.began) > r.MaxTime:
 			r.partial = TimeLimit

@@ -8,6 +8,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/event"
+	"weir/topology/logic"
 	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/sim"
@@ -34,6 +35,9 @@ func newJourney(o *Options, set *rule.Set, memory int64) (*journey, error) {
 	}
 	c.UpTo, c.AlertRetention = topology.GroupAlerts, forEver
 	groups := simulation.Groups(c)
+	if o.sweep != nil {
+		groups[len(groups)-1].New = func() logic.Processor { return &o.sweep.matches }
+	}
 	tables := int64(3)
 	if o.Aliases != nil {
 		tables++

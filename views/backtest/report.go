@@ -29,6 +29,9 @@ type Report struct {
 	AlertsLeftOut int64    `json:"alerts_left_out,omitempty"`
 	Against       *Against `json:"against,omitempty"`
 	Warnings      []string `json:"warnings,omitempty"`
+
+	// Preview is the result of a Sweep. If it is set, the report has only Partial and Events besides.
+	Preview *Preview `json:"-"`
 }
 
 // Tally counts what rules found.

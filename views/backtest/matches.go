@@ -1,0 +1,90 @@
+package backtest
+
+import (
+	"maps"
+	"math/bits"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/logic"
+	"weir/topology/table"
+)
+
+// maxMatches limits the events that a preview remembers, at about 100 bytes each.
+const maxMatches = 500_000
+
+// matches replaces the alerts group in a preview. It joins the parts of each hit in the same way, but remembers every
+// hit's order, whereas an alert keeps only some of its hits.
+type matches struct {
+	steps  map[string]int // by rule id
+	all    map[matchKey]match
+	limit  int
+	newest int64
+	full   bool // the limit was reached, so the run must stop
+}
+
+type matchKey struct {
+	entity, hit uint64
+	clause      uint32
+}
+
+// match is one clause of the rule at one event, for all values of the threshold.
+type match struct {
+	order    string // empty for an account or inventory event
+	at       int64
+	parts    [maxSteps]uint32 // bit set of the parts that hold
+	complete uint8            // bit set of the steps at which all parts hold
+}
+
+// Process implements logic.Processor.
+func (m *matches) Process(_ logic.Input, r *logic.Record) error {
+	var f table.Finding
+	if err := f.UnmarshalVT(r.Value); err != nil {
+		return err
+	}
+	step, key := m.steps[f.Rule], matchKey{xxhash.Sum64String(r.Key), f.Hit, f.Clause}
+	found, known := m.all[key]
+	switch {
+	case f.Withdrawn && (!known || f.EndedMs != 0): // with EndedMs, the awaited event came late and the hit stays
+		return nil
+	case f.Withdrawn:
+		found.parts[step] &^= 1 << f.Part
+		found.complete &^= 1 << step
+	default:
+		found.order, found.at, m.newest = f.OrderId, f.AtMs, max(m.newest, f.AtMs)
+		if found.parts[step] |= 1 << f.Part; bits.OnesCount32(found.parts[step]) >= int(f.Parts) {
+			found.complete |= 1 << step
+		}
+	}
+	if m.all[key] = found; len(m.all) >= m.limit && !m.full {
+		maps.DeleteFunc(m.all, func(_ matchKey, old match) bool { return old.at < m.newest-PreviewPeriod.Milliseconds() })
+		m.full = len(m.all) >= m.limit*9/10
+	}
+	return nil
+}
+
+// Begin implements logic.Processor.
+func (*matches) Begin() {}
+
+// Deadline implements logic.Processor.
+func (*matches) Deadline(string, []byte) (event.UnixMilli, bool) { return 0, false }
+
+// Timer implements logic.Processor.
+func (*matches) Timer(logic.Partition, string, []byte) error { return nil }
+
+// since returns the steps at which each order matched, as a bit set. It returns the same for each entity that matched
+// at an event without an order.
+func (m *matches) since(from event.UnixMilli) (orders map[string]uint8, entities map[uint64]uint8) {
+	orders, entities = map[string]uint8{}, map[uint64]uint8{}
+	for key, found := range m.all {
+		switch {
+		case found.complete == 0 || found.at < int64(from):
+		case found.order == "":
+			entities[key.entity] |= found.complete
+		default:
+			orders[found.order] |= found.complete
+		}
+	}
+	return orders, entities
+}
