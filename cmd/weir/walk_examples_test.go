@@ -75,6 +75,8 @@ var examples = map[string]example{
 	"test-rules":      {body: `{"yaml":"rules:\n  - id: large\n    when: total > 1.00"}`},
 	"check-rules":     {body: `{"yaml":"rules:\n  - id: large\n    when: total > 1.00"}`},
 	"start-backtest":  {body: `{"id":"any_card"}`},
+	"draft-rule":      {paths: []string{"/v1/cases/k-{watched}/rule"}},
+	"preview-rule":    {body: `{"yaml":"rules:\n  - id: large\n    when: total > 1.00"}`},
 	"get-backtest":    {paths: []string{"/v1/rules/backtest/{job}"}},
 	"cancel-backtest": {paths: []string{"/v1/rules/backtest/{job}"}},
 

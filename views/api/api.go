@@ -272,6 +272,7 @@ func (s *server) register(a huma.API) {
 	s.registerCoverage(a)
 	s.registerDefinitions(a)
 	s.registerBacktests(a)
+	s.registerRuleAuthoring(a)
 	s.registerAlerts(a)
 	s.registerCases(a)
 	s.registerIncidents(a)

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/access"
+	"weir/views/backtest"
 )
 
 // Backtests run rules over the past, beside the requests.
@@ -41,6 +42,9 @@ type BacktestRequest struct {
 	To      *time.Time `json:"to,omitempty" doc:"stop before events that arrived at or after this time"`
 	Client  string     `json:"-"` // who signed in, else the address
 	Against string     `json:"against,omitempty" enum:"current" doc:"current merges the given rules into the current ones, and compares the result with the current rules alone"`
+
+	// Sweep, if set, makes the backtest a preview. The other fields, except for Client, are then ignored.
+	Sweep *backtest.Sweep `json:"-"`
 }
 
 // Backtest is one backtest.
@@ -55,6 +59,8 @@ type Backtest struct {
 	Report   any        `json:"report" doc:"the results, as printed by weir rules backtest --format json; null while running or after a failure"`
 	Partial  string     `json:"partial" enum:",cancelled,event limit,time limit" doc:"why the backtest stopped early; empty if it didn't"`
 	Revision int64      `json:"revision" doc:"revision of the rules that the backtest is based on"`
+
+	Preview *backtest.Preview `json:"preview,omitempty" doc:"the results of a preview, which has no report"`
 }
 
 func (s *server) registerBacktests(a huma.API) {
@@ -110,18 +116,25 @@ func (s *server) startBacktest(ctx context.Context, in *startBacktestInput) (*ba
 		return nil, err
 	}
 	return once(&s.replies, "start-backtest", in.Key, string(asked), func() (*backtestOutput, error) {
-		job, err := s.Backtests.Start(ctx, r)
-		switch {
-		case errors.Is(err, ErrBusy) || errors.Is(err, ErrBusyClient):
-			return nil, huma.Error429TooManyRequests(err.Error())
-		case err != nil:
-			return nil, s.ruleProblem(err, sentRules{name: SentRules}, false)
-		}
-		return backtestAnswer(job), nil
+		return s.runBacktest(ctx, r)
 	})
 }
 
+func (s *server) runBacktest(ctx context.Context, r BacktestRequest) (*backtestOutput, error) {
+	job, err := s.Backtests.Start(ctx, r)
+	switch {
+	case errors.Is(err, ErrBusy) || errors.Is(err, ErrBusyClient):
+		return nil, huma.Error429TooManyRequests(err.Error())
+	case err != nil:
+		return nil, s.ruleProblem(err, sentRules{name: SentRules}, false)
+	}
+	return backtestAnswer(job), nil
+}
+
 func backtestAnswer(b Backtest) *backtestOutput {
+	if report, ok := b.Report.(*backtest.Report); ok && report.Preview != nil {
+		b.Report, b.Preview = nil, report.Preview
+	}
 	return &backtestOutput{Location: "/v1/rules/backtest/" + b.ID, Body: b}
 }
 

@@ -25,7 +25,8 @@ const (
 )
 
 // queries lists the operations that may read many rows. They are subject to the per-client limits.
-var queries = []string{"list-cases",
+var queries = []string{"draft-rule", "preview-rule",
+	"list-cases",
 	"search", "search-by-post",
 	"query-metric", "list-alerts", "hourly-alerts", "list-entities", "get-customer-timeline",
 	"get-entity-links",

@@ -9,6 +9,8 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/rule"
 	"weir/views/assessments"
+	"weir/views/authoring"
+	"weir/views/backtest"
 	"weir/views/demo"
 	"weir/views/panels"
 	"weir/views/personal"
@@ -163,6 +165,12 @@ var maskings = declare(
 	}),
 	shows[backtestOutput]("Location"),
 	shows[Backtest]("ID State Problem Report Partial"), // the alerts in the report have their own declaration
+	shows[backtest.Preview]("Currency"),
+	shows[backtest.Threshold]("Value"),
+	impersonal[backtest.PreviewStep](), // counts and order ids
+	impersonal[vocabularyOutput](),
+	impersonal[authoring.RuleCondition](),
+	edits("ID Title YAML CopyOf", func(_ *personal.Mask, d *authoring.RuleDraft) { hideDefinition(&d.YAML) }),
 
 	shows[definitionsOutput]("ETag"),
 	shows[definitionOutput]("ETag"),

@@ -39,7 +39,7 @@ func (s *server) registerRuleTests(a huma.API) {
 
 func (s *server) testRules(_ context.Context, in *checkRulesInput) (*testRulesOutput, error) {
 	if s.RuleBook == nil {
-		return nil, huma.Error503ServiceUnavailable("rule definitions aren't available on this server")
+		return nil, noRules()
 	}
 	done, err := s.checks.begin(in.request)
 	if err != nil {

@@ -107,6 +107,10 @@ func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtes
 
 // compileRequest makes the rules that a request is about.
 func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestRequest) (err error) {
+	if r.Sweep != nil {
+		r.Sweep.Configure(o, time.Now())
+		return nil
+	}
 	tried, over := current, current
 	if r.YAML != "" {
 		if over, err = rule.Parse(api.SentRules, []byte(r.YAML)); err != nil {
