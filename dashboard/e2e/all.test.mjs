@@ -15,6 +15,7 @@ import { live } from './live.mjs'
 import { look } from './look.mjs'
 import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
+import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
 import { Shop } from './shop.mjs'
 import { storybook } from './storybook.mjs'
@@ -35,6 +36,7 @@ guards(at)
 monitors(at)
 links(at)
 lists(at)
+newRule(at)
 orders(at)
 find(at)
 decisions(at)

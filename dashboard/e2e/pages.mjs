@@ -28,6 +28,7 @@ export async function pages(shop) {
     ...(ip ? [{ name: 'entity', path: '/entities/ip/' + encodeURIComponent(ip.entity.slice(3)) }] : []),
     { name: 'rules', path: '/rules' },
     { name: 'rule', path: '/rules/' + alert.rule },
+    { name: 'rule-new', path: '/rules/new' },
     { name: 'lists', path: '/lists' },
     { name: 'metrics', path: '/metric-definitions' },
     { name: 'metric', path: '/metric-definitions/revenue' },

@@ -17,11 +17,12 @@ export function colours(line) {
 }
 
 const LINE = 20
-export function Editor({ value, onInput, problems, label }) {
+/** @param {{value: string, onInput: (text: string) => void, problems: any[], label: string, field?: object}} props field has more props for the textarea */
+export function Editor({ value, onInput, problems, label, field }) {
   const lines = value.split('\n'), bad = new Map(problems.filter(p => p.line).map(p => [p.line, p])), widest = Math.max(40, ...lines.map(l => l.length)) + 2
   return html`<div class="code edit"><div class="nos" aria-hidden="true">${lines.map((_, i) => html`<div class=${'no' + (bad.has(i + 1) ? ' er' : '')}>${i + 1}</div>`)}</div>
     <div class="sheet"><div class="under" aria-hidden="true">${[...bad.values()].map(p => html`<i class="er" style=${{ top: (p.line - 1) * LINE + 'px' }}><u style=${{ left: p.column - 1 + 'ch' }}></u></i>`)}${lines.map(l => html`<div class="tx">${colours(l).map(([c, t]) => c ? html`<span class=${c}>${t}</span>` : t)}</div>`)}</div>
-      <textarea aria-label=${label} aria-invalid=${problems.length > 0} spellcheck="false" autocapitalize="off" autocomplete="off" wrap="off" rows=${lines.length} style=${{ minWidth: widest + 'ch' }} value=${value} onInput=${e => onInput(e.target.value)}></textarea></div></div>`
+      <textarea aria-label=${label} aria-invalid=${problems.length > 0} spellcheck="false" autocapitalize="off" autocomplete="off" wrap="off" rows=${lines.length} style=${{ minWidth: widest + 'ch' }} value=${value} onInput=${e => onInput(e.target.value)} ...${field}></textarea></div></div>`
 }
 
 /** What lines became: [[' ' | '+' | '−', line]], by the longest common subsequence. Texts of rules are short. */

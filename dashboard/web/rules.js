@@ -8,6 +8,8 @@ import { SearchField } from './ui/search.js'
 import { Backtest } from './backtest.js'
 import { ActionField, RuleAction } from './pages/rules/action.js'
 import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from './pages/rules/coverage.js'
+import { FromCase, Shadow, Traits } from './pages/rules/draft.js'
+import { Preview } from './pages/rules/preview.js'
 import { ask, query, useAsk } from './api.js'
 import { route, set, to } from './router.js'
 import { present } from './store.js'
@@ -15,7 +17,10 @@ import * as f from './format.js'
 import { RULE_STATE, STATUS, plural, sentence } from './say.js'
 
 export function Rules() {
-  const [, id] = route.value.path
+  const [, id] = route.value.path, from = route.value.params.get('case')
+  if (id === 'new' && from) {
+    return html`<${FromCase} id=${from} key=${from} render=${draft => html`<${Rule} id=${id} draft=${draft} />`} />`
+  }
   return id ? html`<${Rule} id=${id} key=${id} />` : html`<${List} />`
 }
 
@@ -87,25 +92,26 @@ const RULE = {
   effect: e => e.change === 'changed' ? 'creates a new version' : e.change,
 }
 
-function Rule({ id }) {
-  const d = useDefinition(RULE, id, BLANK), [asking, askFor] = useState(null), { fresh, edited, target, base } = d, r = d.now
+function Rule({ id, draft }) {
+  const d = useDefinition(RULE, id, draft?.yaml ?? BLANK, draft?.case), [asking, askFor] = useState(null), { fresh, edited, target, base } = d, r = d.now
   const move = (state, reason) => { askFor(null); return d.write((author, etag) => ask(`/v1/rules/${encodeURIComponent(id)}/state`, { method: 'POST', headers: { 'If-Match': etag }, body: { state, author, ...(reason && { reason }) } })) }
   const next = { live: ['paused', 'Pause'], shadow: ['live', 'Make live'], draft: ['shadow', 'Run in shadow'], paused: ['live', 'Make live'], retired: ['shadow', 'Run in shadow'] }[r?.state]
   return html`<main class="main" id="main" tabindex="-1">
-    <div class="head"><a class="btn s sq" href="/rules" aria-label="All rules"><${Icon} name="undo" size="14" /></a>
-        <h1 class="ell">${fresh ? 'New rule' : r?.title || sentence(id)}</h1>${r && html`<${Pill} of=${RULE_STATE[r.state]} />
+    <div class="head"><a class="btn s sq" href=${draft ? to('cases', draft.case) : '/rules'} aria-label=${draft ? 'Back to the case' : 'All rules'}><${Icon} name="undo" size="14" /></a>
+        <h1 class="ell">${draft ? 'New rule from a case' : fresh ? 'New rule' : r?.title || sentence(id)}</h1>${r && html`<${Pill} of=${RULE_STATE[r.state]} />
         <p class="mono">${id} v${r.version}</p>`}<span class="sp"></span>
       ${r && base && !edited && html`<button class="btn" onClick=${() => askFor('')}>Change state…</button>${next && html`<button class=${'btn' + (r.state === 'live' ? '' : ' pri')} onClick=${() => askFor(next[0])}>${next[1]}</button>`}`}
-      <${EditButtons} d=${d} /></div>
+      ${fresh ? html`<${Shadow} d=${d} />` : html`<${EditButtons} d=${d} />`}</div>
     <${Conflict} d=${d} />
     <${Asked} of=${fresh ? { data: true } : d.answer} missing="Rule not found" height=${400}>
       <${Removed} d=${d} />
       ${r && html`<${Figures} id=${id} r=${r} />`}
-      <div class="grid"><${Text} d=${d}><${ActionField} d=${d} /><//>
-        <div class="c5 col gap">${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
-            <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you apply it.</li>
+      <div class="grid"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
+        <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
+            <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
             <li>With <code>state: shadow</code>, its alerts are recorded separately and aren’t published.</li>
-            <li>Run a backtest, review the shadow alerts, then make the rule live.</li></ol><//>`}</div></div>
+            <li>A new feature, such as <code>count(7d)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
+            <li>Review the shadow alerts, then make the rule live.</li></ol><//>`}</div></div>
       ${d.text && html`<${Backtest} id=${fresh ? target || 'new' : id} fresh=${fresh} yaml=${d.text} edited=${edited} blocked=${d.check.problems.length > 0} />`}<//>
     ${asking != null && html`<${Move} to=${asking} now=${r?.state} onClose=${() => askFor(null)} onMove=${move} />`}<${Apply} d=${d} /></main>`
 }
@@ -114,11 +120,12 @@ function Rule({ id }) {
 function Figures({ id, r }) {
   const of = (filter, limit = 1) => useAsk('/v1/alerts?' + query({ rule: id, limit, ...filter }), { every: 10_000 }).data
   const day = of({ shadow: 'exclude', started_from: 'now-24h' }), shadow = of({ shadow: 'only', started_from: 'now-7d' }, 500), all = of({ shadow: 'include' })
+  const open = of({ shadow: 'include', resolved: 'exclude', status: 'open,acknowledged' })
   const s = all?.facets.status ?? {}, right = s.confirmed ?? 0, wrong = s.false_positive ?? 0, both = shadow?.alerts.filter(a => a.case_score > 0).length ?? 0, only = (shadow?.alerts.length ?? 0) - both
   return html`<section class="panel facts-panel"><dl class="kpis">
     <div><dt>Alerts, 24 h</dt><dd>${day ? f.number(day.total) : '–'} <small>${all ? `${f.number(all.total)} in total` : ''}</small></dd></div>
     <div><dt>Precision</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + ' %' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
-    <div><dt>Open now</dt><dd>${all ? f.number((s.open ?? 0) + (s.acknowledged ?? 0)) : '–'} <small>
+    <div><dt>Open now</dt><dd>${open ? f.number(open.total) : '–'} <small>
         <a class="link" href=${`/fraud?rule=${encodeURIComponent(id)}${r.state === 'shadow' ? '&shadow=include' : ''}`}>View alerts</a></small></dd></div>
     <div><dt>Severity</dt><dd class="sev-dd"><${Severity} of=${r.severity} /> <small>${r.entity}, score ${r.score}</small></dd></div></dl>
     ${shadow?.total > 0 && html`<div class="shadow-row"><div class="row"><h2>Shadow compared with live</h2>

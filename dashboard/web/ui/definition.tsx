@@ -11,6 +11,7 @@ import { tell, who } from '../notice.js'
 import { Dialog, Panel, State, sentenceOf } from '../parts.js'
 import { askBeforeLeaving, go, to, useUnsaved } from '../router.js'
 import { plural } from '../say.js'
+import { useCompletion } from './completion.js'
 import { draftOf, keepDraft } from './session.js'
 
 /** The kind of definition being edited. */
@@ -82,14 +83,17 @@ type Send = (author: string, etag: string) => Promise<{ body: Record<string, Def
 const CHECK_AFTER_MS = 300
 const NOTHING: Definition = { text: '', version: 0 }
 
-/** Loads a definition and tracks edits to it. The id "new" starts a new definition with the text `first`. */
-export function useDefinition(of: Subject, id: string, first: string) {
+/**
+ * Loads a definition and tracks edits to it. The id "new" starts a new definition with the text `first`. Unsaved edits
+ * are kept separately for each `origin`.
+ */
+export function useDefinition(of: Subject, id: string, first: string, origin = '') {
   const fresh = id === 'new'
   const path = (name: string) => of.list + '/' + encodeURIComponent(name)
   const answer = useAsk(fresh ? null : path(id), { every: 5000 })
   const book = useAsk(fresh ? of.list : null)
   const now: Definition | null = answer.data?.[of.one] ?? null
-  const place = of.one + '/' + id
+  const place = of.one + '/' + id + origin
   const [draft] = useState<Draft | null>(() => draftOf(place))
   const [text, setText] = useState<string | null>(draft?.text ?? (fresh ? first : null))
   const [base, setBase] = useState<Base | null>(draft?.base ?? null)
@@ -320,6 +324,7 @@ export const Removed = ({ d }: { d: Edited }) =>
 export function Text({ d, children }: { d: Edited; children?: ComponentChildren }) {
   const { base, text, edited, fresh, compare, setCompare } = d
   const comparing = compare && edited && !fresh
+  const completion = useCompletion(d.of.one === 'rule', d.setText)
   return (
     <section class="panel c7" aria-labelledby="p-def">
       <header>
@@ -335,6 +340,7 @@ export function Text({ d, children }: { d: Edited; children?: ComponentChildren 
         )}
       </header>
       {children}
+      {completion.list}
       {comparing ? (
         <Differences a={base!.text} b={text} />
       ) : (
@@ -342,6 +348,7 @@ export function Text({ d, children }: { d: Edited; children?: ComponentChildren 
           value={text}
           onInput={d.setText}
           problems={d.check.problems}
+          field={completion.field}
           label={`Definition of the ${d.of.one}, YAML`}
         />
       )}

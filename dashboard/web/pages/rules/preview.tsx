@@ -1,0 +1,193 @@
+// Shows what the rule in the editor would have matched in the past 14 days, and the curve of its threshold.
+import { day, exact, number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { Panel, Pill, sentenceOf } from '../../parts.js'
+import { to } from '../../router.js'
+import { plural } from '../../say.js'
+import type { Edited } from '../../ui/definition.js'
+import { hasRole } from '../../ui/session.js'
+import { useSweep, type Orders, type Result, type Step, type Sweep } from './sweep.js'
+
+const DAYS = 14
+
+export function Preview({ d, caseId }: { d: Edited; caseId?: string }) {
+  const sweep = useSweep(d, caseId)
+  if (!hasRole('analyst') || !d.text) return null
+  const { result, step, current, on, running, error } = sweep
+  const share = running?.total ? ` ${Math.min(99, Math.floor((100 * running.events) / running.total))}%` : ''
+  let status = ['info', 'Running' + share, 'refresh']
+  if (current) status = ['good', 'Up to date', 'check']
+  else if (sweep.invalid) status = ['warn', 'Rule is invalid', 'warn']
+  const controls = (
+    <>
+      {(on || current) && <Pill of={status} />}
+      {!current && (
+        <button class="btn s" onClick={() => sweep.setOn(!on)}>
+          {on ? 'Stop' : 'Preview'}
+        </button>
+      )}
+    </>
+  )
+  return (
+    <Panel id="p-preview" title={`The past ${DAYS} days`} span={12} controls={controls}>
+      {error && (
+        <p class="warn sm" role="alert">
+          Couldn’t preview the rule. {sentenceOf(error)}
+        </p>
+      )}
+      {result && step ? (
+        <Results sweep={sweep} r={result} step={step} hasCase={!!caseId} />
+      ) : (
+        <p class={'muted sm' + (on ? ' preview-waiting' : '')}>
+          Replays past events to show what this rule would have caught, and how that depends on its threshold.
+        </p>
+      )}
+    </Panel>
+  )
+}
+
+function Results({ sweep, r, step, hasCase }: { sweep: Sweep; r: Result; step: Step; hasCase: boolean }) {
+  const money = (o: Orders) =>
+    o.orders > 0 && o.left_out === o.orders ? 'amount unknown' : exact({ ...r, amount: o.amount })
+  const worth = (o: Orders) =>
+    money(o) + (o.left_out > 0 && o.left_out < o.orders ? ` and ${number(o.left_out)} of unknown value` : '')
+  const date = (time: string) => day(Date.parse(time))
+  const notes = [
+    sweep.partial && `The preview stopped at its ${sweep.partial}, so later events are missing.`,
+    r.days < DAYS - 1 &&
+      `Kafka has orders for ${r.days < 1 ? 'less than a day' : `only ${number(r.days, 1)} of the ${DAYS} days`}.`,
+    r.warm_from && 'The rule’s window reaches back before the oldest event, so it may match more than shown.',
+    step.without_order > 0 && `It also matches ${plural(step.without_order, 'entity', 'entities')} without an order.`,
+  ].filter(Boolean)
+  if (r.orders === 0 && r.steps.every(s => s.per_day === 0))
+    return <p class="muted sm">Kafka has no recent orders to replay.</p>
+  return (
+    <div class="preview">
+      <p class="sm muted">
+        {date(r.from)} to {date(r.to)}, {plural(r.orders, 'order')}. {notes.join(' ')}
+      </p>
+      <dl class="kpis" aria-live="polite">
+        <div>
+          <dt>Fraud caught</dt>
+          <dd>
+            {plural(step.fraud.orders, 'order')} <small>{worth(step.fraud)}</small>
+          </dd>
+        </div>
+        <div>
+          <dt>Good customers hit</dt>
+          <dd>
+            {number(step.good_customers)} <small>{plural(step.good.orders, 'order')}</small>
+          </dd>
+        </div>
+        <div>
+          <dt>Not known yet</dt>
+          <dd>
+            {plural(step.unknown.orders, 'order')} <small>{worth(step.unknown)}</small>
+          </dd>
+        </div>
+        <div>
+          <dt>To review</dt>
+          <dd>
+            {number(step.per_day, 1)} <small>a day</small>
+          </dd>
+        </div>
+      </dl>
+      {hasCase && (
+        <p class={'preview-case' + (step.case.orders ? ' caught' : '')}>
+          <Icon name={step.case.orders ? 'check' : 'warn'} size="14" />
+          {r.case_orders
+            ? `It matches ${number(step.case.orders)} of the case’s ${plural(r.case_orders, 'order')} in this period` +
+              (step.case.orders ? `: ${worth(step.case)}.` : '.')
+            : 'None of the case’s orders are in this period.'}
+        </p>
+      )}
+      {r.thresholds.length > 0 && <Curve sweep={sweep} r={r} step={step} />}
+      <Examples title="Good orders that it matches" of={step.good} />
+      <Examples title={`Fraud that it misses (${worth(step.missed)})`} of={step.missed} />
+      <p class="sm muted">
+        Fraud means confirmed, or reported by the card’s issuer. Good means marked as not fraud, or delivered without an
+        open alert, refund or dispute so far.
+      </p>
+    </div>
+  )
+}
+
+function Examples({ title, of }: { title: string; of: Orders }) {
+  if (!of.examples) return null
+  const more = of.orders - of.examples.length
+  return (
+    <div>
+      <h3>{title}</h3>
+      <p class="row wrap sm">
+        {of.examples.map(id => (
+          <a class="link" href={to('orders', id)} target="_blank">
+            {id}
+          </a>
+        ))}
+        {more > 0 && <span class="muted">and {number(more)} more</span>}
+      </p>
+    </div>
+  )
+}
+
+/** Draws one column for each value of the threshold. They are radio buttons, so arrow keys move between them. */
+function Curve({ sweep, r, step }: { sweep: Sweep; r: Result; step: Step }) {
+  const most = Math.max(1, ...r.steps.map(s => s.fraud.orders + s.unknown.orders))
+  const mostGood = Math.max(1, ...r.steps.map(s => s.good_customers))
+  const bar = (kind: string, n: number, of: number) =>
+    n > 0 && <i class={'curve-' + kind} style={{ height: `calc((100% - 18px) * ${n / of})` }}></i>
+  return (
+    <div>
+      <label class="row curve-of">
+        Threshold
+        <select class="field" onChange={e => sweep.vary(r.thresholds[e.currentTarget.selectedIndex])}>
+          {r.thresholds.map((t, i) => (
+            <option key={`${r.threshold}/${i}`} selected={i === r.threshold}>
+              {t.condition} …
+            </option>
+          ))}
+        </select>
+      </label>
+      <div class="curve" role="radiogroup" aria-label="Value of the threshold">
+        {r.steps.map(s => {
+          const says =
+            `${s.value}: ${plural(s.fraud.orders, 'fraudulent order')}, ${number(s.unknown.orders)} not known yet, ` +
+            plural(s.good_customers, 'good customer')
+          return (
+            <label key={s.value} title={says}>
+              <input
+                type="radio"
+                name="threshold"
+                aria-label={says}
+                checked={s === step}
+                onChange={() => sweep.setValue(s.value)}
+              />
+              <span class="curve-above">
+                {number(s.fraud.orders + s.unknown.orders)}
+                {bar('unknown', s.unknown.orders, most)}
+                {bar('fraud', s.fraud.orders, most)}
+              </span>
+              <span class="curve-below">
+                {bar('good', s.good_customers, mostGood)}
+                {number(s.good_customers)}
+              </span>
+              <b class="b">{s.value}</b>
+            </label>
+          )
+        })}
+      </div>
+      <div class="legend">
+        <span>
+          <i class="key curve-fraud"></i>Fraudulent orders
+        </span>
+        <span>
+          <i class="key curve-unknown"></i>Not known yet
+        </span>
+        <span>
+          <i class="key curve-good"></i>Good customers
+        </span>
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,149 @@
+// Completes names in the rule editor: fields, functions, features, lists, entities and event types.
+import { useState } from 'preact/hooks'
+import { useAsk } from '../api.js'
+import { h } from '../html.js'
+
+interface Term {
+  kind: string
+  name: string
+  type?: string
+  meaning?: string
+  windows?: string[]
+}
+
+interface Offer {
+  /** Where the word under the caret starts. */
+  from: number
+  word: string
+  line: number
+  column: number
+  terms: Term[]
+}
+
+const EXPRESSION = ['field', 'aggregate', 'function', 'feature', 'entity', 'operator', 'list']
+/** The kinds of names that each YAML key takes. */
+const KINDS: Record<string, string[]> = {
+  when: EXPRESSION,
+  unless: EXPRESSION,
+  where: EXPRESSION,
+  value: EXPRESSION,
+  on: ['event'],
+  entity: ['entity'],
+  key: ['entity'],
+}
+const VISIBLE = 8
+const LINE_PX = 20
+
+/** Returns the text that choosing a term inserts. */
+function spelling({ kind, name, windows = [] }: Term) {
+  if (kind === 'list') return '@' + name
+  if (kind === 'aggregate' || kind === 'function') return name + '('
+  return windows.length > 1 ? `${name}[${windows[0]}]` : name
+}
+
+/** Returns the key whose value the last of the lines belongs to. */
+function keyOf(lines: string[]) {
+  const indent = (line: string) => line.search(/\S|$/)
+  const last = lines.at(-1)!
+  const own = [...last.matchAll(/(\w+):\s/g)].at(-1)
+  const above = () => lines.findLast(line => /^[\s-]*\w+:/.test(line) && indent(line) < indent(last))
+  return own?.[1] ?? above()?.match(/\w+/)?.[0] ?? ''
+}
+
+/** Finds the terms that fit at the caret. Without a started word, it offers some only if asked. */
+function offerAt(before: string, all: Term[], asked: boolean): Offer | null {
+  const lines = before.split('\n')
+  const last = lines.at(-1)!
+  const word = /@?[\w.]*$/.exec(last)![0]
+  const inStringOrComment = /(#.*|(=|\[|,|With|contains|matches)\s*["'][^"']*)$/.test(last)
+  if (inStringOrComment || /^\d/.test(word) || (!word && !asked)) return null
+  const kinds = KINDS[keyOf(lines)] ?? []
+  const rank = (t: Term) => [t.name === word, spelling(t).startsWith(word), word.length > 2 && t.name.includes(word)]
+  const terms = all
+    .filter(t => kinds.includes(t.kind) && rank(t).includes(true))
+    .filter((t, i, list) => list.findIndex(other => spelling(other) === spelling(t)) === i)
+    .sort((a, b) => rank(a).indexOf(true) - rank(b).indexOf(true))
+  if (terms.every(t => spelling(t) === word)) return null
+  return { from: before.length - word.length, word, line: lines.length, column: last.length - word.length, terms }
+}
+
+/** Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. */
+export function useCompletion(enabled: boolean, setText: (text: string) => void) {
+  const [field, setField] = useState<HTMLTextAreaElement | null>(null) // known from its first focus on
+  const all: Term[] = useAsk(enabled && field ? '/v1/rules/vocabulary' : null).data?.terms ?? []
+  const [typed, setTyped] = useState<{ before: string; asked: boolean } | null>(null)
+  const [active, setActive] = useState(0)
+  if (!enabled) return {}
+  const offer = typed && offerAt(typed.before, all, typed.asked)
+
+  function open(area: HTMLTextAreaElement, asked: boolean) {
+    setField(area)
+    setTyped({ before: area.value.slice(0, area.selectionStart), asked })
+    setActive(0)
+  }
+
+  function choose(term: Term) {
+    const rest = /^[\w.]*/.exec(field!.value.slice(field!.selectionStart))![0]
+    field!.setSelectionRange(offer!.from, field!.selectionStart + rest.length)
+    document.execCommand('insertText', false, spelling(term)) // unlike setting the value, this can be undone
+    setTyped(null)
+  }
+
+  function onKeyDown(e: KeyboardEvent) {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[e.key]
+    const accepts = e.key === 'Enter' || (e.key === 'Tab' && !e.shiftKey)
+    if (e.ctrlKey && e.key === ' ') open(e.currentTarget as HTMLTextAreaElement, true)
+    else if (!offer || e.isComposing) return
+    else if (step) setActive((active + step + offer.terms.length) % offer.terms.length)
+    else if (accepts && spelling(offer.terms[active]) !== offer.word) choose(offer.terms[active])
+    else if (e.key === 'Escape') setTyped(null)
+    else return void (/^(Arrow|Home|End|Page)/.test(e.key) && setTyped(null))
+    e.preventDefault()
+  }
+
+  const first = Math.max(0, active - VISIBLE + 1)
+  const left = offer && `min(${offer.column}ch + ${50 - field!.parentElement!.scrollLeft}px, 100% - var(--width))`
+  return {
+    field: {
+      'aria-autocomplete': 'list',
+      'aria-controls': offer ? 'completion' : undefined,
+      'aria-activedescendant': offer ? 'completion-' + active : undefined,
+      onKeyDown,
+      onFocus: (e: Event) => setField(e.currentTarget as HTMLTextAreaElement),
+      onBlur: () => setTyped(null),
+      onClick: () => setTyped(null),
+      onInput(e: InputEvent) {
+        const area = e.currentTarget as HTMLTextAreaElement
+        setText(area.value)
+        if (e.data?.length === 1 || (typed && e.inputType === 'deleteContentBackward')) open(area, false)
+        else setTyped(null)
+      },
+    },
+    list: (
+      <div class="completion">
+        {offer && (
+          <ul
+            id="completion"
+            role="listbox"
+            aria-label="Suggestions"
+            style={{ top: offer.line * LINE_PX + 2 + 'px', left }}
+          >
+            {offer.terms.slice(first, first + VISIBLE).map((term, i) => (
+              <li
+                id={'completion-' + (first + i)}
+                role="option"
+                aria-selected={first + i === active}
+                aria-posinset={first + i + 1}
+                aria-setsize={offer.terms.length}
+                onMouseDown={e => e.preventDefault()}
+                onClick={() => choose(term)}
+              >
+                <b>{spelling(term)}</b> <i>{term.type ?? term.kind}</i> <span>{term.meaning}</span>
+              </li>
+            ))}
+          </ul>
+        )}
+      </div>
+    ),
+  }
+}
