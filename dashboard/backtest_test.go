@@ -122,7 +122,10 @@ func TestWordsOfPredicates(t *testing.T) {
 		`{"text":"total > x","feature":"percentile(total of order.created by customer, 0.95, 30d, previous)","observed":"12.00 EUR","operator":">","threshold":"6.00 EUR"}`:                  "P95 of total in 30 d, before this event: €12.00|more than €6.00|2",
 		`{"text":"customer_age < 1d","observed":"3h20m","operator":"<","threshold":"1d"}`:                                                                                                    "Account age 3 h 20 min|below 1 d|0.1388888888888889",
 		`{"text":"billing_country != shipping_country","observed":"DE","operator":"!=","threshold":"RO"}`:                                                                                    "Billing country DE|not RO|null",
-		`{"text":"known(card)","observed":"true"}`:         "Card fingerprint is present||null",
+		`{"text":"known(card)","observed":"true"}`:                                    "Card fingerprint is present||null",
+		`{"text":"order_cards >= 5","observed":"20","operator":">=","threshold":"5"}`: "20 cards on one order|at least 5|4",
+		`{"text":"terms.origin == \"checkout\"",` +
+			`"observed":"checkout","operator":"==","threshold":"checkout"}`: "Terms origin checkout||null",
 		`{"text":"not known(customer)","observed":"true"}`: "Customer id is missing||null",
 		`{"text":"n >= 1","feature":"count(account.address_changed by customer, 3h)",` +
 			`"observed":"1","operator":">=","threshold":"1"}`: "1 address change in 3 h|at least 1|null",

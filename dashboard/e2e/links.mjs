@@ -21,7 +21,7 @@ export function links(at) {
     await page.click('.graph-rest summary')
     const reachable = await page.locator('.graph a, .graph-rest a').count()
     assert.ok(reachable >= entities.length - 1, `${reachable} of ${entities.length - 1} entities can be opened`)
-    await accessible(page, 'the alert')
+    assert.deepEqual(await accessible(page, 'the alert'), [])
 
     await page.click('.ev a[href*="/entities/card/"]')
     const card = await shop.get(`/v1/entities/card/${event.card.fingerprint}/links`)
@@ -32,7 +32,7 @@ export function links(at) {
     await page.waitForSelector(`[aria-labelledby=p-alerts] a[href$="/fraud/${id}"]`)
     const { cases } = await shop.get('/v1/cases?alert=' + id)
     await page.waitForSelector(`[aria-labelledby=p-cases] a[href$="/cases/${cases[0].id}"]`)
-    await accessible(page, 'the buyer')
+    assert.deepEqual(await accessible(page, 'the buyer'), [])
     await page.setViewportSize({ width: 360, height: 780 })
     await fits(page, 'the buyer on a phone')
     await close(page)

@@ -50,6 +50,7 @@ const VALUES = {
   units: 'quantity', 'client.network': 'networks',
 }
 const FIELDS = { customer_age: 'account age', total: 'order total', amount: 'amount', ip: 'IP address', 'card.country': 'card country', 'card.funding': 'card type' }
+const fieldWord = name => FIELDS[name] ?? (/^[\w.]+$/.test(name) ? name.replaceAll('.', ' ') : name)
 const IDS = { card: 'card fingerprint', customer: 'customer id', device: 'device id', email: 'email address' }
 const one = words => words.split(' or ')
   .map(w => w.replace(/([^s])(ies|sses|s)\b/, (_, c, e) => c + { ies: 'y', sses: 'ss', s: '' }[e])).join(' or ')
@@ -113,14 +114,16 @@ export function predicate(p) {
   const [left, right] = p.operator ? text.split(` ${p.operator} `) : [text]
   let what
   const known = /^(not )?known\(([^()]+)\)$/.exec(p.text)
-  const name = known && (IDS[known[2]] ?? FIELDS[known[2]] ?? known[2])
+  const name = known && (IDS[known[2]] ?? fieldWord(known[2]))
   if (!r && known) what = `${sentence(name)} is ${known[1] ? 'missing' : 'present'}`
-  else if (!r) what = p.operator ? `${sentence(FIELDS[left] ?? left)} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
+  else if (left === 'order_cards' && p.operator) what = plural(a, 'card') + ' on one order'
+  else if (!r) what = p.operator ? `${sentence(fieldWord(left))} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
   else if (r.agg === 'distinct' && !VALUES[r.value]) what = `${seen} ${readingWords(r)}` // no plural to undo
   else if (r.agg === 'count' || r.agg === 'distinct') { const words = readingWords(r); what = `${seen} ${p.observed === '1' ? one(words) : words}` }
   else if (r.agg === 'sum' || r.agg.startsWith('since')) what = `${seen} ${readingWords(r)}`
   else what = `${sentence(readingWords(r))}: ${seen}`
-  const limit = p.operator ? `${LIMITS[p.operator] ?? p.operator} ${value(p.threshold)}` : ''
+  const isPlain = p.operator === '==' && p.observed === p.threshold && right?.startsWith('"') // says it twice
+  const limit = p.operator && !isPlain ? `${LIMITS[p.operator] ?? p.operator} ${value(p.threshold)}` : ''
   const isAny = p.operator === '>=' && p.threshold === '1' // not a limit: 5 aren't five times as bad
   const ratio = !isAny && a != null && b > 0 && /^[<>]=?$/.test(p.operator) ? a / b : null
   return { what, limit, ratio, over: p.operator?.startsWith('>'), of: right && /^[a-z_.]+$/.test(right) && right !== p.threshold ? FIELDS[right] ?? right.replaceAll('_', ' ') : '' }

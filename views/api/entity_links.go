@@ -46,7 +46,7 @@ type EntityLinks struct {
 type LinkedOrder struct {
 	OrderSummary
 	Entity      string `json:"entity,omitempty" doc:"who placed it: customer:id, or email:hash for a guest"`
-	Card        *Card  `json:"card,omitempty" doc:"the card that was used last"`
+	Card        *Card  `json:"card,omitempty" doc:"the card that was used last; among a card's orders, that card"`
 	DeclineCode string `json:"decline_code,omitempty" doc:"of the latest failed payment, even if another succeeded"`
 }
 
@@ -141,16 +141,27 @@ func (s *server) addLinkedOrders(out *EntityLinks, index *links.Index, after *or
 	}
 	out.Orders = []LinkedOrder{}
 	err := links.Read(out.Entity, uses, s.Orders, func(id string, row *table.Order) {
-		o := LinkedOrder{OrderSummary: orderSummary(id, row), Entity: links.PersonOf(row),
-			DeclineCode: orderlist.Last(row, event.PaymentFailed).GetReason()}
-		for _, e := range row.Entries {
-			o.Card = cmp.Or(cardOf(e.Card), o.Card)
-		}
-		out.Orders = append(out.Orders, o)
+		out.Orders = append(out.Orders, linkedOrder(id, row, out.Entity))
 	})
 	_, total := index.Orders(out.Entity, links.Span{}, 0)
 	out.OrdersTotal = max(total-len(uses), 0) + len(out.Orders)
 	return err
+}
+
+// linkedOrder describes an order of an entity. For a card, it leaves out the payments with other cards.
+func linkedOrder(id string, row *table.Order, entity string) LinkedOrder {
+	o := LinkedOrder{OrderSummary: orderSummary(id, row), Entity: links.PersonOf(row)}
+	card, isCard := strings.CutPrefix(entity, "card:")
+	for _, e := range row.Entries {
+		if isCard && rule.EntityID(e.Card.GetFingerprint()) != card {
+			continue
+		}
+		o.Card = cmp.Or(cardOf(e.Card), o.Card)
+		if event.Type(e.Type) == event.PaymentFailed && !e.Undone {
+			o.DeclineCode = e.Reason
+		}
+	}
+	return o
 }
 
 func (s *server) addSurroundings(out *EntityLinks, index *links.Index) error {

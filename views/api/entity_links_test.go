@@ -60,6 +60,7 @@ func TestEntityLinks(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", path, got, want)
 		}
 	}
+	s.orders.rows["o-2"].Entries = append(s.orders.rows["o-2"].Entries, declined(3, "c-2", "another").Entries...)
 	first, _ := read("card/fp-1/links?limit=2")
 	if o := first.Orders[0]; o.Entity != "customer:c-2" || o.Card.Fingerprint != "fp-1" || o.DeclineCode != "stolen_card" {
 		t.Errorf("the newest order is %+v", o)

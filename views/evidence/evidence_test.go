@@ -33,6 +33,8 @@ func TestRankPutsTheDecidingConditionFirst(t *testing.T) {
 			"networks >= 2: 3", "devices >= 2: 2", "age < 3h: 1h")},
 		"a-b a b orders": {hit("orders >= 5: 9", "a-b >= 5: 5", "a: 9", "b: 4")},
 		"spent orders":   {hit("orders > 2: 8", "spent >= 100.00 EUR: about 110.00 EUR")},
+		"changes AGE large": {append([]alert.Predicate{{Text: "large >= 1", Feature: "count(order.created by ip, 3h)",
+			Operator: ">=", Threshold: "1", Observed: "5"}}, hit("AGE < 1d: 1h", "changes >= 1: 1")...)},
 		// A later hit keeps the order of the first.
 		"cards orders": {hit("orders >= 2: 4", "cards >= 5: 30"), hit("orders >= 2: 4", "cards >= 5: 5")},
 		"":             {},

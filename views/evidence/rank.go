@@ -12,8 +12,9 @@ import (
 // The kinds of condition, from the most to the least telling.
 const (
 	threshold = iota // a feature has reached a limit
-	history          // any other test of a feature, including "at least one"
+	history          // any other test of a feature
 	field            // a test of the event alone
+	trivial          // there is at least one order, as there is for most hits
 	guard            // a field is present or missing
 )
 
@@ -62,8 +63,12 @@ func (g group) weigh() (kind int, margin float64) {
 	case p.Feature == "" && len(g) == 1:
 		return field, 0
 	}
+	isAny := p.Operator == ">=" && p.Threshold == "1"
+	if isAny && strings.HasPrefix(p.Feature, "count(order.created") {
+		return trivial, 0
+	}
 	observed, limit := number(p.Observed), number(p.Threshold)
-	if !strings.HasPrefix(p.Operator, ">") || observed <= 0 || limit <= 0 || p.Operator == ">=" && p.Threshold == "1" {
+	if !strings.HasPrefix(p.Operator, ">") || observed <= 0 || limit <= 0 || isAny {
 		return history, 0
 	}
 	return threshold, observed / limit
