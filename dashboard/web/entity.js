@@ -35,7 +35,7 @@ export function Entity() {
       <div class="grid" key=${kind + ':' + id}>
         <div class="c8 col gap"><${Cases} entity=${key} />
           <${Alerts} list=${alerts} entity=${key} pending=${hasLinks && (!links || links.meta.partial) && linked} />
-          ${hasLinks && html`<${Orders} kind=${kind} id=${id} newest=${linked} />`}
+          ${hasLinks && html`<${Orders} kind=${kind} id=${id} newest=${{ ...linked }} />`}
           ${(e.events.length > 0 || !hasLinks) && html`<${Events} list=${e.events} />`}</div>
         <div class="c4 col gap">${links && html`<${Neighbors} kind=${kind} links=${links} />`}
           ${e.features.length > 0 && html`<${Features} e=${e} />`}</div></div>`}<//></main>`

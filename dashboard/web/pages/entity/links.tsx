@@ -63,7 +63,7 @@ const STATUS_TONES: Record<string, string> = {
 
 const refundOf = (o: LinkedOrder) => (o.refunded && BigInt(o.refunded.amount) ? f.exact(o.refunded) : '')
 
-/** Lists an entity's orders. `newest` is the answer with their first page. */
+/** Lists an entity's orders. `newest` has their first page. Pass a copy: `useAsk` changes its answer in place. */
 export function Orders({ kind, id, newest }: { kind: string; id: string; newest: ReturnType<typeof useAsk> }) {
   const [cursors, setCursors] = useState<string[]>([])
   const older = useAsk(cursors.length ? `${linksPath(kind, id)}?${query({ cursor: cursors.at(-1) })}` : null)
