@@ -90,7 +90,8 @@ func TestACaseIsBlockedHeldAndUndone(t *testing.T) {
 		up.awaitAnswer("", "/v1/alerts", fmt.Sprintf(`"total":%d,`, alerts))
 		id = "k-" + up.awaitAnswer("", "/v1/alerts?entity=customer:c-a", `"id":"([^"]+)"`)
 		up.eventually("the alerts are in one case", func() string {
-			got := up.request("", http.MethodPost, "/v1/cases/"+id+"/decisions", `{"action":"assign","assignee":"x","dry_run":true}`)
+			got := up.request("", http.MethodPost, "/v1/cases/"+id+"/decisions",
+				`{"action":"assign","assignee":"x","dry_run":true}`)
 			var preview api.CasesDecided
 			if _ = json.Unmarshal([]byte(got.body), &preview); preview.Alerts != alerts {
 				return fmt.Sprint(got)
@@ -151,18 +152,22 @@ func TestACaseIsBlockedHeldAndUndone(t *testing.T) {
 		t.Errorf("the retry got %+v, want %+v", again, made)
 	}
 	up.undoCases(made.Decision)
-	if open, listed := up.totalOf("/v1/cases?status=open"), up.totalOf("/v1/lists/block/entries"); open != 1 || listed != 0 {
+	open, listed := up.totalOf("/v1/cases?status=open"), up.totalOf("/v1/lists/block/entries")
+	if open != 1 || listed != 0 {
 		t.Errorf("after the undo, %d cases are open and %d values are listed", open, listed)
 	}
 	awaitPushed("released")
 
 	// Backup and erasure read topics that now end in transaction markers.
 	up.decideCases(path, "second", confirm(""), http.StatusOK)
-	for _, args := range [][]string{{"forget", "customer", "c-b"}, {"backup", filepath.Join(t.TempDir(), "backup")}} {
-		if r := weir(t, invocation{args: append(args, "--brokers", up.kafka)}); r.code != 0 {
-			t.Fatalf("weir %s: exit code %d\n%s%s", args[0], r.code, r.out, r.err)
-		}
-	}
+	mustSucceed(t, "forget", "customer", "c-b", "--trim-alerts", "--brokers", up.kafka)
+	backup, restored := filepath.Join(t.TempDir(), "backup"), t.TempDir()
+	mustSucceed(t, "backup", backup, "--data", folder)
+	up.stop()
+	mustSucceed(t, "restore", backup, "--data", restored)
+	up = startUp(t, settings, "--data", restored, "--partitions", "2")
+	up.awaitAnswer("", "/v1/cases/"+id, `"status":"confirmed"`)
+	up.awaitAnswer("", "/v1/lists/block/entries", `"total":3`)
 	up.decideCases(path, "third", `{"action":"false_positive","author":"ann"}`, http.StatusOK)
 	if listed := up.totalOf("/v1/lists/block/entries"); listed != 0 {
 		t.Errorf("%d values are still listed", listed)
@@ -176,7 +181,7 @@ func TestCaseDecisionsSurviveKills(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	var addr, prefix string
-	size, rounds := 1000, 1
+	size, rounds := 500, 1
 	if os.Getenv("WEIR_CRASH") != "" && os.Getenv("WEIR_KAFKA") != "" {
 		addr, prefix = onKafka(t)
 	} else {

@@ -89,7 +89,7 @@ type addEntriesInput struct {
 
 // ListedValue names a value in a path.
 type ListedValue struct {
-	Kind string `path:"kind" maxLength:"64" doc:"card, customer, email, device, ip, address, bin, text or order" example:"card"`
+	Kind string `path:"kind" maxLength:"64" doc:"kind of the value, such as card, customer or order" example:"card"`
 	ID   string `path:"id" maxLength:"1024" doc:"the value; write the slash of an IP range as %2F" example:"fp_1"`
 }
 

@@ -44,7 +44,8 @@ func TestEntriesOfPeopleAndRulesStay(t *testing.T) {
 	theirs := []lists.Entry{
 		{List: "block", Entity: "card:person", Origin: lists.Origin{Author: "eve"}},
 		{List: "block", Entity: "card:rule", Until: now.Add(day), Origin: lists.Origin{Rule: "r", Alert: "x"}},
-		{List: "block", Entity: "card:removed", Until: now.Add(90 * day), Origin: lists.Origin{Removed: true, RemovedAt: now}},
+		{List: "block", Entity: "card:removed", Until: now.Add(90 * day),
+			Origin: lists.Origin{Removed: true, RemovedAt: now}},
 		{List: "allow", Entity: "card:allowed"},
 	}
 	for _, e := range theirs {
