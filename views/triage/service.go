@@ -70,7 +70,9 @@ func (e UnavailableError) Unwrap() error { return e.error }
 
 const (
 	maxAlerts     = 250_000
-	writeWithin   = 20 * time.Second
+	startWithin   = 20 * time.Second // for Kafka to respond, and earlier decisions to be processed
+	writeWithin   = 80 * time.Second // for the largest decision on a busy machine
+	timeoutStep   = 10 * time.Second // each attempt's transaction may take this much longer
 	visibleWithin = 5 * time.Second
 	maxAttempts   = 8
 )
@@ -267,12 +269,13 @@ func (s *Service) commit(ctx context.Context, prepare func(context.Context) (*pl
 	}
 	var uncertain *plan // of the last attempt whose commit failed
 	for attempt := 1; ; attempt++ {
-		p, err := s.attempt(ctx, prepare)
+		p, err := s.attempt(ctx, time.Duration(attempt)*timeoutStep, prepare)
 		var unavailable UnavailableError
 		switch {
 		case err == nil && p.result.Repeated && uncertain != nil:
 			return uncertain, nil
-		case !errors.As(err, &unavailable) || client.IsDenied(err) || attempt == maxAttempts:
+		case !errors.As(err, &unavailable) || client.IsDenied(err) || attempt == maxAttempts,
+			errors.Is(err, context.DeadlineExceeded):
 			return p, err
 		case p != nil:
 			uncertain = p
@@ -284,13 +287,16 @@ func (s *Service) commit(ctx context.Context, prepare func(context.Context) (*pl
 }
 
 // attempt runs one transaction. It returns the plan even if the commit fails.
-func (s *Service) attempt(ctx context.Context, prepare func(context.Context) (*plan, error)) (*plan, error) {
-	tx, err := s.Writer.Begin(ctx)
+func (s *Service) attempt(ctx context.Context, timeout time.Duration, prepare func(context.Context) (*plan, error)) (
+	*plan, error) {
+	starting, cancel := context.WithTimeout(ctx, startWithin)
+	defer cancel()
+	tx, err := s.Writer.Begin(starting, timeout)
 	if err != nil {
 		return nil, UnavailableError{err}
 	}
 	defer tx.Close()
-	if err := s.Await(ctx); err != nil {
+	if err := s.Await(starting); err != nil {
 		return nil, UnavailableError{fmt.Errorf("the alerts group hasn't processed earlier decisions yet: %w", err)}
 	}
 	p, err := prepare(ctx)

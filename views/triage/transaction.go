@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,8 +17,9 @@ import (
 
 // Writer starts transactions.
 type Writer interface {
-	// Begin aborts the open transaction of any other server, and makes it fail to commit.
-	Begin(ctx context.Context) (Transaction, error)
+	// Begin aborts the open transaction of any other server, and makes it fail to commit. Writing may take
+	// until the timeout, which is also how long a crash holds up the readers of commands and lists.
+	Begin(ctx context.Context, timeout time.Duration) (Transaction, error)
 }
 
 // Transaction writes one decision.
@@ -26,9 +28,6 @@ type Transaction interface {
 	Commit(ctx context.Context, commands []*table.Decision, changes liststore.Changes) error
 	Close()
 }
-
-// transactionTimeout limits how long a crashed server's transaction holds up the readers of commands and lists.
-const transactionTimeout = 10 * time.Second
 
 // Kafka is the Writer for a Kafka cluster.
 type Kafka struct {
@@ -48,9 +47,9 @@ func (k *Kafka) ForTopic(topic string) kgo.TopicPartitioner {
 }
 
 // Begin implements Writer.
-func (k *Kafka) Begin(ctx context.Context) (Transaction, error) {
+func (k *Kafka) Begin(ctx context.Context, timeout time.Duration) (Transaction, error) {
 	cl, err := k.Config.Client(kgo.TransactionalID(TransactionalID(k.Commands)), kgo.RecordPartitioner(k),
-		kgo.TransactionTimeout(transactionTimeout), kgo.RecordDeliveryTimeout(transactionTimeout), kgo.ProducerLinger(0))
+		kgo.TransactionTimeout(timeout), kgo.RecordDeliveryTimeout(timeout), kgo.ProducerLinger(0))
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +84,7 @@ func (t *transaction) Commit(ctx context.Context, commands []*table.Decision, ch
 		if t.cl.AbortBufferedRecords(ctx) == nil {
 			_ = t.cl.EndTransaction(ctx, kgo.TryAbort) // otherwise the next Begin or the timeout aborts it
 		}
-		return t.explain(err)
+		return t.explain(cmp.Or(ctx.Err(), err))
 	}
 	if err := t.cl.EndTransaction(ctx, kgo.TryCommit); err != nil {
 		return t.explain(err)

@@ -18,7 +18,7 @@ import (
 	liststore "weir/views/lists"
 )
 
-func newKafka(t *testing.T) (*kfake.Cluster, *Kafka) {
+func newKafka(t testing.TB) (*kfake.Cluster, *Kafka) {
 	t.Helper()
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(3, "commands", "lists"))
 	if err != nil {
@@ -55,7 +55,7 @@ func committed(t *testing.T, k *Kafka, topic string) (keys []string) {
 func TestTheNextDecisionAbortsAnUnfinishedOne(t *testing.T) {
 	_, k := newKafka(t)
 	begin := func() *transaction {
-		tx, err := k.Begin(t.Context())
+		tx, err := k.Begin(t.Context(), timeoutStep)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ const day = 24 * time.Hour
 // world is a Service whose transactions go straight through the alerts group's step, into tables in memory.
 type world struct {
 	*Service
-	t    *testing.T
+	t    testing.TB
 	rows map[string]*table.Case
 	now  time.Time
 	ids  int
@@ -31,16 +31,16 @@ type world struct {
 	commit func(apply func()) error
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t testing.TB) *world {
 	w := &world{t: t, rows: map[string]*table.Case{}, now: time.Date(2026, 3, 12, 13, 0, 0, 0, time.UTC)}
 	w.Service = &Service{Alerts: w, Lists: new(lists.Table), ListStore: w, Writer: w, Await: w.Sync}
 	return w
 }
 
-func (w *world) Case(entity string) (*table.Case, error)    { return w.rows[entity].CloneVT(), nil }
-func (w *world) Sync(context.Context) error                 { return nil }
-func (w *world) Begin(context.Context) (Transaction, error) { return w, nil }
-func (w *world) Close()                                     {}
+func (w *world) Case(entity string) (*table.Case, error)                   { return w.rows[entity].CloneVT(), nil }
+func (w *world) Sync(context.Context) error                                { return nil }
+func (w *world) Begin(context.Context, time.Duration) (Transaction, error) { return w, nil }
+func (w *world) Close()                                                    {}
 
 func (w *world) Containing(_ context.Context, _ string, fn func(*table.Case)) error {
 	for _, row := range w.rows {
