@@ -71,7 +71,7 @@ var examples = map[string]example{
 	"undo-decisions": {body: `{"alerts":[{"id":"{watched}","before":{"status":"open"},"after":{"status":"open"}}],` +
 		`"author":"ann"}`},
 	"close-findings": {paths: []string{"/v1/findings/paid_not_shipped/close"},
-		body: `{"newest":"2020-01-01T00:00:00Z","author":"ann"}`},
+		body: `{"newest":"2020-01-01T00:00:00Z","author":"ann"}`, status: http.StatusConflict},
 	"test-rules":      {body: `{"yaml":"rules:\n  - id: large\n    when: total > 1.00"}`},
 	"check-rules":     {body: `{"yaml":"rules:\n  - id: large\n    when: total > 1.00"}`},
 	"start-backtest":  {body: `{"id":"any_card"}`},

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"net/http"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"weir/topology/event"
 	"weir/views/query"
 	"weir/views/search"
+	"weir/views/triage"
 )
 
 // FindingList is the response body of GET /v1/findings.
@@ -33,14 +35,6 @@ type closeFindingsInput struct {
 	}
 }
 
-// ClosedFindings is the response body of POST /v1/findings/{id}/close.
-type ClosedFindings struct {
-	Decision string `json:"decision" doc:"decision id"`
-	Alerts   int    `json:"alerts" doc:"number of alerts that it closes"`
-}
-
-type closeFindingsOutput struct{ Body ClosedFindings }
-
 func (s *server) registerFindings(a huma.API) {
 	tags := []string{"alerts"}
 	route(a, access.Viewer, huma.Operation{OperationID: "list-findings", Method: http.MethodGet, Path: "/v1/findings",
@@ -50,7 +44,8 @@ func (s *server) registerFindings(a huma.API) {
 			"resolved=exclude."}, s.listFindings)
 	route(a, access.Analyst, huma.Operation{OperationID: "close-findings", Method: http.MethodPost,
 		Path: "/v1/findings/{id}/close", Tags: tags, Summary: "Close all open alerts of an operations rule",
-		Errors: []int{503}}, s.closeFindings)
+		Errors: []int{409, 503}, Description: "Closes all of them or none. POST /v1/cases/undo reverts it. " +
+			"409: the rule has no open alerts."}, s.closeFindings)
 }
 
 func (s *server) listFindings(_ context.Context, in *struct{ Freshness }) (*findingsOutput, error) {
@@ -69,31 +64,28 @@ func (s *server) listFindings(_ context.Context, in *struct{ Freshness }) (*find
 	return &findingsOutput{FindingList{findings.Rows(exchange), progress.Meta()}}, nil
 }
 
-func (s *server) closeFindings(ctx context.Context, in *closeFindingsInput) (*closeFindingsOutput, error) {
-	d, err := s.decision(ctx, in.Key, &DecisionBody{Action: alert.Close, Author: in.Body.Author, Reason: in.Body.Reason})
-	if err != nil {
-		return nil, err
+func (s *server) closeFindings(ctx context.Context, in *closeFindingsInput) (*casesDecidedOutput, error) {
+	if s.Alerts == nil {
+		return nil, noFraud()
 	}
-	var targets []target
-	err = s.Alerts.Started(math.MinInt64, event.UnixMilli(in.Body.Newest.UnixMilli()+1), func(a *search.Alert) {
+	var alerts []triage.Alert
+	err := s.Alerts.Started(math.MinInt64, event.UnixMilli(in.Body.Newest.UnixMilli()+1), func(a *search.Alert) {
 		if a.Rule.Value() == in.ID && a.IsOpenFinding() {
-			targets = append(targets, target{ID: a.ID})
+			alerts = append(alerts, triage.Alert{ID: a.ID, Entity: a.Entity})
 		}
 	})
 	if err != nil {
 		return nil, s.problem(err)
 	}
-	setAuditDetail(ctx, d.Action, "rule:"+in.ID)
-	closed := ClosedFindings{Decision: d.Id}
-	for _, v := range s.decide(ctx, d, targets) {
-		switch {
-		case v.err != nil:
-			return nil, v.err
-		case v.status == http.StatusServiceUnavailable:
-			return nil, huma.Error503ServiceUnavailable(v.detail)
-		case v.status < http.StatusBadRequest:
-			closed.Alerts++
-		}
+	setAuditDetail(ctx, alert.Close, "rule:"+in.ID)
+	closing := &DecisionBody{Action: alert.Close, Author: in.Body.Author, Reason: in.Body.Reason}
+	out, err := s.decideAtOnce(ctx, in.Key, in, closing, alerts)
+	if err != nil {
+		return nil, err
 	}
-	return &closeFindingsOutput{closed}, nil
+	out.Body.Cases, out.Body.Summary = 0, fmt.Sprintf("Closed %d findings.", out.Body.Alerts)
+	if out.Body.Alerts == 1 {
+		out.Body.Summary = "Closed 1 finding."
+	}
+	return out, nil
 }

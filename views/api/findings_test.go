@@ -1,6 +1,8 @@
 package api_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -8,8 +10,11 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/api"
+	liststore "weir/views/lists"
+	"weir/views/triage"
 )
 
 // aFinding returns an operations alert that started some hours before noon.
@@ -26,7 +31,7 @@ func waitingHit(order string, minor int64, currency string) *table.HitRef {
 func openWithFindings(t *testing.T) *shop {
 	t.Helper()
 	s := open(t)
-	s.fraud.group, s.deps.Catalogue.Shop.Currency = takes, "EUR"
+	s.deps.Catalogue.Shop.Currency = "EUR"
 	shipped := &table.HitRef{OrderId: "o-3", RiskMinor: 900_00, Currency: "EUR", EndedMs: noon.UnixMilli()}
 	charged := aFinding("charged", "duplicate_charge", 9, &table.HitRef{OrderId: "o-1", RiskMinor: 10_00, Currency: "EUR"})
 	charged.Episode = alert.Ended
@@ -92,14 +97,45 @@ func TestResolvedAlertsKeepTheirStatusAndCanBeFiltered(t *testing.T) {
 	s.problem(t, "/v1/alerts?resolved=yes", http.StatusUnprocessableEntity)
 }
 
+// slowTriage applies a transaction's decisions to the fake, but never confirms that they were processed.
+type slowTriage struct {
+	*fraud
+	committed bool
+}
+
+func (*slowTriage) Containing(context.Context, string, func(*table.Case)) error { return nil }
+func (*slowTriage) Sync(context.Context) error                                  { return nil }
+func (*slowTriage) Close()                                                      {}
+func (w *slowTriage) Begin(context.Context) (triage.Transaction, error)         { return w, nil }
+
+func (w *slowTriage) Commit(_ context.Context, commands []*table.Decision, _ liststore.Changes) error {
+	for _, d := range commands {
+		takes(w.fraud, d)
+	}
+	w.committed = true
+	return nil
+}
+
+func (w *slowTriage) await(context.Context) error {
+	if w.committed {
+		return errors.New("still processing")
+	}
+	return nil
+}
+
 func TestClosingFindingsSparesNewerAlertsAndOtherRules(t *testing.T) {
 	s := openWithFindings(t)
+	w := &slowTriage{fraud: s.fraud}
+	s.deps.Triage = &triage.Service{Alerts: w, Lists: new(lists.Table), ListStore: w, Writer: w, Await: w.await}
+	s.Handler = api.New(s.deps)
 	body := fmt.Sprintf(`{"author":"ann","newest":%q}`, noon.Add(-3*time.Hour).Format(time.RFC3339))
-	for rule, want := range map[string]int{"late": 3, "card_testing": 0} {
-		var closed api.ClosedFindings
-		if w := s.post(t, "/v1/findings/"+rule+"/close", nil, body, &closed); w.Code != 200 || closed.Alerts != want {
-			t.Errorf("%s: got %d %s, want %d alerts", rule, w.Code, w.Body, want)
-		}
+	if r := s.post(t, "/v1/findings/card_testing/close", nil, body, nil); r.Code != http.StatusConflict {
+		t.Errorf("a fraud rule: got %d %s, want 409", r.Code, r.Body)
+	}
+	var closed api.CasesDecided
+	r := s.post(t, "/v1/findings/late/close", nil, body, &closed)
+	if r.Code != http.StatusAccepted || closed.Summary != "Closed 3 findings." || closed.Decision == "" {
+		t.Errorf("got %d %s, want 202 and a decision on 3 findings", r.Code, r.Body)
 	}
 	got := s.findings(t)
 	if want := "late: 1 alerts, 1 orders, unknown without 1, 1 to 1 ago"; len(got) != 3 || got[1] != want {

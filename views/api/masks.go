@@ -80,7 +80,6 @@ var maskings = declare(
 	impersonal[Facets](),
 	impersonal[HourlyAlerts](),
 	impersonal[FindingList](),
-	impersonal[ClosedFindings](),
 	shows[alert.Alert]("ID Formerly Rule Title Reason Severity Typology Status SnoozedUntil Assignee Episode "+
 		"Started Last"),
 	shows[search.Summary]("ID Rule Title Reason Severity Typology Status Assignee Episode"),
