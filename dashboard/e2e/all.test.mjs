@@ -2,6 +2,7 @@
 import { after, before } from 'node:test'
 import { launch } from './browser.mjs'
 import { casePage } from './case.mjs'
+import { cases } from './cases.mjs'
 import { explore } from './explore.mjs'
 import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
@@ -30,6 +31,7 @@ after(async () => { await browser?.close(); await shop?.close() })
 look(at)
 today(at)
 money(at)
+cases(at)
 work(at)
 explore(at)
 guards(at)

@@ -21,12 +21,12 @@ export function hour(at) {
     const { url } = await up(t, folder)
     const get = async path => (await fetch(url + path)).json()
     const staged = () => JSON.parse(readFileSync(join(folder, 'data', 'demo.json'), 'utf8')).staged
+    const incidents = staged().length // the demo forgets them once they are sent
     await until('the staged incidents are over, and judged', async () => {
       const end = Math.max(...staged().map(s => Date.parse(s.until)))
       const [demo, list] = [await get('/v1/demo'), await get('/v1/cases?status=open')]
       return [demo.progress === 1 && !list.meta.partial && Date.parse(list.meta.watermark) > end, list]
     }, LOADING_MS)
-    const incidents = staged().length
     assert.ok((await get('/v1/alerts?status=open&resolved=exclude')).total > 2 * incidents, 'many more alerts')
 
     const page = await open(at().browser, url + '/', { author: 'ana' })
@@ -50,7 +50,6 @@ export async function workThrough(page, get, incidents) {
   async function undo(rows) {
     await press('z')
     await shows(page, 'the notice', toast, /^Undid /)
-    await press('.')
     await queueHas(rows)
   }
 

@@ -165,7 +165,8 @@ export function Fraud() {
         <button class="btn s only-s" onClick=${() => select('')}><${Icon} name="undo" size="14" />Back to the queue</button>
         <h2 class="sr title">Alert ${chosen}</h2></div>`}
       <section class="why" aria-label="Reasons">
-          <${Asked} of=${detail} missing="Alert not found" height=${300}>${alert && html`<${Why} a=${alert} key=${alert.id} />${alert.snoozed_until && html`<p class="muted sm said">Snoozed until ${f.moment(Date.parse(alert.snoozed_until))} ${f.zoneWord()}</p>`}${detail.data.case.alerts.length > 0 && html`<${Others} of=${detail.data.case} />`}`}<//></section>
+          <${Asked} of=${detail} missing="Alert not found" height=${300}>${alert && html`<${Why} a=${alert}
+            evidence=${detail.data.evidence} key=${alert.id} />${alert.snoozed_until && html`<p class="muted sm said">Snoozed until ${f.moment(Date.parse(alert.snoozed_until))} ${f.zoneWord()}</p>`}${detail.data.case.alerts.length > 0 && html`<${Others} of=${detail.data.case} />`}`}<//></section>
       ${alert ? html`<${Context} a=${alert} key=${'c' + alert.id} open=${sheet} onClose=${() => showSheet(false)} onSelect=${selectAll} />` : html`<aside class="ctx"></aside>`}
       ${alert && html`<${Decide} ...${{ alert, act, busy, reason, setReason, hours, setHours, conflict: conflict?.id === chosen ? conflict : null }} />`}`}
     ${bulk && html`<${Bulk} action=${bulk} n=${checked.size} hours=${hours} onClose=${() => askBulk('')} onApply=${actOnAll} />`}

@@ -33,7 +33,7 @@ export function Cases() {
   const { params } = route.value
   const { tab, narrowed, filter, sort, limit } = viewOf(params)
   const scope = query({ ...filter, sort, tab })
-  const asked = useCases({ ...filter, sort, limit: String(limit) })
+  const asked = useCases({ ...filter, sort }, limit)
   const list = asked.data
   const findings = useAsk('/v1/findings', { every: 5000, version: changes.value })
 
@@ -47,7 +47,7 @@ export function Cases() {
     !!document.querySelector('dialog[open], .cases-preview:hover') ||
     !!box.current?.matches(':hover, :focus-within') ||
     Number(box.current?.scrollTop) > 8
-  const still = useStillRows(tab === 'operations' ? undefined : list?.cases, `${scope} ${limit}`, isBusy)
+  const still = useStillRows(tab === 'operations' ? undefined : list?.cases, scope, asked.limit, isBusy)
   const groups = groupsOf(still.rows, tab === 'fraud' ? visit : undefined, isNew)
   const rows = groups.flatMap(g => g.rows)
   const { current, place, moveTo, keepFocus } = useCursor(rows, params.get('case'))

@@ -1,4 +1,5 @@
 // The Operations tab: one row for each rule that has found something stuck in the shop.
+import type { RefObject } from 'preact'
 import { useState } from 'preact/hooks'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
@@ -26,7 +27,7 @@ const countOf = (row: Finding) => (row.orders ? plural(row.orders, 'order') : pl
 
 export function Findings({ asked }: { asked: { data: { findings: Finding[] } | null } }) {
   const all = asked.data?.findings ?? []
-  const [box, rows] = useStill(all, (row: Finding) => row.rule, all.length) as [any, Finding[]]
+  const [box, rows] = useStill(all, (row: Finding) => row.rule, all.length) as [RefObject<HTMLDivElement>, Finding[]]
   const [closing, setClosing] = useState<Finding | null>(null)
   return (
     <div class="cases-scroll" ref={box}>

@@ -46,8 +46,12 @@ export function viewOf(params: URLSearchParams) {
   }
 }
 
-/** Returns a page of cases. It reloads when the server pushes a change, after each decision, and every 5 s. */
-export function useCases(params: Record<string, string>) {
+/**
+ * Returns the first cases of a list. It reloads when the server pushes a change, after each decision, and every 5 s.
+ * While it loads more of the same list, it returns the earlier response and that one's `limit`.
+ */
+export function useCases(filter: Record<string, string>, limit: number) {
+  const params = { ...filter, limit: String(limit) }
   const path = '/v1/cases?' + query(params)
   const asked = useAsk(path, { every: 5000, version: changes.value })
   useEffect(() => {
@@ -58,7 +62,9 @@ export function useCases(params: Record<string, string>) {
     })
     return feed.close
   }, [path])
-  return asked as Omit<typeof asked, 'data'> & { data: CaseList | null }
+  const last = useRef({ list: '', data: null as CaseList | null, limit }).current
+  if (asked.data || last.list !== query(filter)) Object.assign(last, { list: query(filter), data: asked.data, limit })
+  return { ...asked, data: last.data, limit: last.limit }
 }
 
 /** `gone` marks a case that has left the list, but keeps its place until the list may move. */
@@ -70,18 +76,18 @@ const EMPTY = { ids: [] as string[], rows: new Map<string, Shown>(), waiting: 0 
  * Returns the rows to show. While `isBusy` reports that somebody is working in the list, rows keep their places and new
  * ones are only counted. `scope` identifies the list: another one starts afresh.
  */
-export function useStillRows(cases: CaseRow[] | undefined, scope: string, isBusy: () => boolean) {
+export function useStillRows(cases: CaseRow[] | undefined, scope: string, limit: number, isBusy: () => boolean) {
   const [, redraw] = useReducer((n: number) => n + 1, 0) as unknown as [number, () => void]
-  const state = useRef({ view: EMPTY, scope, releasing: false, decided: [] as string[] }).current
+  const state = useRef({ view: EMPTY, scope, limit, releasing: false, decided: [] as string[] }).current
   if (state.scope !== scope) Object.assign(state, { view: EMPTY, scope, decided: [] })
   if (cases) {
-    state.view = arrange(state.view, new Map(cases.map(c => [c.id, c])), '', !state.releasing && isBusy())
-    state.view = without(
-      state.view,
-      state.decided.filter(id => state.view.rows.get(id)?.gone),
-    )
-    state.decided = state.decided.filter(id => state.view.ids.includes(id))
-    state.releasing = false
+    const rows = new Map(cases.map(c => [c.id, c]))
+    const isUndone = state.decided.some(id => rows.has(id) && !state.view.ids.includes(id))
+    const mayMove = state.releasing || isUndone || limit !== state.limit || !isBusy()
+    const view = arrange(state.view, rows, '', !mayMove)
+    state.view = without(view, state.decided.filter(id => !rows.has(id)))
+    if (!state.view.ids.length) state.view = arrange(EMPTY, rows, '', false)
+    Object.assign(state, { limit, releasing: false }, isUndone && { decided: [] })
   }
   return {
     rows: state.view.ids.map(id => state.view.rows.get(id)!),
@@ -92,7 +98,7 @@ export function useStillRows(cases: CaseRow[] | undefined, scope: string, isBusy
       state.releasing = true
       redraw()
     },
-    /** Notes the user's own decision: these rows go as soon as the server no longer lists them. */
+    /** Notes the user's own decision: these rows go as soon as the server drops them, and return with an undo. */
     decided(ids: string[]) {
       state.decided = ids
     },

@@ -1,7 +1,7 @@
 // The rows of the queue, and their groups.
 import type { ComponentChildren } from 'preact'
 import * as f from '../../format.js'
-import { h } from '../../html.js'
+import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { Person, Pill } from '../../parts.js'
 import { go, to } from '../../router.js'
@@ -136,14 +136,14 @@ function Facts({ of: c }: { of: Shown }) {
     ...(orders ? [['box', plural(orders, 'order')]] : []),
     ...(declines ? [['x', f.number(declines) + ' declined']] : []),
   ]
-  return [
-    <Status of={c} />,
-    ...facts.map(([icon, text, unseen]) => (
+  return (<>
+    <Status of={c} />
+    {facts.map(([icon, text, unseen]) => (
       <span title={unseen && text + unseen}>
         <Icon name={icon} size="12" />
         {text}
         {unseen && <span class="sr">{unseen}</span>}
       </span>
-    )),
-  ] as any
+    ))}
+  </>)
 }

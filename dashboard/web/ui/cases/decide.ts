@@ -19,7 +19,7 @@ export interface Decision {
 
 /** What a decision applies to: cases as the analyst saw them, or all that match a query of GET /v1/cases. */
 export type Target =
-  { cases: { id: string; revision: string }[] } | { filter: string; expected: number; revision?: string }
+  { cases: { id: string; revision?: string }[] } | { filter: string; expected: number; revision?: string }
 
 /** The response to a decision, a dry run or an undo. */
 export interface Decided {
@@ -28,6 +28,9 @@ export interface Decided {
   summary: string
   revision?: string
 }
+
+/** What `ask` throws. */
+export type Failure = Error & { status: number }
 
 /** Counts this page's decisions and undos. Pass it to `useAsk` as `version`, to reload after each. */
 export const changes = signal(0)
@@ -70,7 +73,8 @@ async function undo(decision: string, undone: string) {
     const answer = await ask('/v1/cases/undo', { method: 'POST', body: { decision, author: me.value } })
     tell(undone || summaryOf(answer))
     changed()
-  } catch (e: any) {
+  } catch (error) {
+    const e = error as Failure
     tell('Couldn’t undo. ' + sentenceOf(e.message), {
       bad: true,
       undo: mayRetry(e) ? () => undo(decision, undone) : null,
@@ -79,14 +83,14 @@ async function undo(decision: string, undone: string) {
 }
 
 /** Reports whether the same request may succeed later. */
-export const mayRetry = (error: { status: number }) => error.status === 0 || error.status === 429 || error.status >= 500
+export const mayRetry = (error: Failure) => error.status === 0 || error.status === 429 || error.status >= 500
 
 /** Decides without a dialog, and reports a failure in a notice. Returns null if nothing was decided. */
 export async function decideNow(target: Target, decision: Decision) {
   try {
     return await send('/v1/cases/decisions', { ...target, ...decision })
-  } catch (e: any) {
-    tell('Couldn’t save the decision. ' + sentenceOf(e.message), { bad: true })
+  } catch (e) {
+    tell('Couldn’t save the decision. ' + sentenceOf((e as Failure).message), { bad: true })
     changed()
     return null
   }

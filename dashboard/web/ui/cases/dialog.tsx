@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { REASONS, SNOOZES, idempotencyKey } from '../../decide.js'
 import { h } from '../../html.js'
 import { Dialog, sentenceOf } from '../../parts.js'
-import { type Action, type Decided, type Decision, type Target, changed, dryRun, mayRetry, send } from './decide.js'
+import { type Action, type Decided, type Decision, type Failure, type Target, changed, dryRun, mayRetry, send } from './decide.js'
 
 export const VERBS: Partial<Record<Action, string>> = {
   confirm: 'Mark as fraud',
@@ -22,7 +22,7 @@ export const BLOCK = { action: 'confirm', block: { kinds: ['card', 'device'], fo
 /** Returns what a decision would do. Both fields are missing while the answer is pending. */
 export function useDryRun(target: Target | null, decision: object, version: unknown = '') {
   const key = JSON.stringify([target, decision, version])
-  const [got, setGot] = useState<{ key: string; effect?: Decided; error?: any }>({ key: '' })
+  const [got, setGot] = useState<{ key: string; effect?: Decided; error?: Failure }>({ key: '' })
   useEffect(() => {
     if (!target) return
     const stop = new AbortController()
@@ -50,7 +50,7 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
   const [hold, setHold] = useState<boolean>(BLOCK.hold)
   const [hours, setHours] = useState(4)
   const [busy, setBusy] = useState(false)
-  const [failure, setFailure] = useState<any>(null)
+  const [failure, setFailure] = useState<Failure | null>(null)
   const until = useMemo(() => new Date(Date.now() + hours * 3600e3).toISOString(), [hours])
   const blocks = action === 'confirm' && kinds.length > 0
   const decision = {
@@ -82,7 +82,7 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
         onClose()
       }
     } catch (e) {
-      setFailure(e)
+      setFailure(e as Failure)
     }
     setBusy(false)
   }

@@ -4,7 +4,7 @@ import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
 import { hasRole } from '../session.js'
-import { type Action, type Target, changes, decideNow, targetOf } from './decide.js'
+import { type Action, type Target, decideNow, targetOf } from './decide.js'
 import { BLOCK, DecisionDialog, type Question, useDryRun } from './dialog.js'
 import { type CaseRow, isDecided } from './types.js'
 
@@ -66,8 +66,8 @@ export function useDecisions(subject: Subject | null, onDone?: (action: Action) 
 /** Returns a sentence that says what "Block" would do to a case that awaits a decision, or '' if that is unknown. */
 export function useBlockEffect(of: CaseRow | null) {
   const asks = of && hasRole('analyst') && !isDecided(of.status)
-  const version = [changes.value, of?.stoppable]
-  return useDryRun(asks ? targetOf([of]) : null, BLOCK, version).effect?.summary ?? ''
+  const version = [of?.revision, of?.stoppable]
+  return useDryRun(asks ? { cases: [{ id: of.id }] } : null, BLOCK, version).effect?.summary ?? ''
 }
 
 export const VIEW_ONLY = 'Deciding on cases requires the analyst role.'

@@ -1,0 +1,70 @@
+// The queue of cases beside a colleague, and operations findings. Each test undoes what it decides.
+import test from 'node:test'
+import assert from 'node:assert/strict'
+import { close, open, openIn, profile, shows, text } from './browser.mjs'
+
+const ROWS = `[...document.querySelectorAll('.cases-row a')].map(a => a.id.slice(5)).join()`
+const toast = text('.toast > span')
+
+export function cases(at) {
+  test('a colleague’s decision moves no row, and isn’t overwritten', async () => {
+    const { browser, shop } = at(), page = await open(browser, shop.url + '/cases', { author: 'ana' })
+    const ids = (await shop.get('/v1/cases?status=open')).cases.map(c => c.id)
+    await shows(page, 'the queue', ROWS, ids.join())
+    await page.keyboard.press('j')
+    await page.keyboard.press('f')
+    await shows(page, 'the effect', text('.case-effect'), 'Marks 1 case as not fraud.')
+    const { decision } = await shop.post(`/v1/cases/${ids[1]}/decisions`, { action: 'confirm', author: 'ben' })
+    await shows(page, 'the decided row', `document.querySelector('.cases-row.gone a')?.id`, 'case-' + ids[1])
+    assert.equal(await page.evaluate(ROWS), ids.join())
+
+    page.serverAway = true // the 412 is expected
+    await page.keyboard.press('Enter')
+    await shows(page, 'the refusal', text('.case-effect.failed'), /changed/)
+    assert.equal((await shop.get('/v1/cases/' + ids[1])).case.status, 'confirmed')
+    await page.keyboard.press('Escape')
+    await page.keyboard.press('.')
+    await shows(page, 'the queue without it', ROWS, ids.toSpliced(1, 1).join())
+
+    await page.keyboard.press('k')
+    await shop.post('/v1/cases/undo', { decision, author: 'ben' })
+    await shows(page, 'that it waits', text('.cases-waiting'), 'Show 1 more case')
+    assert.equal(await page.evaluate(ROWS), ids.toSpliced(1, 1).join())
+    await page.keyboard.press('.')
+    await shows(page, 'the whole queue', ROWS, ids.join())
+    await close(page)
+  })
+
+  test('cases that are new since the last visit come first, also after a reload', async () => {
+    const { browser, shop } = at(), context = await profile(browser, { author: 'ana' })
+    const all = (await shop.get('/v1/cases?status=open')).cases, timeOf = c => Date.parse(c.newest_alert)
+    const mark = Math.min(...all.map(timeOf))
+    await context.addInitScript(visit => { localStorage['weir-cases-visit'] ??= visit },
+      JSON.stringify({ current: { at: Date.now() - 86400e3, mark } }))
+    const page = await openIn(context, shop.url + '/cases')
+    const want = all.filter(c => timeOf(c) > mark).map(c => c.id).join()
+    await shows(page, 'the new ones', ROWS.replace('.cases-row', '.cases-row.new'), want)
+    await page.reload()
+    await shows(page, 'the group', text('.cases-group h2'), /^New since /)
+    await shows(page, 'the new ones', ROWS.replace('.cases-row', '.cases-row.new'), want)
+    await close(page)
+  })
+
+  test('a rule’s findings are listed, closed together, and reopened by the undo', async () => {
+    const { browser, shop } = at(), page = await open(browser, shop.url + '/cases?tab=operations', { author: 'ana' })
+    const { findings } = await shop.get('/v1/findings'), [first] = findings
+    const rows = `document.querySelectorAll('.cases-finding').length`
+    await shows(page, 'the first row', text('.cases-finding b'), new RegExp(`^${first.title}: ${first.orders} order`))
+    await page.click('.cases-finding a')
+    await shows(page, 'its alerts', `document.querySelectorAll('.q[data-id]').length`, first.alerts)
+    await page.goBack()
+    await page.click('.cases-finding button')
+    await page.keyboard.press('Enter')
+    await shows(page, 'the notice', toast, new RegExp(`^Closed ${first.alerts} finding`))
+    await shows(page, 'one row less', rows, findings.length - 1)
+    await page.keyboard.press('z')
+    await shows(page, 'all rows', rows, findings.length)
+    assert.deepEqual((await shop.get('/v1/findings')).findings, findings)
+    await close(page)
+  })
+}
