@@ -14,6 +14,7 @@ import (
 	"weir/topology/table"
 	"weir/views/api"
 	liststore "weir/views/lists"
+	"weir/views/queue"
 	"weir/views/triage"
 )
 
@@ -127,6 +128,7 @@ func TestClosingFindingsSparesNewerAlertsAndOtherRules(t *testing.T) {
 	s := openWithFindings(t)
 	w := &slowTriage{fraud: s.fraud}
 	s.deps.Triage = &triage.Service{Alerts: w, Lists: new(lists.Table), ListStore: w, Writer: w, Await: w.await}
+	s.deps.Cases = queue.New(queue.Config{})
 	s.Handler = api.New(s.deps)
 	body := fmt.Sprintf(`{"author":"ann","newest":%q}`, noon.Add(-3*time.Hour).Format(time.RFC3339))
 	if r := s.post(t, "/v1/findings/card_testing/close", nil, body, nil); r.Code != http.StatusConflict {

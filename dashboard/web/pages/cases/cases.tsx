@@ -18,7 +18,7 @@ import { Chips, Choice, Filters } from './filters.js'
 import { Findings } from './findings.js'
 import { Preview, useWide } from './preview.js'
 import { MAX_ROWS, PAGE, SORTS, type Shown, TABS, type Tab, useCases, useStillRows, viewOf } from './queue.js'
-import { Group, Row, groupsOf } from './rows.js'
+import { Group, Row, focusRow, groupsOf } from './rows.js'
 import { previousVisit, recordVisit } from './visit.js'
 
 /** The selected cases. With `all`, it is every case that matches, including those beyond the rows. */
@@ -227,10 +227,9 @@ function useCursor(rows: Shown[], id: string | null) {
   const found = rows.findIndex(c => c.id === (id ?? last.id))
   const place = found >= 0 ? found : Math.max(0, Math.min(last.place, rows.length - 1))
   const current: Shown | undefined = rows[place]
-  const focus = (c: Shown) => document.getElementById('case-' + c.id)?.focus()
   useLayoutEffect(() => {
     if (!current) return void Object.assign(last, { place: 0, id: '' })
-    if (last.wantsFocus && document.activeElement === document.body) focus(current)
+    if (last.wantsFocus && document.activeElement === document.body) focusRow(current)
     Object.assign(last, { place, id: current.id })
     if (id && id !== current.id) set({ case: current.id })
   })
@@ -241,7 +240,7 @@ function useCursor(rows: Shown[], id: string | null) {
       const next = rows[Math.max(0, Math.min(rows.length - 1, to))]
       if (!next) return
       set({ case: next.id })
-      focus(next)
+      focusRow(next)
     },
     /** Returns the focus to the list once the element that has it is removed, as a decided row is. */
     keepFocus() {

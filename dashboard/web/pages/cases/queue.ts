@@ -85,7 +85,10 @@ export function useStillRows(cases: CaseRow[] | undefined, scope: string, limit:
     const isUndone = state.decided.some(id => rows.has(id) && !state.view.ids.includes(id))
     const mayMove = state.releasing || isUndone || limit !== state.limit || !isBusy()
     const view = arrange(state.view, rows, '', !mayMove)
-    state.view = without(view, state.decided.filter(id => !rows.has(id)))
+    state.view = without(
+      view,
+      state.decided.filter(id => !rows.has(id)),
+    )
     if (!state.view.ids.length) state.view = arrange(EMPTY, rows, '', false)
     Object.assign(state, { limit, releasing: false }, isUndone && { decided: [] })
   }

@@ -12,7 +12,7 @@ import { hasRole } from '../../ui/session.js'
 import type { Shown } from './queue.js'
 import type { Visit } from './visit.js'
 
-/** Splits rows into those with an alert since a visit, and the others. A row stays in the group that `isNew` has for it. */
+/** Splits rows into those with an alert since a visit, and the others. `isNew` keeps each row in its first group. */
 export function groupsOf(rows: Shown[], visit: Visit | undefined, isNew: Map<string, boolean>) {
   for (const c of rows) if (!isNew.has(c.id)) isNew.set(c.id, !!visit && Date.parse(c.newest_alert) > visit.mark)
   const recent = visit ? rows.filter(c => isNew.get(c.id)) : []
@@ -21,6 +21,9 @@ export function groupsOf(rows: Shown[], visit: Visit | undefined, isNew: Map<str
     { title: recent.length ? 'Earlier' : 'All cases', rows: rows.filter(c => !recent.includes(c)), isNew: false },
   ].filter(group => group.rows.length > 0)
 }
+
+/** Focuses a row's link. A checkbox passes the focus on, because keys don't act while an input has it. */
+export const focusRow = (c: Shown) => document.getElementById('case-' + c.id)?.focus()
 
 interface GroupProps {
   title: string
@@ -32,17 +35,16 @@ interface GroupProps {
 
 export function Group({ title, rows, selected, onSelect, children }: GroupProps) {
   const all = selected.length > 0 && rows.every(c => c.gone || selected.includes(c))
+  function onClick() {
+    onSelect(rows, !all)
+    focusRow(rows[0])
+  }
   return (
     <div>
       <div class="cases-group">
         <label class="cases-check">
           {hasRole('analyst') && (
-            <input
-              type="checkbox"
-              aria-label={'Select: ' + title}
-              checked={all}
-              onClick={e => (onSelect(rows, !all), e.detail && e.currentTarget.blur())}
-            />
+            <input type="checkbox" aria-label={'Select: ' + title} checked={all} onClick={onClick} />
           )}
         </label>
         <h2>{title}</h2>
@@ -72,7 +74,7 @@ export function Row({ of: c, isNew, current, selected, wide, onToggle, onPoint }
   }
   function onCheck(e: MouseEvent) {
     onToggle(c, e.shiftKey)
-    document.getElementById('case-' + c.id)?.focus() // keys don't act while an input has the focus
+    focusRow(c)
   }
   return (
     <li
@@ -136,14 +138,16 @@ function Facts({ of: c }: { of: Shown }) {
     ...(orders ? [['box', plural(orders, 'order')]] : []),
     ...(declines ? [['x', f.number(declines) + ' declined']] : []),
   ]
-  return (<>
-    <Status of={c} />
-    {facts.map(([icon, text, unseen]) => (
-      <span title={unseen && text + unseen}>
-        <Icon name={icon} size="12" />
-        {text}
-        {unseen && <span class="sr">{unseen}</span>}
-      </span>
-    ))}
-  </>)
+  return (
+    <>
+      <Status of={c} />
+      {facts.map(([icon, text, unseen]) => (
+        <span title={unseen && text + unseen}>
+          <Icon name={icon} size="12" />
+          {text}
+          {unseen && <span class="sr">{unseen}</span>}
+        </span>
+      ))}
+    </>
+  )
 }

@@ -3,7 +3,17 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { REASONS, SNOOZES, idempotencyKey } from '../../decide.js'
 import { h } from '../../html.js'
 import { Dialog, sentenceOf } from '../../parts.js'
-import { type Action, type Decided, type Decision, type Failure, type Target, changed, dryRun, mayRetry, send } from './decide.js'
+import {
+  type Action,
+  type Decided,
+  type Decision,
+  type Failure,
+  type Target,
+  changed,
+  dryRun,
+  mayRetry,
+  send,
+} from './decide.js'
 
 export const VERBS: Partial<Record<Action, string>> = {
   confirm: 'Mark as fraud',
@@ -13,6 +23,7 @@ export const VERBS: Partial<Record<Action, string>> = {
   reopen: 'Reopen',
 }
 
+const RETRY_MS = 3000
 const KINDS = { card: 'Cards', device: 'Devices', customer: 'Customers' }
 const PERIODS = { '7d': '7 days', '30d': '30 days', '90d': '90 days', forever: 'good' }
 
@@ -26,11 +37,21 @@ export function useDryRun(target: Target | null, decision: object, version: unkn
   useEffect(() => {
     if (!target) return
     const stop = new AbortController()
-    dryRun(target, decision as Decision, stop.signal).then(
-      effect => setGot({ key, effect }),
-      error => stop.signal.aborted || setGot({ key, error }),
-    )
-    return () => stop.abort()
+    let timer = 0
+    const load = () =>
+      dryRun(target, decision as Decision, stop.signal).then(
+        effect => setGot({ key, effect }),
+        error => {
+          if (stop.signal.aborted) return
+          setGot({ key, error })
+          if (mayRetry(error)) timer = window.setTimeout(load, RETRY_MS)
+        },
+      )
+    load()
+    return () => {
+      stop.abort()
+      clearTimeout(timer)
+    }
   }, [key])
   return got.key === key ? got : { effect: undefined, error: undefined }
 }
