@@ -27,7 +27,7 @@ type findingsOutput struct{ Body FindingList }
 
 type closeFindingsInput struct {
 	ID   string `path:"id" maxLength:"128" doc:"rule id" example:"paid_not_shipped"`
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with the same key apply the decision only once"`
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"retries with the same key are applied once"`
 	Body struct {
 		Newest time.Time `json:"newest" doc:"the field newest of the rule's row; alerts that started later stay open"`
 		Author string    `json:"author,omitempty" maxLength:"200" doc:"author of the decision; ignored when signed in"`

@@ -36,7 +36,8 @@ func openWithFindings(t *testing.T) *shop {
 	shipped := &table.HitRef{OrderId: "o-3", RiskMinor: 900_00, Currency: "EUR", EndedMs: noon.UnixMilli()}
 	charged := aFinding("charged", "duplicate_charge", 9, &table.HitRef{OrderId: "o-1", RiskMinor: 10_00, Currency: "EUR"})
 	charged.Episode = alert.Ended
-	closed, shadow := aFinding("closed", "late", 7, waitingHit("o-6", 1, "EUR")), aFinding("shadow", "late", 7, waitingHit("o-7", 1, "EUR"))
+	closed := aFinding("closed", "late", 7, waitingHit("o-6", 1, "EUR"))
+	shadow := aFinding("shadow", "late", 7, waitingHit("o-7", 1, "EUR"))
 	closed.Status, shadow.Shadow = alert.Closed, true
 	for _, a := range []*table.Alert{
 		aFinding("late", "late", 5, waitingHit("o-1", 10_00, "EUR")),
