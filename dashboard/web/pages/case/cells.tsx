@@ -5,7 +5,6 @@ import { Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { entityOf, entityPath, kindWord, plural, sentence, short } from '../../say.js'
 import { present } from '../../store.js'
-import { moneyNote } from '../../ui/cases/money.js'
 import type { CaseMoney } from '../../ui/cases/types.js'
 import { cardName } from '../../ui/evidence.js'
 import type { Link } from './types.js'
@@ -26,7 +25,9 @@ export const When = ({ time }: { time?: string }) =>
   )
 
 /** Says how many orders a sum is about, and what it leaves out. */
-export const ordersOf = (sum: CaseMoney) => [plural(sum.orders, 'order'), moneyNote(sum)].filter(Boolean).join('. ')
+export const ordersOf = (sum: CaseMoney) =>
+  plural(sum.orders, 'order') +
+  (sum.orders_left_out ? `, ${f.number(sum.orders_left_out)} without a total or an exchange rate` : '')
 
 const STATE_STYLES: Record<string, string> = { paid: 'info', unpaid: 'warn', declined: 'bad', disputed: 'bad' }
 

@@ -35,7 +35,7 @@ const part = (day: string, options: Intl.DateTimeFormatOptions) =>
 export function Days({ of }: { of: Day[] }) {
   const { columns, what } = columnsOf(of)
   const rows = ROWS.filter(([key]) => key === 'orders' || columns.some(d => d[key]))
-  const highest = Math.max(...columns.flatMap(d => rows.map(([key]) => d[key] ?? 0)))
+  const highest = (key: (typeof ROWS)[number][0]) => Math.max(...columns.map(d => d[key] ?? 0))
   const differs = (i: number, digits: number) =>
     columns[i].day!.slice(0, digits) !== columns.at(i - 1)!.day!.slice(0, digits)
   return (
@@ -48,7 +48,7 @@ export function Days({ of }: { of: Day[] }) {
               {columns.map(({ [key]: n = 0 }) => (
                 <td>
                   <span class={n ? '' : 'sr'}>{number(n)}</span>
-                  {n > 0 && <i style={{ height: `${Math.max(2, (n / highest) * BAR_PX)}px`, background }} />}
+                  {n > 0 && <i style={{ height: `${Math.max(2, (n / highest(key)) * BAR_PX)}px`, background }} />}
                 </td>
               ))}
             </tr>

@@ -148,7 +148,7 @@ const MemberCells = ({ member: m }: { member: Member }) => (
     <td class="muted hide-s">{m.opened ? date(m.opened) : '–'}</td>
     <td class="r hide-s">{number(m.orders)}</td>
     <td class="r b" title={ordersOf(m.at_risk)}>
-      {caseMoney(m.at_risk)}
+      {m.at_risk.orders ? caseMoney(m.at_risk) : '–'}
     </td>
     <td class="hide-s">{m.newest_order && <OrderState state={m.newest_order.state} />}</td>
   </>

@@ -30,41 +30,41 @@ export function Reasons({ of }: { of: Reason[] }) {
   return (
     <Panel id="p-reasons" title="Why it looks like fraud" span={12}>
       <ul class="case-reasons">
-        {shown.map(reason => {
-          const [deciding] = conditionsOf(reason)
-          return (
-            <li key={reason.alert.id}>
-              {deciding ? <Measure of={deciding} /> : <p class="b">{sentence(reason.alert.reason)}</p>}
-              <p class="sm muted">
-                <a class="link" href={to('fraud', reason.alert.id)}>
-                  {reason.alert.title}
-                </a>
-                {deciding && predicate(deciding).limit && ` · limit: ${predicate(deciding).limit}`}
-                {reason.alerts > 1 && ` · ${plural(reason.alerts, 'alert')}`}
-              </p>
-            </li>
-          )
-        })}
+        {shown.map(reason => (
+          <Why key={reason.alert.id} of={reason} />
+        ))}
       </ul>
       {more}
     </Panel>
   )
 }
 
-function Measure({ of }: { of: Condition }) {
-  const { what, ratio, over } = predicate(of)
+/** Shows a rule's deciding number against its limit. A rule without such a number is explained in its own words. */
+function Why({ of }: { of: Reason }) {
+  const { alert, alerts } = of
+  const [deciding] = conditionsOf(of)
+  const { what, limit, ratio, over } = deciding
+    ? predicate(deciding)
+    : { what: '', limit: '', ratio: null, over: false }
   return (
-    <div class="meter">
+    <li class="meter">
       <div class="t">
-        <b>{what}</b>
-        {over && ratio != null && (
-          <span class="x">{ratio === 1 ? 'at the limit' : `${number(ratio, ratio < 10 ? 1 : 0)}× the limit`}</span>
-        )}
+        <a class="link b" href={to('fraud', alert.id)}>
+          {alert.title}
+        </a>
+        {alerts > 1 && <span class="x">{plural(alerts, 'alert')}</span>}
       </div>
-      {ratio != null && (
-        <Meter ratio={ratio} over={over} label={`${value(of.observed)} against ${value(of.threshold)}`} />
+      {ratio == null ? (
+        <p class="sm muted">{sentence(alert.reason)}</p>
+      ) : (
+        <>
+          <Meter ratio={ratio} over={over} label={`${value(deciding.observed)} against ${value(deciding.threshold)}`} />
+          <p class="sm">
+            <b class="b">{what}</b> <span class="muted">· alert if {limit}</span>
+          </p>
+        </>
       )}
-    </div>
+    </li>
   )
 }
 
@@ -134,7 +134,7 @@ export const Ignored = ({ of }: { of: Page<Link> }) => (
 )
 
 export const Blocked = ({ of: { block, spared } }: { of: Detail }) => (
-  <Panel id="p-block" title="What a block covers" span={12}>
+  <Panel id="p-block" title="What a block covers" what={block.total > FEW && plural(block.total, 'item')} span={12}>
     {block.total > 0 ? <Links of={block} /> : <p class="muted">No card or device can safely be blocked.</p>}
     {spared.total > 0 && (
       <>

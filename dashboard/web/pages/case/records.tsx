@@ -138,7 +138,8 @@ function Comment({ on }: { on: Detail['case'] }) {
     e.preventDefault()
     if (!reason || sending || !(await who())) return
     setSending(true)
-    if (await decideCase(on, { action: 'comment', reason })) setText('')
+    // Without a revision, because a new alert is no reason to reject a comment.
+    if (await decideCase({ id: on.id, revision: '' }, { action: 'comment', reason })) setText('')
     setSending(false)
   }
   return (
