@@ -5,7 +5,7 @@
 // has announced, and writes the difference and its events in one transaction. A successor fences it before reading the
 // topic, so each event is published once, whenever a process dies.
 //
-// Events have counts and amounts, but no customer's ids and no comments, so erasure has nothing to remove from them.
+// Events have counts and amounts, but no customer's ids and no comments, so erasure leaves them alone.
 //
 //	event.go      the CloudEvents
 //	ledger.go     what has been announced, and which events are due; pure

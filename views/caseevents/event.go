@@ -44,6 +44,8 @@ type Case struct {
 
 	// Alias is another id that resolves to the case. It identifies the case if the alert behind ID disappears.
 	Alias string `json:"-"`
+	// DecidedAt is the wall clock time of its latest verdict.
+	DecidedAt time.Time `json:"-"`
 }
 
 // Data is the payload of an event. The case keeps the id with which it was first announced.

@@ -14,6 +14,9 @@ import (
 const (
 	// maxSettles limits the wait for a case that keeps changing, in multiples of the settling time.
 	maxSettles = 4
+	// recentDecision is the age up to which the decision on an unknown case is news. An older one belongs to a case
+	// that has lost its id, through an erasure or a split.
+	recentDecision = 10 * time.Minute
 	// markerKey's value is the time at which the ledger was last known to be current. Other keys are case ids.
 	markerKey   = "checked"
 	renewMarker = 24 * time.Hour
@@ -182,7 +185,7 @@ func (l *ledger) compare(c *Case, before []*record, now time.Time) (u update) {
 		}
 	}
 	u.changes = append(u.changes, change{next.Case.ID, next})
-	kind, earlier := transition(&next.Case, before)
+	kind, earlier := transition(&next.Case, before, now)
 	if len(merged) > 0 {
 		u.events = append(u.events, l.event(TypeMerged, &Data{Case: next.Case, Merged: merged}, now))
 	}
@@ -209,10 +212,10 @@ func survivorFirst(id string) func(a, b *record) int {
 
 // transition returns the type of the event that leads from the records to the case, or "" if none is due. The
 // surviving record is the first.
-func transition(c *Case, before []*record) (kind string, earlier *Scope) {
+func transition(c *Case, before []*record, now time.Time) (kind string, earlier *Scope) {
 	if c.isDecided() {
 		differs := func(r *record) bool { return r.Announced && r.Case.Status != c.Status }
-		if len(before) == 0 || slices.ContainsFunc(before, differs) {
+		if len(before) == 0 && now.Sub(c.DecidedAt) < recentDecision || slices.ContainsFunc(before, differs) {
 			return TypeDecided, nil
 		}
 		return "", nil

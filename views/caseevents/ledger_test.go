@@ -38,10 +38,13 @@ type desk struct {
 	ledger *ledger
 	topic  map[string][]byte
 	now    time.Time
+
+	decidedAt time.Time // of all cases
 }
 
 func newDesk(t *testing.T, existing string) *desk {
 	d := &desk{t: t, topic: map[string][]byte{}, now: time.Date(2026, 3, 12, 0, 0, 0, 0, time.UTC)}
+	d.decidedAt = d.now
 	d.restart()
 	if got := d.show(existing, 2*settle); got != "" {
 		t.Errorf("the first start announced %q", got)
@@ -63,7 +66,11 @@ func (d *desk) restart() {
 func (d *desk) show(cases string, period time.Duration) string {
 	var events []string
 	for end := d.now.Add(period); d.now.Before(end); d.now = d.now.Add(time.Second) {
-		for _, u := range d.ledger.advance(snapshotOf(cases), d.now) {
+		s := snapshotOf(cases)
+		for i := range s.Cases {
+			s.Cases[i].DecidedAt = d.decidedAt
+		}
+		for _, u := range d.ledger.advance(s, d.now) {
 			for _, c := range u.changes {
 				if d.topic[c.key] = nil; c.value != nil {
 					d.topic[c.key], _ = json.Marshal(c.value)
@@ -152,5 +159,15 @@ func TestChangesDuringAPauseAreSentUnlessItWasLong(t *testing.T) {
 		if got := d.show("a", 2*settle); got != want {
 			t.Errorf("after %s got %q, want %q", pause, got, want)
 		}
+	}
+}
+
+func TestAnErasureDoesNotRepeatADecision(t *testing.T) {
+	d := newDesk(t, "")
+	if got := d.show("a confirmed", recentDecision); got != "decided a confirmed low" {
+		t.Errorf("got %q, want the decision", got)
+	}
+	if got := d.show("erased confirmed", 2*settle); got != "" {
+		t.Errorf("got %q after the case's alerts were renamed", got)
 	}
 }
