@@ -12,6 +12,9 @@ for (const { path } of canned.pages) {
   page.on('response', res => {
     const { pathname, search } = new URL(res.url())
     if (pathname.startsWith('/v1/') && res.request().method() === 'GET' && res.status() === 200) waits.push(res.json().then(body => { canned.rest[pathname + search] ??= body }, () => {}))
+    // What a page posts while it loads changes nothing: checks, tests and dry runs. A job is recorded in its last state.
+    const key = res.request().method() === 'POST' ? 'POST ' + pathname : pathname.includes('/backtest/') && pathname + search
+    if (key && res.ok()) waits.push(res.json().then(body => { canned.rest[key] = body }, () => {}))
   })
   const asked = new Map(), whole = new Map()
   page.on('websocket', ws => {
@@ -32,6 +35,7 @@ for (const { path } of canned.pages) {
 }
 // The shop has no answer that differs, so the story that shows some rewrites these.
 canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')
+canned.rest['POST /v1/search'] = await shop.post('/v1/search', { q: 'c-' })
 const records = [{ type: 'OrderPlaced', buyer: { id: '84f21' }, ship_to: 'NL' }, { type: 'OrderPaid' }, { type: 'CartSaved' }]
   .map((r, i) => JSON.stringify({ ...r, order_no: 'A-100482', created: 1773325921 + i, total_cents: 41280, cur: 'EUR' })).join('\n')
 canned.rest['/v1/connect/proposal'] = await shop.post('/v1/connect/proposal', { samples: [{ name: 'checkout', topic: 'checkout', text: records }] })

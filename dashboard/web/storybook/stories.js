@@ -18,11 +18,11 @@ const huge = o => walk(o, (k, v) => typeof v === 'number' && BIG.has(k) ? v * 1e
 const KEPT = new Set(['windows', 'labels', 'currencies', 'metrics', 'params', 'partitions'])
 const none = o => walk(o, (k, v) => k === 'facets' ? walk(v, (_, n) => typeof n === 'number' ? 0 : n) : Array.isArray(v) && !KEPT.has(k) && v.length ? [] : k === 'total' && typeof v === 'number' ? 0 : v)
 const NOT_FOUND = { type: 'about:blank', title: 'Not Found', status: 404, detail: 'no data for this id' }
-const ONE = /^\/v1\/(orders|customers|entities|alerts|rules|metric-definitions)\/[^/]/ // a thing, and no list: where there is nothing, it is not found
+const ONE = /^\/v1\/(orders|customers|entities|alerts|rules|metric-definitions|cases)\/[^/]/ // a thing, and no list: where there is nothing, it is not found
 
 function empty(body, path) {
   if (path === '/v1/metrics') return { ...body, overview: { ...body.overview, currency: '', currencies: [] } }
-  if (path === '/v1/topology') return body
+  if (path === '/v1/topology' || path === '/v1/rules/vocabulary') return body
   if (path === '/v1/metric-definitions') return { ...body, metrics: [] }
   return ONE.test(path) ? [NOT_FOUND, 404] : none(body)
 }
@@ -50,7 +50,18 @@ const decided = (path, body, canned) => {
 }
 const refused = () => [{ type: 'about:blank', title: 'Conflict', status: 409, detail: 'the alert has changed; review it again' }, 409]
 const invalid = () => [{ valid: false, effects: [], problems: [{ line: 3, column: 9, rule: 'velocity', path: 'when', message: 'unknown name cardz: did you mean cards?' }] }]
-const valid = path => path.endsWith('/check') ? [{ valid: true, effects: [], problems: [] }] : refused()
+/** Accepts every check, replays the POSTs that change nothing, and refuses all others. */
+function valid(path, body, canned) {
+  if (path.endsWith('/check')) return [{ valid: true, effects: [], problems: [] }]
+  return canned.rest['POST ' + path] ? [canned.rest['POST ' + path]] : refused()
+}
+const searched = change => ({ post: (_, __, canned) => [{ ...canned.rest['POST /v1/search'], ...change }] })
+const search = text => async page => {
+  page.button('Find an order').click()
+  await page.waitFor('dialog [role=combobox]')
+  page.type('dialog [role=combobox]', text)
+  await page.waitFor(text ? '.find [role=status] p' : '.find [role=option]')
+}
 const SESSION = { required: true, exposed: false, signed_in: true, name: 'ana', role: 'admin', ends: null, person: 'p-ana', provider: true }
 const as = change => ({ body: (o, path) => path === '/v1/session' ? { ...SESSION, ...change } : o })
 const RECORD = '{"type":"OrderPlaced","order_no":"A-100482","total_cents":41280,"cur":"EUR","ship_to":"NL"}'
@@ -70,6 +81,13 @@ function differing(o, path) {
 }
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
+  today: {
+    'search-start': { then: search('') }, search: { then: search('c-') },
+    'search-nothing': { server: searched({ groups: [], whole_ids_only: true }), then: search('c-') },
+    'search-partial': { server: searched({ partial: true }), then: search('c-') },
+  },
+  cases: { selected: { then: page => page.key('x') }, filters: { then: page => page.key('/') } },
+  case: { block: { then: async page => { page.key('b'); await page.waitFor('dialog[open]') } } },
   fraud: {
     keys: { then: page => page.key('?') }, filters: { then: page => page.key('/') }, selected: { then: page => page.key('x') },
     who: { author: '', then: page => page.key('a') }, undo: { server: { post: decided }, then: page => page.key('a') }, conflict: { server: { post: refused }, then: page => page.key('a') },
@@ -90,7 +108,7 @@ const OPENED = {
 const SERVER = { body: same, row: same, meta: same, post: valid }
 
 /** Pages that differ from another in a form only: the states that are worth a story. */
-const FEW = { 'metric-new': ['live', 'error'], people: ['live'], decision: ['live', 'long'] }
+const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'], decision: ['live', 'long'] }
 
 /** All stories: {name: 'page/state', path, server, then, chip, author}. */
 export function stories(pages) {

@@ -28,6 +28,7 @@ function driver(server, story) {
   const enter = (key, target) => target.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }))
   return {
     button: word => [...document.querySelectorAll('button')].find(b => b.textContent.trim().startsWith(word)) ?? { click() { throw new Error('storybook: button not found: ' + word) } },
+    waitFor: selector => until(selector, () => document.querySelector(selector)),
     key: k => enter(k, document.body),
     focus: selector => { const e = document.querySelector(selector); e?.focus(); for (let i = 0; e && i < 3; i++) enter('ArrowLeft', e) },
     type(selector, text) { const e = document.querySelector(selector); e.value += text; e.dispatchEvent(new Event('input', { bubbles: true })) },
