@@ -110,7 +110,7 @@ function Rule({ id, draft }) {
         <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
             <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
             <li>With <code>state: shadow</code>, its alerts are recorded separately and aren’t published.</li>
-            <li>A new feature, such as <code>count(7d)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
+            <li>A new feature, such as <code>count(7d, card)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
             <li>Review the shadow alerts, then make the rule live.</li></ol><//>`}</div></div>
       ${d.text && html`<${Backtest} id=${fresh ? target || 'new' : id} fresh=${fresh} yaml=${d.text} edited=${edited} blocked=${d.check.problems.length > 0} />`}<//>
     ${asking != null && html`<${Move} to=${asking} now=${r?.state} onClose=${() => askFor(null)} onMove=${move} />`}<${Apply} d=${d} /></main>`

@@ -65,6 +65,13 @@ func TestDraftsMatchWhatOrdersShareAndPassTheirTests(t *testing.T) {
 		}), want: "id: accounts_share_device_2\n"},
 		"card testing": {orders: someOrders(40, time.Second, func(_ int, o o, _ p) { o.Client.Ip = "203.0.113.9" }),
 			want: "distinct(card, 1h, ip) >= 5\nunless: ip in @trusted_networks\n"},
+		"few accounts, many cards each": {orders: someOrders(3, time.Minute, func(i int, o o, p p) {
+			o.Client.DeviceId = "secret"
+			for n := range 4 {
+				o.Entries = append(o.Entries, &table.Entry{Type: p.Type, AtMs: p.AtMs,
+					Card: &table.Card{Fingerprint: fmt.Sprint("secret", i, "-", n)}})
+			}
+		}), want: "distinct(card, 1h, device) >= 3\n"},
 		"a placeholder device": {orders: someOrders(5, time.Minute, func(_ int, o o, _ p) {
 			o.Client.DeviceId, o.ShippingAddressHash = "unknown", "secret"
 		}), ignored: []string{"device:unknown"}, want: "distinct(customer, 1h, address) >= 4\n"},
@@ -149,7 +156,8 @@ func TestVocabularyExplainsExactlyTheCompilersNames(t *testing.T) {
 	if explained != len(meanings) {
 		t.Errorf("meanings has %d entries for %d names", len(meanings), explained)
 	}
-	if got, want := strings.Join(own, " "), "orders_of_customer1h1d trusted_networks block challenge review allow"; got != want {
+	want := "orders_of_customer1h1d trusted_networks block challenge review allow"
+	if got := strings.Join(own, " "); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -58,7 +58,7 @@ type pattern struct {
 	window    span
 	threshold int
 	peak      int // the highest count in the case
-	orders    int // those of the entities that reach the threshold
+	orders    int // how many of the case's orders it matches
 }
 
 func (p *pattern) condition() string {
@@ -68,8 +68,8 @@ func (p *pattern) condition() string {
 	return fmt.Sprintf("distinct(%s, %s, %s) >= %d", p.counted, p.window.text, p.entity, p.threshold)
 }
 
-// findPattern returns the first shape that explains half of the orders, or else the one that explains the most. Only if
-// none reaches its usual threshold does it try a threshold of 2. It returns nil if nothing repeats.
+// findPattern returns the first shape that matches, unless a later one matches over 50% more orders. Only if none
+// reaches its usual threshold does it try a threshold of 2. It returns nil if nothing repeats.
 func findPattern(orders []Order, ignored []string) *pattern {
 	created, paying := eventsOf(orders, event.OrderCreated), cardEvents(orders)
 	for _, small := range []bool{false, true} {
@@ -82,11 +82,7 @@ func findPattern(orders []Order, ignored []string) *pattern {
 			if small {
 				threshold = 2
 			}
-			p := fit(s, events, threshold, ignored)
-			if p != nil && 2*p.orders >= len(orders) {
-				return p
-			}
-			if p != nil && (best == nil || p.orders > best.orders) {
+			if p := fit(s, events, threshold, ignored); p != nil && (best == nil || 2*p.orders > 3*best.orders) {
 				best = p
 			}
 		}
@@ -161,25 +157,27 @@ func fit(s shape, events []*rule.Facts, threshold int, ignored []string) *patter
 	most := 0
 	for _, window := range slices.Backward(spans) {
 		p := &pattern{shape: s, window: window, threshold: threshold}
-		matches, orders := 0, map[string]bool{}
+		orders := map[string]bool{}
 		for _, own := range byEntity {
-			n, peak := slide(own, s.counted, window.length, threshold)
-			if matches, p.peak = matches+n, max(p.peak, peak); n > 0 {
-				for _, f := range own {
-					p.on, orders[f.OrderID] = f.Type, true
-				}
+			matches, peak := slide(own, s.counted, window.length, threshold)
+			p.peak = max(p.peak, peak)
+			for _, f := range matches {
+				p.on, orders[f.OrderID] = f.Type, true
 			}
 		}
-		if most = max(most, matches); matches > 0 && 5*matches >= 4*most {
-			p.orders, best = len(orders), p
+		p.orders = len(orders)
+		if most = max(most, p.orders); p.orders > 0 && 5*p.orders >= 4*most {
+			best = p
 		}
 	}
 	return best
 }
 
-// slide counts distinct values in the window that ends at each event. It returns how often the count reaches the
-// threshold, and its maximum.
-func slide(events []*rule.Facts, counted string, window time.Duration, threshold int) (matches, peak int) {
+// slide counts distinct values in the window that ends at each event. It returns the events at which the count
+// reaches the threshold, and its maximum.
+func slide(events []*rule.Facts, counted string, window time.Duration, threshold int) (
+	matches []*rule.Facts, peak int,
+) {
 	seen, oldest := map[string]int{}, 0
 	for _, f := range events {
 		seen[valueOf(counted, f)]++
@@ -190,7 +188,7 @@ func slide(events []*rule.Facts, counted string, window time.Duration, threshold
 			}
 		}
 		if peak = max(peak, len(seen)); len(seen) >= threshold {
-			matches++
+			matches = append(matches, f)
 		}
 	}
 	return matches, peak

@@ -77,7 +77,7 @@ function Results({ sweep, r, step, hasCase }: { sweep: Sweep; r: Result; step: S
         <div>
           <dt>Good customers hit</dt>
           <dd>
-            {number(step.good_customers)} <small>{plural(step.good.orders, 'order')}</small>
+            {plural(step.good_customers, 'customer')} <small>{plural(step.good.orders, 'order')}</small>
           </dd>
         </div>
         <div>
