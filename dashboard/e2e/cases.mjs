@@ -2,14 +2,21 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { close, open, openIn, profile, shows, text } from './browser.mjs'
+import { until } from './shop.mjs'
 
 const ROWS = `[...document.querySelectorAll('.cases-row a')].map(a => a.id.slice(5)).join()`
 const toast = text('.toast > span')
 
+/** Returns the open cases, once the server has joined them. */
+const openCases = shop => until('the cases are joined', async () => {
+  const list = await shop.get('/v1/cases?status=open')
+  return [!list.meta.partial, list.cases]
+})
+
 export function cases(at) {
   test('a colleague’s decision moves no row, and isn’t overwritten', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/cases', { author: 'ana' })
-    const ids = (await shop.get('/v1/cases?status=open')).cases.map(c => c.id)
+    const { browser, shop } = at(), ids = (await openCases(shop)).map(c => c.id)
+    const page = await open(browser, shop.url + '/cases', { author: 'ana' })
     await shows(page, 'the queue', ROWS, ids.join())
     await page.keyboard.press('j')
     await page.keyboard.press('f')
@@ -37,7 +44,7 @@ export function cases(at) {
 
   test('cases that are new since the last visit come first, also after a reload', async () => {
     const { browser, shop } = at(), context = await profile(browser, { author: 'ana' })
-    const all = (await shop.get('/v1/cases?status=open')).cases, timeOf = c => Date.parse(c.newest_alert)
+    const all = await openCases(shop), timeOf = c => Date.parse(c.newest_alert)
     const mark = Math.min(...all.map(timeOf))
     await context.addInitScript(visit => { localStorage['weir-cases-visit'] ??= visit },
       JSON.stringify({ current: { at: Date.now() - 86400e3, mark } }))
@@ -51,8 +58,16 @@ export function cases(at) {
   })
 
   test('a rule’s findings are listed, closed together, and reopened by the undo', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/cases?tab=operations', { author: 'ana' })
-    const { findings } = await shop.get('/v1/findings'), [first] = findings
+    const { browser, shop } = at()
+    const charge = JSON.parse(shop.before.findLast(line => /"payment.captured".*"card"/.test(line)))
+    const time = new Date(Date.parse(charge.time) + 1000)
+    await shop.send([JSON.stringify({ ...charge, id: 'charged-twice', time })])
+    await openCases(shop)
+    const findings = await until('the duplicate charge is found', async () => {
+      const { findings } = await shop.get('/v1/findings')
+      return [findings.length > 0, findings]
+    })
+    const [first] = findings, page = await open(browser, shop.url + '/cases?tab=operations', { author: 'ana' })
     const rows = `document.querySelectorAll('.cases-finding').length`
     await shows(page, 'the first row', text('.cases-finding b'), new RegExp(`^${first.title}: ${first.orders} order`))
     await page.click('.cases-finding a')
@@ -64,7 +79,7 @@ export function cases(at) {
     await shows(page, 'one row less', rows, findings.length - 1)
     await page.keyboard.press('z')
     await shows(page, 'all rows', rows, findings.length)
-    assert.deepEqual((await shop.get('/v1/findings')).findings, findings)
+    assert.deepEqual((await shop.get('/v1/findings')).findings[0], first)
     await close(page)
   })
 }

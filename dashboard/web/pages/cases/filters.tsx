@@ -14,7 +14,8 @@ export function Chips({ narrowed }: { narrowed: Narrowed }) {
   return (
     <div class="chips q-chips">
       {Object.entries(narrowed).map(([name, value]) => {
-        const text = `${FILTERS[name as 'q']}: ${['severity', 'rule', 'typology'].includes(name) ? sentence(value) : value}`
+        const shown = ['severity', 'rule', 'typology'].includes(name) ? sentence(value) : value
+        const text = `${FILTERS[name as 'q']}: ${shown}`
         return (
           <span class="chip on" key={name}>
             <span class="ell">{text}</span>
