@@ -46,7 +46,7 @@ function keyOf(lines: string[]) {
   const indent = (line: string) => line.search(/\S|$/)
   const last = lines.at(-1)!
   const own = [...last.matchAll(/(\w+):\s/g)].at(-1)
-  const above = () => lines.findLast(line => /^[\s-]*\w+:/.test(line) && indent(line) < indent(last))
+  const above = () => lines.filter(line => /^[\s-]*\w+:/.test(line) && indent(line) < indent(last)).at(-1)
   return own?.[1] ?? above()?.match(/\w+/)?.[0] ?? ''
 }
 
