@@ -24,6 +24,11 @@ type Entry struct {
 
 	weight float64 // the money at risk in approximate euros, so that a case without an exchange rate is still ranked
 	text   string  // its sentence and its rules' titles, in lowercase
+
+	// A search reads these for every case. Reading them from Case instead would cost several cache misses each time.
+	key               sortKey
+	atRisk, stoppable cases.Money
+	idBits            uint64 // the bits of its entities' ids; see bitOf
 }
 
 // Decision is one action of a person, on some or all alerts of a case.
@@ -41,9 +46,13 @@ const undoPrefix = Undo + "-" // of the id of an undo, followed by the id of the
 
 func newEntry(c *cases.Case, decisions []Decision, now time.Time) *Entry {
 	e := &Entry{Case: c, Decisions: decisions, weight: search.Worth(c.AtRisk.Minor, c.AtRisk.Currency)}
+	e.key, e.atRisk, e.stoppable = keyOf(c.ID), c.AtRisk, c.Stoppable
 	e.Status, e.Reopened = c.StatusAt(now)
 	for _, currency := range sortedKeys(c.AtRisk.Unconverted) { // floats add up differently in another order
 		e.weight += search.Worth(c.AtRisk.Unconverted[currency], currency)
+	}
+	for _, entity := range c.Entities {
+		e.idBits |= bitOf(idOf(entity))
 	}
 	texts := []string{c.Sentence}
 	for _, r := range c.Reasons {

@@ -99,6 +99,7 @@ func (f *Filter) parsePage(params url.Values) error {
 	text, err := base64.RawURLEncoding.DecodeString(params.Get("cursor"))
 	if err == nil {
 		_, err = fmt.Sscanf(string(text), cursorFormat, &fingerprint, &f.after.rank, &f.after.id)
+		f.after.sortKey = keyOf(f.after.id)
 	}
 	switch {
 	case err != nil || math.IsNaN(f.after.rank):

@@ -1,9 +1,12 @@
 package queue
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/alert"
 	"weir/topology/event"
@@ -66,15 +69,30 @@ var rankings = map[string]func(*Entry) float64{
 // Rank returns a case's rank in the filter's order. The highest comes first, and ties are sorted by id.
 func (f *Filter) Rank(e *Entry) float64 { return rankings[f.sort](e) }
 
-type ranked struct {
-	rank  float64
+// sortKey is a case's id with a copy of its start, which is nearly always enough to compare two ids.
+type sortKey struct {
+	start [12]byte
 	id    string
+}
+
+func keyOf(id string) sortKey {
+	k := sortKey{id: id}
+	copy(k.start[:], id)
+	return k
+}
+
+type ranked struct {
+	rank float64
+	sortKey
 	entry *Entry
 }
 
 func compareRanked(a, b ranked) int {
 	if a.rank != b.rank {
 		return cmp.Compare(b.rank, a.rank)
+	}
+	if order := bytes.Compare(a.start[:], b.start[:]); order != 0 {
+		return order
 	}
 	return strings.Compare(a.id, b.id)
 }
@@ -89,7 +107,7 @@ func (x *index) search(f *Filter) *Answer {
 		}
 		a.Total++
 		sum.add(e)
-		r := ranked{rank(e), e.ID, e}
+		r := ranked{rank(e), e.key, e}
 		if f.after != nil && compareRanked(r, *f.after) <= 0 || len(best) > f.limit && compareRanked(r, best[f.limit]) > 0 {
 			return
 		}
@@ -131,7 +149,18 @@ func (x *index) each(f *Filter, fn func(*Entry)) {
 	}
 }
 
+// bitOf hashes an id to one of 64 bits. A case without that bit can't have the id, which rules out most cases cheaply.
+func bitOf(id string) uint64 { return 1 << (xxhash.Sum64String(id) % 64) }
+
+func idOf(entity string) string {
+	_, id, _ := strings.Cut(entity, ":")
+	return id
+}
+
 func (e *Entry) involves(entity string) bool {
+	if e.idBits&bitOf(idOf(entity)) == 0 {
+		return false
+	}
 	_, found := slices.BinarySearch(e.Entities, entity)
 	return found
 }
@@ -145,11 +174,10 @@ func (x *index) textMatcher(text string) func(*Entry) bool {
 	if addr, ok := event.ParseAddress(strings.TrimPrefix(lower, "ip:")); ok {
 		network = "ip:" + event.IPEntity(addr.String())
 	}
+	bit, hasID := bitOf(text), func(entity string) bool { return idOf(entity) == text }
 	return func(e *Entry) bool {
-		return named.has(e) || strings.Contains(e.text, lower) || slices.ContainsFunc(e.Entities, func(entity string) bool {
-			_, id, _ := strings.Cut(entity, ":")
-			return id == text || entity == text || entity == network
-		})
+		return named.has(e) || strings.Contains(e.text, lower) || e.involves(text) || e.involves(network) ||
+			e.idBits&bit != 0 && slices.ContainsFunc(e.Entities, hasID)
 	}
 }
 

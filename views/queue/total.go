@@ -24,8 +24,8 @@ func newTotal(x *index) *total {
 
 func (t *total) add(e *Entry) {
 	if !t.overlapping.has(e) {
-		addMoney(&t.atRisk, &e.AtRisk)
-		addMoney(&t.stoppable, &e.Stoppable)
+		addMoney(&t.atRisk, &e.atRisk)
+		addMoney(&t.stoppable, &e.stoppable)
 		return
 	}
 	for i := range e.Orders {
@@ -55,6 +55,9 @@ func addMoney(to, m *cases.Money) {
 	to.Orders += m.Orders
 	to.LeftOut += m.LeftOut
 	to.Minor += m.Minor
+	if m.LeftOut == 0 {
+		return
+	}
 	for currency, minor := range m.Unconverted {
 		if to.Unconverted == nil {
 			to.Unconverted = map[string]int64{}
