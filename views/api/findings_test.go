@@ -108,7 +108,8 @@ type slowTriage struct {
 func (*slowTriage) Containing(context.Context, string, func(*table.Case)) error { return nil }
 func (*slowTriage) Sync(context.Context) error                                  { return nil }
 func (*slowTriage) Close()                                                      {}
-func (w *slowTriage) Begin(context.Context) (triage.Transaction, error)         { return w, nil }
+
+func (w *slowTriage) Begin(context.Context, time.Duration) (triage.Transaction, error) { return w, nil }
 
 func (w *slowTriage) Commit(_ context.Context, commands []*table.Decision, _ liststore.Changes) error {
 	for _, d := range commands {
