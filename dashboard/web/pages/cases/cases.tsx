@@ -154,7 +154,7 @@ export function Cases() {
           </div>
         </div>
         {tab === 'operations' ? (
-          <Findings asked={findings} />
+          <Findings asked={{ ...findings }} /> // a copy: a component with unchanged props is skipped
         ) : (
           <>
             <Chips narrowed={narrowed} />
