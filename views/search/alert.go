@@ -49,7 +49,7 @@ func Of(entity string, c *table.Case, now time.Time) []Alert {
 	out := make([]Alert, 0, len(c.Alerts))
 	folded, caseScore := strings.ToLower(entity), alert.CaseScore(c)
 	for _, a := range c.Alerts {
-		risk := worth(a.RiskMinor, a.Currency)
+		risk := Worth(a.RiskMinor, a.Currency)
 		out = append(out, Alert{
 			ID: a.Id, Entity: entity, folded: folded, formerly: a.Formerly,
 			Rule: unique.Make(a.Rule), Title: unique.Make(a.Title), Typology: unique.Make(a.Typology), Reason: unique.Make(a.Reason),

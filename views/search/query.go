@@ -102,7 +102,7 @@ func Parse(params url.Values) (*Query, error) {
 	}{{"status", &q.Status, Statuses}, {"rule", &q.Rule, nil}, {"severity", &q.Severity, Severities}, {"entity", &q.Entity, nil},
 		{"kind", &q.Kind, nil}, {"episode", &q.Episode, episodes}, {"assignee", &q.Assignee, nil}} {
 		var err error
-		if *list.into, err = values(params, list.name, list.known); err != nil {
+		if *list.into, err = Values(params, list.name, list.known); err != nil {
 			return nil, err
 		}
 	}
@@ -126,8 +126,9 @@ func wrong(param, format string, args ...any) *query.ParamError {
 	return &query.ParamError{Param: param, Detail: fmt.Sprintf(format, args...), Status: 422}
 }
 
-// values reads one filter. Entities may hold commas, so they are only repeated.
-func values(params url.Values, name string, known []string) ([]string, error) {
+// Values returns the distinct values of a filter, sorted. If known isn't nil, it lists the valid ones. Entities may
+// contain commas, so they can only be repeated.
+func Values(params url.Values, name string, known []string) ([]string, error) {
 	var out []string
 	for _, text := range params[name] {
 		parts := []string{text}
@@ -153,7 +154,8 @@ func values(params url.Values, name string, known []string) ([]string, error) {
 	return out, nil
 }
 
-func one(params url.Values, name, otherwise string, known []string) (string, error) {
+// Value returns a parameter that may appear only once. If known isn't nil, it lists the valid values.
+func Value(params url.Values, name, otherwise string, known []string) (string, error) {
 	v := params[name]
 	switch {
 	case len(v) > 1:
@@ -169,7 +171,7 @@ func one(params url.Values, name, otherwise string, known []string) (string, err
 }
 
 func (q *Query) parseTexts(params url.Values) (err error) {
-	if q.text, err = one(params, "q", "", nil); err != nil {
+	if q.text, err = Value(params, "q", "", nil); err != nil {
 		return err
 	}
 	q.text = strings.TrimSpace(q.text)
@@ -177,13 +179,13 @@ func (q *Query) parseTexts(params url.Values) (err error) {
 	if addr, ok := event.ParseAddress(strings.TrimPrefix(q.Text, "ip:")); ok {
 		q.network = "ip:" + event.IPEntity(addr.String())
 	}
-	if q.Shadow, err = one(params, "shadow", "exclude", shadows); err != nil {
+	if q.Shadow, err = Value(params, "shadow", "exclude", shadows); err != nil {
 		return err
 	}
-	if q.Resolved, err = one(params, "resolved", "include", shadows); err != nil {
+	if q.Resolved, err = Value(params, "resolved", "include", shadows); err != nil {
 		return err
 	}
-	score, err := one(params, "min_score", "0", nil)
+	score, err := Value(params, "min_score", "0", nil)
 	if err != nil {
 		return err
 	}
@@ -198,7 +200,7 @@ func (q *Query) parseBounds(params url.Values) error {
 		name string
 		into *query.Bound
 	}{{"started_from", &q.StartedFrom}, {"started_to", &q.StartedTo}, {"last_from", &q.LastFrom}, {"last_to", &q.LastTo}} {
-		text, err := one(params, b.name, "", nil)
+		text, err := Value(params, b.name, "", nil)
 		if err != nil {
 			return err
 		}
@@ -210,12 +212,12 @@ func (q *Query) parseBounds(params url.Values) error {
 }
 
 func (q *Query) parsePage(params url.Values) error {
-	sort, err := one(params, "sort", string(ByPriority), sorts)
+	sort, err := Value(params, "sort", string(ByPriority), sorts)
 	if err != nil {
 		return err
 	}
 	q.Sort = Sort(sort)
-	limit, err := one(params, "limit", strconv.Itoa(DefaultLimit), nil)
+	limit, err := Value(params, "limit", strconv.Itoa(DefaultLimit), nil)
 	if err != nil {
 		return err
 	}

@@ -7,9 +7,9 @@ import (
 	"weir/topology/event"
 )
 
-// worth converts an amount in minor units to approximate euros, so that amounts in different currencies can be
+// Worth converts an amount in minor units to approximate euros, so that amounts in different currencies can be
 // compared.
-func worth(minor int64, currency string) float64 {
+func Worth(minor int64, currency string) float64 {
 	exponent, known := event.Exponent(currency)
 	if !known {
 		exponent = 2
