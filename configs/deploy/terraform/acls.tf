@@ -223,6 +223,7 @@ locals {
     "group weir-incidents Read" = ["Group", "weir-incidents", "Literal", "Read"]
     "group weir-metrics Describe" = ["Group", "weir-metrics", "Literal", "Describe"]
     "group weir-orders Describe" = ["Group", "weir-orders", "Literal", "Describe"]
+    "transactionalId weir-alert-commands-writer Write" = ["TransactionalID", "weir-alert-commands-writer", "Literal", "Write"]
     "transactionalId weir-incidents-writer Write" = ["TransactionalID", "weir-incidents-writer", "Literal", "Write"]
     "transactionalId weir-metric-book-writer Write" = ["TransactionalID", "weir-metric-book-writer", "Literal", "Write"]
     "transactionalId weir-monitors-writer Write" = ["TransactionalID", "weir-monitors-writer", "Literal", "Write"]

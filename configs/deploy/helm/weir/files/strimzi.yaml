@@ -580,6 +580,8 @@ spec:
         operations: [Describe]
       - resource: {type: group, name: "weir-orders", patternType: literal}
         operations: [Describe]
+      - resource: {type: transactionalId, name: "weir-alert-commands-writer", patternType: literal}
+        operations: [Write]
       - resource: {type: transactionalId, name: "weir-incidents-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-metric-book-writer", patternType: literal}
