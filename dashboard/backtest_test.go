@@ -125,7 +125,9 @@ func TestWordsOfPredicates(t *testing.T) {
 		`{"text":"known(card)","observed":"true"}`:                                    "Card fingerprint is present||null",
 		`{"text":"order_cards >= 5","observed":"20","operator":">=","threshold":"5"}`: "20 cards on one order|at least 5|4",
 		`{"text":"terms.origin == \"checkout\"",` +
-			`"observed":"checkout","operator":"==","threshold":"checkout"}`: "Terms origin checkout||null",
+			`"observed":"checkout","operator":"==","threshold":"checkout"}`: "Order origin checkout||null",
+		`{"text":"decline.reason != \"fraud\"",` +
+			`"observed":"expired","operator":"!=","threshold":"fraud"}`: "Decline reason expired|not fraud|null",
 		`{"text":"not known(customer)","observed":"true"}`: "Customer id is missing||null",
 		`{"text":"n >= 1","feature":"count(account.address_changed by customer, 3h)",` +
 			`"observed":"1","operator":">=","threshold":"1"}`: "1 address change in 3 h|at least 1|null",

@@ -49,7 +49,10 @@ const VALUES = {
   email: 'email addresses', address: 'addresses', product: 'products', seller: 'sellers', order: 'orders', coupon: 'coupons',
   units: 'quantity', 'client.network': 'networks',
 }
-const FIELDS = { customer_age: 'account age', total: 'order total', amount: 'amount', ip: 'IP address', 'card.country': 'card country', 'card.funding': 'card type' }
+const FIELDS = {
+  customer_age: 'account age', total: 'order total', amount: 'amount', ip: 'IP address', 'card.country': 'card country',
+  'card.funding': 'card type', 'terms.origin': 'order origin', 'terms.payment': 'payment terms',
+}
 const fieldWord = name => FIELDS[name] ?? (/^[\w.]+$/.test(name) ? name.replaceAll('.', ' ') : name)
 const IDS = { card: 'card fingerprint', customer: 'customer id', device: 'device id', email: 'email address' }
 const one = words => words.split(' or ')
