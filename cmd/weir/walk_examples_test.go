@@ -174,7 +174,7 @@ var subscriptions = map[string][]string{
 }
 
 // refusedWithMasks matches the requests that are forbidden for masked roles, because their responses can't be masked.
-var refusedWithMasks = regexp.MustCompile(`/v1/dead-letters|metrics/(by_customer|top_)`)
+var refusedWithMasks = regexp.MustCompile(`/v1/dead-letters|/v1/rules/preview|metrics/(by_customer|top_)`)
 
 // webhookSecret is shared by all providers. It is hexadecimal because Adyen requires that.
 const webhookSecret = "00112233445566778899aabbccddeeff"

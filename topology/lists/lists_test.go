@@ -43,7 +43,8 @@ func TestValuesAreNormalizedLikeEvents(t *testing.T) {
 		{"ip", "192.168.0.0/16", "private address"},
 		{"ip", "0.0.0.0/0", "too wide"},
 		{"bin", "4242", "6 to 8 digits"},
-		{"order", "o-1", "unknown kind"},
+		{"order", "o-1", "order:o-1"},
+		{"parcel", "s-1", "unknown kind"},
 	} {
 		got, err := Entity(c.kind, c.value)
 		if err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
