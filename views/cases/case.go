@@ -32,7 +32,7 @@ type Case struct {
 	Entities []string
 
 	AtRisk    Money
-	Shipped   Money // the part of AtRisk that has been dispatched
+	Shipped   Money // the part of AtRisk that has been wholly dispatched
 	Stoppable Money // the part of AtRisk that a hold would stop
 }
 
@@ -59,6 +59,7 @@ type Member struct {
 	Opened      event.UnixMilli // when the account was created; 0 if unknown
 	Established bool
 	TakenOver   bool  // probably a victim
+	Cleared     bool  // all their orders in the case were marked as not fraud
 	Orders      []int // indexes into Case.Orders, newest first
 	Uses        []int // indexes into Case.Shared, ascending
 	AtRisk      Money
@@ -75,7 +76,10 @@ type Order struct {
 	Risk       int64           // the total less refunds; 0 unless AtRisk is set
 	Declines   int
 	AtRisk     bool
-	Stoppable  bool // at risk and not dispatched, so a hold would stop it
+	Stoppable  bool // at risk and not wholly dispatched, so a hold would stop it
+	// Verdict is the first of confirmed, open (any undecided status), false_positive and closed that an alert about
+	// the order has. It is false_positive for a cleared order, and empty if no alert is about the order.
+	Verdict string
 }
 
 // The states of an order.

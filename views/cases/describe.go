@@ -10,6 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/alert"
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/search"
 )
@@ -23,8 +24,9 @@ func (j *Joiner) describe(g *group) *Case {
 		return cmp.Or(cmp.Compare(b.Placed, a.Placed), strings.Compare(a.ID, b.ID))
 	})
 	j.addOrders(c, g, visits)
-	j.addLinks(c, g, visits)
-	c.Sentence, c.Against = sentence(c), against(c, visits)
+	c.addVerdicts(g.alerts, visits)
+	bystanders := j.addLinks(c, g, visits)
+	c.Sentence, c.Against = sentence(c), against(c, visits, bystanders)
 	return c
 }
 
@@ -49,23 +51,45 @@ func (c *Case) addAlerts(alerts []*input) {
 }
 
 // clearFalsePositives takes the risk off the orders of alerts that were marked as not fraud, if the case has other
-// alerts too. A decision on those must not hold the cleared orders or block their cards.
+// alerts too. A decision on those must not hold the cleared orders or block their cards. An order stays cleared unless
+// another alert matched it or cites its dispute or refund: being in that alert's window isn't enough.
 func (g *group) clearFalsePositives() {
 	isCleared := func(in *input) bool { return in.Status == alert.FalsePositive }
 	if n := countIf(g.alerts, isCleared); n == 0 || n == len(g.alerts) {
 		return
 	}
-	suspect := map[string]bool{}
+	cleared, suspect, matched := map[string]bool{}, map[string]bool{}, map[string]bool{} // by order id
+	clearedUntil := map[string]event.UnixMilli{}                                         // by link
 	for _, in := range g.alerts {
+		if isCleared(in) {
+			continue
+		}
 		for _, v := range in.footprint.visits {
-			suspect[v.ID] = suspect[v.ID] || !isCleared(in)
+			suspect[v.ID] = true
+		}
+		for _, m := range in.mentions {
+			matched[m.order] = matched[m.order] || m.hit || m.adverse
+		}
+	}
+	for _, in := range g.alerts {
+		if !isCleared(in) {
+			continue
+		}
+		for _, v := range in.footprint.visits {
+			// Clearing an alert on an office says nothing about the orders of a ring in that office.
+			cleared[v.ID] = cleared[v.ID] || !matched[v.ID] && (v.firm || !suspect[v.ID])
+			for _, e := range v.links {
+				clearedUntil[e] = max(clearedUntil[e], in.Last)
+			}
 		}
 	}
 	for id, v := range g.visits {
-		if isSuspect, named := suspect[id]; named && !isSuspect {
-			cleared := *v.order
-			cleared.AtRisk, cleared.Stoppable, cleared.Risk = false, false, 0
-			g.visits[id] = visit{order: &cleared, person: v.person, cleared: true}
+		wasCompanion := !v.firm && !suspect[id] &&
+			slices.ContainsFunc(v.entities, func(e string) bool { return v.Placed <= clearedUntil[e] })
+		if cleared[id] || wasCompanion {
+			o := *v.order
+			o.AtRisk, o.Stoppable, o.Risk = false, false, 0
+			g.visits[id] = visit{order: &o, person: v.person, cleared: true}
 		}
 	}
 }
@@ -90,6 +114,7 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		c.Orders[i] = v.Order
 		c.Orders[i].Member = v.person
 		m := member(v.person)
+		m.Cleared = v.cleared && (m.Cleared || m.Orders == nil)
 		m.Orders, m.Opened = append(m.Orders, i), cmp.Or(m.Opened, v.opened)
 		if !v.AtRisk {
 			continue
@@ -105,6 +130,26 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 	for _, in := range g.alerts {
 		if len(in.footprint.visits) == 0 && isPerson(in.Entity) && !in.footprint.loose {
 			member(in.Entity) // an alert about an account
+		}
+	}
+}
+
+// addVerdicts sets the verdict of each order.
+func (c *Case) addVerdicts(alerts []*input, visits []visit) {
+	weakestFirst := []string{"", alert.Closed, alert.FalsePositive, alert.Open, alert.Confirmed}
+	ranks := make(map[string]int, len(visits))
+	for _, in := range alerts {
+		rank := slices.Index(weakestFirst, in.Status)
+		if rank < 0 {
+			rank = slices.Index(weakestFirst, alert.Open)
+		}
+		for _, v := range in.footprint.visits {
+			ranks[v.ID] = max(ranks[v.ID], rank)
+		}
+	}
+	for i, v := range visits {
+		if c.Orders[i].Verdict = weakestFirst[ranks[v.ID]]; v.cleared {
+			c.Orders[i].Verdict = alert.FalsePositive
 		}
 	}
 }
@@ -131,10 +176,13 @@ type thing struct {
 	firm    bool  // an order that is suspicious itself has it
 	suspect bool  // an order that hasn't been cleared has it
 	victims bool  // the owner of an account that was taken over used it
+
+	bystanders bool // see markBystanders
 }
 
-// addLinks lists what a case's members share, which links were ignored, and what a block would list.
-func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
+// addLinks lists what a case's members share, which links were ignored, and what a block would list. It returns
+// the number of bystanders.
+func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
 	things := map[string]*thing{}
 	thingOf := func(entity string) *thing {
 		if things[entity] == nil {
@@ -166,6 +214,7 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
 			}
 		}
 	}
+	bystanders = j.markBystanders(c, g, things)
 	c.Entities = slices.Sorted(maps.Keys(things))
 	var shared []*thing
 	for _, e := range c.Entities {
@@ -186,6 +235,7 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
 	slices.SortStableFunc(c.Members, func(a, b Member) int {
 		return cmp.Or(trueFirst(a.Uses != nil, b.Uses != nil), slices.Compare(a.Uses, b.Uses))
 	})
+	return bystanders
 }
 
 // classify adds a thing to the case's lists of ignored, blocked and spared things. It reports whether it links members.
@@ -212,6 +262,8 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 			c.Spared = append(c.Spared, because(whyCleared))
 		case !t.firm && t.Members < 2:
 			c.Spared = append(c.Spared, because(whyUnproven))
+		case t.bystanders:
+			c.Spared = append(c.Spared, because(whyOneLink))
 		case j.crowdOf(t.Entity).users > 4*max(t.Members, 1):
 			c.Spared = append(c.Spared, because(whyOthers))
 		default:

@@ -9,6 +9,7 @@
 //	order.go      what is kept of an order
 //	sharing.go    tells people from shared ids, and personal things from hubs
 //	footprint.go  finds the orders of an alert, and what it may be joined by
+//	suspects.go   tells card testers and ring members from bystanders
 //	join.go       groups alerts
 //	describe.go   lists a group's members, orders, links and money, and what to block
 //	words.go      writes the sentences

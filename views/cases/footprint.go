@@ -146,6 +146,11 @@ type visit struct {
 
 func (f *footprint) expire(j *Joiner) { j.untraced = append(j.untraced, f.alert) }
 
+func (f *footprint) hasOnePerson() bool {
+	isOther := func(v visit) bool { return v.person != f.visits[0].person }
+	return len(f.visits) > 0 && !slices.ContainsFunc(f.visits, isOther)
+}
+
 // trace gives an alert a new footprint.
 func (j *Joiner) trace(in *input) {
 	f := &footprint{alert: in}
@@ -261,8 +266,7 @@ func missingOrder(m mention, entity string) *order {
 // markFirm decides which of an alert's orders may join it to other alerts.
 func (j *Joiner) markFirm(f *footprint) {
 	in := f.alert
-	isOther := func(v visit) bool { return v.person != f.visits[0].person }
-	if !j.isHub(in.Entity) || len(f.visits) > 0 && !slices.ContainsFunc(f.visits, isOther) {
+	if !j.isHub(in.Entity) || f.hasOnePerson() {
 		for i := range f.visits {
 			f.visits[i].firm = true
 		}
@@ -272,17 +276,8 @@ func (j *Joiner) markFirm(f *footprint) {
 	if kindOf(in.Entity) != kindIP || in.Typology != typologyCardTesting {
 		return
 	}
-	// A card tester may have nothing but the IP address in common between orders. If honest shoppers use that address
-	// too, only the orders that failed are the tester's for sure.
-	hub := j.crowdOf(in.Entity).hub
-	for i := range f.visits {
-		v := &f.visits[i]
-		failed := v.Declines > 0 && !v.paid || v.disputed
-		v.firm = hub != whyTrusted && !j.standingOf(v.person).established && (hub == "" || failed)
-		f.loose = f.loose && !v.firm
-	}
-	if !f.loose {
-		f.visits = slices.DeleteFunc(f.visits, func(v visit) bool { return j.standingOf(v.person).established })
+	if tests := j.findTests(f); len(tests) > 0 {
+		f.loose, f.visits = false, tests
 	}
 }
 

@@ -27,6 +27,11 @@ const (
 	day  = 24 * hour
 )
 
+// harmlessDeclines are the reasons for a decline that honest shoppers often get.
+var harmlessDeclines = []string{
+	event.DeclineInsufficientFunds, event.DeclineAuthenticationRequired, event.DeclineProcessingError,
+}
+
 // order is what is kept of an order's row.
 type order struct {
 	Order                      // without Member, which depends on other orders
@@ -39,6 +44,8 @@ type order struct {
 	paid     bool // now or at some time before
 	disputed bool // or reported as fraud by the issuer
 	secured  bool // a payment passed 3-D Secure
+	stolen   bool // a card was declined as lost or stolen
+	refused  bool // a payment was declined, and not just for lack of funds, for authentication or by an error
 	pickup   bool
 	inShop   bool // entered at a till or by staff, so its device isn't the shopper's
 }
@@ -54,7 +61,7 @@ func newOrder(entity string, row *table.Order) *order {
 	}
 	origin := row.Terms.GetOrigin()
 	o.pickup = row.Terms.GetShipping() == event.ShippingPickup
-	o.inShop = origin == event.OriginTill || origin == event.OriginStaff
+	o.inShop = links.IsInShop(row)
 	o.State = o.readPayments(row)
 	o.Currency, o.Total = totalOf(row)
 	switch o.State {
@@ -62,12 +69,13 @@ func newOrder(entity string, row *table.Order) *order {
 	default:
 		o.AtRisk = true
 		if o.Currency == row.Currency {
-			o.Risk = max(0, o.Total-row.RefundedMinor)
+			// Some shops also lower the total when they refund, so the refunds come off what was charged.
+			o.Risk = max(0, min(o.Total, max(o.Total, chargedFor(row))-row.RefundedMinor))
 		} else {
 			o.Risk = o.Total
 		}
 		handedOver := origin == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone && row.CapturedMinor > 0
-		o.Stoppable = o.Dispatched == 0 && o.State != StateDisputed && !handedOver
+		o.Stoppable = !links.HasLeft(row) && o.State != StateDisputed && !handedOver
 	}
 	return o
 }
@@ -88,6 +96,8 @@ func (o *order) readPayments(row *table.Order) (state string) {
 		case event.PaymentFailed:
 			failed = true
 			o.Declines++
+			o.stolen = o.stolen || e.DeclineReason == event.DeclineLostOrStolen
+			o.refused = o.refused || !slices.Contains(harmlessDeclines, e.DeclineReason)
 		case event.PaymentAuthorized, event.PaymentCaptured:
 			o.paid, voided = o.paid || !e.Undone, voided && e.Undone
 			o.secured = o.secured || e.Checks.GetThreeDSecure() == event.CheckPass
@@ -105,15 +115,15 @@ func (o *order) readPayments(row *table.Order) (state string) {
 	terms := row.Terms.GetPayment()
 	paysLater := terms == event.TermsOnDelivery || terms == event.TermsOnInvoice
 	switch {
-	case row.RefundedMinor > 0 && row.RefundedMinor >= cmp.Or(row.CapturedMinor, row.TotalMinor):
+	case row.RefundedMinor > 0 && row.RefundedMinor >= chargedFor(row):
 		return StateRefunded
 	case chargedBack:
 		return StateDisputed
 	case row.CancelledAtMs != 0:
 		return StateCancelled
-	case row.DeliveredAtMs != 0:
+	case row.DeliveredAtMs != 0 && links.HasLeft(row):
 		return StateDelivered
-	case row.DispatchedAtMs != 0:
+	case o.Dispatched != 0:
 		return StateShipped
 	case voided && row.CapturedMinor == 0 && !paysLater:
 		return StateCancelled
@@ -123,6 +133,18 @@ func (o *order) readPayments(row *table.Order) (state string) {
 		return StateDeclined
 	}
 	return StateUnpaid
+}
+
+// chargedFor returns what was captured for an order. If the shop sends no captures, it returns what was
+// authorized, or else the higher of the first and the current total.
+func chargedFor(row *table.Order) int64 {
+	var authorized int64
+	for _, e := range row.Entries {
+		if e.EventType() == event.PaymentAuthorized && !e.Undone && e.Currency == row.Currency {
+			authorized += e.AmountMinor
+		}
+	}
+	return cmp.Or(row.CapturedMinor, authorized, max(row.CreatedTotalMinor, row.TotalMinor))
 }
 
 // totalOf returns an order's total or, if that is unknown, what was captured or last asked for.

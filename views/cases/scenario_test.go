@@ -66,7 +66,8 @@ func (s *script) add(format string, args ...any) {
 // "decline=CODE", the payment fails.
 func (s *script) buy(id string, fields ...string) {
 	values := map[string]string{"customer": "c-" + id, "email": "e-" + id, "card": "k-" + id, "device": "d-" + id,
-		"address": "a-" + id, "ip": "ip-" + id, "created_customer": s.now.Add(-time.Hour).Format(time.RFC3339)}
+		"address": "a-" + id, "ip": "ip-" + id, "total": "10.00",
+		"created_customer": s.now.Add(-time.Hour).Format(time.RFC3339)}
 	for _, field := range strings.Fields(strings.Join(fields, " ")) {
 		switch name, value, _ := strings.Cut(field, "="); name {
 		case "old":
@@ -80,19 +81,20 @@ func (s *script) buy(id string, fields ...string) {
 	var order, payment string
 	for name, value := range values {
 		switch {
-		case value == "" || name == "decline":
+		case value == "" || name == "decline" || name == "total":
 		case name == "card":
 			payment = " card=" + value
 		default:
 			order += " " + name + "=" + value
 		}
 	}
-	s.add("order.created %s total=10.00 EUR%s", id, order)
-	s.add("payment.attempted %s amount=10.00 EUR%s", id, payment)
+	payment = "amount=" + values["total"] + " EUR" + payment
+	s.add("order.created %s total=%s EUR%s", id, values["total"], order)
+	s.add("payment.attempted %s %s", id, payment)
 	if code := values["decline"]; code != "" {
-		s.add("payment.failed %s amount=10.00 EUR decline=%s%s", id, code, payment)
+		s.add("payment.failed %s %s decline=%s", id, payment, code)
 	} else {
-		s.add("payment.captured %s amount=10.00 EUR%s", id, payment)
+		s.add("payment.captured %s %s", id, payment)
 	}
 }
 

@@ -2,9 +2,9 @@ package cases
 
 import (
 	"slices"
-	"strings"
 
 	"weir/topology/event"
+	"weir/views/links"
 )
 
 const (
@@ -33,12 +33,10 @@ const (
 	whyChain     = "It is the only link to another case, and together they would span more than 30 days."
 	whyVictim    = "The account's owner used it before the takeover."
 	whyUnproven  = "Its order is in the case only because of something else that it shares."
+	whyOneLink   = "Its user shares only one thing with the others, and nothing else points to fraud."
 	whyCleared   = "Its orders were marked as not fraud."
 	whyOthers    = "Most of the people who use it aren't in this case."
 )
-
-// sharedNames are ids that shops use for everybody without one. The parser has already dropped "unknown" and the like.
-var sharedNames = []string{"guest", "anonymous", "anon", "default", "walk-in", "walkin", "noreply", "no-reply"}
 
 // sample returns an entity's oldest and newest orders, newest first, and whether it has maxOrders or more.
 func (j *Joiner) sample(entity string) (orders []*order, tooMany bool) {
@@ -73,7 +71,7 @@ func (j *Joiner) isSharedID(entity string) bool {
 }
 
 func (j *Joiner) findSharedID(entity string) bool {
-	if hasSharedName(entity) {
+	if links.IsPlaceholder(entity) {
 		return true
 	}
 	const manyEmails, manyValues = 4, 8
@@ -101,11 +99,6 @@ func (j *Joiner) findSharedID(entity string) bool {
 		return distinct[kindDevice] == 0 || clients >= manyEmails
 	}
 	return varies(homes, manyValues) && (clients == 0 || varies(clients, manyValues))
-}
-
-func hasSharedName(entity string) bool {
-	name, _, _ := strings.Cut(strings.ToLower(idOf(entity)), "@")
-	return slices.Contains(sharedNames, name) || strings.Trim(name, "0-:.") == ""
 }
 
 // suspicion is what a person's own alerts say about their history.
@@ -164,7 +157,7 @@ func (j *Joiner) findCrowd(entity string) crowd {
 	switch {
 	case j.options.Trusted != nil && j.options.Trusted(entity):
 		return crowd{hub: whyTrusted}
-	case hasSharedName(entity) || isPerson(entity) && j.isSharedID(entity):
+	case links.IsPlaceholder(entity) || isPerson(entity) && j.isSharedID(entity):
 		return crowd{hub: whySharedID}
 	case kind == kindCustomer:
 		return crowd{users: 1}
@@ -222,7 +215,7 @@ func (j *Joiner) countUsers(entity string, orders []*order) (t tally) {
 			u.good, u.since = true, o.Placed
 		}
 		for _, e := range o.entities {
-			if e == entity || !isThing(e) || hasSharedName(e) {
+			if e == entity || !isThing(e) || links.IsPlaceholder(e) {
 				continue
 			}
 			if other := firstUser[e]; other == nil {

@@ -52,7 +52,11 @@ func people(c *Case, test func(Member) bool) string {
 }
 
 // against lists the facts that speak against fraud.
-func against(c *Case, visits []visit) (facts []string) {
+func against(c *Case, visits []visit, bystanders int) (facts []string) {
+	if bystanders > 0 {
+		facts = append(facts, "Members who share only one thing with the others, and may be strangers: "+
+			number(bystanders)+" of "+number(len(c.Members))+". A block leaves out their own cards and devices.")
+	}
 	paid := countIf(visits, func(v visit) bool { return v.paid })
 	complete := !slices.ContainsFunc(visits, func(v visit) bool { return v.State == StateUnknown })
 	if n := countIf(c.Members, func(m Member) bool { return m.Established }); n == 1 && len(c.Members) == 1 {

@@ -3,6 +3,7 @@
 // The index holds order ids, times, and hashes of entities. Everything else comes from the orders' rows.
 //
 //	entities.go  which entities an order has
+//	facts.go     placeholders, orders from tills, and parcels that haven't left
 //	index.go     stores orders and finds them
 //	postings.go  the sorted set behind the index
 //	around.go    an entity's people, and what else they use

@@ -9,6 +9,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // reader reads the rows for one question, each once. After an error, rows seem to be missing, so check err at the end.
@@ -91,14 +92,16 @@ func (o *order) find(entity string, test func(*table.Entry) bool) *table.Entry {
 	return nil
 }
 
-// payers returns the order's cards and its customer. A guest is known by the email address.
+// payers returns the order's cards and its customer. A guest is known by the email address. It leaves out
+// placeholders, and the person of an order from a till or staff, who often enter the same one for everybody.
 func (o *order) payers() []string {
 	person := "email"
 	if slices.ContainsFunc(o.entities, func(entity string) bool { return kindOf(entity) == "customer" }) {
 		person = "customer"
 	}
 	return slices.DeleteFunc(slices.Clone(o.entities), func(entity string) bool {
-		return kindOf(entity) != "card" && kindOf(entity) != person
+		return links.IsPlaceholder(entity) ||
+			kindOf(entity) != "card" && (kindOf(entity) != person || links.IsInShop(o.row))
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"weir/topology/assessment"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 // later returns a reason to hold an order if a later order of the same card or customer is held or blocked for its own
 // matches. A thief's first orders look harmless, because a pattern needs several.
 func (r *reader) later(o *order, now time.Time) []reason {
-	if r.HoldEarlier <= 0 || o.hasShipped() || o.row.CancelledAtMs != 0 {
+	if r.HoldEarlier <= 0 || links.HasLeft(o.row) || o.row.CancelledAtMs != 0 {
 		return nil
 	}
 	from := o.checkoutMs()
@@ -28,7 +29,7 @@ func (r *reader) later(o *order, now time.Time) []reason {
 		ids := r.ordersOf(payer, from, to)
 		for _, id := range ids[:min(len(ids), maxLater)] {
 			next := r.order(id)
-			if next == nil || next == o || next.checkoutMs() < from {
+			if next == nil || next == o || next.checkoutMs() < from || kindOf(payer) != "card" && links.IsInShop(next.row) {
 				continue
 			}
 			if cause, ok := r.cause(next, payer, now); ok {

@@ -38,6 +38,7 @@ rules:
 features:
   - {name: orders_of_card, on: payment.attempted, key: card, value: order, agg: distinct, windows: [3h]}
   - {name: orders_of_customer, on: order.created, key: customer, agg: count, windows: [3h]}
+  - {name: orders_of_email, on: order.created, key: email, agg: count, windows: [3h]}
   - {name: declines, on: payment.failed, key: ip, agg: count, windows: [10m]}
 `
 

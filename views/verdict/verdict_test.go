@@ -93,6 +93,23 @@ var scripts = map[string]string{
 		want o1 review later/large
 		want o4 approve`,
 
+	"a shared email address holds no earlier order": checkout("12:00", "phone", "email=e terms.origin=staff", "") +
+		checkout("12:00", "guest", "email=e", "") + checkout("12:00", "blank", "email=noreply", "") +
+		checkout("12:05", "staff", "email=e terms.origin=staff coupon=large", "") + `
+		want guest approve` + checkout("12:10", "o1", "email=e coupon=large", "") +
+		checkout("12:10", "o2", "email=noreply coupon=large", "") + `
+		want guest review later/large
+		want phone approve
+		want blank approve`,
+
+	"a later order holds an order until its last parcel leaves": checkout("12:00", "o1", "customer=c", "") + `
+		12:01 shipment.created o1 shipment=s1
+		12:01 shipment.created o1 shipment=s2
+		12:02 shipment.dispatched o1 shipment=s1` + checkout("12:10", "o2", "customer=c coupon=large", "") + `
+		want o1 review later/large
+		12:20 shipment.dispatched o1 shipment=s2
+		want o1 approve`,
+
 	"a payment waits for its order": `
 		12:00:00 payment.attempted o1 amount=9.00 EUR
 		want o1 pending
