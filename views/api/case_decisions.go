@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -21,6 +22,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/cases"
 	liststore "weir/views/lists"
 	"weir/views/personal"
 	"weir/views/queue"
@@ -57,7 +59,7 @@ func (s *server) registerCaseDecisions(a huma.API) {
 		Description: whole, Errors: []int{404, 409, 412, 503}, MaxBodyBytes: 2 << 20}, s.decideCases)
 	route(a, access.Analyst, huma.Operation{OperationID: "undo-case-decision", Method: http.MethodPost,
 		Path: "/v1/cases/undo", Tags: tags, Summary: "Undo a decision on cases",
-		Description: "Skips alerts that have been decided again since. It is safe to retry. " + whole,
+		Description: "Skips cases and alerts that have been decided again since. It is safe to retry. " + whole,
 		Errors:      []int{404, 409, 503}}, s.undoCaseDecision)
 }
 
@@ -156,15 +158,32 @@ func (s *server) undoCaseDecision(ctx context.Context, in *casesUndoInput) (*cas
 	}
 	d.Id = in.Body.Decision
 	setAuditDetail(ctx, "undo "+d.Id)
-	result, err := s.Triage.Undo(ctx, d)
+	result, err := s.Triage.Undo(ctx, d, s.caseFinder())
 	if errors.Is(err, triage.ErrUnchanged) {
-		err = fmt.Errorf("%w; the decision was only a comment, or its alerts have been decided again since", err)
+		err = fmt.Errorf("%w; the decision was only a comment, or its cases have been decided again since. "+
+			"Undo the later decision first", err)
 	}
 	if err != nil {
 		return nil, s.triageProblem(err)
 	}
 	setAuditDetail(ctx, fmt.Sprintf("undo %s: %s", d.Id, result.Summary))
 	return s.decided(ctx, d.Id, result), nil
+}
+
+// caseFinder returns a finder for one undo. Its first call waits until the cases are current.
+func (s *server) caseFinder() triage.CaseFinder {
+	var once sync.Once
+	var syncErr error
+	return func(ctx context.Context, alertID string) (string, func() []triage.Alert, error) {
+		if once.Do(func() { syncErr = s.Cases.Sync(ctx) }); syncErr != nil {
+			return "", nil, syncErr
+		}
+		e, _, err := s.Cases.Find(ctx, cases.IDOf(alertID))
+		if e == nil || err != nil {
+			return "", nil, err
+		}
+		return e.ID, func() []triage.Alert { return triage.CaseOf(e.Case, nil, false).Alerts }, nil
+	}
 }
 
 // caseCommand checks a decision, and gives it an id that every server derives from the key and the request alike.
@@ -304,7 +323,8 @@ func (s *server) triageProblem(err error) error {
 		return err
 	case errors.Is(err, triage.ErrUnknown):
 		return huma.Error404NotFound(err.Error())
-	case errors.Is(err, triage.ErrUnchanged), errors.Is(err, triage.ErrTooLarge), errors.Is(err, liststore.ErrFull):
+	case errors.Is(err, triage.ErrUnchanged), errors.Is(err, triage.ErrErased), errors.Is(err, triage.ErrTooLarge),
+		errors.Is(err, liststore.ErrFull):
 		return huma.Error409Conflict(err.Error())
 	case errors.As(err, &unavailable), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		s.Logger.Warn("cannot write a decision on cases", "error", err)

@@ -40,7 +40,24 @@ func (s *server) registerCases(a huma.API) {
 	route(a, access.Viewer, get("list-case-alerts", "/{id}/alerts", "List the alerts in a case", ""), s.listCaseAlerts)
 }
 
+// strictQuery refuses a malformed query string. Otherwise its filters would be dropped, and every case would match.
+type strictQuery struct{}
+
+// Resolve implements huma.Resolver.
+func (*strictQuery) Resolve(ctx huma.Context) []error {
+	sent, isMasked := ctx.Context().Value(sentQueryKey{}).(string)
+	if !isMasked {
+		sent = ctx.URL().RawQuery
+	}
+	if _, err := url.ParseQuery(sent); err != nil {
+		return []error{&huma.ErrorDetail{Location: "query",
+			Message: "invalid query string; separate parameters with &, and write ; as %3B and % as %25"}}
+	}
+	return nil
+}
+
 type casesInput struct {
+	strictQuery
 	Status   []string `query:"status,explode" doc:"open (needs a decision; includes acknowledged), acknowledged, snoozed, decided (any of the following), confirmed, false_positive, closed" example:"open"`
 	Severity []string `query:"severity,explode" doc:"low, medium, high, critical"`
 	Rule     []string `query:"rule,explode" doc:"rule ids"`
@@ -151,6 +168,7 @@ func auditCase(ctx context.Context, id string, entities []string) {
 
 // CasePath is the path parameter of the routes about one case.
 type CasePath struct {
+	strictQuery
 	ID string `path:"id" maxLength:"64" doc:"current or former id of the case" example:"k-9f3c2a7755d01b44"`
 }
 

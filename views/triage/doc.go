@@ -8,6 +8,7 @@
 //	plan.go        the commands of a decision
 //	entries.go     the list entries of a decision
 //	undo.go        the commands and entries of an undo
+//	undoable.go    whether erasures and later decisions stand in the way of an undo
 //	result.go      what a decision did, as counts and as a sentence
 //	transaction.go the Kafka transaction, which also keeps view servers from deciding at the same time
 package triage

@@ -26,7 +26,7 @@ type Case struct {
 }
 
 // CaseOf returns a case with the values of some kinds to block, and optionally its orders to hold. The victim of an
-// account takeover is never blocked.
+// account takeover is never blocked, and nor is a member who was cleared.
 func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 	for _, a := range c.Alerts {
 		out.Alerts = append(out.Alerts, Alert{a.ID, a.Entity})
@@ -40,7 +40,7 @@ func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 		block(entity)
 	}
 	for _, m := range c.Members {
-		if !m.TakenOver {
+		if !m.TakenOver && !m.Cleared {
 			block(m.Entity)
 		}
 	}
@@ -129,6 +129,7 @@ func (p *plan) addCommands(part string, current []*table.Alert) {
 	isVerdict := action == alert.Confirm || action == alert.MarkFalsePositive
 	reopensFirst := isVerdict && all(func(a *table.Alert) bool { return a.Status == alert.Closed })
 	keepsVerdicts := action == alert.Close && !all(isDecided) // closing a reopened case dismisses only what is new
+	keepsCleared := action == alert.Confirm && !all(isDecided)
 	if action == alert.Comment {
 		current = current[:1]
 	}
@@ -137,12 +138,15 @@ func (p *plan) addCommands(part string, current []*table.Alert) {
 		switch {
 		case reopensFirst:
 			p.commands = append(p.commands, Steps(d, State{Status: a.Status}, State{Status: alert.StatusAfter(action)})...)
-		case keepsVerdicts && isDecided(a), action == alert.Assign && a.Assignee == d.Assignee, !alerts.Accepts(a, d):
+		case keepsVerdicts && isDecided(a), keepsCleared && a.Status == alert.FalsePositive,
+			action == alert.Assign && a.Assignee == d.Assignee, !alerts.Accepts(a, d):
 			continue
 		default:
 			p.commands = append(p.commands, d)
 		}
-		p.result.Alerts++
+		if p.result.Alerts++; isVerdict && (a.Status == alert.Confirmed || a.Status == alert.FalsePositive) {
+			p.result.overturned++
+		}
 	}
 }
 

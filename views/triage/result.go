@@ -23,6 +23,9 @@ type Result struct {
 	Blocked, Unblocked                 map[string]int // by kind
 	Held, Released                     int
 	AlreadyListed, EndsSooner, Allowed int
+
+	overturned int // alerts that had the opposite verdict
+	findings   int // alerts of an undo that are in no case
 }
 
 func (r *Result) countAdded(e lists.Entry) {
@@ -40,6 +43,9 @@ func (r *Result) countRemoved(e lists.Entry) {
 		r.Unblocked[e.Kind()]++
 	}
 }
+
+// countAsFindings reports the alerts as findings, because they are in no case.
+func (r *Result) countAsFindings() { r.Cases, r.findings = 0, r.Alerts }
 
 // phrase is a verb in two tenses, and the rest of its clause.
 type phrase struct{ present, past, rest string }
@@ -59,7 +65,7 @@ var phrases = map[string]phrase{
 
 // summarize sets the summary. It has only counts, so it needs no mask.
 func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
-	if r.Cases == 0 {
+	if r.Cases+r.findings == 0 {
 		r.Summary = "Nothing changes."
 		return
 	}
@@ -79,12 +85,20 @@ func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
 		blocks.rest += " " + duration(blockFor)
 	}
 	add(phrases[action], count(r.Cases, "case", "cases"))
+	add(phrases[action], count(r.findings, "finding", "findings"))
 	add(blocks, countKinds(r.Blocked))
 	add(phrase{"holds", "held", "%s"}, count(r.Held, "order", "orders"))
 	add(phrase{"unblocks", "unblocked", "%s"}, countKinds(r.Unblocked))
 	add(phrase{"lifts", "lifted", "the hold on %s"}, count(r.Released, "order", "orders"))
 	text := list(clauses)
 	r.Summary = strings.ToUpper(text[:1]) + text[1:] + "."
+	earlier := "confirmed as fraud."
+	if action == alert.Confirm {
+		earlier = "marked as not fraud."
+	}
+	if alerts := count(r.overturned, "alert that was ", "alerts that were "); alerts != "" {
+		r.Summary += " This overturns " + alerts + earlier
+	}
 	for _, warning := range []string{
 		count(r.EndsSooner, "value is already blocked, but for a shorter time.",
 			"values are already blocked, but for a shorter time."),

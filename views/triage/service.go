@@ -57,8 +57,10 @@ type Request struct {
 // Errors of Decide and Undo, besides those of Request.Cases and liststore.ErrFull.
 var (
 	ErrUnchanged = errors.New("nothing would change")
-	ErrUnknown   = errors.New("no alert or list entry has this decision; its alerts may have expired")
-	ErrTooLarge  = fmt.Errorf("a decision can change at most %d alerts; narrow the filter", maxAlerts)
+	ErrUnknown   = errors.New("no alert or list entry has this decision; its alerts may have expired or been erased")
+	ErrErased    = errors.New("the decision can't be undone, because a customer in it has been erased or its alerts " +
+		"have expired; nothing was changed. Reopen its cases, and remove their blocks and holds on the page Lists")
+	ErrTooLarge = fmt.Errorf("a decision can change at most %d alerts; narrow the filter", maxAlerts)
 )
 
 // UnavailableError means that Kafka or the alerts group didn't respond. The decision may have been stored, but only
@@ -116,9 +118,12 @@ func (s *Service) Decide(ctx context.Context, r Request) (Result, error) {
 	return result, err
 }
 
+// CaseFinder returns the id and the alerts of the case that an alert is in now, or no id if it is in none.
+type CaseFinder func(ctx context.Context, alertID string) (id string, alerts func() []Alert, err error)
+
 // Undo restores the alerts and list entries that a decision changed. The argument has the id of that decision, and
 // the author, reason and time of the undo.
-func (s *Service) Undo(ctx context.Context, d *table.Decision) (Result, error) {
+func (s *Service) Undo(ctx context.Context, d *table.Decision, find CaseFinder) (Result, error) {
 	base := d.CloneVT()
 	base.Id = undoPrefix + d.Id
 	result, err := s.write(ctx, func(ctx context.Context) (*plan, error) {
@@ -131,11 +136,22 @@ func (s *Service) Undo(ctx context.Context, d *table.Decision) (Result, error) {
 		}
 		undone := slices.DeleteFunc(slices.Clone(decided), func(a *table.Alert) bool { return !has(a, base.Id) })
 		if len(undone) > 0 {
-			return s.repetition(base, undone), nil
+			p := s.repetition(base, undone)
+			if id, _, err := find(ctx, undone[0].Id); err == nil && id == "" && undone[0].Status != alert.Withdrawn {
+				p.result.countAsFindings()
+			}
+			return p, nil
+		}
+		if err := s.checkComplete(ctx, d.Id, decided); err != nil {
+			return nil, err
+		}
+		overruled, inCases, err := s.overruledParts(ctx, d.Id, decided, find)
+		if err != nil {
+			return nil, err
 		}
 		p := newPlan(base, 0, s.Lists)
-		if p.addUndo(d.Id, decided); len(decided) == 0 && p.isEmpty() {
-			return nil, ErrUnknown
+		if p.addUndo(d.Id, decided, overruled); !inCases && p.changes.Len() == 0 {
+			p.result.countAsFindings()
 		}
 		return p, nil
 	})

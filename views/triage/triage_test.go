@@ -14,6 +14,8 @@ import (
 	"weir/views/cases"
 )
 
+const overturnsOne = " This overturns 1 alert that was confirmed as fraud."
+
 func TestConfirmBlocksAndHoldsAndOneUndoRevertsIt(t *testing.T) {
 	w := newWorld(t)
 	ring := w.raise("a", "b").blocking("card:1", "card:2", "device:1").holding("o-1")
@@ -54,7 +56,7 @@ func TestEntriesOfPeopleAndRulesStay(t *testing.T) {
 	c := w.raise("a").blocking("card:allowed", "card:person", "card:removed", "card:rule")
 	id := w.decide("confirm", "Marked 1 case as fraud and blocked 2 cards for 30 days. 1 value is already blocked, but "+
 		"for a shorter time. 1 value is also on the allow list, which wins at checkout.", c)
-	w.undo(w.decide("false_positive", "Marked 1 case as not fraud and unblocked 2 cards.", c), "")
+	w.undo(w.decide("false_positive", "Marked 1 case as not fraud and unblocked 2 cards."+overturnsOne, c), "")
 	w.undo(id, "")
 	if left := slices.Collect(w.Lists.All()); len(left) != len(theirs) ||
 		slices.ContainsFunc(theirs, func(e lists.Entry) bool { return !slices.Contains(left, e) }) {
@@ -65,8 +67,8 @@ func TestEntriesOfPeopleAndRulesStay(t *testing.T) {
 func TestNotFraudLiftsOnlyItsOwnCasesBlock(t *testing.T) {
 	w := newWorld(t)
 	w.decide("confirm", "", w.raise("a").blocking("card:a").holding("o-a"), w.raise("b").blocking("card:b"))
-	id := w.decide("false_positive", "Marked 1 case as not fraud, unblocked 1 card and lifted the hold on 1 order.",
-		w.raise("a", "new"))
+	id := w.decide("false_positive", "Marked 1 case as not fraud, unblocked 1 card and lifted the hold on 1 order."+
+		overturnsOne, w.raise("a", "new"))
 	w.expect("a=false_positive b=confirmed new=false_positive card:b")
 	w.undo(id, "Undid the decision on 1 case, blocked 1 card and held 1 order.")
 	w.expect("a=confirmed b=confirmed new=open card:a card:b order:o-a")
@@ -92,9 +94,9 @@ func TestAReopenedCaseExtendsItsBlock(t *testing.T) {
 	if e, _ := w.Lists.Get("block", "card:1"); !e.Active(w.now.Add(24 * day)) {
 		t.Errorf("the entry wasn't extended: %+v", e)
 	}
-	w.undo(first, "")
-	w.expect("a=open b=confirmed card:1")
 	w.undo(second, "")
+	w.expect("a=confirmed b=open card:1")
+	w.undo(first, "")
 	w.expect("a=open b=open")
 }
 
@@ -118,8 +120,8 @@ func TestUndoSkipsWhatHasChangedSince(t *testing.T) {
 	c := w.raise("a", "b", "c").blocking("card:1")
 	id := w.decide("confirm", "", c)
 	w.decide("assign ben", "", c)
-	w.decide("reopen", "", w.raise("b"))
-	w.decide("confirm", "", w.raise("b")) // the same status again, but somebody else's decision
+	w.decideAlert("reopen", "b")
+	w.decideAlert("confirm", "b") // the same status again, but somebody else's decision
 	w.rows["customer:c"].Alerts[0].Status = alert.Withdrawn
 	w.undo(id, "Undid the decision on 1 case and unblocked 1 card. 2 alerts had changed in the meantime, and stay as "+
 		"they are.")
@@ -206,14 +208,14 @@ func TestAFencedDecisionIsPlannedAgain(t *testing.T) {
 		_, err := other.Decide(t.Context(), w.request("confirm", c.blocking("card:1")))
 		return errors.Join(err, errors.New("fenced"))
 	}
-	w.decide("false_positive", "Marked 1 case as not fraud and unblocked 1 card.", c)
+	w.decide("false_positive", "Marked 1 case as not fraud and unblocked 1 card."+overturnsOne, c)
 	w.expect("a=false_positive")
 }
 
 func TestCaseOfSparesVictimsAndShippedOrders(t *testing.T) {
 	c := &cases.Case{Block: []string{"card:1", "device:1"},
 		Members: []cases.Member{{Entity: "customer:thief"}, {Entity: "customer:victim", TakenOver: true},
-			{Entity: "order:guest"}},
+			{Entity: "customer:cleared", Cleared: true}, {Entity: "order:guest"}},
 		Orders: []cases.Order{{ID: "paid", Stoppable: true}, {ID: "shipped"}}}
 	got := CaseOf(c, []string{"card", "customer"}, true)
 	if want := "[card:1 customer:thief] [paid]"; fmt.Sprint(got.Block, got.Hold) != want {
@@ -221,5 +223,59 @@ func TestCaseOfSparesVictimsAndShippedOrders(t *testing.T) {
 	}
 	if got := CaseOf(c, nil, false); len(got.Block)+len(got.Hold) > 0 {
 		t.Errorf("got %+v without block and hold", got)
+	}
+}
+
+func TestUndoSkipsACaseThatWasDecidedAgain(t *testing.T) {
+	w := newWorld(t)
+	first := w.decide("confirm", "", w.raise("a").blocking("card:a").holding("o-a"))
+	w.decide("confirm", "", w.raise("a", "b").blocking("card:a").holding("o-a", "o-b"))
+	_, err := w.tryUndo(first)
+	w.expectError(err, ErrUnchanged)
+	w.expect("a=confirmed b=confirmed card:a order:o-a order:o-b")
+
+	w = newWorld(t)
+	both := w.decide("confirm", "", w.raise("a"), w.raise("b").blocking("card:b"))
+	w.decide("confirm", "", w.raise("a").blocking("card:a"))
+	w.decide("acknowledge", "", w.raise("b", "c"))
+	w.undo(both, "")
+	w.expect("a=confirmed b=open c=acknowledged card:a")
+}
+
+func TestUndoIsRefusedAfterAnErasure(t *testing.T) {
+	for _, names := range [][]string{{"a"}, {"a", "b"}} {
+		w := newWorld(t)
+		other := w.decide("confirm", "", w.raise("other"))
+		id := w.decide("confirm", "", w.raise(names...).holding("o-1"))
+		for _, c := range w.rows["customer:a"].Alerts[0].History {
+			c.Decision = "random" // as alerts.Erase does
+		}
+		before := w.state(true)
+		_, err := w.tryUndo(id)
+		if w.expectError(err, ErrErased); w.state(true) != before {
+			t.Errorf("got %s, want %s", w.state(true), before)
+		}
+		w.undo(other, "Undid the decision on 1 case.")
+	}
+}
+
+func TestConfirmingAReopenedCaseKeepsItsFalsePositives(t *testing.T) {
+	w := newWorld(t)
+	w.decide("false_positive", "", w.raise("a"))
+	w.decide("confirm", "Marked 1 case as fraud.", w.raise("a", "b"))
+	w.expect("a=false_positive b=confirmed")
+	w.decide("confirm", "Marked 1 case as fraud. This overturns 1 alert that was marked as not fraud.", w.raise("a", "b"))
+	got, err := w.Preview(t.Context(), w.request("false_positive", w.raise("a", "b", "c")))
+	if want := "Marks 1 case as not fraud. This overturns 2 alerts that were confirmed as fraud."; got.Summary != want {
+		t.Errorf("got %q and %v, want %q", got.Summary, err, want)
+	}
+}
+
+func TestUndoCountsFindings(t *testing.T) {
+	w := newWorld(t)
+	id := w.decide("close", "", w.raise("a", "b"))
+	clear(w.cases)
+	for range 2 {
+		w.undo(id, "Undid the decision on 2 findings.")
 	}
 }

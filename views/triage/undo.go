@@ -53,13 +53,15 @@ func Steps(base *table.Decision, from, to State) (steps []*table.Decision) {
 	return steps
 }
 
-// addUndo plans the undo of a decision on the alerts that have it in their history.
-func (p *plan) addUndo(decision string, decided []*table.Alert) {
+// addUndo plans the undo of a decision on the alerts that have it in their history. It skips the overruled parts.
+func (p *plan) addUndo(decision string, decided []*table.Alert, overruled map[string]bool) {
 	restored, commented := map[string]bool{}, map[string]*table.Alert{} // by part
 	for _, a := range decided {
-		first := slices.IndexFunc(a.History, func(c *table.Change) bool { return belongsTo(c.Decision, decision) })
+		first := firstOf(a, decision)
 		part := partOf(a.History[first].Decision)
 		switch {
+		case overruled[part]:
+			p.result.Skipped++
 		case a.History[first].What == alert.Comment:
 			commented[part], restored[part] = a, !hasChangedSince(a, first, decision)
 		case a.Status == alert.Withdrawn || hasChangedSince(a, first, decision):
@@ -73,7 +75,7 @@ func (p *plan) addUndo(decision string, decided []*table.Alert) {
 	}
 	changed := map[string]bool{}
 	for e := range p.lists.All() {
-		if belongsTo(e.Decision, decision) {
+		if belongsTo(e.Decision, decision) && !overruled[e.Decision] {
 			changed[e.Decision] = p.undoEntry(e, restored[e.Decision]) || changed[e.Decision]
 		} else if restored[e.Former.Decision] && !e.Removed { // undoing the later decision mustn't bring this one back
 			e.Former = lists.Former{}
@@ -95,6 +97,11 @@ func (p *plan) addUndo(decision string, decided []*table.Alert) {
 			p.result.Cases++
 		}
 	}
+}
+
+// firstOf returns the index of a decision's first change in an alert's history, or -1.
+func firstOf(a *table.Alert, decision string) int {
+	return slices.IndexFunc(a.History, func(c *table.Change) bool { return belongsTo(c.Decision, decision) })
 }
 
 // undoEntry reverts an entry, and reports whether it did. A lifted block stays lifted if its case has been decided

@@ -25,14 +25,17 @@ type world struct {
 	*Service
 	t    testing.TB
 	rows map[string]*table.Case
-	now  time.Time
-	ids  int
+	// cases has the largest case that each alert was raised in.
+	cases map[string][]Alert
+	now   time.Time
+	ids   int
 	// commit, if set, replaces the next commit. It gets a function that applies the transaction.
 	commit func(apply func()) error
 }
 
 func newWorld(t testing.TB) *world {
 	w := &world{t: t, rows: map[string]*table.Case{}, now: time.Date(2026, 3, 12, 13, 0, 0, 0, time.UTC)}
+	w.cases = map[string][]Alert{}
 	w.Service = &Service{Alerts: w, Lists: new(lists.Table), ListStore: w, Writer: w, Await: w.Sync}
 	return w
 }
@@ -87,6 +90,11 @@ func (w *world) raise(names ...string) (c Case) {
 		}
 		c.Alerts = append(c.Alerts, Alert{name, entity})
 	}
+	for _, name := range names {
+		if len(names) > len(w.cases[name]) {
+			w.cases[name] = c.Alerts
+		}
+	}
 	return c
 }
 
@@ -117,7 +125,20 @@ func (w *world) decide(action, summary string, all ...Case) string {
 }
 
 func (w *world) tryUndo(id string) (Result, error) {
-	return w.Undo(w.t.Context(), &table.Decision{Id: id, Author: "ben", Reason: "undone", SeenAtMs: w.now.UnixMilli()})
+	d := &table.Decision{Id: id, Author: "ben", Reason: "undone", SeenAtMs: w.now.UnixMilli()}
+	return w.Undo(w.t.Context(), d, func(_ context.Context, id string) (string, func() []Alert, error) {
+		if w.cases[id] == nil {
+			return "", nil, nil
+		}
+		return fmt.Sprint(w.cases[id]), func() []Alert { return w.cases[id] }, nil
+	})
+}
+
+// decideAlert makes a decision on a single alert, as the alerts' routes do.
+func (w *world) decideAlert(action, name string) {
+	d := w.request(action).Decision
+	d.Id, d.Alert, d.Entity = d.Id+"/"+name, name, "customer:"+name
+	_ = w.Commit(w.t.Context(), []*table.Decision{d}, liststore.Changes{}) // can't fail
 }
 
 func (w *world) undo(id, summary string) {
