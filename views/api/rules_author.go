@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -14,6 +15,7 @@ import (
 	"weir/topology/alert"
 	"weir/views/authoring"
 	"weir/views/backtest"
+	"weir/views/cases"
 	"weir/views/queue"
 )
 
@@ -161,17 +163,17 @@ func (s *server) compileSweep(in *previewRuleInput) (*backtest.Sweep, error) {
 var decisionOf = map[string]backtest.Decision{alert.Confirmed: backtest.Fraud, alert.FalsePositive: backtest.NotFraud,
 	alert.Closed: backtest.Dismissed}
 
-// decisionsByOrder returns what was decided about each order's case. In a reopened case, the decision applies to the
-// orders that were placed before it.
+// decisionsByOrder returns what was decided about the alerts on each order. An order that no alert is about follows its
+// case only if all of the case's alerts agree.
 func decisionsByOrder(all []*queue.Entry) map[string]backtest.Decision {
 	decisions := map[string]backtest.Decision{}
 	for _, e := range all {
-		verdict := e.Verdict()
+		unanimous := e.Status
+		if slices.ContainsFunc(e.Alerts, func(a *cases.Alert) bool { return a.Status != e.Status }) {
+			unanimous = alert.Open
+		}
 		for _, o := range e.Orders {
-			decision := decisionOf[e.Status]
-			if e.Reopened && verdict != nil && o.Placed < verdict.At {
-				decision = decisionOf[alert.StatusAfter(verdict.Action)]
-			}
+			decision := decisionOf[cmp.Or(o.Verdict, unanimous)]
 			decisions[o.ID] = max(decisions[o.ID], cmp.Or(decision, backtest.Undecided))
 		}
 	}

@@ -3,25 +3,40 @@ package api
 import (
 	"maps"
 	"testing"
+	"time"
 
 	"weir/topology/alert"
+	"weir/topology/table"
 	"weir/views/backtest"
-	"weir/views/cases"
 	"weir/views/queue"
+	"weir/views/queue/queuetest"
 )
 
-func TestADecisionCoversOnlyTheOrdersPlacedBeforeACaseReopened(t *testing.T) {
-	of := func(orders ...cases.Order) *cases.Case { return &cases.Case{Orders: orders} }
-	got := decisionsByOrder([]*queue.Entry{
-		{Case: of(cases.Order{ID: "before", Placed: 1}, cases.Order{ID: "after", Placed: 3}), Status: alert.Open,
-			Reopened: true, Decisions: []queue.Decision{{Action: "confirm", At: 2}}},
-		{Case: of(cases.Order{ID: "cleared"}, cases.Order{ID: "in both"}), Status: alert.FalsePositive},
-		{Case: of(cases.Order{ID: "in both"}), Status: alert.Snoozed},
-		{Case: of(cases.Order{ID: "closed"}), Status: alert.Closed},
-	})
-	want := map[string]backtest.Decision{"before": backtest.Fraud, "after": backtest.Undecided,
-		"cleared": backtest.NotFraud, "in both": backtest.Undecided, "closed": backtest.Dismissed}
-	if !maps.Equal(got, want) {
+func TestAnOrderIsLabelledByItsOwnAlerts(t *testing.T) {
+	tables, at := new(queuetest.Tables), time.Now()
+	for id, actions := range map[string][]string{
+		"fraud": {alert.Confirm}, "cleared": {alert.MarkFalsePositive}, "closed": {alert.Close}, "open": {alert.Comment},
+		"both": {alert.Confirm, alert.MarkFalsePositive}, "again": {alert.MarkFalsePositive, alert.Acknowledge},
+	} {
+		tables.PutOrder(id, queuetest.Order("c-"+id, "f-1", 10_00, at))
+		var alerts []*table.Alert
+		for _, action := range actions {
+			a := queuetest.Alert(id+action, action, "order:"+id, at, id)
+			alerts = append(alerts, queuetest.Decide(a, a.Id+"/0/"+a.Id, action, "ann", at))
+		}
+		tables.PutAlerts("order:"+id, alerts...)
+	}
+	service := tables.Start(t, queue.Config{})
+	if err := service.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	all, err := service.All(t.Context(), nil)
+	if err != nil || len(all) != 1 {
+		t.Fatalf("got %d cases and %v, want one", len(all), err)
+	}
+	want := map[string]backtest.Decision{"fraud": backtest.Fraud, "cleared": backtest.NotFraud, "both": backtest.Fraud,
+		"closed": backtest.Dismissed, "open": backtest.Undecided, "again": backtest.Undecided}
+	if got := decisionsByOrder(all); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

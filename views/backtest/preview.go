@@ -160,11 +160,14 @@ func (r *run) preview() (*Report, error) {
 	out := p.out
 	out.From, out.To = min(oldest, r.end).Time().UTC(), r.end.Time().UTC()
 	out.Days = out.To.Sub(out.From).Hours() / 24
+	var longest time.Duration
 	for _, kind := range r.Set.Kinds() {
-		warm := r.first.Time().UTC().Add(r.Set.Plan(kind).Horizon)
-		if warm.After(out.From) && (out.WarmFrom == nil || warm.After(*out.WarmFrom)) {
-			out.WarmFrom = &warm
+		for _, reading := range r.Set.Plan(kind).Readings {
+			longest = max(longest, reading.Window)
 		}
+	}
+	if warm := r.first.Add(longest); longest > 0 && warm.Time().After(out.From) {
+		out.WarmFrom = new(min(warm, r.end).Time().UTC())
 	}
 	for i := range out.Steps {
 		step := &out.Steps[i]

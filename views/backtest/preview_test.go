@@ -170,3 +170,27 @@ func TestAPreviewCountsEntitiesThatMatchWithoutAnOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheRulesOwnWindowsNeedWarming(t *testing.T) {
+	current, err := rule.Parse("current",
+		[]byte("features:\n  - {name: long, on: order.created, key: customer, agg: count, windows: [60d]}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const events = "01:00:00 order.created a customer=c total=1.00 EUR\n" +
+		"09:00:00 order.created b customer=c total=1.00 EUR\n"
+	for when, want := range map[string]string{"total > 5": "", "count(1h, customer) > 1": "02:00", "long[60d] > 1": "09:00"} {
+		s, err := NewSweep(current, "sent", ruleWith(when), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Exchange = query.Exchange{Base: "EUR"}
+		got := ""
+		if p := runLines(t, Options{}, s, events).Preview; p.WarmFrom != nil {
+			got = p.WarmFrom.Format("15:04")
+		}
+		if got != want {
+			t.Errorf("%s: warm from %q, want %q", when, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package backtest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -58,6 +59,7 @@ func NewSweep(current *rule.Document, name, text string, threshold int) (*Sweep,
 	if _, err := rule.Compile(d); err != nil {
 		return nil, err
 	}
+	dropUnusedFeatures(d)
 	s := &Sweep{thresholds: findThresholds(text, def.When), varied: threshold,
 		matches: matches{steps: map[string]int{}, all: map[matchKey]match{}, limit: maxMatches}}
 	switch {
@@ -71,6 +73,20 @@ func NewSweep(current *rule.Document, name, text string, threshold int) (*Sweep,
 	}
 	s.set, err = rule.Compile(d)
 	return s, err
+}
+
+// dropUnusedFeatures removes the features that the document compiles without, so that only its rule's windows remain.
+func dropUnusedFeatures(d *rule.Document) {
+	for before := -1; before != len(d.Features); { // a feature may be used only by another unused one
+		before = len(d.Features)
+		for i := before - 1; i >= 0; i-- {
+			without := *d
+			without.Features = slices.Delete(slices.Clone(d.Features), i, i+1)
+			if _, err := rule.Compile(&without); err == nil {
+				*d = without
+			}
+		}
+	}
 }
 
 // copies returns the document's rule once for each value of the threshold. It skips values that don't compile.
