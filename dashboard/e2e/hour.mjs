@@ -11,6 +11,7 @@ import { until } from './shop.mjs'
 const LOADING_MS = 300_000
 const ROWS = `[...document.querySelectorAll('.cases-row:not(.gone) a')].map(a => a.id.slice(5))`
 const CURRENT = `document.querySelector('.cases-row[aria-current] a')?.id.slice(5)`
+const PLACE = `${ROWS}.indexOf(${CURRENT})`
 const DIALOG = `document.querySelector('dialog[open]')?.ariaLabel ?? ''`
 const toast = text('.toast > span')
 
@@ -57,17 +58,19 @@ export async function workThrough(page, get, incidents) {
   await press('g', 'f')
   await queueHas(incidents)
   await shows(page, 'the badge', text('.rail a[title=Cases] .n'), `${incidents} open cases`)
-  const ids = await page.evaluate(ROWS), blocked = await listed()
+  const blocked = await listed()
 
-  // Reading, and keys that stray.
-  await press('j')
-  await shows(page, 'the second case', CURRENT, ids[1])
+  // Reading, and keys that stray. The demo's amounts change, so rows may swap places until one of them has the focus.
+  const toTop = Array(incidents).fill('k')
+  await press(...toTop, 'j')
+  await shows(page, 'the second row', PLACE, 1)
+  const second = await page.evaluate(CURRENT)
   await press('Enter')
-  await shows(page, 'its page', `location.pathname + ' ' + !!document.querySelector('.case-dock')`, `/cases/${ids[1]} true`)
+  await shows(page, 'its page', `location.pathname + ' ' + !!document.querySelector('.case-dock')`, `/cases/${second} true`)
   await page.goBack()
-  await shows(page, 'the same place in the queue', CURRENT, ids[1])
-  await press('k', 'g', 'b')
-  await shows(page, 'the first case', CURRENT, ids[0])
+  await shows(page, 'the same case in the queue', CURRENT, second)
+  await press(...toTop, 'g', 'b')
+  await shows(page, 'the first row', PLACE, 0)
   assert.equal(await page.evaluate(DIALOG), '', 'the key after g')
   await press('b')
   await shows(page, 'the effect', text('.case-effect'), /^Marks 1 case as fraud/)
