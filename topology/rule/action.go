@@ -3,7 +3,9 @@ package rule
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,6 +22,19 @@ const NoAction assessment.Action = "none"
 type AddTo struct {
 	List string
 	For  time.Duration // 0 means that the entry never expires
+}
+
+// Holdout lets a few of the orders that a rule would stop go through, so that their outcomes show its precision.
+type Holdout struct {
+	Count  int // at most this many orders in any Period
+	Period time.Duration
+	Below  map[string]int64 // in minor units, by currency
+}
+
+// Allows reports whether an order's amount is small enough for the hold-out.
+func (h *Holdout) Allows(minor int64, currency string) bool {
+	limit, listed := h.Below[currency]
+	return listed && minor < limit
 }
 
 // listedKinds are the entity kinds that lists can hold.
@@ -132,6 +147,55 @@ func (c *compiler) compileAddTo(r *Rule, def *AddToDefinition, fail func(string,
 		}
 	}
 	return to
+}
+
+// Limits of a hold-out.
+const (
+	maxHoldoutCount  = 10_000
+	maxHoldoutPeriod = 90 * 24 * time.Hour
+)
+
+// compileHoldout compiles the key `holdout` of a rule whose actions are compiled. It returns nil if the key is empty.
+func compileHoldout(r *Rule, text string, fail func(string, error)) *Holdout {
+	if text == "" {
+		return nil
+	}
+	stops := func(a assessment.Action) bool { return a == assessment.Block || a == assessment.Challenge }
+	h, err := parseHoldout(text)
+	switch {
+	case !stops(r.Action) && !slices.ContainsFunc(slices.Collect(maps.Values(r.bandActions)), stops):
+		err = errors.New("only a rule with the action block or challenge can have a hold-out")
+	case r.AddTo != nil && slices.Contains(BuiltInLists(), r.AddTo.List):
+		err = fmt.Errorf("the list %s would stop the orders that the hold-out lets through; remove add_to or holdout",
+			r.AddTo.List)
+	}
+	if err != nil {
+		fail("holdout", err)
+	}
+	return h
+}
+
+// parseHoldout reads a text such as "80/30d below 200 EUR, 250 USD".
+func parseHoldout(text string) (*Holdout, error) {
+	size, amounts, _ := strings.Cut(text, " below ")
+	count, period, _ := strings.Cut(size, "/")
+	h := &Holdout{Below: map[string]int64{}}
+	h.Count, _ = strconv.Atoi(strings.TrimSpace(count))
+	h.Period, _ = window.ParseSpan(strings.TrimSpace(period))
+	if h.Count < 1 || h.Count > maxHoldoutCount || h.Period < time.Minute || h.Period > maxHoldoutPeriod {
+		return nil, fmt.Errorf(`%q needs a count from 1 to %d and a period from 1m to %s, as in "80/30d below 200 EUR"`,
+			text, maxHoldoutCount, window.FormatSpan(maxHoldoutPeriod))
+	}
+	for amount := range strings.SplitSeq(amounts, ",") {
+		number, currency, _ := strings.Cut(strings.TrimSpace(amount), " ")
+		minor, code, ok := event.ParseAmount(number, strings.TrimSpace(currency))
+		if !ok || minor <= 0 {
+			return nil, fmt.Errorf(`%q needs an amount for each currency in which orders may pass, `+
+				`as in "%s below 200 EUR, 250 USD"`, text, strings.TrimSpace(size))
+		}
+		h.Below[code] = minor
+	}
+	return h, nil
 }
 
 // subject is a kind of entity that an answer has to look at.
