@@ -29,6 +29,11 @@ const (
 	OrderCancelled Type = 3
 	OrderReopened  Type = 4 // undoes the cancellations at or before its time
 
+	// Labels say whether an order is fraud. See package outcome.
+	OrderLabelledFraud Type = 5 // to features and rules: the order became known as fraud, from whatever source
+	OrderLabelledGood  Type = 6
+	OrderUnlabelled    Type = 7 // withdraws its sender's label
+
 	PaymentAttempted  Type = 10
 	PaymentAuthorized Type = 11
 	PaymentCaptured   Type = 12

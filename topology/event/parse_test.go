@@ -446,7 +446,7 @@ func TestTypesHaveNamesAndStreams(t *testing.T) {
 		}
 		count[kind.Stream()]++
 	}
-	if count["orders"] != 4 || count["payments"] != 12 || count["shipments"] != 7 || count["accounts"] != 6 ||
+	if count["orders"] != 7 || count["payments"] != 12 || count["shipments"] != 7 || count["accounts"] != 6 ||
 		count["inventory"] != 1 || len(Types()) != 30 {
 		t.Errorf("types by stream: %v", count)
 	}

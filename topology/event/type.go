@@ -12,6 +12,10 @@ var typeNames = [...]string{
 	OrderCancelled: "order.cancelled",
 	OrderReopened:  "order.reopened",
 
+	OrderLabelledFraud: "order.labelled_fraud",
+	OrderLabelledGood:  "order.labelled_good",
+	OrderUnlabelled:    "order.unlabelled",
+
 	PaymentAttempted:  "payment.attempted",
 	PaymentAuthorized: "payment.authorized",
 	PaymentCaptured:   "payment.captured",
@@ -60,11 +64,11 @@ func ParseType(name string) (Type, bool) {
 	return t, ok
 }
 
-// Types returns all types in ascending order.
+// Types returns the types that metrics count, in ascending order. These are all types but labels.
 func Types() []Type {
 	var all []Type
 	for t, name := range typeNames {
-		if name != "" {
+		if name != "" && !Type(t).IsLabel() {
 			all = append(all, Type(t))
 		}
 	}
@@ -126,6 +130,9 @@ func (t Type) stream() stream {
 func (t Type) IsPayment() bool {
 	return t >= PaymentAttempted && t < ShipmentCreated || t >= PaymentFraudWarning && t <= PaymentSummary
 }
+
+// IsLabel reports whether events of the type only say whether an order is fraud.
+func (t Type) IsLabel() bool { return t >= OrderLabelledFraud && t <= OrderUnlabelled }
 
 // IsShipment reports whether events of the type are of the stream of shipments.
 func (t Type) IsShipment() bool { return t >= ShipmentCreated && t < AccountCreated }

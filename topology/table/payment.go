@@ -12,7 +12,7 @@ import (
 func (e *Entry) FollowsPayment() bool {
 	switch event.Type(e.GetType()) {
 	case event.PaymentRefunded, event.PaymentDisputed, event.PaymentVoided, event.PaymentCaptureFailed,
-		event.PaymentRefundFailed, event.PaymentDisputeClosed, event.PaymentFraudWarning:
+		event.PaymentRefundFailed, event.PaymentDisputeClosed, event.PaymentFraudWarning, event.OrderLabelledFraud:
 		return true
 	}
 	return false

@@ -69,6 +69,7 @@ type Order struct {
 	NextDueMs         int64     `protobuf:"varint,33,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`                         // when a rule of this order has to be judged again though no event comes; 0 = never
 	Raised            []*Raised `protobuf:"bytes,34,rep,name=raised,proto3" json:"raised,omitempty"`                                                   // hits of order rules that hold, sorted by (rule, key)
 	Earlier           []*Order  `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                 // orders that had this id before, oldest first; they have no earlier ones of their own
+	Labels            []*Entry  `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                   // label events, sorted like entries. Only package outcome reads them, so they change no figure
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -341,6 +342,13 @@ func (x *Order) GetRaised() []*Raised {
 func (x *Order) GetEarlier() []*Order {
 	if x != nil {
 		return x.Earlier
+	}
+	return nil
+}
+
+func (x *Order) GetLabels() []*Entry {
+	if x != nil {
+		return x.Labels
 	}
 	return nil
 }
@@ -698,6 +706,7 @@ type Entry struct {
 	SnapshotAtMs   int64                  `protobuf:"varint,38,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"` // of the copy of the event that counts, or of its import; 0 if it wasn't read from a snapshot
 	Imported       bool                   `protobuf:"varint,39,opt,name=imported,proto3" json:"imported,omitempty"`                               // the event is history, and no live event has reported it
 	TimeAssumed    bool                   `protobuf:"varint,40,opt,name=time_assumed,json=timeAssumed,proto3" json:"time_assumed,omitempty"`      // at_ms is the time of an earlier step: it says nothing about durations or deadlines
+	Supplied       uint32                 `protobuf:"varint,41,opt,name=supplied,proto3" json:"supplied,omitempty"`                               // of an update: the order's facts that it was the first to give, one bit each
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1007,6 +1016,13 @@ func (x *Entry) GetTimeAssumed() bool {
 		return x.TimeAssumed
 	}
 	return false
+}
+
+func (x *Entry) GetSupplied() uint32 {
+	if x != nil {
+		return x.Supplied
+	}
+	return 0
 }
 
 // Risk is the payment provider's assessment of a payment. See event.Risk.
@@ -3808,7 +3824,8 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xf6\t\n" +
+	"weir.table\"\xa1\n" +
+	"\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -3852,7 +3869,8 @@ const file_rows_proto_rawDesc = "" +
 	"\x13created_total_minor\x18  \x01(\x03R\x11createdTotalMinor\x12\x1e\n" +
 	"\vnext_due_ms\x18! \x01(\x03R\tnextDueMs\x12*\n" +
 	"\x06raised\x18\" \x03(\v2\x12.weir.table.RaisedR\x06raised\x12+\n" +
-	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\"c\n" +
+	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\x12)\n" +
+	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\"c\n" +
 	"\x06Raised\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1b\n" +
 	"\trule_hash\x18\x02 \x01(\aR\bruleHash\x12\x10\n" +
@@ -3884,7 +3902,8 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xe4\t\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x80\n" +
+	"\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x13\n" +
@@ -3932,7 +3951,8 @@ const file_rows_proto_rawDesc = "" +
 	"\bobserved\x18% \x01(\bR\bobserved\x12$\n" +
 	"\x0esnapshot_at_ms\x18& \x01(\x03R\fsnapshotAtMs\x12\x1a\n" +
 	"\bimported\x18' \x01(\bR\bimported\x12!\n" +
-	"\ftime_assumed\x18( \x01(\bR\vtimeAssumed\"O\n" +
+	"\ftime_assumed\x18( \x01(\bR\vtimeAssumed\x12\x1a\n" +
+	"\bsupplied\x18) \x01(\rR\bsupplied\"O\n" +
 	"\x04Risk\x12\x14\n" +
 	"\x05score\x18\x01 \x01(\x01R\x05score\x12\x1b\n" +
 	"\thas_score\x18\x02 \x01(\bR\bhasScore\x12\x14\n" +
@@ -4277,40 +4297,41 @@ var file_rows_proto_depIdxs = []int32{
 	5,  // 3: weir.table.Order.entries:type_name -> weir.table.Entry
 	1,  // 4: weir.table.Order.raised:type_name -> weir.table.Raised
 	0,  // 5: weir.table.Order.earlier:type_name -> weir.table.Order
-	9,  // 6: weir.table.Entry.card:type_name -> weir.table.Card
-	4,  // 7: weir.table.Entry.client:type_name -> weir.table.Client
-	8,  // 8: weir.table.Entry.attributes:type_name -> weir.table.Attribute
-	6,  // 9: weir.table.Entry.risk:type_name -> weir.table.Risk
-	7,  // 10: weir.table.Entry.checks:type_name -> weir.table.Checks
-	18, // 11: weir.table.Cell.top:type_name -> weir.table.TopEntry
-	19, // 12: weir.table.Cell.sessions:type_name -> weir.table.Session
-	20, // 13: weir.table.Cell.slices:type_name -> weir.table.Slice
-	12, // 14: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	13, // 15: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	16, // 16: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	10, // 17: weir.table.Slice.cell:type_name -> weir.table.Cell
-	21, // 18: weir.table.Marks.sources:type_name -> weir.table.Mark
-	37, // 19: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	23, // 20: weir.table.Marks.inputs:type_name -> weir.table.Position
-	25, // 21: weir.table.Finding.event:type_name -> weir.table.Place
-	26, // 22: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	25, // 23: weir.table.Predicate.events:type_name -> weir.table.Place
-	28, // 24: weir.table.Case.alerts:type_name -> weir.table.Alert
-	30, // 25: weir.table.Case.pending:type_name -> weir.table.Pending
-	33, // 26: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	24, // 27: weir.table.Alert.first:type_name -> weir.table.Finding
-	24, // 28: weir.table.Alert.latest:type_name -> weir.table.Finding
-	29, // 29: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	31, // 30: weir.table.Alert.history:type_name -> weir.table.Change
-	24, // 31: weir.table.Pending.parts:type_name -> weir.table.Finding
-	36, // 32: weir.table.Reference.stray:type_name -> weir.table.Stray
-	36, // 33: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	38, // 34: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	5,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
+	9,  // 7: weir.table.Entry.card:type_name -> weir.table.Card
+	4,  // 8: weir.table.Entry.client:type_name -> weir.table.Client
+	8,  // 9: weir.table.Entry.attributes:type_name -> weir.table.Attribute
+	6,  // 10: weir.table.Entry.risk:type_name -> weir.table.Risk
+	7,  // 11: weir.table.Entry.checks:type_name -> weir.table.Checks
+	18, // 12: weir.table.Cell.top:type_name -> weir.table.TopEntry
+	19, // 13: weir.table.Cell.sessions:type_name -> weir.table.Session
+	20, // 14: weir.table.Cell.slices:type_name -> weir.table.Slice
+	12, // 15: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	13, // 16: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	16, // 17: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	10, // 18: weir.table.Slice.cell:type_name -> weir.table.Cell
+	21, // 19: weir.table.Marks.sources:type_name -> weir.table.Mark
+	37, // 20: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	23, // 21: weir.table.Marks.inputs:type_name -> weir.table.Position
+	25, // 22: weir.table.Finding.event:type_name -> weir.table.Place
+	26, // 23: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	25, // 24: weir.table.Predicate.events:type_name -> weir.table.Place
+	28, // 25: weir.table.Case.alerts:type_name -> weir.table.Alert
+	30, // 26: weir.table.Case.pending:type_name -> weir.table.Pending
+	33, // 27: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	24, // 28: weir.table.Alert.first:type_name -> weir.table.Finding
+	24, // 29: weir.table.Alert.latest:type_name -> weir.table.Finding
+	29, // 30: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	31, // 31: weir.table.Alert.history:type_name -> weir.table.Change
+	24, // 32: weir.table.Pending.parts:type_name -> weir.table.Finding
+	36, // 33: weir.table.Reference.stray:type_name -> weir.table.Stray
+	36, // 34: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	38, // 35: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }

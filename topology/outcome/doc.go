@@ -1,0 +1,10 @@
+// Package outcome decides whether an order is fraud, good or still pending, and since when that is known. It is pure,
+// and everything that measures or learns uses it: backtests, training data, the ledger and features.
+//
+//	outcome.go  the outcome of an order's row at a time
+//	labels.go   the statements in a row: disputes, fraud warnings and label events
+//	maturity.go when an order without a label becomes good, and how that is estimated
+//	interval.go the confidence interval of a share
+//
+// Package labelfile reads files of labels. docs/outcomes.md has the rules.
+package outcome

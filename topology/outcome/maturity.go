@@ -1,0 +1,154 @@
+package outcome
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/table"
+	"weir/topology/window"
+)
+
+// DefaultMaturity applies if the maturity is neither set nor can be estimated.
+const DefaultMaturity = 30 * 24 * time.Hour
+
+const (
+	minReports     = 40 // with fewer, the slowest 5% would be a single report
+	percentArrived = 95
+	minMaturity    = 24 * time.Hour
+	// A feed in which fewer orders than this have an approved payment evidently doesn't report approvals.
+	minPercentApproved = 10
+)
+
+// Basis is where a maturity comes from.
+type Basis string
+
+// The bases of a maturity.
+const (
+	Configured Basis = "setting"
+	Estimated  Basis = "estimated"
+	Default    Basis = "default"
+)
+
+// Maturity says when an order without a label becomes good. Get it from a Survey of the shop's orders.
+type Maturity struct {
+	After   time.Duration // since the payment
+	Basis   Basis
+	Reports int // how many reports of fraud an estimate rests on
+
+	// Where a feed doesn't report approvals, an order counts as paid unless it was declined.
+	assumesPaid [feeds]bool
+}
+
+// String explains the maturity, for reports.
+func (m Maturity) String() string {
+	text := "paid orders without a label count as good after " + window.FormatSpan(m.After)
+	switch m.Basis {
+	case Estimated:
+		return fmt.Sprintf("%s (%d%% of %d fraud reports arrived in that time)", text, percentArrived, m.Reports)
+	case Default:
+		return text + " (the default; too few fraud reports or too short a history for an estimate)"
+	}
+	return text + " (outcomes.maturity)"
+}
+
+// A shop's imported history may lack events that its live feed has, or the reverse.
+const (
+	liveFeed = iota
+	importedFeed
+	feeds
+)
+
+func feedOf(row *table.Order) int {
+	if row.Creation().GetImported() {
+		return importedFeed
+	}
+	return liveFeed
+}
+
+// paidAt returns when an order was paid, as known at a time. It returns 0 for one that is unpaid or cancelled.
+func (m Maturity) paidAt(row *table.Order, at event.UnixMilli) event.UnixMilli {
+	if row.CancelledAtMs != 0 && event.UnixMilli(row.CancelledAtMs) <= at {
+		return 0
+	}
+	var approved int64
+	var failure *table.Entry // unless another payment was tried later
+	for _, e := range row.Entries {
+		if event.UnixMilli(e.AtMs) > at {
+			break
+		}
+		switch t := event.Type(e.Type); {
+		case t == event.PaymentFailed || t == event.PaymentVoided || t == event.PaymentCaptureFailed:
+			failure = e
+		case e.Undone:
+		case t == event.PaymentAttempted && e.Reference != failure.GetReference():
+			failure = nil
+		case approved == 0 && (t == event.PaymentCaptured || t == event.PaymentAuthorized && !isReleased(row, e)):
+			approved = e.AtMs
+		}
+	}
+	switch {
+	case approved != 0:
+		return event.UnixMilli(approved)
+	case m.assumesPaid[feedOf(row)] && failure == nil:
+		return Start(row)
+	}
+	return 0
+}
+
+// isReleased reports whether an authorization was voided, or its capture failed.
+func isReleased(row *table.Order, authorization *table.Entry) bool {
+	return slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
+		t := event.Type(e.Type)
+		return (t == event.PaymentVoided || t == event.PaymentCaptureFailed) && e.Reference == authorization.Reference
+	})
+}
+
+// Survey finds a shop's maturity from its orders. The zero value is ready for use.
+type Survey struct {
+	orders, approved [feeds]int
+	first            event.UnixMilli
+	delays           []time.Duration
+}
+
+// Add takes note of one order. It keeps nothing of the row.
+func (s *Survey) Add(row *table.Order) {
+	start := Start(row)
+	if start == 0 {
+		return
+	}
+	if s.first == 0 || start < s.first {
+		s.first = start
+	}
+	s.orders[feedOf(row)]++
+	if (Maturity{}).paidAt(row, Ever) != 0 {
+		s.approved[feedOf(row)]++
+	}
+	// Analysts decide within hours, which says nothing about how long cardholders take.
+	if o := Labelled(row, Ever); o.Kind == Fraud && o.Source != Analyst {
+		s.delays = append(s.delays, time.Duration(o.KnownAt-start)*time.Millisecond)
+	}
+}
+
+// Maturity returns the maturity of the orders so far, given the setting (0 for an estimate) and the time up to which
+// events are known. In a short history, only the quick reports have arrived, so it must be twice the estimate.
+func (s *Survey) Maturity(setting time.Duration, now event.UnixMilli) Maturity {
+	m := Maturity{After: DefaultMaturity, Basis: Default}
+	for feed := range feeds {
+		m.assumesPaid[feed] = 100*s.approved[feed] < minPercentApproved*s.orders[feed]
+	}
+	if setting > 0 {
+		m.After, m.Basis = setting, Configured
+		return m
+	}
+	if n := len(s.delays); n >= minReports {
+		slices.Sort(s.delays)
+		after := max(s.delays[(n*percentArrived+99)/100-1], minMaturity)
+		after = (after + time.Hour - 1).Truncate(time.Hour)
+		if s.first.Add(2*after) <= now {
+			m.After, m.Basis, m.Reports = after, Estimated, n
+		}
+	}
+	return m
+}
