@@ -100,7 +100,9 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 	}
 }
 
-func lineError(line int64, err error) error { return fmt.Errorf("line %d of the labels: %w", line, err) }
+func lineError(line int64, err error) error {
+	return fmt.Errorf("line %d of the labels: %w", line, err)
+}
 
 // merge reduces the labels to one for each order. It has the last outcome, and the earliest time since which that
 // has held.
