@@ -26,10 +26,18 @@ type link struct {
 
 // replace notes what a hit is now; nil if it no longer holds. The alerts follow in placeHits.
 func (s *step) replace(k *known, ref *table.HitRef) {
+	s.report(k, ref)
 	if !k.changed {
 		s.unplaced = append(s.unplaced, hitID{k.rule, k.hit})
 	}
 	k.changed, k.next = true, ref
+}
+
+// report passes a hit to the caller's HitFunc, if there is one.
+func (s *step) report(k *known, ref *table.HitRef) {
+	if s.in.onHit != nil {
+		s.in.onHit(s.in.Entity, k.rule, k.hit, ref)
+	}
 }
 
 // placeHits puts the changed hits in their alerts. That takes time for every hit that the alerts already have, so it is

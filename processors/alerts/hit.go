@@ -187,6 +187,11 @@ func (s *step) unite() {
 
 // finding folds a part that was found or withdrawn.
 func (s *step) finding(f *table.Finding) {
+	if f.IsInputs() {
+		if f = s.score(f); f == nil {
+			return
+		}
+	}
 	f.Hit = s.numberOf(f.Rule, f.Hit)
 	if !f.Withdrawn { // later findings of the batch may have today's number
 		s.numbers[hitID{f.Rule, rule.HitOf(f.Hit, f.AtMs)}] = f.Hit
@@ -221,6 +226,7 @@ func (s *step) finding(f *table.Finding) {
 	k.order()
 	if s.folded(f) {
 		s.out.count(CounterAfterFold, 1)
+		s.report(k, k.ref())
 		k.clauses = nil
 		return
 	}

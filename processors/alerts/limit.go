@@ -160,8 +160,10 @@ func (s *step) dropAlert() {
 }
 
 func (s *step) dropOldestPending() {
+	if p := s.row.Pending[0]; p.Clause < table.InputsClause || !s.settled(p.AtMs) { // inputs always stay until then
+		s.out.count(CounterPending, 1)
+	}
 	s.row.Pending = slices.Delete(s.row.Pending, 0, 1)
-	s.out.count(CounterPending, 1)
 	s.dirty = true
 }
 

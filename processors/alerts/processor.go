@@ -25,6 +25,7 @@ type processor struct {
 	load      func() ruleSet
 	rules     ruleSet       // the rules of the current transaction
 	patience  time.Duration // how long to wait for a rule that another instance saw first; 0 in the simulator
+	onHit     HitFunc
 	batches   [topology.MaxPartitions]*batch
 }
 
@@ -166,7 +167,7 @@ func (s *processor) Timer(p logic.Partition, key string, stored []byte) error {
 func (s *processor) complete(in *Input, p logic.Partition, key string, rules ruleSet) *error {
 	failed := new(error)
 	in.Entity, in.Watermark, in.Partitions, in.Retention = key, p.Watermark(), p.Partitions(), s.retention
-	in.Rule, in.Grace = rules.rule, rules.grace
+	in.Rule, in.Grace, in.onHit = rules.rule, rules.grace, s.onHit
 	in.Get = func(key string) []byte {
 		row, err := p.Get(key)
 		if err != nil && *failed == nil {

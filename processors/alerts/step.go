@@ -26,7 +26,8 @@ type Input struct {
 	// Get reads a row beside the entity's: of a hit or a limit. Nil: there is none.
 	Get func(key string) []byte
 
-	more []*table.Finding // follow Finding, in a batch
+	more  []*table.Finding // follow Finding, in a batch
+	onHit HitFunc          // may be nil
 }
 
 // Output is what follows from an Input.

@@ -77,6 +77,7 @@ func (a *Asker) Read(set *rule.Set, row, series []byte, q *Question) (*Readings,
 	for i := range r.values {
 		if x := &r.values[i]; isRead(i) {
 			x.value, _, x.lost = s.index.read(&plan.Readings[i], &m)
+			x.warming = s.index.isWarming(&plan.Readings[i], &m)
 		}
 	}
 	return r, nil
@@ -106,12 +107,17 @@ func (a *Asker) Judge(set *rule.Set, q *Question, r *Readings) (found []*table.F
 		if k := slices.IndexFunc(a.own.Gates, func(g table.Gate) bool { return g.Part == p.ID }); k >= 0 {
 			s.operands = append(s.operands, a.own.Gates[k].Operands...)
 		}
-		if p.Holds(s.evidence.Of(s.operands, s.values, a.own.Currency)) != rule.True {
+		s.evidence.Of(s.operands, s.values, a.own.Currency)
+		if p.HasInputs() && anyWarming(p, r.values) || !p.HasInputs() && p.Holds(&s.evidence) != rule.True {
 			continue
 		}
 		f := x.identity(&moment{at: a.own.AtMs, hash: a.own.IDHash}, []byte(a.own.OrderID), q.Key)
-		f.Score, f.Reason = p.Score(&s.evidence, x.score)
-		f.Predicates, _ = p.Explain(&s.evidence)
+		if p.HasInputs() {
+			f.AtMs, f.OrderId, f.Inputs.Values = a.own.AtMs, a.own.OrderID, p.Inputs(&s.evidence)
+		} else {
+			f.Score, f.Reason = p.Score(&s.evidence, x.score)
+			f.Predicates, _ = p.Explain(&s.evidence)
+		}
 		found = append(found, f)
 	}
 	return found, nil

@@ -12,6 +12,7 @@
 //	index.go     a row's values by series; read.go: features of one observation
 //	slide.go     large windows, read incrementally
 //	judge.go     gates: which observations are judged again; explain.go: the findings
+//	inputs.go    findings that carry a model's inputs
 //	abridge.go   short findings in the middle of a burst
 //	ask.go       what Step would find for an event that has not happened yet
 //	expected.go  requests whose events may not be in the row

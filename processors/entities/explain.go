@@ -38,6 +38,9 @@ func (q *question) identity(m *moment, orderID []byte, key string) *table.Findin
 	case table.AboutText:
 		f.Entity = string(q.text)
 	}
+	if p.HasInputs() {
+		f.Inputs = &table.Inputs{Source: rule.InputSource(key)}
+	}
 	return f
 }
 

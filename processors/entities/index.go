@@ -116,10 +116,8 @@ func (x *index) span(r *rule.Reading, m *moment) (p span, known, lost bool) {
 	if r.Window > 0 {
 		p.from = m.at - int64(r.Window/time.Millisecond)
 	}
-	if x.since != nil {
-		if since := x.since[r.Series]; since > 0 && p.from < since {
-			return p, false, false
-		}
+	if x.isWarming(r, m) {
+		return p, false, false
 	}
 	if p.money && m.currency == 0 {
 		return p, false, false
@@ -143,6 +141,14 @@ func (x *index) span(r *rule.Reading, m *moment) (p span, known, lost bool) {
 	}
 	p.buckets = f
 	return p, true, f.covers(m.at, m.hash) || p.blurred(m)
+}
+
+// isWarming reports whether a reading's window reaches back to before its series was kept.
+func (x *index) isWarming(r *rule.Reading, m *moment) bool {
+	if x.since == nil || x.since[r.Series] <= 0 {
+		return false
+	}
+	return r.Window == 0 || m.at-int64(r.Window/time.Millisecond) < x.since[r.Series]
 }
 
 // searchAfter is the index of the first entry after a time.

@@ -39,6 +39,7 @@ type touch struct{ min, max, onMin, onMax int64 }
 type reading struct {
 	moment  uint64
 	lost    bool
+	warming bool
 	value   rule.Value
 	entries int64
 }
@@ -208,7 +209,11 @@ func (s *scratch) ask(j judge, q *question, m *moment, was standing, in *Input, 
 		out.Counts.Unjudged++
 		return cmp.Or(s.keep(q, r), was), nil
 	}
-	if j.holds(p, s.evidence.Of(s.operands, s.values, s.currency)) != rule.True {
+	s.evidence.Of(s.operands, s.values, s.currency)
+	if p.HasInputs() && !anyWarming(p, s.memo) {
+		return s.sendInputs(q, m, b, in.Key, out)
+	}
+	if p.HasInputs() || j.holds(p, &s.evidence) != rule.True {
 		if was == 0 {
 			return 0, nil
 		}
@@ -328,6 +333,7 @@ func (s *scratch) readings(p *rule.Part, m *moment) bool {
 		if x.moment != s.moment {
 			x.moment = s.moment
 			x.value, x.entries, x.lost = s.index.read(&all[i], m)
+			x.warming = s.index.isWarming(&all[i], m)
 		}
 		if x.lost {
 			return false

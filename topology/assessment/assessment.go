@@ -4,18 +4,19 @@ import "time"
 
 // Assessment is the answer to a checkout.
 type Assessment struct {
-	ID        string    `json:"id"`
-	OrderID   string    `json:"order_id"`
-	PaymentID string    `json:"payment_id,omitempty"`
-	At        time.Time `json:"at" doc:"when weir answered"`
-	Action    Action    `json:"action" enum:"approve,review,challenge,block"`
-	Would     Action    `json:"would,omitempty" doc:"in observing mode, the action that weir would have chosen"`
-	Score     int64     `json:"score" doc:"the combined score of the reasons, 0 to 100"`
-	Reasons   []Reason  `json:"reasons" doc:"the deciding reason first"`
-	Shadow    []Reason  `json:"shadow,omitempty" doc:"matches of shadow rules, which have no effect"`
-	Fallback  string    `json:"fallback,omitempty" doc:"set if weir couldn't check everything: timeout, stale, …"`
-	Known     Known     `json:"known"`
-	TookUS    int64     `json:"took_us" doc:"the time that weir needed, in microseconds"`
+	ID        string       `json:"id"`
+	OrderID   string       `json:"order_id"`
+	PaymentID string       `json:"payment_id,omitempty"`
+	At        time.Time    `json:"at" doc:"when weir answered"`
+	Action    Action       `json:"action" enum:"approve,review,challenge,block"`
+	Would     Action       `json:"would,omitempty" doc:"in observing mode, the action that weir would have chosen"`
+	Score     int64        `json:"score" doc:"the combined score of the reasons, 0 to 100"`
+	Reasons   []Reason     `json:"reasons" doc:"the deciding reason first"`
+	Shadow    []Reason     `json:"shadow,omitempty" doc:"matches of shadow rules, which have no effect"`
+	Models    []ModelScore `json:"models,omitempty" doc:"the score of each model that a rule read, even if none matched"`
+	Fallback  string       `json:"fallback,omitempty" doc:"set if weir couldn't check everything: timeout, stale, …"`
+	Known     Known        `json:"known"`
+	TookUS    int64        `json:"took_us" doc:"the time that weir needed, in microseconds"`
 }
 
 // Values of Assessment.Fallback.
@@ -63,6 +64,14 @@ type Value struct {
 	Condition string `json:"condition" doc:"as the rule has it"`
 	Observed  string `json:"observed"`
 	Threshold string `json:"threshold,omitempty"`
+	Model     string `json:"model,omitempty" doc:"set if this is an input that raised this model's score"`
+}
+
+// ModelScore is what a model made of a request.
+type ModelScore struct {
+	Name    string   `json:"name"`
+	Score   *float64 `json:"score,omitempty" doc:"0 to 1; missing if unknown, such as while its features warm up"`
+	Drivers []Value  `json:"drivers,omitempty" doc:"up to three inputs that raised the score most"`
 }
 
 // Record is an assessment as it is stored in the topic weir-assessments.

@@ -23,7 +23,8 @@ type builder struct {
 	features map[string]*feature
 	lists    map[string]*list
 	formed   map[formedList]*list
-	kinds    map[string]*expr // nil for those of keyKinds
+	models   map[string]*Model // nil for one that has an error
+	kinds    map[string]*expr  // nil for those of keyKinds
 	series   map[uint32]*seriesSpec
 	problems Problems
 	warnings Problems // see Set.Warnings
@@ -50,7 +51,7 @@ type seriesSpec struct {
 
 func newBuilder(d Defaults) *builder {
 	b := &builder{defaults: d, cap: cmp.Or(d.Cap, defaultCap), features: map[string]*feature{}, lists: map[string]*list{}, formed: map[formedList]*list{},
-		kinds: map[string]*expr{}, series: map[uint32]*seriesSpec{}}
+		kinds: map[string]*expr{}, series: map[uint32]*seriesSpec{}, models: map[string]*Model{}}
 	for _, k := range keyKinds {
 		b.kinds[k] = nil
 	}

@@ -31,6 +31,9 @@ func (c *checker) settle(e *expr) error {
 			e.kind = k.kind
 		case e.op == opAnd || e.op == opOr || e.op == opNot:
 			e.kind = manyKinds
+		case isModelKind(e.kind) || isModelKind(k.kind):
+			return fault(e.at, "%s mixes a model's score with a feature or another score; compare each with a number "+
+				"instead", e.text)
 		default:
 			return fault(e.at, "%s mixes features keyed by %s and by %s, which are stored separately; "+
 				"compare each with a number instead", e.text, e.kind, k.kind)
@@ -159,6 +162,9 @@ func (c *checker) compare(e *expr) error {
 	if l.typ == Text && (r.isLiteral() && r.str == "" || l.isLiteral() && l.str == "") {
 		return fault(e.at, `a missing value never equals ""; write known(%s) or not known(%s)`, l.text, l.text)
 	}
+	if err := cmp.Or(checkScoreLimit(l, r), checkScoreLimit(r, l)); err != nil {
+		return err
+	}
 	if e.sign != "==" && e.sign != "!=" {
 		return nil
 	}
@@ -263,14 +269,17 @@ func (c *checker) call(e *expr, v *ast.CallNode) (*expr, error) {
 	if name == approxName {
 		return c.approx(e)
 	}
+	if name == modelScoreName {
+		return c.modelScore(e)
+	}
 	f, ok := functions[name]
 	if !ok {
 		if meant := operatorWord(name); meant != "" {
 			return nil, fault(e.at, "%s is not part of the rule language; write %s", name, meant)
 		}
-		return nil, fault(e.at, "unknown function %s; built-in features are %s; functions: %s, %s", name,
+		return nil, fault(e.at, "unknown function %s; built-in features are %s; functions: %s, %s, %s", name,
 			strings.Join(slices.Sorted(maps.Keys(aggs)), ", "),
-			strings.Join(slices.Sorted(maps.Keys(functions)), ", "), approxName)
+			strings.Join(slices.Sorted(maps.Keys(functions)), ", "), approxName, modelScoreName)
 	}
 	if len(e.kids) != 1 || e.kids[0].op == opList || !slices.Contains(f.takes, e.kids[0].typ) {
 		return nil, fault(e.at, "%s requires exactly one argument: %s", name, f.takes[0])

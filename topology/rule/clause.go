@@ -74,7 +74,7 @@ func clauses(e *expr) ([]clause, error) {
 			}
 		}
 		return out, nil
-	case e.op == opOr && e.kind == manyKinds || e.op == opOr && mixed(e):
+	case e.op == opOr && (e.kind == manyKinds || mixed(e) || isModelKind(e.kind) && hasFields(e)):
 		l, r, err := clausesOfBoth(e)
 		if err != nil {
 			return nil, err
@@ -91,6 +91,9 @@ func clauses(e *expr) ([]clause, error) {
 // mixed reports whether one side of an or is the event's alone and the other an entity's: as alternatives, the event's side needs no
 // entity at all.
 func mixed(e *expr) bool { return (e.kids[0].kind == "") != (e.kids[1].kind == "") }
+
+// hasFields reports whether an expression reads the event.
+func hasFields(e *expr) bool { return e.op == opField || slices.ContainsFunc(e.kids, hasFields) }
 
 // kindsOf are the kinds of entities that a clause asks, in the order in which it does.
 func (c clause) kinds() (kinds []string) {
@@ -112,6 +115,8 @@ func defaultEntity(alternatives []clause, orderless bool) string {
 	}
 	for _, a := range alternatives {
 		switch kinds := a.kinds(); {
+		case slices.ContainsFunc(kinds, isModelKind):
+			return "order"
 		case len(kinds) == 1 || len(kinds) > 1 && orderless:
 			return kinds[0]
 		case len(kinds) > 1:

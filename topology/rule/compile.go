@@ -12,7 +12,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/assessment"
-	"weir/topology/event"
 	"weir/topology/window"
 )
 
@@ -25,10 +24,14 @@ const (
 )
 
 // Compile checks a document and makes the Set that groups run. The error is Problems, all of them.
-func Compile(d *Document) (*Set, error) {
+func Compile(d *Document) (*Set, error) { return compile(d, func(*compiler) {}) }
+
+// compile is Compile with a callback that may add more rules.
+func compile(d *Document, extend func(*compiler)) (*Set, error) {
 	b := newBuilder(d.Defaults)
 	s := &Set{Grace: defaultGrace, byID: map[string]*Rule{}, plans: map[string]*Plan{}, parts: map[uint32]*Part{}}
-	if b.document(d, s); len(d.Rules) > maxRules || len(d.Features) > maxFeatures || len(d.Lists) > maxLists {
+	b.document(d, s)
+	if len(d.Rules) > maxRules || len(d.Features) > maxFeatures || len(d.Lists) > maxLists || len(d.Models) > maxModels {
 		return nil, b.problems // without those of thousands of definitions
 	}
 	for i := range d.Lists {
@@ -38,17 +41,21 @@ func Compile(d *Document) (*Set, error) {
 	for i := range d.Features {
 		b.addFeature(&d.Features[i])
 	}
+	for i := range d.Models {
+		b.addModel(&d.Models[i])
+	}
 	c := &compiler{builder: b, set: s}
 	for i := range d.Rules {
 		c.rule(&d.Rules[i])
 	}
+	extend(c)
 	if len(b.problems) > 0 {
 		slices.SortStableFunc(b.problems, func(x, y Problem) int { return cmp.Or(cmp.Compare(x.File, y.File), cmp.Compare(x.Line, y.Line)) })
 		return nil, b.problems
 	}
 	c.finish()
 	c.findSubjects()
-	s.attributes, s.sessions, s.keys, s.warnings = b.attributes, b.sessions, b.kinds, b.warnings
+	s.attributes, s.sessions, s.keys, s.warnings, s.models = b.attributes, b.sessions, b.kinds, b.warnings, b.models
 	if problems := c.limits(d.Name); len(problems) > 0 {
 		return nil, problems
 	}
@@ -62,6 +69,9 @@ func (b *builder) document(d *Document, s *Set) {
 	if len(d.Rules) > maxRules || len(d.Features) > maxFeatures || len(d.Lists) > maxLists {
 		whole("too many definitions: %d rules, %d features and %d lists (the limits are %d, %d and %d)",
 			len(d.Rules), len(d.Features), len(d.Lists), maxRules, maxFeatures, maxLists)
+	}
+	if len(d.Models) > maxModels {
+		whole("too many models: %d (the limit is %d)", len(d.Models), maxModels)
 	}
 	if d.Defaults.Grace != "" {
 		var err error
@@ -108,6 +118,7 @@ func (c *compiler) rule(def *Definition) {
 	}
 	if len(c.problems) == before {
 		c.actions(r, def, fail)
+		r.Holdout = compileHoldout(r, def.Holdout, fail)
 	}
 	if c.set.byID[r.ID] != nil {
 		fail("id", errors.New("duplicate rule id"))
@@ -173,7 +184,7 @@ func parseLimit(text string) (Limit, error) {
 func (c *compiler) condition(r *Rule, def *Definition, fail func(string, error)) {
 	types := def.On
 	if len(types) == 0 {
-		types = words{event.OrderCreated.String()}
+		types = c.defaultTypes(def)
 	}
 	on, err := checkTypes(types)
 	if err != nil {
@@ -193,7 +204,7 @@ func (c *compiler) condition(r *Rule, def *Definition, fail func(string, error))
 		c.checkAnomalyKeys(def)
 	}
 	check := &checker{b: c.builder, on: on, types: types, kind: cmp.Or(r.Entity, "order"), drop: r.Late == Drop,
-		accepted: def.at.accepted}
+		accepted: def.at.accepted, readsModels: true}
 	check.countsValues = def.Anomaly != nil
 	cond, err := check.typed(when, Bool)
 	if err != nil {
@@ -249,11 +260,15 @@ func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []s
 	}
 	c.checkConditionKeys(r, def, check.on, alternatives)
 	if r.Action == assessment.Approve && slices.ContainsFunc(alternatives, clause.usesFeatures) {
-		fail("action", errors.New("an approve rule can only use fields and lists, not features"))
+		fail("action", errors.New("an approve rule can only use fields and lists, not features or models"))
 	}
 	slices.SortStableFunc(bands, func(a, b *bandExpr) int { return cmp.Compare(b.score, a.score) })
 	for _, a := range alternatives {
 		kinds := a.kinds()
+		if i := slices.IndexFunc(kinds, isModelKind); i >= 0 && slices.ContainsFunc(kinds[i+1:], isModelKind) {
+			fail(r.Kind, errors.New(`the scores of two models cannot be combined with "and"; write a rule for each`))
+			break
+		}
 		if slices.ContainsFunc(kinds, func(k string) bool { return isMulti(k) && r.Entity != k }) {
 			fail("entity", errors.New("a rule that uses seller or product features must have that entity, "+
 				"because an event can have several sellers and products"))
@@ -299,6 +314,9 @@ func hashOf(r *Rule, def *Definition, types []string, alternatives []clause) uin
 func readingTexts(e *expr) (all []string) {
 	if e.op == opReading {
 		all = append(all, e.reading.Text)
+	}
+	if e.op == opModel {
+		all = append(all, fmt.Sprint(e.kind, " ", e.model.Hash))
 	}
 	for _, k := range e.kids {
 		all = append(all, readingTexts(k)...)

@@ -21,6 +21,9 @@
 //	vocabulary.go all names of the language, for editors
 //	compile.go    Document → Set: series, readings, clauses, parts
 //	action.go     what a match means for a payment: actions, approve rules, add_to
+//	model.go      models as declared, and model_score()
+//	inputs.go     a model's inputs, evaluated at the event and at its entities
+//	score.go      inputs → score → finding, with the inputs that raised the score
 //	ignored.go    reports keys that have no effect
 //	builder.go    what definitions name, while a document is compiled
 //	clause.go     a condition as alternatives; plan.go: what of each the event decides, and what entities decide

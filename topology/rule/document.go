@@ -21,6 +21,7 @@ type Document struct {
 	Features []FeatureDefinition
 	Lists    []ListDefinition
 	Rules    []Definition
+	Models   []ModelDefinition
 }
 
 // Defaults hold for all features and rules that say nothing else.
@@ -83,8 +84,9 @@ type Definition struct {
 	Cooldown string `yaml:"cooldown"`
 	Limit    string `yaml:"limit"`
 
-	Action assessment.Action `yaml:"action"`
-	AddTo  *AddToDefinition  `yaml:"add_to"`
+	Action  assessment.Action `yaml:"action"`
+	AddTo   *AddToDefinition  `yaml:"add_to"`
+	Holdout string            `yaml:"holdout"`
 
 	On     words            `yaml:"on"`
 	When   string           `yaml:"when"`
@@ -248,12 +250,17 @@ func Parse(name string, data []byte) (*Document, error) {
 		Defaults Defaults            `yaml:"defaults"`
 		Features []FeatureDefinition `yaml:"features"`
 		Lists    []ListDefinition    `yaml:"lists"`
+		Models   []ModelDefinition   `yaml:"models"`
 		Rules    []Definition        `yaml:"rules"`
 	}
 	if err := file.Decode(&raw, nil); err != nil {
 		return nil, fail(err)
 	}
-	d := &Document{Name: name, Defaults: raw.Defaults, Features: raw.Features, Lists: raw.Lists, Rules: raw.Rules}
+	d := &Document{Name: name, Defaults: raw.Defaults, Features: raw.Features, Lists: raw.Lists, Rules: raw.Rules,
+		Models: raw.Models}
+	for i, e := range file.Entries("models", len(d.Models)) {
+		d.Models[i].at, d.Models[i].Text = source{file: name, Entry: e}, e.Text("")
+	}
 	for i, e := range file.Entries("features", len(d.Features)) {
 		d.Features[i].at, d.Features[i].Text = source{file: name, Entry: e}, e.Text("")
 	}
@@ -369,6 +376,7 @@ func (d *Document) Merge(over *Document) *Document {
 	}
 	m.Features = merge(d.Features, over.Features, func(f FeatureDefinition) string { return f.Name })
 	m.Lists = merge(d.Lists, over.Lists, func(l ListDefinition) string { return l.Name })
+	m.Models = merge(d.Models, over.Models, func(m ModelDefinition) string { return m.Name })
 	m.Rules = merge(d.Rules, over.Rules, func(r Definition) string { return r.ID })
 	return m
 }
@@ -395,6 +403,9 @@ func (d *Document) Accepted() *Document {
 	}
 	for i := range d.Lists {
 		d.Lists[i].at.accepted = true
+	}
+	for i := range d.Models {
+		d.Models[i].at.accepted = true
 	}
 	for i := range d.Rules {
 		d.Rules[i].at.accepted = true
@@ -427,6 +438,7 @@ func (d *Document) YAML() []byte {
 		}
 		return strings.TrimRight(r.Text, "\n") + "\nstate: " + string(r.State) + "\n"
 	})))
+	b.WriteString(yamlfile.List("models", texts(d.Models, func(m ModelDefinition) string { return m.Text })))
 	return []byte(b.String())
 }
 

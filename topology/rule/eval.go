@@ -57,6 +57,8 @@ func (m *maker) num(e *expr) numFn {
 	case opReading:
 		i := m.local(e.reading)
 		return func(f *frame) (float64, bool) { return f.readings[i].Num, f.readings[i].Known }
+	case opModel:
+		return func(f *frame) (float64, bool) { return f.readings[0].Num, f.readings[0].Known }
 	case opNegate:
 		k := m.num(e.kids[0])
 		return func(f *frame) (float64, bool) { n, ok := k(f); return -n, ok }

@@ -162,6 +162,7 @@ const (
 	opNegate
 	opCall
 	opApprox // an amount and its exchange rate; `str` is the currency of the result
+	opModel  // a model's score
 )
 
 // expr is a checked expression.
@@ -180,6 +181,7 @@ type expr struct {
 	field   *field   // of opField
 	reading *reading // of opReading
 	list    *list    // of opList
+	model   *Model   // of opModel
 	re      *regexp.Regexp
 	kind    string // of the entity whose readings are in it, "" = none
 
@@ -228,6 +230,7 @@ type checker struct {
 	nodes int
 
 	countsValues bool // count takes a value, as in an anomaly: money counts in the currency of the judged event
+	readsModels  bool // model_score is allowed
 	accepted     bool // constants that can never match are no mistakes: see Document.Accepted
 }
 

@@ -325,13 +325,17 @@ func isMulti(kind string) bool { return kind == "seller" || kind == "product" }
 // multiKeys are the sellers or products of an order, each once.
 func multiKeys(kind string, o *table.Order) (ids []string) {
 	for _, item := range o.Items {
-		id := item.ProductId
-		if kind == "seller" {
-			id = item.SellerId
-		}
-		if id != "" && !slices.Contains(ids, id) {
+		if id := multiKey(kind, item); id != "" && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
 	return ids
+}
+
+// multiKey returns the seller or product of a line.
+func multiKey(kind string, item *table.Item) string {
+	if kind == "seller" {
+		return item.SellerId
+	}
+	return item.ProductId
 }

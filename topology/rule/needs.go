@@ -26,11 +26,20 @@ func (d *Document) Needs() map[string][]string {
 	for _, f := range d.Features {
 		features[f.Name] = f
 	}
+	inputs := map[string][]string{}
+	for _, m := range d.Models {
+		for _, in := range m.Inputs {
+			inputs[m.Name] = append(inputs[m.Name], in.Value)
+		}
+	}
 	all := map[string][]string{}
 	for _, r := range d.Rules {
 		texts := []string{r.Entity, r.When, r.Unless}
 		if r.Anomaly != nil {
 			texts = append(texts, r.Anomaly.Value, r.Anomaly.Of, r.Anomaly.Change)
+		}
+		for _, name := range ModelsIn(r.When + " " + r.Unless) {
+			texts = append(texts, inputs[name]...)
 		}
 		fields := []string{}
 		for seen := map[string]bool{}; len(texts) > 0; texts = texts[1:] {

@@ -26,6 +26,7 @@ type observing struct {
 // gateFor is a gate on its way to the entities of a kind.
 type gateFor struct {
 	kind string
+	id   string // "" for all of them
 	gate table.Gate
 }
 
@@ -136,8 +137,8 @@ func (o *observing) clause(cl *clausePlan) {
 	if o.f.Entry.GetAttempt() {
 		o.passed = append(o.passed, cl)
 	}
-	if len(cl.parts) == 0 {
-		o.find(cl)
+	if len(cl.parts) == 0 && cl.scorer == nil {
+		o.out.Findings = append(o.out.Findings, o.finding(cl))
 		return
 	}
 	if cl.open && o.f == o.own { // entities only know the event's own type, so an implied attempt needs a gate
@@ -145,21 +146,32 @@ func (o *observing) clause(cl *clausePlan) {
 	}
 	score := o.eventScore(r)
 	for _, p := range cl.parts {
+		if p.HasInputs() {
+			continue
+		}
 		if !hasKey(p.Kind, o.f) {
 			o.out.gates = o.out.gates[:gates] // one part cannot hold, so none needs to be asked
 			return
 		}
-		g := table.Gate{Part: p.ID, Score: uint8(score)}
+		g := table.Gate{Score: uint8(score)}
 		if p.Kind != r.Entity {
 			g.About = r.entityOf(o.f)
 		}
-		first := len(o.out.operands)
-		for _, operand := range p.operands {
-			o.out.operands = append(o.out.operands, operand(&o.fr))
-		}
-		g.Operands = o.out.operands[first:]
-		o.out.gates = append(o.out.gates, gateFor{p.Kind, g})
+		o.openGate(p, "", g)
 	}
+	if cl.scorer != nil {
+		o.requestInputs(cl)
+	}
+}
+
+// openGate completes a gate and addresses it to one entity of the part's kind, or to all of them if id is "".
+func (o *observing) openGate(p *Part, id string, g table.Gate) {
+	first := len(o.out.operands)
+	for _, operand := range p.operands {
+		o.out.operands = append(o.out.operands, operand(&o.fr))
+	}
+	g.Part, g.Operands = p.ID, o.out.operands[first:]
+	o.out.gates = append(o.out.gates, gateFor{p.Kind, id, g})
 }
 
 // concerns reports whether an event without an order says what the alert would be about.
@@ -227,8 +239,8 @@ func clippedHash(text string) string {
 // counts too.
 func HitOf(idHash uint64, atMs int64) uint64 { return idHash ^ uint64(atMs) }
 
-// find makes the finding of a clause that the event alone decides.
-func (o *observing) find(cl *clausePlan) {
+// finding returns what the event alone says about a clause.
+func (o *observing) finding(cl *clausePlan) *table.Finding {
 	r, f := cl.rule, o.f
 	score, reason := r.Score, r.Reason
 	if s := o.eventScore(r); s > score {
@@ -237,13 +249,13 @@ func (o *observing) find(cl *clausePlan) {
 	predicates, _ := predicates(cl.atoms, &o.fr, nil)
 	e := f.Entry
 	risk, known := o.risk()
-	o.out.Findings = append(o.out.Findings, &table.Finding{Rule: r.ID, Entity: r.entityOf(f), OrderId: f.OrderID, AtMs: int64(f.At), RuleHash: r.Hash,
+	return &table.Finding{Rule: r.ID, Entity: r.entityOf(f), OrderId: f.OrderID, AtMs: int64(f.At), RuleHash: r.Hash,
 		Version: r.Version, Hit: HitOf(e.GetIdHash(), int64(f.At)), Clause: uint32(cl.number), Parts: 1,
 		Score: score, Reason: reason,
 		RiskMinor: risk, RiskUnknown: !known, Currency: o.fr.currency,
 		Event: &table.Place{Topic: e.GetTopic(), Partition: e.PartitionOr(f.Partition), Offset: e.GetOffset(),
 			Id: e.GetEventId(), AtMs: int64(f.At), Type: o.own.Type.String(), OrderId: f.OrderID},
-		Predicates: predicates})
+		Predicates: predicates}
 }
 
 // risk is the order's total, where that is known in the currency of the event.
@@ -313,7 +325,7 @@ func (o *observing) entity(kind, id string, own, attempt *kindPlan) {
 		o.values(attempt, &o.attempt)
 	}
 	for i := range o.out.gates {
-		if g := &o.out.gates[i]; g.kind == kind && len(b.Gates) < table.MaxGates {
+		if g := &o.out.gates[i]; g.kind == kind && (g.id == "" || g.id == id) && len(b.Gates) < table.MaxGates {
 			b.Gates = append(b.Gates, g.gate)
 		}
 	}

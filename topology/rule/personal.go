@@ -23,8 +23,8 @@ var (
 		`^(count|sum|mean|stddev|min|max|distinct|rate|since_first|since_last|percentile)\(`)
 	expressionNames     = regexp.MustCompile(`\b[a-z][a-z0-9_.]*`)
 	expressionConstants = regexp.MustCompile(`"[^"]*"|'[^']*'|@[a-z0-9_]+`)
-	// approxCall matches the name of a call only, because a feature or custom field may have the same name.
-	approxCall = regexp.MustCompile(`\b` + approxName + `\s*\(`)
+	// unreservedCall matches the name of a call only, because a feature or custom field may have the same name.
+	unreservedCall = regexp.MustCompile(`\b(` + approxName + `|` + modelScoreName + `)\s*\(`)
 )
 
 // Fields in personalFields are personal, and so are their subfields (such as client.ip and card.bin), except for
@@ -42,7 +42,7 @@ func ReadsPersonal(expression string, isNumber bool) bool {
 		return false
 	}
 	expression = groupedBy.ReplaceAllString(expressionConstants.ReplaceAllString(expression, ""), "")
-	expression = approxCall.ReplaceAllString(expression, "(")
+	expression = unreservedCall.ReplaceAllString(expression, "(")
 	return slices.ContainsFunc(expressionNames.FindAllString(expression, -1), func(name string) bool {
 		object, _, _ := strings.Cut(name, ".")
 		switch {

@@ -19,9 +19,10 @@ type clausePlan struct {
 	number int
 	types  []string
 	gate   condFn // nil: nothing is asked of the event
-	atoms  []atom // for a clause without parts
+	atoms  []atom // for a clause without parts, or whose first part is a model's
 	parts  []*Part
-	open   bool // its one part is in Plan.Open
+	scorer *scorer // nil if the clause reads no model
+	open   bool    // its one part is in Plan.Open
 }
 
 // typePlan is what group orders does with events of one type.
@@ -60,8 +61,8 @@ func (c *compiler) plan(r *Rule, types []string, alternatives []clause, bands []
 	for n, units := range alternatives {
 		cl := &clausePlan{rule: r, number: n, types: types, gate: gateOf(plain, units.of(""))}
 		kinds := units.kinds()
-		if len(kinds) == 0 {
-			for _, e := range units {
+		if len(kinds) == 0 || isModelKind(kinds[0]) {
+			for _, e := range units.of("") {
 				cl.atoms = append(cl.atoms, explainer{plain}.atoms(e)...)
 			}
 		}
@@ -72,14 +73,17 @@ func (c *compiler) plan(r *Rule, types []string, alternatives []clause, bands []
 					"split it into several rules", maxReadingsPerRule, table.MaxOperands))
 				return
 			}
-			if c.set.parts[p.ID] != nil {
-				fail("id", errors.New("hash collision with another rule; change the id or the condition slightly"))
-				return
+			if isModelKind(kind) {
+				cl.parts = append(cl.parts, c.addScorer(cl, p, c.models[kind[len(modelKindPrefix):]])...)
+			} else {
+				cl.parts = append(cl.parts, p)
 			}
-			c.set.parts[p.ID] = p
-			cl.parts = append(cl.parts, p)
 		}
-		cl.open = cl.gate == nil && len(cl.parts) == 1 && cl.parts[0].isOpen(r)
+		if err := c.register(cl.parts); err != nil {
+			fail("id", err)
+			return
+		}
+		cl.open = cl.gate == nil && cl.scorer == nil && len(cl.parts) == 1 && cl.parts[0].isOpen(r)
 		r.Parts = append(r.Parts, cl.parts...)
 		switch {
 		case !r.State.Evaluated():
@@ -89,6 +93,21 @@ func (c *compiler) plan(r *Rule, types []string, alternatives []clause, bands []
 			c.clauses = append(c.clauses, cl)
 		}
 	}
+}
+
+// register adds the parts that entities decide to the set.
+func (c *compiler) register(parts []*Part) error {
+	for _, p := range parts {
+		switch {
+		case c.set.parts[p.ID] != nil:
+			return errors.New("hash collision with another rule; change the id or the condition slightly")
+		case len(p.operands) > table.MaxOperands:
+			return fmt.Errorf("the model's inputs combine %s features with more than %d values from the event",
+				p.Kind, table.MaxOperands)
+		}
+		c.set.parts[p.ID] = p
+	}
+	return nil
 }
 
 // isOpen reports whether nothing of the event is asked or carried but its type, entity and order.
@@ -124,12 +143,40 @@ func gateOf(m *maker, units []*expr) condFn {
 func (c *compiler) part(r *Rule, cl *clausePlan, index, of int, kind string, units clause, bands []*bandExpr) *Part {
 	p := &Part{Rule: r, Clause: cl.number, Index: index, Of: of, Kind: kind, clause: cl,
 		ID: uint32(xxhash.Sum64String(fmt.Sprint(r.ID, " ", r.Hash, " ", cl.number, " ", kind)))}
+	m := c.makerFor(p)
+	p.cond = gateOf(m, units.of(kind))
+	x := explainer{m}
+	for _, e := range units.of(kind) {
+		p.atoms = append(p.atoms, x.atoms(e)...)
+	}
+	if index == 0 && !isModelKind(kind) {
+		for _, e := range units.of("") {
+			p.atoms = append(p.atoms, x.atoms(e)...)
+		}
+	}
+	for _, b := range bands {
+		if b.e.kind == kind {
+			p.bands = append(p.bands, band{b.score, b.reason, m.cond(b.e)})
+		}
+	}
+	return p
+}
+
+// makerFor returns a maker that adds to a part the operands and readings that its expressions need.
+func (c *compiler) makerFor(p *Part) *maker {
 	plain := &maker{}
 	carried := map[*expr]int{}
-	m := &maker{
+	return &maker{
 		hoist: func(e *expr) int {
 			if i, ok := carried[e]; ok {
 				return i
+			}
+			if p.Clause >= table.InputsClause { // many inputs share a field, such as the amount
+				for other, i := range carried {
+					if e.op == opField && other.op == opField && other.text == e.text {
+						return i
+					}
+				}
 			}
 			carried[e] = len(p.operands)
 			p.operands = append(p.operands, plain.operand(e))
@@ -145,22 +192,6 @@ func (c *compiler) part(r *Rule, cl *clausePlan, index, of int, kind string, uni
 			return len(p.Readings) - 1
 		},
 	}
-	p.cond = gateOf(m, units.of(kind))
-	x := explainer{m}
-	for _, e := range units.of(kind) {
-		p.atoms = append(p.atoms, x.atoms(e)...)
-	}
-	if index == 0 {
-		for _, e := range units.of("") {
-			p.atoms = append(p.atoms, x.atoms(e)...)
-		}
-	}
-	for _, b := range bands {
-		if b.e.kind == kind {
-			p.bands = append(p.bands, band{b.score, b.reason, m.cond(b.e)})
-		}
-	}
-	return p
 }
 
 // enter gives a reading its place in the plan of its kind.

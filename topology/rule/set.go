@@ -29,6 +29,7 @@ type Set struct {
 	keys     map[string]*expr // by entity kind; nil for built-in kinds
 	warnings Problems
 	stored   *storedLists
+	models   map[string]*Model
 
 	attributes bool // see ReadsAttributes
 	sessions   bool // see ReadsSessions
@@ -95,14 +96,17 @@ type Rule struct {
 	Text     string  // the definition as YAML, without its state
 	Tests    []TestCase
 
-	Action assessment.Action // "" if the rule only adds its score; see ActionAt and NoAction
-	AddTo  *AddTo            // nil if the rule fills no list
+	Action  assessment.Action // "" if the rule only adds its score; see ActionAt and NoAction
+	AddTo   *AddTo            // nil if the rule fills no list
+	Holdout *Holdout          // nil if the rule has no hold-out
 
 	bandActions map[int64]assessment.Action // by the band's score
 
 	on        []string   // event types of `condition`
 	condition *expr      // `when` and `unless` together; nil for an order rule
 	order     *orderRule // nil for other rules
+
+	scorers map[uint32]*scorer // by the clause number of their inputs
 
 	bands []band // those that the event alone decides, highest first
 	about func(*Facts) string
@@ -259,6 +263,7 @@ type Part struct {
 	atoms    []atom
 	texts    []string // of Readings
 	operands []operandFn
+	inputs   []numFn // of a model; such a part has no condition
 	clause   *clausePlan
 }
 

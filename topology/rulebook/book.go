@@ -20,6 +20,7 @@ const (
 	MaxLists           = 100
 	MaxDefinitionBytes = 16 << 10  // YAML of a rule, of a feature, of the defaults
 	MaxListBytes       = 256 << 10 // YAML of a list
+	MaxModelBytes      = 480 << 10 // YAML of a model
 	MaxAuthorBytes     = 200
 	MaxCommentBytes    = 2_000
 	Kept               = 100 // earlier revisions
@@ -42,6 +43,7 @@ type Document struct {
 	Features []Definition `json:"features,omitempty"`
 	Lists    []Definition `json:"lists,omitempty"`
 	Rules    []Rule       `json:"rules,omitempty"`
+	Models   []Rule       `json:"models,omitempty"`  // they have no state
 	Metrics  []Rule       `json:"metrics,omitempty"` // then there is nothing else but defaults
 	Removed  []Removed    `json:"removed,omitempty"` // oldest first
 
@@ -165,6 +167,7 @@ func Succeed(before, next Document, author string, at time.Time) Document {
 			next.Removed = append(next.Removed, gone)
 		}
 	}
+	succeedModels(&before, &next, author, at)
 	next.Removed = next.Removed[max(0, len(next.Removed)-maxRemoved):]
 	return next
 }
@@ -215,6 +218,10 @@ func (b *Book) check() error {
 	for _, l := range d.Lists {
 		once("list ", l.Name)
 		size("list", l.Name, l.YAML, MaxListBytes)
+	}
+	for _, m := range d.Models {
+		once("model ", m.ID)
+		size("model", m.ID, m.YAML, MaxModelBytes)
 	}
 	for _, r := range d.Rules {
 		once("rule ", r.ID)

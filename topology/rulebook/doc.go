@@ -9,6 +9,7 @@
 //	book.go     Book: what a revision says; limits; versions
 //	language.go compiling a book of rules, and the documents that changes make of it; metrics.go: the same of metrics
 //	entries.go  books of independent entries: monitors and panels
+//	models.go   versions of models, and their short form
 //	usable.go   a book without what this weir can't compile
 //	effect.go   what lies between two documents
 //	upgrade.go  comparing a book with the built-in rules, and taking over their improvements

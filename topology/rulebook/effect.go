@@ -19,6 +19,7 @@ const (
 	KindDefaults = "defaults"
 	KindFeature  = "feature"
 	KindList     = "list"
+	KindModel    = "model"
 	KindRule     = "rule"
 	KindMetric   = "metric"
 )
@@ -32,7 +33,7 @@ type Effect struct {
 	Recounts         bool
 }
 
-// Compare gives what next changes of before: defaults, features, lists, rules or metrics, each in the order of next, then what is gone. A rule
+// Compare gives what next changes of before: defaults, features, lists, models, rules or metrics, each in the order of next, then what is gone. A rule
 // whose text is the same is changed where its hash tells that it means something else, since a feature does.
 func Compare(before, next *Document) []Effect {
 	var effects []Effect
@@ -48,6 +49,7 @@ func Compare(before, next *Document) []Effect {
 	}
 	effects = append(effects, compareTexts(KindFeature, before.Features, next.Features)...)
 	effects = append(effects, compareTexts(KindList, before.Lists, next.Lists)...)
+	effects = append(effects, compareModels(before.Models, next.Models)...)
 	kind := strings.TrimSuffix(cmp.Or(next.Of, before.Of, KindRule), "s")
 	if len(before.Metrics)+len(next.Metrics) > 0 {
 		kind = KindMetric

@@ -18,6 +18,9 @@ func Keep(d *rule.Document, set *rule.Set) Document {
 	for _, l := range d.Lists {
 		out.Lists = append(out.Lists, Definition{Name: l.Name, YAML: l.Text})
 	}
+	for _, m := range d.Models {
+		out.Models = append(out.Models, Rule{ID: m.Name, YAML: m.Text, Hash: set.Model(m.Name).Hash})
+	}
 	for _, r := range d.Rules {
 		compiled := set.Rule(r.ID)
 		out.Rules = append(out.Rules, Rule{ID: r.ID, YAML: r.Text, State: string(compiled.State), Hash: compiled.Hash})
@@ -39,6 +42,9 @@ func (d *Document) YAML() []byte {
 	}
 	for _, l := range d.Lists {
 		doc.Lists = append(doc.Lists, rule.ListDefinition{Name: l.Name, Text: l.YAML})
+	}
+	for _, m := range d.Models {
+		doc.Models = append(doc.Models, rule.ModelDefinition{Name: m.ID, Text: m.YAML})
 	}
 	for _, r := range d.Rules {
 		doc.Rules = append(doc.Rules, rule.Definition{ID: r.ID, State: rule.State(r.State), Text: r.YAML})

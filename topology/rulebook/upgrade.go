@@ -81,7 +81,7 @@ func definitionsOf(d *rule.Document) (all []definition) {
 		all = append(all, definition{ref{KindFeature, f.Name}, f.Text, refsIn(f.Where, f.Key, f.Value)})
 	}
 	for _, r := range d.Rules {
-		conditions := []string{r.When, r.Unless}
+		conditions := append([]string{r.When, r.Unless}, inputsOf(d, r.When+" "+r.Unless)...)
 		for _, b := range r.Bands {
 			conditions = append(conditions, b.When)
 		}

@@ -5,7 +5,7 @@ package rulebook
 func (b *Book) Usable() (usable Book, skipped []string) {
 	usable = *b
 	d := &usable.Document
-	d.Features, d.Lists, d.Rules, d.Metrics = nil, nil, nil, nil
+	d.Features, d.Lists, d.Models, d.Rules, d.Metrics = nil, nil, nil, nil, nil
 	compiles := func() bool {
 		if len(d.Metrics) > 0 {
 			_, err := usable.CompileMetrics()
@@ -18,6 +18,7 @@ func (b *Book) Usable() (usable Book, skipped []string) {
 	id := func(x Rule) string { return x.ID }
 	skipped = addEach(&d.Lists, b.Document.Lists, name, compiles)
 	skipped = append(skipped, addEach(&d.Features, b.Document.Features, name, compiles)...)
+	skipped = append(skipped, addEach(&d.Models, b.Document.Models, id, compiles)...)
 	skipped = append(skipped, addEach(&d.Rules, b.Document.Rules, id, compiles)...)
 	return usable, append(skipped, addEach(&d.Metrics, b.Document.Metrics, id, compiles)...)
 }

@@ -18,3 +18,9 @@ func (f *Finding) Withdrawal() *Finding {
 	return &Finding{Entity: f.Entity, Rule: f.Rule, RuleHash: f.RuleHash, Hit: f.Hit, Clause: f.Clause, Part: f.Part,
 		Parts: f.Parts, OrderId: f.OrderId, Withdrawn: true}
 }
+
+// InputsClause is added to the number of a clause in the findings that carry its model's inputs.
+const InputsClause = 1 << 16
+
+// IsInputs reports whether the finding carries or withdraws inputs of a model. It doesn't say that anything matched.
+func (f *Finding) IsInputs() bool { return f.Clause >= InputsClause }

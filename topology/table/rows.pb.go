@@ -2349,6 +2349,7 @@ type Finding struct {
 	Awaiting      bool                   `protobuf:"varint,22,opt,name=awaiting,proto3" json:"awaiting,omitempty"`                          // something is missing and may still come: the alert lasts until then, whatever the cooldown
 	EndedMs       int64                  `protobuf:"varint,23,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`             // when what was missing came, or was no longer awaited; 0 = not yet, or nothing was missing
 	RiskUnknown   bool                   `protobuf:"varint,24,opt,name=risk_unknown,json=riskUnknown,proto3" json:"risk_unknown,omitempty"` // the order has no total in currency, which is not 0
+	Inputs        *Inputs                `protobuf:"bytes,25,opt,name=inputs,proto3" json:"inputs,omitempty"`                               // only if the clause is InputsClause or higher
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2520,6 +2521,71 @@ func (x *Finding) GetRiskUnknown() bool {
 	return false
 }
 
+func (x *Finding) GetInputs() *Inputs {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+// Inputs are those inputs of a model that the event or one of its entities has.
+type Inputs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Values        []float64              `protobuf:"fixed64,1,rep,packed,name=values,proto3" json:"values,omitempty"`   // NaN = unknown
+	Source        uint32                 `protobuf:"fixed32,2,opt,name=source,proto3" json:"source,omitempty"`          // from an entity: a hash of its key
+	Sources       []uint32               `protobuf:"fixed32,3,rep,packed,name=sources,proto3" json:"sources,omitempty"` // from the event: the source of each further part; 0 = it has no such entity
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Inputs) Reset() {
+	*x = Inputs{}
+}
+
+func (x *Inputs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Inputs) ProtoMessage() {}
+
+func (x *Inputs) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Inputs.ProtoReflect.Descriptor instead.
+func (*Inputs) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Inputs) GetValues() []float64 {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *Inputs) GetSource() uint32 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *Inputs) GetSources() []uint32 {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
 // Place is an event and where it stands.
 type Place struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2545,7 +2611,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[25]
+	mi := &file_rows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2624,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{25}
+	return file_rows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Place) GetTopic() string {
@@ -2638,7 +2704,7 @@ func (x *Predicate) String() string {
 func (*Predicate) ProtoMessage() {}
 
 func (x *Predicate) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[26]
+	mi := &file_rows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2717,7 @@ func (x *Predicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Predicate.ProtoReflect.Descriptor instead.
 func (*Predicate) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{26}
+	return file_rows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Predicate) GetText() string {
@@ -2750,7 +2816,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[27]
+	mi := &file_rows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2829,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{27}
+	return file_rows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Case) GetAlerts() []*Alert {
@@ -2857,7 +2923,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[28]
+	mi := &file_rows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2936,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{28}
+	return file_rows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Alert) GetId() string {
@@ -3119,7 +3185,7 @@ func (x *HitRef) String() string {
 func (*HitRef) ProtoMessage() {}
 
 func (x *HitRef) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[29]
+	mi := &file_rows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3198,7 @@ func (x *HitRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitRef.ProtoReflect.Descriptor instead.
 func (*HitRef) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{29}
+	return file_rows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HitRef) GetHit() uint64 {
@@ -3212,7 +3278,7 @@ func (x *HitRef) GetRiskUnknown() bool {
 	return false
 }
 
-// Pending is a hit of which some parts are missing.
+// Pending is a hit of which some parts are missing, or the inputs of a model while they may still change.
 type Pending struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rule          string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
@@ -3221,6 +3287,7 @@ type Pending struct {
 	Clause        uint32                 `protobuf:"varint,4,opt,name=clause,proto3" json:"clause,omitempty"`
 	Parts         []*Finding             `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty"`
 	AtMs          int64                  `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Holds         bool                   `protobuf:"varint,7,opt,name=holds,proto3" json:"holds,omitempty"` // of inputs: their score meets the rule's condition
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3236,7 +3303,7 @@ func (x *Pending) String() string {
 func (*Pending) ProtoMessage() {}
 
 func (x *Pending) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[30]
+	mi := &file_rows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3316,7 @@ func (x *Pending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pending.ProtoReflect.Descriptor instead.
 func (*Pending) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{30}
+	return file_rows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Pending) GetRule() string {
@@ -3294,6 +3361,13 @@ func (x *Pending) GetAtMs() int64 {
 	return 0
 }
 
+func (x *Pending) GetHolds() bool {
+	if x != nil {
+		return x.Holds
+	}
+	return false
+}
+
 // Change is an entry of an alert's history.
 type Change struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -3320,7 +3394,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[31]
+	mi := &file_rows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3333,7 +3407,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{31}
+	return file_rows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Change) GetSeenAtMs() int64 {
@@ -3420,7 +3494,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[32]
+	mi := &file_rows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3507,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{32}
+	return file_rows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Decision) GetId() string {
@@ -3528,7 +3602,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[33]
+	mi := &file_rows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3615,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{33}
+	return file_rows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Refusal) GetDecision() string {
@@ -3595,7 +3669,7 @@ func (x *Reference) String() string {
 func (*Reference) ProtoMessage() {}
 
 func (x *Reference) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[34]
+	mi := &file_rows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3608,7 +3682,7 @@ func (x *Reference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reference.ProtoReflect.Descriptor instead.
 func (*Reference) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{34}
+	return file_rows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Reference) GetOrderId() string {
@@ -3669,7 +3743,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[35]
+	mi := &file_rows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3756,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{35}
+	return file_rows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Alias) GetOrderId() string {
@@ -3746,7 +3820,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[36]
+	mi := &file_rows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3759,7 +3833,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{36}
+	return file_rows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Stray) GetSinceMs() int64 {
@@ -4073,7 +4147,7 @@ const file_rows_proto_rawDesc = "" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x03R\n" +
 	"nextOffset\x12\x17\n" +
-	"\alast_ms\x18\x04 \x01(\x03R\x06lastMs\"\xb7\x04\n" +
+	"\alast_ms\x18\x04 \x01(\x03R\x06lastMs\"\xe3\x04\n" +
 	"\aFinding\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x16\n" +
 	"\x06entity\x18\x02 \x01(\tR\x06entity\x12\x19\n" +
@@ -4098,7 +4172,12 @@ const file_rows_proto_rawDesc = "" +
 	"predicates\x12\x1a\n" +
 	"\bawaiting\x18\x16 \x01(\bR\bawaiting\x12\x19\n" +
 	"\bended_ms\x18\x17 \x01(\x03R\aendedMs\x12!\n" +
-	"\frisk_unknown\x18\x18 \x01(\bR\vriskUnknownJ\x04\b\x05\x10\t\"\xa7\x01\n" +
+	"\frisk_unknown\x18\x18 \x01(\bR\vriskUnknown\x12*\n" +
+	"\x06inputs\x18\x19 \x01(\v2\x12.weir.table.InputsR\x06inputsJ\x04\b\x05\x10\t\"R\n" +
+	"\x06Inputs\x12\x16\n" +
+	"\x06values\x18\x01 \x03(\x01R\x06values\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\aR\x06source\x12\x18\n" +
+	"\asources\x18\x03 \x03(\aR\asources\"\xa7\x01\n" +
 	"\x05Place\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
@@ -4174,14 +4253,15 @@ const file_rows_proto_rawDesc = "" +
 	"\bawaiting\x18\t \x01(\bR\bawaiting\x12\x19\n" +
 	"\bended_ms\x18\n" +
 	" \x01(\x03R\aendedMs\x12!\n" +
-	"\frisk_unknown\x18\v \x01(\bR\vriskUnknown\"\xa4\x01\n" +
+	"\frisk_unknown\x18\v \x01(\bR\vriskUnknown\"\xba\x01\n" +
 	"\aPending\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1b\n" +
 	"\trule_hash\x18\x02 \x01(\aR\bruleHash\x12\x10\n" +
 	"\x03hit\x18\x03 \x01(\x06R\x03hit\x12\x16\n" +
 	"\x06clause\x18\x04 \x01(\rR\x06clause\x12)\n" +
 	"\x05parts\x18\x05 \x03(\v2\x13.weir.table.FindingR\x05parts\x12\x13\n" +
-	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\"\xec\x01\n" +
+	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\x12\x14\n" +
+	"\x05holds\x18\a \x01(\bR\x05holds\"\xec\x01\n" +
 	"\x06Change\x12\x1c\n" +
 	"\n" +
 	"seen_at_ms\x18\x01 \x01(\x03R\bseenAtMs\x12\x13\n" +
@@ -4248,7 +4328,7 @@ func file_rows_proto_rawDescGZIP() []byte {
 	return file_rows_proto_rawDescData
 }
 
-var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_rows_proto_goTypes = []any{
 	(*Order)(nil),            // 0: weir.table.Order
 	(*Raised)(nil),           // 1: weir.table.Raised
@@ -4275,20 +4355,21 @@ var file_rows_proto_goTypes = []any{
 	(*Marks)(nil),            // 22: weir.table.Marks
 	(*Position)(nil),         // 23: weir.table.Position
 	(*Finding)(nil),          // 24: weir.table.Finding
-	(*Place)(nil),            // 25: weir.table.Place
-	(*Predicate)(nil),        // 26: weir.table.Predicate
-	(*Case)(nil),             // 27: weir.table.Case
-	(*Alert)(nil),            // 28: weir.table.Alert
-	(*HitRef)(nil),           // 29: weir.table.HitRef
-	(*Pending)(nil),          // 30: weir.table.Pending
-	(*Change)(nil),           // 31: weir.table.Change
-	(*Decision)(nil),         // 32: weir.table.Decision
-	(*Refusal)(nil),          // 33: weir.table.Refusal
-	(*Reference)(nil),        // 34: weir.table.Reference
-	(*Alias)(nil),            // 35: weir.table.Alias
-	(*Stray)(nil),            // 36: weir.table.Stray
-	nil,                      // 37: weir.table.Marks.CountersEntry
-	nil,                      // 38: weir.table.Stray.HeadersEntry
+	(*Inputs)(nil),           // 25: weir.table.Inputs
+	(*Place)(nil),            // 26: weir.table.Place
+	(*Predicate)(nil),        // 27: weir.table.Predicate
+	(*Case)(nil),             // 28: weir.table.Case
+	(*Alert)(nil),            // 29: weir.table.Alert
+	(*HitRef)(nil),           // 30: weir.table.HitRef
+	(*Pending)(nil),          // 31: weir.table.Pending
+	(*Change)(nil),           // 32: weir.table.Change
+	(*Decision)(nil),         // 33: weir.table.Decision
+	(*Refusal)(nil),          // 34: weir.table.Refusal
+	(*Reference)(nil),        // 35: weir.table.Reference
+	(*Alias)(nil),            // 36: weir.table.Alias
+	(*Stray)(nil),            // 37: weir.table.Stray
+	nil,                      // 38: weir.table.Marks.CountersEntry
+	nil,                      // 39: weir.table.Stray.HeadersEntry
 }
 var file_rows_proto_depIdxs = []int32{
 	3,  // 0: weir.table.Order.items:type_name -> weir.table.Item
@@ -4311,27 +4392,28 @@ var file_rows_proto_depIdxs = []int32{
 	16, // 17: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
 	10, // 18: weir.table.Slice.cell:type_name -> weir.table.Cell
 	21, // 19: weir.table.Marks.sources:type_name -> weir.table.Mark
-	37, // 20: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	38, // 20: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
 	23, // 21: weir.table.Marks.inputs:type_name -> weir.table.Position
-	25, // 22: weir.table.Finding.event:type_name -> weir.table.Place
-	26, // 23: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	25, // 24: weir.table.Predicate.events:type_name -> weir.table.Place
-	28, // 25: weir.table.Case.alerts:type_name -> weir.table.Alert
-	30, // 26: weir.table.Case.pending:type_name -> weir.table.Pending
-	33, // 27: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	24, // 28: weir.table.Alert.first:type_name -> weir.table.Finding
-	24, // 29: weir.table.Alert.latest:type_name -> weir.table.Finding
-	29, // 30: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	31, // 31: weir.table.Alert.history:type_name -> weir.table.Change
-	24, // 32: weir.table.Pending.parts:type_name -> weir.table.Finding
-	36, // 33: weir.table.Reference.stray:type_name -> weir.table.Stray
-	36, // 34: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	38, // 35: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	26, // 22: weir.table.Finding.event:type_name -> weir.table.Place
+	27, // 23: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	25, // 24: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	26, // 25: weir.table.Predicate.events:type_name -> weir.table.Place
+	29, // 26: weir.table.Case.alerts:type_name -> weir.table.Alert
+	31, // 27: weir.table.Case.pending:type_name -> weir.table.Pending
+	34, // 28: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	24, // 29: weir.table.Alert.first:type_name -> weir.table.Finding
+	24, // 30: weir.table.Alert.latest:type_name -> weir.table.Finding
+	30, // 31: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	32, // 32: weir.table.Alert.history:type_name -> weir.table.Change
+	24, // 33: weir.table.Pending.parts:type_name -> weir.table.Finding
+	37, // 34: weir.table.Reference.stray:type_name -> weir.table.Stray
+	37, // 35: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	39, // 36: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
@@ -4345,7 +4427,7 @@ func file_rows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rows_proto_rawDesc), len(file_rows_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -227,7 +227,7 @@ func (s *Service) answer(r *Request, q *question, id, hash string, now time.Time
 	}
 	a := assessment.Assessment{ID: id, OrderID: q.last().OrderID, PaymentID: q.last().PaymentID,
 		At: now.UTC().Truncate(time.Millisecond), Action: found.Action, Score: found.Score, Reasons: found.Reasons,
-		Shadow: found.Shadow, Fallback: found.fallback, Known: found.known}
+		Shadow: found.Shadow, Models: found.Models, Fallback: found.fallback, Known: found.known}
 	if s.c.Observing {
 		a.Action, a.Would = assessment.Approve, a.Action
 	}

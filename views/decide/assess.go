@@ -52,6 +52,7 @@ type Result struct {
 	Score    int64
 	Reasons  []assessment.Reason // never nil; the deciding reason first
 	Shadow   []assessment.Reason
+	Models   []assessment.ModelScore
 	Entities []string // the customer, card, IP address and others, as kind:id
 	Recent   int      // earlier requests that were counted before their events, for the entity with the most
 	NoOrder  bool     // the request has only a payment, and its order is unknown
@@ -178,6 +179,7 @@ func (w *work) judge() {
 			}
 			found = append(found, w.ask(&q, p.memo.currency)...)
 		}
+		found = w.score(found)
 		if p.entry == w.payment {
 			for _, f := range found {
 				w.ofAttempt = append(w.ofAttempt, f.Rule)

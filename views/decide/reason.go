@@ -2,6 +2,7 @@ package decide
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -95,6 +96,19 @@ func (w *work) addMatches(found []*table.Finding, source string) {
 	}
 }
 
+// score adds the scores of models to the result, and returns the findings of one event without models' inputs.
+func (w *work) score(found []*table.Finding) []*table.Finding {
+	found, scores := w.set.ScoreEvent(found)
+	for _, s := range scores {
+		m := assessment.ModelScore{Name: s.Model, Drivers: ObservedValues([]*table.Finding{{Predicates: s.Drivers}})}
+		if !math.IsNaN(s.Score) {
+			m.Score = &s.Score
+		}
+		w.result.Models = append(w.result.Models, m)
+	}
+	return found
+}
+
 // ObservedValues returns the comparisons of a match, each once, except those that could reveal personal data. It leaves
 // out the definitions of features that an alert lists beside a comparison.
 func ObservedValues(parts []*table.Finding) (values []assessment.Value) {
@@ -104,7 +118,8 @@ func ObservedValues(parts []*table.Finding) (values []assessment.Value) {
 			isPersonal := rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) ||
 				!isNumber && p.Operator != "" && rule.ReadsPersonal(p.Text, false)
 			isDefinition := p.Operator == "" && p.Text == p.Feature
-			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold}
+			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold,
+				Model: rule.DrivenModel(p.Feature)}
 			if !isPersonal && !isDefinition && !slices.Contains(values, v) {
 				values = append(values, v)
 			}
