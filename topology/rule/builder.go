@@ -190,6 +190,8 @@ func (b *builder) key(c *checker, def *FeatureDefinition) (string, error) {
 	return def.Kind, nil
 }
 
+var errLabel = errors.New("rules see labels only as order.labelled_fraud, in the `on` of a feature or rule")
+
 func checkTypes(names []string) (on streams, err error) {
 	if len(names) == 0 {
 		return 0, errors.New("expected at least one event type, such as order.created")
@@ -198,6 +200,9 @@ func checkTypes(names []string) (on streams, err error) {
 		t, ok := event.ParseType(n)
 		if !ok {
 			return 0, event.NoSuchType(n)
+		}
+		if t.IsLabel() && t != event.OrderLabelledFraud {
+			return 0, errLabel
 		}
 		on |= streamsOf(t)
 	}

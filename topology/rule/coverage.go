@@ -253,7 +253,7 @@ func (c *coverer) key(kind string, f *frame) gaps {
 
 // feed returns the gaps that keep a feature empty. A single event without gaps is enough to feed it.
 func (c *coverer) feed(s *seriesSpec) gaps {
-	if g, ok := c.feeds[s]; ok {
+	if g, ok := c.feeds[s]; ok || slices.Contains(s.types, event.OrderLabelledFraud.String()) { // weir derives it
 		return g
 	}
 	var where *expr

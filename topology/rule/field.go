@@ -48,6 +48,9 @@ const (
 )
 
 func streamsOf(t event.Type) streams {
+	if t == event.OrderLabelledFraud { // it has the card and client of the order's payment
+		return ofPayments
+	}
 	switch t.Stream() {
 	case "orders":
 		return ofOrders

@@ -120,7 +120,7 @@ func (b *builder) addModel(def *ModelDefinition) {
 func (b *builder) checkInputs(def *ModelDefinition, fail func(string, error)) *Model {
 	m := &Model{Name: def.Name, on: cmp.Or(def.On, event.PaymentAttempted.String()), sources: []inputSource{{}}}
 	on, err := checkTypes([]string{m.on})
-	if err == nil && on&^ofAll != 0 {
+	if err == nil && (on&^ofAll != 0 || m.on == event.OrderLabelledFraud.String()) {
 		err = errors.New("a model can only score events of orders, such as payment.attempted or order.created")
 	}
 	if err != nil {

@@ -209,6 +209,9 @@ func (m *milestone) parse(key, name string) error {
 		return fmt.Errorf("%s: %q is neither a milestone (%s) nor an event type such as payment.captured",
 			key, name, strings.Join(milestones, ", "))
 	}
+	if kind.IsLabel() {
+		return fmt.Errorf("%s: %w", key, errLabel)
+	}
 	m.kind = kind
 	return nil
 }

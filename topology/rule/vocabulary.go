@@ -43,7 +43,7 @@ func Vocabulary() (all []Term) {
 	for _, name := range operatorWords {
 		all = append(all, Term{Kind: "operator", Name: name})
 	}
-	for _, kind := range event.Types() {
+	for _, kind := range append(slices.Clip(event.Types()), event.OrderLabelledFraud) {
 		all = append(all, Term{Kind: "event", Name: kind.String()})
 	}
 	return all

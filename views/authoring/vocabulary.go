@@ -131,10 +131,11 @@ var meanings = map[string]string{
 	"stddev":      "standard deviation: stddev(total, 30d, customer)",
 	"sum":         "sum of the values: sum(total, 1h, customer)",
 
-	"abs":     "absolute value",
-	"approx":  `converts money to one currency: approx(total, "EUR")`,
-	"hour":    "hour of the day in UTC: hour(at)",
-	"known":   "whether a field has a value: known(coupon)",
-	"lower":   "converts a string to lower case",
-	"weekday": "day of the week in UTC, 1 is Monday: weekday(at)",
+	"abs":         "absolute value",
+	"approx":      `converts money to one currency: approx(total, "EUR")`,
+	"hour":        "hour of the day in UTC: hour(at)",
+	"known":       "whether a field has a value: known(coupon)",
+	"lower":       "converts a string to lower case",
+	"model_score": `a model's score from 0 to 1: model_score("fraud")`,
+	"weekday":     "day of the week in UTC, 1 is Monday: weekday(at)",
 }
