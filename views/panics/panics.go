@@ -21,10 +21,12 @@ const (
 	Live     = "live"
 	Backtest = "backtest"
 	Cases    = "cases"
+	Learning = "learning"
 )
 
 func init() {
-	for _, in := range []string{HTTP, Live, Backtest, Cases} { // start at 0, or Prometheus would miss the first increase
+	// Start at 0, or Prometheus would miss the first increase.
+	for _, in := range []string{HTTP, Live, Backtest, Cases, Learning} {
 		Counter.WithLabelValues(in)
 	}
 }

@@ -2,16 +2,15 @@ package rules
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
 	"weir/configs"
 	"weir/topology/rule"
 	"weir/views/api"
 	"weir/views/backtest"
+	"weir/views/jobs"
 	"weir/views/panics"
 )
 
@@ -24,44 +23,22 @@ const (
 	maxBacktestTime   = 15 * time.Minute
 	maxBacktestAlerts = 200
 	backtestMemory    = 256 << 20 / maxBacktests // of rows, each
-	keptBacktests     = 20
-	keptBacktestFor   = time.Hour
 )
 
 // Backtests runs backtests over the cluster's topics, beside the view server. Close ends them.
 type Backtests struct {
 	cfg   *configs.Config
 	rules *Follower
-	log   *slog.Logger
-	ctx   context.Context
-	end   context.CancelFunc
-	done  sync.WaitGroup
-
-	mu   sync.Mutex
-	jobs []*backtestJob // oldest first
-}
-
-// backtestJob is one of them. Its fields are guarded by Backtests.mu.
-type backtestJob struct {
-	api.Backtest
-	cancel context.CancelFunc
-	client string
+	jobs  *jobs.Pool[api.Backtest]
 }
 
 // NewBacktests runs none yet.
 func NewBacktests(cfg *configs.Config, rules *Follower, log *slog.Logger) *Backtests {
-	b := &Backtests{cfg: cfg, rules: rules, log: log}
-	b.ctx, b.end = context.WithCancel(context.Background())
-	return b
+	return &Backtests{cfg: cfg, rules: rules, jobs: jobs.NewPool[api.Backtest](panics.Backtest, maxBacktests, log)}
 }
 
 // Close cancels what runs and waits for it.
-func (b *Backtests) Close() {
-	b.mu.Lock()
-	b.end() // none starts any more
-	b.mu.Unlock()
-	b.done.Wait()
-}
+func (b *Backtests) Close() { b.jobs.Close() }
 
 // Start implements api.Backtests.
 func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtest, error) {
@@ -86,23 +63,15 @@ func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtes
 	}
 	o.Set.UseLists(b.rules.lists)
 	o.Against.UseLists(b.rules.lists)
-	ctx, cancel := context.WithCancel(b.ctx)
-	job := &backtestJob{cancel: cancel, client: r.Client}
-	job.ID, job.State, job.Started, job.Revision = rand.Text(), "running", time.Now().UTC(), book.Revision
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch all, own := b.running(r.Client); {
-	case all >= maxBacktests || b.ctx.Err() != nil:
-		cancel()
-		return api.Backtest{}, api.ErrBusy
-	case own >= b.cfg.Serve.BacktestsPerClient:
-		cancel()
+	job, err := b.jobs.Start(r.Client, b.cfg.Serve.BacktestsPerClient, api.Backtest{Revision: book.Revision},
+		func(ctx context.Context, update func(func(*api.Backtest))) error { return b.play(ctx, o, update) })
+	switch {
+	case errors.Is(err, jobs.ErrBusyClient):
 		return api.Backtest{}, api.ErrBusyClient
+	case err != nil:
+		return api.Backtest{}, api.ErrBusy
 	}
-	b.forget()
-	b.jobs = append(b.jobs, job)
-	b.done.Go(func() { b.run(ctx, job, o) })
-	return job.Backtest, nil
+	return describeBacktest(job, true)
 }
 
 // compileRequest makes the rules that a request is about.
@@ -139,99 +108,42 @@ func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestR
 	return err
 }
 
-// run plays a job's events.
-func (b *Backtests) run(ctx context.Context, job *backtestJob, o backtest.Options) {
-	defer job.cancel()
-	var report *backtest.Report
-	err := errors.New("internal error; see the server's log") // unless play returns
-	panics.Contain(b.log, panics.Backtest, func() { report, err = b.play(ctx, job, o) })
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := time.Now().UTC()
-	job.Ended = &now
-	switch {
-	case err != nil && ctx.Err() == nil:
-		job.State, job.Problem = "failed", err.Error()
-		b.log.Warn("backtest failed", "id", job.ID, "error", err)
-	case err != nil || report.Partial == backtest.Cancelled:
-		job.State, job.Partial = "cancelled", backtest.Cancelled
-	default:
-		job.State, job.Partial = "done", report.Partial
-	}
-	if report != nil {
-		job.Events, job.Report = report.Events, report
-	}
-	b.log.Info("backtest finished", "id", job.ID, "state", job.State, "events", job.Events, "took",
-		now.Sub(job.Started).Round(time.Millisecond))
-}
-
-func (b *Backtests) play(ctx context.Context, job *backtestJob, o backtest.Options) (*backtest.Report, error) {
+// play runs a backtest. If it is cancelled, the job keeps the report of the events so far.
+func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(func(*api.Backtest))) error {
 	h, err := OpenHistory(ctx, b.cfg, &o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer h.Close()
-	b.mu.Lock()
-	job.Total = h.Total()
-	b.mu.Unlock()
-	o.Progress = func(done int64) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		job.Events = done
+	update(func(job *api.Backtest) { job.Total = h.Total() })
+	o.Progress = func(done int64) { update(func(job *api.Backtest) { job.Events = done }) }
+	report, err := backtest.Run(ctx, o)
+	if err != nil {
+		return err
 	}
-	return backtest.Run(ctx, o)
-}
-
-// running counts the jobs that run, and those of a client among them.
-func (b *Backtests) running(client string) (all, own int) {
-	for _, j := range b.jobs {
-		if j.Ended == nil {
-			all++
-			if j.client == client {
-				own++
-			}
-		}
+	update(func(job *api.Backtest) { job.Events, job.Report, job.Partial = report.Events, report, report.Partial })
+	if report.Partial == backtest.Cancelled {
+		return ctx.Err()
 	}
-	return all, own
-}
-
-// forget drops jobs that ended long ago, and the oldest of too many.
-func (b *Backtests) forget() {
-	kept := b.jobs[:0]
-	for i, j := range b.jobs {
-		if j.Ended == nil || time.Since(*j.Ended) < keptBacktestFor && len(b.jobs)-i < keptBacktests {
-			kept = append(kept, j)
-		}
-	}
-	clear(b.jobs[len(kept):])
-	b.jobs = kept
+	return nil
 }
 
 // Get implements api.Backtests.
-func (b *Backtests) Get(id string) (api.Backtest, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.forget()
-	for _, j := range b.jobs {
-		if j.ID == id {
-			return j.Backtest, nil
-		}
-	}
-	return api.Backtest{}, api.ErrNoBacktest
-}
+func (b *Backtests) Get(id string) (api.Backtest, error) { return describeBacktest(b.jobs.Get(id)) }
 
 // Cancel implements api.Backtests.
 func (b *Backtests) Cancel(id string) (api.Backtest, error) {
-	job, err := b.Get(id)
-	if err != nil {
-		return job, err
+	return describeBacktest(b.jobs.Cancel(id))
+}
+
+func describeBacktest(job jobs.Job[api.Backtest], found bool) (api.Backtest, error) {
+	if !found {
+		return api.Backtest{}, api.ErrNoBacktest
 	}
-	b.mu.Lock()
-	for _, j := range b.jobs {
-		if j.ID == id {
-			j.cancel()
-		}
+	b := job.Value
+	b.ID, b.State, b.Started, b.Ended, b.Problem = job.ID, job.State, job.Started, job.Ended, job.Problem
+	if job.State == jobs.Cancelled {
+		b.Partial = backtest.Cancelled
 	}
-	b.mu.Unlock()
-	return b.Get(id)
+	return b, nil
 }

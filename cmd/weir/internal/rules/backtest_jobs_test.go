@@ -211,8 +211,16 @@ func TestBacktestsRunOverTheClustersTopics(t *testing.T) {
 
 func TestBacktestsAreBoundedAndCancelled(t *testing.T) {
 	b := aCluster(t)
-	b.jobs = []*backtestJob{{Backtest: api.Backtest{ID: "a"}, client: "ann"}, {Backtest: api.Backtest{ID: "b"},
-		client: "ann"}}
+	occupy := func(client string) string {
+		job, err := b.jobs.Start(client, maxBacktests, api.Backtest{},
+			func(ctx context.Context, _ func(func(*api.Backtest))) error { <-ctx.Done(); return ctx.Err() })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return job.ID
+	}
+	occupy("ann")
+	occupy("ann")
 	if _, err := b.Start(t.Context(), api.BacktestRequest{ID: "pricey", Client: "ann"}); !errors.Is(err,
 		api.ErrBusyClient) {
 		t.Errorf("a third one of the same person: %v", err)
@@ -222,15 +230,15 @@ func TestBacktestsAreBoundedAndCancelled(t *testing.T) {
 	} else {
 		ended(t, b, job.ID)
 	}
-	b.jobs = append(b.jobs, &backtestJob{Backtest: api.Backtest{ID: "c"}, client: "eve"})
+	third := occupy("eve")
 	if _, err := b.Start(t.Context(), api.BacktestRequest{ID: "pricey", Client: "ben"}); !errors.Is(err, api.ErrBusy) {
 		t.Errorf("a fourth one: %v", err)
 	}
-	b.jobs = b.jobs[:2]
-	long := time.Now().Add(-keptBacktestFor - time.Minute)
-	b.jobs[0].Ended = &long
-	if _, err := b.Get("a"); !errors.Is(err, api.ErrNoBacktest) {
-		t.Errorf("one that ended long ago: %v", err)
+	if _, err := b.Cancel(third); err != nil {
+		t.Fatal(err)
+	}
+	if job := ended(t, b, third); job.State != "cancelled" || job.Partial != backtest.Cancelled {
+		t.Errorf("cancelled while running: %+v", job)
 	}
 	job, err := b.Start(t.Context(), api.BacktestRequest{ID: "pricey"})
 	if err != nil {
@@ -248,13 +256,5 @@ func TestBacktestsAreBoundedAndCancelled(t *testing.T) {
 	b.Close()
 	if _, err := b.Start(t.Context(), api.BacktestRequest{ID: "pricey"}); !errors.Is(err, api.ErrBusy) {
 		t.Errorf("after the end: %v", err)
-	}
-}
-
-func TestABacktestThatPanicsFails(t *testing.T) {
-	b := NewBacktests(nil, nil, slog.New(slog.DiscardHandler)) // without settings, opening the history panics
-	job := &backtestJob{cancel: func() {}}
-	if b.run(t.Context(), job, backtest.Options{}); job.State != "failed" || job.Ended == nil {
-		t.Errorf("%+v", job.Backtest)
 	}
 }
