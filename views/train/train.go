@@ -1,0 +1,244 @@
+package train
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+
+	"weir/topology/model"
+	"weir/topology/rule"
+	"weir/views/accuracy"
+	"weir/views/dataset"
+	"weir/views/suggest"
+	"weir/views/train/boost"
+)
+
+const (
+	// maxGoodRows is the size of the sample of good orders. More of them cost time, and teach the trees little.
+	maxGoodRows = 60_000
+	// Each input costs the stream time and storage for every order, so a model keeps only those that matter.
+	maxInputs     = 32
+	minImportance = 0.002
+)
+
+// thresholds are the scores from which a model's rule may match.
+var thresholds = []float64{0.01, 0.02, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9}
+
+// Options are the choices for a model's file.
+type Options struct {
+	// Name is the model's name. If it is empty, the name is one that no live rule reads.
+	Name    string
+	Current *rule.Document // the rules in force; may be nil
+	// Progress, if set, is called after each tree, on the caller's goroutine. It may pause to spare the processor.
+	Progress func(step string, done, total int64)
+}
+
+// Run trains a model on the split's training period, measures it on the test period, and offers it if it holds there.
+func Run(ctx context.Context, t *dataset.Table, s *dataset.Split, o Options) (*Training, error) {
+	if err := CheckName(o.Name); err != nil {
+		return nil, err
+	}
+	r := &Training{Split: s.Periods, Training: labelled(t, s.Training), Test: labelled(t, s.Test)}
+	r.Warnings = append([]string{}, slices.Concat(t.Notes, s.Notes)...)
+	if r.Summary = r.missingLabels(); r.Summary != "" {
+		r.Verdict = TooFewLabels
+		return r, nil
+	}
+	f, err := fit(ctx, t, s.Training, o.Progress)
+	if err != nil {
+		return nil, err
+	}
+	if r.Measured, err = f.measure(ctx, s); err != nil {
+		return nil, err
+	}
+	if r.Verdict, r.Summary = r.Measured.verdict(f.fraudstersCaught(s.Test, r.Measured.Threshold)); r.Verdict != Offered {
+		return r, nil
+	}
+	d := draft{on: t.On, trees: f.text, threshold: r.Measured.Threshold, source: "weir model train", notes: r.notes()}
+	for _, c := range f.columns {
+		d.inputs = append(d.inputs, t.Columns[c])
+	}
+	warnings := append(r.Warnings, r.doubts()...)
+	r.ModelFile, err = d.file(o)
+	r.Warnings = append(warnings, r.Warnings...)
+	return r, err
+}
+
+func labelled(t *dataset.Table, rows []int) suggest.LabelledOrders {
+	n, people := suggest.LabelledOrders{Orders: len(rows)}, map[int32]bool{}
+	for _, i := range rows {
+		if t.Rows[i].Fraud {
+			n.Frauds++
+			people[t.Rows[i].Person] = true
+		}
+	}
+	n.Fraudsters = len(people)
+	return n
+}
+
+// fitted is a model, with the table that it reads.
+type fitted struct {
+	table   *dataset.Table
+	text    string
+	trees   *model.Ensemble
+	columns []int // of the table, for each input
+	inputs  []ModelInput
+}
+
+// fit trains twice: on all columns to find those that matter, and then on these alone.
+func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string, int64, int64)) (*fitted, error) {
+	rows, fraud, goodWeight := sample(t, rows)
+	pass := func(step string, columns []int) (*boost.Booster, error) {
+		b, values := boost.New(fraud, goodWeight), make([]float64, len(rows))
+		for _, c := range columns {
+			for k, i := range rows {
+				values[k] = float64(t.Values[c][i])
+			}
+			b.AddColumn(values)
+		}
+		for len(b.Trees) < boost.Rounds && ctx.Err() == nil {
+			if b.AddTree(); progress != nil {
+				progress(step, int64(len(b.Trees)), boost.Rounds)
+			}
+		}
+		return b, ctx.Err()
+	}
+	all := make([]int, len(t.Columns))
+	for c := range all {
+		all[c] = c
+	}
+	b, err := pass("choosing inputs", all)
+	if err != nil {
+		return nil, err
+	}
+	chosen := important(shares(b.Gains))
+	if b, err = pass("training", chosen); err != nil {
+		return nil, err
+	}
+	text, used, err := model.Encode(b.Base, b.Trees)
+	if err != nil {
+		return nil, err
+	}
+	f, importance := &fitted{table: t, text: text, inputs: []ModelInput{}}, shares(b.Gains)
+	for _, u := range used {
+		c := &t.Columns[chosen[u]]
+		f.columns, f.inputs = append(f.columns, chosen[u]), append(f.inputs, ModelInput{c.Words, c.Expression, importance[u]})
+	}
+	slices.SortStableFunc(f.inputs, func(a, b ModelInput) int { return cmp.Compare(b.Importance, a.Importance) })
+	f.trees, err = model.Parse(text)
+	return f, err
+}
+
+// sample returns all frauds and a sample of the good orders, with the number of orders that each of these stands for.
+func sample(t *dataset.Table, rows []int) (sampled []int, fraud []bool, goodWeight float64) {
+	good := len(rows) - labelled(t, rows).Frauds
+	wanted := min(good, maxGoodRows)
+	goodWeight = float64(good) / float64(wanted)
+	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // seeded, so that training is repeatable
+	for _, i := range rows {
+		if !t.Rows[i].Fraud {
+			taken := random.IntN(good) < wanted
+			if good--; !taken {
+				continue
+			}
+			wanted--
+		}
+		sampled, fraud = append(sampled, i), append(fraud, t.Rows[i].Fraud)
+	}
+	return sampled, fraud, goodWeight
+}
+
+// shares divides each gain by their sum.
+func shares(gains []float64) []float64 {
+	sum, out := 0.0, make([]float64, len(gains))
+	for _, g := range gains {
+		sum += g
+	}
+	for i, g := range gains {
+		out[i] = g / cmp.Or(sum, 1)
+	}
+	return out
+}
+
+// important returns the columns worth keeping, the most important first.
+func important(importance []float64) (columns []int) {
+	for c, share := range importance {
+		if share >= minImportance {
+			columns = append(columns, c)
+		}
+	}
+	slices.SortStableFunc(columns, func(a, b int) int { return cmp.Compare(importance[b], importance[a]) })
+	return columns[:min(len(columns), maxInputs)]
+}
+
+// scored is an order with its score.
+type scored struct {
+	score float64
+	*dataset.Row
+}
+
+func (f *fitted) score(rows []int) []scored {
+	out, values := make([]scored, len(rows)), make([]float64, len(f.columns))
+	for k, i := range rows {
+		for input, c := range f.columns {
+			values[input] = float64(f.table.Values[c][i])
+		}
+		out[k] = scored{f.trees.Score(values), &f.table.Rows[i]}
+	}
+	return out
+}
+
+func (f *fitted) fraudstersCaught(rows []int, threshold float64) int {
+	people := map[int32]bool{}
+	for _, o := range f.score(slices.DeleteFunc(slices.Clone(rows), func(i int) bool { return !f.table.Rows[i].Fraud })) {
+		if o.score >= threshold {
+			people[o.Person] = true
+		}
+	}
+	return len(people)
+}
+
+func figures(orders []scored, matches func(scored) bool) accuracy.Figures {
+	var c accuracy.Counter
+	for _, o := range orders {
+		c.Add(accuracy.Order{Fraud: o.Fraud, Good: !o.Fraud, Amount: o.Minor, Currency: o.Currency}, matches(o))
+	}
+	return c.Figures()
+}
+
+func from(threshold float64) func(scored) bool {
+	return func(o scored) bool { return o.score >= threshold }
+}
+
+// bestThreshold returns the threshold that balances recall and precision best (F1), and the highest of equal ones. It
+// must only see the training period, or the test's figures would flatter the model.
+func bestThreshold(training []scored) (threshold float64) {
+	best := 0.0
+	for _, candidate := range thresholds {
+		f := figures(training, from(candidate))
+		if f1 := 2 * float64(f.Caught.Orders) / float64(f.Recall.Of+f.Precision.Of); f1 >= best {
+			best, threshold = f1, candidate
+		}
+	}
+	return threshold
+}
+
+func (f *fitted) measure(ctx context.Context, s *dataset.Split) (*MeasuredModel, error) {
+	m := &MeasuredModel{Threshold: bestThreshold(f.score(s.Training)), Inputs: f.inputs}
+	test := f.score(s.Test)
+	m.Figures = figures(test, from(m.Threshold))
+	m.Current = figures(test, func(o scored) bool { return o.Caught })
+	m.Together = figures(test, func(o scored) bool { return o.Caught || o.score >= m.Threshold })
+	m.FraudRate = float64(m.Figures.Recall.Of) / float64(len(test))
+	shown := []float64{0.05, 0.1, 0.3, 0.5, 0.7, 0.9, m.Threshold}
+	slices.Sort(shown)
+	for _, score := range slices.Compact(shown) {
+		m.Thresholds = append(m.Thresholds, ModelThreshold{score, figures(test, from(score))})
+	}
+	r := rank(test)
+	m.AtSameCost = r.caughtWithin(m.Current.GoodHit.Orders)
+	var err error
+	m.AveragePrecision, m.AUC, err = r.quality(ctx)
+	return m, err
+}

@@ -1,0 +1,96 @@
+package train
+
+import (
+	"fmt"
+	"time"
+
+	"weir/views/suggest"
+)
+
+// The minimum of labels. It is low, because the test period decides whether a model holds.
+var (
+	minTraining = suggest.LabelledOrders{Frauds: 50, Fraudsters: 15}
+	minTest     = suggest.LabelledOrders{Frauds: 20, Fraudsters: 10}
+)
+
+const (
+	minGood = 100 // orders in each period
+	// reliableFrauds is the number of training frauds from which models stopped improving quickly on public data.
+	reliableFrauds = 300
+
+	minFraudstersCaught = 5
+	// minLift is how many times as precise as guessing a rule must be, at the low end of its interval. Where fraud is so
+	// common that this is out of reach, it must halve the share of good orders among its matches.
+	minLift = 3
+	// minComparable is the number of matches that the rules in force need for a comparison at equal good orders hit.
+	// With fewer, a single good order among the highest scores would decide it.
+	minComparable = 20
+)
+
+// missingLabels returns what a training lacks, or "".
+func (r *Training) missingLabels() string {
+	for _, p := range []struct {
+		name      string
+		has, need suggest.LabelledOrders
+	}{{"training", r.Training, minTraining}, {"test", r.Test, minTest}} {
+		good := p.has.Orders - p.has.Frauds
+		if p.has.Frauds < p.need.Frauds || p.has.Fraudsters < p.need.Fraudsters || good < minGood {
+			return fmt.Sprintf("Too few labels to train a model. The %s period needs %d frauds by %d fraudsters and "+
+				"%d good orders, but has %d, %d and %d. Add labels, or use a longer history.", p.name, p.need.Frauds,
+				p.need.Fraudsters, minGood, p.has.Frauds, p.has.Fraudsters, good)
+		}
+	}
+	return ""
+}
+
+// verdict decides whether to offer a model whose rule caught this many fraudsters in the test period.
+func (m *MeasuredModel) verdict(fraudsters int) (verdict, summary string) {
+	own, current := &m.Figures, &m.Current
+	result := fmt.Sprintf("In the test period, the model caught %d of %d frauds and hit %d of %d good orders.",
+		own.Caught.Orders, own.Recall.Of, own.GoodHit.Orders, own.GoodShare.Of)
+	switch {
+	case m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2):
+		return NothingHolds, "Nothing holds. " + result + " That isn't clearly better than guessing."
+	case fraudsters < minFraudstersCaught:
+		return NothingHolds, fmt.Sprintf("Nothing holds. %s Those frauds were by fewer than %d fraudsters, which "+
+			"proves too little.", result, minFraudstersCaught)
+	}
+	caught := m.AtSameCost
+	comparison := fmt.Sprintf("The rules in force caught %d and hit %d; at no more good orders hit, the model "+
+		"catches %d.", current.Caught.Orders, current.GoodHit.Orders, caught)
+	if current.Precision.Of < minComparable {
+		caught = own.Caught.Orders
+		comparison = fmt.Sprintf("The rules in force caught %d and hit %d.", current.Caught.Orders, current.GoodHit.Orders)
+	}
+	if caught <= current.Caught.Orders {
+		return NotBetter, "The model doesn't beat the rules in force, so it isn't offered. " + result + " " + comparison
+	}
+	return Offered, "The model beats the rules in force. " + result + " " + comparison
+}
+
+// doubts returns the warnings about an offered model.
+func (r *Training) doubts() (warnings []string) {
+	if r.Training.Frauds < reliableFrauds {
+		warnings = append(warnings, fmt.Sprintf("The model learned from only %d frauds. Below about %d, a few "+
+			"suggested rules often do as well.", r.Training.Frauds, reliableFrauds))
+	}
+	if m := r.Measured; m.AveragePrecision.Value >= 0.97 && m.Inputs[0].Importance >= 0.8 {
+		warnings = append(warnings, fmt.Sprintf("One input predicts fraud almost perfectly: %s. Check that it is "+
+			"known at the payment. If it is set after a chargeback, the model won't work live.", m.Inputs[0].Words))
+	}
+	return warnings
+}
+
+// notes returns what the model's definition records about its training.
+func (r *Training) notes() map[string]string {
+	period := func(from, to time.Time, n suggest.LabelledOrders) string {
+		return fmt.Sprintf("%s to %s, %d orders, %d frauds", from.UTC().Format(time.RFC3339),
+			to.UTC().Format(time.RFC3339), n.Orders, n.Frauds)
+	}
+	return map[string]string{
+		"training":          period(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
+		"test":              period(r.Split.TestFrom, r.Split.TestTo, r.Test),
+		"average_precision": r.Measured.AveragePrecision.String(),
+		"auc":               r.Measured.AUC.String(),
+	}
+}
