@@ -8,6 +8,7 @@
 //	step.go      Step, which applies one event to the order's row; pure
 //	erase.go     takes a customer out of orders
 //	facts.go     what events say about the order itself
+//	asof.go      an order as it was at an earlier event
 //	attributes.go the shop's own fields
 //	orderless.go events of accounts and of the inventory
 //	identity.go  tells events apart that have the same id

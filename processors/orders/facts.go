@@ -21,7 +21,7 @@ func learn(row *table.Order, ev *event.Event, created bool, out *Output) {
 	if created {
 		row.Created, row.CreatedAtMs = true, int64(ev.At)
 	}
-	takeFacts(row, ev, created)
+	takeAndMarkFacts(row, ev, created, out.fresh)
 }
 
 // completesOrder reports whether an event that doesn't create the order has facts for it.

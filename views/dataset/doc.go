@@ -1,6 +1,16 @@
 // Package dataset turns a shop's orders into a table for learning: one row for each order, with its outcome and the
 // features that rules would have seen at its payment.
 //
-//	table.go Table, its rows and the descriptions of its columns
-//	split.go a training period and a later test period
+// It computes no feature itself. It compiles the columns as a model's inputs, and plays the orders' events through the
+// code of the entities group, so a rule or model sees the same numbers live.
+//
+//	table.go     Table, its rows and the descriptions of its columns
+//	build.go     Build: orders → Table
+//	history.go   the orders in memory, up to a limit
+//	catalogue.go all columns that a shop may have, and their names
+//	survey.go    which of them suit this shop, and which frauds belong together
+//	replay.go    the orders' events and outcomes, in the order of their times
+//	prune.go     drops columns that say nothing, or give the outcome away
+//	split.go     a training period and a later test period
+//	csv.go       the table as a file
 package dataset

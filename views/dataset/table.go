@@ -29,7 +29,7 @@ type Row struct {
 	Fraud bool
 	// Caught means that a live rule in force matched before the order's label. See Options.Current.
 	Caught bool
-	// Person is the same for orders that share a customer, card or device. Use it to count fraudsters.
+	// Person is the same for fraudulent orders that share a customer, card, device, email or address.
 	Person int32
 
 	// Minor is the order's total in Currency, which is the base currency if the order was converted. Currency is ""

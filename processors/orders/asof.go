@@ -1,0 +1,87 @@
+package orders
+
+import (
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// laterFacts are the facts that an update can add to an order. Their indexes are the bits of Entry.Supplied, so only
+// append to them. Each function reports whether the order has the fact, and removes it if asked to.
+var laterFacts = [...]func(o *table.Order, remove bool) bool{
+	fact(func(o *table.Order) *string { return &o.CustomerId }),
+	fact(func(o *table.Order) *string { return &o.Currency }),
+	fact(func(o *table.Order) *string { return &o.Region }),
+	fact(func(o *table.Order) *string { return &o.Country }),
+	fact(func(o *table.Order) *string { return &o.BillingCountry }),
+	fact(func(o *table.Order) *string { return &o.ShippingCountry }),
+	fact(func(o *table.Order) *string { return &o.Channel }),
+	fact(func(o *table.Order) *string { return &o.Category }),
+	fact(func(o *table.Order) *string { return &o.Coupon }),
+	fact(func(o *table.Order) *string { return &o.ShippingAddressHash }),
+	fact(func(o *table.Order) *string { return &o.EmailHash }),
+	fact(func(o *table.Order) *int64 { return &o.CreatedTotalMinor }),
+	fact(func(o *table.Order) *int64 { return &o.PromisedAtMs }),
+	fact(func(o *table.Order) *int64 { return &o.CustomerCreatedAtMs }),
+	fact(func(o *table.Order) **table.Client { return &o.Client }),
+	func(o *table.Order, remove bool) bool {
+		has := len(o.Items) > 0
+		if remove {
+			o.Items = nil
+		}
+		return has
+	},
+}
+
+func fact[T comparable](field func(*table.Order) *T) func(*table.Order, bool) bool {
+	return func(o *table.Order, remove bool) bool {
+		var zero T
+		has := *field(o) != zero
+		if remove {
+			*field(o) = zero
+		}
+		return has
+	}
+}
+
+// factBits returns the bits of the facts that an order has.
+func factBits(o *table.Order) (bits uint32) {
+	for i, has := range laterFacts {
+		if has(o, false) {
+			bits |= 1 << i
+		}
+	}
+	return bits
+}
+
+// takeAndMarkFacts is like takeFacts, but also notes in an update's entry which facts it was the first to give. The
+// entry may be nil.
+func takeAndMarkFacts(row *table.Order, ev *event.Event, created bool, entry *table.Entry) {
+	if !created && entry != nil {
+		before := factBits(row)
+		takeFacts(row, ev, false)
+		entry.Supplied = factBits(row) &^ before
+		return
+	}
+	takeFacts(row, ev, created)
+	for _, e := range row.Entries {
+		if created && e.Supplied != 0 { // the update has overtaken order.created
+			own := new(table.Order)
+			takeFacts(own, ev, true)
+			e.Supplied &^= factBits(own)
+		}
+	}
+}
+
+// Rewind turns an order back to what rules could know of it after its first n events. Rules wait for order.created, so
+// it keeps that and everything before it. It doesn't recompute money and milestones, which conditions can't read.
+func Rewind(row *table.Order, n int) {
+	n = max(n, slices.Index(row.Entries, row.Creation())+1)
+	for _, e := range row.Entries[n:] {
+		for i := 0; e.Supplied>>i != 0 && i < len(laterFacts); i++ {
+			laterFacts[i](row, e.Supplied>>i&1 != 0)
+		}
+	}
+	row.Entries = row.Entries[:n]
+}
