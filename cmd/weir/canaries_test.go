@@ -125,6 +125,11 @@ rules:
   - {id: declined_email, entity: email, on: payment.failed, when: 'email != "x" and count(1h, email) >= 1'}
   - {id: declined_ip, entity: ip, on: payment.failed, when: 'client.ip != "192.0.2.1" and count(1h, ip) >= 1'}
   - {id: declined_card, entity: card, on: payment.failed, when: 'card != "x" and count(1h, card) >= 1'}
+  - {id: scored, when: 'model_score("walk") > 0.9'}
+models:
+  - name: walk
+    inputs: [{value: 'count(1h, customer)', words: attempts of this customer}]
+    trees: trees1:AAAAAAAA8L8BAQAAAAAAAOA/AQIAZuYAAAAAAAAAAABAl/xP6g
 `
 
 // canaryAlerts is the number of alerts that canaryRules raise for canaryEvents.

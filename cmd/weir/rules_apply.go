@@ -16,7 +16,7 @@ import (
 func newRulesApply(sys system) *cobra.Command {
 	return newApply(sys, rulebook.Rules, &cobra.Command{
 		Short: "Add or update rules from files",
-		Long: `Adds the rules, features and lists in the files, and replaces existing ones with the same name. All
+		Long: `Adds the rules, features, lists and models in the files, and replaces those with the same name. All
 others are kept, unless you pass --prune. A rule without a state keeps its current state, or is live
 if it is new.`,
 		Example: `  weir rules apply rules.yaml --comment "card testing: tighter"
@@ -140,6 +140,9 @@ func namesOf(d *rule.Document) (names []string) {
 	}
 	for _, l := range d.Lists {
 		names = append(names, "list "+l.Name)
+	}
+	for _, m := range d.Models {
+		names = append(names, "model "+m.Name)
 	}
 	for _, r := range d.Rules {
 		names = append(names, "rule "+r.ID)

@@ -64,6 +64,9 @@ func printSummary(a *app, d *rule.Document, set *rule.Set) error {
 	fmt.Fprintf(w, "features\t%d\tdefined by name; all rules together use %d series for %s\n", len(d.Features),
 		len(cost.Series), counts(len(cost.Kinds), "entity kind"))
 	fmt.Fprintf(w, "lists\t%d\n", len(d.Lists))
+	if len(d.Models) > 0 {
+		fmt.Fprintf(w, "models\t%d\n", len(d.Models))
+	}
 	fmt.Fprintf(w, "cost\t%.1f µs\tper event, estimated; see weir rules cost for details\n", cost.Micros)
 	if err := w.Flush(); err != nil {
 		return err

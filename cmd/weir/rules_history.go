@@ -18,7 +18,7 @@ func newRulesHistory(sys system) *cobra.Command {
 	return newHistory(sys, rulebook.Rules, "history [ID]", &cobra.Command{
 		Short: "Show who changed the rules, when and why",
 		Long: fmt.Sprintf("Shows who changed the rules, when and why, newest first. "+
-			"Pass an id to see only that rule.\nThe last %d revisions are kept, in addition to the current one.",
+			"Pass an id to see only that rule or model.\nThe last %d revisions are kept, in addition to the current one.",
 			rulebook.Kept),
 		Example: "  weir rules history\n  weir rules history card_testing",
 	})
@@ -78,6 +78,9 @@ func shortly(effects []api.RuleEffect) string {
 
 func (a *app) printRuleHistory(of rulebook.Subject, books []rulebook.Book, id string) error {
 	history := api.HistoryOf(books, id)
+	if len(history) == 0 {
+		history = api.ModelHistoryOf(books, id)
+	}
 	if len(history) == 0 {
 		return fmt.Errorf("no stored revision has a %s %q; see `weir %s list`", of.One(), id, of)
 	}

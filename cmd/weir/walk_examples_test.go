@@ -63,7 +63,8 @@ var examples = map[string]example{
 		`"hold":true,"dry_run":true}`},
 	"undo-case-decision": {body: `{"decision":"0123456789abcdef01234567","author":"ann"}`, status: http.StatusNotFound},
 
-	"get-rule": {paths: []string{"/v1/rules/{rule}"}},
+	"get-rule":  {paths: []string{"/v1/rules/{rule}"}},
+	"get-model": {paths: []string{"/v1/models/walk"}},
 	"put-rule": {paths: []string{"/v1/rules/walked"},
 		body: `{"yaml":"when: customer == '<customer_id>'\nstate: draft","author":"ann","comment":"<comment>"}`},
 	"set-rule-state": {paths: []string{"/v1/rules/walked/state"},

@@ -44,8 +44,8 @@ const (
 // modelScoreName is the function that reads a model. Like approx, it doesn't reserve its name.
 const modelScoreName = "model_score"
 
-// modelCall matches a call of model_score, and captures the model's name.
-var modelCall = regexp.MustCompile(`\b` + modelScoreName + "\\s*\\(\\s*[\"'`]([a-z0-9_]*)")
+// modelCall matches a call of model_score, and captures the model's name. It allows for YAML's escaped quotes.
+var modelCall = regexp.MustCompile(`\b` + modelScoreName + "\\s*\\(\\s*[\"'`\\\\]+([a-z0-9_]+)")
 
 // ModelsIn returns the names of the models that a condition reads.
 func ModelsIn(condition string) (names []string) {
@@ -60,6 +60,7 @@ type Model struct {
 	Name string
 	Hash uint32 // of everything that decides a score
 
+	def     *ModelDefinition
 	on      string
 	trees   *model.Ensemble // nil after CompileInputs
 	inputs  []input
@@ -84,6 +85,9 @@ func isModelKind(kind string) bool { return strings.HasPrefix(kind, modelKindPre
 
 // Model returns the model with the given name, or nil.
 func (s *Set) Model(name string) *Model { return s.models[name] }
+
+// Definition returns the model as it was declared. The caller must not change it.
+func (m *Model) Definition() *ModelDefinition { return m.def }
 
 // Trees returns the number of the model's trees.
 func (m *Model) Trees() int { return m.trees.Trees() }
@@ -118,7 +122,7 @@ func (b *builder) addModel(def *ModelDefinition) {
 
 // checkInputs returns the model without its trees.
 func (b *builder) checkInputs(def *ModelDefinition, fail func(string, error)) *Model {
-	m := &Model{Name: def.Name, on: cmp.Or(def.On, event.PaymentAttempted.String()), sources: []inputSource{{}}}
+	m := &Model{Name: def.Name, def: def, on: cmp.Or(def.On, event.PaymentAttempted.String()), sources: []inputSource{{}}}
 	on, err := checkTypes([]string{m.on})
 	if err == nil && (on&^ofAll != 0 || m.on == event.OrderLabelledFraud.String()) {
 		err = errors.New("a model can only score events of orders, such as payment.attempted or order.created")

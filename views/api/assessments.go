@@ -135,7 +135,7 @@ func maskAsked(m *personal.Mask, a *assessment.Asked) {
 
 // maskValue masks both sides of a comparison that reads personal data.
 func maskValue(m *personal.Mask, v *assessment.Value) {
-	if rule.ReadsPersonal(v.Condition, strings.ContainsAny(v.Condition, "<>")) {
+	if v.Model == "" && rule.ReadsPersonal(v.Condition, strings.ContainsAny(v.Condition, "<>")) {
 		v.Observed, v.Threshold = m.Hide(v.Observed), m.Hide(v.Threshold)
 	}
 	v.Condition = m.Constants(v.Condition)

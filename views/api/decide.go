@@ -82,6 +82,7 @@ func (s *server) ask(ctx context.Context, in *askInput) (*askOutput, error) {
 	out := CheckoutAnswer{Assessment: got.Assessment, Warnings: append([]string{}, got.Warnings...),
 		DryRun: in.DryRun, Replayed: got.Replayed}
 	out.Reasons, out.Shadow = forCheckout(ctx, out.Reasons), forCheckout(ctx, out.Shadow)
+	out.Models = scoresForCheckout(ctx, out.Models)
 	return &askOutput{out}, nil
 }
 

@@ -116,7 +116,8 @@ var maskings = declare(
 
 	shows[assessment.Assessment]("ID OrderID PaymentID Action Would Fallback"),
 	shows[assessment.Reason]("Source Rule List Title Text Action Alert"),
-	edits("Condition Observed Threshold", maskValue),
+	edits("Condition Observed Threshold Model", maskValue),
+	shows[assessment.ModelScore]("Name"),
 	shows[assessment.Record](""),
 	edits("By Amount Currency Entities", maskAsked),
 	impersonal[assessment.Event](),
@@ -153,6 +154,9 @@ var maskings = declare(
 	impersonal[coverageOutput](), // counts, and the names of rules and fields
 	shows[rulesOutput]("ETag"),
 	shows[ruleOutput]("ETag"),
+	shows[modelOutput](""),
+	shows[Model]("Name Help On Trained Rules Author"),
+	edits("Value Words", maskModelInput),
 	shows[revisionList](""),
 	edits("Author Comment Problem", func(_ *personal.Mask, r *Rules) { hideComment(&r.Comment) }),
 	edits("Author Comment", func(_ *personal.Mask, r *Revision) { hideComment(&r.Comment) }),

@@ -47,6 +47,7 @@ type Rules struct {
 	Comment  string     `json:"comment"`
 	Problem  string     `json:"problem" doc:"why this server still uses an earlier revision; empty if it uses this one"`
 	Rules    []Rule     `json:"rules"`
+	Models   []Model    `json:"models,omitempty" doc:"all models, on every page"`
 	Next     string     `json:"next" doc:"cursor for the next page; empty on the last page"`
 }
 
@@ -85,7 +86,7 @@ type RuleRevision struct {
 
 // RuleEffect is what a change does to one definition.
 type RuleEffect struct {
-	Kind   string `json:"kind" enum:"rule,feature,list,defaults,metric,monitor,panel"`
+	Kind   string `json:"kind" enum:"rule,feature,list,defaults,metric,monitor,panel,model"`
 	ID     string `json:"id"`
 	Change string `json:"change" enum:"added,changed,state,removed,same" doc:"the value same is never returned"`
 	From   string `json:"from" doc:"the rule's previous state; empty for new rules and other kinds of definition"`

@@ -18,6 +18,7 @@ func DescribeRules(book rulebook.Book, set *rule.Set, problem string) Rules {
 		Comment:  book.Comment,
 		Problem:  problem,
 		Rules:    []Rule{},
+		Models:   describeModels(&book.Document, set),
 	}
 	for _, r := range book.Document.Rules {
 		info := Rule{
@@ -60,14 +61,18 @@ func compiled(set *rule.Set, id string) *rule.Rule {
 
 // HistoryOf returns the changes to one rule or metric. Both the given revisions and the result are newest first.
 func HistoryOf(books []rulebook.Book, id string) []RuleRevision {
+	return historyOf(books, func(d *rulebook.Document) (rulebook.Rule, bool) { return d.Rule(id) })
+}
+
+func historyOf(books []rulebook.Book, find func(*rulebook.Document) (rulebook.Rule, bool)) []RuleRevision {
 	var out []RuleRevision
 	for i, b := range books {
 		var before rulebook.Document
 		if i+1 < len(books) {
 			before = books[i+1].Document
 		}
-		was, existed := before.Rule(id)
-		r, exists := b.Document.Rule(id)
+		was, existed := find(&before)
+		r, exists := find(&b.Document)
 		h := RuleRevision{
 			Revision: b.Revision,
 			At:       query.Known(b.At),

@@ -19,6 +19,7 @@ func (s *server) registerRules(a huma.API) {
 	b := &ruleRoutes{s: s, of: rulebook.Rules, book: s.RuleBook, putNote: "The rule's state may be omitted.",
 		all: s.allRules, page: (*rulesOutput).page, one: (*rulesOutput).one, parse: parseRules}
 	registerBook[ruleInput, putRuleInput](a, b)
+	registerModel(a, b)
 	route(a, access.Admin, huma.Operation{OperationID: "set-rule-state", Method: http.MethodPost,
 		Path: "/v1/rules/{id}/state", Tags: []string{"rules"}, Summary: "Change a rule's state",
 		Errors: []int{404, 409, 412, 422, 503}},

@@ -40,6 +40,9 @@ func Erase(r *erasure.Request, record *kgo.Record) *kgo.Record {
 			reasons[i].Entity, reasons[i].Alert, reasons[i].Observed = "", "", nil
 		}
 	}
+	for i := range a.Models {
+		a.Models[i].Drivers = nil
+	}
 	value, err := json.Marshal(&a)
 	if err != nil {
 		value = nil // delete the record instead

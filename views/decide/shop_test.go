@@ -202,13 +202,15 @@ func TestABusySharedAddressIsNotBlocked(t *testing.T) {
 }
 
 // BenchmarkAssess answers 1,000 requests in each second of simulated time. It reports only the time in Assess.
-func BenchmarkAssess(b *testing.B) {
+func BenchmarkAssess(b *testing.B) { benchmarkAssess(b, "") }
+
+func benchmarkAssess(b *testing.B, rules string) {
 	for _, c := range []struct {
 		name              string
 		isHot, withEvents bool
 	}{{"new cards", false, false}, {"hot card", true, false}, {"hot card with events", true, true}} {
 		b.Run(c.name, func(b *testing.B) {
-			w := newWorld(b, "")
+			w := newWorld(b, rules)
 			var took time.Duration
 			for n := 0; b.Loop(); n++ {
 				id, card := fmt.Sprint("o", n), "hot"

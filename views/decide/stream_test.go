@@ -32,14 +32,19 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// compile compiles the rules, or the built-in ones if the text is empty.
-func compile(t testing.TB, text string) *rule.Set {
+// parse parses the rules, or the built-in ones if the text is empty.
+func parse(t testing.TB, text string) *rule.Document {
 	t.Helper()
 	_, builtIn, err := new(configs.Config).RulesFile()
 	check(t, err)
 	document, err := rule.Parse("rules.yaml", []byte(cmp.Or(text, string(builtIn))))
 	check(t, err)
-	set, err := rule.Compile(document)
+	return document
+}
+
+func compile(t testing.TB, text string) *rule.Set {
+	t.Helper()
+	set, err := rule.Compile(parse(t, text))
 	check(t, err)
 	return set
 }
@@ -54,6 +59,7 @@ type delayed struct {
 type world struct {
 	t       testing.TB
 	set     *rule.Set
+	current *rule.Current // of the stream
 	cluster *sim.Cluster
 	servers [2]*Recent
 	turn    int
@@ -70,6 +76,7 @@ func newWorld(t testing.TB, rules string) *world {
 	t.Helper()
 	w := &world{t: t, set: compile(t, rules), now: noon, lag: 100 * time.Millisecond, shareAfter: 10 * time.Millisecond,
 		found: map[string]map[table.FindingIdentity]*table.Finding{}}
+	w.current = rule.NewCurrent(w.set)
 	for i := range w.servers {
 		w.servers[i] = NewRecent(time.Hour, DefaultRecentBytes)
 	}
@@ -80,7 +87,7 @@ func newWorld(t testing.TB, rules string) *world {
 		parsers[topic] = event.Canonical()
 	}
 	groups := simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
-		Metrics: metric.NewCurrent(none), Rules: rule.NewCurrent(w.set), UpTo: topology.GroupAlerts})
+		Metrics: metric.NewCurrent(none), Rules: w.current, UpTo: topology.GroupAlerts})
 	groups = append(groups, sim.Group{Name: "listener", Inputs: []string{topology.Findings},
 		New: func() logic.Processor { return listener{w} }})
 	w.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: 30 * time.Second,

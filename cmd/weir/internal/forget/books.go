@@ -180,6 +180,9 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 	for _, feature := range b.Document.Features {
 		check("feature "+feature.Name, feature.YAML)
 	}
+	for _, m := range b.Document.Models {
+		check("model "+m.ID, rulebook.BriefModel(m.YAML))
+	}
 	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics) {
 		check(of.One()+" "+one.ID, one.YAML)
 	}
