@@ -26,6 +26,8 @@ type processor struct {
 	shards  [topology.MaxPartitions]*shard
 	reused  atomic.Int64 // order ids reused since startup
 
+	forwarded string // the topic on which view servers send labels
+
 	transaction int64 // transaction counter
 	sorter      sorter
 	sets        sets
@@ -85,7 +87,7 @@ func newProcessor(g Group, parsers map[string]*event.Parser) *processor {
 	if g.Logger == nil {
 		g.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &processor{Group: g, parsers: parsers}
+	return &processor{Group: g, parsers: parsers, forwarded: g.Names.In(topology.Forwarded)}
 }
 
 func (g *processor) shard(partition int32) *shard {
@@ -161,6 +163,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	}
 	if event.IsEncoded(r.Key) && !g.SendEach { // only in the simulator; the engine decodes keys earlier
 		r.Key = strings.Clone(ev.OrderID)
+	}
+	if ev.Type.IsLabel() {
+		return g.applyLabel(p, r, s, in)
 	}
 	if p.Observe(ev.At) {
 		return nil
@@ -289,6 +294,9 @@ func (g *processor) parse(ev *event.Event, r *logic.Record, in logic.Input, now 
 // and is nil if r is a part that already contains them.
 func (g *processor) read(ev *event.Event, r *logic.Record, in logic.Input, now time.Time) error {
 	parser, seenAt := g.parsers[r.Topic], event.UnixMilli(now.UnixMilli())
+	if parser == nil && r.Topic == g.forwarded { // no source position, so a view server has sent it
+		return readLabel(ev, r)
+	}
 	if parser == nil { // a forwarded event whose source is no longer configured
 		return &event.Malformed{Reason: event.ReasonBadValue,
 			Detail: fmt.Sprintf("topic %s is not a configured source", r.Topic)}

@@ -8,6 +8,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -142,8 +143,24 @@ func (o *Output) refusal() error {
 // Step folds one event into its order's row, which is empty for an order that was never seen. It keeps no state, reads no clock and
 // does not block.
 func Step(s *Settings, row *table.Order, in *Input, out *Output) {
-	ev := in.Event
 	in.reused, in.judgesImports = false, s.JudgesImports
+	var before *table.Order
+	if in.Rules != nil && (outcome.CanReportFraud(in.Event.Type) || mayBeFraud(row)) {
+		before = row.CloneVT()
+	}
+	if in.Event.Type.IsLabel() {
+		stepLabel(row, in, out)
+	} else {
+		stepEvent(s, row, in, out)
+	}
+	if before != nil && out.Outcome != Expired && out.Outcome != Refused {
+		observeFraud(before, row, in, out)
+	}
+}
+
+// stepEvent applies any event but a label.
+func stepEvent(s *Settings, row *table.Order, in *Input, out *Output) {
+	ev := in.Event
 	if ev.Summary {
 		readSummary(ev)
 	}

@@ -45,7 +45,7 @@ func statements(row *table.Order, at event.UnixMilli) []statement {
 	}
 	for _, e := range row.Entries {
 		switch t := event.Type(e.Type); {
-		case !isReport(t) || e.Undone && t != event.PaymentDisputeClosed || knownAt(row, e) > at:
+		case !CanReportFraud(t) || e.Undone && t != event.PaymentDisputeClosed || knownAt(row, e) > at:
 		case t == event.PaymentFraudWarning:
 			add(Fraud, FraudWarning, e)
 		case isAboutFraud(row, e, at):
@@ -71,9 +71,9 @@ func statements(row *table.Order, at event.UnixMilli) []statement {
 	return all
 }
 
-// isReport reports whether an event of a payment can make its order fraud.
-func isReport(t event.Type) bool {
-	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning
+// CanReportFraud reports whether an event of the type can change whether its order is fraud.
+func CanReportFraud(t event.Type) bool {
+	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning || t.IsLabel()
 }
 
 // isAboutFraud reports whether the dispute that an event belongs to counts as fraud at a time. Its latest reason must

@@ -1,0 +1,173 @@
+package orders
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/logic"
+	"weir/topology/outcome"
+	"weir/topology/table"
+)
+
+// maxLabels limits the label events of one order.
+const maxLabels = 100
+
+// CounterLabels counts the label events that were stored. They are in no other count of events.
+const CounterLabels = "labels"
+
+var labelParser = event.Canonical()
+
+// readLabel parses a label from a view server. Its time isn't checked, because it closes no windows.
+func readLabel(ev *event.Event, r *logic.Record) error {
+	err := labelParser.ParseRecord(ev, r.Key, r.Value, 0)
+	if err == nil && !ev.Type.IsLabel() {
+		return &event.Malformed{Reason: event.ReasonUnknownType, Field: "type",
+			Detail: "only labels can be sent to " + r.Topic + "; send other events to a source topic"}
+	}
+	return err
+}
+
+// applyLabel processes a label event. The shop's own may have to be forwarded, but no label advances the watermark.
+func (g *processor) applyLabel(p logic.Input, r *logic.Record, s *shard, in *Input) error {
+	if r.Topic != g.forwarded && p.Observe(min(in.Event.At, p.Watermark())) {
+		return nil
+	}
+	row, err := s.open.load(p, r.Key)
+	if err != nil {
+		return err
+	}
+	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Rules: g.ruleSet()}
+	s.out.Reset()
+	if err = g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err == nil && s.out.Outcome == Refused {
+		p.Count(CounterRefused, 1)
+		err = s.out.refusal()
+	}
+	if err != nil {
+		p.Refuse(err)
+		return s.open.undo(p, &g.Settings)
+	}
+	if s.out.Outcome == Duplicate {
+		return nil
+	}
+	p.Count(CounterLabels, 1)
+	s.open.keep()
+	if err := s.collect(p, r.Key); err != nil || !g.SendEach {
+		return err
+	}
+	return s.send(p)
+}
+
+// stepLabel stores a label. It changes nothing else in the row, so it neither creates an order nor keeps one longer.
+func stepLabel(row *table.Order, in *Input, out *Output) {
+	ev, orders := in.Event, ordersOf(row)
+	of := orders[homeOf(orders, int64(ev.At))]
+	e := &table.Entry{IdHash: xxhash.Sum64String(ev.ID), Type: uint32(ev.Type), AtMs: int64(ev.At), EventId: ev.ID,
+		Topic: in.Record.Topic, Offset: in.Record.Offset, ArrivedAtMs: int64(in.Record.ArrivedAt),
+		Elsewhere: in.Record.Elsewhere, Imported: ev.ImportedAt != 0, TimeAssumed: ev.TimeAssumed,
+		SnapshotAtMs: int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))}
+	isSame := func(l *table.Entry) bool { return l.IdHash == e.IdHash && l.Type == e.Type && l.AtMs == e.AtMs }
+	stored := 0
+	for _, o := range orders {
+		stored += len(o.Labels)
+	}
+	switch {
+	case len(row.Entries) == 0:
+		out.Outcome, out.Detail = Refused, "the label's order is unknown or has expired; send labels after their orders"
+	case slices.ContainsFunc(of.Labels, isSame):
+		out.Outcome = Duplicate
+	case stored >= maxLabels:
+		out.Outcome, out.Detail = Refused, fmt.Sprintf("the order already has the maximum of %d labels", maxLabels)
+	default:
+		out.Outcome, of.Labels = Applied, append(of.Labels, e)
+		sortEntries(of.Labels)
+	}
+}
+
+// mayBeFraud reports whether any order with the row's id has a label, a dispute or a fraud warning. Few have.
+func mayBeFraud(row *table.Order) bool {
+	for _, e := range row.Entries {
+		if outcome.CanReportFraud(event.Type(e.Type)) {
+			return true
+		}
+	}
+	return len(row.Labels) > 0 || slices.ContainsFunc(row.Earlier, mayBeFraud)
+}
+
+// observeFraud shows rules which orders became known as fraud in this step, and withdraws or corrects what they have
+// seen before. The first argument is a copy of the row before the step.
+func observeFraud(before, row *table.Order, in *Input, out *Output) {
+	id, earlier := in.Event.OrderID, ordersOf(before)
+	for _, o := range ordersOf(row) {
+		var was *table.Order
+		var then *table.Entry
+		if i := slices.IndexFunc(earlier, func(b *table.Order) bool {
+			return len(row.Earlier)+len(before.Earlier) == 0 || b.CreatedAtMs == o.CreatedAtMs
+		}); i >= 0 {
+			was, then = earlier[i], FraudEntry(earlier[i], id)
+		}
+		now := FraudEntry(o, id)
+		changesFacts := in.Event.Type == event.OrderCreated || in.Event.Type == event.OrderUpdated
+		switch {
+		case then == nil && now == nil, then.EqualVT(now) && !changesFacts:
+			continue
+		case now == nil:
+			now = then.CloneVT()
+			now.Undone = true
+		}
+		if then != nil {
+			then.Imported = then.Imported || in.isQuietStep() // an import corrects features too, but raises nothing
+			out.takenBack = append(out.takenBack, takenBack{entry: now, then: then, was: was})
+		}
+		observe(o, now, id, in, out)
+	}
+}
+
+// FraudEntry returns the order.labelled_fraud that features and rules see for an order, or nil unless the order is
+// fraud. It isn't stored. It has the time at which the fraud became known, the source position of the event that
+// reported it, the details of the order's payment, and the order's total as its amount.
+func FraudEntry(o *table.Order, orderID string) *table.Entry {
+	report, at := outcome.FraudReport(o)
+	if report == nil {
+		return nil
+	}
+	paid := paymentFor(o, report)
+	e := &table.Entry{IdHash: xxhash.Sum64String("fraud " + orderID), Type: uint32(event.OrderLabelledFraud),
+		AtMs: int64(at), EventId: report.EventId, Topic: report.Topic, Offset: report.Offset, Elsewhere: report.Elsewhere,
+		Imported: report.Imported || o.Creation().GetImported(), Reference: paid.GetReference(), Source: paid.GetSource(),
+		Country: paid.GetCountry(), CustomerId: paid.GetCustomerId(), EmailHash: paid.GetEmailHash(),
+		Client: paid.GetClient(), Attributes: paid.GetAttributes(), Card: paid.GetCard(),
+		AmountMinor: paid.GetAmountMinor(), Currency: paid.GetCurrency(), NoAmount: paid.GetNoAmount()}
+	if report.Card.GetFingerprint() != "" {
+		e.Card = report.Card
+	}
+	if o.HasCreatedTotal() {
+		e.AmountMinor, e.Currency, e.NoAmount = o.CreatedTotalMinor, o.Currency, false
+	}
+	return e
+}
+
+// paymentFor returns the latest event of the payment that a report of fraud is about, or nil. That is the payment that
+// it names, or else the one that succeeded, or else the last that was tried.
+func paymentFor(o *table.Order, report *table.Entry) (found *table.Entry) {
+	best := 0
+	for _, e := range o.Entries {
+		if !isAttempt(e) && !isOutcome(e) {
+			continue
+		}
+		rank := 0
+		if report.Reference != "" && e.Reference == report.Reference {
+			rank += 2
+		}
+		if isOutcome(e) && event.Type(e.Type) != event.PaymentFailed {
+			rank++
+		}
+		if rank >= best {
+			found, best = e, rank
+		}
+	}
+	return found
+}
