@@ -224,6 +224,9 @@ func (a *acls) serve() {
 		a.Allow(client.TopicACL, topic, client.OpWrite)
 	}
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
+	if a.forwards() { // for labels
+		a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpWrite)
+	}
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
 	a.Allow(client.TxnACL, triage.TransactionalID(n.In(topology.Commands)), client.OpWrite)
 	a.books()

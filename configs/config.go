@@ -68,6 +68,7 @@ type Config struct {
 	Rules     Rules     `yaml:"rules"`
 	Monitors  Monitors  `yaml:"monitors"`
 	Decide    Decide    `yaml:"decide"`
+	Outcomes  Outcomes  `yaml:"outcomes"`
 
 	Webhooks  []webhook.Receiver `yaml:"webhooks"`
 	Providers Providers          `yaml:"providers"`

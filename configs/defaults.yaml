@@ -121,6 +121,9 @@ decide:
   retention: 30d
   hold_earlier: 1h
 
+outcomes:
+  maturity: 0s                  # age from which a paid order counts as good; 0s: estimated from your disputes
+
 # Webhook receivers, which get alerts in addition to the alerts topic:
 #   webhooks: [{name: desk, url: "https://desk.example.com/alerts", format: cloudevents, events: [opened], secret_file: /run/secrets/desk}]
 webhooks: []

@@ -32,7 +32,7 @@ const EnvFile = "WEIR_CONFIG"
 // Every command that opens connections to a cluster takes the first set; up brings its own cluster.
 var (
 	onKafka = []string{"connect", "process", "serve", "generate", "replay", "topics", "doctor", "inspect", "rules",
-		"metrics", "monitors", "tokens", "audit", "forget", "dead-letters", "sink", "export", "bench",
+		"metrics", "monitors", "labels", "tokens", "audit", "forget", "dead-letters", "sink", "export", "bench",
 		"backup", "restore"}
 	onGroups = []string{"up", "process"}
 	onServer = []string{"up", "serve"}
@@ -185,6 +185,9 @@ var keys = []Key{
 	{Path: "decide.hold_earlier", Help: "in verdicts, a match also holds unshipped orders of the same card or " +
 		"customer that are up to this much older (0s: off)"},
 
+	{Path: "outcomes.maturity", Help: "age from which a paid order without a label counts as good " +
+		"(0s: estimated from your disputes, or else 30d)"},
+
 	{Path: "webhooks",
 		Help: "webhook receivers for alerts, cases and incidents: [{name, url or url_file, format, events, " +
 			"min_severity, rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, " +
@@ -329,9 +332,9 @@ var keys = []Key{
 	{Path: "replay.strict", Flag: "strict", On: []string{"replay"}, Help: "fail if any line is refused"},
 	{Path: "replay.dry_run", Flag: "dry-run", On: []string{"replay"},
 		Help: "check the files and report what would be sent, without sending anything"},
-	{Path: "inspect.server", Flag: "server", On: []string{"inspect", "health", "coverage", "import"},
+	{Path: "inspect.server", Flag: "server", On: []string{"labels", "inspect", "health", "coverage", "import"},
 		Help: "URL of the weir server"},
-	{Path: "inspect.token_file", Flag: "token-file", On: []string{"inspect", "coverage", "import"},
+	{Path: "inspect.token_file", Flag: "token-file", On: []string{"labels", "inspect", "coverage", "import"},
 		Help: "file with an API token, for a view server that requires sign-in"},
 	{Path: "inspect.from", Flag: "from", On: []string{"inspect"},
 		Help:  "where to read the order (auto: kafka if --brokers is set, otherwise server)",

@@ -7,6 +7,11 @@ import (
 	"weir/processors/orders"
 )
 
+// Outcomes holds the settings for deciding whether an order is fraud or good.
+type Outcomes struct {
+	Maturity time.Duration `yaml:"maturity"` // 0: estimated
+}
+
 // OrderSettings returns the orders group's settings, for both live processing and backtests.
 func (c *Config) OrderSettings() orders.Settings {
 	s := orders.DefaultSettings()

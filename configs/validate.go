@@ -174,6 +174,7 @@ func (l *Loaded) checks() []check {
 		{"watermark.disorder", c.Watermark.Disorder >= 0, "is negative"},
 		{"watermark.idle", c.Watermark.Idle >= time.Second,
 			"is less than 1s; event time would jump ahead at every pause"},
+		{"outcomes.maturity", c.Outcomes.Maturity >= 0, "is negative"},
 		{"orders.retention", c.Orders.Retention >= 24*time.Hour,
 			"is less than 1d; orders would expire before their payments and shipments arrive"},
 		{"aliases.waiting_time", c.Aliases.WaitingTime >= time.Second, "is less than 1s"},

@@ -21,10 +21,10 @@ import (
 //	   never blocks    bounded         reads the rows that changed
 type Alerts struct {
 	*view
-	index    *search.Index
-	indexed  atomic.Bool // all rows have been put into the index once
-	changed  changedCases
-	observer func(entity string, c *rows.Case)
+	index     *search.Index
+	indexed   atomic.Bool // all rows have been put into the index once
+	changed   changedCases
+	observers []func(entity string, c *rows.Case)
 
 	watchMu  sync.Mutex
 	watchers map[string]map[chan struct{}]struct{} // by entity
@@ -51,15 +51,17 @@ func (a *Alerts) Subscribe(changed func()) {
 	a.watchMu.Unlock()
 }
 
-// Observe sets a callback for each case that is indexed: all of them at startup, and then those that change. The case
+// Observe adds a callback for each case that is indexed: all of them at startup, and then those that change. The case
 // is nil if it was deleted. Call Observe before the view runs. The callback must not block.
-func (a *Alerts) Observe(observer func(entity string, c *rows.Case)) { a.observer = observer }
+func (a *Alerts) Observe(observer func(entity string, c *rows.Case)) {
+	a.observers = append(a.observers, observer)
+}
 
 // put indexes a case.
 func (a *Alerts) put(entity string, c *rows.Case) {
 	a.index.Put(entity, search.Of(entity, c, time.Now()))
-	if a.observer != nil {
-		a.observer(entity, c)
+	for _, observer := range a.observers {
+		observer(entity, c)
 	}
 }
 

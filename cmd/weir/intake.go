@@ -63,10 +63,10 @@ func (a *app) assumeIntake(aliases bool) error {
 	return nil
 }
 
-// addForwarding creates the topic that lets the orders group accept records with any key, unless that would disrupt an
-// existing installation. The other topics must already exist.
+// addForwarding creates the topic that lets the orders group accept labels and records with any key, unless that would
+// disrupt an existing installation. The other topics must already exist.
 func (a *app) addForwarding(ctx context.Context, topic client.TopicSpec) error {
-	if a.AnyKeys || a.Process.StockGoka {
+	if a.AnyKeys && a.Forwards || a.Process.StockGoka {
 		return nil
 	}
 	return a.onCluster(ctx, func(c *rekey.Cluster) error {
@@ -75,7 +75,7 @@ func (a *app) addForwarding(ctx context.Context, topic client.TopicSpec) error {
 			a.log.Info("re-keying topic not created; key records by order_id, or set intake: always",
 				"topic", topic.Name, "reason", obstacle)
 		}
-		a.Forwards, a.AnyKeys = forwards, obstacle == "" && err == nil
+		a.Forwards, a.AnyKeys = forwards, a.AnyKeys || obstacle == "" && err == nil
 		return err
 	})
 }

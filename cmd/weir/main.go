@@ -14,7 +14,7 @@
 //	access.go     API tokens and the certificate of the view server
 //	up.go, connect*.go, process.go, serve.go, generate.go, replay.go, mapping*.go, topics.go, topology.go, doctor.go,
 //	upgrade.go, inspect.go, rules*.go, tokens.go, audit.go, forget.go, webhooks.go, dead_letters.go, sink.go, export.go,
-//	import.go, backup.go, health.go, plan.go, config.go, version.go, bench.go, verdicts.go
+//	import.go, backup.go, health.go, plan.go, config.go, version.go, bench.go, verdicts.go, labels.go
 package main
 
 import (
@@ -180,7 +180,7 @@ var commandGroups = []struct {
 }{
 	{"Get started", constructors{newUp, newImport, newConnect, newMapping, newReplay, newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
-	{"Manage rules, metrics and alerts", constructors{newRules, newMetrics, newMonitors, newWebhooks, newVerdicts}},
+	{"Manage rules, metrics and alerts", constructors{newRules, newMetrics, newMonitors, newLabels, newWebhooks, newVerdicts}},
 	{"Export data", constructors{newTableExport, newSink}},
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},

@@ -123,6 +123,7 @@ var examples = map[string]example{
 	"try-sources":         {body: `{"since":"{hour_ago}",` + aSample + `}`},
 
 	"create-import":      {body: formWith("orders.csv", anExport), header: formHeader},
+	"upload-labels":      {body: "order_id,fraud\no-1,false\nunknown,true\n"},
 	"set-import-answers": {paths: []string{"/v1/imports/{upload}/answers"}, body: `{"currency":"EUR"}`},
 	"start-import":       {paths: []string{"/v1/imports/{upload}/start"}},
 	"get-import":         {paths: []string{"/v1/imports/{upload}"}},

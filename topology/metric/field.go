@@ -196,6 +196,8 @@ func parseSource(on, each string) (source, error) {
 		s.funnel = true
 	case on == unanswered:
 		s.unanswered, s.event = true, event.PaymentAttempted
+	case t.IsLabel():
+		return s, fmt.Errorf("metrics don't count labels such as %s; use payment.disputed, or see `weir rules ledger`", on)
 	case ok:
 		s.event = t
 	default:

@@ -13,10 +13,12 @@ import (
 // DefaultMaturity applies if the maturity is neither set nor can be estimated.
 const DefaultMaturity = 30 * 24 * time.Hour
 
+// MinEstimate is the shortest maturity that is estimated.
+const MinEstimate = 24 * time.Hour
+
 const (
 	minReports     = 40 // with fewer, the slowest 5% would be a single report
 	percentArrived = 95
-	minMaturity    = 24 * time.Hour
 	// A feed in which fewer orders than this have an approved payment evidently doesn't report approvals.
 	minPercentApproved = 10
 )
@@ -144,7 +146,7 @@ func (s *Survey) Maturity(setting time.Duration, now event.UnixMilli) Maturity {
 	}
 	if n := len(s.delays); n >= minReports {
 		slices.Sort(s.delays)
-		after := max(s.delays[(n*percentArrived+99)/100-1], minMaturity)
+		after := max(s.delays[(n*percentArrived+99)/100-1], MinEstimate)
 		after = (after + time.Hour - 1).Truncate(time.Hour)
 		if s.first.Add(2*after) <= now {
 			m.After, m.Basis, m.Reports = after, Estimated, n

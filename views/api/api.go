@@ -22,6 +22,7 @@ import (
 	"weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
+	"weir/views/labels"
 	"weir/views/live"
 	"weir/views/normal"
 	"weir/views/query"
@@ -107,6 +108,7 @@ type Deps struct {
 	Stream   Stream            // required with Verdicts
 	Checkout *checkout.Service // nil: checkouts aren't answered here
 	Triage   *triage.Service   // nil: cases can't be decided here
+	Labels   *labels.Service   // nil: none are accepted, and no order becomes good by age
 
 	Finder         Finder        // nil: nothing can be searched here
 	OrderList      OrderLister   // nil: orders can't be listed
@@ -287,6 +289,7 @@ func (s *server) register(a huma.API) {
 	s.registerIntake(a)
 	s.registerConnect(a)
 	s.registerImports(a)
+	s.registerLabels(a)
 	s.registerSession(a)
 	s.registerTokens(a)
 	s.registerPeople(a)

@@ -12,6 +12,7 @@ import (
 	"weir/views/authoring"
 	"weir/views/backtest"
 	"weir/views/demo"
+	"weir/views/labels"
 	"weir/views/panels"
 	"weir/views/personal"
 	"weir/views/query"
@@ -55,6 +56,9 @@ var maskings = declare(
 	impersonal[countedOutput](),
 	shows[ListedOrder]("ID State Country Region Channel Method DeclineCode Carrier"),
 	shows[OrderState]("Findings"),
+	impersonal[OrderOutcome](),
+	impersonal[OrderLabel](),
+	impersonal[labels.LabelReport](),
 	shows[Facts]("Region Country Channel Category Coupon BillingCountry ShippingCountry"),
 	shows[Entry]("ID Type Topic Source Reference Country Reason PartID DeclineReason DisputeReason DisputeOutcome"),
 	shows[Raised]("Rule"),

@@ -50,6 +50,9 @@ type Order struct {
 	Attributes []Attribute `json:"attributes,omitempty" doc:"custom fields, each with its value from the last event that has it"`
 	Timeline   []Entry     `json:"timeline" doc:"all applied events, ordered by event time"`
 	Meta       query.Meta  `json:"meta"`
+
+	Outcome OrderOutcome `json:"outcome"`
+	Labels  []OrderLabel `json:"labels,omitempty" doc:"label events, oldest first"`
 }
 
 // Facts are what order.created told, and the current total.
@@ -185,7 +188,7 @@ type orderInput struct {
 
 type orderOutput struct{ Body Order }
 
-func (s *server) getOrder(_ context.Context, in *orderInput) (*orderOutput, error) {
+func (s *server) getOrder(ctx context.Context, in *orderInput) (*orderOutput, error) {
 	progress := s.Orders.Progress()
 	if err := in.enough(progress, s.Now()); err != nil {
 		return nil, err
@@ -202,7 +205,11 @@ func (s *server) getOrder(_ context.Context, in *orderInput) (*orderOutput, erro
 		}
 		return nil, s.notFound(detail, in.ID, progress)
 	}
-	return &orderOutput{s.orderOf(in.ID, partition, row, progress.Meta())}, nil
+	ctx, cancel := context.WithTimeout(ctx, outcomeWithin)
+	defer cancel()
+	order := s.orderOf(in.ID, partition, row, progress.Meta())
+	order.Outcome = s.outcomeOf(ctx, row)
+	return &orderOutput{order}, nil
 }
 
 func instant(ms int64) *time.Time {
@@ -237,6 +244,9 @@ func (d *Deps) orderOf(id string, partition int32, row *table.Order, meta query.
 		entry.setPayment(e)
 		o.Timeline = append(o.Timeline, entry)
 	}
+	ended, cancel := context.WithCancel(context.Background())
+	cancel() // live push must not wait
+	o.Outcome, o.Labels = d.outcomeOf(ended, row), labelsOf(row)
 	return o
 }
 

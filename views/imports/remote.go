@@ -21,11 +21,15 @@ import (
 type Remote struct {
 	URL   string
 	Token string // empty if there is no sign-in
+
+	within time.Duration // for a request; 0 means requestWithin
+	role   string        // that the token needs; empty means admin
 }
 
 const (
 	requestWithin = 30 * time.Second
-	busyFor       = time.Minute // how long to retry while the server is starting or overloaded
+	labelsWithin  = 11 * time.Minute // longer than the server's limit
+	busyFor       = time.Minute      // how long to retry while the server is starting or overloaded
 	maxResponse   = 16 << 20
 )
 
@@ -70,6 +74,13 @@ func (r *Remote) Metric(ctx context.Context, name string, params url.Values) (*q
 	return &answer, err
 }
 
+// UploadLabels sends a file of labels, and decodes the server's report.
+func (r Remote) UploadLabels(ctx context.Context, file []byte, isDryRun bool, report any) error {
+	r.within, r.role = labelsWithin, "analyst"
+	_, err := r.call(ctx, fmt.Sprint("/v1/labels?dry_run=", isDryRun), file, report)
+	return err
+}
+
 // call sends a GET, or a POST if there is a body, and decodes the response. It retries while the server is busy, which
 // is safe because weir recognizes repeated events.
 func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (status int, err error) {
@@ -84,7 +95,7 @@ func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (
 }
 
 func (r *Remote) callOnce(ctx context.Context, path string, body []byte, into any) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestWithin)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.within, requestWithin))
 	defer cancel()
 	method := http.MethodGet
 	if body != nil {
@@ -111,8 +122,8 @@ func (r *Remote) callOnce(ctx context.Context, path string, body []byte, into an
 	switch {
 	case resp.StatusCode == http.StatusOK && json.Unmarshal(data, into) == nil:
 	case resp.StatusCode == http.StatusUnauthorized:
-		err = fmt.Errorf("%s requires a valid token; create one with `weir tokens create import --role admin`, "+
-			"and pass its file with --token-file", r.URL)
+		err = fmt.Errorf("%s requires a valid token; create one with `weir tokens create import --role %s`, "+
+			"and pass its file with --token-file", r.URL, cmp.Or(r.role, "admin"))
 	case json.Unmarshal(data, &problem) == nil && cmp.Or(problem.Detail, problem.Title) != "":
 		err = errors.New(cmp.Or(problem.Detail, problem.Title))
 		if resp.StatusCode == http.StatusUnprocessableEntity {

@@ -19,7 +19,7 @@ import (
 // Limits of a file.
 const (
 	maxRecordBytes = 16 << 20
-	maxRecords     = 5_000_000
+	maxRecords     = 2_000_000
 )
 
 // Label says whether an order is fraud or good.

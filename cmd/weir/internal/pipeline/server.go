@@ -56,6 +56,8 @@ type Server struct {
 	incidents *incidents.Service
 	// fillLists applies the rules' `add_to`.
 	fillLists func(context.Context) error
+	// labelOrders labels the orders of decided alerts.
+	labelOrders func(context.Context) error
 	// pushVerdicts holds and releases orders in the shop.
 	pushVerdicts func(context.Context) error
 	// assessments records the answers to checkouts.
@@ -175,6 +177,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
+	labelOrders := serveLabels(cfg, deps, tables, &served)
 	served.Triage = newTriage(cfg, deps, tables.Alerts, state)
 	pushVerdicts, err := newHolds(cfg, deps, tables, served.Verdicts)
 	if err != nil {
@@ -183,7 +186,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	*rows.Deps = served
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
-		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts,
+		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts, labelOrders: labelOrders,
 		Checkout: served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
 }
 
@@ -274,6 +277,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.incidents.Run(hub) }()
 	go func() { ended <- s.uploads.Run(hub) }()
 	go func() { ended <- s.fillLists(hub) }()
+	go func() { ended <- s.labelOrders(hub) }()
 	go func() { ended <- s.pushVerdicts(hub) }()
 	go func() { ended <- s.announceCases(hub) }()
 	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
@@ -284,7 +288,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	}
 	stopHub()
 	stopTables()
-	for range 12 {
+	for range 13 {
 		if e := <-ended; err == nil {
 			err = e
 		}

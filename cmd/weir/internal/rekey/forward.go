@@ -14,8 +14,8 @@ import (
 	"weir/topology/client"
 )
 
-// AddForwarding creates the topic through which the orders group forwards records to their order's partition, if that
-// topic is needed and missing. All other topics must exist. weir also works without the topic, so if creating it could
+// AddForwarding creates the topic through which the orders group forwards records to their order's partition, and
+// receives labels. All other topics must exist. weir also works without the topic, so if creating it could
 // disrupt the installation, AddForwarding changes nothing and returns the reason.
 func (c *Cluster) AddForwarding(
 	ctx context.Context, cfg *configs.Config, spec client.TopicSpec,
@@ -31,16 +31,20 @@ func (c *Cluster) AddForwarding(
 		}
 	}
 	l, err := client.ReadLayout(ctx, c.Admin, sources, c.Names.In(topology.TableOrders), spec.Name)
-	if err == nil && l.Forwarded == 0 && l.Rows > 1 {
+	if err == nil && l.Forwarded == 0 && l.Rows > 0 {
 		if obstacle, err = c.obstacle(ctx, l, spec.Name); err == nil && obstacle == "" {
 			spec.Partitions = l.Rows
 			err = client.EnsureTopic(ctx, c.Admin, spec)
 		}
 	}
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return false, "the Kafka user is not allowed to create it", nil
+		obstacle, err = "the Kafka user is not allowed to create it", nil
 	}
-	return err == nil && obstacle == "" && max(l.Rows-1, l.Forwarded) > 0, obstacle, err
+	exists = err == nil && obstacle == "" && max(l.Rows, l.Forwarded) > 0
+	if l != nil && l.Rows == 1 { // any key works anyway, and view servers warn if they can't send labels
+		obstacle = ""
+	}
+	return exists, obstacle, err
 }
 
 // obstacle returns the reason why the orders group must not start forwarding now, or "" if it is safe.

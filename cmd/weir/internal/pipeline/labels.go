@@ -1,0 +1,20 @@
+package pipeline
+
+import (
+	"context"
+
+	"weir/configs"
+	"weir/topology"
+	"weir/views"
+	"weir/views/api"
+	"weir/views/labels"
+)
+
+// serveLabels connects labels to the API, and returns the task that labels the orders of decided alerts.
+func serveLabels(cfg *configs.Config, deps Deps, tables *views.Views, served *api.Deps) func(context.Context) error {
+	s := &labels.Service{Orders: tables.Orders, Maturity: cfg.Outcomes.Maturity, Logger: deps.Logger,
+		Send: labels.Kafka{Config: cfg.Kafka, Topic: cfg.Names().In(topology.Forwarded)}.Send}
+	served.Labels = s
+	tables.Alerts.Observe(s.Observe)
+	return func(ctx context.Context) error { return s.Run(ctx, tables.Alerts) }
+}

@@ -1,0 +1,170 @@
+package labels
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/topology/outcome"
+	"weir/topology/retry"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+// Alerts is the view of the alerts table.
+type Alerts interface {
+	Case(entity string) (*table.Case, error)
+}
+
+// decided tracks the entities that have alerts with decisions. It has at most one entry for each row of that table.
+type decided struct {
+	mu      sync.Mutex
+	seen    map[string]int64 // a checksum of the decisions, so that a busy entity costs nothing until they change
+	pending map[string]bool
+}
+
+const (
+	checkEvery = 200 * time.Millisecond
+	retryAfter = 5 * time.Second
+)
+
+// Observe takes note of a row of the alerts table, which is nil if it was deleted. It doesn't block.
+func (s *Service) Observe(entity string, c *table.Case) {
+	var sum int64
+	for _, a := range c.GetAlerts() {
+		if kind, at := decisionOn(a); kind != 0 {
+			sum += int64(at) + int64(len(decidedHits(a, at)))
+		}
+	}
+	d := &s.decided
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case sum == 0:
+		delete(d.seen, entity)
+		delete(d.pending, entity)
+	case sum != d.seen[entity]:
+		if d.seen == nil {
+			d.seen, d.pending = map[string]int64{}, map[string]bool{}
+		}
+		d.seen[entity], d.pending[entity] = sum, true
+	}
+}
+
+// Run sends the labels that follow from decisions on alerts, until ctx ends. Every view server does so. They need no
+// election, because they derive the same events, and an order stores each only once.
+func (s *Service) Run(ctx context.Context, alerts Alerts) error {
+	for pause, warned := checkEvery, false; retry.Pause(ctx, pause); {
+		isReady, err := s.reconcile(ctx, alerts)
+		if err != nil && !warned && ctx.Err() == nil {
+			s.Logger.Warn("cannot label the orders of decided alerts; retrying", "error", err)
+		}
+		if pause, warned = checkEvery, err != nil || warned && !isReady; err != nil || !isReady {
+			pause = retryAfter
+		}
+	}
+	return nil
+}
+
+// reconcile sends the missing labels of the pending entities. It reports false if a table can't be read yet. Entities
+// stay pending until their labels are sent.
+func (s *Service) reconcile(ctx context.Context, alerts Alerts) (isReady bool, err error) {
+	d := &s.decided
+	d.mu.Lock()
+	sums := map[string]int64{}
+	for entity := range d.pending {
+		sums[entity] = d.seen[entity]
+	}
+	d.mu.Unlock()
+	isReady = true
+	for entities := range slices.Chunk(slices.Collect(maps.Keys(sums)), 100) {
+		var batch []Label
+		entities = slices.DeleteFunc(entities, func(entity string) bool {
+			missing, err := s.missingOf(alerts, entity)
+			batch, isReady = append(batch, missing...), isReady && err == nil
+			return err != nil
+		})
+		if err = ctx.Err(); err == nil && len(batch) > 0 {
+			err = s.Send(ctx, batch)
+		}
+		if err != nil {
+			return isReady, err
+		}
+		d.mu.Lock()
+		for _, entity := range entities {
+			if d.seen[entity] == sums[entity] {
+				delete(d.pending, entity)
+			}
+		}
+		d.mu.Unlock()
+	}
+	return isReady, nil
+}
+
+// missingOf returns the labels that the orders of an entity's alerts lack.
+func (s *Service) missingOf(alerts Alerts, entity string) (missing []Label, err error) {
+	c, err := alerts.Case(entity)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range c.GetAlerts() {
+		kind, at := decisionOn(a)
+		seen := map[string]bool{"": true} // account events have no order
+		for _, h := range decidedHits(a, at) {
+			if seen[h.OrderId] {
+				continue
+			}
+			row, partition, err := s.Orders.Get(h.OrderId)
+			if err != nil {
+				return nil, err
+			}
+			// A label goes to the order that has the id at the label's time.
+			if row == nil || orderAt(row, event.UnixMilli(h.AtMs)) != orderAt(row, at) {
+				continue
+			}
+			seen[h.OrderId] = true
+			for _, id := range append([]string{a.Id}, a.Formerly...) {
+				e := &event.Event{ID: outcome.AlertPrefix + id, Type: kind, At: at, OrderID: h.OrderId}
+				// A withdrawal is sent even if the order doesn't show the label, which may still be on its way.
+				if last := lastLabel(orderAt(row, at), e.ID); last.GetAtMs() < int64(at) && (id == a.Id || last != nil) {
+					missing = append(missing, Label{e, partition})
+				}
+			}
+		}
+	}
+	return missing, nil
+}
+
+// decisionOn returns the label that an alert's history amounts to, and its time. Both are 0 if nobody has said whether
+// the alert is fraud. Closing an alert leaves its label, and reopening it takes the label back.
+func decisionOn(a *table.Alert) (kind event.Type, at event.UnixMilli) {
+	if a.Typology == rule.Operations {
+		return 0, 0
+	}
+	for _, c := range a.History {
+		switch {
+		case c.What == alert.Confirm:
+			kind = event.OrderLabelledFraud
+		case c.What == alert.MarkFalsePositive:
+			kind = event.OrderLabelledGood
+		case c.What == alert.Reopen && kind != 0 && kind != event.OrderUnlabelled:
+			kind = event.OrderUnlabelled
+		default:
+			continue
+		}
+		at = event.UnixMilli(c.SeenAtMs)
+	}
+	return kind, at
+}
+
+// decidedHits returns the hits that a decision at the given time covers. The analyst hasn't seen later ones.
+func decidedHits(a *table.Alert, at event.UnixMilli) []*table.HitRef {
+	if i := slices.IndexFunc(a.HitsKept, func(h *table.HitRef) bool { return h.AtMs > int64(at) }); i >= 0 {
+		return a.HitsKept[:i]
+	}
+	return a.HitsKept
+}

@@ -1,0 +1,108 @@
+package labels
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/outcome"
+	"weir/topology/table"
+)
+
+// Orders is the view of the orders table.
+type Orders interface {
+	Get(id string) (row *table.Order, partition int32, err error)
+	Each(ctx context.Context, fn func(id string, row *table.Order)) error
+}
+
+// Label is a label event, and the partition of its order's row.
+type Label struct {
+	Event     *event.Event
+	Partition int32
+}
+
+// Service sends labels, and reads outcomes. Set its fields before using it.
+type Service struct {
+	Orders   Orders
+	Send     func(context.Context, []Label) error
+	Maturity time.Duration // the setting; 0 means that it is estimated
+	Logger   *slog.Logger
+
+	uploading sync.Mutex
+	decided   decided
+
+	mu         sync.Mutex
+	maturity   outcome.Maturity // zero until a survey has finished
+	freshUntil time.Time
+	surveying  chan struct{} // closed when the running survey ends; nil if none is running
+}
+
+// A survey reads the whole table, so the time until the next one grows with the time that it takes.
+const (
+	surveyWithin          = 2 * time.Minute
+	minFresh, freshFactor = time.Second, 200
+)
+
+// Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
+// it starts another and waits for it until ctx ends. It may be called on a nil Service.
+func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) outcome.Outcome {
+	o, at := outcome.Labelled(row, outcome.Ever), event.UnixMilli(now.UnixMilli())
+	if s == nil || o.Kind != outcome.Pending {
+		return o
+	}
+	if s.Maturity == 0 && at < outcome.Start(row).Add(outcome.MinEstimate) {
+		return o
+	}
+	if ended := s.refresh(); ended != nil {
+		select {
+		case <-ended:
+		case <-ctx.Done():
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.maturity.After == 0 {
+		return outcome.Of(row, at, new(outcome.Survey).Maturity(s.Maturity, at))
+	}
+	return outcome.Of(row, at, s.maturity)
+}
+
+// refresh starts a survey if the last one is old. It returns a channel that is closed when the running survey ends, or
+// nil if none is running.
+func (s *Service) refresh() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.surveying == nil && !time.Now().Before(s.freshUntil) {
+		s.surveying = make(chan struct{})
+		go s.survey()
+	}
+	return s.surveying
+}
+
+func (s *Service) survey() {
+	ctx, cancel := context.WithTimeout(context.Background(), surveyWithin)
+	defer cancel()
+	var survey outcome.Survey
+	started := time.Now()
+	err := s.Orders.Each(ctx, func(_ string, row *table.Order) { survey.Add(row) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil { // otherwise the table isn't ready, which requests report themselves
+		s.maturity = survey.Maturity(s.Maturity, event.UnixMilli(started.UnixMilli()))
+	}
+	s.freshUntil = time.Now().Add(max(minFresh, freshFactor*time.Since(started)))
+	close(s.surveying)
+	s.surveying = nil
+}
+
+// lastLabel returns an order's latest label that has the given event id, or nil.
+func lastLabel(o *table.Order, id string) (last *table.Entry) {
+	for _, l := range o.Labels {
+		if l.EventId == id {
+			last = l
+		}
+	}
+	return last
+}
