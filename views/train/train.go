@@ -17,6 +17,9 @@ import (
 const (
 	// maxGoodRows is the size of the sample of good orders. More of them cost time, and teach the trees little.
 	maxGoodRows = 60_000
+	// maxFraudsPerPerson is how many orders one fraudster counts for in training. Otherwise the trees would describe a
+	// single attack with hundreds of orders.
+	maxFraudsPerPerson = 20
 	// Each input costs the stream time and storage for every order, so a model keeps only those that matter.
 	maxInputs     = 32
 	minImportance = 0.002
@@ -49,10 +52,11 @@ func Run(ctx context.Context, t *dataset.Table, s *dataset.Split, o Options) (*T
 	if err != nil {
 		return nil, err
 	}
-	if r.Measured, err = f.measure(ctx, s); err != nil {
+	test := f.score(s.Test)
+	if r.Measured, err = f.measure(ctx, test); err != nil {
 		return nil, err
 	}
-	if r.Verdict, r.Summary = r.Measured.verdict(f.fraudstersCaught(s.Test, r.Measured.Threshold)); r.Verdict != Offered {
+	if r.Verdict, r.Summary = r.Measured.verdict(test); r.Verdict != Offered {
 		return r, nil
 	}
 	d := draft{on: t.On, trees: f.text, threshold: r.Measured.Threshold, source: "weir model train", notes: r.notes()}
@@ -65,32 +69,42 @@ func Run(ctx context.Context, t *dataset.Table, s *dataset.Split, o Options) (*T
 	return r, err
 }
 
-func labelled(t *dataset.Table, rows []int) suggest.LabelledOrders {
-	n, people := suggest.LabelledOrders{Orders: len(rows)}, map[int32]bool{}
+// fraudsByPerson counts the frauds among some rows, for each fraudster and in all.
+func fraudsByPerson(t *dataset.Table, rows []int) (byPerson map[int32]int, all int) {
+	byPerson = map[int32]int{}
 	for _, i := range rows {
 		if t.Rows[i].Fraud {
-			n.Frauds++
-			people[t.Rows[i].Person] = true
+			byPerson[t.Rows[i].Person]++
+			all++
 		}
 	}
-	n.Fraudsters = len(people)
-	return n
+	return byPerson, all
+}
+
+func labelled(t *dataset.Table, rows []int) suggest.LabelledOrders {
+	byPerson, frauds := fraudsByPerson(t, rows)
+	return suggest.LabelledOrders{Orders: len(rows), Frauds: frauds, Fraudsters: len(byPerson)}
 }
 
 // fitted is a model, with the table that it reads.
 type fitted struct {
-	table   *dataset.Table
-	text    string
-	trees   *model.Ensemble
-	columns []int // of the table, for each input
-	inputs  []ModelInput
+	table     *dataset.Table
+	text      string
+	trees     *model.Ensemble
+	columns   []int // of the table, for each input
+	inputs    []ModelInput
+	threshold float64
 }
 
 // fit trains twice: on all columns to find those that matter, and then on these alone.
 func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string, int64, int64)) (*fitted, error) {
-	rows, fraud, goodWeight := sample(t, rows)
+	rows, weights := sample(t, rows)
+	fraud := make([]bool, len(rows))
+	for k, i := range rows {
+		fraud[k] = t.Rows[i].Fraud
+	}
 	pass := func(step string, columns []int) (*boost.Booster, error) {
-		b, values := boost.New(fraud, goodWeight), make([]float64, len(rows))
+		b, values := boost.New(fraud, weights), make([]float64, len(rows))
 		for _, c := range columns {
 			for k, i := range rows {
 				values[k] = float64(t.Values[c][i])
@@ -126,27 +140,32 @@ func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string
 		f.columns, f.inputs = append(f.columns, chosen[u]), append(f.inputs, ModelInput{c.Words, c.Expression, importance[u]})
 	}
 	slices.SortStableFunc(f.inputs, func(a, b ModelInput) int { return cmp.Compare(b.Importance, a.Importance) })
-	f.trees, err = model.Parse(text)
-	return f, err
+	if f.trees, err = model.Parse(text); err != nil {
+		return nil, err
+	}
+	f.threshold = bestThreshold(f.score(rows), weights)
+	return f, nil
 }
 
-// sample returns all frauds and a sample of the good orders, with the number of orders that each of these stands for.
-func sample(t *dataset.Table, rows []int) (sampled []int, fraud []bool, goodWeight float64) {
-	good := len(rows) - labelled(t, rows).Frauds
+// sample returns all frauds and a sample of the good orders, with the number of orders that each stands for.
+func sample(t *dataset.Table, rows []int) (sampled []int, weights []float64) {
+	byPerson, frauds := fraudsByPerson(t, rows)
+	good := len(rows) - frauds
 	wanted := min(good, maxGoodRows)
-	goodWeight = float64(good) / float64(wanted)
+	goodWeight := float64(good) / float64(wanted)
 	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // seeded, so that training is repeatable
 	for _, i := range rows {
-		if !t.Rows[i].Fraud {
-			taken := random.IntN(good) < wanted
-			if good--; !taken {
-				continue
-			}
+		if r := &t.Rows[i]; r.Fraud {
+			sampled, weights = append(sampled, i), append(weights, min(1, maxFraudsPerPerson/float64(byPerson[r.Person])))
+			continue
+		}
+		if random.IntN(good) < wanted {
+			sampled, weights = append(sampled, i), append(weights, goodWeight)
 			wanted--
 		}
-		sampled, fraud = append(sampled, i), append(fraud, t.Rows[i].Fraud)
+		good--
 	}
-	return sampled, fraud, goodWeight
+	return sampled, weights
 }
 
 // shares divides each gain by their sum.
@@ -189,16 +208,6 @@ func (f *fitted) score(rows []int) []scored {
 	return out
 }
 
-func (f *fitted) fraudstersCaught(rows []int, threshold float64) int {
-	people := map[int32]bool{}
-	for _, o := range f.score(slices.DeleteFunc(slices.Clone(rows), func(i int) bool { return !f.table.Rows[i].Fraud })) {
-		if o.score >= threshold {
-			people[o.Person] = true
-		}
-	}
-	return len(people)
-}
-
 func figures(orders []scored, matches func(scored) bool) accuracy.Figures {
 	var c accuracy.Counter
 	for _, o := range orders {
@@ -213,20 +222,27 @@ func from(threshold float64) func(scored) bool {
 
 // bestThreshold returns the threshold that balances recall and precision best (F1), and the highest of equal ones. It
 // must only see the training period, or the test's figures would flatter the model.
-func bestThreshold(training []scored) (threshold float64) {
+func bestThreshold(training []scored, weights []float64) (threshold float64) {
 	best := 0.0
 	for _, candidate := range thresholds {
-		f := figures(training, from(candidate))
-		if f1 := 2 * float64(f.Caught.Orders) / float64(f.Recall.Of+f.Precision.Of); f1 >= best {
+		var caught, wrong float64
+		for i, o := range training {
+			switch matched := o.score >= candidate; {
+			case matched != o.Fraud:
+				wrong += weights[i]
+			case matched:
+				caught += weights[i]
+			}
+		}
+		if f1 := 2 * caught / (2*caught + wrong); f1 >= best {
 			best, threshold = f1, candidate
 		}
 	}
 	return threshold
 }
 
-func (f *fitted) measure(ctx context.Context, s *dataset.Split) (*MeasuredModel, error) {
-	m := &MeasuredModel{Threshold: bestThreshold(f.score(s.Training)), Inputs: f.inputs}
-	test := f.score(s.Test)
+func (f *fitted) measure(ctx context.Context, test []scored) (*MeasuredModel, error) {
+	m := &MeasuredModel{Threshold: f.threshold, Inputs: f.inputs}
 	m.Figures = figures(test, from(m.Threshold))
 	m.Current = figures(test, func(o scored) bool { return o.Caught })
 	m.Together = figures(test, func(o scored) bool { return o.Caught || o.score >= m.Threshold })

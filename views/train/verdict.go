@@ -25,6 +25,8 @@ const (
 	// minComparable is the number of matches that the rules in force need for a comparison at equal good orders hit.
 	// With fewer, a single good order among the highest scores would decide it.
 	minComparable = 20
+	// maxFall is the factor by which recall may fall during the test period, beyond chance.
+	maxFall = 3
 )
 
 // missingLabels returns what a training lacks, or "".
@@ -43,17 +45,28 @@ func (r *Training) missingLabels() string {
 	return ""
 }
 
-// verdict decides whether to offer a model whose rule caught this many fraudsters in the test period.
-func (m *MeasuredModel) verdict(fraudsters int) (verdict, summary string) {
+// verdict decides whether to offer a model, from the scores of the test period's orders, oldest first.
+func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	own, current := &m.Figures, &m.Current
 	result := fmt.Sprintf("In the test period, the model caught %d of %d frauds and hit %d of %d good orders.",
 		own.Caught.Orders, own.Recall.Of, own.GoodHit.Orders, own.GoodShare.Of)
+	caughtPeople := map[int32]bool{}
+	for _, o := range test {
+		if o.Fraud && o.score >= m.Threshold {
+			caughtPeople[o.Person] = true
+		}
+	}
+	early := figures(test[:len(test)/2], from(m.Threshold)).Recall
+	late := figures(test[len(test)/2:], from(m.Threshold)).Recall
 	switch {
-	case m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2):
-		return NothingHolds, "Nothing holds. " + result + " That isn't clearly better than guessing."
-	case fraudsters < minFraudstersCaught:
+	case len(caughtPeople) > 0 && len(caughtPeople) < minFraudstersCaught:
 		return NothingHolds, fmt.Sprintf("Nothing holds. %s Those frauds were by fewer than %d fraudsters, which "+
 			"proves too little.", result, minFraudstersCaught)
+	case m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2):
+		return NothingHolds, "Nothing holds. " + result + " That isn't clearly better than guessing."
+	case early.Low > maxFall*late.High:
+		return NothingHolds, fmt.Sprintf("Nothing holds. %s But its recall fell from %.0f %% in the first half to "+
+			"%.0f %% in the second, so the pattern has ended.", result, 100*early.Value, 100*late.Value)
 	}
 	caught := m.AtSameCost
 	comparison := fmt.Sprintf("The rules in force caught %d and hit %d; at no more good orders hit, the model "+

@@ -27,25 +27,27 @@ type Booster struct {
 	Trees []*model.Node // their inputs are the columns, in the order added
 	Gains []float64     // for each column, how much its splits reduced the loss
 
-	fraud      []bool
-	goodWeight float64
-	cuts       [][]float64 // by column: the upper end of each bin
-	bins       [][]uint8   // by column, then row
-	logOdds    []float64
-	gradients  []sums
+	fraud     []bool
+	weights   []float64
+	cuts      [][]float64 // by column: the upper end of each bin
+	bins      [][]uint8   // by column, then row
+	logOdds   []float64
+	gradients []sums
 }
 
-// New returns a Booster for rows with these labels, which must include both kinds. Each good row stands for goodWeight
-// orders, so that a sample of them gives the scores of the whole.
-func New(fraud []bool, goodWeight float64) *Booster {
-	frauds := 0
-	for _, f := range fraud {
-		if f {
-			frauds++
+// New returns a Booster for rows with these labels, which must include both kinds. A row's weight is the number of
+// orders that it stands for, so that a sample gives the scores of the whole.
+func New(fraud []bool, weights []float64) *Booster {
+	var frauds, good float64
+	for i, w := range weights {
+		if fraud[i] {
+			frauds += w
+		} else {
+			good += w
 		}
 	}
-	base := math.Log(float64(frauds) / (float64(len(fraud)-frauds) * goodWeight))
-	return &Booster{Base: base, fraud: fraud, goodWeight: goodWeight,
+	base := math.Log(frauds / good)
+	return &Booster{Base: base, fraud: fraud, weights: weights,
 		logOdds: slices.Repeat([]float64{base}, len(fraud)), gradients: make([]sums, len(fraud))}
 }
 
@@ -96,9 +98,9 @@ func (b *Booster) AddTree() {
 	var all sums
 	for i, fraud := range b.fraud {
 		p := 1 / (1 + math.Exp(-b.logOdds[i]))
-		s := sums{gradient: p * b.goodWeight, hessian: p * (1 - p) * b.goodWeight, rows: 1}
+		s := sums{gradient: p * b.weights[i], hessian: p * (1 - p) * b.weights[i], rows: 1}
 		if fraud {
-			s = sums{gradient: p - 1, hessian: p * (1 - p), rows: 1}
+			s.gradient -= b.weights[i]
 		}
 		rows[i], b.gradients[i], all = int32(i), s, all.plus(s)
 	}
@@ -204,11 +206,7 @@ func (b *Booster) leaf(rows []int32, all sums) *model.Node {
 	n := &model.Node{Value: -learningRate * all.gradient / (all.hessian + l2)}
 	for _, i := range rows {
 		b.logOdds[i] += n.Value
-		if b.fraud[i] {
-			n.Weight++
-		} else {
-			n.Weight += b.goodWeight
-		}
+		n.Weight += b.weights[i]
 	}
 	return n
 }

@@ -37,7 +37,13 @@ func chance(count, age float64) float64 {
 
 func fit(t *testing.T, columns [3][]float64, fraud []bool, goodWeight float64) (*Booster, string, *model.Ensemble) {
 	t.Helper()
-	b := New(fraud, goodWeight)
+	weights := slices.Repeat([]float64{1}, len(fraud))
+	for i := range fraud {
+		if !fraud[i] {
+			weights[i] = goodWeight
+		}
+	}
+	b := New(fraud, weights)
 	for _, c := range columns {
 		b.AddColumn(c)
 	}
