@@ -8,4 +8,6 @@
 //	ranking.go average precision and AUC, with their intervals
 //	verdict.go whether a model is offered, and why
 //	file.go    the rules file, and the model's name in it
+//	import.go  Import: a model that was trained elsewhere
+//	text.go    the report for a terminal
 package train

@@ -48,7 +48,7 @@ type MeasuredModel struct {
 	AtSameCost int64            `json:"caught_at_same_cost" doc:"frauds caught at no more good orders hit than current"`
 	Thresholds []ModelThreshold `json:"thresholds" doc:"the results at several thresholds, ascending"`
 
-	Inputs []ModelInput `json:"inputs" doc:"the most important first"`
+	Inputs []TrainedInput `json:"inputs" doc:"the most important first"`
 }
 
 // RankingQuality is a figure from 0 to 1, with its 95% interval.
@@ -64,8 +64,8 @@ type ModelThreshold struct {
 	Figures accuracy.Figures `json:"figures"`
 }
 
-// ModelInput is an input of a trained model.
-type ModelInput struct {
+// TrainedInput is an input of a trained model.
+type TrainedInput struct {
 	Words      string  `json:"words"`
 	Value      string  `json:"value" doc:"in the rule language"`
 	Importance float64 `json:"importance" doc:"its share of what the trees learned, from 0 to 1"`

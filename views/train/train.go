@@ -92,7 +92,7 @@ type fitted struct {
 	text      string
 	trees     *model.Ensemble
 	columns   []int // of the table, for each input
-	inputs    []ModelInput
+	inputs    []TrainedInput
 	threshold float64
 }
 
@@ -134,12 +134,12 @@ func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string
 	if err != nil {
 		return nil, err
 	}
-	f, importance := &fitted{table: t, text: text, inputs: []ModelInput{}}, shares(b.Gains)
+	f, importance := &fitted{table: t, text: text, inputs: []TrainedInput{}}, shares(b.Gains)
 	for _, u := range used {
 		c := &t.Columns[chosen[u]]
-		f.columns, f.inputs = append(f.columns, chosen[u]), append(f.inputs, ModelInput{c.Words, c.Expression, importance[u]})
+		f.columns, f.inputs = append(f.columns, chosen[u]), append(f.inputs, TrainedInput{c.Words, c.Expression, importance[u]})
 	}
-	slices.SortStableFunc(f.inputs, func(a, b ModelInput) int { return cmp.Compare(b.Importance, a.Importance) })
+	slices.SortStableFunc(f.inputs, func(a, b TrainedInput) int { return cmp.Compare(b.Importance, a.Importance) })
 	if f.trees, err = model.Parse(text); err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package train
 
 import (
 	"fmt"
-	"time"
 
 	"weir/views/suggest"
 )
@@ -96,13 +95,9 @@ func (r *Training) doubts() (warnings []string) {
 
 // notes returns what the model's definition records about its training.
 func (r *Training) notes() map[string]string {
-	period := func(from, to time.Time, n suggest.LabelledOrders) string {
-		return fmt.Sprintf("%s to %s, %d orders, %d frauds", from.UTC().Format(time.RFC3339),
-			to.UTC().Format(time.RFC3339), n.Orders, n.Frauds)
-	}
 	return map[string]string{
-		"training":          period(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
-		"test":              period(r.Split.TestFrom, r.Split.TestTo, r.Test),
+		"training":          periodText(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
+		"test":              periodText(r.Split.TestFrom, r.Split.TestTo, r.Test),
 		"average_precision": r.Measured.AveragePrecision.String(),
 		"auc":               r.Measured.AUC.String(),
 	}

@@ -88,8 +88,8 @@ func readXGBoost(data []byte) (*Model, error) {
 		return nil, damaged("it uses %d of %d trees", used, len(all.Trees))
 	}
 	if used < len(all.Trees) {
-		m.Notes = append(m.Notes, fmt.Sprintf("training stopped early, so weir uses the first %d of %d trees, "+
-			"as XGBClassifier does", used, len(all.Trees)))
+		m.Notes = append(m.Notes, fmt.Sprintf("Training stopped early, so weir uses the first %d of %d trees, "+
+			"as XGBClassifier does.", used, len(all.Trees)))
 	}
 	trees := make([]*model.Node, used)
 	for i := range trees {

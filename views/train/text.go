@@ -1,0 +1,52 @@
+package train
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/views/accuracy"
+	"weir/views/suggest"
+)
+
+const shownInputs = 10
+
+// Text formats the result as tables, with tabs between their columns, followed by the verdict.
+func (r *Training) Text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "training\t%s\ntest\t%s\n", periodText(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
+		periodText(r.Split.TestFrom, r.Split.TestTo, r.Test))
+	if m := r.Measured; m != nil {
+		fmt.Fprintf(&b, "average precision\t%s; guessing gives %.2g\nAUC\t%s; guessing gives 0.5\n", m.AveragePrecision,
+			m.FraudRate, m.AUC)
+		fmt.Fprintf(&b, "\nTEST PERIOD\t%s\n", accuracy.Columns)
+		fmt.Fprintf(&b, "rules in force\t%s\nmodel's rule\t%s\nboth\t%s\n", m.Current.Row(), m.Figures.Row(),
+			m.Together.Row())
+		for _, t := range m.Thresholds {
+			own := ""
+			if t.Score == m.Threshold {
+				own = " (the rule)"
+			}
+			fmt.Fprintf(&b, "score >= %v%s\t%s\n", t.Score, own, t.Figures.Row())
+		}
+		if r.Verdict == Offered || r.Verdict == NotBetter {
+			fmt.Fprintf(&b, "\nIMPORTANCE\tINPUT (%d of %d)\n", min(shownInputs, len(m.Inputs)), len(m.Inputs))
+			for _, in := range m.Inputs[:min(shownInputs, len(m.Inputs))] {
+				fmt.Fprintf(&b, "%.1f %%\t%s\n", 100*in.Importance, in.Words)
+			}
+		}
+	}
+	return b.String() + "\n" + r.Summary + "\n"
+}
+
+// Text describes the converted model in a sentence.
+func (r *Imported) Text() string {
+	return fmt.Sprintf("Converted the %s model, which reads %d of its columns. weir hasn't measured it: backtest it on "+
+		"a period that it wasn't trained on.\n", r.Library, len(r.Inputs))
+}
+
+func periodText(from, to time.Time, n suggest.LabelledOrders) string {
+	const layout = "2006-01-02 15:04"
+	return fmt.Sprintf("%s to %s UTC: %d orders, %d frauds by %d fraudsters", from.UTC().Format(layout),
+		to.UTC().Format(layout), n.Orders, n.Frauds, n.Fraudsters)
+}
