@@ -43,6 +43,7 @@ var elsewhere = map[string]string{
 	"weir sink postgres":     "TestPostgresAgreesWithTheAPIAfterKills",
 	"weir sink parquet":      "TestFilesAgreeWithExportsAfterKills",
 	"weir verdicts test":     "TestOrdersAreHeldAndReleasedAcrossAKill",
+	"weir labels upload":     "TestLabelsFromAFileToRulesAndFromAnAnalystToOrders",
 	"weir backup":            "TestBackupOfUpUnderLoadResumesExactly",
 	"weir restore":           "TestBackupOfUpUnderLoadResumesExactly",
 	"weir up --data":         "TestBackupOfUpUnderLoadResumesExactly starts the restored folder",

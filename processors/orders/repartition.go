@@ -12,5 +12,6 @@ func MoveRow(row []byte, from, to int32) ([]byte, error) {
 		return row, nil
 	}
 	o.Move(from, to)
+	(&table.Order{Entries: o.Labels}).Move(from, to)
 	return o.MarshalVT()
 }

@@ -13,7 +13,8 @@ import (
 const (
 	// UploadID is the id of all labels from files.
 	UploadID = "weir:upload"
-	// AlertPrefix and an alert's id make the id of the labels that come from decisions on that alert.
+	// AlertPrefix and a rule's id make the id of the labels that come from decisions on that rule's alerts. An alert's
+	// own id won't do: it is a hash of a customer or card, and changes when alerts merge or the customer is erased.
 	AlertPrefix = "weir:alert:"
 )
 

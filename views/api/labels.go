@@ -91,7 +91,8 @@ func (s *server) uploadLabels(ctx context.Context, in *labelsInput) (*labelsOutp
 	}
 	ctx, cancel := context.WithTimeout(ctx, labelsWithin)
 	defer cancel()
-	report, err := s.Labels.Upload(ctx, func() (*labelfile.File, error) { return s.readLabels(ctx, in) }, in.DryRun, s.Now())
+	read := func() (*labelfile.File, error) { return s.readLabels(ctx, in) }
+	report, err := s.Labels.Upload(ctx, read, in.DryRun, s.Now())
 	switch {
 	case errors.As(err, new(huma.StatusError)):
 		return nil, err

@@ -127,12 +127,10 @@ func (s *Service) missingOf(alerts Alerts, entity string) (missing []Label, err 
 				continue
 			}
 			seen[h.OrderId] = true
-			for _, id := range append([]string{a.Id}, a.Formerly...) {
-				e := &event.Event{ID: outcome.AlertPrefix + id, Type: kind, At: at, OrderID: h.OrderId}
-				// A withdrawal is sent even if the order doesn't show the label, which may still be on its way.
-				if last := lastLabel(orderAt(row, at), e.ID); last.GetAtMs() < int64(at) && (id == a.Id || last != nil) {
-					missing = append(missing, Label{e, partition})
-				}
+			// A withdrawal is sent even if the order doesn't show the label, which may still be on its way.
+			e := &event.Event{ID: outcome.AlertPrefix + a.Rule, Type: kind, At: at, OrderID: h.OrderId}
+			if lastLabel(orderAt(row, at), e.ID).GetAtMs() < int64(at) {
+				missing = append(missing, Label{e, partition})
 			}
 		}
 	}

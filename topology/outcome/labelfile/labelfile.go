@@ -86,7 +86,7 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 			return nil, fmt.Errorf("the labels have more than %d records; split the file", maxRecords)
 		}
 		// An empty column must not turn the file into a list of fraudulent orders.
-		r.withVerdict = r.withVerdict || records.HasColumn("fraud") || records.HasColumn("is_fraud")
+		r.withVerdict = r.withVerdict || n == 0 && slices.ContainsFunc(verdictColumns, records.HasColumn)
 		taken := false
 		if err = record.Err; err == nil && o.Other != nil {
 			taken, err = o.Other(record.Data)

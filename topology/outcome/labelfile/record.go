@@ -90,6 +90,8 @@ func (r *reader) read(record []byte, line int64) error {
 	_, verdict := first(cells, foldedVerdicts)
 	r.withVerdict, r.without = r.withVerdict || verdict != "", r.without || verdict == ""
 	kind, known := parseVerdict(verdict)
+	_, reason := first(cells, foldedReasons)
+	timeColumn, timeText := first(cells, foldedTimes)
 	switch {
 	case id == "":
 		return errors.New("expected the fields order_id and fraud (true or false); " +
@@ -100,17 +102,19 @@ func (r *reader) read(record []byte, line int64) error {
 	case r.withVerdict && !known:
 		return fmt.Errorf("invalid fraud value %q (use true or false)", verdict)
 	case !r.withVerdict:
-		if err := r.noteFlags(fields, idColumn); err != nil {
-			return err
+		if reason == "" || timeText == "" { // otherwise it is a dispute, and its flags are about something else
+			if err := r.noteFlags(fields, idColumn); err != nil {
+				return err
+			}
 		}
-		if _, reason := first(cells, foldedReasons); isOtherReason(reason) {
+		if isOtherReason(reason) {
 			r.OtherDisputes++
 			return nil
 		}
 		kind = outcome.Fraud
 	}
-	if column, text := first(cells, foldedTimes); text != "" {
-		r.times = append(r.times, writtenTime{len(r.Labels), line, text, strings.HasSuffix(column, "utc")})
+	if timeText != "" {
+		r.times = append(r.times, writtenTime{len(r.Labels), line, timeText, strings.HasSuffix(timeColumn, "utc")})
 	}
 	r.Labels = append(r.Labels, Label{OrderID: id, Kind: kind})
 	return nil
@@ -130,7 +134,7 @@ func parseVerdict(text string) (kind outcome.Kind, ok bool) {
 	switch strings.ToLower(text) {
 	case "true", "1", "yes", "y", "fraud", "fraudulent":
 		return outcome.Fraud, true
-	case "false", "0", "no", "n", "good", "legit", "legitimate", "genuine":
+	case "false", "0", "no", "n", "good", "legit", "legitimate", "genuine", "ok":
 		return outcome.Good, true
 	}
 	return "", false
@@ -184,8 +188,9 @@ func (r *reader) finish() (*File, error) {
 	}
 	if err := r.readTimes(event.NoOrder); err != nil {
 		// Dates such as 01/12/2026 are only accepted if others in the file show which number is the day.
-		isDayFirst, isMonthFirst := r.readTimes(event.DayFirst) == nil, r.readTimes(event.MonthFirst) == nil
-		if isDayFirst == isMonthFirst || isDayFirst && r.readTimes(event.DayFirst) != nil {
+		fitting := slices.DeleteFunc([]event.DateOrder{event.DayFirst, event.MonthFirst},
+			func(order event.DateOrder) bool { return r.readTimes(order) != nil })
+		if len(fitting) != 1 || r.readTimes(fitting[0]) != nil {
 			return nil, err
 		}
 	}
