@@ -312,6 +312,8 @@ type Generate struct {
 	Truth      string    `yaml:"truth"`      // NDJSON file of what was planted; "": none
 	Output     string    `yaml:"output"`     // NDJSON file instead of Kafka
 	As         string    `yaml:"as"`         // systems whose webhooks to write; "": weir's own events
+
+	DisputeReasons bool `yaml:"dispute_reasons"`
 }
 
 // Replay are settings of replaying files.

@@ -223,6 +223,7 @@ generate:
   truth: ""
   output: ""
   as: ""
+  dispute_reasons: false
 replay:
   speed: max
   strict: false

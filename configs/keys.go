@@ -328,13 +328,15 @@ var keys = []Key{
 	{Path: "generate.as", Flag: "as", On: []string{"generate"}, Help: "write webhooks instead of events: shopify, " +
 		"woocommerce, stripe, adyen, or a pair such as shopify,stripe"},
 
+	{Path: "generate.dispute_reasons", Flag: "dispute-reasons", On: []string{"generate"},
+		Help: "give disputes a reason, so that only those of planted orders count as fraud"},
 	{Path: "replay.speed", Flag: "speed", On: []string{"replay"}, Help: "speed as a multiple of event time, or max"},
 	{Path: "replay.strict", Flag: "strict", On: []string{"replay"}, Help: "fail if any line is refused"},
 	{Path: "replay.dry_run", Flag: "dry-run", On: []string{"replay"},
 		Help: "check the files and report what would be sent, without sending anything"},
-	{Path: "inspect.server", Flag: "server", On: []string{"labels", "inspect", "health", "coverage", "import"},
+	{Path: "inspect.server", Flag: "server", On: []string{"labels", "inspect", "health", "coverage", "ledger", "import"},
 		Help: "URL of the weir server"},
-	{Path: "inspect.token_file", Flag: "token-file", On: []string{"labels", "inspect", "coverage", "import"},
+	{Path: "inspect.token_file", Flag: "token-file", On: []string{"labels", "inspect", "coverage", "ledger", "import"},
 		Help: "file with an API token, for a view server that requires sign-in"},
 	{Path: "inspect.from", Flag: "from", On: []string{"inspect"},
 		Help:  "where to read the order (auto: kafka if --brokers is set, otherwise server)",
@@ -343,7 +345,7 @@ var keys = []Key{
 		"terraform"},
 		On: []string{"import", "mapping", "topics", "topology", "doctor", "inspect", "rules", "metrics",
 			"monitors", "tokens", "audit", "forget", "webhooks", "dead-letters",
-			"config", "plan", "coverage"}},
+			"config", "plan", "coverage", "ledger"}},
 
 	{Path: "export.output", Flag: "output", On: []string{"export"},
 		Help: "output file, which appears only once it is complete (-: standard output)"},

@@ -92,7 +92,7 @@ func generate(ctx context.Context, a *app, _ []string) error {
 func (a *app) shopOptions(now time.Time) (o shop.Options, paced bool, err error) {
 	c := a.Generate
 	o = shop.Options{Seed: c.Seed, Start: c.Start, Rate: c.Rate, Orders: c.Orders, LifeScale: c.LifeScale, Rhythm: c.Rhythm, Duplicates: c.Duplicates, Truth: c.Truth != "",
-		Accounts: a.Topics.Accounts != ""}
+		Accounts: a.Topics.Accounts != "", Reasons: a.Generate.DisputeReasons}
 	if o.Fraud, err = a.fraudMix(); err != nil {
 		return o, false, err
 	}

@@ -51,6 +51,12 @@ func (s *Shop) pay(o *order, at int64, e *event.Event) {
 		o.next = stepOver
 	case stepDispute:
 		e.Type = event.PaymentDisputed
+		if s.options.Reasons {
+			e.Dispute.Reason = event.DisputeNotAsDescribed
+			if o.visit != nil && !o.visit.history {
+				e.Dispute.Reason = event.DisputeFraud
+			}
+		}
 		o.next = stepOver
 	}
 }

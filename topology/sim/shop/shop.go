@@ -25,6 +25,7 @@ type Options struct {
 	Truth      bool    // keep account of what is planted, for Told
 	Accounts   bool    // customers log in, and so do those who take accounts over
 	Plain      bool    // no honest gift goes abroad and no honest parcel is lost: rules take some of those for fraud
+	Reasons    bool    // disputes have a reason, which is fraud only for planted orders
 }
 
 // MaxOpen is how many orders can be under way at once.
