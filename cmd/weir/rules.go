@@ -28,7 +28,8 @@ rejected as a whole: all errors are listed, and the exit code is 2.`),
 	for _, sub := range []func(system) *cobra.Command{
 		newRulesApply, newRulesDiff, newRulesList, newRulesShow, newRulesExport, newRulesHistory, newRulesRollback,
 		newRulesUpgrade, newRulesEnable, newRulesShadow, newRulesDisable, newRulesRetire,
-		newRulesCheck, newRulesTest, newRulesCost, newRulesCoverage, newRulesBacktest, newRulesWarm,
+		newRulesCheck, newRulesTest, newRulesCost, newRulesCoverage,
+		newRulesLedger, newRulesBacktest, newRulesWarm,
 	} {
 		c.AddCommand(sub(sys))
 	}

@@ -180,6 +180,20 @@ tests:
             value: 1
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 50m}
 
+  - name: a rule whose share of matches jumps
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x60'}
+      - {series: 'weir_rule_share_jumped{rule="large_order"}', values: '0x9 1x30 0x20'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 12m}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="WeirRuleShareJumped", alertstate="firing", rule="large_order", severity="ticket"}'
+            value: 1
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 50m}
+
   - name: a sink whose database is away, and one that had to retry once
     interval: 1m
     input_series:

@@ -222,6 +222,15 @@ groups:
           description: 'Its webhook may be disabled, so orders or payments are missing. weir rules coverage says what to check.'
           runbook: 'docs/runbook.md#weirprovidersilent'
 
+      - alert: WeirRuleShareJumped
+        expr: max by (rule) (weir_rule_share_jumped) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Rule {{ $labels.rule }} matches a far greater share of orders than usual'
+          description: 'Either an attack is under way, or the rule now hits good customers. Check its recent alerts.'
+          runbook: 'docs/runbook.md#weirrulesharejumped'
+
       - alert: WeirSeriesOverLimit
         expr: max(increase(weir_view_exact_count{counter="series_over_limit"}[1h])) > 0
         labels: {severity: ticket}

@@ -23,6 +23,7 @@ import (
 	"weir/views/demo"
 	"weir/views/imports"
 	"weir/views/labels"
+	"weir/views/ledger"
 	"weir/views/live"
 	"weir/views/normal"
 	"weir/views/query"
@@ -107,6 +108,7 @@ type Deps struct {
 	Verdicts *verdicts.Judge   // nil: there are none
 	Stream   Stream            // required with Verdicts
 	Checkout *checkout.Service // nil: checkouts aren't answered here
+	Ledger   *ledger.Service   // nil: there are no rules
 	Triage   *triage.Service   // nil: cases can't be decided here
 	Labels   *labels.Service   // nil: none are accepted, and no order becomes good by age
 
@@ -272,6 +274,7 @@ func (s *server) register(a huma.API) {
 	s.registerOrderList(a)
 	s.registerRules(a)
 	s.registerCoverage(a)
+	s.registerLedger(a)
 	s.registerDefinitions(a)
 	s.registerBacktests(a)
 	s.registerRuleAuthoring(a)

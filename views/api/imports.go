@@ -37,6 +37,9 @@ func schemaName(t reflect.Type, hint string) string {
 	if t.PkgPath() == reflect.TypeFor[imports.Upload]().PkgPath() {
 		return "Import" + name
 	}
+	if path.Base(t.PkgPath()) == "ledger" && name != "Ledger" {
+		return "Ledger" + name
+	}
 	if strings.HasPrefix(path.Base(t.PkgPath()), "assessment") && name != "Assessment" {
 		return "Assessment" + name
 	}

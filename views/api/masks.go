@@ -13,6 +13,7 @@ import (
 	"weir/views/backtest"
 	"weir/views/demo"
 	"weir/views/labels"
+	"weir/views/ledger"
 	"weir/views/panels"
 	"weir/views/personal"
 	"weir/views/query"
@@ -156,6 +157,9 @@ var maskings = declare(
 	impersonal[testRulesOutput](),
 	impersonal[lagOutput](),
 	impersonal[coverageOutput](), // counts, and the names of rules and fields
+	impersonal[ledgerOutput](),   // likewise, with sums of money
+	impersonal[reportOutput](),
+	impersonal[ledger.Jump](),
 	shows[rulesOutput]("ETag"),
 	shows[ruleOutput]("ETag"),
 	shows[modelOutput](""),

@@ -6,6 +6,7 @@ import (
 
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/views/ledger"
 )
 
 // Book is the book of rules, or of metrics, as this process follows it.
@@ -70,6 +71,8 @@ type Rule struct {
 	Action        string   `json:"action" doc:"block, challenge, review, approve or none; empty if only its score counts"`
 	BandActions   []string `json:"band_actions,omitempty" doc:"other actions, which its bands have at higher scores"`
 	BeforePayment bool     `json:"before_payment" doc:"it can match an order or a payment attempt at the checkout"`
+
+	Jump *ledger.Jump `json:"jump,omitempty" doc:"set while its share of matches is far above the usual one"`
 }
 
 // RuleRevision is what one revision did to a rule.

@@ -56,7 +56,14 @@ type ruleOutput struct {
 func (s *server) allRules() *rulesOutput {
 	book, problem := s.RuleBook.Newest()
 	_, set := s.RuleBook.InForce()
-	return &rulesOutput{ETag: revisionETag(book.Revision), Body: DescribeRules(book, set, problem)}
+	out := &rulesOutput{ETag: revisionETag(book.Revision), Body: DescribeRules(book, set, problem)}
+	if s.Ledger != nil {
+		jumps := s.Ledger.Jumps()
+		for i := range out.Body.Rules {
+			out.Body.Rules[i].Jump = jumps[out.Body.Rules[i].ID]
+		}
+	}
+	return out
 }
 
 func (all *rulesOutput) page(p Paging) (err error) {

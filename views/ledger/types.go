@@ -151,7 +151,7 @@ type Decisions struct {
 
 // Highlight is a sentence in two parts: Title, then a space, then Text.
 type Highlight struct {
-	Kind  string `json:"kind" enum:"jump,stopped,missed,flagged,good,go_live"`
+	Kind  string `json:"kind" enum:"jump,stopped,missed,flagged,good,blocked,go_live"`
 	Title string `json:"title" doc:"the start of the sentence, for bold type"`
 	Text  string `json:"text" doc:"the rest of the sentence"`
 	Rule  string `json:"rule,omitempty" doc:"the id of the rule that it is about"`

@@ -66,6 +66,8 @@ type Server struct {
 	cases *queue.Service
 	// announceCases publishes the events of cases for webhooks.
 	announceCases func(context.Context) error
+	// keepLedger reads the tables for the ledger, and watches the rules' shares of matches.
+	keepLedger func(context.Context) error
 	// backtests is nil where there is no rule book.
 	backtests *rules.Backtests
 }
@@ -174,6 +176,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		served.Verdicts.Answers = records.OfOrder
 	}
 	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records)
+	keepLedger := serveLedger(cfg, deps, tables, records, &served)
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
 	fillLists := serveLists(deps, tables.Alerts, &served)
@@ -187,7 +190,8 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
 		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts, labelOrders: labelOrders,
-		Checkout: served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
+		keepLedger: keepLedger,
+		Checkout:   served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -278,6 +282,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	go func() { ended <- s.uploads.Run(hub) }()
 	go func() { ended <- s.fillLists(hub) }()
 	go func() { ended <- s.labelOrders(hub) }()
+	go func() { ended <- s.keepLedger(hub) }()
 	go func() { ended <- s.pushVerdicts(hub) }()
 	go func() { ended <- s.announceCases(hub) }()
 	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
@@ -288,7 +293,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	}
 	stopHub()
 	stopTables()
-	for range 13 {
+	for range 14 {
 		if e := <-ended; err == nil {
 			err = e
 		}

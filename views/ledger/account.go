@@ -1,0 +1,195 @@
+package ledger
+
+import (
+	"slices"
+	"strconv"
+
+	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/views/accuracy"
+	"weir/views/links"
+)
+
+// column is where an order goes in an account.
+type column int
+
+const (
+	stopped column = iota
+	flagged
+	failed
+	good
+	blocked
+	pending
+	missed // the only one for orders that didn't match
+	columns
+	nowhere = columns
+)
+
+// columnOf returns an order's column for a rule, or for all live rules and lists if the line is nil.
+func (o *order) columnOf(l *line) column {
+	matched, stops := l == nil && o.fate == refused, l == nil && o.fate == refused
+	for _, m := range o.matches {
+		if m.line == l || l == nil && m.live {
+			matched, stops = true, stops || m.stopped
+		}
+	}
+	switch {
+	case !o.judged:
+		return nowhere
+	case !matched && o.Fraud && o.fate == wentThrough && !o.mayHaveMatched(l) && (l == nil || l.ran.has(o.at)):
+		return missed
+	case !matched:
+		return nowhere
+	case o.Fraud && stops:
+		return stopped
+	case o.Fraud && o.fate == wentThrough:
+		return flagged
+	case o.Fraud:
+		return failed
+	case o.Good:
+		return good
+	case o.fate == refused && stops:
+		return blocked
+	}
+	return pending
+}
+
+// mayHaveMatched reports whether an alert may have dropped the order's match.
+func (o *order) mayHaveMatched(l *line) bool {
+	return slices.ContainsFunc(o.gaps, func(of *line) bool {
+		return of == nil || of == l || l == nil && of.state != string(rule.Shadow)
+	})
+}
+
+// isOnlyOf reports whether no other live rule matched the order.
+func (o *order) isOnlyOf(l *line) bool {
+	return !slices.ContainsFunc(o.matches, func(m match) bool { return m.live && m.line != l })
+}
+
+// total adds up orders.
+type total struct {
+	accuracy.OrderTotals
+	byCurrency map[string]int // the number of orders
+}
+
+func (t *total) add(o *order) {
+	if t.byCurrency == nil {
+		t.byCurrency = map[string]int{}
+	}
+	t.Add(o.Order)
+	t.byCurrency[o.Currency]++
+}
+
+// sum separates the base currency from the money that couldn't be converted.
+func (s *snapshot) sum(t total) Sum {
+	base := money(0, s.exchange.Base)
+	out := Sum{Orders: int(t.Orders), LeftOut: int(t.Orders)}
+	for _, m := range t.Money {
+		if m.Currency == base.Currency {
+			base = money(m.Amount, m.Currency)
+			out.LeftOut -= t.byCurrency[m.Currency]
+		} else {
+			out.Unconverted = append(out.Unconverted, money(m.Amount, m.Currency))
+		}
+	}
+	out.Amount, out.Currency, out.Exponent = base.Amount, base.Currency, base.Exponent
+	out.Unknown = out.Orders > 0 && out.LeftOut == out.Orders
+	return out
+}
+
+// totals has the orders of each column.
+type totals [columns]total
+
+func (t *totals) orders(of ...column) (n int) {
+	for _, c := range of {
+		n += int(t[c].Orders)
+	}
+	return n
+}
+
+func (t *totals) fraud() int   { return t.orders(stopped, flagged, failed) }
+func (t *totals) matched() int { return t.fraud() + t.orders(good, blocked, pending) }
+
+// tally adds up the orders of one rule, or of all.
+type tally struct {
+	totals
+	only                  total
+	onlyLost              int // the part of `only` that went through
+	settled, settledFraud int
+	customers, fraudsters map[links.Key]bool
+}
+
+// tallyOf adds up the orders that pass a filter, which may be nil.
+func (s *snapshot) tallyOf(l *line, orders []order, filter func(*order) bool) *tally {
+	t := &tally{customers: map[links.Key]bool{}, fraudsters: map[links.Key]bool{}}
+	for i := range orders {
+		o := &orders[i]
+		c := o.columnOf(l)
+		if c == nowhere || filter != nil && !filter(o) {
+			continue
+		}
+		if t.totals[c].add(o); c == missed {
+			continue
+		}
+		if s.isSettled(o) {
+			if t.settled++; o.Fraud {
+				t.settledFraud++
+			}
+		}
+		if o.Good {
+			t.customers[o.person] = true
+		}
+		if o.Fraud {
+			t.fraudsters[o.person] = true
+		}
+		if o.Fraud && o.isOnlyOf(l) {
+			if t.only.add(o); c == flagged {
+				t.onlyLost++
+			}
+		}
+	}
+	return t
+}
+
+// accountOf returns the account of a rule's tally, without its days.
+func (s *snapshot) accountOf(l *line, t *tally, p period) Account {
+	a := Account{Matched: t.matched(), Fraud: t.fraud(), GoodCustomers: len(t.customers), Days: []Day{},
+		Stopped: s.sum(t.totals[stopped]), Flagged: s.sum(t.totals[flagged]), Failed: s.sum(t.totals[failed]),
+		Missed: s.sum(t.totals[missed]), Good: s.sum(t.totals[good]), Blocked: s.sum(t.totals[blocked]),
+		Pending: s.sum(t.totals[pending]), Precision: shareOf(t.settledFraud, t.settled),
+		Estimate: s.estimate(l, s.ordersIn(p))}
+	if l != nil {
+		p = period{max(p.from, l.ran.from), min(p.to, l.ran.to)}
+	}
+	a.GoodShare = shareOf(a.Good.Orders, max(s.good.count(p), a.Good.Orders))
+	return a
+}
+
+// daysOf returns a rule's figures for each day of a period.
+func (s *snapshot) daysOf(l *line, p period) []Day {
+	days := []Day{}
+	for from := p.from; from < p.to; {
+		to := min(s.midnight(from, 1), p.to)
+		t := s.tallyOf(l, s.ordersIn(period{from, to}), nil)
+		days = append(days, Day{Date: s.date(from), Matched: t.matched(), Stopped: s.sum(t.totals[stopped]),
+			Flagged: s.sum(t.totals[flagged]), Missed: s.sum(t.totals[missed]), Good: s.sum(t.totals[good]),
+			Blocked: s.sum(t.totals[blocked]), Pending: s.sum(t.totals[pending])})
+		from = to
+	}
+	return days
+}
+
+// shareOf returns nil if the whole is empty.
+func shareOf(count, of int) *Share {
+	if of == 0 {
+		return nil
+	}
+	p := accuracy.NewProportion(int64(count), int64(of))
+	return &Share{Value: p.Value, Low: p.Low, High: p.High, Count: count, Of: of}
+}
+
+func money(minor int64, currency string) alert.Money {
+	exponent, _ := event.Exponent(currency)
+	return alert.Money{Amount: strconv.FormatInt(minor, 10), Currency: currency, Exponent: exponent}
+}

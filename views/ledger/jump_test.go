@@ -1,0 +1,138 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/topology/event"
+	"weir/topology/rulebook"
+	"weir/topology/table"
+	"weir/views/query"
+	"weir/views/query/querytest"
+	"weir/views/search"
+)
+
+func TestWhatCountsAsAJump(t *testing.T) {
+	usual := slices.Repeat([]activity{{matches: 10, orders: 1000}}, usualDays)
+	for _, c := range []struct {
+		name    string
+		last    activity
+		earlier []activity
+		want    bool
+	}{
+		{"five times the share", activity{50, 1000, 50}, usual, true},
+		{"a sale", activity{100, 10_000, 100}, usual, false},
+		{"twice the share", activity{20, 1000, 20}, usual, false},
+		{"an outage", activity{12, 50, 12}, usual, false},
+		{"one attacker", activity{80, 1000, 1}, usual, false},
+		{"one alert on most orders", activity{640, 1000, 1}, usual, true},
+		{"a few matches of a quiet rule", activity{6, 1000, 6}, slices.Repeat([]activity{{orders: 1000}}, 5), false},
+		{"many matches of a quiet rule", activity{30, 1000, 30}, slices.Repeat([]activity{{orders: 1000}}, 5), true},
+		{"a tiny history", activity{30, 1000, 30}, slices.Repeat([]activity{{orders: 5}}, 5), false},
+		{"two days of history", activity{500, 1000, 500}, usual[:2], false},
+		{"its third day", activity{50, 1000, 50}, slices.Concat(usual[2:], []activity{{50, 1000, 0}, {50, 1000, 0}}), true},
+	} {
+		expect(t, c.name, jumpOf(c.last, c.earlier) != nil, c.want)
+	}
+}
+
+func TestChanceAloneMakesNoJump(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 3000 {
+		share, size := []float64{0.001, 0.01, 0.05, 0.2}[random.IntN(4)], []int{20, 100, 500}[random.IntN(3)]
+		history := make([]activity, 1+minUsualDays+random.IntN(12))
+		for i := range history {
+			for range size + random.IntN(size) {
+				if history[i].orders++; random.Float64() < share {
+					history[i].matches++
+					history[i].alerts++
+				}
+			}
+		}
+		if j := jumpOf(history[0], history[1:]); j != nil {
+			t.Errorf("a rule with a steady share of %v: %s", share, j.Text)
+		}
+	}
+}
+
+// alertTable is an AlertIndex.
+type alertTable struct {
+	rows      map[string]*table.Case
+	watermark event.UnixMilli
+}
+
+func (a *alertTable) Started(_, _ event.UnixMilli, fn func(*search.Alert)) error {
+	for entity, row := range a.rows {
+		fn(&search.Of(entity, row, monday)[0])
+	}
+	return nil
+}
+
+func (a *alertTable) Case(entity string) (*table.Case, error) { return a.rows[entity], nil }
+func (a *alertTable) Progress() query.Progress                { return query.Progress{Watermark: a.watermark} }
+
+func (a *alertTable) add(ruleID string, hits ...time.Duration) {
+	id := fmt.Sprint(len(a.rows))
+	stored := &table.Alert{Id: id, Rule: ruleID, Hits: int64(len(hits)), Orders: int64(len(hits)),
+		StartedMs: int64(after(hits[0])), LastMs: int64(after(hits[len(hits)-1]))}
+	for _, at := range hits {
+		stored.HitsKept = append(stored.HitsKept, &table.HitRef{AtMs: int64(after(at))})
+	}
+	a.rows["customer:"+id] = &table.Case{Alerts: []*table.Alert{stored}}
+}
+
+func TestJumpsAreLoggedOnceAndExported(t *testing.T) {
+	s, metrics, log := newShop(t, testRules), querytest.New(), new(bytes.Buffer)
+	now := 10*days - time.Minute
+	index := &alertTable{map[string]*table.Case{}, after(now)}
+	metrics.Watermark(monday.Add(now))
+	var long []time.Duration
+	for at := 12 * time.Hour; at < now; at += days {
+		metrics.Add(querytest.Key("orders", "1h", monday.Add(at), "eu", "DE", "web", "EUR"), 100, 0)
+		index.add("large", at)
+		long = append(long, at)
+	}
+	for range 30 {
+		index.add("large", now)
+		index.add("medium", now) // it was added today
+		long = append(long, now)
+	}
+	index.add("huge", long...)
+	s.book.Document.Rules = []rulebook.Rule{{ID: "medium", At: monday.Add(now - time.Hour)}}
+	w := &Watcher{Alerts: index, Catalogue: querytest.Catalogue(), Metrics: metrics, Progress: metrics.Progress,
+		Rules: s.cfg.Rules, Logger: slog.New(slog.NewTextHandler(log, nil))}
+	check := func() {
+		if err := w.check(monday.Add(now)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	check()
+	check()
+	expect(t, "warnings", strings.Count(log.String(), "jumped"), 2)
+	for _, id := range []string{"large", "huge"} {
+		if j := w.Jumps()[id]; j == nil || j.Text != "It matched 31% of the last 24 hours' orders, and usually matches 1%." {
+			t.Errorf("%s: got %+v", id, j)
+		}
+	}
+	registry, gauges := prometheus.NewRegistry(), ""
+	registry.MustRegister(w)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range families[0].Metric {
+		gauges += fmt.Sprintf(" %s=%v", m.Label[0].GetValue(), m.Gauge.GetValue())
+	}
+	expect(t, "gauges", families[0].GetName()+gauges, "weir_rule_share_jumped disputed=0 huge=1 large=1 medium=0")
+	metrics.Imported(&table.Imports{ImportedToMs: int64(after(8 * days))})
+	check()
+	expect(t, "after imported history, which has no alerts", w.Jumps()["large"], nil)
+}

@@ -1,0 +1,207 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/rule"
+	"weir/topology/rulebook"
+	"weir/topology/table"
+	"weir/views/query"
+)
+
+// Config holds the sources of a Service.
+type Config struct {
+	Orders func(ctx context.Context, fn func(id string, row *table.Order)) error
+	Alerts func(ctx context.Context, fn func(entity string, row *table.Case)) error
+	// Answers is assessments.Service.EachNotable, or nil if no answers are recorded.
+	Answers  func(context.Context, func(r *assessment.Record, latest bool)) (since time.Time, complete bool, err error)
+	Progress func() query.Progress // of the orders table
+	Rules    func() (rulebook.Book, *rule.Set)
+	Exchange func() (query.Exchange, error)
+	Jumps    func() map[string]*Jump // optional
+
+	Zone           *time.Location
+	Maturity       time.Duration // 0 means an estimate
+	OrderRetention time.Duration // 0 means forever
+}
+
+const (
+	passWithin = 5 * time.Minute
+	firstWait  = 20 * time.Second // of a request, if there is no snapshot
+	renewWait  = 5 * time.Second  // of a request that can fall back on the previous snapshot
+	keepUnused = 10 * time.Minute
+
+	minFresh, freshFactor = time.Second, 5 // a snapshot is fresh for this multiple of the time that it took
+)
+
+// ErrReading means that the first pass over the tables is still running.
+var ErrReading = errors.New("still reading the orders for the ledger; retry in a moment")
+
+// Service answers requests for the ledger. It reads nothing until the first one.
+type Service struct {
+	cfg    Config
+	wanted chan struct{} // asks Run for a pass
+
+	mu    sync.Mutex
+	last  pass
+	ended chan struct{} // closed when `last` is replaced
+}
+
+// pass is the result of reading the tables once.
+type pass struct {
+	snapshot   *snapshot
+	err        error
+	freshUntil time.Time
+}
+
+// New returns a Service. Call Run to start it.
+func New(cfg Config) *Service {
+	return &Service{cfg: cfg, wanted: make(chan struct{}, 1), last: pass{err: ErrReading}, ended: make(chan struct{})}
+}
+
+// Run reads the tables whenever a request needs that, until ctx ends. It frees a snapshot that nobody uses.
+func (s *Service) Run(ctx context.Context) error {
+	var known basis
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(keepUnused):
+			s.mu.Lock()
+			s.last = pass{err: ErrReading}
+			s.mu.Unlock()
+			continue
+		case <-s.wanted:
+		}
+		started := time.Now()
+		reading, cancel := context.WithTimeout(ctx, passWithin)
+		snap, err := read(reading, &s.cfg, known)
+		cancel()
+		if err == nil {
+			known = snap.basis
+		} else if errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("reading the orders for the ledger took over %s; retry when the server is less busy: %w",
+				passWithin, err)
+		}
+		s.mu.Lock()
+		select {
+		case <-s.wanted: // this pass also serves the requests that came while it ran
+		default:
+		}
+		close(s.ended)
+		s.last = pass{snap, err, time.Now().Add(max(minFresh, freshFactor*time.Since(started)))}
+		s.ended = make(chan struct{})
+		s.mu.Unlock()
+	}
+}
+
+// current returns a recent snapshot. If a new pass takes too long, it returns the previous one.
+func (s *Service) current(ctx context.Context) (*snapshot, error) {
+	_, set := s.cfg.Rules()
+	s.mu.Lock()
+	last, ended, wait := s.last, s.ended, firstWait
+	if last.err == nil {
+		if last.snapshot.set == set && time.Now().Before(last.freshUntil) {
+			s.mu.Unlock()
+			return last.snapshot, nil
+		}
+		wait = renewWait
+	}
+	select {
+	case s.wanted <- struct{}{}:
+	default:
+	}
+	s.mu.Unlock()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	case <-time.After(wait):
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.last.snapshot, s.last.err
+}
+
+// Jumps returns the rules whose share of matches has jumped. It reads no table.
+func (s *Service) Jumps() map[string]*Jump {
+	if s.cfg.Jumps == nil {
+		return nil
+	}
+	return s.cfg.Jumps()
+}
+
+func invalid(param, format string, args ...any) error {
+	return &query.ParamError{Status: http.StatusUnprocessableEntity, Param: param, Detail: fmt.Sprintf(format, args...)}
+}
+
+// maxDays limits the length of a period, and so the size of a response.
+const maxDays = 400
+
+// Ledger returns the ledger of the orders placed in a period, whose ends are written as in metric queries and may be
+// empty. With a rule's id, it lists only that rule, and fills its days.
+func (s *Service) Ledger(ctx context.Context, fromText, toText, ruleID string) (*Ledger, error) {
+	fromBound, err := query.ParseBoundIn(s.cfg.Zone, "from", fromText)
+	if err != nil {
+		return nil, err
+	}
+	toBound, err := query.ParseBoundIn(s.cfg.Zone, "to", toText)
+	if err != nil {
+		return nil, err
+	}
+	snap, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := snap.periodOf(fromBound, toBound)
+	switch {
+	case p.from >= p.to:
+		return nil, invalid("from", "must be before to")
+	case p.to-p.from > maxDays*day:
+		return nil, invalid("from", "the period is longer than %d days; choose a later start", maxDays)
+	case ruleID != "" && snap.lines[ruleID] == nil:
+		return nil, &query.ParamError{Status: http.StatusNotFound, Param: "rule",
+			Detail: fmt.Sprintf("the ledger has no rule %q; it omits operations rules and approve rules", ruleID)}
+	}
+	return snap.ledger(p, ruleID, s.Jumps()), nil
+}
+
+// Report returns the report of the week that contains a date. Without a date, that is the newest complete week that has
+// orders, or else the current one.
+func (s *Service) Report(ctx context.Context, date string) (*Report, error) {
+	within, err := time.Parse(time.DateOnly, date)
+	if date != "" && (err != nil || within.Year() < 1971 || within.Year() > 9000) {
+		return nil, invalid("week", "invalid date %q; pass any day of the week, such as 2026-03-02", date)
+	}
+	snap, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if date == "" {
+		return snap.report(snap.defaultWeek(), s.Jumps()), nil
+	}
+	noon := time.Date(within.Year(), within.Month(), within.Day(), 12, 0, 0, 0, s.cfg.Zone)
+	return snap.report(snap.weekOf(event.UnixMilli(noon.UnixMilli())), s.Jumps()), nil
+}
+
+// pacer keeps a pass to half of one core, so that the stream isn't disturbed.
+type pacer struct {
+	rows    int
+	resumed time.Time
+}
+
+func (p *pacer) step() {
+	if p.rows++; p.rows%4096 != 0 {
+		return
+	}
+	if !p.resumed.IsZero() {
+		time.Sleep(min(time.Since(p.resumed), 100*time.Millisecond))
+	}
+	p.resumed = time.Now()
+}
