@@ -123,7 +123,7 @@ var maskings = declare(
 	shows[assessment.Reason]("Source Rule List Title Text Action Alert"),
 	edits("Condition Observed Threshold Model", maskValue),
 	shows[assessment.ModelScore]("Name"),
-	shows[assessment.Record](""),
+	shows[assessment.Record]("HeldOut"),
 	edits("By Amount Currency Entities", maskAsked),
 	impersonal[assessment.Event](),
 	impersonal[assessment.Comparison](),

@@ -21,6 +21,7 @@ type batch struct {
 
 	answered []string // places of this server's new records
 	erased   []*entry // as they were before
+	stopped  []*entry // new records for Hooks.Stopped
 }
 
 func (st *store) begin(now time.Time) *batch {
@@ -153,6 +154,12 @@ func (b *batch) insert(e *entry, value []byte) {
 	if e.flags&(isOwn|isCompared) == isOwn {
 		b.answered = append(b.answered, place)
 	}
+	if e.HeldOut != "" {
+		b.values[keyHeldOut+place] = []byte{byte(e.flags)}
+	}
+	if e.HeldOut != "" || e.flags.stops() {
+		b.stopped = append(b.stopped, e)
+	}
 	// An order counts as blocked only by its latest record. Two servers' records may arrive out of order.
 	latest := b.get(keyLatest + e.OrderID)
 	if len(latest) > 0 && string(latest[1:]) > place {
@@ -171,6 +178,9 @@ func (b *batch) remove(e *entry) {
 	place := e.place()
 	for _, key := range []string{keyRecord + place, keyID + e.ID, orderPrefix(e.OrderID) + place, keyNotable + place} {
 		b.values[key] = nil
+	}
+	if e.HeldOut != "" {
+		b.values[keyHeldOut+place] = nil
 	}
 	b.minute(e.At).add(e, -1)
 	if latest := b.get(keyLatest + e.OrderID); len(latest) > 0 && string(latest[1:]) == place {

@@ -106,6 +106,9 @@ func (s *Service) openStore() error {
 	}
 	s.store.Store(st)
 	pending, err := st.uncompared(time.Now().Add(-compareFor), maxWaiting)
+	if err == nil && s.cfg.Stopped != nil {
+		err = st.replayStopped(s.cfg.Stopped)
+	}
 	if err != nil {
 		s.closeStore(err)
 		return err
@@ -195,6 +198,11 @@ func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 	for _, r := range records {
 		_, id := splitKey(r.Key)
 		f.unstored.remove(id)
+	}
+	for _, e := range b.stopped {
+		if f.cfg.Stopped != nil {
+			f.cfg.Stopped(&e.Record)
+		}
 	}
 	f.skipped.Add(float64(f.waiting.add(b.answered)))
 	var orders []string // not their cards and addresses, whose other requests may be an attack

@@ -24,6 +24,9 @@ type Hooks struct {
 	Share func(shared []byte, at time.Time)
 	// Forget receives the orders of erased records, as order:ID.
 	Forget func(entities ...string)
+	// Stopped receives the answers of all servers that blocked, challenged or were held out, including the newest
+	// ones from before a restart. It may receive an answer more than once.
+	Stopped func(*assessment.Record)
 }
 
 // Config holds the settings and dependencies of a Service.
@@ -89,6 +92,9 @@ func (s *Service) Run(ctx context.Context) error {
 	s.flush(ctx)
 	return nil
 }
+
+// IsCurrent reports whether the local copy is complete and follows the topic.
+func (s *Service) IsCurrent() bool { return s.following.Load() && s.complete.Load() }
 
 // repeat runs fn until ctx ends. It logs a lasting failure only once.
 func (s *Service) repeat(ctx context.Context, problem string, fn func() error) {

@@ -21,6 +21,7 @@ const (
 	keyID      = "i" // id → stamp
 	keyOrder   = "o" // length of the order id, order id, place → flags
 	keyNotable = "n" // place → flags, for the few records that aren't plain approvals
+	keyHeldOut = "h" // place → flags, for the records that a hold-out let through
 	keyLatest  = "l" // order id → action and place of its latest record
 	keyMinute  = "t" // stamp of a minute → tally
 	keyState   = "p" // → position, in JSON
@@ -67,6 +68,12 @@ type entry struct {
 }
 
 func (e *entry) place() string { return stamp(e.At) + e.ID }
+
+// stops reports whether the action is a challenge or a block.
+func (f flags) stops() bool {
+	action := actions[f&actionBits]
+	return action == assessment.Challenge || action == assessment.Block
+}
 
 func (e *entry) mark(f flags, set bool) {
 	if set {
@@ -160,6 +167,35 @@ func (st *store) expire(now time.Time) (done bool, err error) {
 		err = b.commit()
 	}
 	return count < expireAtOnce, err
+}
+
+// maxReplayed limits the blocks and challenges that are read at the start.
+const maxReplayed = 20_000
+
+// replayStopped passes all held-out records and the newest blocks and challenges to fn, oldest first.
+func (st *store) replayStopped(fn func(*assessment.Record)) error {
+	var places []string
+	err := st.db.Scan(keyNotable, keyNotable+afterAll, true, func(key, value []byte) bool {
+		if flags(value[0]).stops() {
+			places = append(places, string(key[1:]))
+		}
+		return len(places) < maxReplayed
+	})
+	err = errors.Join(err, st.db.Scan(keyHeldOut, keyHeldOut+afterAll, false, func(key, _ []byte) bool {
+		places = append(places, string(key[1:]))
+		return true
+	}))
+	slices.Sort(places)
+	for _, place := range places {
+		e, failed := st.at(place)
+		if failed != nil {
+			return failed
+		}
+		if e != nil {
+			fn(&e.Record)
+		}
+	}
+	return err
 }
 
 // uncompared returns the places of this server's newest records that have no comparison, oldest first.

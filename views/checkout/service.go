@@ -18,6 +18,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/views/decide"
+	"weir/views/holdout"
 )
 
 // Records stores the answers of all view servers.
@@ -50,6 +51,7 @@ type Config struct {
 	Recent  *decide.Recent
 	Records Records
 	Sender  Sender
+	Holdout *holdout.Sampler // may be nil
 	Logger  *slog.Logger
 	// Listed implements decide.Rows.Listed.
 	Listed func(entities []string, ip string, at time.Time) []assessment.Reason
@@ -236,7 +238,10 @@ func (s *Service) answer(r *Request, q *question, id, hash string, now time.Time
 	if !r.DryRun {
 		asked := q.summary(r.Send)
 		asked.By, asked.Hash, asked.Entities = r.By, hash, found.Entities
-		s.c.Records.Record(&assessment.Record{Assessment: a, Asked: asked}, found.Shared)
+		record := &assessment.Record{Assessment: a, Asked: asked}
+		s.c.Holdout.Apply(s.c.Rules.Load(), record)
+		a = record.Assessment
+		s.c.Records.Record(record, found.Shared)
 		s.count(&a, took)
 	}
 	return &Response{Assessment: a, Entities: found.Entities}

@@ -51,6 +51,24 @@ func (r *reader) counted(o *order) (answers []answer) {
 	return answers
 }
 
+// withoutHeldOut removes the matches of a rule whose hold-out let the order through. That holds only if it let each of
+// the order's payments through, and only while the order's total is below the hold-out's amount.
+func (r *reader) withoutHeldOut(o *order, reasons []reason) []reason {
+	answers := r.counted(o)
+	if len(answers) == 0 || answers[0].HeldOut == "" || len(answers) < len(o.payments()) {
+		return reasons
+	}
+	id := answers[0].HeldOut
+	if slices.ContainsFunc(answers, func(a answer) bool { return a.HeldOut != id }) {
+		return reasons
+	}
+	of := r.set.Rule(id)
+	if of != nil && of.Holdout != nil && o.row.HasTotal(false) && !of.Holdout.Allows(o.row.TotalMinor, o.row.Currency) {
+		return reasons
+	}
+	return slices.DeleteFunc(reasons, func(x reason) bool { return x.Rule == id && x.Source != assessment.FromAnalyst })
+}
+
 // answerFor returns the answer that an attempt followed, or nil.
 //
 // A provider may have its own fingerprint for a card. So if no answer has the attempt's card, it is the last answer

@@ -225,3 +225,24 @@ func TestCompareWithinOneSecond(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeldOutOrderIsNotHeldForThatRule(t *testing.T) {
+	const large = "12:00:01 order.created o total=9.00 EUR customer=c coupon=large\n" + charged
+	for script, heldOut := range map[string]string{
+		"want o approve":                                    "large",
+		"want o review order/large":                         "promo",
+		"confirm large order:o\nwant o block analyst/large": "large",
+		"12:05 payment.captured o amount=1.00 EUR payment=q card=m\nwant o review order/large": "large",
+	} {
+		s := newAnswering(t)
+		rec := s.answer(0, "approve", "customer:c card:k")
+		rec.HeldOut = heldOut
+		if strings.Contains(script, "card=m") {
+			s.answer(200, "challenge", "customer:c card:m")
+		}
+		s.play(large + script)
+		if got := s.compared(&s.records[0]); script == "want o approve" && got != "false [] [] []" {
+			t.Errorf("the comparison is %s", got)
+		}
+	}
+}

@@ -45,6 +45,7 @@ func (j *Judge) Compare(rec *assessment.Record, judgedUpTo, now time.Time) (*ass
 		return nil, false
 	}
 	j.large.keep(r, judgedUpTo)
+	found = slices.DeleteFunc(found, func(f assessment.Reason) bool { return f.Rule == rec.HeldOut })
 	c := r.compare(rec, found, unclear)
 	c.At, c.Mismatched = now.UTC(), o.mismatched(rec, entries)
 	return c, true

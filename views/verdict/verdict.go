@@ -71,7 +71,7 @@ func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
 		return nil, r.err
 	}
 	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now), o.erased())
-	reasons = append(reasons, r.answered(o, reasons)...)
+	reasons = r.withoutHeldOut(o, append(reasons, r.answered(o, reasons)...))
 	if r.err != nil {
 		return nil, r.err
 	}

@@ -9,12 +9,13 @@ import (
 	"weir/views/assessments"
 	"weir/views/checkout"
 	"weir/views/decide"
+	"weir/views/holdout"
 	"weir/views/verdict"
 )
 
 // newCheckout wires the service behind POST /v1/decide.
 func newCheckout(cfg *configs.Config, deps Deps, tables *views.Views, sender checkout.Sender, recent *decide.Recent,
-	records checkout.Records,
+	records checkout.Records, sampler *holdout.Sampler,
 ) *checkout.Service {
 	d := &cfg.Decide
 	service := checkout.New(checkout.Config{
@@ -22,7 +23,7 @@ func newCheckout(cfg *configs.Config, deps Deps, tables *views.Views, sender che
 		Observing: d.Observing(), Fallback: assessment.Action(d.Fallback), Timeout: d.Timeout,
 		MaxStaleness: d.MaxStaleness, Parser: cfg.CheckoutParser(), Rules: deps.Rules,
 		Tables: tables.FraudRows(deps.Rules != nil), Listed: deps.Lists.Lookup, Recent: recent, Records: records,
-		Sender: sender, Logger: deps.Logger})
+		Sender: sender, Holdout: sampler, Logger: deps.Logger})
 	if deps.Registry != nil {
 		deps.Registry.MustRegister(service)
 	}

@@ -28,6 +28,7 @@ import (
 	"weir/views/checkout"
 	"weir/views/coverage"
 	"weir/views/decide"
+	"weir/views/holdout"
 	"weir/views/imports"
 	"weir/views/incidents"
 	"weir/views/live"
@@ -168,14 +169,18 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		served.Book = deps.MetricBook
 	}
 	recent := decide.NewRecent(cfg.Decide.Remember, decide.DefaultRecentBytes)
-	records, err := newAssessments(cfg, deps, assessmentHooks(deps, tables, recent, served.Verdicts))
+	sampler := holdout.New(decide.Thresholds(cfg.Decide.Thresholds), cfg.Decide.Retention)
+	hooks := assessmentHooks(deps, tables, recent, served.Verdicts)
+	hooks.Stopped = sampler.Note
+	records, err := newAssessments(cfg, deps, hooks)
 	if err != nil {
 		return nil, err
 	}
+	sampler.Ready = records.IsCurrent
 	if served.Verdicts != nil {
 		served.Verdicts.Answers = records.OfOrder
 	}
-	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records)
+	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records, sampler)
 	keepLedger := serveLedger(cfg, deps, tables, records, &served)
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher
