@@ -14,6 +14,7 @@ import (
 	"weir/cmd/weir/internal/rules"
 	"weir/configs"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/window"
@@ -26,6 +27,7 @@ type backtesting struct {
 	against  string
 	events   []string
 	truth    string
+	delay    string
 	limit    int64
 	alerts   int
 	live     bool
@@ -46,10 +48,13 @@ the features.`,
 the active rules. With "current", your files are merged into the active rules, as weir rules apply
 would do; otherwise they are used alone. Draft and shadow rules are reported individually, and count
 toward the totals only with --live.`,
-			`--truth adds precision and recall, and shows what higher score thresholds would catch. The file is
-CSV or JSON with the fields order_id and fraud (true or false), or just a list of fraudulent orders,
-such as chargebacks. A file from weir generate --truth also gives recall by pattern and the value
-caught.`),
+			`If the events contain fraud disputes, fraud warnings or labels, or with --truth, the report adds the
+fraud caught and missed, the good orders hit, their money, recall and precision. These figures are
+of the orders placed between --from and --to. A rule catches an order only if it matched before the
+order was known as fraud.`,
+			`The --truth file is CSV or JSON with the fields order_id and fraud (true or false), or just a list
+of fraudulent orders, such as chargebacks. Without a known_at field, a label becomes known
+--label-delay after the payment. A file from weir generate --truth also gives recall by pattern.`),
 		Example: `  weir rules backtest rules.yaml --from 2026-03-01 --against current
   weir generate --orders 50000 --seed 7 --output events.ndjson --truth truth.ndjson
   weir rules backtest rules.yaml --events events.ndjson --truth truth.ndjson
@@ -60,16 +65,22 @@ caught.`),
 	})
 	f := c.Flags()
 	f.StringVar(&b.from, "from", "",
-		"report only alerts from this time on: a date, a time (2026-03-01T12:00:00Z) or an age (36h)")
-	f.StringVar(&b.to, "to", "", "ignore events that arrived at or after this time")
+		"report only alerts and orders from this time on: a date, a time (2026-03-01T12:00:00Z) or an age (36h)")
+	f.StringVar(&b.to, "to", "", "end of the period; later events only decide the outcomes of earlier orders")
 	f.StringVar(&b.against, "against", "", "rules to compare with: current, or a file")
 	f.StringSliceVar(&b.events, "events", nil, "event files to read instead of the source topics, merged by time")
 	f.StringVar(&b.truth, "truth", "",
 		"file of labelled orders (order_id and fraud), or one written by weir generate --truth")
+	b.addDelayFlag(c)
 	f.Int64Var(&b.limit, "limit-events", 0, "stop after this many events, counted from --from (0: no limit)")
 	f.IntVar(&b.alerts, "alerts", 1000, "maximum number of alerts listed with --format json")
 	f.BoolVar(&b.live, "live", false, "treat draft and shadow rules as live")
 	return c
+}
+
+func (b *backtesting) addDelayFlag(c *cobra.Command) {
+	c.Flags().StringVar(&b.delay, "label-delay", window.FormatSpan(outcome.DefaultDelay),
+		"how long after an order's payment a label without a time becomes known")
 }
 
 func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
@@ -157,10 +168,8 @@ func (b *backtesting) options(ctx context.Context, a *app, files []string) (o ba
 	if err != nil {
 		return o, err
 	}
-	if b.truth != "" {
-		if o.Truth, err = readTruth(b.truth); err != nil {
-			return o, err
-		}
+	if err := b.readLabels(a, &o); err != nil {
+		return o, err
 	}
 	d, err := parseRules(a.in, files)
 	if err != nil {
@@ -224,11 +233,19 @@ func moment(flag, text string, now time.Time) (time.Time, error) {
 		"%s: invalid time %q (examples: 2026-03-01, 2026-03-01T12:00:00Z, or an age such as 36h or 7d)", flag, text)}
 }
 
-func readTruth(name string) (*backtest.Truth, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the --truth file: %w", err)
+// readLabels applies --truth and --label-delay.
+func (b *backtesting) readLabels(a *app, o *backtest.Options) (err error) {
+	if o.LabelDelay, err = window.ParseDuration(b.delay); err != nil || o.LabelDelay < time.Second {
+		return &usageError{fmt.Errorf("--label-delay: invalid duration %q; it must be at least 1s (examples: 12h, 30d)",
+			b.delay)}
 	}
-	t, err := backtest.ReadTruth(f)
-	return t, errors.Join(err, f.Close())
+	if b.truth == "" {
+		return nil
+	}
+	f, err := os.Open(b.truth)
+	if err != nil {
+		return fmt.Errorf("cannot read the --truth file: %w", err)
+	}
+	o.Truth, err = backtest.ReadTruthIn(f, a.Shop.Settings().Location())
+	return errors.Join(err, f.Close())
 }

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"weir/topology/event"
+	"weir/views/accuracy"
 	"weir/views/backtest"
 )
 
@@ -19,6 +19,9 @@ func (b *backtesting) print(a *app, r *backtest.Report) error {
 	p := &reportPrinter{w: aligned(a.out)}
 	p.head(r)
 	p.rules(r)
+	if r.All.Outcomes != nil {
+		p.outcomes(r)
+	}
 	if r.All.Labels != nil {
 		p.labels(r)
 	}
@@ -51,15 +54,15 @@ func (p *reportPrinter) head(r *backtest.Report) {
 
 func (p *reportPrinter) rules(r *backtest.Report) {
 	labels := ""
-	if r.All.Labels != nil {
+	if hasEpisodes(r) {
 		labels = "\tPRECISION\tCAUGHT"
 	}
 	p.line("RULE\tSTATE\tHITS\tALERTS\tPER DAY\tENTITIES\tORDERS\tOVERLAP\tHELD\tWITHDRAWN%s\tAT RISK", labels)
 	for _, x := range byAlerts(r.Rules) {
 		labels := ""
-		if l := x.Labels; l == nil && r.All.Labels != nil {
+		if l := x.Labels; l == nil && hasEpisodes(r) {
 			labels = "\t-\t-"
-		} else if l != nil {
+		} else if hasEpisodes(r) {
 			labels = fmt.Sprintf("\t%s\t%d", share(l.Precision, l.Alerts), l.Caught)
 		}
 		p.line("%s\t%s\t%d\t%d\t%.1f\t%d\t%d\t%d\t%d\t%d%s\t%s", x.ID, x.State, x.Hits, x.Alerts, x.AlertsPerDay, x.Entities, x.Orders, x.Shared.Orders,
@@ -74,8 +77,46 @@ func byAlerts(rules []backtest.RuleReport) []backtest.RuleReport {
 	return sorted
 }
 
+// hasEpisodes reports whether the truth has patterns. If it has only single orders, the figures by order say it all.
+func hasEpisodes(r *backtest.Report) bool {
+	return r.All.Labels != nil && slices.ContainsFunc(r.All.Labels.Patterns,
+		func(p backtest.Pattern) bool { return p.Pattern != backtest.LabelledPattern })
+}
+
+// outcomes prints the figures by order. Rules without a match have none worth a row.
+func (p *reportPrinter) outcomes(r *backtest.Report) {
+	all, name := r.All.Outcomes, "live rules"
+	if !slices.ContainsFunc(r.Rules, func(x backtest.RuleReport) bool { return x.State == "live" }) && r.WithShadow != nil {
+		all, name = r.WithShadow, "shadow rules"
+	}
+	p.line("%s together, by order; 95%% intervals in brackets\n%s", name, all.Summary())
+	if pending := all.PendingHit.Orders; pending > 0 {
+		p.line("precision if the pending are good\t%s", accuracy.NewProportion(all.Caught.Orders, all.Precision.Of+pending))
+	}
+	p.line("%s\n", r.Maturity)
+	p.line("BY ORDER\t%s", accuracy.Columns)
+	for _, x := range byAlerts(r.Rules) {
+		if x.Outcomes != nil && (x.Hits > 0 || x.Outcomes.Precision.Of > 0) {
+			p.line("%s\t%s", x.ID, x.Outcomes.Row())
+		}
+	}
+	p.line("(%s)\t%s", name, all.Row())
+	if r.WithShadow != nil && r.WithShadow != all {
+		p.line("(live and shadow rules)\t%s", r.WithShadow.Row())
+	}
+	if r.Against != nil && r.Against.All.Outcomes != nil {
+		p.line("(the others)\t%s", r.Against.All.Outcomes.Row())
+	}
+	p.line("")
+}
+
 func (p *reportPrinter) labels(r *backtest.Report) {
 	l := r.All.Labels
+	if !hasEpisodes(r) {
+		p.curve(l)
+		p.line("")
+		return
+	}
 	p.line("%d of %d known fraud episodes caught (%s), %d of %d alerts match one (%s)", l.Caught, l.Episodes,
 		share(l.Recall, l.Episodes), l.Touching, l.Alerts, share(l.Precision, l.Alerts))
 	if l.Unjudged > 0 {
@@ -90,13 +131,8 @@ func (p *reportPrinter) labels(r *backtest.Report) {
 		p.line("%s\t%d\t%d\t%s\t%s\t%s\t%s", x.Pattern, x.Episodes, x.Caught, share(x.Recall, x.Episodes), after,
 			moneyText(x.ValueCaught), moneyText(x.Value))
 	}
-	p.line("\nMIN SCORE\tALERTS\tPRECISION\tRECALL\tVALUE CAUGHT")
-	for i, x := range l.Curve {
-		if i > 0 && x.Alerts == l.Curve[i-1].Alerts && x.Recall == l.Curve[i-1].Recall {
-			continue
-		}
-		p.line("%d\t%d\t%s\t%s\t%s", x.Score, x.Alerts, share(x.Precision, x.Alerts), share(x.Recall, l.Episodes), moneyText(x.ValueCaught))
-	}
+	p.line("")
+	p.curve(l)
 	p.line("\nFALSE POSITIVES LOOK LIKE\tALERTS\tRULES")
 	for _, x := range l.FalsePositives {
 		name := x.Lookalike
@@ -106,6 +142,17 @@ func (p *reportPrinter) labels(r *backtest.Report) {
 		p.line("%s\t%d\t%s", name, x.Alerts, mostOf(x.Rules))
 	}
 	p.line("")
+}
+
+func (p *reportPrinter) curve(l *backtest.Labels) {
+	p.line("MIN SCORE\tALERTS\tALERT PRECISION\tRECALL\tVALUE CAUGHT")
+	for i, x := range l.Curve {
+		if i > 0 && x.Alerts == l.Curve[i-1].Alerts && x.Recall == l.Curve[i-1].Recall {
+			continue
+		}
+		p.line("%d\t%d\t%s\t%s\t%s", x.Score, x.Alerts, share(x.Precision, x.Alerts), share(x.Recall, l.Episodes),
+			moneyText(x.ValueCaught))
+	}
 }
 
 // mostOf is "rule 12, other 3", the most first.
@@ -195,22 +242,10 @@ func share(part float64, of int64) string {
 	return strconv.FormatFloat(100*part, 'f', 1, 64) + " %"
 }
 
-// moneyText is "1234.50 EUR, 70.00 USD", the greatest number first.
 func moneyText(all []backtest.Money) string {
-	if len(all) == 0 {
-		return "-"
+	var sums []accuracy.MoneyTotal
+	for _, m := range all {
+		sums = append(sums, accuracy.MoneyTotal(m))
 	}
-	sorted := slices.Clone(all)
-	slices.SortStableFunc(sorted, func(a, b backtest.Money) int { return int(sign(b.Amount - a.Amount)) })
-	const shown = 3
-	var texts []string
-	for _, m := range sorted[:min(shown, len(sorted))] {
-		texts = append(texts, string(event.AppendMajor(nil, m.Amount, m.Exponent))+" "+m.Currency)
-	}
-	if len(sorted) > shown {
-		texts = append(texts, fmt.Sprintf("%d more", len(sorted)-shown))
-	}
-	return strings.Join(texts, ", ")
+	return accuracy.MoneyText(sums)
 }
-
-func sign(n int64) int64 { return max(-1, min(1, n)) }

@@ -6,10 +6,10 @@ package accuracy
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/query"
 )
@@ -57,11 +57,8 @@ func NewProportion(part, whole int64) Proportion {
 	if whole == 0 {
 		return Proportion{High: 1}
 	}
-	const z = 1.959964
-	n := float64(whole)
-	p := float64(part) / n
-	center, spread := p+z*z/(2*n), z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
-	return Proportion{p, max(0, (center-spread)/(1+z*z/n)), min(1, (center+spread)/(1+z*z/n)), whole}
+	low, high := outcome.Wilson(part, whole)
+	return Proportion{float64(part) / float64(whole), low, high, whole}
 }
 
 // Order is what the figures need to know of an order. If it is neither fraud nor good, it is pending.
@@ -73,13 +70,28 @@ type Order struct {
 
 // TotalOf returns an order's total for Order: in the base currency if there is a rate, and otherwise in its own.
 func TotalOf(row *table.Order, x query.Exchange) (amount int64, currency string) {
-	if !row.HasTotal(false) {
-		return 0, ""
-	}
-	if minor, ok := x.Convert(row.TotalMinor, row.Currency, event.UnixMilli(row.CreatedAtMs)); ok {
+	amount, currency = worth(row)
+	if minor, ok := x.Convert(amount, currency, outcome.Start(row)); ok && currency != "" {
 		return minor, x.Base
 	}
-	return row.TotalMinor, row.Currency
+	return amount, currency
+}
+
+// worth returns an order's total or, if that is unknown, what was captured or last asked for. Some shops set the total
+// to zero when they cancel or refund an order, so the original one then counts.
+func worth(row *table.Order) (minor int64, currency string) {
+	switch {
+	case row.HasTotal(false):
+		return cmp.Or(row.TotalMinor, row.CreatedTotalMinor), row.Currency
+	case row.CapturedMinor > 0 && row.Currency != "":
+		return row.CapturedMinor, row.Currency
+	}
+	for _, e := range slices.Backward(row.Entries) {
+		if event.Type(e.Type).IsPayment() && !e.FollowsPayment() && e.Currency != "" && !e.NoAmount && !e.Undone {
+			return e.AmountMinor, e.Currency
+		}
+	}
+	return 0, ""
 }
 
 // Add counts an order.

@@ -9,8 +9,10 @@
 //	rows.go     rows beyond a few hundred megabytes lie in a temporary file
 //	report.go   Report
 //	collect.go  the table of alerts is counted; sample.go: some of them; tell.go: counts → Report
-//	truth.go    what is known to be fraud; order_labels.go: labels of single orders
-//	labels.go   recall, precision, value caught
+//	truth.go    what is known to be fraud; feed.go: passes labels to the rules when they become known
+//	labels.go   recall and precision by episode and alert
+//	orders.go   all orders with their labels, and the events after the period that decide their outcomes
+//	outcomes.go recall, precision and money by order; hits.go: collects every hit for it
 //	history.go  the source topics' past as events
 //	tests.go    tests that stand beside rules
 //	sweep.go    one rule with several values of a threshold; threshold.go: finds thresholds and their values
@@ -28,9 +30,12 @@ import (
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/sim"
+	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/query"
 )
 
 // Options say what to run.
@@ -45,10 +50,18 @@ type Options struct {
 	// Parsers by topic. Nil: the canonical events of the three source streams.
 	Parsers map[string]*event.Parser
 	// From and To bound what is reported: alerts that began in [From, To). Events before From fill features, those that arrived at To
-	// or later are not read. Zero: no bound.
+	// or later only decide outcomes. Figures by order are of the orders placed in [From, To). Zero: no bound.
 	From, To time.Time
 	// Truth is what is known to be fraud, nil if nothing is.
 	Truth *Truth
+	// LabelDelay is how long after an order's payment a label of Truth becomes known if it has no time. The default is
+	// outcome.DefaultDelay.
+	LabelDelay time.Duration
+	// StoredLabels, if set, returns the labels that an installation has for an order. Uploads and analysts' decisions
+	// aren't in the source topics.
+	StoredLabels func(orderID string) []*table.Entry
+	Maturity     time.Duration // when an order without a label becomes good; 0 estimates it
+	Exchange     query.Exchange
 
 	Orders     orders.Settings // zero: as shipped
 	Aliases    *Aliases        // nil: all events name their order
@@ -64,7 +77,8 @@ type Options struct {
 	// Progress is told every now and then how many events were played.
 	Progress func(done int64)
 
-	sweep *Sweep // see Sweep.Configure
+	sweep      *Sweep // see Sweep.Configure
+	ordersOnly bool   // see Orders
 }
 
 const (
@@ -96,6 +110,9 @@ func (o *Options) fill() error {
 	if o.sweep != nil { // a preview reads its orders at the end
 		o.Orders.Retention = max(o.Orders.Retention, 2*PreviewPeriod)
 	}
+	if o.LabelDelay == 0 {
+		o.LabelDelay = outcome.DefaultDelay
+	}
 	if o.Idle == 0 {
 		o.Idle = defaultIdle
 	}
@@ -118,26 +135,11 @@ const (
 // Run plays the events and reports. If ctx ends or a limit is reached the report is of what was played until then, and says so in
 // Partial.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	if err := o.fill(); err != nil {
+	r, err := newRun(o)
+	if err != nil {
 		return nil, err
-	}
-	r := &run{Options: o, began: time.Now(), finders: map[string]*event.Parser{}}
-	for topic, parser := range o.Parsers {
-		if o.Aliases != nil {
-			parser = parser.ByReference()
-		}
-		r.finders[topic] = parser.Finder()
 	}
 	defer r.close()
-	var err error
-	if r.tried, err = newJourney(&r.Options, o.Set, o.MemoryBytes); err != nil {
-		return nil, err
-	}
-	if o.Against != nil {
-		if r.against, err = newJourney(&r.Options, o.Against, o.MemoryBytes); err != nil {
-			return nil, err
-		}
-	}
 	if err := r.play(ctx); err != nil {
 		return nil, err
 	}
@@ -165,6 +167,26 @@ type run struct {
 	finders    map[string]*event.Parser
 	event      event.Event
 	partial    string
+	feed       feed
+	later      later
+}
+
+func newRun(o Options) (*run, error) {
+	err := o.fill()
+	if err != nil {
+		return nil, err
+	}
+	r := &run{Options: o, began: time.Now(), finders: map[string]*event.Parser{}, feed: feed{waiting: map[string]bool{}}}
+	for topic, parser := range o.Parsers {
+		if o.Aliases != nil {
+			parser = parser.ByReference()
+		}
+		r.finders[topic] = parser.Finder()
+	}
+	if r.tried, err = newJourney(&r.Options, o.Set, o.MemoryBytes); err == nil && o.Against != nil {
+		r.against, err = newJourney(&r.Options, o.Against, o.MemoryBytes)
+	}
+	return r, err
 }
 
 func (r *run) close() {
@@ -198,10 +220,11 @@ func (r *run) play(ctx context.Context) error {
 		if record.Timestamp == 0 {
 			record.Timestamp = r.last
 		}
-		if to > 0 && record.Timestamp >= to {
-			continue // another partition may still have earlier ones
+		play := r.add
+		if to > 0 && record.Timestamp >= to { // another partition may still have earlier ones
+			play = r.postpone
 		}
-		if err := r.add(record); err != nil {
+		if err := play(record); err != nil {
 			return err
 		}
 	}
@@ -220,12 +243,16 @@ func (r *run) add(record sim.Record) error {
 			return err
 		}
 	}
-	if r.batch == 0 {
-		r.batchBegan = record.Timestamp
-	}
 	at := record.Timestamp
 	if r.finders[record.Topic].ParseInto(&r.event, record.Value, at) == nil {
 		at = min(at, r.event.At)
+		if err := r.feedLabels(at); err != nil {
+			return err
+		}
+		r.expectLabels(record.Key, r.event.Type, at)
+	}
+	if r.batch == 0 {
+		r.batchBegan = record.Timestamp
 	}
 	if r.first == 0 || at < r.first {
 		r.first = at
@@ -240,14 +267,18 @@ func (r *run) add(record sim.Record) error {
 	}
 	r.events++
 	r.batch++
-	r.tried.cluster.Replay(record)
-	if r.against != nil {
-		r.against.cluster.Replay(record)
-	}
+	r.replay(record)
 	if r.batch >= maxBatch {
 		return r.flush()
 	}
 	return nil
+}
+
+func (r *run) replay(record sim.Record) {
+	r.tried.cluster.Replay(record)
+	if r.against != nil {
+		r.against.cluster.Replay(record)
+	}
 }
 
 // flush processes a batch.

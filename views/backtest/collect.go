@@ -11,6 +11,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/accuracy"
 )
 
 // collection reads a table of alerts.
@@ -26,6 +27,8 @@ type collection struct {
 	sample   sample
 	found    []touch
 	crowded  bool // too many orders to tell all apart
+
+	withShadow *accuracy.Figures // of live and shadow rules together
 }
 
 const (
@@ -51,6 +54,9 @@ func (c *collection) newTally(number int, typology string) *tally {
 		names: map[uint64]struct{}{}, sample: sample{most: maxSamples}}
 	if c.run.Truth != nil && typology != rule.Operations {
 		t.labels = newScored(c.run.Truth)
+		if !c.run.From.IsZero() {
+			t.labels.since = c.from
+		}
 	}
 	return t
 }

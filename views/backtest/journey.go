@@ -2,8 +2,10 @@ package backtest
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"weir/processors/alerts"
 	"weir/processors/aliases"
 	"weir/processors/orders"
 	"weir/topology"
@@ -18,6 +20,9 @@ import (
 // journey simulates the pipeline, from the orders group to the alerts group, with one rule set.
 type journey struct {
 	set     *rule.Set
+	rules   *rule.Current
+	hits    *hits
+	expired *rows // of the orders table
 	cluster *sim.Cluster
 	readers []string // the groups that read source events: the orders group and any upstream of it
 	stores  []*rows
@@ -28,29 +33,42 @@ type journey struct {
 const forEver = 100 * 365 * 24 * time.Hour
 
 func newJourney(o *Options, set *rule.Set, memory int64) (*journey, error) {
-	j := &journey{set: set}
+	j := &journey{set: set, hits: newHits(set, memory), expired: newRows(o.TempDir, memory/8)}
 	c, err := simulated(o.Orders, set, o.Parsers, o.Aliases)
 	if err != nil {
 		return nil, err
 	}
-	c.UpTo, c.AlertRetention = topology.GroupAlerts, forEver
+	j.rules, j.stores, c.UpTo = c.Rules, []*rows{j.expired}, topology.GroupAlerts
+	if o.ordersOnly {
+		c.UpTo = topology.GroupOrders
+	}
 	groups := simulation.Groups(c)
-	if o.sweep != nil {
-		groups[len(groups)-1].New = func() logic.Processor { return &o.sweep.matches }
+	switch last := &groups[len(groups)-1]; {
+	case o.sweep != nil:
+		last.New = func() logic.Processor { return o.sweep.matches.processor(c.Rules) }
+	case !o.ordersOnly:
+		last.New = func() logic.Processor { return alerts.SimulateHits(c.Rules, forEver, j.hits.note) }
 	}
 	tables := int64(3)
 	if o.Aliases != nil {
 		tables++
 	}
-	for _, g := range groups {
-		if j.readers = append(j.readers, g.Name); g.Name == topology.GroupOrders {
-			break
+	for i, g := range groups {
+		if j.readers = append(j.readers, g.Name); g.Name != topology.GroupOrders {
+			continue
 		}
+		if !slices.Contains(g.Inputs, topology.Forwarded) { // labels arrive there
+			groups[i].Inputs = append(slices.Clip(g.Inputs), topology.Forwarded)
+		}
+		break
 	}
 	cfg := sim.Config{Stream: true, Start: time.UnixMilli(1), Disorder: o.Disorder, Idle: o.Idle}
-	cfg.Rows = func(string, int32) sim.Rows {
+	cfg.Rows = func(group string, _ int32) sim.Rows {
 		s := newRows(o.TempDir, memory/tables)
 		j.stores = append(j.stores, s)
+		if group == topology.GroupOrders {
+			return &expiring{rows: s, expired: j.expired}
+		}
 		return s
 	}
 	j.cluster, err = sim.New(cfg, groups...)

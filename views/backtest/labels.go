@@ -15,7 +15,17 @@ type scored struct {
 	touching [101]int64
 	caught   map[int32]catch
 	false    map[string]*FalsePositive
-	unjudged int64 // alerts of rules that are not about fraud
+	unjudged int64 // alerts of rules that are not about fraud, and those on orders already known as fraud
+	// since excludes the episodes that began earlier, because their alerts aren't reported.
+	since    event.UnixMilli
+	deferred []deferredAlert
+}
+
+// deferredAlert touches a labelled order. Whether it did so in time shows only once the outcomes are known.
+type deferredAlert struct {
+	rule  string
+	score int64
+	found []touch
 }
 
 // catch is how an episode was caught.
@@ -30,19 +40,53 @@ func newScored(t *Truth) *scored {
 
 // add takes an alert and the cases that it touches.
 func (s *scored) add(a *table.Alert, found []touch) {
-	score := min(max(a.Score, 0), 100)
+	if slices.ContainsFunc(found, func(f touch) bool { return s.truth.cases[f.index].isOrder }) {
+		s.deferred = append(s.deferred, deferredAlert{a.Rule, a.Score, slices.Clone(found)})
+		return
+	}
+	s.count(a.Rule, a.Score, found)
+}
+
+// catch notes that a hit with the given score caught a case.
+func (s *scored) catch(index int32, score int64, at event.UnixMilli) {
+	c, known := s.caught[index]
+	if !known {
+		c = catch{at: at}
+	}
+	s.caught[index] = catch{max(c.score, min(score, 100)), min(c.at, at)}
+}
+
+// countDeferred counts the deferred alerts. One that came only after the fraud was known is neither right nor wrong.
+func (s *scored) countDeferred() {
+	for _, a := range s.deferred {
+		isLate := false
+		found := slices.DeleteFunc(a.found, func(f touch) bool {
+			c := &s.truth.cases[f.index]
+			_, isCaught := s.caught[f.index]
+			isAfter := c.isOrder && (f.at >= c.knownAt || !isCaught)
+			isLate = isLate || isAfter && c.knownAt != 0
+			return isAfter
+		})
+		if isLate && len(found) == 0 {
+			s.unjudged++
+		} else {
+			s.count(a.rule, a.score, found)
+		}
+	}
+	s.deferred = nil
+}
+
+func (s *scored) count(rule string, score int64, found []touch) {
+	score = min(max(score, 0), 100)
 	s.alerts[score]++
 	touching := false
 	for _, f := range found {
 		if s.truth.cases[f.index].pattern == "" {
 			continue
 		}
-		touching = true
-		c, known := s.caught[f.index]
-		if !known {
-			c = catch{at: f.at}
+		if touching = true; !s.truth.cases[f.index].isOrder {
+			s.catch(f.index, score, f.at)
 		}
-		s.caught[f.index] = catch{max(c.score, score), min(c.at, f.at)}
 	}
 	if touching {
 		s.touching[score]++
@@ -62,7 +106,7 @@ func (s *scored) add(a *table.Alert, found []touch) {
 			s.false[name] = f
 		}
 		f.Alerts++
-		f.Rules[a.Rule]++
+		f.Rules[rule]++
 	}
 }
 
@@ -70,13 +114,14 @@ const maxMissed = 5
 
 // tell makes Labels of the episodes that lie in the time played.
 func (s *scored) tell(first, end event.UnixMilli) *Labels {
+	s.countDeferred()
 	l := &Labels{Unjudged: s.unjudged, FalsePositives: []FalsePositive{}}
 	patterns := map[string]*patternSum{}
 	all := newPatternSum("")
 	var byScore [101]patternSum
 	for i := range s.truth.cases {
 		c := &s.truth.cases[i]
-		if c.pattern == "" || c.from >= end || c.to < first {
+		if c.pattern == "" || c.from >= end || c.to < first || c.from < s.since {
 			continue
 		}
 		p := patterns[c.pattern]

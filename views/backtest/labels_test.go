@@ -13,6 +13,7 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
+	"weir/topology/testkit/ruletest"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -196,10 +197,10 @@ func TestLabelsWithoutATimeHaveThatOfTheirOrders(t *testing.T) {
 	if w := truth.unmatched(); !strings.HasPrefix(w, `1 of 3 labelled orders are not among the events (first: "o3")`) {
 		t.Errorf("one order was not played: %s", w)
 	}
-	s := newScored(truth)
-	a := anAlert("ip:a", 80, "o1", hour(1))
-	s.add(a, truth.touches(a, nil))
-	if l := s.tell(event.UnixMilli(ms(hour(0))), event.UnixMilli(ms(day(2)))); l.Episodes != 2 || l.Caught != 1 || l.Precision != 1 {
+	r := runLines(t, Options{Set: ruletest.Compile(t, ruleWith("total > 5")), Truth: truth}, nil, `
+		13:00 order.created o1 total=9.00 EUR
+		14:00 order.created o2 total=1.00 EUR`)
+	if l := r.All.Labels; l.Episodes != 2 || l.Caught != 1 || l.Precision != 1 {
 		t.Errorf("labels %+v", l)
 	}
 }

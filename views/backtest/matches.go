@@ -3,11 +3,14 @@ package backtest
 import (
 	"maps"
 	"math/bits"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/processors/alerts"
 	"weir/topology/event"
 	"weir/topology/logic"
+	"weir/topology/rule"
 	"weir/topology/table"
 )
 
@@ -22,6 +25,22 @@ type matches struct {
 	limit  int
 	newest int64
 	full   bool // the limit was reached, so the run must stop
+	scores bool // the rule reads a model's score, which only the alerts group can work out
+}
+
+// processor returns what takes the place of the alerts group.
+func (m *matches) processor(rules *rule.Current) logic.Processor {
+	if !m.scores {
+		return m
+	}
+	return alerts.SimulateHits(rules, 2*PreviewPeriod, func(entity, id string, number uint64, ref *table.HitRef) {
+		key := matchKey{entity: xxhash.Sum64String(entity), hit: number}
+		found := m.all[key]
+		if found.complete &^= 1 << m.steps[id]; ref != nil {
+			found.order, found.at, found.complete = strings.Clone(ref.OrderId), ref.AtMs, found.complete|1<<m.steps[id]
+		}
+		m.put(key, found)
+	})
 }
 
 type matchKey struct {
@@ -52,16 +71,21 @@ func (m *matches) Process(_ logic.Input, r *logic.Record) error {
 		found.parts[step] &^= 1 << f.Part
 		found.complete &^= 1 << step
 	default:
-		found.order, found.at, m.newest = f.OrderId, f.AtMs, max(m.newest, f.AtMs)
+		found.order, found.at = f.OrderId, f.AtMs
 		if found.parts[step] |= 1 << f.Part; bits.OnesCount32(found.parts[step]) >= int(f.Parts) {
 			found.complete |= 1 << step
 		}
 	}
+	m.put(key, found)
+	return nil
+}
+
+func (m *matches) put(key matchKey, found match) {
+	m.newest = max(m.newest, found.at)
 	if m.all[key] = found; len(m.all) >= m.limit && !m.full {
 		maps.DeleteFunc(m.all, func(_ matchKey, old match) bool { return old.at < m.newest-PreviewPeriod.Milliseconds() })
 		m.full = len(m.all) >= m.limit*9/10
 	}
-	return nil
 }
 
 // Begin implements logic.Processor.
@@ -73,17 +97,23 @@ func (*matches) Deadline(string, []byte) (event.UnixMilli, bool) { return 0, fal
 // Timer implements logic.Processor.
 func (*matches) Timer(logic.Partition, string, []byte) error { return nil }
 
-// since returns the steps at which each order matched, as a bit set. It returns the same for each entity that matched
-// at an event without an order.
-func (m *matches) since(from event.UnixMilli) (orders map[string]uint8, entities map[uint64]uint8) {
-	orders, entities = map[string]uint8{}, map[uint64]uint8{}
+// stepHit is a hit with the steps at which it holds, as a bit set.
+type stepHit struct {
+	hit
+	steps uint8
+}
+
+// since returns the hits of each order, and the steps of each entity that matched at an event without an order.
+func (m *matches) since(from event.UnixMilli) (orders map[string][]stepHit, entities map[uint64]uint8) {
+	orders, entities = map[string][]stepHit{}, map[uint64]uint8{}
 	for key, found := range m.all {
 		switch {
 		case found.complete == 0 || found.at < int64(from):
 		case found.order == "":
 			entities[key.entity] |= found.complete
 		default:
-			orders[found.order] |= found.complete
+			h := stepHit{hit{number: key.hit, at: event.UnixMilli(found.at)}, found.complete}
+			orders[found.order] = append(orders[found.order], h)
 		}
 	}
 	return orders, entities

@@ -2,12 +2,11 @@ package backtest
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
-	"weir/topology"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 )
 
@@ -31,10 +30,10 @@ type Preview struct {
 // PreviewStep has the results for one value of the threshold. Each matched order is in one of Fraud, Good and Unknown.
 type PreviewStep struct {
 	Value   string        `json:"value" example:"5"`
-	Fraud   PreviewOrders `json:"fraud" doc:"matched orders that were confirmed as fraud, disputed as fraud or without a reason, or had a fraud warning"`
+	Fraud   PreviewOrders `json:"fraud" doc:"fraudulent orders that matched before they were known as fraud"`
 	Good    PreviewOrders `json:"good" doc:"matched orders that were marked as not fraud, or were delivered without an open alert, refund or dispute"`
 	Unknown PreviewOrders `json:"unknown" doc:"all other matched orders"`
-	Missed  PreviewOrders `json:"missed" doc:"fraudulent orders that the rule didn't match"`
+	Missed  PreviewOrders `json:"missed" doc:"fraudulent orders that the rule didn't match in time"`
 	Case    PreviewOrders `json:"case" doc:"matched orders that belong to the case"`
 
 	GoodCustomers int64   `json:"good_customers" doc:"distinct customers of the good orders"`
@@ -71,9 +70,9 @@ func (t *PreviewOrders) add(o previewOrder) {
 }
 
 // describe classifies an order and converts its total. An analyst's decision overrides the order's own events, except
-// that a fraud dispute always counts.
-func (s *Sweep) describe(id string, row *table.Order) previewOrder {
-	var declined, approved, returned, reported bool
+// that a report of fraud always counts.
+func (s *Sweep) describe(id string, row *table.Order, label outcome.Kind) previewOrder {
+	var declined, approved, returned bool
 	for _, e := range row.Entries {
 		if e.Undone {
 			continue
@@ -83,17 +82,15 @@ func (s *Sweep) describe(id string, row *table.Order) previewOrder {
 			declined = true
 		case event.PaymentAuthorized, event.PaymentCaptured:
 			approved = true
-		case event.PaymentRefunded:
+		case event.PaymentRefunded, event.PaymentDisputed:
 			returned = true
-		case event.PaymentDisputed:
-			returned, reported = true, reported || e.DisputeReason == "" || e.DisputeReason == "fraud"
-		case event.PaymentFraudWarning:
-			reported = true
 		}
 	}
 	decision := s.Decisions[id]
-	o := previewOrder{id: id, buyer: cmp.Or(row.CustomerId, row.EmailHash, id), fraud: decision == Fraud || reported}
-	o.good = !o.fraud && (decision == NotFraud || decision != Undecided && row.DeliveredAtMs != 0 && !returned)
+	o := previewOrder{id: id, buyer: cmp.Or(row.CustomerId, row.EmailHash, id)}
+	o.fraud = decision == Fraud || label == outcome.Fraud
+	isKept := decision != Undecided && row.DeliveredAtMs != 0 && !returned
+	o.good = !o.fraud && (decision == NotFraud || label == outcome.Good || isKept)
 	switch {
 	case declined && !approved:
 		o.hasAmount = true
@@ -150,7 +147,7 @@ func (r *run) preview() (*Report, error) {
 	}
 	p := r.sweep.newPreviewer()
 	matched, entities := r.sweep.matches.since(from)
-	oldest, err := p.addOrders(r.tried, from, matched)
+	oldest, err := p.addOrders(r, from, matched)
 	if err != nil {
 		return nil, err
 	}
@@ -195,32 +192,31 @@ func (s *Sweep) newPreviewer() *previewer {
 
 // addOrders counts the orders that matched or were placed since from, and returns when the oldest of the latter was
 // placed. It empties matched.
-func (p *previewer) addOrders(j *journey, from event.UnixMilli, matched map[string]uint8) (
+func (p *previewer) addOrders(r *run, from event.UnixMilli, matched map[string][]stepHit) (
 	oldest event.UnixMilli, err error,
 ) {
-	j.cluster.Each(topology.GroupOrders, func(id string, stored []byte) bool {
-		if id[0] == 0 {
-			return true
+	count := func(id string, row *table.Order, recent bool) {
+		label, steps := outcome.Labelled(row, outcome.Ever), uint8(0)
+		for _, h := range matched[id] {
+			if !h.isLate(row, label) {
+				steps |= h.steps
+			}
 		}
-		var row table.Order
-		if err = row.UnmarshalVT(stored); err != nil {
-			err = fmt.Errorf("order %s: %w", id, err)
-			return false
+		if delete(matched, id); recent || steps != 0 {
+			p.add(p.describe(id, row, label.Kind), steps)
 		}
+	}
+	err = r.eachOrder(func(id string, row *table.Order) {
 		placed := event.UnixMilli(row.CreatedAtMs)
 		recent := row.Created && placed >= from
 		if recent {
 			p.out.Orders++
 			oldest = min(cmp.Or(oldest, placed), placed)
 		}
-		if recent || matched[id] != 0 {
-			p.add(p.describe(id, &row), matched[id])
-			delete(matched, id)
-		}
-		return true
+		count(id, row, recent)
 	})
-	for id, steps := range matched { // their rows have expired
-		p.add(p.describe(id, &table.Order{}), steps)
+	for id := range matched { // they have no row
+		count(id, new(table.Order), false)
 	}
-	return oldest, cmp.Or(err, j.err())
+	return oldest, err
 }

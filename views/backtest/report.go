@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/views/accuracy"
 )
 
 // Report is what rules would have done. Times are RFC 3339 in UTC; money is exact.
@@ -30,6 +31,11 @@ type Report struct {
 	Against       *Against `json:"against,omitempty"`
 	Warnings      []string `json:"warnings,omitempty"`
 
+	// WithShadow is like All.Outcomes, for live and shadow rules together. It is set only if some rule is in shadow.
+	WithShadow *accuracy.Figures `json:"outcomes_with_shadow,omitempty"`
+	// Maturity says in words when orders without a label count as good.
+	Maturity string `json:"maturity,omitempty"`
+
 	// Preview is the result of a Sweep. If it is set, the report has only Partial and Events besides.
 	Preview *Preview `json:"-"`
 }
@@ -46,6 +52,9 @@ type Tally struct {
 	AtRisk       []Money `json:"at_risk"`             // totals of those orders, each once
 	// Labels compare with the truth, where there is one.
 	Labels *Labels `json:"labels,omitempty"`
+	// Outcomes compares every hit with the outcomes of the period's orders. It is nil for operations rules, and if
+	// there is neither a truth nor any fraud.
+	Outcomes *accuracy.Figures `json:"outcomes,omitempty"`
 }
 
 // Money is an amount in minor units.
@@ -99,15 +108,18 @@ type RuleTally struct {
 // Labels are how well alerts agree with the truth. An alert touches a case if it has a hit at one of its orders, or is about one of
 // its entities while the case lasts or within seven days. An episode is caught if an alert touches it. Alerts that are held count
 // for nothing; those of shadow rules only beside their rule.
+//
+// In a file of labelled orders, each fraudulent order is an episode. It is caught as in Outcomes: by any hit that came
+// before it was known as fraud.
 type Labels struct {
 	Episodes    int64     `json:"episodes"` // of planted fraud, in the time that was played
 	Caught      int64     `json:"caught"`
 	Recall      float64   `json:"recall"`
 	Alerts      int64     `json:"alerts"`
-	Unjudged    int64     `json:"unjudged,omitempty"` // alerts beside them of rules with typology operations, which are not about fraud
+	Unjudged    int64     `json:"unjudged,omitempty"` // alerts beside them of rules with typology operations, which are not about fraud, or on known fraud
 	Touching    int64     `json:"touching"`           // alerts that touch an episode
 	Precision   float64   `json:"precision"`          // their share; 0 without alerts
-	Value       []Money   `json:"value"`              // captured in all episodes
+	Value       []Money   `json:"value"`              // captured in all episodes; the totals of labelled orders
 	ValueCaught []Money   `json:"value_caught"`
 	Patterns    []Pattern `json:"patterns"`
 	Curve       []Point   `json:"curve"`

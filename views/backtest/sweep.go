@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"weir/topology/rule"
@@ -62,6 +63,7 @@ func NewSweep(current *rule.Document, name, text string, threshold int) (*Sweep,
 	dropUnusedFeatures(d)
 	s := &Sweep{thresholds: findThresholds(text, def.When), varied: threshold,
 		matches: matches{steps: map[string]int{}, all: map[matchKey]match{}, limit: maxMatches}}
+	s.matches.scores = strings.Contains(def.When+def.Unless, "model_score")
 	switch {
 	case threshold < 0 || threshold >= max(len(s.thresholds), 1):
 		return nil, fmt.Errorf("%w: there is no threshold %d; it has %d, numbered from 0", ErrSweep, threshold,

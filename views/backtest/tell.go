@@ -36,23 +36,33 @@ func (r *run) report() (*Report, error) {
 		return nil, err
 	}
 	from, to := r.reported()
-	out := &Report{Partial: r.partial, From: from.Time(), To: to.Time(), Days: c.days(), Events: r.events, All: c.tell(c.all),
-		Micros: micros(r.tried.took, r.events), Alerts: c.sample.take()}
+	out := &Report{Partial: r.partial, From: from.Time(), To: to.Time(), Days: c.days(), Events: r.events,
+		Micros: micros(r.tried.took, r.events), Alerts: c.sample.take(), Warnings: r.warnings(c)}
 	out.AlertsLeftOut = c.sample.left
 	o, e := r.tried.counts(topology.GroupOrders), r.tried.counts(topology.GroupEntities)
 	out.Refused, out.Repeated = r.tried.sum(event.CounterDeadLetters), o[orders.CounterDuplicates]
 	out.Late, out.Unjudged = e[entities.CounterLate], e[entities.CounterUnjudged]
+	sides := []*collection{c}
 	var other *collection
 	if r.against != nil {
 		if other, err = r.collect(r.against); err != nil {
 			return nil, err
 		}
+		sides = append(sides, other)
+	}
+	maturity, warnings, err := r.measure(sides...) // only now, because it plays the events after the period
+	if err != nil {
+		return nil, err
+	}
+	out.All, out.Maturity, out.Warnings = c.tell(c.all), maturity, append(out.Warnings, warnings...)
+	if other != nil {
 		out.Against = r.compare(c, other)
 	}
 	for _, rl := range r.tried.set.Rules() {
-		out.Rules = append(out.Rules, c.rule(rl, other))
+		if out.Rules = append(out.Rules, c.rule(rl, other)); rl.State == rule.Shadow {
+			out.WithShadow = c.withShadow
+		}
 	}
-	out.Warnings = r.warnings(c)
 	if err := r.tried.err(); err != nil {
 		return nil, err
 	}
@@ -115,6 +125,7 @@ func (r *run) warnings(c *collection) (all []string) {
 		if warning := r.Truth.unmatched(); warning != "" {
 			all = append(all, warning)
 		}
+		all = append(all, r.Truth.Warnings()...)
 	}
 	o, e, a := r.tried.counts(topology.GroupOrders), r.tried.counts(topology.GroupEntities), r.tried.counts(topology.GroupAlerts)
 	warn(r.tried.sum(event.CounterDeadLetters),

@@ -3,7 +3,6 @@ package backtest
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,9 +11,12 @@ import (
 	"time"
 
 	"weir/topology/event"
-	"weir/topology/event/jsonfile"
+	"weir/topology/outcome"
+	"weir/topology/outcome/labelfile"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
+	"weir/views/accuracy"
+	"weir/views/query"
 )
 
 // Truth holds the labels for a backtest: known fraud, and legitimate activity that looks like fraud.
@@ -23,6 +25,9 @@ type Truth struct {
 	byEntity map[string][]int32 // indexes into cases
 	byOrder  map[string][]int32
 	played   map[string]bool // labelled orders that had an event in the run
+	file     labelfile.File
+	untimed  bool // some fraud is labelled without a time
+	complete bool // it comes from the generator, so all other orders are good
 }
 
 // knownCase is one episode of fraud, or of legitimate activity that resembles it.
@@ -32,56 +37,65 @@ type knownCase struct {
 	// the label has no times, so the time range comes from its orders' events
 	untimed bool
 	value   map[string]int64 // captured amount in minor units, by currency
+
+	isOrder bool            // it is one fraudulent order of a file; settle sets its times and value
+	knownAt event.UnixMilli // of such an order; 0 unless its outcome is fraud
 }
 
 // detectionWindow is the grace period after a fraud episode ends. An alert on one of the episode's entities within this
 // period still counts as a detection.
 const detectionWindow = 7 * 24 * time.Hour
 
-const (
-	maxTruthRecord = 16 << 20
-	maxTruthCases  = 1_000_000
-)
+// LabelledPattern is the pattern of the fraudulent orders in a file of labels.
+const LabelledPattern = "labelled"
+
+const maxTruthCases = 1_000_000
+
+var errTooManyCases = fmt.Errorf("the labels contain more than %d cases", maxTruthCases)
 
 // ReadTruth reads labels, either from a file written by `weir generate --truth` or with one labelled order per record.
-func ReadTruth(src io.Reader) (*Truth, error) {
+func ReadTruth(src io.Reader) (*Truth, error) { return ReadTruthIn(src, time.UTC) }
+
+// ReadTruthIn is like ReadTruth, but reads times that name no zone in the given one.
+func ReadTruthIn(src io.Reader, zone *time.Location) (*Truth, error) {
 	t := NewTruth()
-	var labels orderLabels
-	records := jsonfile.NewReader(context.Background(), src, maxTruthRecord, jsonfile.DefaultChunk, labelFields...)
-	defer records.Close()
-	for {
-		record, err := records.Next()
-		if errors.Is(err, io.EOF) {
-			return t, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("reading labels: %w", err)
-		}
-		// An empty column must not turn the file into a list of fraudulent orders.
-		labels.withVerdict = labels.withVerdict || records.HasColumn("fraud") || records.HasColumn("is_fraud")
-		if record.Err == nil {
-			record.Err = t.read(record.Data, &labels)
-		}
-		if record.Err != nil {
-			return nil, fmt.Errorf("line %d of the labels: %w", record.Line, record.Err)
-		}
-		if len(t.cases) > maxTruthCases {
-			return nil, fmt.Errorf("the labels contain more than %d cases", maxTruthCases)
+	file, err := labelfile.Read(context.Background(), src,
+		labelfile.Options{Zone: zone, Other: t.readEpisode, Columns: []string{"pattern", "lookalike"}})
+	if err != nil {
+		return nil, err
+	}
+	t.file = *file
+	for _, label := range file.Labels {
+		if t.untimed = t.untimed || label.Kind == outcome.Fraud && label.KnownAt == 0; label.Kind == outcome.Fraud {
+			t.byOrder[label.OrderID] = append(t.byOrder[label.OrderID], int32(len(t.cases)))
+			t.cases = append(t.cases, knownCase{pattern: LabelledPattern, episode: label.OrderID, isOrder: true})
 		}
 	}
+	if len(t.cases) > maxTruthCases {
+		return nil, errTooManyCases
+	}
+	return t, nil
 }
 
-func (t *Truth) read(record []byte, labels *orderLabels) error {
-	var names struct{ Pattern, Lookalike string }
-	if err := json.Unmarshal(record, &names); err != nil {
-		return err
-	}
-	if names.Pattern == "" && names.Lookalike == "" {
-		id, fraud, err := labels.read(record)
-		if err != nil || !fraud {
+// orderID is an order id in JSON. As in events, it may be a string or a number.
+type orderID string
+
+func (id *orderID) UnmarshalJSON(value []byte) error {
+	text := string(value)
+	if value[0] == '"' {
+		if err := json.Unmarshal(value, &text); err != nil {
 			return err
 		}
-		return t.Add(&shop.Truth{Pattern: "labelled", Episode: id, Orders: []string{id}})
+	}
+	*id = orderID(labelfile.OrderID(text))
+	return nil
+}
+
+// readEpisode adds a record if it describes an episode, and reports whether it does.
+func (t *Truth) readEpisode(record []byte) (bool, error) {
+	var names struct{ Pattern, Lookalike string }
+	if err := json.Unmarshal(record, &names); err != nil || names.Pattern == "" && names.Lookalike == "" {
+		return false, err
 	}
 	var line struct {
 		shop.Truth
@@ -89,12 +103,15 @@ func (t *Truth) read(record []byte, labels *orderLabels) error {
 		History []orderID `json:"history"`
 	}
 	if err := json.Unmarshal(record, &line); err != nil {
-		return err
+		return true, err
 	}
 	for _, id := range line.Orders {
 		line.Truth.Orders = append(line.Truth.Orders, string(id))
 	}
-	return t.Add(&line.Truth)
+	if len(t.cases) == maxTruthCases {
+		return true, errTooManyCases
+	}
+	return true, t.Add(&line.Truth)
 }
 
 // NewTruth returns an empty Truth. Use Add to fill it.
@@ -115,6 +132,7 @@ func (t *Truth) Add(line *shop.Truth) error {
 		}
 		c.value[currency] = minor
 	}
+	t.untimed, t.complete = true, t.complete || !c.untimed
 	i := int32(len(t.cases))
 	t.cases = append(t.cases, c)
 	for _, e := range line.Entities {
@@ -124,6 +142,66 @@ func (t *Truth) Add(line *shop.Truth) error {
 		t.byOrder[o] = append(t.byOrder[o], i)
 	}
 	return nil
+}
+
+// isFraud reports whether an order is labelled as fraud, or belongs to an episode of fraud.
+func (t *Truth) isFraud(id string) bool {
+	return slices.ContainsFunc(t.byOrder[id], func(i int32) bool { return t.cases[i].pattern != "" })
+}
+
+// labelOf returns an order's label as its row would have it, or nil.
+func (t *Truth) labelOf(id string, row *table.Order, delay time.Duration) *table.Entry {
+	var label labelfile.Label
+	i, listed := slices.BinarySearchFunc(t.file.Labels, id, func(l labelfile.Label, id string) int {
+		return strings.Compare(l.OrderID, id)
+	})
+	start := outcome.Start(row)
+	switch {
+	case listed:
+		label = t.file.Labels[i]
+	case t.isFraud(id):
+		label.Kind = outcome.Fraud
+	case t.complete: // it comes after the order's disputes, and so corrects them
+		label.Kind, label.KnownAt = outcome.Good, max(start.Add(delay), event.UnixMilli(row.LastAtMs+1))
+	default:
+		return nil
+	}
+	e := label.Event(label.At(start, delay))
+	return &table.Entry{Type: uint32(e.Type), AtMs: int64(e.At), EventId: e.ID}
+}
+
+// settle completes the case of a labelled order from its row, and returns its index. It returns none unless the order
+// is fraud in the end.
+func (t *Truth) settle(id string, row *table.Order, o outcome.Outcome, x query.Exchange) (indexes []int32) {
+	for _, i := range t.byOrder[id] {
+		if c := &t.cases[i]; c.isOrder && o.Kind == outcome.Fraud {
+			c.from, c.to, c.knownAt = outcome.Start(row), outcome.Start(row), o.KnownAt
+			if minor, currency := accuracy.TotalOf(row, x); currency != "" {
+				c.value = map[string]int64{currency: minor}
+			}
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// Warnings returns what was skipped or unclear in the file.
+func (t *Truth) Warnings() (all []string) {
+	if n := t.file.Contradictions; n > 0 {
+		all = append(all, fmt.Sprintf("%d orders are labelled as both fraud and good; the later label counts, or "+
+			"else fraud", n))
+	}
+	if n := t.file.OtherDisputes; n > 0 {
+		all = append(all, fmt.Sprintf("%d disputes in the labels don't count, because their reason isn't fraud", n))
+	}
+	return all
+}
+
+// see records that an order is among the events, though after the period.
+func (t *Truth) see(orderID string) {
+	if _, known := t.byOrder[orderID]; known {
+		t.played[orderID] = true
+	}
 }
 
 // play records that an order had an event in the run, and extends the time range of its untimed cases.

@@ -156,7 +156,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	if deps.Book != nil {
 		served.RuleBook = deps.Book
 		backtests = rules.NewBacktests(cfg, deps.Book, deps.Logger)
-		served.Backtests = backtests
+		served.Backtests, backtests.Order = backtests, views.VerdictRows{Views: tables}.Order
 	}
 	if deps.Tokens != nil {
 		served.Tokens, served.People = deps.Tokens, &deps.Tokens.People

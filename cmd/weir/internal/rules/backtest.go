@@ -9,12 +9,14 @@ import (
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/backtest"
+	"weir/views/query"
 )
 
 // BacktestOptions are those that the configuration decides: how events are read, and what is late.
 func BacktestOptions(cfg *configs.Config) (backtest.Options, error) {
 	o := backtest.Options{Orders: cfg.OrderSettings(), Disorder: cfg.Watermark.Disorder, Idle: cfg.Watermark.Idle,
-		Parsers: map[string]*event.Parser{}}
+		Parsers: map[string]*event.Parser{}, Maturity: cfg.Outcomes.Maturity,
+		Exchange: query.Exchange{Base: cfg.Shop.Currency, Rate: cfg.Shop.Rate}}
 	inputs, err := cfg.Inputs()
 	if err != nil {
 		return o, err

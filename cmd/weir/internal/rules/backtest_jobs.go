@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/rule"
+	"weir/topology/table"
 	"weir/views/api"
 	"weir/views/backtest"
 	"weir/views/jobs"
@@ -27,6 +29,9 @@ const (
 
 // Backtests runs backtests over the cluster's topics, beside the view server. Close ends them.
 type Backtests struct {
+	// Order reads a row of the orders table, for its labels. It may be nil.
+	Order func(id string) (*table.Order, error)
+
 	cfg   *configs.Config
 	rules *Follower
 	jobs  *jobs.Pool[api.Backtest]
@@ -115,11 +120,22 @@ func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(fu
 		return err
 	}
 	defer h.Close()
+	var unread error
+	if b.Order != nil {
+		o.StoredLabels = func(id string) []*table.Entry {
+			row, err := b.Order(id)
+			unread = cmp.Or(unread, err)
+			return row.GetLabels()
+		}
+	}
 	update(func(job *api.Backtest) { job.Total = h.Total() })
 	o.Progress = func(done int64) { update(func(job *api.Backtest) { job.Events = done }) }
 	report, err := backtest.Run(ctx, o)
 	if err != nil {
 		return err
+	}
+	if unread != nil {
+		report.Warnings = append(report.Warnings, "uploaded labels and analysts' decisions may be missing: "+unread.Error())
 	}
 	update(func(job *api.Backtest) { job.Events, job.Report, job.Partial = report.Events, report, report.Partial })
 	if report.Partial == backtest.Cancelled {

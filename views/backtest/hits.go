@@ -1,0 +1,86 @@
+package backtest
+
+import (
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/outcome"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+const (
+	hitBytes   = 128 // in memory, including the index by order
+	minHitRoom = 1_000_000
+)
+
+// hits remembers every hit on an order, whereas an alert keeps only some of its hits.
+type hits struct {
+	rules  map[string]int32 // by id, the index in Set.Rules; without operations rules
+	all    map[hitKey]hit
+	limit  int
+	full   bool // some hits are missing
+	closed bool // the period is over, so that nothing changes anymore
+}
+
+type hitKey struct {
+	entity, number uint64
+	rule           int32
+}
+
+type hit struct {
+	order, number uint64
+	at            event.UnixMilli
+	rule, score   int32
+}
+
+func newHits(set *rule.Set, memory int64) *hits {
+	h := &hits{rules: map[string]int32{}, all: map[hitKey]hit{}, limit: int(max(memory/hitBytes, minHitRoom))}
+	for i, r := range set.Rules() {
+		if r.Typology != rule.Operations {
+			h.rules[r.ID] = int32(i)
+		}
+	}
+	return h
+}
+
+// note implements alerts.HitFunc.
+func (h *hits) note(entity, id string, number uint64, ref *table.HitRef) {
+	index, isAboutFraud := h.rules[id]
+	key := hitKey{xxhash.Sum64String(entity), number, index}
+	switch {
+	case !isAboutFraud || h.full || h.closed:
+	case ref.GetOrderId() == "":
+		delete(h.all, key)
+	case len(h.all) == h.limit:
+		h.all, h.full = nil, true
+	default:
+		h.all[key] = hit{xxhash.Sum64String(ref.OrderId), number, event.UnixMilli(ref.AtMs), index, int32(ref.Score)}
+	}
+}
+
+// byOrder groups the hits by orderHash.
+func (h *hits) byOrder() map[uint64][]hit {
+	orders := map[uint64][]hit{}
+	for _, found := range h.all {
+		orders[found.order] = append(orders[found.order], found)
+	}
+	return orders
+}
+
+func orderHash(id string) uint64 { return xxhash.Sum64String(rule.EntityID(id)) }
+
+// isLate reports whether a hit came when its order was already known as fraud. An export may date a dispute like its
+// payment, so a hit at a dispute or fraud warning is late whatever its time.
+func (h hit) isLate(row *table.Order, o outcome.Outcome) bool {
+	return o.Kind == outcome.Fraud && (h.at >= o.KnownAt || slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
+		return isReport(event.Type(e.Type)) && h.number == rule.HitOf(e.IdHash, e.AtMs)
+	}))
+}
+
+// isReport reports whether events of a type can say that their order is fraud.
+func isReport(t event.Type) bool {
+	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning || t.IsLabel()
+}
