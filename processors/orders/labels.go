@@ -144,6 +144,8 @@ func FraudEntry(o *table.Order, orderID string) *table.Entry {
 	if report.Card.GetFingerprint() != "" {
 		e.Card = report.Card
 	}
+	// Other events of the payment may have these. Copying them makes the entry change when they do.
+	e.Card, e.Client, e.CustomerId, e.EmailHash = o.CardOf(e), o.ClientOf(e), o.CustomerOf(e), o.EmailOf(e)
 	if o.HasCreatedTotal() {
 		e.AmountMinor, e.Currency, e.NoAmount = o.CreatedTotalMinor, o.Currency, false
 	}
