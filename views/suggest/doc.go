@@ -1,5 +1,13 @@
 // Package suggest finds short fraud rules in a shop's labelled orders. It searches a training period, and keeps only
 // the rules that also hold on a later test period. It is pure, and the same table always gives the same rules.
 //
-//	result.go Suggestions, the result
+//	suggest.go Run: searches, checks and sums up
+//	result.go  Suggestions, the result
+//	text.go    the result as text
+//	cuts.go    the round thresholds to try
+//	mine.go    the search for the best conditions
+//	check.go   decides whether a rule holds on the test period
+//	wording.go a rule's condition, title and reason
+//	example.go invents events that meet conditions
+//	file.go    the rules file, with tests
 package suggest

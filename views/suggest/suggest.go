@@ -1,0 +1,207 @@
+package suggest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"weir/topology/rule"
+	"weir/views/accuracy"
+	"weir/views/dataset"
+)
+
+const maxRules = 5
+
+// Minimum labels, in each period.
+var (
+	minTraining = LabelledOrders{Frauds: 30, Fraudsters: 10}
+	minTest     = LabelledOrders{Frauds: 10, Fraudsters: 5}
+	// advisedTraining is the number below which results vary widely between periods.
+	advisedTraining = LabelledOrders{Frauds: 100, Fraudsters: 30}
+)
+
+// costs are what a good order that is hit costs, in caught frauds. The search first asks for a precision of 50 %. Where
+// fraud is rare, no rule may reach that, and one with 20 % or 10 % is still worth a review.
+var costs = []float64{1, 1.0 / 4, 1.0 / 9}
+
+// minBreakEvenLift is how many times the fraud rate a lower precision must still be.
+const minBreakEvenLift = 5
+
+// Options are the optional settings of Run.
+type Options struct {
+	// Current has the rules in force. Suggested rules avoid their ids, and don't repeat their conditions.
+	Current *rule.Document
+	// Progress is called every few milliseconds, and may sleep to slow the search down.
+	Progress func(step string, done, total int64)
+}
+
+// Run searches the training period for rules, and returns those that hold on the test period.
+func Run(ctx context.Context, t *dataset.Table, split *dataset.Split, o Options) (*Suggestions, error) {
+	if o.Current == nil {
+		o.Current = &rule.Document{}
+	}
+	if o.Progress == nil {
+		o.Progress = func(string, int64, int64) {}
+	}
+	s := &search{Options: o, table: t, examiner: examiner{newPeriod(t, split.Training), newPeriod(t, split.Test)}}
+	s.result = &Suggestions{Split: split.Periods, Training: s.training.counts, Test: s.test.counts,
+		Rules: []SuggestedRule{}, Dropped: []DroppedRule{}, Warnings: append(append([]string{}, t.Notes...), split.Notes...)}
+	if lack := s.lackOfLabels(); lack != "" {
+		s.result.Verdict, s.result.Summary = TooFewLabels, lack
+		return s.result, nil
+	}
+	if err := s.find(ctx); err != nil {
+		return nil, err
+	}
+	return s.result, s.conclude()
+}
+
+// search is the state of Run.
+type search struct {
+	Options
+	examiner
+	table    *dataset.Table
+	accepted []conditions // they hold, including those that are rules already
+	proposed []conditions
+	result   *Suggestions
+}
+
+func (n LabelledOrders) reaches(least LabelledOrders) bool {
+	return n.Frauds >= least.Frauds && n.Fraudsters >= least.Fraudsters
+}
+
+func (n LabelledOrders) frauds() string {
+	return plural(n.Frauds, "fraud") + " by " + plural(n.Fraudsters, "fraudster")
+}
+
+// lackOfLabels says which labels are missing, or returns "" if there are enough.
+func (s *search) lackOfLabels() string {
+	training, test := s.training.counts, s.test.counts
+	switch {
+	case !training.reaches(minTraining) || !test.reaches(minTest):
+		return fmt.Sprintf("Too few labels. The training period has %s, and needs %s. The test period has %s, and "+
+			"needs %s. Upload past chargebacks, import older orders, or try again later.", training.frauds(),
+			minTraining.frauds(), test.frauds(), minTest.frauds())
+	case training.Orders < 2*training.Frauds || test.Orders < 2*test.Frauds:
+		return fmt.Sprintf("Too few labels. Only %d orders of the training period and %d of the test period are known "+
+			"to be good, and each period needs at least as many good orders as frauds. Orders become good with "+
+			"age, or by a label.", training.Orders-training.Frauds, test.Orders-test.Frauds)
+	}
+	return ""
+}
+
+// find searches with ever lower demands on precision, until a rule holds.
+func (s *search) find(ctx context.Context) error {
+	m, err := newMiner(ctx, s.table, s.training, s.Progress)
+	if err != nil {
+		return err
+	}
+	all := s.training.tally(everyOrder)
+	for i, cost := range costs {
+		if i > 0 && (len(s.accepted) > 0 || breakEven(cost) < minBreakEvenLift*all.frauds/all.orders()) {
+			break
+		}
+		rules, err := m.mine(ctx, cost)
+		if err != nil {
+			return err
+		}
+		for _, r := range rules {
+			if len(s.proposed) < maxRules {
+				s.examine(r, cost)
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// examine adds a rule to the suggested or the dropped ones.
+func (s *search) examine(r conditions, cost float64) {
+	matches, text := s.anyOf(r), wording{s.table, r}
+	why := s.objection(matches, s.anyOf(s.accepted...), cost)
+	if why == "" {
+		s.accepted = append(s.accepted, r)
+		why = s.duplicate(text.when())
+	}
+	training, test := s.training.figures(matches), s.test.figures(matches)
+	s.result.Dropped = slices.DeleteFunc(s.result.Dropped, func(d DroppedRule) bool { return d.When == text.when() })
+	if why != "" {
+		s.result.Dropped = append(s.result.Dropped, DroppedRule{text.title(), text.when(), why, training, test})
+		return
+	}
+	s.proposed = append(s.proposed, r)
+	s.result.Rules = append(s.result.Rules, SuggestedRule{ID: s.freeID(text.id()), Title: text.title(),
+		Reason: text.reason(), When: text.when(), Training: training, Test: test,
+		Fraudsters: s.test.tally(matches).fraudsters})
+}
+
+func (s *search) anyOf(rules ...conditions) matcher {
+	return func(row int) bool {
+		return slices.ContainsFunc(rules, func(r conditions) bool { return r.matches(s.table, row) })
+	}
+}
+
+// duplicate names the rule in force that has this condition already, or returns "".
+func (s *search) duplicate(when string) string {
+	for _, r := range s.Current.Rules {
+		if r.When == when && r.Unless == "" && slices.Contains(r.On, s.table.On.String()) {
+			return "it holds, but the rule " + r.ID + " already has this condition"
+		}
+	}
+	return ""
+}
+
+// freeID returns the id, with a number added if another rule has it.
+func (s *search) freeID(id string) string {
+	for n, free := 2, id; ; n, free = n+1, fmt.Sprintf("%s_%d", id, n) {
+		if !slices.ContainsFunc(s.Current.Rules, func(r rule.Definition) bool { return r.ID == free }) &&
+			!slices.ContainsFunc(s.result.Rules, func(r SuggestedRule) bool { return r.ID == free }) {
+			return free
+		}
+	}
+}
+
+// conclude fills in the verdict, the figures of all rules together, and the rules file.
+func (s *search) conclude() error {
+	r := s.result
+	if !r.Training.reaches(advisedTraining) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("The training period has only %s. Results vary widely below %s.",
+			r.Training.frauds(), advisedTraining.frauds()))
+	}
+	const advice = " More labels, or fields that tell fraud apart, such as card, device or IP address, may help."
+	switch {
+	case len(s.proposed) > 0:
+		r.Verdict = Found
+		s.measureTogether()
+		return s.writeFile()
+	case len(s.accepted) > 0:
+		r.Verdict, r.Summary = NothingNew, "Nothing new: you already have every rule that holds on the test period."
+	case len(r.Dropped) > 0:
+		r.Verdict, r.Summary = NothingHolds, "Nothing holds: "+plural(len(r.Dropped), "rule")+
+			" fit the training period, but failed on the later test period."+advice
+	default:
+		r.Verdict, r.Summary = NothingHolds, "Nothing holds: no short rule tells fraud from good orders in the "+
+			"training period."+advice
+	}
+	return nil
+}
+
+func (s *search) measureTogether() {
+	r, suggested := s.result, s.anyOf(s.proposed...)
+	measure := func(matches matcher) *accuracy.Figures { return new(s.test.figures(matches)) }
+	r.Together = measure(suggested)
+	verb := " hold on the test period. Together they"
+	if len(r.Rules) == 1 {
+		verb = " holds on the test period. It"
+	}
+	r.Summary = fmt.Sprintf("%s%s caught %d of %d frauds, and hit %d of %d good orders.", plural(len(r.Rules), "rule"),
+		verb, r.Together.Caught.Orders, r.Test.Frauds, r.Together.GoodHit.Orders, r.Test.Orders-r.Test.Frauds)
+	if len(s.Current.Rules) == 0 {
+		return
+	}
+	current := func(row int) bool { return s.table.Rows[row].Caught }
+	r.Current = measure(current)
+	r.WithCurrent = measure(func(row int) bool { return current(row) || suggested(row) })
+	r.Summary += fmt.Sprintf(" That adds %s and %s to what the live rules match.",
+		plural(int(r.WithCurrent.Caught.Orders-r.Current.Caught.Orders), "fraud"),
+		plural(int(r.WithCurrent.GoodHit.Orders-r.Current.GoodHit.Orders), "good order"))
+}
