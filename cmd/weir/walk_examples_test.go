@@ -81,6 +81,13 @@ var examples = map[string]example{
 	"get-backtest":    {paths: []string{"/v1/rules/backtest/{job}"}},
 	"cancel-backtest": {paths: []string{"/v1/rules/backtest/{job}"}},
 
+	"suggest-rules":       {body: `{}`},
+	"train-model":         {body: `{"name":"walked"}`},
+	"get-learning-job":    {paths: []string{"/v1/learning/{learning}"}},
+	"cancel-learning-job": {paths: []string{"/v1/learning/{learning}"}},
+	"apply-learning-job": {paths: []string{"/v1/learning/{learning}/apply"}, body: `{"author":"ann"}`,
+		status: http.StatusNotFound}, // no job has been started by then
+
 	"get-metric-definition": {paths: []string{"/v1/metric-definitions/{definition}"}},
 	"put-metric-definition": {paths: []string{"/v1/metric-definitions/walked"}, body: `{"author":"ann",` +
 		`"comment":"<comment>","yaml":"on: order.created\nvalue: count\nwhere: customer_id == <customer_id>\n` +
@@ -176,7 +183,8 @@ var subscriptions = map[string][]string{
 }
 
 // refusedWithMasks matches the requests that are forbidden for masked roles, because their responses can't be masked.
-var refusedWithMasks = regexp.MustCompile(`/v1/dead-letters|/v1/rules/preview|metrics/(by_customer|top_)`)
+var refusedWithMasks = regexp.MustCompile(`/v1/dead-letters|/v1/rules/(preview|suggest)|/v1/learning|` +
+	`/v1/models/train|metrics/(by_customer|top_)`)
 
 // webhookSecret is shared by all providers. It is hexadecimal because Adyen requires that.
 const webhookSecret = "00112233445566778899aabbccddeeff"

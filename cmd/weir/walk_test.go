@@ -177,7 +177,7 @@ func (r *running) visitAll(who walker) (visits []visit) {
 	}
 	for _, op := range r.operations(guide) {
 		switch {
-		case who.onlyReads && (op.method != http.MethodGet || op.ID == "get-backtest"):
+		case who.onlyReads && (op.method != http.MethodGet || op.ID == "get-backtest" || op.ID == "get-learning-job"):
 		case op.ID == "take-webhook":
 			for _, name := range provider.Names() {
 				if signedWebhooks[name] == nil {
@@ -193,6 +193,10 @@ func (r *running) visitAll(who walker) (visits []visit) {
 				if id, found := strings.CutPrefix(got.header.Get("Location"), "/v1/imports/"); found {
 					known["upload"] = []string{id}
 					r.awaitAnswer(who.token, got.header.Get("Location"), `"state":"(ready|done)"`)
+				}
+				if job, started := strings.CutPrefix(got.header.Get("Location"), "/v1/learning/"); started {
+					known["learning"] = []string{job}
+					r.awaitAnswer(who.token, got.header.Get("Location"), `"state":"(done|failed)"`)
 				}
 				if job, started := strings.CutPrefix(got.header.Get("Location"), "/v1/rules/backtest/"); started {
 					known["job"] = []string{job}
@@ -294,7 +298,8 @@ type discovered map[string][]string
 func (r *running) discover(token string) discovered {
 	r.t.Helper()
 	known := discovered{"job": {"unknown"}, "letter": {"0/0"}, "now": {fmt.Sprint(time.Now().Unix())},
-		"upload": {"unknown"}, "hour_ago": {time.Now().Add(-time.Hour).Format(time.RFC3339)}}
+		"upload": {"unknown"}, "learning": {"unknown"},
+		"hour_ago": {time.Now().Add(-time.Hour).Format(time.RFC3339)}}
 	add := func(name, value string) { known[name] = append(known[name], value) }
 	var order api.Order
 	r.decode(token, "/v1/orders/o-1", &order)

@@ -23,6 +23,7 @@ import (
 	"weir/views/demo"
 	"weir/views/imports"
 	"weir/views/labels"
+	"weir/views/learning"
 	"weir/views/ledger"
 	"weir/views/live"
 	"weir/views/normal"
@@ -56,6 +57,7 @@ type Deps struct {
 	RuleBook  RuleBook            // nil: no rules
 	Book      Book                // of metrics; nil: they can't be changed here
 	Backtests Backtests           // nil: none are run here
+	Learning  *learning.Service   // nil: no rules are suggested or models trained here
 	Coverage  CoverageSource      // nil: rules aren't checked against orders here
 	Alerts    Alerts              // nil: this server tells nothing of fraud
 	Entities  Entities            // nil: as Alerts
@@ -277,6 +279,7 @@ func (s *server) register(a huma.API) {
 	s.registerLedger(a)
 	s.registerDefinitions(a)
 	s.registerBacktests(a)
+	s.registerLearning(a)
 	s.registerRuleAuthoring(a)
 	s.registerAlerts(a)
 	s.registerCases(a)

@@ -174,6 +174,8 @@ var maskings = declare(
 		hideComment(&r.Comment)
 		hideDefinition(&r.Text)
 	}),
+	impersonal[learningOutput](), // mayLearn refuses roles that see masks
+	impersonal[learningListOutput](),
 	shows[backtestOutput]("Location"),
 	shows[Backtest]("ID State Problem Report Partial"), // the alerts in the report have their own declaration
 	shows[backtest.Preview]("Currency"),

@@ -27,10 +27,12 @@ import (
 	"weir/views/assessments"
 	"weir/views/checkout"
 	"weir/views/coverage"
+	"weir/views/dataset"
 	"weir/views/decide"
 	"weir/views/holdout"
 	"weir/views/imports"
 	"weir/views/incidents"
+	"weir/views/learning"
 	"weir/views/live"
 	"weir/views/panics"
 	"weir/views/prom"
@@ -69,8 +71,9 @@ type Server struct {
 	announceCases func(context.Context) error
 	// keepLedger reads the tables for the ledger, and watches the rules' shares of matches.
 	keepLedger func(context.Context) error
-	// backtests is nil where there is no rule book.
+	// Both are nil where there is no rule book.
 	backtests *rules.Backtests
+	learning  *learning.Service
 }
 
 // NewServer wires a view server. Run fills it.
@@ -157,6 +160,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		served.RuleBook = deps.Book
 		backtests = rules.NewBacktests(cfg, deps.Book, deps.Logger)
 		served.Backtests, backtests.Order = backtests, views.VerdictRows{Views: tables}.Order
+		served.Learning = learning.New(dataset.Stored(tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
 	}
 	if deps.Tokens != nil {
 		served.Tokens, served.People = deps.Tokens, &deps.Tokens.People
@@ -195,8 +199,8 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
 		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
 		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts, labelOrders: labelOrders,
-		keepLedger: keepLedger,
-		Checkout:   served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
+		keepLedger: keepLedger, learning: served.Learning,
+		Checkout: served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -295,6 +299,7 @@ func (s *Server) Run(ctx context.Context, listen func(context.Context) error) er
 	err := listen(ctx)
 	if s.backtests != nil {
 		s.backtests.Close()
+		s.learning.Close()
 	}
 	stopHub()
 	stopTables()

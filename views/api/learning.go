@@ -1,0 +1,243 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/access"
+	"weir/topology/rulebook"
+	"weir/views/dataset"
+	"weir/views/jobs"
+	"weir/views/learning"
+	"weir/views/suggest"
+	"weir/views/train"
+)
+
+// LearningJob is a search for rules, or the training of a model.
+type LearningJob struct {
+	ID       string     `json:"id"`
+	Kind     string     `json:"kind" enum:"suggest,train"`
+	State    string     `json:"state" enum:"running,done,cancelled,failed"`
+	Started  time.Time  `json:"started"`
+	Ended    *time.Time `json:"ended" doc:"null while running"`
+	Step     string     `json:"step" doc:"what it is doing, in words" example:"reading orders"`
+	Done     int64      `json:"done" doc:"progress within the step"`
+	Total    int64      `json:"total" doc:"the value of done at the end of the step; 0 if unknown"`
+	Problem  string     `json:"problem" doc:"why it failed"`
+	Revision int64      `json:"revision" doc:"revision of the rules that it compares with"`
+
+	Suggestions *suggest.Suggestions `json:"suggestions,omitempty" doc:"the result of a search for rules"`
+	Training    *train.Training      `json:"training,omitempty" doc:"the result of training a model"`
+}
+
+// LearningPeriods are the periods to learn from and to test on. weir chooses the times that are missing.
+type LearningPeriods struct {
+	TrainFrom time.Time `json:"train_from,omitzero" required:"false"`
+	TrainTo   time.Time `json:"train_to,omitzero" required:"false" doc:"exclusive"`
+	TestFrom  time.Time `json:"test_from,omitzero" required:"false"`
+	TestTo    time.Time `json:"test_to,omitzero" required:"false" doc:"exclusive"`
+}
+
+// TrainingRequest says which model to train.
+type TrainingRequest struct {
+	LearningPeriods
+	Name string `json:"name,omitempty" maxLength:"64" doc:"name of the model; by default, one that no live rule reads"`
+}
+
+func (s *server) registerLearning(a huma.API) {
+	const background = "Runs in the background on the stored orders and their outcomes, and changes nothing. Poll the " +
+		"Location. A server runs one such job at a time, for at most 30 minutes, and keeps its result for an hour."
+	tags, item := []string{"rules"}, "/v1/learning/{job}"
+	route(a, access.Analyst, huma.Operation{OperationID: "suggest-rules", Method: http.MethodPost,
+		Path: "/v1/rules/suggest", Tags: tags, Summary: "Start a search for rules", Description: background,
+		DefaultStatus: http.StatusAccepted, Errors: []int{429, 503}}, s.suggestRules)
+	route(a, access.Analyst, huma.Operation{OperationID: "train-model", Method: http.MethodPost,
+		Path: "/v1/models/train", Tags: tags, Summary: "Start training a model", Description: background,
+		DefaultStatus: http.StatusAccepted, Errors: []int{429, 503}}, s.trainModel)
+	route(a, access.Analyst, huma.Operation{OperationID: "list-learning-jobs", Method: http.MethodGet,
+		Path: "/v1/learning", Tags: tags, Summary: "List recent searches for rules and trainings",
+		Errors: []int{503}}, s.listLearning)
+	route(a, access.Analyst, huma.Operation{OperationID: "get-learning-job", Method: http.MethodGet, Path: item,
+		Tags: tags, Summary: "Get the progress and result of a search or training", Errors: []int{404, 503}},
+		s.getLearning)
+	route(a, access.Analyst, huma.Operation{OperationID: "cancel-learning-job", Method: http.MethodDelete, Path: item,
+		Tags: tags, Summary: "Cancel a search or training", Errors: []int{404, 503}}, s.cancelLearning)
+	route(a, access.Admin, huma.Operation{OperationID: "apply-learning-job", Method: http.MethodPost,
+		Path: item + "/apply", Tags: tags, Summary: "Start suggested rules or a trained model in shadow",
+		Errors: []int{404, 409, 503}, Description: "Adds the rules with their features and model in one revision. " +
+			"Returns 409 if the job offers nothing, or if one of its names has been changed since it started."},
+		s.applyLearning)
+}
+
+type learningInput struct {
+	Job string `path:"job" maxLength:"100" doc:"the job's id"`
+}
+
+type learningOutput struct {
+	Location string `header:"Location" doc:"URL to poll for progress"`
+	Body     LearningJob
+}
+
+func describeLearning(job jobs.Job[learning.Work]) *learningOutput {
+	w := &job.Value
+	return &learningOutput{Location: "/v1/learning/" + job.ID, Body: LearningJob{ID: job.ID, Kind: w.Kind,
+		State: job.State, Started: job.Started, Ended: job.Ended, Step: w.Step, Done: w.Done, Total: w.Total,
+		Problem: job.Problem, Revision: w.Revision, Suggestions: w.Suggestions, Training: w.Training}}
+}
+
+// mayLearn checks that the server has the service, and that the user may see its results. They can quote the values of
+// the shop's own fields.
+func (s *server) mayLearn(ctx context.Context) error {
+	if s.Learning == nil || s.RuleBook == nil {
+		return huma.Error503ServiceUnavailable("this server can't suggest rules or train models, because it has no rules")
+	}
+	return s.needsPersonalData(ctx)
+}
+
+type suggestInput struct{ Body *LearningPeriods }
+
+func (s *server) suggestRules(ctx context.Context, in *suggestInput) (*learningOutput, error) {
+	var r TrainingRequest
+	if in.Body != nil {
+		r.LearningPeriods = *in.Body
+	}
+	return s.learn(ctx, learning.Suggest, r)
+}
+
+type trainInput struct{ Body *TrainingRequest }
+
+func (s *server) trainModel(ctx context.Context, in *trainInput) (*learningOutput, error) {
+	var r TrainingRequest
+	if in.Body != nil {
+		r = *in.Body
+	}
+	return s.learn(ctx, learning.Train, r)
+}
+
+func (s *server) learn(ctx context.Context, kind string, r TrainingRequest) (*learningOutput, error) {
+	if err := s.mayLearn(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	book, _ := s.RuleBook.Newest()
+	job, err := s.Learning.Learn(learning.Request{Kind: kind, Periods: dataset.Periods(r.LearningPeriods),
+		Model: r.Name, Book: book, Exchange: exchange})
+	switch {
+	case errors.Is(err, jobs.ErrBusy):
+		return nil, huma.Error429TooManyRequests("a search for rules or a training is already running; wait for it to " +
+			"finish, or cancel it (GET /v1/learning lists it)")
+	case err != nil:
+		return nil, s.problem(err)
+	}
+	return describeLearning(job), nil
+}
+
+func (r *TrainingRequest) check() error {
+	if r.Name != "" {
+		if err := train.CheckName(r.Name); err != nil {
+			return wrongField("body.name", err.Error(), r.Name)
+		}
+	}
+	return nil
+}
+
+type learningListOutput struct {
+	Body struct {
+		Jobs []LearningJob `json:"jobs" doc:"this server's jobs of the past hour, newest first"`
+	}
+}
+
+func (s *server) listLearning(ctx context.Context, _ *struct{}) (*learningListOutput, error) {
+	if err := s.mayLearn(ctx); err != nil {
+		return nil, err
+	}
+	out := &learningListOutput{}
+	out.Body.Jobs = []LearningJob{}
+	for _, job := range s.Learning.List() {
+		out.Body.Jobs = append(out.Body.Jobs, describeLearning(job).Body)
+	}
+	return out, nil
+}
+
+func (s *server) findLearning(ctx context.Context, id string) (jobs.Job[learning.Work], error) {
+	if err := s.mayLearn(ctx); err != nil {
+		return jobs.Job[learning.Work]{}, err
+	}
+	job, found := s.Learning.Get(id)
+	if !found {
+		return job, huma.Error404NotFound("job not found; results are kept for one hour, and only by the process that "+
+			"ran them", &huma.ErrorDetail{Message: "there is no such job", Location: "path.job", Value: id})
+	}
+	return job, nil
+}
+
+func (s *server) getLearning(ctx context.Context, in *learningInput) (*learningOutput, error) {
+	job, err := s.findLearning(ctx, in.Job)
+	if err != nil {
+		return nil, err
+	}
+	return describeLearning(job), nil
+}
+
+func (s *server) cancelLearning(ctx context.Context, in *learningInput) (*learningOutput, error) {
+	if err := s.mayLearn(ctx); err != nil {
+		return nil, err
+	}
+	s.Learning.Cancel(in.Job)
+	return s.getLearning(ctx, in)
+}
+
+// LearnedChoice says which results of a job to add to the rules.
+type LearnedChoice struct {
+	Rules   []string `json:"rules,omitempty" maxItems:"5" doc:"ids of suggested rules; all by default"`
+	Author  string   `json:"author,omitempty" maxLength:"200" doc:"author of the change; ignored when signed in"`
+	Comment string   `json:"comment,omitempty" maxLength:"2000" doc:"reason for the change"`
+}
+
+type applyLearningInput struct {
+	Job  string `path:"job" maxLength:"100" doc:"the job's id"`
+	Body *LearnedChoice
+}
+
+func (s *server) applyLearning(ctx context.Context, in *applyLearningInput) (*rulesOutput, error) {
+	job, err := s.findLearning(ctx, in.Job)
+	if err != nil {
+		return nil, err
+	}
+	var choice LearnedChoice
+	if in.Body != nil {
+		choice = *in.Body
+	}
+	by := author(ctx, choice.Author)
+	file, err := job.Value.File(choice.Rules...)
+	switch {
+	case by == "":
+		return nil, authorMissing(rulebook.Rules)
+	case err != nil:
+		return nil, wrongField("body.rules", err.Error(), nil)
+	case file == "":
+		return nil, huma.Error409Conflict("the job is " + job.State + ", and offers no rules")
+	}
+	setAuditDetail(ctx, strings.TrimSpace(job.Value.Kind+" "+strings.Join(choice.Rules, " ")))
+	err = s.RuleBook.Change(ctx, RuleChange{by, choice.Comment, -1}, func(book rulebook.Book) (rulebook.Document, error) {
+		return learning.Add(book, job.Value.Base, file)
+	})
+	if stale, ok := errors.AsType[*learning.StaleError](err); ok {
+		return nil, huma.Error409Conflict(stale.Error())
+	}
+	if err != nil {
+		return nil, s.ruleProblem(err, sentRules{of: rulebook.Rules}, false)
+	}
+	return s.allRules(), nil
+}
