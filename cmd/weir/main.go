@@ -181,7 +181,7 @@ var commandGroups = []struct {
 	{"Get started", constructors{newUp, newImport, newConnect, newMapping, newReplay, newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
 	{"Manage rules, metrics and alerts", constructors{newRules, newMetrics, newMonitors, newLabels, newWebhooks, newVerdicts}},
-	{"Export data", constructors{newTableExport, newSink}},
+	{"Export data", constructors{newTableExport, newFeatures, newSink}},
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},
 	{"Back up and upgrade", constructors{newBackup, newRestore, newUpgrade}},

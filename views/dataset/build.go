@@ -7,27 +7,35 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 	"unique"
 
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/outcome"
-	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/accuracy"
+	"weir/views/backtest"
 	"weir/views/query"
 )
 
-// Source passes the row of each order to a function, which may change it. It returns the time up to which events and
-// labels are known, or 0 for that of the newest one.
-type Source func(ctx context.Context, add func(id string, row *table.Order)) (now event.UnixMilli, err error)
+// Source passes the row of each order to a function, which may change it. It returns the arguments for outcome.Of, or
+// zeros to have them derived from the rows.
+type Source func(ctx context.Context, add func(id string, row *table.Order)) (event.UnixMilli, outcome.Maturity, error)
 
 // Stored returns the source of an installation's orders table, given a function that reads all of its rows.
 func Stored(each func(context.Context, func(id string, row *table.Order)) error) Source {
-	return func(ctx context.Context, add func(string, *table.Order)) (event.UnixMilli, error) {
-		return 0, each(ctx, add)
+	return func(ctx context.Context, add func(string, *table.Order)) (event.UnixMilli, outcome.Maturity, error) {
+		return 0, outcome.Maturity{}, each(ctx, add)
+	}
+}
+
+// Replayed returns the source of the orders and labels that a backtest would see.
+func Replayed(o backtest.Options) Source {
+	return func(ctx context.Context, add func(string, *table.Order)) (event.UnixMilli, outcome.Maturity, error) {
+		return backtest.Orders(ctx, o, add)
 	}
 }
 
@@ -38,8 +46,7 @@ type Options struct {
 	SkipCaught bool           // leaves Row.Caught false, which saves time
 	Maturity   time.Duration  // 0 for an estimate
 	Exchange   query.Exchange // for the orders' totals
-	Paced      bool           // the work rests now and then, to leave the CPU to the live stream
-	// Progress is called often. The total is 0 if it is unknown.
+	// Progress is called every few milliseconds, and may rest to slow the work down. The total is 0 if it is unknown.
 	Progress func(step string, done, total int64)
 
 	maxOrders int
@@ -49,8 +56,7 @@ type Options struct {
 type builder struct {
 	Options
 	history
-	ctx     context.Context //nolint:containedctx // it lives for one call
-	rested  time.Time
+	ctx     context.Context
 	table   *Table
 	rowOf   []int32 // by index in the history; -1 if the order has no row
 	steps   []step
@@ -59,7 +65,7 @@ type builder struct {
 
 // Build reads the orders and computes their table.
 func Build(ctx context.Context, source Source, o Options) (*Table, error) {
-	b := &builder{Options: o, ctx: ctx, rested: time.Now(), table: &Table{}}
+	b := &builder{Options: o, ctx: ctx, table: &Table{}}
 	b.Current, b.limit = cmp.Or(o.Current, &rule.Document{}), cmp.Or(o.maxOrders, maxOrders)
 	live, err := b.liveRules()
 	if err != nil {
@@ -67,7 +73,7 @@ func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	}
 	b.keepsAgent = live != nil && live.ReadsSessions()
 	read := 0
-	now, err := source(ctx, func(id string, row *table.Order) {
+	now, maturity, err := source(ctx, func(id string, row *table.Order) {
 		if read++; b.tick("reading orders", read, 0) == nil {
 			b.add(id, row)
 		}
@@ -78,7 +84,11 @@ func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	if b.trim(); b.dropped > 0 {
 		b.note("Only the newest %d orders are used. %d older ones are past the limit.", len(b.orders), b.dropped)
 	}
-	s, err := b.listRows(cmp.Or(now, min(b.newest, event.UnixMilli(time.Now().UnixMilli()))))
+	if now == 0 {
+		now = min(b.newest, event.UnixMilli(time.Now().UnixMilli()))
+		maturity = b.survey.Maturity(o.Maturity, now)
+	}
+	s, err := b.listRows(now, maturity)
 	if err != nil {
 		return nil, err
 	}
@@ -101,23 +111,15 @@ func (b *builder) note(format string, args ...any) {
 	b.table.Notes = append(b.table.Notes, fmt.Sprintf(format, args...))
 }
 
-const (
-	tickEvery = 256
-	workFor   = 30 * time.Millisecond
-	restFor   = 10 * time.Millisecond
-)
+const tickEvery = 256
 
-// tick reports progress, rests if the work is paced, and returns an error once it is cancelled.
+// tick reports progress, and returns an error once the work is cancelled.
 func (b *builder) tick(step string, done, total int) error {
 	if done%tickEvery != 0 {
 		return nil
 	}
 	if b.Progress != nil {
 		b.Progress(step, int64(done), int64(total))
-	}
-	if b.Paced && time.Since(b.rested) > workFor {
-		retry.Pause(b.ctx, restFor)
-		b.rested = time.Now()
 	}
 	return b.ctx.Err()
 }
@@ -160,8 +162,8 @@ func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) (event.Ty
 }
 
 // listRows fills in the rows without their values, and lists the steps of all orders.
-func (b *builder) listRows(now event.UnixMilli) (s *survey, err error) {
-	t, m := b.table, b.survey.Maturity(b.Maturity, now)
+func (b *builder) listRows(now event.UnixMilli, m outcome.Maturity) (s *survey, err error) {
+	t := b.table
 	if t.On, err = b.chooseEvent(now, m); err != nil {
 		return nil, err
 	}
@@ -197,7 +199,11 @@ func (b *builder) listRows(now event.UnixMilli) (s *survey, err error) {
 		orders.Rewind(row, k+1)
 		s.add(row, e)
 	}
-	b.note("Orders are judged at %s, and %s.", t.On, m)
+	maturity := m.String()
+	if m.Basis == outcome.Configured && b.Maturity == 0 { // a backtest has set it, for labels without times
+		maturity = strings.Replace(maturity, "outcomes.maturity", "the labels' delay", 1)
+	}
+	b.note("Orders are judged at %s, and %s.", t.On, maturity)
 	for _, left := range []struct {
 		n   int
 		why string

@@ -58,8 +58,8 @@ func (b *builder) addSteps(i int, row *table.Order, judged int) {
 	}
 	add := func(at event.UnixMilli, c change) {
 		b.changes = append(b.changes, c)
-		b.steps = append(b.steps, step{at: at, hash: xxhash.Sum64String(b.orders[i].id), order: int32(i),
-			entry: -int32(len(b.changes)), kind: fraudEvent})
+		hash := xxhash.Sum64String("fraud " + b.orders[i].id) // as in orders.FraudEntry
+		b.steps = append(b.steps, step{at: at, hash: hash, order: int32(i), entry: -int32(len(b.changes)), kind: fraudEvent})
 	}
 	var standing change
 	for _, at := range outcomeTimes(row) {
@@ -84,8 +84,7 @@ func (b *builder) addSteps(i int, row *table.Order, judged int) {
 func outcomeTimes(row *table.Order) (times []event.UnixMilli) {
 	start := outcome.Start(row)
 	for _, e := range slices.Concat(row.Entries, row.Labels) {
-		t := event.Type(e.Type)
-		if t.IsLabel() || t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning {
+		if t := event.Type(e.Type); t.IsLabel() || outcome.CanReportFraud(t) {
 			times = append(times, max(event.UnixMilli(e.AtMs), start+1))
 			if e.TimeAssumed || e.Imported { // see how package outcome dates these
 				times = append(times, start.Add(outcome.DefaultDelay), max(event.UnixMilli(e.SnapshotAtMs), start+1))
@@ -112,9 +111,9 @@ func (b *builder) observe(set *rule.Set, s *step, isAsked bool, out *rule.Observ
 	}
 	orders.Rewind(row, until(row.Entries))
 	row.Labels = row.Labels[:until(row.Labels)]
-	report, _ := outcome.FraudReport(row)
-	f.At, f.Entry = c.known, &table.Entry{Type: uint32(fraudEvent), AtMs: int64(c.known), IdHash: s.hash,
-		Reference: report.GetReference(), Card: report.GetCard(), Client: report.GetClient()}
+	// It is nil only if a label whose time was assumed already takes the fraud back.
+	f.Entry = cmp.Or(orders.FraudEntry(row, f.OrderID), &table.Entry{Type: uint32(fraudEvent)})
+	f.At, f.Entry.AtMs, f.Entry.IdHash = c.known, int64(c.known), s.hash
 	if !c.isWithdrawn {
 		set.Observe(&f, out)
 		return
@@ -181,7 +180,8 @@ func (b *builder) replay(p pass) error {
 			found = append(found, out.Findings...)
 		}
 		hit := rule.HitOf(s.hash, int64(s.at))
-		if found = slices.DeleteFunc(found, func(f *table.Finding) bool { return f.Hit != hit || f.Withdrawn }); len(found) > 0 {
+		found = slices.DeleteFunc(found, func(f *table.Finding) bool { return f.Hit != hit || f.Withdrawn })
+		if len(found) > 0 {
 			p.found(s, found)
 		}
 		return nil

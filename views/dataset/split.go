@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"weir/topology/event"
@@ -65,7 +66,7 @@ func (t *Table) Split(p Periods) (*Split, error) {
 		p.TrainTo = p.TrainFrom
 		s.Notes = append(s.Notes, fmt.Sprintf("The history is too short: labels take %s to arrive, and that much "+
 			"time must lie between a training period and a test period.", window.FormatSpan(gap)))
-	} else if err := p.check(); err != nil {
+	} else if err := p.Check(); err != nil {
 		return nil, err
 	}
 	s.Periods = p
@@ -73,18 +74,46 @@ func (t *Table) Split(p Periods) (*Split, error) {
 	return s, nil
 }
 
-func (p Periods) check() error {
-	show := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-	switch {
-	case !p.TrainFrom.Before(p.TrainTo):
-		return fmt.Errorf("the training period from %s to %s is empty", show(p.TrainFrom), show(p.TrainTo))
-	case p.TestFrom.Before(p.TrainTo):
-		return fmt.Errorf("the test period starts at %s, but must follow the training period, which ends at %s",
-			show(p.TestFrom), show(p.TrainTo))
-	case !p.TestFrom.Before(p.TestTo):
-		return fmt.Errorf("the test period from %s to %s is empty", show(p.TestFrom), show(p.TestTo))
+// Check returns an error unless the times that are set are in order.
+func (p Periods) Check() error {
+	names := [...]string{"start of the training period", "end of the training period", "start of the test period",
+		"end of the test period"}
+	times := [...]time.Time{p.TrainFrom, p.TrainTo, p.TestFrom, p.TestTo}
+	for k, later := range times {
+		for i, earlier := range times[:k] {
+			mayTouch := i == 1 && k == 2
+			if !later.IsZero() && (earlier.After(later) || earlier.Equal(later) && !mayTouch) {
+				return fmt.Errorf("the %s (%s) must be before the %s (%s)", names[i], showTime(earlier), names[k],
+					showTime(later))
+			}
+		}
 	}
 	return nil
+}
+
+func showTime(t time.Time) string {
+	return strings.TrimSuffix(t.UTC().Format(time.RFC3339), "T00:00:00Z")
+}
+
+// Summary describes the table and its split in a few lines.
+func (t *Table) Summary(s *Split) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d orders with %d features\n", len(t.Rows), len(t.Columns))
+	period := func(name string, from, to time.Time, rows []int) {
+		frauds := 0
+		for _, i := range rows {
+			if t.Rows[i].Fraud {
+				frauds++
+			}
+		}
+		fmt.Fprintf(&b, "%-9s %s to %s: %d orders, %d of them fraud\n", name, showTime(from), showTime(to), len(rows), frauds)
+	}
+	period("training", s.TrainFrom, s.TrainTo, s.Training)
+	period("test", s.TestFrom, s.TestTo, s.Test)
+	for _, note := range slices.Concat(t.Notes, s.Notes) {
+		b.WriteString(note + "\n")
+	}
+	return b.String()
 }
 
 // assign fills in the rows of both periods.
@@ -122,16 +151,13 @@ func (t *Table) search(at time.Time) int {
 	return sort.Search(len(t.Rows), func(i int) bool { return t.Rows[i].At >= ms })
 }
 
-// labelDelay returns the time in which nearly all outcomes became known, rounded up to whole days.
+// labelDelay returns the time in which nearly all outcomes become known, rounded up to whole days. Pending orders count
+// with the maturity. Otherwise a young shop would learn from the few orders that analysts have looked at.
 func (t *Table) labelDelay() time.Duration {
-	var delays []event.UnixMilli
+	delays := make([]event.UnixMilli, len(t.Rows))
 	for i := range t.Rows {
-		if r := &t.Rows[i]; r.Known != 0 {
-			delays = append(delays, r.Known-r.At)
-		}
-	}
-	if len(delays) == 0 {
-		return t.Maturity
+		r := &t.Rows[i]
+		delays[i] = cmp.Or(r.Known, r.At.Add(t.Maturity)) - r.At
 	}
 	slices.Sort(delays)
 	delay := time.Duration(delays[int(settledShare*float64(len(delays)-1))]) * time.Millisecond

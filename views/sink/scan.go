@@ -28,6 +28,8 @@ type Scanner struct {
 	// RawEntities turns off the hashing of IP addresses, cards and similar ids in the entity column. Such rows must not
 	// leave weir.
 	RawEntities bool
+
+	order func(id string, row *table.Order) // see Orders
 }
 
 // Found is a row, along with the partition and offset of the newest record that it was built from.
@@ -64,6 +66,12 @@ func (s *Scanner) Scan(ctx context.Context, t *Table, fn func(Row) error) error 
 		}
 	}
 	return nil
+}
+
+// Orders calls fn for each row of the orders table, as it is stored. It doesn't need Metrics.
+func (s Scanner) Orders(ctx context.Context, fn func(id string, row *table.Order)) error {
+	s.order = fn
+	return s.Scan(ctx, Orders, nil)
 }
 
 // Partitions returns the current partitions of a table's topic. Assessments has none until the first answer.
@@ -135,7 +143,10 @@ func (s *partitionScan) run(ctx context.Context, p Partition, since int64) error
 	if err := s.read(ctx, p, since, p.End, func(r *kgo.Record) error {
 		key := string(r.Key)
 		if logic.IsReserved(key) {
-			if s.Metrics.Note(r); s.Reserved != nil {
+			if s.Metrics != nil {
+				s.Metrics.Note(r)
+			}
+			if s.Reserved != nil {
 				s.Reserved(r)
 			}
 			return nil
@@ -246,6 +257,10 @@ func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
 	case Orders:
 		var o table.Order
 		err := o.UnmarshalVT(r.Value)
+		if s.order != nil && err == nil {
+			s.order(key, &o)
+			return nil, nil
+		}
 		all := []Found{{Row: OrderRow(key, &o, r.Timestamp)}}
 		for _, row := range EarlierOrderRows(key, &o, r.Timestamp) {
 			all = append(all, Found{Row: row, Formerly: []string{Clean(key)}})
