@@ -29,7 +29,7 @@ rejected as a whole: all errors are listed, and the exit code is 2.`),
 		newRulesApply, newRulesDiff, newRulesList, newRulesShow, newRulesExport, newRulesHistory, newRulesRollback,
 		newRulesUpgrade, newRulesEnable, newRulesShadow, newRulesDisable, newRulesRetire,
 		newRulesCheck, newRulesTest, newRulesCost, newRulesCoverage,
-		newRulesLedger, newRulesBacktest, newRulesWarm,
+		newRulesLedger, newRulesBacktest, newRulesWarm, newRulesSuggest,
 	} {
 		c.AddCommand(sub(sys))
 	}

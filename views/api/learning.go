@@ -149,6 +149,9 @@ func (r *TrainingRequest) check() error {
 			return wrongField("body.name", err.Error(), r.Name)
 		}
 	}
+	if err := dataset.Periods(r.LearningPeriods).Check(); err != nil {
+		return wrongField("body", err.Error(), nil)
+	}
 	return nil
 }
 
