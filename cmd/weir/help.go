@@ -37,7 +37,7 @@ var ignoredFlags = []struct{ commands, flags string }{
 	{"tokens revoke|webhooks test|verdicts test|features export", formatFlag},
 	{"rules (check|test|cost)|metrics check", "brokers|tls.*|sasl-.*|prefix|rules|schema-registry"},
 	{"(rules|metrics) (apply|diff|list|show|export|history|rollback|enable|shadow|disable|retire)", "schema-registry"},
-	{"rules upgrade", "schema-registry"},
+	{"rules upgrade|model (import|list)", "schema-registry"},
 	{"topics acls", "ensure|replication"},
 	{"topics repartition", "ensure|cluster"},
 	{"upgrade (compare|switch|remove)", "data"},

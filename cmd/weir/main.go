@@ -180,7 +180,8 @@ var commandGroups = []struct {
 }{
 	{"Get started", constructors{newUp, newImport, newConnect, newMapping, newReplay, newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
-	{"Manage rules, metrics and alerts", constructors{newRules, newMetrics, newMonitors, newLabels, newWebhooks, newVerdicts}},
+	{"Manage rules, metrics and alerts", constructors{newRules, newModel, newMetrics, newMonitors, newLabels,
+		newWebhooks, newVerdicts}},
 	{"Export data", constructors{newTableExport, newFeatures, newSink}},
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},

@@ -115,6 +115,11 @@ func parseRules(stdin io.Reader, files []string) (*rule.Document, error) {
 
 // readRuleFile reads a file of rules or metrics; - is standard input.
 func readRuleFile(stdin io.Reader, name string) ([]byte, error) {
+	return readUpTo(stdin, name, maxRuleFile)
+}
+
+// readUpTo returns at most limit bytes of a file, or of standard input for -.
+func readUpTo(stdin io.Reader, name string, limit int64) ([]byte, error) {
 	in := stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -124,7 +129,7 @@ func readRuleFile(stdin io.Reader, name string) ([]byte, error) {
 		defer f.Close()
 		in = f
 	}
-	data, err := io.ReadAll(io.LimitReader(in, maxRuleFile))
+	data, err := io.ReadAll(io.LimitReader(in, limit))
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the file: %s: %w", name, err)
 	}

@@ -3,10 +3,8 @@ package train
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"weir/views/accuracy"
-	"weir/views/suggest"
 )
 
 const shownInputs = 10
@@ -14,8 +12,8 @@ const shownInputs = 10
 // Text formats the result as tables, with tabs between their columns, followed by the verdict.
 func (r *Training) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "training\t%s\ntest\t%s\n", periodText(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
-		periodText(r.Split.TestFrom, r.Split.TestTo, r.Test))
+	fmt.Fprintf(&b, "training\t%s\ntest\t%s\n", r.Training.During(r.Split.TrainFrom, r.Split.TrainTo),
+		r.Test.During(r.Split.TestFrom, r.Split.TestTo))
 	if m := r.Measured; m != nil {
 		fmt.Fprintf(&b, "average precision\t%s; guessing gives %.2g\nAUC\t%s; guessing gives 0.5\n", m.AveragePrecision,
 			m.FraudRate, m.AUC)
@@ -43,10 +41,4 @@ func (r *Training) Text() string {
 func (r *Imported) Text() string {
 	return fmt.Sprintf("Converted the %s model, which reads %d of its columns. weir hasn't measured it: backtest it on "+
 		"a period that it wasn't trained on.\n", r.Library, len(r.Inputs))
-}
-
-func periodText(from, to time.Time, n suggest.LabelledOrders) string {
-	const layout = "2006-01-02 15:04"
-	return fmt.Sprintf("%s to %s UTC: %d orders, %d frauds by %d fraudsters", from.UTC().Format(layout),
-		to.UTC().Format(layout), n.Orders, n.Frauds, n.Fraudsters)
 }

@@ -96,8 +96,8 @@ func (r *Training) doubts() (warnings []string) {
 // notes returns what the model's definition records about its training.
 func (r *Training) notes() map[string]string {
 	return map[string]string{
-		"training":          periodText(r.Split.TrainFrom, r.Split.TrainTo, r.Training),
-		"test":              periodText(r.Split.TestFrom, r.Split.TestTo, r.Test),
+		"training":          r.Training.During(r.Split.TrainFrom, r.Split.TrainTo),
+		"test":              r.Test.During(r.Split.TestFrom, r.Split.TestTo),
 		"average_precision": r.Measured.AveragePrecision.String(),
 		"auc":               r.Measured.AUC.String(),
 	}
