@@ -32,7 +32,7 @@ const EnvFile = "WEIR_CONFIG"
 // Every command that opens connections to a cluster takes the first set; up brings its own cluster.
 var (
 	onKafka = []string{"connect", "process", "serve", "generate", "replay", "topics", "doctor", "inspect", "rules",
-		"metrics", "monitors", "labels", "tokens", "audit", "forget", "dead-letters", "sink", "export", "bench",
+		"metrics", "monitors", "tokens", "audit", "forget", "dead-letters", "sink", "export", "bench",
 		"backup", "restore"}
 	onGroups = []string{"up", "process"}
 	onServer = []string{"up", "serve"}
@@ -344,7 +344,7 @@ var keys = []Key{
 	{Path: "output.format", Flag: "format", Help: "output format", OneOf: []string{"text", "json", "mermaid", "strimzi",
 		"terraform"},
 		On: []string{"import", "mapping", "topics", "topology", "doctor", "inspect", "rules", "metrics",
-			"monitors", "tokens", "audit", "forget", "webhooks", "dead-letters",
+			"monitors", "labels", "tokens", "audit", "forget", "webhooks", "dead-letters",
 			"config", "plan", "coverage", "ledger"}},
 
 	{Path: "export.output", Flag: "output", On: []string{"export"},
