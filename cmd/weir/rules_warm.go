@@ -22,6 +22,8 @@ func newRulesWarm(sys system) *cobra.Command {
 full window has passed. This command rereads the source topics to backfill the given features, or
 the features of the given rules. It raises no alerts for past events; use weir rules backtest to see
 those.`,
+			`If the source topics don't reach back far enough, it reads the orders table instead. It always does
+that for features that count order.labelled_fraud.`,
 			`It is safe to run at any time and more than once, because existing data is kept. It reads as far
 back as the longest window needs, or from --since.`),
 		Example: "  weir rules warm orders_of_device\n  weir rules warm --all --since 2026-01-01",

@@ -362,6 +362,19 @@ func (s *Set) JudgesOrders() bool { return len(s.orders) > 0 }
 // Plan is what group entities keeps for a kind of entity; nil if nothing.
 func (s *Set) Plan(kind string) *Plan { return s.plans[kind] }
 
+// SeriesTypes returns the types of the events that a series counts.
+func (s *Set) SeriesTypes(id uint32) (types []event.Type) {
+	counts := func(kp *kindPlan) bool {
+		return slices.ContainsFunc(kp.series, func(sp seriesPlan) bool { return sp.id == id })
+	}
+	for t, tp := range s.types {
+		if tp != nil && slices.ContainsFunc(tp.kinds, counts) {
+			types = append(types, event.Type(t))
+		}
+	}
+	return types
+}
+
 // Kinds lists the kinds of entities of which something is kept, sorted.
 func (s *Set) Kinds() []string { return slices.Sorted(maps.Keys(s.plans)) }
 

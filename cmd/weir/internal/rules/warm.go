@@ -11,9 +11,11 @@ import (
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/client"
+	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/views/backtest"
+	"weir/views/sink"
 )
 
 // Warming is what is to be filled from the log: see backtest.Warm.
@@ -32,7 +34,8 @@ type Warmed struct {
 	Complete time.Time // event time since when they are complete; zero: always
 }
 
-// Warm reads the source topics' past again and sends what new series keep of it to group entities.
+// Warm reads past events from the source topics or the orders table, and sends what series keep of them to the entities
+// group.
 func Warm(ctx context.Context, cfg *configs.Config, w Warming) (*Warmed, error) {
 	set, err := rule.Compile(backtest.Quiet(w.Document))
 	if err != nil {
@@ -61,18 +64,54 @@ func Warm(ctx context.Context, cfg *configs.Config, w Warming) (*Warmed, error) 
 		return nil, err
 	}
 	defer to.cl.Close()
-	done, err := backtest.Warm(ctx, backtest.WarmOptions{Set: set, Series: series, Events: h.Records(ctx), Parsers: o.Parsers,
+	complete := h.Complete(since)
+	expired := event.UnixMilli(time.Now().Add(-o.Orders.Retention).UnixMilli())
+	start := event.UnixMilli(max(since.UnixMilli(), 0))
+	fromLog, fromTable := backtest.SplitSeries(set, series, complete > max(start, expired))
+	out := &Warmed{Series: len(series)}
+	options := backtest.WarmOptions{Set: set, Series: fromLog, Events: h.Records(ctx), Parsers: o.Parsers,
 		Orders: o.Orders, Aliases: AliasesOf(cfg), Send: to.send,
-		Progress: func(n int64) { w.Progress(n, h.Total()) }})
+		Progress: func(n int64) { w.Progress(n, h.Total()) }}
+	if len(fromLog) > 0 {
+		done, err := backtest.Warm(ctx, options)
+		if err != nil {
+			return nil, err
+		}
+		if err := out.add(ctx, to, done, fromLog, complete); err != nil {
+			return nil, err
+		}
+	}
+	if options.Series = fromTable; len(fromTable) == 0 {
+		return out, nil
+	}
+	done, newest, err := backtest.WarmStored(ctx, options, to.storedOrders(since))
 	if err != nil {
 		return nil, err
 	}
-	out := &Warmed{Warmed: *done, Series: len(series)}
-	complete := h.Complete(since)
 	if complete > 0 {
-		out.Complete = complete.Time()
+		complete = max(start, min(newest.Add(-o.Orders.Retention), expired), 1)
 	}
-	return out, to.finish(ctx, backtest.Complete(series, complete))
+	return out, out.add(ctx, to, done, fromTable, complete)
+}
+
+// add counts what one source has filled, and announces since when its series are complete.
+func (w *Warmed) add(ctx context.Context, to *warmSink, done *backtest.Warmed, series map[uint32]bool,
+	complete event.UnixMilli,
+) error {
+	w.Events, w.Waiting = max(w.Events, done.Events), w.Waiting+done.Waiting // both sources have the same events
+	w.Observations, w.Records = w.Observations+done.Observations, w.Records+done.Records
+	if complete > 0 && complete.Time().After(w.Complete) {
+		w.Complete = complete.Time()
+	}
+	return to.finish(ctx, backtest.Complete(series, complete))
+}
+
+// storedOrders returns the installation's orders table, which has as many partitions as the sink's topic.
+func (s *warmSink) storedOrders(since time.Time) backtest.StoredOrders {
+	scanner := sink.Scanner{Kafka: s.cfg.Kafka, Admin: kadm.NewClient(s.cl), Names: s.cfg.Names(),
+		Damaged: func(string, error) {}} // the orders group reports such rows, and doesn't count them either
+	return backtest.StoredOrders{Each: scanner.Orders, Since: since,
+		Partition: func(id string) int32 { return client.Partition([]byte(id), s.partitions) }}
 }
 
 // warmWithin bounds how long a record waits for Kafka to acknowledge it.
