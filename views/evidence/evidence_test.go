@@ -35,6 +35,9 @@ func TestRankPutsTheDecidingConditionFirst(t *testing.T) {
 		"spent orders":   {hit("orders > 2: 8", "spent >= 100.00 EUR: about 110.00 EUR")},
 		"changes AGE large": {append([]alert.Predicate{{Text: "large >= 1", Feature: "count(order.created by ip, 3h)",
 			Operator: ">=", Threshold: "1", Observed: "5"}}, hit("AGE < 1d: 1h", "changes >= 1: 1")...)},
+		"score tries total": {{{Text: "total > 5", Operator: ">", Threshold: "5", Observed: "9"},
+			{Text: "score > 0.5", Operator: ">", Threshold: "0.5", Observed: "0.8"},
+			{Text: "tries today", Feature: `model_score("fraud")`, Observed: "7"}}},
 		// A later hit keeps the order of the first.
 		"cards orders": {hit("orders >= 2: 4", "cards >= 5: 30"), hit("orders >= 2: 4", "cards >= 5: 5")},
 		"":             {},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/topology/alert"
+	"weir/topology/rule"
 )
 
 // The kinds of condition, from the most to the least telling.
@@ -18,7 +19,7 @@ const (
 	guard            // a field is present or missing
 )
 
-// group is a condition, followed by the values of the features that it combines.
+// group is a condition, followed by the values of the features that it combines, or of the inputs that raised its score.
 type group []alert.Predicate
 
 // Rank returns the conditions of a hit with the deciding one first. That is the threshold that the alert's first hit
@@ -45,7 +46,8 @@ func Rank(hit, first []alert.Predicate) []alert.Predicate {
 
 func groups(predicates []alert.Predicate) (all []group) {
 	for _, p := range predicates {
-		if last := len(all) - 1; last >= 0 && p.Operator == "" && p.Feature == p.Text {
+		isDetail := p.Operator == "" && (p.Feature == p.Text || rule.DrivenModel(p.Feature) != "")
+		if last := len(all) - 1; last >= 0 && isDetail {
 			all[last] = append(all[last], p)
 		} else {
 			all = append(all, group{p})
