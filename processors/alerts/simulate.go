@@ -17,7 +17,8 @@ func Simulate(rules *rule.Current, retention time.Duration, upstream ...string) 
 	return simulate(rulesOf(rules), retention, upstream...)
 }
 
-// HitFunc receives a hit that was found or changed, or a nil ref for one that was withdrawn. It must not change the ref.
+// HitFunc receives a hit that was found or changed, or a nil ref for one that was withdrawn.
+// It must not change the ref.
 type HitFunc func(entity, rule string, hit uint64, ref *table.HitRef)
 
 // SimulateHits returns this group's processor for the simulator. It reports every hit, even if no alert keeps it.

@@ -33,8 +33,9 @@ type Effect struct {
 	Recounts         bool
 }
 
-// Compare gives what next changes of before: defaults, features, lists, models, rules or metrics, each in the order of next, then what is gone. A rule
-// whose text is the same is changed where its hash tells that it means something else, since a feature does.
+// Compare gives what next changes of before: defaults, features, lists, models, rules or metrics, each in the order of
+// next, then what is gone. A rule whose text is the same is changed where its hash tells that it means something else,
+// since a feature does.
 func Compare(before, next *Document) []Effect {
 	var effects []Effect
 	if before.Defaults != next.Defaults {

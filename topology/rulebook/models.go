@@ -58,7 +58,8 @@ func compareModels(before, next []Rule) []Effect {
 }
 
 // treesText matches the key `trees` of a model with its value, in block or flow style.
-var treesText = regexp.MustCompile(`(?m)\btrees:\s*(?:[|>][-+]?\s*)?["']?trees\d+:[^\s,}]*(?:\n +[A-Za-z0-9+/=_"'-]+$)*`)
+var treesText = regexp.MustCompile(
+	`(?m)\btrees:\s*(?:[|>][-+]?\s*)?["']?trees\d+:[^\s,}]*(?:\n +[A-Za-z0-9+/=_"'-]+$)*`)
 
 // BriefModel returns a model's YAML with its trees reduced to their size and checksum, for display.
 func BriefModel(yaml string) string {

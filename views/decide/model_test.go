@@ -1,8 +1,11 @@
 package decide
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,35 +14,69 @@ import (
 	"weir/topology"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/logic"
 	"weir/topology/model"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
+	"weir/views/dataset"
 )
 
-// testInputs have a usual value each, around which randomModel splits.
-var testInputs = []struct {
-	value string
-	usual float64
-}{
-	{"amount", 60}, {"hour(at)", 12}, {"customer_age", 1e7}, {`card.country != country`, 0.5},
-	{"count(1h, card)", 2}, {"count(30d, card)", 2}, {"sum(amount, 7d, card)", 100},
-	{"count(1d, customer)", 2}, {"amount / mean(amount, 30d, customer, previous)", 1},
-	{"since_last(30d, customer, previous)", 1e5}, {"distinct(card, 1d, ip)", 2}, {"distinct(customer, 7d, device)", 2},
-	{"count(1d, seller)", 3},
+// generatedShop returns the events of ten days.
+func generatedShop(t testing.TB) (records []shop.Record) {
+	mix, err := shop.ParseMix("default")
+	check(t, err)
+	s, err := shop.New(shop.Options{Seed: 3, Start: noon, Rate: 500.0 / (10 * 86_400), Orders: 500, LifeScale: 1,
+		Fraud: mix})
+	check(t, err)
+	for r, ok := s.Next(); ok; r, ok = s.Next() {
+		records = append(records, *r)
+		records[len(records)-1].Value = slices.Clone(r.Value)
+	}
+	return records
 }
 
-// randomModel returns a model named fraud with 200 trees of depth 4, like those that weir trains.
-func randomModel(t testing.TB) string {
-	t.Helper()
+// export returns the training data of a shop that runs without rules, with every third column.
+func export(t testing.TB, records []shop.Record) *dataset.Table {
+	w := newWorld(t, "rules: []")
+	for _, r := range records {
+		w.now = r.Due.Time()
+		w.send(string(r.Value))
+	}
+	w.wait(time.Hour)
+	data, err := dataset.Build(t.Context(), dataset.Stored(func(_ context.Context, add func(string, *table.Order)) error {
+		for id, stored := range w.cluster.Rows(topology.GroupOrders) {
+			if row := new(table.Order); !logic.IsReserved(id) {
+				check(t, row.UnmarshalVT(stored))
+				add(id, row)
+			}
+		}
+		return nil
+	}), dataset.Options{})
+	check(t, err)
+	kept := 0
+	for i := 0; i < len(data.Columns); i, kept = i+3, kept+1 {
+		data.Columns[kept], data.Values[kept] = data.Columns[i], data.Values[i]
+	}
+	data.Columns, data.Values = data.Columns[:kept], data.Values[:kept]
+	return data
+}
+
+// randomModel returns a document with a model named fraud, which reads all columns. Like those that weir trains, it
+// has 200 trees of depth 4.
+func randomModel(t testing.TB, data *dataset.Table) (*rule.Document, *model.Ensemble) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var grow func(depth int) *model.Node
 	grow = func(depth int) *model.Node {
 		if depth == 0 {
 			return &model.Node{Value: (random.Float64() - 0.5) / 2, Weight: 1}
 		}
-		i := random.IntN(len(testInputs))
-		return &model.Node{Input: i, Value: testInputs[i].usual * float64(1+random.IntN(31)) / 16.01,
+		i := random.IntN(len(data.Columns))
+		cut := float64(data.Values[i][random.IntN(len(data.Rows))])
+		if math.IsNaN(cut) {
+			cut = 0
+		}
+		return &model.Node{Input: i, Value: cut*1.00123 + 0.000123, // no float32 is near it
 			MissingLeft: random.IntN(2) == 0, Left: grow(depth - 1), Right: grow(depth - 1), Weight: float64(int(1) << depth)}
 	}
 	trees := make([]*model.Node, 200)
@@ -48,11 +85,22 @@ func randomModel(t testing.TB) string {
 	}
 	text, _, err := model.Encode(0, trees)
 	check(t, err)
-	yaml := "models:\n  - name: fraud\n    trees: " + text + "\n    inputs:\n"
-	for _, in := range testInputs {
-		yaml += fmt.Sprintf("      - value: %s\n", in.value)
+	ensemble, err := model.Parse(text)
+	check(t, err)
+	d := &rule.Document{Models: []rule.ModelDefinition{{Name: "fraud", Trees: text}}}
+	for _, c := range data.Columns {
+		d.Models[0].Inputs = append(d.Models[0].Inputs, rule.InputDefinition{Value: c.Expression, Words: c.Words})
+		d = d.Merge(&rule.Document{Features: c.Features})
 	}
-	return yaml
+	return d, ensemble
+}
+
+// use puts other rules in force.
+func (w *world) use(d *rule.Document) {
+	var err error
+	w.set, err = rule.Compile(d)
+	check(w.t, err)
+	w.current.Store(w.set)
 }
 
 func modelRule(condition string) string {
@@ -77,34 +125,39 @@ func (w *world) streamExplanation(orderID string) string {
 	return explained(ObservedValues(row.Alerts[0].First))
 }
 
-func TestScoresAgreeWithTheStream(t *testing.T) {
-	w := newWorld(t, randomModel(t)+modelRule(`model_score("fraud") >= 0`))
-	mix, err := shop.ParseMix("default")
-	check(t, err)
-	s, err := shop.New(shop.Options{Seed: 3, Start: noon, Rate: 800.0 / (10 * 86_400), Orders: 800, LifeScale: 1, Fraud: mix})
-	check(t, err)
-	answers, scores := map[string]string{}, map[float64]bool{}
-	for r, ok := s.Next(); ok; r, ok = s.Next() {
+func TestTheStreamTheAnswerAndTheExportAgreeOnScores(t *testing.T) {
+	records := generatedShop(t)
+	data := export(t, records)
+	d, ensemble := randomModel(t, data)
+	w, answers := newWorld(t, ""), map[string]Result{}
+	w.use(d.Merge(parse(t, modelRule(`model_score("fraud") >= 0`))))
+	for _, r := range records {
 		w.wait(r.Due.Time().Sub(w.now))
-		if ev := w.parse(string(r.Value)); ev.Type == event.PaymentAttempted {
-			result := w.ask(string(r.Value))
-			if _, isRetry := answers[ev.OrderID]; !isRetry && !result.NoOrder {
-				answers[ev.OrderID], scores[*result.Models[0].Score] = explained(result.Reasons[0].Observed), true
+		if r.Type == event.PaymentAttempted {
+			result, id := w.ask(string(r.Value)), w.parse(string(r.Value)).OrderID
+			if _, isRetry := answers[id]; !isRetry {
+				answers[id] = result
 			}
 		}
 		w.send(string(r.Value))
 	}
 	w.wait(time.Hour)
-	differing := 0
-	for id, answer := range answers {
-		if stream := w.streamExplanation(id); stream != answer {
-			differing++
-			t.Logf("%s: the answer has %s\nthe stream has %s", id, answer, stream)
+	scores, values := map[float64]bool{}, make([]float64, len(data.Columns))
+	for i, row := range data.Rows {
+		for column := range values {
+			values[column] = float64(data.Values[column][i])
+		}
+		answer, exported := answers[row.Order], ensemble.Score(values)
+		if scores[exported] = true; *answer.Models[0].Score != exported {
+			t.Errorf("%s: the answer has %v, the export %v", row.Order, *answer.Models[0].Score, exported)
+		}
+		if got, want := explained(answer.Reasons[0].Observed), w.streamExplanation(row.Order); got != want {
+			t.Errorf("%s: the answer has %s\nthe stream has %s", row.Order, got, want)
 		}
 	}
-	t.Logf("%d orders, %d different scores, %d differ", len(answers), len(scores), differing)
-	if len(scores) < 300 || differing > 0 {
-		t.Error("want at least 300 different scores, and none that differs")
+	t.Logf("%d orders, %d inputs, %d different scores", len(data.Rows), len(data.Columns), len(scores))
+	if len(scores) < 300 {
+		t.Error("too few different scores to tell")
 	}
 }
 
@@ -157,8 +210,7 @@ func (w *world) passTime(d time.Duration) {
 func TestAScoreIsUnknownWhileItsFeaturesWarmUp(t *testing.T) {
 	w := newWorld(t, "rules: [{id: other, when: 'count(1h, order) > 5'}]")
 	w.passTime(0)
-	w.set = compile(t, thirdAttempt+modelRule(`model_score("fraud") < 0.5`))
-	w.current.Store(w.set)
+	w.use(parse(t, thirdAttempt+modelRule(`model_score("fraud") < 0.5`)))
 	for _, c := range []struct{ order, want string }{{"o1", "approve unknown"}, {"o2", "review 0.27"}} {
 		if got := describeScore(w.checkout(c.order, c.order)); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.order, got, c.want)
@@ -169,7 +221,8 @@ func TestAScoreIsUnknownWhileItsFeaturesWarmUp(t *testing.T) {
 			t.Errorf("%s: the stream found %q", c.order, got)
 		}
 	}
-	warmAt, err := entities.WarmAt(w.set, w.cluster.Row(topology.GroupEntities, entities.SeriesKey), event.UnixMilli(noon.UnixMilli()))
+	series := w.cluster.Row(topology.GroupEntities, entities.SeriesKey)
+	warmAt, err := entities.WarmAt(w.set, series, event.UnixMilli(noon.UnixMilli()))
 	if err != nil || warmAt["risky"] == 0 {
 		t.Errorf("the rule isn't reported as warming: %v, %v", warmAt, err)
 	}
@@ -177,7 +230,6 @@ func TestAScoreIsUnknownWhileItsFeaturesWarmUp(t *testing.T) {
 
 // BenchmarkAssessWithModel is like BenchmarkAssess, with the built-in rules and one that reads a model.
 func BenchmarkAssessWithModel(b *testing.B) {
-	d, err := rule.Parse("model.yaml", []byte(randomModel(b)+modelRule(`model_score("fraud") >= 0.99`)))
-	check(b, err)
-	benchmarkAssess(b, string(parse(b, "").Merge(d).YAML()))
+	d, _ := randomModel(b, export(b, generatedShop(b)))
+	benchmarkAssess(b, parse(b, "").Merge(d).Merge(parse(b, modelRule(`model_score("fraud") >= 0.99`))))
 }

@@ -11,6 +11,7 @@ import (
 
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/rule"
 	"weir/topology/sim/shop"
 )
 
@@ -202,15 +203,16 @@ func TestABusySharedAddressIsNotBlocked(t *testing.T) {
 }
 
 // BenchmarkAssess answers 1,000 requests in each second of simulated time. It reports only the time in Assess.
-func BenchmarkAssess(b *testing.B) { benchmarkAssess(b, "") }
+func BenchmarkAssess(b *testing.B) { benchmarkAssess(b, parse(b, "")) }
 
-func benchmarkAssess(b *testing.B, rules string) {
+func benchmarkAssess(b *testing.B, rules *rule.Document) {
 	for _, c := range []struct {
 		name              string
 		isHot, withEvents bool
 	}{{"new cards", false, false}, {"hot card", true, false}, {"hot card with events", true, true}} {
 		b.Run(c.name, func(b *testing.B) {
-			w := newWorld(b, rules)
+			w := newWorld(b, "")
+			w.use(rules)
 			var took time.Duration
 			for n := 0; b.Loop(); n++ {
 				id, card := fmt.Sprint("o", n), "hot"
