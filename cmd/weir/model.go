@@ -58,6 +58,7 @@ Otherwise nothing is written or applied, and the report says why.`, learningSour
 		return to.deliver(ctx, a, r, r.Warnings, r.YAML, d.current)
 	})
 	c.Flags().StringVar(&o.Name, "name", "", modelNameHelp)
+	c.Flags().BoolVar(&o.Force, "force", false, "keep a model that holds, but doesn't beat the rules in force")
 	data.addFlags(c)
 	to.addFlags(c)
 	return c

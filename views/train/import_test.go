@@ -38,7 +38,7 @@ func TestImportFindsTheExpressionsOfExportedColumns(t *testing.T) {
 		for _, input := range d.Models[0].Inputs {
 			got = append(got, input.Value)
 		}
-		if want := []string{"amount", d.Features[0].Name + "[1h]", "customer_age"}; !slices.Equal(got, want) ||
+		if want := []string{"amount", "card_payments_1h", "customer_age"}; !slices.Equal(got, want) ||
 			d.Features[0].Key != "card" || d.Rules[0].When != `model_score("fraud") >= 0.75` {
 			t.Errorf("%s:\n%s", c.names, r.YAML)
 		}

@@ -34,11 +34,15 @@ func (r *Training) Text() string {
 			}
 		}
 	}
-	return b.String() + "\n" + r.Summary + "\n"
+	b.WriteString("\n" + strings.ReplaceAll(r.Summary, ". ", ".\n") + "\n")
+	if r.Verdict == NotBetter && r.YAML == "" {
+		b.WriteString("It isn't offered. If you want more fraud caught at the cost of more good orders hit, add --force.\n")
+	}
+	return b.String()
 }
 
-// Text describes the converted model in a sentence.
+// Text describes the converted model in two sentences.
 func (r *Imported) Text() string {
-	return fmt.Sprintf("Converted the %s model, which reads %d of its columns. weir hasn't measured it: backtest it on "+
-		"a period that it wasn't trained on.\n", r.Library, len(r.Inputs))
+	return fmt.Sprintf("Converted the %s model, which reads %d of its columns.\n"+
+		"weir hasn't measured it: backtest it on a period that it wasn't trained on.\n", r.Library, len(r.Inputs))
 }

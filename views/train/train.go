@@ -33,6 +33,8 @@ type Options struct {
 	// Name is the model's name. If it is empty, the name is one that no live rule reads.
 	Name    string
 	Current *rule.Document // the rules in force; may be nil
+	// Force asks for the file also if the model holds, but doesn't beat the rules in force.
+	Force bool
 	// Progress, if set, is called after each tree, on the caller's goroutine. It may pause to spare the processor.
 	Progress func(step string, done, total int64)
 }
@@ -56,7 +58,8 @@ func Run(ctx context.Context, t *dataset.Table, s *dataset.Split, o Options) (*T
 	if r.Measured, err = f.measure(ctx, test); err != nil {
 		return nil, err
 	}
-	if r.Verdict, r.Summary = r.Measured.verdict(test); r.Verdict != Offered {
+	r.Verdict, r.Summary = r.Measured.verdict(test)
+	if r.Verdict == NothingHolds || r.Verdict == NotBetter && !o.Force {
 		return r, nil
 	}
 	d := draft{on: t.On, trees: f.text, threshold: r.Measured.Threshold, source: "weir model train", notes: r.notes()}

@@ -155,6 +155,19 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestForceKeepsOnlyAModelThatHolds(t *testing.T) {
+	for verdict, change := range map[string]func(*rand.Rand, int, *dataset.Row, *float32){
+		NotBetter:    func(_ *rand.Rand, _ int, row *dataset.Row, count *float32) { row.Caught = *count >= 4 },
+		NothingHolds: func(_ *rand.Rand, _ int, _ *dataset.Row, count *float32) { *count = 1 },
+	} {
+		table, split := shop(1, change)
+		r, err := Run(t.Context(), table, split, Options{Force: true})
+		if err != nil || r.Verdict != verdict || (r.YAML != "") != (verdict == NotBetter) {
+			t.Errorf("want %s, got %s with %d bytes: %v", verdict, r.Verdict, len(r.YAML), err)
+		}
+	}
+}
+
 func TestAnInputThatRevealsTheLabelIsReported(t *testing.T) {
 	r := run(t, 1, func(_ *rand.Rand, _ int, row *dataset.Row, count *float32) { row.Fraud = *count >= 4 })
 	if !strings.Contains(strings.Join(r.Warnings, " "), "almost perfectly: payments with this card") {

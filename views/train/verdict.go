@@ -57,11 +57,12 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	}
 	early := figures(test[:len(test)/2], from(m.Threshold)).Recall
 	late := figures(test[len(test)/2:], from(m.Threshold)).Recall
+	guessing := m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2)
 	switch {
-	case len(caughtPeople) > 0 && len(caughtPeople) < minFraudstersCaught:
+	case len(caughtPeople) < minFraudstersCaught && (!guessing || own.Caught.Orders >= minFraudstersCaught):
 		return NothingHolds, fmt.Sprintf("Nothing holds. %s Those frauds were by fewer than %d fraudsters, which "+
 			"proves too little.", result, minFraudstersCaught)
-	case m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2):
+	case guessing:
 		return NothingHolds, "Nothing holds. " + result + " That isn't clearly better than guessing."
 	case early.Low > maxFall*late.High:
 		return NothingHolds, fmt.Sprintf("Nothing holds. %s But its recall fell from %.0f %% in the first half to "+
@@ -75,7 +76,7 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 		comparison = fmt.Sprintf("The rules in force caught %d and hit %d.", current.Caught.Orders, current.GoodHit.Orders)
 	}
 	if caught <= current.Caught.Orders {
-		return NotBetter, "The model doesn't beat the rules in force, so it isn't offered. " + result + " " + comparison
+		return NotBetter, "The model holds, but doesn't beat the rules in force. " + result + " " + comparison
 	}
 	return Offered, "The model beats the rules in force. " + result + " " + comparison
 }
