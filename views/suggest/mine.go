@@ -16,7 +16,8 @@ const (
 	beamWidth     = 5
 	// minFraudsters is how many different people a rule must catch, in each period.
 	minFraudsters = 3
-	// Each condition must earn its place: it costs this share of all frauds, but at least minPrice of them.
+	// Each condition must earn its place. It costs this share of all frauds, but at least the orders of minPrice average
+	// fraudsters, because one or two people can make any condition look good.
 	priceShare = 0.01
 	minPrice   = 2
 )
@@ -109,7 +110,7 @@ func binsOf(values []float32, rows []int, cuts []float64) []uint8 {
 // mine returns rules, the best first. A caught fraud is worth 1, and a good order that is hit costs `cost`.
 func (m *miner) mine(ctx context.Context, cost float64) ([]conditions, error) {
 	left := m.allOrders()
-	price := max(minPrice, priceShare*m.weight(left.frauds))
+	price := m.weight(left.frauds) * max(priceShare, minPrice/float64(m.fraudsters(left.frauds)))
 	var rules []conditions
 	m.step = "searching for rules with a precision above " + percent(breakEven(cost))
 	for m.found = 0; m.found < maxMined; m.found++ {

@@ -43,6 +43,7 @@ func Run(ctx context.Context, t *dataset.Table, split *dataset.Split, o Options)
 	if o.Progress == nil {
 		o.Progress = func(string, int64, int64) {}
 	}
+	t = new(*t) // narrow adds columns
 	s := &search{Options: o, table: t, examiner: examiner{newPeriod(t, split.Training), newPeriod(t, split.Test)}}
 	s.result = &Suggestions{Split: split.Periods, Training: s.training.counts, Test: s.test.counts,
 		Rules: []SuggestedRule{}, Dropped: []DroppedRule{}, Warnings: append(append([]string{}, t.Notes...), split.Notes...)}
@@ -116,6 +117,9 @@ func (s *search) find(ctx context.Context) error {
 
 // examine adds a rule to the suggested or the dropped ones.
 func (s *search) examine(r conditions, cost float64) {
+	for i, c := range r {
+		r[i] = s.narrow(c)
+	}
 	matches, text := s.anyOf(r), wording{s.table, r}
 	why := s.objection(matches, s.anyOf(s.accepted...), cost)
 	if why == "" {

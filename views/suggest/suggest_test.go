@@ -29,7 +29,7 @@ const (
 )
 
 // newShop invents good orders, and lets `plant` turn some of them into something else.
-func newShop(t *testing.T, seed uint64, plant func(i int, random *rand.Rand, o *order)) (*dataset.Table, *dataset.Split) {
+func newShop(t *testing.T, seed uint64, plant func(int, *rand.Rand, *order)) (*dataset.Table, *dataset.Split) {
 	t.Helper()
 	on, columns, err := dataset.ColumnsOf([]string{"payment_amount", "card_payments_1h", "seller_frauds_7d", "hour"}, nil)
 	if err != nil {
@@ -207,9 +207,11 @@ func TestTheSearchKeepsToItsLimits(t *testing.T) {
 func TestTooFewLabelsAreNamed(t *testing.T) {
 	for want, plant := range map[string]func(i int, _ *rand.Rand, o *order){
 		"has 0 frauds by 0 fraudsters, and needs 30": func(int, *rand.Rand, *order) {},
-		"has 400 frauds by 1 fraudster, and needs":   func(i int, _ *rand.Rand, o *order) { o.fraud, o.person = i%10 == 0, 0 },
-		"The test period has 0 frauds":               func(i int, _ *rand.Rand, o *order) { o.fraud = i < 200 },
-		"Only 0 orders of the training period":       func(_ int, _ *rand.Rand, o *order) { o.fraud = true },
+		"has 400 frauds by 1 fraudster, and needs": func(i int, _ *rand.Rand, o *order) {
+			o.fraud, o.person = i%10 == 0, 0
+		},
+		"The test period has 0 frauds":         func(i int, _ *rand.Rand, o *order) { o.fraud = i < 200 },
+		"Only 0 orders of the training period": func(_ int, _ *rand.Rand, o *order) { o.fraud = true },
 	} {
 		if s := run(t, nil, plant); s.Verdict != TooFewLabels || !strings.Contains(s.Summary, want) {
 			t.Errorf("want %q, got %s: %s", want, s.Verdict, s.Summary)
@@ -270,5 +272,36 @@ func TestThresholdsAreRound(t *testing.T) {
 		if got := round(c.value, c.kind, c.currency); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
+	}
+}
+
+func TestTheTimeSinceTheLastOrderGetsAShortWindow(t *testing.T) {
+	table, split := newShop(t, 1, func(i int, _ *rand.Rand, o *order) {
+		if o.cardPayments = 7200; i%20 == 0 {
+			o.fraud, o.cardPayments = true, 30
+		}
+	})
+	_, gap, err := dataset.ColumnsOf([]string{"card_payment_gap"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table.Columns[1] = gap[0]
+	suggestWith := func(current *rule.Document) *Suggestions {
+		s, err := Run(t.Context(), table, split, Options{Current: current})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	d := checkFile(t, suggestWith(nil).YAML)
+	if d.Rules[0].When != "card_payment_gap_1d < 2h" || d.Features[0].Windows[0] != "1d" || len(d.Rules[0].Tests) != 2 {
+		t.Errorf("got\n%s", d.YAML())
+	}
+	if again := suggestWith(d); again.Verdict != NothingNew {
+		t.Errorf("with this rule in force: %s", again.Text())
+	}
+	taken := &rule.Document{Features: []rule.FeatureDefinition{{Name: "card_payment_gap_1d", Text: "something else"}}}
+	if got := conditionsOf(suggestWith(taken)); !slices.Equal(got, []string{"card_payment_gap < 2h"}) {
+		t.Errorf("with the name taken: %q", got)
 	}
 }
