@@ -8,10 +8,11 @@ import { useAsk, query } from './api.js'
 import { me, present } from './store.js'
 import { tell } from './notice.js'
 import { to } from './router.js'
+import { Drivers } from './ui/drivers.js'
 import { EvidenceRows } from './ui/evidence.js'
 import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
-import { STATUS, changeWord, entityOf, eventWord, isOver, kindWord, plural, predicate, reading, sentence, short, value } from './say.js'
+import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate, reading, sentence, short, value } from './say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
   const left = risk?.orders_left_out
@@ -48,7 +49,8 @@ export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
 export function Why({ a, evidence = { first: a.explanation, latest: a.latest, triggers: a.triggers } }) {
   const [which, choose] = useState('')
   const latest = evidence.latest?.length ? evidence.latest : null
-  const shown = which !== 'first' && latest ? latest : evidence.first
+  const entries = which !== 'first' && latest ? latest : evidence.first
+  const shown = entries.filter(p => !isDriver(p)), drivers = entries.filter(isDriver)
   const triggers = shown.some(p => p.events?.length) ? [] : (evidence.triggers ?? []).toReversed()
   const measured = shown.filter(tells), plain = shown.filter(p => !tells(p))
   return html`<div class="row why-head"><h2>Why this fired</h2>
@@ -59,7 +61,8 @@ export function Why({ a, evidence = { first: a.explanation, latest: a.latest, tr
         <button aria-pressed=${which !== 'first'} onClick=${() => choose('latest')}>Latest</button></div>`}
     <a class="link sm nw" href=${to('rules', a.rule)}>Rule v${a.version}</a></div>
   ${a.reason && html`<p class="sm muted said">${sentence(a.reason)}${a.typology && html` · ${sentence(a.typology)}`}${isOver(a) && ', now ended'}</p>`}
-  ${measured.map((p, i) => html`<${Reason} key=${shown === latest ? 'l' + i : i} p=${p} owner=${a.entity} />`)}
+  ${measured.map((p, i) => html`<${Reason} key=${entries === latest ? 'l' + i : i} p=${p} owner=${a.entity} />`)}
+  ${drivers.length > 0 && html`<div class="reason"><${Drivers} of=${drivers} /></div>`}
   ${plain.length > 0 && html`<div class="reason">${plain.map(p => { const said = predicate(p); return html`<div class="also" key=${p.text}><span>
       <b class="b">${said.what}</b>${said.limit && html` <span class="muted">· ${said.limit}${said.of ? `, the ${said.of}` : ''}</span>`}</span>
       <code class="muted">${p.text}</code></div>` })}</div>`}

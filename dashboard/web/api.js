@@ -10,9 +10,14 @@ import { paused } from './ui/paused.js'
  * @returns {Promise<{body: any, status: number, etag: string}>}
  */
 export async function ask(path, { method = 'GET', body, headers = {}, signal } = {}) {
+  const isFile = body instanceof Blob
+  const type = body !== undefined && { 'Content-Type': isFile ? 'application/octet-stream' : 'application/json' }
   let res
   try {
-    res = await fetch(at(path), { method, signal, headers: { Accept: 'application/json', ...(body !== undefined && { 'Content-Type': 'application/json' }), ...headers }, body: body !== undefined ? JSON.stringify(body) : undefined })
+    res = await fetch(at(path), {
+      method, signal, headers: { Accept: 'application/json', ...type, ...headers },
+      body: isFile ? body : JSON.stringify(body),
+    })
   } catch (e) {
     if (e.name === 'AbortError') throw e
     throw Object.assign(new Error('Can’t reach the server.'), { status: 0, problem: {} })

@@ -7,6 +7,7 @@ import { query, useAsk } from './api.js'
 import { Attributes, attributeText } from './pages/order/attributes.js'
 import { AnswerEntry, AnswersAlone, Verdict, useAnswers } from './pages/order/checkout.js'
 import { paymentDetails, paymentWarnings, paysLater, termWords } from './pages/order/details.js'
+import { LabelEntry, Outcome } from './pages/order/outcome.js'
 import { Orders } from './pages/orders/orders.js'
 import { ORDER_STATUS } from './ui/feed.js'
 import { ORDERS_SEEN as SEEN } from './ui/session.js'
@@ -44,7 +45,7 @@ function Order() {
       ${onlyAsked && html`<${AnswersAlone} ...${answers} />`}${o && html`
       <${Facts} o=${o} />
       <div class="grid"><${Timeline} o=${o} alerts=${found} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
-        <div class="c4 col gap"><${Verdict} id=${id} />
+        <div class="c4 col gap"><${Verdict} id=${id} /><${Outcome} of=${o.outcome} />
           <${Findings} o=${o} of=${alerts} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
     ${raw && html`<${Dialog} title=${raw.topic ? `${eventWord(raw.type)} · ${raw.topic}/${raw.partition}@${raw.offset}` : 'Order ' + id} wide onClose=${() => showRaw(null)}>
         <div class="row raw-head"><span class="sm muted">as returned by the query API</span><span class="sp"></span>
@@ -90,6 +91,7 @@ function Timeline({ o, alerts, answers, by, at, onRaw }) {
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
   for (const a of alerts) rows.push({ lane: 3, t: Date.parse(a.started), a, late: 0 })
   for (const answer of answers.list) rows.push({ lane: 3, t: Date.parse(answer.at), answer, late: 0 })
+  for (const label of o.labels ?? []) rows.push({ lane: 3, t: Date.parse(label.time), label, late: 0 })
   const { late: tells, replayed } = lateness(o.timeline)
   tells.forEach((late, i) => { rows[i].tells = late && !o.timeline[i].imported })
   rows.sort((x, y) => x.t - y.t || x.lane - y.lane)
@@ -122,6 +124,7 @@ function Timeline({ o, alerts, answers, by, at, onRaw }) {
             <${Pill} of=${STATUS[r.a.status]} />${r.a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}</div><div class="row">
             <${Severity} of=${r.a.severity} /><span class="ell">score ${r.a.score}, ${plural(r.a.hits, 'hit')}</span></div>`
         : r.answer ? html`<${AnswerEntry} of=${r.answer} />`
+        : r.label ? html`<${LabelEntry} of=${r.label} />`
         : r.todo ? html`<div class="row"><span class="ty">Delivery</span></div><div class="row">
             <span class="ell">promised ${r.t > present() ? 'in ' + f.durationText((r.t - present()) / 1000) : f.durationText((present() - r.t) / 1000) + ' ago'}</span></div>`
         : html`<div class="row"><span class="ty ell">${eventWord(r.e.type)}</span>${r.tells && html`<${Pill} of=${['warn', 'Late ' + f.durationText(r.late / 1000), 'clock']} />`}${r.e.time_assumed && html`<${Pill} of=${['', 'Time assumed']} />`}${r.e.undone && html`<${Pill} of=${['', r.e.stated ? 'Already counted' : 'Undone', 'undo']} />`}${!r.e.counted && html`<${Pill} of=${['', 'Waiting for order', 'clock']} />`}<span class="sp"></span>
@@ -136,7 +139,7 @@ function Timeline({ o, alerts, answers, by, at, onRaw }) {
 }
 
 function Delay({ r, arrival }) {
-  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : 'opened'}</span>`
+  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : r.label ? 'labelled' : 'opened'}</span>`
   if (!r.e.arrived_at) return html`<span>–</span>`
   if (arrival) return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
   const s = Math.max(0, r.late) / 1000

@@ -35,9 +35,14 @@ export const PAGES = {
     title: 'Decisions', icon: 'gate', key: 'k',
     load: () => import('./pages/decisions/decisions.js').then(m => m.Decisions),
   },
+  '/report': {
+    title: 'Weekly report', icon: 'report', key: 'w',
+    load: () => import('./pages/report/report.js').then(m => m.WeeklyReport),
+  },
   '/customers': { title: 'Customers', under: 'orders', load: entity },
   '/entities': { title: 'Entities', under: 'orders', load: entity },
   '/rules': { title: 'Rules', icon: 'rule', key: 'r', divider: true, load: () => import('./rules.js').then(m => m.Rules) },
+  '/learn': { title: 'Learn', under: 'rules', load: () => import('./pages/learn/learn.js').then(m => m.Learn) },
   '/lists': { title: 'Lists', icon: 'list', key: 'l', load: () => import('./pages/lists/lists.js').then(m => m.Lists) },
   '/metric-definitions': {
     title: 'Metrics', icon: 'metric', key: 'm', load: () => import('./pages/metrics/metrics.js').then(m => m.Metrics),

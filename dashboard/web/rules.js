@@ -9,6 +9,9 @@ import { Backtest } from './backtest.js'
 import { ActionField, RuleAction } from './pages/rules/action.js'
 import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from './pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from './pages/rules/draft.js'
+import { LearnButtons } from './pages/rules/learn.js'
+import { Jumps, LedgerOfAll, LedgerOfRule } from './pages/rules/ledger.js'
+import { Models } from './pages/rules/models.js'
 import { Preview } from './pages/rules/preview.js'
 import { ask, query, useAsk } from './api.js'
 import { route, set, to } from './router.js'
@@ -51,15 +54,17 @@ function List() {
       <p>${states.map(([n, s]) => `${n} ${s}`).join(', ')}${rules.data?.revision ? `; revision ${rules.data.revision}` : ''}</p>
       <span class="sp"></span>
     <${SearchField} small label="Search rules" value=${q} onSearch=${q => set({ q })} />
-        <a class="btn pri s" href="/rules/new"><${Icon} name="plus" size="12" />New rule</a></div>
+        <${LearnButtons} /><a class="btn pri s" href="/rules/new"><${Icon} name="plus" size="12" />New rule</a></div>
     <${Asked} of=${rules} height=${300}>
     ${rules.data?.problem && html`<div class="strip bad panel" role="alert"><${Icon} name="warn" size="14" />
         <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
-    <${Warnings} of=${coverage} />
+    <${Warnings} of=${coverage} /><${Jumps} rules=${all} />
+    <${LedgerOfAll} shown=${id => !q || shown.some(r => r.id === id)} />
     <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
         <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
     : html`<div class="scroll"><table class="tbl rules"><thead><tr><th scope="col">Rule</th><th scope="col" class="hide-s">State</th><th scope="col" class="hide-s">Severity</th>
-        <th scope="col" class="r hide-s">Alerts, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th><th scope="col" class="r hide-s">Precision</th>
+        <th scope="col" class="r hide-s">Alerts, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th>
+        <th scope="col" class="r hide-s" title="The share of decided alerts that analysts confirmed">Confirmed</th>
         <th scope="col" class="r hide-s">Sees</th><th scope="col" class="r hide-s">Changed</th></tr></thead>
       <tbody>${shown.map(r => { const off = r.state === 'draft' || r.state === 'retired', n = (right?.[r.id] ?? 0) + (wrong?.[r.id] ?? 0), counts = hours?.of(r.id)
         return html`<tr key=${r.id}><td class="b name">
@@ -72,7 +77,7 @@ function List() {
             <td class="r hide-s">${n ? html`<b class="b">${f.percent((right?.[r.id] ?? 0) / n, 0)} %</b> <span class="muted sm">of ${n}</span>` : html`<span class="muted sm">no decisions</span>`}</td>
             <td class="r hide-s sees"><${Sees} of=${coverage} id=${r.id} /></td>
             <td class="r muted sm hide-s">${[r.author, r.changed_at && f.day(Date.parse(r.changed_at))].filter(Boolean).join(', ')}</td></tr>` })}</tbody></table></div>`}</section>
-    <${Coverage} of=${coverage} /><//></main>`
+    <${Models} of=${rules.data?.models} /><${Coverage} of=${coverage} /><//></main>`
 }
 
 const BLANK = `id: new_rule
@@ -105,7 +110,8 @@ function Rule({ id, draft }) {
     <${Conflict} d=${d} />
     <${Asked} of=${fresh ? { data: true } : d.answer} missing="Rule not found" height=${400}>
       <${Removed} d=${d} />
-      ${r && html`<${Figures} id=${id} r=${r} />`}
+      ${r && html`<${Jumps} rules=${[r]} /><${Figures} id=${id} r=${r} />
+        ${r.typology !== 'operations' && html`<${LedgerOfRule} id=${id} />`}`}
       <div class="grid"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
         <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
             <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
@@ -124,7 +130,7 @@ function Figures({ id, r }) {
   const s = all?.facets.status ?? {}, right = s.confirmed ?? 0, wrong = s.false_positive ?? 0, both = shadow?.alerts.filter(a => a.case_score > 0).length ?? 0, only = (shadow?.alerts.length ?? 0) - both
   return html`<section class="panel facts-panel"><dl class="kpis">
     <div><dt>Alerts, 24 h</dt><dd>${day ? f.number(day.total) : '–'} <small>${all ? `${f.number(all.total)} in total` : ''}</small></dd></div>
-    <div><dt>Precision</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + ' %' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
+    <div><dt>Confirmed by analysts</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + ' %' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
     <div><dt>Open now</dt><dd>${open ? f.number(open.total) : '–'} <small>
         <a class="link" href=${`/fraud?rule=${encodeURIComponent(id)}${r.state === 'shadow' ? '&shadow=include' : ''}`}>View alerts</a></small></dd></div>
     <div><dt>Severity</dt><dd class="sev-dd"><${Severity} of=${r.severity} /> <small>${r.entity}, score ${r.score}</small></dd></div></dl>

@@ -34,6 +34,8 @@ export const EVENTS = {
   'order.reopened': 'Order reopened', 'payment.voided': 'Authorization voided', 'payment.capture_failed': 'Capture failed',
   'payment.refund_failed': 'Refund failed', 'payment.dispute_closed': 'Dispute closed', 'payment.summary': 'Paid so far',
   'payment.fraud_warning': 'Early fraud warning', 'shipment.cancelled': 'Shipment cancelled',
+  'order.labelled_fraud': 'Labelled as fraud', 'order.labelled_good': 'Labelled as good',
+  'order.unlabelled': 'Label taken back',
 }
 export const eventWord = type => EVENTS[type] ?? type
 
@@ -43,6 +45,7 @@ const COUNTED = {
   'account.created': 'new accounts', 'account.login_succeeded': 'logins', 'account.login_failed': 'failed logins',
   'account.password_changed': 'password changes', 'account.email_changed': 'email changes', 'account.address_changed': 'address changes',
   'inventory.changed': 'stock changes', 'payment.voided': 'voided payments', 'payment.fraud_warning': 'fraud warnings',
+  'order.labelled_fraud': 'fraudulent orders',
 }
 const VALUES = {
   'card.fingerprint': 'cards', card: 'cards', 'card.country': 'card countries', 'card.bin': 'card BINs', ip: 'IP addresses', device: 'devices', customer: 'customers',
@@ -105,6 +108,11 @@ export function amountOf(text) {
   return s
 }
 
+const MODEL = /^model_score\(["'`](\w+)["'`]\)$/
+
+/** Reports whether an entry of an explanation is an input that raised a model's score, rather than a condition. */
+export const isDriver = p => !p.operator && MODEL.test(p.feature ?? '')
+
 const LIMITS = { '>': 'more than', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'is', '!=': 'not', in: 'in', 'not in': 'not in' }
 
 /**
@@ -119,6 +127,7 @@ export function predicate(p) {
   const known = /^(not )?known\(([^()]+)\)$/.exec(p.text)
   const name = known && (IDS[known[2]] ?? fieldWord(known[2]))
   if (!r && known) what = `${sentence(name)} is ${known[1] ? 'missing' : 'present'}`
+  else if (MODEL.test(left)) what = `Model ${MODEL.exec(left)[1]} scores ${seen}`
   else if (left === 'order_cards' && p.operator) what = plural(a, 'card') + ' on one order'
   else if (!r) what = p.operator ? `${sentence(fieldWord(left))} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
   else if (r.agg === 'distinct' && !VALUES[r.value]) what = `${seen} ${readingWords(r)}` // no plural to undo

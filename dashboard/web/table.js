@@ -20,13 +20,19 @@ export function Table({ title, table }) {
     <tbody>${rows.slice(0, MAX_ROWS).map(row => html`<tr>${columns.map((c, i) => html`<td class=${c.r ? 'r' : ''}>${told(c, row[i], row)}</td>`)}</tr>`)}</tbody></table></div>`
 }
 
-/** Saves a table. The byte order mark tells Excel that it is UTF-8. */
-function save(table) {
-  const t = table(), a = document.createElement('a')
-  a.href = URL.createObjectURL(new Blob(['\ufeff', csv(t)], { type: 'text/csv;charset=utf-8' }))
-  a.download = `weir-${t.name}-${new Date().toISOString().slice(0, 16).replace(':', '')}.csv`
+/** Saves texts as one file. */
+export function download(name, texts, type) {
+  const a = document.createElement('a')
+  a.href = URL.createObjectURL(new Blob(texts, { type }))
+  a.download = name
   a.click()
   setTimeout(() => URL.revokeObjectURL(a.href), 10_000)
+}
+
+/** Saves a table. The byte order mark tells Excel that it is UTF-8. */
+function save(table) {
+  const t = table(), time = new Date().toISOString().slice(0, 16).replace(':', '')
+  download(`weir-${t.name}-${time}.csv`, ['\ufeff', csv(t)], 'text/csv;charset=utf-8')
 }
 
 export const Tools = ({ id, title, table, ready }) => html`

@@ -5,8 +5,17 @@ import { h } from '../html.js'
 import { EntityLink, Pill } from '../parts.js'
 import { to } from '../router.js'
 import { amountOf, sentence, value } from '../say.js'
+import { Drivers, ofModel } from './drivers.js'
 
 export type Action = 'approve' | 'review' | 'challenge' | 'block'
+
+export interface Observed {
+  condition: string
+  observed: string
+  threshold?: string
+  /** Set if this is an input that raised this model's score. */
+  model?: string
+}
 
 export interface Reason {
   source: string
@@ -18,7 +27,7 @@ export interface Reason {
   score: number
   entity?: string
   alert?: string
-  observed?: { condition: string; observed: string; threshold?: string }[]
+  observed?: Observed[]
 }
 
 /** The response of POST /v1/decide. */
@@ -33,6 +42,8 @@ export interface Assessment {
   score: number
   reasons: Reason[]
   shadow?: Reason[]
+  /** A model has no score while its features warm up. */
+  models?: { name: string; score?: number; drivers?: Observed[] }[]
   fallback?: string
   known: { rules_revision: number; stale_ms: number; recent_requests: number }
   took_us: number
@@ -112,6 +123,7 @@ export function Reasons({ of }: { of: Reason[] }) {
               {`, limit ${value(v.threshold)}`}
             </p>
           ))}
+          <Drivers of={ofModel(r.observed)} />
           <p class="row wrap sm muted">
             {SOURCES[r.source] && <span>From {SOURCES[r.source]}</span>}
             {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full />}

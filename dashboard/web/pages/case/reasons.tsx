@@ -4,7 +4,8 @@ import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Meter, Panel } from '../../parts.js'
 import { to } from '../../router.js'
-import { plural, predicate, sentence, value } from '../../say.js'
+import { isDriver, plural, predicate, sentence, value } from '../../say.js'
+import { Drivers } from '../../ui/drivers.js'
 import { EvidenceRows } from '../../ui/evidence.js'
 import { Thing } from './cells.js'
 import type { Condition, Detail, Link, Page, Reason } from './types.js'
@@ -64,6 +65,7 @@ function Why({ of }: { of: Reason }) {
           </p>
         </>
       )}
+      <Drivers of={conditionsOf(of).filter(isDriver)} />
     </li>
   )
 }

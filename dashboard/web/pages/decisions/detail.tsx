@@ -14,7 +14,12 @@ import {
   type Assessment,
   type Recorded,
 } from '../../ui/assessment.js'
+import { Drivers, ofModel } from '../../ui/drivers.js'
 import { difference, hasOrder } from './latest.js'
+
+/** Reports whether a reason already lists what raised a model's score. */
+const isExplained = ({ reasons, shadow = [] }: Assessment, model: string) =>
+  [...reasons, ...shadow].some(r => r.observed?.some(v => v.model === model))
 
 /** Shows an answer with its reasons. */
 export const Explained = ({ of }: { of: Assessment }) => (
@@ -33,6 +38,15 @@ export const Explained = ({ of }: { of: Assessment }) => (
         <Reasons of={of.shadow} />
       </>
     )}
+    {of.models?.map(({ name, score, drivers }) => (
+      <>
+        <h3 class="decisions-note">
+          Model {name}{' '}
+          {score == null ? 'has no score, because some of its inputs aren’t ready' : `scores ${number(score, 3)}`}
+        </h3>
+        {!isExplained(of, name) && <Drivers of={ofModel(drivers)} />}
+      </>
+    ))}
   </div>
 )
 

@@ -1,0 +1,104 @@
+// Uploads a file of labels. A dry run first shows what weir understood.
+import { useRef, useState } from 'preact/hooks'
+import { ask } from '../../api.js'
+import { number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { tell } from '../../notice.js'
+import { Dialog, sentenceOf } from '../../parts.js'
+import { plural } from '../../say.js'
+
+/** The counts in the response of POST /v1/labels. */
+const COUNTS = {
+  orders: 'Orders in the file',
+  fraud: 'Labelled as fraud',
+  good: 'Labelled as good',
+  unknown_orders: 'Unknown to weir, and skipped',
+  unchanged: 'Labelled like this already',
+  overruled: 'Overruled by later news about the order',
+  duplicates: 'Repeated rows',
+  contradictions: 'Both fraud and good in the file',
+  other_disputes: 'Disputes that aren’t about fraud, and skipped',
+  without_time: 'Without a usable date, so weir assumes one',
+}
+
+type Receipt = Record<keyof typeof COUNTS | 'sent', number> & { unknown_examples?: string[] }
+
+export function Upload({ onClose }: { onClose: () => void }) {
+  const file = useRef<File>(null)
+  const [{ receipt, problem, isBusy }, show] = useState<{ receipt?: Receipt; problem?: string; isBusy?: boolean }>({})
+
+  async function send(isDryRun: boolean) {
+    show({ isBusy: true })
+    try {
+      const { body } = await ask('/v1/labels' + (isDryRun ? '?dry_run=true' : ''), {
+        method: 'POST',
+        body: file.current,
+      })
+      if (isDryRun) return show({ receipt: body })
+      tell(`Added ${plural(body.sent, 'label')}`)
+      onClose()
+    } catch (e) {
+      show({ problem: (e as Error).message })
+    }
+  }
+
+  function choose(input: HTMLInputElement) {
+    if (!input.files?.length) return
+    file.current = input.files[0]
+    input.value = '' // or choosing the same file after fixing it would do nothing
+    send(true)
+  }
+
+  return (
+    <Dialog title="Upload labels" wide onClose={onClose}>
+      <div class="col form">
+        <p>
+          Choose a CSV, Excel or NDJSON file with a column <code>order_id</code>, such as your provider’s chargebacks.
+          All its orders count as fraud, unless a column <code>fraud</code> says which are.
+        </p>
+        <div class="row">
+          <label class="btn">
+            Choose a file
+            <input class="sr" type="file" disabled={isBusy} onChange={e => choose(e.currentTarget)} />
+          </label>
+          <span class="ell muted" role="status">
+            {isBusy && 'Reading '}
+            {file.current?.name}
+          </span>
+        </div>
+        {problem && (
+          <p class="bad learn-result" role="alert">
+            {sentenceOf(problem)}
+          </p>
+        )}
+        {receipt && (
+          <dl class="dl">
+            {Object.entries(COUNTS).map(([key, name]) => {
+              const n = receipt[key as keyof typeof COUNTS]
+              return (
+                (n > 0 || key === 'orders') && (
+                  <>
+                    <dt>{name}</dt>
+                    <dd class="b">{number(n)}</dd>
+                  </>
+                )
+              )
+            })}
+          </dl>
+        )}
+        {!!receipt?.unknown_examples?.length && (
+          <p class="sm warn learn-result">Unknown orders include {receipt.unknown_examples.join(', ')}.</p>
+        )}
+        <div class="row">
+          <span class="sp" />
+          <button class="btn" onClick={onClose}>
+            Close
+          </button>
+          <button class="btn pri" disabled={!receipt?.sent} onClick={() => send(false)}>
+            Add {receipt ? plural(receipt.sent, 'label') : 'labels'}
+          </button>
+        </div>
+      </div>
+    </Dialog>
+  )
+}

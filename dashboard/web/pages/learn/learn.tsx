@@ -1,0 +1,193 @@
+// Learns rules and a model from the shop's outcomes: starts the jobs, and shows their progress and results.
+import { useState } from 'preact/hooks'
+import { ask, useAsk } from '../../api.js'
+import { clock, fromWall, percent, zoneWord } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { Asked, Panel, Pill, State, sentenceOf } from '../../parts.js'
+import { route, set } from '../../router.js'
+import { sentence } from '../../say.js'
+import { JOBS, startJob, type Kind } from '../../ui/learning.js'
+import { hasRole } from '../../ui/session.js'
+import { Upload } from './labels.js'
+import { Suggested, Trained } from './results.js'
+import type { Job } from './types.js'
+
+const ABOUT = {
+  suggest: ['Suggested rules', 'Finds up to five short rules in your past fraud, and measures them on a later period.'],
+  train: ['Model', 'Trains a model on your past fraud, and offers it only if it beats your rules on a later period.'],
+}
+
+const STATES = {
+  running: ['info', 'Running', 'refresh'],
+  done: ['', 'Done', 'check'],
+  cancelled: ['warn', 'Cancelled', 'x'],
+  failed: ['bad', 'Failed', 'warn'],
+}
+
+const PERIODS = {
+  train_from: 'Train from',
+  train_to: 'Train until before',
+  test_from: 'Test from',
+  test_to: 'Test until before',
+}
+
+const jobPath = (job: Job) => '/v1/learning/' + encodeURIComponent(job.id)
+
+export function Learn() {
+  const { params } = route.value
+  const [fast, setFast] = useState(false)
+  const answer = useAsk('/v1/learning', { every: fast ? 1000 : 15_000, version: fast })
+  const jobs: Job[] = answer.data?.jobs ?? []
+  const isBusy = jobs.some(job => job.state === 'running')
+  if (isBusy !== fast) setFast(isBusy)
+  const periods = Object.fromEntries(
+    Object.keys(PERIODS).flatMap(name => {
+      const midnight = Date.parse(params.get(name) ?? '')
+      return isNaN(midnight) ? [] : [[name, new Date(fromWall(midnight)).toISOString()]]
+    }),
+  )
+  return (
+    <main class="main" id="main" tabIndex={-1}>
+      <div class="head">
+        <a class="btn s sq" href="/rules" aria-label="All rules">
+          <Icon name="undo" size="14" />
+        </a>
+        <h1>Learn from your fraud</h1>
+        <p>from disputes, fraud warnings, analysts’ decisions and uploaded labels</p>
+        <span class="sp" />
+        {hasRole('analyst') && (
+          <button class="btn s" onClick={() => set({ upload: '1' })}>
+            Upload labels
+          </button>
+        )}
+      </div>
+      <Asked of={answer} height={300}>
+        <Periods />
+        <div class="grid">
+          {(Object.keys(JOBS) as Kind[])
+            .sort((a, b) => Number(b === jobs[0]?.kind) - Number(a === jobs[0]?.kind))
+            .map(kind => (
+              <Task
+                key={kind}
+                kind={kind}
+                job={jobs.find(job => job.kind === kind)}
+                start={isBusy ? undefined : () => startJob(kind, periods)}
+                reload={answer.reload}
+              />
+            ))}
+        </div>
+      </Asked>
+      {params.has('upload') && hasRole('analyst') && <Upload onClose={() => set({ upload: '' })} />}
+    </main>
+  )
+}
+
+function Periods() {
+  const { params } = route.value
+  const [startsOpen] = useState(Object.keys(PERIODS).some(name => params.has(name)))
+  return (
+    <details class="learn-periods" open={startsOpen}>
+      <summary>Choose the periods</summary>
+      <div class="row wrap">
+        {Object.entries(PERIODS).map(([name, label]) => (
+          <label class="col sm">
+            {label}
+            <span class="field">
+              <input
+                type="date"
+                value={params.get(name) ?? ''}
+                onChange={e => set({ [name]: e.currentTarget.value })}
+              />
+            </span>
+          </label>
+        ))}
+      </div>
+      <p class="sm muted">weir chooses the dates that you leave empty. Days start at midnight, {zoneWord()} time.</p>
+    </details>
+  )
+}
+
+/** Shows the newest job of one kind. `start` is missing while any job runs. */
+function Task({ kind, job, start, reload }: { kind: Kind; job?: Job; start?: () => unknown; reload: () => void }) {
+  const [problem, setProblem] = useState('')
+  const [title, about] = ABOUT[kind]
+  const run = (action?: () => unknown) => async () => {
+    setProblem('')
+    try {
+      await action?.()
+    } catch (e) {
+      setProblem((e as Error).message)
+    }
+    reload()
+  }
+  const controls = (
+    <>
+      <span role="status">{job && <Pill of={STATES[job.state]} />}</span>
+      {job?.state === 'running' ? (
+        <button class="btn s" onClick={run(() => ask(jobPath(job), { method: 'DELETE' }))}>
+          Cancel
+        </button>
+      ) : (
+        <button class="btn s" disabled={!start} onClick={run(start)}>
+          {job ? 'Run again' : JOBS[kind].button}
+        </button>
+      )}
+    </>
+  )
+  const strip = problem && (
+    <div class="strip bad learn-problem" role="alert">
+      <Icon name="warn" size="14" />
+      {sentenceOf(problem)}
+    </div>
+  )
+  const started = job && 'started at ' + clock(Date.parse(job.started))
+  return (
+    <Panel id={'p-' + kind} title={title} what={started} span={12} controls={controls} strip={strip}>
+      {(!job || job.state === 'cancelled') && <p class="muted">{about} Nothing changes until you start the result.</p>}
+      {job?.state === 'running' && <Progress of={job} />}
+      {job?.state === 'failed' && (
+        <State icon="warn" title="Couldn’t finish">
+          {sentenceOf(job.problem)}
+        </State>
+      )}
+      {job?.state === 'done' && <Finished key={job.id} path={jobPath(job)} />}
+    </Panel>
+  )
+}
+
+function Progress({ of: { step, done, total } }: { of: Job }) {
+  const share = total ? Math.min(1, done / total) : 0
+  return (
+    <>
+      <div class="row sm">
+        <b class="b">{sentence(step || 'starting')}</b>
+        <span class="sp" />
+        {total > 0 && <span class="muted">{percent(share, 0)} %</span>}
+      </div>
+      <div
+        class="prog"
+        role="progressbar"
+        aria-label="This step"
+        aria-valuenow={total ? Math.round(share * 100) : undefined}
+      >
+        <i style={{ width: share * 100 + '%' }} />
+      </div>
+      <p class="sm muted">
+        This can take a few minutes. It goes on if you leave the page, and results are kept for an hour.
+      </p>
+    </>
+  )
+}
+
+/** Loads a finished job once, because it doesn't change and a model's file is large. */
+function Finished({ path }: { path: string }) {
+  const answer = useAsk(path)
+  const job: Job | null = answer.data
+  return (
+    <Asked of={answer} missing="This result has expired" height={120}>
+      {job?.suggestions && <Suggested of={job.suggestions} path={path} />}
+      {job?.training && <Trained of={job.training} path={path} />}
+    </Asked>
+  )
+}

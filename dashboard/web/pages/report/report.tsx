@@ -1,0 +1,238 @@
+// The weekly report: what the rules stopped and missed in one week, on one printed page.
+import type { ComponentChildren } from 'preact'
+import { query, useAsk } from '../../api.js'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { Asked, Delta, Mark } from '../../parts.js'
+import { route, set, to } from '../../router.js'
+import { plural, sentence } from '../../say.js'
+import { Days } from '../../ui/ledger/days.js'
+import { Advice, Amount, Blocked, Proportion, dateText, gotThrough } from '../../ui/ledger/figures.js'
+import { needsChange, percentOf, sumText } from '../../ui/ledger/figures.js'
+import type { Account, Ledger, Report, Sum } from '../../ui/ledger/types.js'
+
+/** As many rules as fit on a Letter page when all other texts are at their longest. */
+const MAX_RULES = 10
+
+const sundayOf = (monday: string) => new Date(Date.parse(monday) + 6 * 86400e3).toISOString()
+
+export function WeeklyReport() {
+  const week = route.value.params.get('week')
+  const answer = useAsk('/v1/report' + (week ? '?' + query({ week }) : ''), { every: 60_000 })
+  const report: Report | null = answer.data
+  const step = (label: string, icon: string, target?: string) => (
+    <button class="btn s sq" aria-label={label} disabled={!target} onClick={() => set({ week: target }, false)}>
+      <Icon name={icon} size="14" />
+    </button>
+  )
+  return (
+    <main class="main report" id="main" tabIndex={-1}>
+      <div class="head">
+        <h1>Weekly report</h1>
+        <span class="sp" />
+        {step('Previous week', 'left', report?.previous)}
+        <span class="field s">
+          <input
+            type="date"
+            aria-label="A day of the week to show"
+            value={week ?? report?.week}
+            onChange={e => e.currentTarget.value >= '2000' && set({ week: e.currentTarget.value })}
+          />
+        </span>
+        {step('Next week', 'right', report?.next)}
+        <button class="btn s pri" disabled={!report} onClick={() => print()}>
+          <Icon name="print" size="12" />
+          Print
+        </button>
+      </div>
+      <Asked of={answer} height={500}>
+        {report && <Sheet of={report} />}
+      </Asked>
+    </main>
+  )
+}
+
+function headline({ all, orders }: Ledger) {
+  if (!orders.total && !all.matched) return 'Rules judged no orders this week.'
+  const customers = plural(all.good_customers, 'good customer')
+  const soFar = all.pending.orders + all.blocked.orders > 0 ? 'As far as we know, we' : 'We'
+  return `${soFar} stopped ${all.stopped.orders ? sumText(all.stopped) + ' of' : 'no'} fraud and bothered ${customers}.`
+}
+
+function lead({ ledger: { all, orders }, before }: Report) {
+  const through = gotThrough(all)
+  return [
+    through.orders ? `${sumText(through)} got through.` : orders.total > 0 && 'No fraud is known to have got through.',
+    all.pending.orders > 0 && `Still pending: ${plural(all.pending.orders, 'matched order')}.`,
+    before &&
+      `The week before: ${sumText(before.stopped)} stopped, ${sumText(gotThrough(before))} got through, ` +
+        `${plural(before.good_customers, 'good customer')} bothered.`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+function Sheet({ of }: { of: Report }) {
+  const { ledger, highlights } = of
+  return (
+    <article class="panel report-sheet">
+      <header>
+        <Mark />
+        <b class="b">Fraud report</b>
+        <span class="sp" />
+        <span class="muted">
+          Week of {dateText(of.week)} to {dateText(sundayOf(of.week), true)}
+          {!of.complete && ', so far'}
+        </span>
+      </header>
+      <h2 class="report-headline">{headline(ledger)}</h2>
+      <p class="muted">{lead(of)}</p>
+      <Figures of={of} />
+      <div class="report-columns">
+        <section>
+          <h3>Day by day</h3>
+          <Days days={ledger.all.days ?? []} below={gotThrough} belowWords="got through" />
+        </section>
+        <section>
+          <h3>What stood out</h3>
+          {highlights.length === 0 && <p class="muted">Nothing unusual.</p>}
+          <ul class="report-points">
+            {highlights.map(({ title, text }) => (
+              <li>
+                <p>
+                  <b class="b">{title}</b> {text}
+                </p>
+              </li>
+            ))}
+          </ul>
+        </section>
+      </div>
+      {ledger.all.matched + ledger.rules.length > 0 && <Rules of={ledger} />}
+      <footer>
+        Stopped: fraud that was blocked, or cancelled after a match and before it shipped. Got through: other fraud that
+        was paid or shipped. Precision comes with its 95% interval. <Blocked of={ledger.all} />
+        {[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')} Days are in {ledger.time_zone} time.
+        Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
+      </footer>
+    </article>
+  )
+}
+
+const Figure = ({ name, note, children }: { name: string; note: ComponentChildren; children: ComponentChildren }) => (
+  <div>
+    <dt>{name}</dt>
+    <dd>{children}</dd>
+    <dd>{note}</dd>
+  </div>
+)
+
+function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }) {
+  const { all, orders } = ledger
+  // While disputes can still arrive, a week always looks better than the one before, so it gets no verdict.
+  const isSettled = orders.pending < orders.good
+  const change = (sum: (a: Account) => Sum, good: number) => {
+    const [now, was] = [sum(all), before && sum(before)]
+    const isComparable = complete && was && Number(was.amount) > 0 && !now.orders_left_out && !was.orders_left_out
+    const v = isComparable ? Number(now.amount) / Number(was.amount) - 1 : null
+    return (
+      <>
+        {plural(now.orders, 'order')}{' '}
+        {v != null && <Delta v={v} text={f.percent(Math.abs(v), 0) + ' %'} good={isSettled ? good : 0} muted={false} />}
+      </>
+    )
+  }
+  const share = all.good_share && `${percentOf(all.good_share.value)} % of ${plural(orders.good, 'good order')}`
+  return (
+    <dl class="kpis">
+      <Figure name="Fraud stopped" note={change(a => a.stopped, 0)}>
+        <Amount of={all.stopped} />
+      </Figure>
+      <Figure name="Fraud that got through" note={change(gotThrough, -1)}>
+        <Amount of={gotThrough(all)} />
+      </Figure>
+      <Figure
+        name="Good customers bothered"
+        note={isSettled ? share : `${plural(all.pending.orders, 'order')} pending`}
+      >
+        {f.number(all.good_customers)}
+      </Figure>
+      <Figure
+        name="Time to decide"
+        note={`${decisions.decided ? 'median; ' : ''}${f.number(decisions.decided)} of ${plural(decisions.alerts, 'alert')} decided`}
+      >
+        {decisions.median_seconds == null ? '–' : f.age(decisions.median_seconds)}
+      </Figure>
+    </dl>
+  )
+}
+
+/** Lists the rules that need a change, and as many of the others as fit, in the ledger's order. */
+function Rules({ of: { rules, all, from, to: until } }: { of: Ledger }) {
+  const byNeed = [...rules.filter(needsChange), ...rules.filter(r => !needsChange(r))]
+  const omitted = byNeed.slice(MAX_RULES)
+  const changes = omitted.filter(needsChange).length
+  const cells = (a: Account) => (
+    <>
+      {[a.matched, a.fraud, a.good.orders, a.pending.orders + a.blocked.orders].map(n => (
+        <td class="r hide-s">{n ? f.number(n) : '–'}</td>
+      ))}
+      <td class="r hide-s">
+        <Proportion of={a.precision} />
+      </td>
+      <td class="r b">
+        <Amount of={a.stopped} />
+      </td>
+    </>
+  )
+  return (
+    <>
+      <h3>What each rule did</h3>
+      <div class="scroll">
+        <table class="tbl flush">
+          <thead>
+            <tr>
+              <th>Rule</th>
+              {['Orders', 'Fraud', 'Good', 'Unknown', 'Precision'].map(title => (
+                <th class="r hide-s">{title}</th>
+              ))}
+              <th class="r">Stopped</th>
+              <th class="r">Advice</th>
+            </tr>
+          </thead>
+          <tbody>
+            {rules
+              .filter(r => !omitted.includes(r))
+              .map(r => (
+                <tr key={r.id}>
+                  <td class="ell report-rule">
+                    {r.state !== 'live' && <span class="muted">{sentence(r.state)}: </span>}
+                    <a class="plain" href={to('rules', r.id)}>
+                      {r.title || sentence(r.id)}
+                    </a>
+                  </td>
+                  {cells(r)}
+                  <td class="r">
+                    <Advice of={r} />
+                  </td>
+                </tr>
+              ))}
+            <tr class="report-total b">
+              <td class="ell report-rule">All live rules, each order once</td>
+              {cells(all)}
+              <td />
+            </tr>
+          </tbody>
+        </table>
+      </div>
+      {omitted.length > 0 && (
+        <p class="sm">
+          <a class="link" href={'/rules?' + query({ from, to: until })}>
+            The ledger has {plural(omitted.length, 'more rule')}
+            {changes > 0 && `, including ${f.number(changes)} to change`}.
+          </a>
+        </p>
+      )}
+    </>
+  )
+}

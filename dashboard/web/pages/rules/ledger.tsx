@@ -1,0 +1,259 @@
+// The ledger on the Rules page and on a rule's page: what rules stopped, what they let through, and whom they bothered.
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { query, useAsk } from '../../api.js'
+import { day, number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { Asked, Pill } from '../../parts.js'
+import { route, set, to } from '../../router.js'
+import { RULE_STATE, plural, sentence } from '../../say.js'
+import { Days } from '../../ui/ledger/days.js'
+import { Advice, Amount, Blocked, Proportion, gotThrough, percentOf } from '../../ui/ledger/figures.js'
+import type { Account, Ledger, RuleAccount, Sum } from '../../ui/ledger/types.js'
+import { hasRole } from '../../ui/session.js'
+
+const PERIODS: Record<string, string> = {
+  '': 'Up to 90 days',
+  'now-29d/1d': 'Last 30 days',
+  'now-6d/1d': 'Last 7 days',
+}
+const FEW = 6
+
+/** Loads the ledger for the period in the page's address, and frames what `render` makes of it. */
+function Frame({ rule, render }: { rule?: string; render: (ledger: Ledger) => ComponentChildren }) {
+  const { params } = route.value
+  const from = params.get('from') ?? ''
+  const until = params.get('to') ?? ''
+  const asked = query({ from, to: until, rule })
+  const answer = useAsk('/v1/ledger' + (asked && '?' + asked), { every: 30_000 })
+  const ledger: Ledger | null = answer.data
+  if (answer.error?.status === 404) return null
+  const isCustom = !!until || !(from in PERIODS)
+  const dateOf = (t: number) => day(t, true, { timeZone: ledger?.time_zone })
+  return (
+    <section class="panel ledger" aria-labelledby="p-ledger">
+      <header>
+        <h2 id="p-ledger">Ledger</h2>
+        {ledger && (
+          <p>
+            {plural(ledger.orders.total, 'order')}, {dateOf(Date.parse(ledger.from))} to{' '}
+            {dateOf(Date.parse(ledger.to) - 1)}
+          </p>
+        )}
+        <span class="sp" />
+        {!rule && hasRole('analyst') && (
+          <a class="btn s" href="/learn?upload=1">
+            Upload labels
+          </a>
+        )}
+        <label class="btn s pick">
+          <span class="sr">Period of the ledger</span>
+          <select value={isCustom ? 'custom' : from} onChange={e => set({ from: e.currentTarget.value, to: '' })}>
+            {isCustom && <option value="custom">Custom period</option>}
+            {Object.entries(PERIODS).map(([value, text]) => (
+              <option value={value}>{text}</option>
+            ))}
+          </select>
+          <Icon name="down" size="12" />
+        </label>
+      </header>
+      {ledger ? (
+        <Asked of={answer}>
+          {render(ledger)}
+          <footer>
+            <p>{[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')}</p>
+          </footer>
+        </Asked>
+      ) : (
+        <div class="body">
+          <Asked of={answer} height={90} />
+        </div>
+      )}
+    </section>
+  )
+}
+
+const Figure = ({ name, note, children }: { name: string; note: string; children: ComponentChildren }) => (
+  <div>
+    <dt>{name}</dt>
+    <dd>{children}</dd>
+    <dd>{note}</dd>
+  </div>
+)
+
+/** Shows an account's four main figures. The second differs between one rule and all. */
+function Figures({ of, name, sum, note }: { of: Account; name: string; sum: Sum; note: string }) {
+  const share = of.good_share ? `, ${percentOf(of.good_share.value)} % of good orders` : ''
+  return (
+    <dl class="kpis">
+      <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
+        <Amount of={of.stopped} />
+      </Figure>
+      <Figure name={name} note={plural(sum.orders, 'order') + note}>
+        <Amount of={sum} />
+      </Figure>
+      <Figure name="Good orders hit" note={plural(of.good_customers, 'customer') + share}>
+        <Amount of={of.good} />
+      </Figure>
+      <Figure name="Precision" note={`${number(of.matched)} matched, ${number(of.pending.orders)} pending`}>
+        <Proportion of={of.precision} otherwise={of.matched ? 'too early to say' : 'no matches'} />
+      </Figure>
+    </dl>
+  )
+}
+
+export const LedgerOfAll = ({ shown }: { shown: (id: string) => boolean }) => (
+  <Frame
+    render={({ all, rules }) => (
+      <>
+        <div class="body">
+          <Figures
+            of={all}
+            name="Fraud that got through"
+            sum={gotThrough(all)}
+            note={`, ${number(all.missed.orders)} missed by every rule`}
+          />
+          {all.blocked.orders > 0 && (
+            <p class="ledger-notes sm">
+              <span>
+                <Blocked of={all} />
+              </span>
+            </p>
+          )}
+        </div>
+        <Lines rules={rules.filter(r => r.matched > 0 && shown(r.id))} />
+      </>
+    )}
+  />
+)
+
+function Lines({ rules }: { rules: RuleAccount[] }) {
+  const [all, setAll] = useState(false)
+  if (!rules.length) return null
+  const count = (n: number) => <td class="r hide-s">{n ? number(n) : '–'}</td>
+  const money = (s: Sum, hide = ' hide-s') => (
+    <td class={'r' + hide}>
+      <Amount of={s} /> {s.orders > 0 && <small class="muted hide-s">({number(s.orders)})</small>}
+    </td>
+  )
+  return (
+    <>
+      <div class="scroll">
+        <table class="tbl">
+          <thead>
+            <tr>
+              <th>Rule</th>
+              <th class="r hide-s">Matched</th>
+              <th class="r">Stopped</th>
+              <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
+                Flagged, not stopped
+              </th>
+              <th class="r hide-s">Good orders hit</th>
+              <th class="r hide-s" title="Matched orders without an outcome, including those blocked at checkout">
+                No outcome
+              </th>
+              <th class="r">Precision</th>
+              <th class="r hide-s">Advice</th>
+            </tr>
+          </thead>
+          <tbody>
+            {(all ? rules : rules.slice(0, FEW)).map(r => (
+              <tr key={r.id}>
+                <td class="name">
+                  <a class="plain b" href={to('rules', r.id)}>
+                    {r.title || sentence(r.id)}
+                  </a>{' '}
+                  {r.state !== 'live' && <Pill of={RULE_STATE[r.state as 'live'] ?? ['', sentence(r.state)]} />}
+                </td>
+                {count(r.matched)}
+                {money(r.stopped, '')}
+                {money(r.flagged)}
+                {money(r.good)}
+                {count(r.pending.orders + r.blocked.orders)}
+                <td class="r">
+                  <Proportion of={r.precision} />
+                </td>
+                <td class="r hide-s">
+                  <Advice of={r} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {rules.length > FEW && (
+        <button class="btn ghost s ledger-more" aria-expanded={all} onClick={() => setAll(!all)}>
+          {all ? 'Show fewer rules' : `Show ${plural(rules.length - FEW, 'more rule')}`}
+        </button>
+      )}
+    </>
+  )
+}
+
+export const LedgerOfRule = ({ id }: { id: string }) => (
+  <Frame
+    rule={id}
+    render={({ rules: [r] }) => (
+      <div class="body">{r ? <Details r={r} /> : <p class="muted">This rule judged no orders in this period.</p>}</div>
+    )}
+  />
+)
+
+function Details({ r }: { r: RuleAccount }) {
+  const line = (text: string, s: Sum) =>
+    s.orders > 0 && (
+      <li>
+        {text}: {plural(s.orders, 'order')}, <Amount of={s} />.
+      </li>
+    )
+  return (
+    <>
+      <Figures of={r} name="Fraud flagged, not stopped" sum={r.flagged} note="" />
+      <ul class="ledger-notes sm">
+        <li>
+          <Advice of={r} />. {r.advice.why}
+        </li>
+        {line('Fraud that no other live rule matched', r.only)}
+        {line('Fraud that it matched, and that failed anyway, such as by a decline', r.failed)}
+        {line('Fraud that went through without its match', r.missed)}
+        {r.blocked.orders > 0 && (
+          <li>
+            <Blocked of={r} />
+          </li>
+        )}
+      </ul>
+      {r.days && r.stopped.orders + r.flagged.orders > 0 && (
+        <div class="shadow-row">
+          <Days days={r.days} below={d => d.flagged} belowWords="flagged, not stopped" />
+        </div>
+      )}
+    </>
+  )
+}
+
+interface Jumping {
+  id: string
+  title: string
+  jump?: { text: string }
+}
+
+/** Warns of each rule whose share of matches has jumped. */
+export const Jumps = ({ rules }: { rules: Jumping[] }) => (
+  <>
+    {rules.map(
+      r =>
+        r.jump && (
+          <div key={r.id} class="strip warn panel ledger-jump" role="status">
+            <Icon name="warn" size="14" />
+            <span>
+              <a class="b plain" href={to('rules', r.id)}>
+                {r.title || sentence(r.id)}
+              </a>{' '}
+              matches far more than usual. {r.jump.text}
+            </span>
+          </div>
+        ),
+    )}
+  </>
+)

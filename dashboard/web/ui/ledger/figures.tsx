@@ -1,0 +1,75 @@
+// Writes the ledger's sums, shares and advice.
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { plural } from '../../say.js'
+import { caseMoney, moneyNote } from '../cases/money.js'
+import type { Money } from '../cases/types.js'
+import type { Account, RuleAccount, Share, Sum } from './types.js'
+
+const plus = <T extends Money>(a: T, b: Money): T => ({ ...a, amount: String(BigInt(a.amount) + BigInt(b.amount)) })
+
+/** Returns all fraud that went through, whether or not a rule matched it. */
+export function gotThrough({ flagged: a, missed: b }: { flagged: Sum; missed: Sum }): Sum {
+  const byCurrency = new Map<string, Money>()
+  for (const m of [...(a.unconverted ?? []), ...(b.unconverted ?? [])])
+    byCurrency.set(m.currency, plus(m, byCurrency.get(m.currency) ?? { ...m, amount: '0' }))
+  const orders = a.orders + b.orders
+  const leftOut = (a.orders_left_out ?? 0) + (b.orders_left_out ?? 0)
+  const unknown = orders > 0 && leftOut === orders
+  return { ...plus(a, b), orders, orders_left_out: leftOut, unknown, unconverted: [...byCurrency.values()] }
+}
+
+/** Names some orders by their value, or by their number if none has a total. */
+export const sumText = (s: Sum) =>
+  (s.unknown && !s.unconverted?.length) || !s.currency ? plural(s.orders, 'order') : caseMoney(s)
+
+/** Shows the value of some orders, and says on hover what it leaves out. */
+export const Amount = ({ of }: { of: Sum }) => <span title={moneyNote(of)}>{of.orders ? caseMoney(of) : '–'}</span>
+
+/** Writes a share from 0 to 1 as a number of percent. Rounding never turns a few orders into none, or most into all. */
+export function percentOf(share: number) {
+  const distance = Math.min(share, 1 - share)
+  return f.percent(share, distance > 0 && distance < 0.01 ? Math.ceil(-Math.log10(distance)) - 1 : 0)
+}
+
+export const intervalText = ({ low, high }: { low: number; high: number }) => `${percentOf(low)}–${percentOf(high)}`
+
+/** Shows a share with its 95% interval, or `otherwise` if it rests on no orders. */
+export const Proportion = ({ of, otherwise = '–' }: { of?: Share; otherwise?: string }) =>
+  of?.of ? (
+    <span title={`Of ${plural(of.of, 'order')}. The 95% interval is ${intervalText(of)} %.`}>
+      {percentOf(of.value)} % <small class="muted w4">({intervalText(of)})</small>
+    </span>
+  ) : (
+    <small class="muted w4">{otherwise}</small>
+  )
+
+const ADVICE: Record<string, string> = { raise_limit: 'b warn', back_to_shadow: 'b bad', go_live: 'b good' }
+
+/** Reports whether the advice is to change something. */
+export const needsChange = (r: RuleAccount) => r.advice.action in ADVICE
+
+export const Advice = ({ of: { advice } }: { of: RuleAccount }) => (
+  <span class={ADVICE[advice.action] ?? 'muted'} title={advice.why}>
+    {advice.text}
+  </span>
+)
+
+/** Says what was refused at checkout. Without a hold-out, nobody knows how much of that was fraud. */
+export function Blocked({ of: { blocked, estimate: e } }: { of: Account }) {
+  if (!blocked.orders) return null
+  return (
+    <>
+      Blocked at checkout, and not counted as stopped: {plural(blocked.orders, 'order')} without a label (
+      <Amount of={blocked} />
+      ).{' '}
+      {e &&
+        `Judging by ${plural(e.held_out, 'order')} that a hold-out let through, ${f.number(e.orders)} of them held ` +
+          `about ${f.exact(e.amount)} of fraud (${f.exact(e.low)} to ${f.exact(e.high)}). `}
+    </>
+  )
+}
+
+/** Writes a calendar date such as 2026-03-02, which must not move with the user's time zone. */
+export const dateText = (date: string, year = false, more = {}) =>
+  f.day(Date.parse(date), year, { timeZone: 'UTC', ...more })
