@@ -10,6 +10,7 @@ import { find } from './find.mjs'
 import { guards } from './guards.mjs'
 import { hour } from './hour.mjs'
 import { importing } from './import.mjs'
+import { learn } from './learn.mjs'
 import { links } from './links.mjs'
 import { lists } from './lists.mjs'
 import { live } from './live.mjs'
@@ -47,4 +48,5 @@ casePage(at)
 demo(at)
 hour(at)
 importing(at)
+learn(at)
 storybook(at)

@@ -50,7 +50,7 @@ const RIGHT = {
   },
   async rules(page, shop) {
     const { rules } = await shop.get('/v1/rules')
-    await shows(page, 'a row for each rule', `document.querySelectorAll('tbody tr').length`, rules.length)
+    await shows(page, 'a row for each rule', `document.querySelectorAll('.rules tbody tr').length`, rules.length)
     const coverage = await shop.get('/v1/coverage')
     assert.ok(coverage.rules.some(r => r.status === 'sees'))
     await shows(page, 'the blind rules', `document.querySelectorAll('.sees .pill.bad').length`, coverage.rules.filter(r => r.status === 'blind').length)

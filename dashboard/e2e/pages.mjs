@@ -29,6 +29,8 @@ export async function pages(shop) {
     { name: 'rules', path: '/rules' },
     { name: 'rule', path: '/rules/' + alert.rule },
     { name: 'rule-new', path: '/rules/new' },
+    { name: 'learn', path: '/learn' },
+    { name: 'report', path: '/report' },
     { name: 'lists', path: '/lists' },
     { name: 'metrics', path: '/metric-definitions' },
     { name: 'metric', path: '/metric-definitions/revenue' },

@@ -1,6 +1,7 @@
 // Writes web/storybook/canned.json: what a real server told each page, for the storybook to tell again. Run it when a page asks for something new.
 import { writeFileSync } from 'node:fs'
 import { launch, open } from './browser.mjs'
+import { labelledShop, learned } from './labelled.mjs'
 import { drawn, pages } from './pages.mjs'
 import { Shop } from './shop.mjs'
 
@@ -47,6 +48,23 @@ const audited = (id, action, about, outcome = 'done') => ({ id, time: '2026-03-1
 canned.rest['/v1/audit?limit=50'] = { records: [audited('a-2', 'view', 'customer:c-7'), audited('a-1', 'export', 'orders', 'refused')] }
 await browser.close()
 await shop.close()
+// That shop has no outcomes, so what rests on them comes from one that has.
+const { shop: labelled, chargebacks } = await labelledShop()
+await labelled.ask('/v1/labels', { method: 'POST', body: chargebacks })
+for (const path of ['/v1/models/train', '/v1/rules/suggest']) {
+  const job = await learned(labelled, path), result = job.training ?? job.suggestions
+  result.yaml &&= 'rules: []' // the stories only need to know that there is a file
+  canned.rest['/v1/learning/' + job.id] = job
+}
+const { jobs } = await labelled.get('/v1/learning')
+canned.rest['/v1/learning'] = { jobs: jobs.map(job => ({ ...job, training: undefined, suggestions: undefined })) }
+for (const path of ['/v1/ledger', '/v1/report']) canned.rest[path] = await labelled.get(path)
+const ofRule = Object.keys(canned.rest).find(path => path.startsWith('/v1/ledger?rule='))
+canned.rest[ofRule] = await labelled.get('/v1/ledger?rule=large_order')
+await labelled.post(`/v1/learning/${jobs[1].id}/apply`, { author: 'ana' })
+canned.rest['/v1/rules'].models = (await labelled.get('/v1/rules')).models
+canned.rest['/v1/models/fraud'] = await labelled.get('/v1/models/fraud')
+await labelled.close()
 const file = new URL('../web/storybook/canned.json', import.meta.url)
 const lines = o => '{\n' + Object.entries(o).sort().map(([k, v]) => JSON.stringify(k) + ':' + JSON.stringify(v)).join(',\n') + '\n}'
 writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${lines(canned.rest)},\n"frames":${lines(canned.frames)}}\n`)

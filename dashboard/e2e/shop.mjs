@@ -11,6 +11,7 @@ const BINARY = process.env.WEIR_BINARY
 if (!BINARY) throw new Error('set WEIR_BINARY to the weir binary to test (make build creates bin/weir)')
 
 const START = '2026-03-02T00:00:00Z', NOON = '2026-03-03T12:00:00Z', PATIENCE_MS = 60_000
+const [FIRST_PORT, LAST_PORT] = (process.env.WEIR_E2E_PORTS ?? '20000-31999').split('-').map(Number)
 const env = { PATH: process.env.PATH, HOME: tmpdir(), WEIR_TOPICS_ACCOUNTS: 'accounts' }
 
 /** Waits for a fact: asks until it is so, or fails with what it was last. */
@@ -25,26 +26,33 @@ export async function until(what, ask, patience = PATIENCE_MS) {
 
 /** A port that nobody listens on, below those that the system gives to connections: it is still free after a restart. */
 const vacant = () => new Promise(done => {
-  const port = 20_000 + Math.floor(Math.random() * 12_000), s = createServer()
+  const port = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT + 1 - FIRST_PORT)), s = createServer()
   s.once('error', () => done(vacant())).listen(port, '127.0.0.1', () => s.close(() => done(port)))
 })
 
 export class Shop {
-  /** Opens the shop and waits until everything before NOON is counted and judged. */
-  static async open() {
+  /** Starts a shop without events. */
+  static async empty() {
     const shop = new Shop()
     shop.folder = mkdtempSync(join(tmpdir(), 'weir-e2e-'))
     shop.listen = `127.0.0.1:${await vacant()}`
     shop.url = 'http://' + shop.listen
-    shop.kafka = `127.0.0.1:${await vacant()}`
+    do shop.kafka = `127.0.0.1:${await vacant()}`
+    while (shop.kafka === shop.listen)
     process.once('exit', () => shop.kill())
     for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
+    await shop.start()
+    return shop
+  }
+
+  /** Opens the shop and waits until everything before NOON is counted and judged. */
+  static async open() {
+    const shop = await Shop.empty()
     const all = join(shop.folder, 'all.ndjson')
     execFileSync(BINARY, ['generate', '--orders', '1500', '--rate', '0.011', '--life-scale', '0.05', '--seed', '7', '--start', START, '--fraud', 'default', '--output', all, '--log-level', 'error'], { env })
     const events = readFileSync(all, 'utf8').trim().split('\n').map(line => ({ line, time: Date.parse(/"time":"([^"]+)"/.exec(line)[1]) }))
     shop.before = events.filter(e => e.time <= Date.parse(NOON)).map(e => e.line)
     shop.after = events.filter(e => e.time > Date.parse(NOON)).map(e => e.line)
-    await shop.start()
     await shop.send(shop.before)
     return shop
   }

@@ -79,6 +79,22 @@ function differing(o, path) {
   if (path === '/v1/assessments/summary') return { ...o, compared: 7, differing: 3, missed: 2, fallbacks: 1 }
   return path === '/v1/assessments' ? { ...o, assessments: o.assessments.map(a => ({ ...a, later, fallback: 'stale' })) } : o
 }
+const newestJob = change => ({ body: (o, path) => path === '/v1/learning' ? { jobs: [{ ...o.jobs[0], ...change }] } : o })
+const NOTHING = { verdict: 'nothing_holds', summary: 'No pattern of the training period held on the later one.', yaml: '' }
+const DROPPED = { title: 'A new account', when: 'customer_age < 60s', why: 'it matched no order of the test period' }
+const nothingHolds = o => walk(o, (k, v) => !v?.verdict ? v
+  : { ...v, ...NOTHING, ...k === 'suggestions' && { rules: [], dropped: [DROPPED] } })
+const JUMP = { text: 'It matched 31% of the last 24 hours’ orders, and usually matches 1%.' }
+const jumping = (o, path) => path === '/v1/rules' ? { ...o, rules: o.rules.with(0, { ...o.rules[0], jump: JUMP }) } : o
+const SCORE = { text: 'model_score("fraud") >= 0.5', observed: '0.87', operator: '>=', threshold: '0.5' }
+const DRIVERS = [['orders on this card in an hour', '5'], ['the amount', '612.50 EUR'], ['a new device', 'true']]
+/** Rewrites an alert or an answer as if a model had scored it. */
+function scored(o) {
+  const first = [SCORE, ...DRIVERS.map(([text, observed]) => ({ text, observed, feature: 'model_score("fraud")' }))]
+  const drivers = DRIVERS.map(([condition, observed]) => ({ condition, observed, model: 'fraud' }))
+  if (o.evidence) return { ...o, evidence: { first } }
+  return o.took_us == null ? o : { ...o, models: [{ name: 'fraud', score: 0.87, drivers }, { name: 'warming' }] }
+}
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
   today: {
@@ -89,10 +105,19 @@ const OPENED = {
   cases: { selected: { then: page => page.key('x') }, filters: { then: page => page.key('/') } },
   case: { block: { then: async page => { page.key('b'); await page.waitFor('dialog[open]') } } },
   fraud: {
+    model: { server: { body: scored } },
     keys: { then: page => page.key('?') }, filters: { then: page => page.key('/') }, selected: { then: page => page.key('x') },
     who: { author: '', then: page => page.key('a') }, undo: { server: { post: decided }, then: page => page.key('a') }, conflict: { server: { post: refused }, then: page => page.key('a') },
   },
   decisions: { observing: { server: { body: observing } }, differing: { server: { body: differing } } },
+  decision: { model: { server: { body: scored } } },
+  rules: { jump: { server: { body: jumping } }, model: { then: click('fraud') }, viewer: { server: as({ role: 'viewer' }) } },
+  learn: {
+    running: { server: newestJob({ state: 'running', step: 'reading orders', done: 62, total: 100 }) },
+    failed: { server: newestJob({ state: 'failed', problem: 'there are no orders to learn from' }) },
+    nothing: { server: { body: nothingHolds } }, analyst: { server: as({ role: 'analyst' }) },
+    upload: { then: click('Upload labels') },
+  },
   order: { raw: { then: click('View JSON') } },
   rule: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhen: cardz > 2\n') } },
   metric: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhere: cardz > 2\n') }, remove: { then: click('Remove') } },
@@ -108,7 +133,9 @@ const OPENED = {
 const SERVER = { body: same, row: same, meta: same, post: valid }
 
 /** Pages that differ from another in a form only: the states that are worth a story. */
-const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'], decision: ['live', 'long'] }
+const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'],
+  learn: ['live', 'loading', 'empty', 'error', 'long'], report: ['live', 'loading', 'empty', 'error', 'long', 'huge'],
+  decision: ['live', 'long'] }
 
 /** All stories: {name: 'page/state', path, server, then, chip, author}. */
 export function stories(pages) {

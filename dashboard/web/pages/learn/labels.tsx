@@ -14,11 +14,11 @@ const COUNTS = {
   good: 'Labelled as good',
   unknown_orders: 'Unknown to weir, and skipped',
   unchanged: 'Labelled like this already',
-  overruled: 'Overruled by later news about the order',
+  overruled: 'Skipped, because other evidence takes precedence',
   duplicates: 'Repeated rows',
   contradictions: 'Both fraud and good in the file',
   other_disputes: 'Disputes that aren’t about fraud, and skipped',
-  without_time: 'Without a usable date, so weir assumes one',
+  without_time: 'Without a date, so known 7 days after the payment',
 }
 
 type Receipt = Record<keyof typeof COUNTS | 'sent', number> & { unknown_examples?: string[] }

@@ -187,7 +187,7 @@ function Finished({ path }: { path: string }) {
   return (
     <Asked of={answer} missing="This result has expired" height={120}>
       {job?.suggestions && <Suggested of={job.suggestions} path={path} />}
-      {job?.training && <Trained of={job.training} path={path} />}
+      {job?.training && <Trained of={job.training} path={path} started={job.started} />}
     </Asked>
   )
 }

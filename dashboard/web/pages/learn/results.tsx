@@ -92,7 +92,8 @@ const Table = ({ label, children }: { label: string; children: ComponentChildren
 function useStates() {
   const { data, reload } = useAsk('/v1/rules')
   const states = new Map<string, string>(data?.rules.map((r: { id: string; state: string }) => [r.id, r.state]))
-  return { states, reload }
+  const models: { name: string; changed_at: string }[] = data?.models ?? []
+  return { states, models, reload }
 }
 
 const Started = ({ id, title, state }: { id: string; title: string; state?: string }) => (
@@ -190,9 +191,11 @@ export function Suggested({ of, path }: { of: Suggestions; path: string }) {
   )
 }
 
-export function Trained({ of, path }: { of: Training; path: string }) {
-  const { states, reload } = useStates()
+export function Trained({ of, path, started }: { of: Training; path: string; started: string }) {
+  const { states, models, reload } = useStates()
   const { measured: m, rule = '' } = of
+  // A new training replaces the earlier model and its rule, so their names alone don't mean that this one runs.
+  const isStarted = models.some(x => x.name === of.name && Date.parse(x.changed_at) > Date.parse(started))
   const title = `The model, from a score of ${f.number(m?.threshold, 3)}`
   const quality = (name: string, { value, low, high }: NonNullable<typeof m>['auc'], guess: number) => (
     <div>
@@ -216,7 +219,7 @@ export function Trained({ of, path }: { of: Training; path: string }) {
           </dl>
           <Table label="Results of the model">
             <Row of={m.figures}>
-              {of.yaml && states.has(rule) ? <Started id={rule} title={title} state={states.get(rule)} /> : title}
+              {of.yaml && isStarted ? <Started id={rule} title={title} state={states.get(rule)} /> : title}
             </Row>
             <Row of={m.current}>Your live rules</Row>
             <Row of={m.with_current}>Both together</Row>
@@ -239,7 +242,7 @@ export function Trained({ of, path }: { of: Training; path: string }) {
           </ol>
         </div>
       )}
-      <Actions of={of} path={path} rules={states.has(rule) ? [] : [rule]} reload={reload} />
+      <Actions of={of} path={path} rules={isStarted ? [] : [rule]} reload={reload} />
     </div>
   )
 }

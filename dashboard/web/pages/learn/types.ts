@@ -45,6 +45,7 @@ export interface Suggestions extends Result {
 type Quality = Omit<Share, 'of'>
 
 export interface Training extends Result {
+  name?: string
   rule?: string
   measured?: {
     average_precision: Quality

@@ -60,10 +60,12 @@ function headline({ all, orders }: Ledger) {
   return `${soFar} stopped ${all.stopped.orders ? sumText(all.stopped) + ' of' : 'no'} fraud and bothered ${customers}.`
 }
 
-function lead({ ledger: { all, orders }, before }: Report) {
+function lead({ ledger: { all, orders, unjudged }, before }: Report) {
   const through = gotThrough(all)
+  const isClean = orders.total > 0 && !unjudged.orders
   return [
-    through.orders ? `${sumText(through)} got through.` : orders.total > 0 && 'No fraud is known to have got through.',
+    through.orders ? `${sumText(through)} got through.` : isClean && 'No fraud is known to have got through.',
+    unjudged.orders > 0 && `Fraud in orders that rules didn’t judge: ${sumText(unjudged)}.`,
     all.pending.orders > 0 && `Still pending: ${plural(all.pending.orders, 'matched order')}.`,
     before &&
       `The week before: ${sumText(before.stopped)} stopped, ${sumText(gotThrough(before))} got through, ` +

@@ -1,0 +1,151 @@
+// From a file of chargebacks to rules and a model in shadow, the ledger and the printed report. It needs its own weir.
+import test from 'node:test'
+import assert from 'node:assert/strict'
+import { accessible, close, fits, open, shows, text } from './browser.mjs'
+import { labelledShop } from './labelled.mjs'
+import { until } from './shop.mjs'
+
+const figures = panel => `[...document.querySelectorAll('${panel} .kpis dt + dd')].map(e => e.textContent).join('; ')`
+const euros = cents => new Intl.NumberFormat('en-GB', { style: 'currency', currency: 'EUR' }).format(cents / 100)
+const worth = orders => euros(orders.reduce((sum, o) => sum + o.cents, 0))
+
+async function check(page, what) {
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 860 })
+    await fits(page, what)
+    assert.deepEqual(await accessible(page, what), [], 'axe')
+  }
+}
+
+/** Makes a report as long as it can get: 40 rules with long titles, every note, and three long highlights. */
+function crowd(report) {
+  const { ledger } = report, { all } = ledger
+  const words = n => 'Far more was spent than ever before, '.repeat(n)
+  const big = { ...all.stopped, amount: '123456789012', orders: 12_345, orders_left_out: 1, unconverted: [all.stopped] }
+  Object.assign(all, { stopped: big, missed: big, blocked: big, pending: big, good_customers: 12_345 })
+  all.estimate = { amount: big, low: big, high: big, orders: 12_345, held_out: 80 }
+  const advice = i => ({ action: i === 39 ? 'back_to_shadow' : 'too_early', text: i === 39 ? 'Back to shadow' : 'Too early to say' })
+  ledger.rules = Array.from({ length: 40 }, (_, i) =>
+    ({ ...ledger.rules[0], id: 'r' + i, title: `${i} ${words(5)}`, stopped: big, advice: advice(i) }))
+  ledger.unjudged = big
+  ledger.notes = Array.from({ length: 6 }, () => ({ text: words(5) }))
+  return { ...report, before: all, highlights: Array.from({ length: 3 }, () => ({ title: words(5), text: words(3) })) }
+}
+
+export function learn(at) {
+  test('labels become a ledger, a report, suggested rules and a model', async t => {
+    const { shop, orders, chargebacks } = await labelledShop()
+    t.after(() => shop.close())
+    const page = await open(at().browser, shop.url + '/rules', { author: 'ana' })
+    const labelled = orders.filter(o => o.isFraud && !o.isDisputed)
+
+    await t.test('a file of labels is checked, and then added', async () => {
+      const choose = content =>
+        page.setInputFiles('input[type=file]', { name: 'chargebacks.csv', mimeType: 'text/csv', buffer: Buffer.from(content) })
+      await page.click('text=Upload labels')
+      page.serverAway = true // the refusal is expected
+      await choose('name,city\nAna,Porto\n')
+      await shows(page, 'the refusal', text('dialog [role=alert]'), /order_id/)
+      page.serverAway = false
+      await choose(chargebacks + '<b>o-none</b>\n')
+      await shows(page, 'the unknown order', text('dialog .warn'), 'Unknown orders include <b>o-none</b>.')
+      await check(page, 'Upload labels')
+      assert.equal((await shop.get('/v1/orders/' + labelled[0].id)).labels, undefined, 'a dry run adds nothing')
+      await page.click(`text=Add ${labelled.length} labels`)
+      await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} labels`)
+      await page.goto(`${shop.url}/orders/${labelled[0].id}`)
+      await shows(page, 'the outcome', text('[aria-labelledby=p-outcome]'), /^OutcomeFraudKnown since .*uploaded label/)
+      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Labelled as fraudfrom an uploaded label')
+      await check(page, 'a labelled order')
+    })
+
+    const frauds = orders.filter(o => o.isFraud)
+    await t.test('the ledger has the money that was planted', async () => {
+      const path = '/rules?from=' + new Date(orders[0].time - 86400e3).toISOString()
+      const stopped = worth(frauds.filter(o => o.isCancelled)), through = worth(frauds.filter(o => !o.isCancelled))
+      await until('the labels are in the ledger', async () =>
+        (await shop.get(path.replace('/rules', '/v1/ledger'))).orders.fraud === frauds.length, 180_000)
+      await page.goto(shop.url + path)
+      await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${through}`)
+      await check(page, 'the ledger')
+      await page.click('.ledger a:text-is("Large order")')
+      const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
+      await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${flagged}`)
+      await shows(page, 'its precision', figures('.ledger'), /\d+ % \([\d.]+–[\d.]+\)$/)
+      await check(page, 'a rule’s ledger')
+    })
+
+    await t.test('the report shows a week, and prints on one page', async () => {
+      await page.click('nav a[title="Weekly report"]')
+      await page.click('[aria-label="Previous week"]:enabled')
+      await shows(page, 'the address', `location.search`, /^\?week=/)
+      const monday = Date.parse(new URL(page.url()).searchParams.get('week'))
+      const week = frauds.filter(o => o.time >= monday && o.time < monday + 7 * 86400e3)
+      await shows(page, 'the money that got through', `${figures('.report')}.split('; ')[1]`,
+        worth(week.filter(o => !o.isCancelled)))
+      await check(page, 'the report')
+
+      await page.route('**/v1/report*', async route => route.fulfill({ json: crowd(await (await route.fetch()).json()) }))
+      await page.reload()
+      await shows(page, 'the rules left out', text('.report-sheet .link'), 'The ledger has 30 more rules.')
+      await shows(page, 'that a rule to change is listed', text('.report-sheet td .bad'), 'Back to shadow')
+      await page.evaluate(`document.documentElement.dataset.theme = 'dark'`)
+      await page.emulateMedia({ media: 'print' })
+      await shows(page, 'the colour of the paper', `getComputedStyle(document.querySelector('.report-sheet')).backgroundColor`,
+        'rgb(255, 255, 255)')
+      for (const format of ['A4', 'Letter'])
+        assert.equal((await page.pdf({ format })).toString('latin1').match(/\/Type \/Page\b/g).length, 1, format)
+      await page.emulateMedia({ media: null })
+    })
+
+    await t.test('suggested rules start in shadow', async () => {
+      await page.goto(shop.url + '/rules')
+      await page.click('text=Suggest rules')
+      await shows(page, 'the verdict', text('.learn-verdict'), 'These rules held on a later period')
+      const [{ suggestions: { rules: [first] } }] = (await shop.get('/v1/learning')).jobs
+      await shows(page, 'the fraud caught', `document.querySelector('.learn-figures td.r').firstChild.data`,
+        String(first.test.fraud_caught.orders))
+      await check(page, 'suggested rules')
+      await page.click('button:text-is("Start in shadow")')
+      await shows(page, 'its state', text('.learn-figures .pill'), 'Shadow')
+      assert.equal((await shop.get('/v1/rules/' + first.id)).rule.state, 'shadow')
+    })
+
+    await t.test('a model starts in shadow, and explains its score', async () => {
+      const panel = '[aria-labelledby=p-train]'
+      await page.click('text=Train a model')
+      await shows(page, 'the verdict', text(panel + ' .learn-verdict'), 'The model beats your rules')
+      await check(page, 'a trained model')
+      await page.click(panel + ' button:text-is("Start in shadow")')
+      await shows(page, 'its state', text(panel + ' .learn-figures .pill'), 'Shadow')
+      await page.goto(shop.url + '/rules')
+      await page.click('[aria-labelledby=p-models] button')
+      await shows(page, 'its version', text('dialog .vers'), /^v1.*ana.*Current$/)
+      await check(page, 'a model')
+    })
+
+    await t.test('periods without enough labels get a plain answer', async () => {
+      const date = n => new Date(orders[0].time + n * 86400e3).toISOString().slice(0, 10)
+      await page.goto(`${shop.url}/learn?train_to=${date(2)}&test_from=${date(10)}`)
+      await page.click('[aria-labelledby=p-suggest] button:text-is("Run again")')
+      await shows(page, 'the verdict', text('[aria-labelledby=p-suggest] .learn-verdict'), 'Too few labels')
+      assert.equal(await page.locator('[aria-labelledby=p-suggest] .pri').count(), 0, 'nothing to start')
+    })
+
+    await t.test('only analysts can learn, and only admins can start the result', async () => {
+      const buttons = `[...document.querySelectorAll('main .btn')].map(e => e.textContent.trim())
+        .filter(word => /Suggest|Train|Upload|Start|Download/.test(word)).join()`
+      for (const [role, path, drawn, want] of [
+        ['viewer', '/rules', '.ledger .kpis', ''],
+        ['analyst', '/rules', '.ledger .kpis', 'Suggest rules,Train a model,Upload labels'],
+        ['analyst', '/learn', '.learn-inputs', 'Upload labels,Download rules file'],
+      ]) {
+        await page.route('**/v1/session', route => route.fulfill({ json: { required: true, signed_in: true, name: 'ben', role } }))
+        await page.goto(shop.url + path)
+        await page.waitForSelector(drawn)
+        await shows(page, `the buttons of the role ${role}`, buttons, want)
+      }
+    })
+    await close(page)
+  })
+}
