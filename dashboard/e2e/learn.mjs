@@ -72,6 +72,10 @@ export function learn(at) {
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
       await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${flagged}`)
       await shows(page, 'its precision', figures('.ledger'), /\d+ % \([\d.]+–[\d.]+\)$/)
+      await page.selectOption('[aria-labelledby=p-back] select', '')
+      await page.click('[aria-labelledby=p-back] button:text-is("Run")')
+      await shows(page, 'the fraud that a backtest catches', text('[aria-labelledby=p-back] .accuracy td.r'),
+        (large => large.length + worth(large))(frauds.filter(o => o.isLarge)))
       await check(page, 'a rule’s ledger')
     })
 
@@ -103,11 +107,11 @@ export function learn(at) {
       await page.click('text=Suggest rules')
       await shows(page, 'the verdict', text('.learn-verdict'), 'These rules held on a later period')
       const [{ suggestions: { rules: [first] } }] = (await shop.get('/v1/learning')).jobs
-      await shows(page, 'the fraud caught', `document.querySelector('.learn-figures td.r').firstChild.data`,
+      await shows(page, 'the fraud caught', `document.querySelector('.accuracy td.r').firstChild.data`,
         String(first.test.fraud_caught.orders))
       await check(page, 'suggested rules')
       await page.click('button:text-is("Start in shadow")')
-      await shows(page, 'its state', text('.learn-figures .pill'), 'Shadow')
+      await shows(page, 'its state', text('.accuracy .pill'), 'Shadow')
       assert.equal((await shop.get('/v1/rules/' + first.id)).rule.state, 'shadow')
     })
 
@@ -117,7 +121,7 @@ export function learn(at) {
       await shows(page, 'the verdict', text(panel + ' .learn-verdict'), 'The model beats your rules')
       await check(page, 'a trained model')
       await page.click(panel + ' button:text-is("Start in shadow")')
-      await shows(page, 'its state', text(panel + ' .learn-figures .pill'), 'Shadow')
+      await shows(page, 'its state', text(panel + ' .accuracy .pill'), 'Shadow')
       await page.goto(shop.url + '/rules')
       await page.click('[aria-labelledby=p-models] button')
       await shows(page, 'its version', text('dialog .vers'), /^v1.*ana.*Current$/)

@@ -7,6 +7,7 @@ import { EntityLink, Pill, State, sentenceOf } from './parts.js'
 import { ask, useAsk } from './api.js'
 import { asDocument } from './editor.js'
 import { route, set } from './router.js'
+import { Row, Table } from './ui/ledger/accuracy.js'
 import * as f from './format.js'
 import { plural, predicate } from './say.js'
 
@@ -66,8 +67,12 @@ function Report({ r, id }) {
       ${kpi('At risk', wins[0] ?? '–', wins.length > 1 ? html`<span title=${wins.join(' + ')}>+${wins.length - 1}</span>` : '')}</dl>
     ${o && html`<div class="shadow-row"><div class="row"><h2>Compared with the current rules</h2>
         <span class="sm muted">entities flagged by any live rule</span></div><${Overlap} o=${o} /></div>`}
+    ${now.outcomes && html`<div class="shadow-row"><${Table} title="Against the orders’ outcomes">
+        <${Row} of=${now.outcomes}>This definition<//><${Row} of=${before?.outcomes}>Its live version<//><//>
+        <p class="sm muted">${sentenceOf(r.maturity)}</p></div>`}
     ${labels?.curve.length ? html`<div class="shadow-row">
-        <${Curve} points=${labels.curve} /></div>` : html`<p class="sm muted shadow-row">No labelled fraud data is available, so accuracy is unknown. Review the rule’s shadow alerts, or run <code>weir rules backtest</code> with labels to see precision and recall by threshold.</p>`}
+        <${Curve} points=${labels.curve} /></div>` : !now.outcomes && html`
+        <p class="sm muted shadow-row">No labelled fraud data is available, so accuracy is unknown. Review the rule’s shadow alerts, or run <code>weir rules backtest</code> with labels to see precision and recall by threshold.</p>`}
     ${now.samples.length > 0 && html`<div class="shadow-row"><div class="row"><h2>Sample matches</h2>
         <span class="sm muted">${now.samples.length} of ${f.number(now.alerts)}</span></div><div class="scroll"><table class="tbl flush"><thead><tr>
         <th scope="col">Time (${f.zoneWord()})</th><th scope="col">Entity</th><th scope="col">Reason</th><th scope="col" class="r">Hits</th>

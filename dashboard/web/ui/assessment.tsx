@@ -52,6 +52,8 @@ export interface Assessment {
 /** An answer as it was recorded. */
 export interface Recorded extends Assessment {
   asked: { by?: string; amount?: string; currency?: string; entities?: string[] }
+  /** The id of the rule whose hold-out let the order through. */
+  held_out?: string
   later?: { action: Action; differs: boolean; missed?: string[]; extra?: string[]; mismatched?: string[] }
 }
 

@@ -100,6 +100,12 @@ export function Detail({ id }: { id: string }) {
         {found && (
           <div class="col form">
             <Explained of={found} />
+            {found.held_out && (
+              <p>
+                The rule <code>{found.held_out}</code> would have stopped this order. Its hold-out let it through, to
+                measure how often the rule is right.
+              </p>
+            )}
             <p class={found.later?.differs ? 'warn' : 'sm muted'}>{hindsight(found)}</p>
             <Facts of={found} />
           </div>

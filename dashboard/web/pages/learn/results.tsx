@@ -1,5 +1,4 @@
 // What a search for rules or a training found on the test period, and the button that starts it in shadow.
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { ask, useAsk } from '../../api.js'
 import * as f from '../../format.js'
@@ -9,9 +8,10 @@ import { Pill, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { download } from '../../table.js'
-import { Proportion, percentOf } from '../../ui/ledger/figures.js'
+import { Row, Table } from '../../ui/ledger/accuracy.js'
+import { percentOf } from '../../ui/ledger/figures.js'
 import { hasRole } from '../../ui/session.js'
-import type { Figures, Period, Result, Suggestions, Totals, Training } from './types.js'
+import type { Period, Result, Suggestions, Training } from './types.js'
 
 const VERDICTS: Record<string, string> = {
   found: 'These rules held on a later period',
@@ -41,50 +41,6 @@ const Verdict = ({ of: { verdict, summary, split, training, test, warnings } }: 
     {warnings?.map(text => (
       <p class="sm warn">{sentenceOf(text)}</p>
     ))}
-  </div>
-)
-
-function Orders({ of: { orders, money, no_total } }: { of: Totals }) {
-  const all = [...money.map(f.exact), ...(no_total ? [`${f.number(no_total)} without a total`] : [])]
-  return (
-    <td class="r">
-      {f.number(orders)}
-      <small class="block muted" title={all.join(' + ')}>
-        {all.length > 2 ? `${all[0]} + ${all.length - 1} more` : all.join(' + ')}
-      </small>
-    </td>
-  )
-}
-
-const Row = ({ of, children }: { of?: Figures; children: ComponentChildren }) =>
-  of ? (
-    <tr>
-      <td class="name">{children}</td>
-      <Orders of={of.fraud_caught} />
-      <td class="r">
-        <Proportion of={of.recall} />
-      </td>
-      <Orders of={of.good_hit} />
-      <td class="r">{of.good_share.of ? percentOf(of.good_share.value) + ' %' : '–'}</td>
-      <td class="r">
-        <Proportion of={of.precision} />
-      </td>
-    </tr>
-  ) : null
-
-const Table = ({ label, children }: { label: string; children: ComponentChildren }) => (
-  <div class="scroll" tabIndex={0} role="region" aria-label={label}>
-    <table class="tbl flush learn-figures">
-      <thead>
-        <tr>
-          <th>On the test period, with 95% intervals</th>
-          {['Fraud caught', 'Recall', 'Good orders hit', 'Share of good', 'Precision'].map(title => (
-            <th class="r">{title}</th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>{children}</tbody>
-    </table>
   </div>
 )
 
@@ -150,7 +106,7 @@ export function Suggested({ of, path }: { of: Suggestions; path: string }) {
     <div class="col form learn-result">
       <Verdict of={of} />
       {rules.length > 0 && (
-        <Table label="Results of the suggested rules">
+        <Table title="Rules on the test period">
           {rules.map(({ id, title, when, test, fraudsters }) => (
             <Row key={id} of={test}>
               {states.has(id) ? (
@@ -217,7 +173,7 @@ export function Trained({ of, path, started }: { of: Training; path: string; sta
             {quality('Average precision', m.average_precision, m.fraud_rate)}
             {quality('AUC', m.auc, 0.5)}
           </dl>
-          <Table label="Results of the model">
+          <Table title="The model on the test period">
             <Row of={m.figures}>
               {of.yaml && isStarted ? <Started id={rule} title={title} state={states.get(rule)} /> : title}
             </Row>

@@ -1,21 +1,7 @@
 // The responses of /v1/learning.
-import type { Money } from '../../ui/cases/types.js'
 import type { Kind } from '../../ui/learning.js'
+import type { Figures } from '../../ui/ledger/accuracy.js'
 import type { Share } from '../../ui/ledger/types.js'
-
-export interface Totals {
-  orders: number
-  money: Money[]
-  no_total?: number
-}
-
-export interface Figures {
-  fraud_caught: Totals
-  good_hit: Totals
-  recall: Share
-  precision: Share
-  good_share: Share
-}
 
 export interface Period {
   orders: number
