@@ -1,7 +1,8 @@
-// A shop with 100 days of orders and known fraud. Its one live rule, "Large order", catches only a part of that.
+// A shop with 100 days of orders and known fraud. Its own rule, "Large order", catches only a part of that.
 import { Shop, until } from './shop.mjs'
 
 const ORDERS = 3000, DAY = 86400e3, DAYS = 100
+const LOADING_MS = 240_000 // it takes a few seconds of CPU time, which a busy machine stretches
 
 const RULE = `title: Large order
 on: payment.attempted
@@ -20,7 +21,8 @@ function invent() {
   return Array.from({ length: ORDERS }, (_, i) => {
     const time = Math.round(start + (i / ORDERS) * DAYS * DAY)
     const isFraud = random() < 0.12 && time < start + (DAYS - 8) * DAY // newer fraud wouldn't be known yet
-    const cents = Math.round(random() < (isFraud ? 0.9 : 0.01) ? 250_00 + random() * 400_00 : 10_00 + random() * 150_00)
+    const [low, high] = random() > (isFraud ? 0.9 : 0.01) ? [10, 160] : isFraud ? [250, 650] : [620, 700]
+    const cents = Math.round(100 * (low + random() * (high - low)))
     const isLarge = cents >= 500_00
     const isCancelled = isFraud && isLarge && random() < 0.7
     const isDisputed = isFraud && !isCancelled && random() < 0.5
@@ -47,7 +49,7 @@ export async function learned(shop, path) {
   return until('the job ends', async () => {
     const job = await shop.get('/v1/learning/' + id)
     return [job.state === 'done', job]
-  })
+  }, LOADING_MS)
 }
 
 /** Starts the shop. Disputes report some of its fraud, and `chargebacks` is a CSV file with the rest. */
@@ -57,7 +59,7 @@ export async function labelledShop() {
   await shop.ask('/v1/rules/large_order', { method: 'PUT', body: JSON.stringify({ yaml: RULE, author: 'ana' }),
     headers: { 'Content-Type': 'application/json', 'If-Match': `"${revision}"` } })
   await until('the rule is in force', async () => (await shop.get('/v1/rules')).revision > revision)
-  await shop.send(orders.flatMap(eventsOf).sort((a, b) => a.time - b.time).map(e => JSON.stringify(e)))
+  await shop.send(orders.flatMap(eventsOf).sort((a, b) => a.time - b.time).map(e => JSON.stringify(e)), LOADING_MS)
   const chargebacks = ['order_id', ...orders.filter(o => o.isFraud && !o.isDisputed).map(o => o.id), ''].join('\n')
   return { shop, orders, chargebacks }
 }

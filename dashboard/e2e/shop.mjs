@@ -86,7 +86,7 @@ export class Shop {
   }
 
   /** Sends events and waits until all of them are counted. */
-  async send(lines) {
+  async send(lines, patience) {
     const was = await this.counted(), file = join(this.folder, 'some.ndjson')
     writeFileSync(file, lines.join('\n') + '\n')
     execFileSync(BINARY, ['replay', file, '--brokers', this.kafka, '--speed', 'max', '--log-level', 'error'], { env, stdio: ['ignore', 'ignore', 'inherit'] })
@@ -95,7 +95,7 @@ export class Shop {
       const { groups, measured } = await this.get('/v1/status'), at = Date.parse(measured.at)
       if (events(groups) >= was + lines.length) since ||= at
       return [since && at > since && groups.every(g => g.lag_records === 0), groups.map(g => `${g.name} ${g.lag_records}`)]
-    })
+    }, patience)
   }
 
   /** Takes so many of the lines that were kept back, for send. */

@@ -39,7 +39,7 @@ const Verdict = ({ of: { verdict, summary, split, training, test, warnings } }: 
       </p>
     )}
     {warnings?.map(text => (
-      <p class="sm warn">{sentenceOf(text)}</p>
+      <p class="sm">{sentenceOf(text)}</p>
     ))}
   </div>
 )

@@ -55,7 +55,7 @@ export function WeeklyReport() {
 
 function headline({ all, orders }: Ledger) {
   if (!orders.total && !all.matched) return 'Rules judged no orders this week.'
-  const customers = plural(all.good_customers, 'good customer')
+  const customers = all.good_customers ? plural(all.good_customers, 'good customer') : 'no good customers'
   const soFar = all.pending.orders + all.blocked.orders > 0 ? 'As far as we know, we' : 'We'
   return `${soFar} stopped ${all.stopped.orders ? sumText(all.stopped) + ' of' : 'no'} fraud and bothered ${customers}.`
 }
@@ -132,7 +132,7 @@ const Figure = ({ name, note, children }: { name: string; note: ComponentChildre
 function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }) {
   const { all, orders } = ledger
   // While disputes can still arrive, a week always looks better than the one before, so it gets no verdict.
-  const isSettled = orders.pending < orders.good
+  const isSettled = !ledger.notes.some(note => note.kind === 'young')
   const change = (sum: (a: Account) => Sum, good: number) => {
     const [now, was] = [sum(all), before && sum(before)]
     const isComparable = complete && was && Number(was.amount) > 0 && !now.orders_left_out && !was.orders_left_out
@@ -155,7 +155,7 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }
       </Figure>
       <Figure
         name="Good customers bothered"
-        note={isSettled ? share : `${plural(all.pending.orders, 'order')} pending`}
+        note={!all.pending.orders ? share : `${plural(all.pending.orders, 'order')} pending`}
       >
         {f.number(all.good_customers)}
       </Figure>

@@ -112,7 +112,7 @@ export const LedgerOfAll = ({ shown }: { shown: (id: string) => boolean }) => (
             of={all}
             name="Fraud that got through"
             sum={gotThrough(all)}
-            note={`, ${number(all.missed.orders)} missed by every rule`}
+            note={`, ${number(all.missed.orders)} of them unmatched`}
           />
           {all.blocked.orders > 0 && (
             <p class="ledger-notes sm">

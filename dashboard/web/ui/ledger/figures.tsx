@@ -28,8 +28,9 @@ export const Amount = ({ of }: { of: Sum }) => <span title={moneyNote(of)}>{of.o
 
 /** Writes a share from 0 to 1 as a number of percent. Rounding never turns a few orders into none, or most into all. */
 export function percentOf(share: number) {
-  const distance = Math.min(share, 1 - share)
-  return f.percent(share, distance > 0 && distance < 0.01 ? Math.ceil(-Math.log10(distance)) - 1 : 0)
+  // An interval's end can miss 0 or 1 by a rounding error.
+  const zeros = (x: number) => (x < 1e-9 ? 0 : Math.floor(-Math.log10(x)))
+  return f.percent(share, Math.max(zeros(share), zeros(1 - share) - 1))
 }
 
 export const intervalText = ({ low, high }: { low: number; high: number }) => `${percentOf(low)}–${percentOf(high)}`
