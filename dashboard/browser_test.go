@@ -195,14 +195,17 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 	db.Watermark(now)
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview", 360, 780)
-	const chip, filled, strips = `document.querySelector('.fresh').innerText`, `!!document.querySelector('.fresh .i.f')`, `document.querySelectorAll('.panel .strip.warn').length`
+	// A phone hides the chip's second part, so innerText wouldn't have it.
+	const chip = `document.querySelector('.fresh').textContent.replace(/\s*·/, '\n·')`
+	const filled = `!!document.querySelector('.fresh .i.f')`
+	const strips = `document.querySelectorAll('.panel .strip.warn').length`
 	for _, is := range []struct {
 		what                       string
 		asOf, caughtUpAt           time.Duration // ago
 		chip, filled, strips, says string
 	}{
 		{"a busy shop", -time.Hour, -time.Hour, "Live\n· 0.0 s behind", "true", "0", ""},
-		{"a backlog", -time.Hour, 12 * time.Minute, "Behind\n· 12 min", "false", "0",
+		{"a backlog", -time.Hour, 12 * time.Minute, "Behind\n· 12 min, catching up", "false", "0",
 			"weir is working through a backlog, so the latest numbers will still rise. See Operations for details."},
 		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live\n· quiet 12 min", "false", "0",
 			"All events have been processed. The shop isn’t sending new ones."},

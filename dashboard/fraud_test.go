@@ -190,7 +190,7 @@ func TestBrowserDecides(t *testing.T) {
 	p.press("s")
 	p.until("the snooze", `document.querySelector('.toast > span').textContent.startsWith('Snoozed until')`, "true")
 	p.until("an empty queue", `document.querySelector('.queue .state b')?.textContent`, "No open alerts")
-	p.point(`[role=tab]:nth-child(4)`, true)
+	p.point(`[role=tab]:last-child`, true)
 	p.until("what is closed", titles, "one two")
 	p.until("the list in the address", `new URLSearchParams(location.search).get('tab')`, "closed")
 	if n := len(p.errors()); n > 3 { // Chromium reports the refused decisions as failed requests
@@ -402,7 +402,8 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 
 	p.point(".facts a", true)
 	p.until("its customer", heading, "c-1")
-	p.until("the customer's orders", `document.querySelector('[aria-labelledby=p-orders] a')?.getAttribute('href')`, "/orders/o.1%2Fx")
+	p.until("the customer's orders", `document.querySelector('[aria-labelledby=p-orders] td a')?.getAttribute('href')`,
+		"/orders/o.1%2Fx")
 	p.until("the customer's features", `document.querySelector('.feats')?.textContent`, "Total of orders in 1 h€627.982 events")
 	p.until("the customer's alerts", `document.querySelector('[aria-labelledby=p-alerts] a')?.getAttribute('href')`, "/fraud/one")
 	p.mustFit()

@@ -133,7 +133,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	const typed = `String(document.querySelector('textarea')?.value.includes('>= 3'))`
 	p.until("the edit, with times of another zone", typed, "true")
 	p.eval(`window.confirm = () => true; document.querySelector('.rail a[href="/cases"]').click()`)
-	p.until("that it can be left", `location.pathname`, "/fraud")
+	p.until("that it can be left", `location.pathname`, "/cases")
 	p.visit(s.url + "/rules/velocity")
 	p.until("the rule as it is", `String(document.querySelector('textarea')?.value.includes('>= 4'))`, "true")
 }

@@ -2,16 +2,10 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import type { Item } from './items.js'
+import { PROMPT, type FindProps } from './props.js'
 
-export const PROMPT = 'Find an order, customer, card or page'
 const APPLE = /Mac|iPhone|iPad/.test(navigator.platform)
 export const FIND_KEYS = [APPLE ? '⌘' : 'Ctrl', 'K']
-
-export interface FindProps {
-  /** Returns the pages and the shell's actions that the user may choose. */
-  commands: () => Item[]
-}
 
 export function Find({ commands, compact }: FindProps & { compact?: boolean }) {
   const [isOpen, setOpen] = useState(false)

@@ -7,7 +7,7 @@ import { Icon, Severity } from '../../icons.js'
 import { sentenceOf } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { entityOf, kindWord, plural } from '../../say.js'
-import { PROMPT, type FindProps } from './find.js'
+import { PROMPT, type FindProps } from './props.js'
 import { actionsFor, groupOf, itemOf, matching, pageActions, recent, remember, statusOf, timeOf } from './items.js'
 import type { Answer, Item, Result } from './items.js'
 
