@@ -30,9 +30,10 @@ const forgettable = "c-forgettable-1"
 // sent.
 func buy(t *testing.T, cl *kgo.Client, customer, order string) (records int64) {
 	t.Helper()
+	var at int64
 	send := func(topic, id, kind, details string) {
-		value := fmt.Sprintf(`{"id":%q,"type":%q,"time":%d,"order_id":%q,%s}`, id, kind, time.Now().UnixMilli(), order,
-			details)
+		at = max(at+1, time.Now().UnixMilli()) // with equal times, order_cards would depend on the order of arrival
+		value := fmt.Sprintf(`{"id":%q,"type":%q,"time":%d,"order_id":%q,%s}`, id, kind, at, order, details)
 		if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte(order),
 			Value: []byte(value)}).FirstErr(); err != nil {
 			t.Fatal(err)
