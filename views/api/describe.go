@@ -50,7 +50,7 @@ func describe(a huma.API) {
 	}
 	for _, op := range []*huma.Operation{doc.Paths["/v1/rules/{id}/state"].Post, doc.Paths["/v1/rules/backtest"].Post,
 		doc.Paths["/v1/metric-definitions/{name}"].Delete, doc.Paths["/v1/rules/test"].Post,
-		doc.Paths["/v1/monitors/preview"].Post} {
+		doc.Paths["/v1/monitors/preview"].Post, doc.Paths["/v1/rules/preview"].Post} {
 		d.alsoRefuses(op, refused)
 	}
 	for _, p := range doc.Paths["/v1/marks"].Get.Parameters {
