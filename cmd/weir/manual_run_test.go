@@ -44,6 +44,7 @@ var elsewhere = map[string]string{
 	"weir sink parquet":      "TestFilesAgreeWithExportsAfterKills",
 	"weir verdicts test":     "TestOrdersAreHeldAndReleasedAcrossAKill",
 	"weir labels upload":     "TestLabelsFromAFileToRulesAndFromAnAnalystToOrders",
+	"weir model":             "TestAModelIsTrainedBacktestedReplacedAndRolledBack",
 	"weir backup":            "TestBackupOfUpUnderLoadResumesExactly",
 	"weir restore":           "TestBackupOfUpUnderLoadResumesExactly",
 	"weir up --data":         "TestBackupOfUpUnderLoadResumesExactly starts the restored folder",

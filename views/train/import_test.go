@@ -12,7 +12,8 @@ func TestImportFindsTheExpressionsOfExportedColumns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const exported, unnamed = "payment_amount not_read card_payments_1h customer_age", "Column_0 Column_1 Column_2 Column_3"
+	const exported = "payment_amount not_read card_payments_1h customer_age"
+	const unnamed = "Column_0 Column_1 Column_2 Column_3"
 	for _, c := range []struct{ names, columns, refusal string }{
 		{exported, "", ""},
 		{unnamed, exported, ""},

@@ -140,7 +140,8 @@ func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string
 	f, importance := &fitted{table: t, text: text, inputs: []TrainedInput{}}, shares(b.Gains)
 	for _, u := range used {
 		c := &t.Columns[chosen[u]]
-		f.columns, f.inputs = append(f.columns, chosen[u]), append(f.inputs, TrainedInput{c.Words, c.Expression, importance[u]})
+		f.columns = append(f.columns, chosen[u])
+		f.inputs = append(f.inputs, TrainedInput{c.Words, c.Expression, importance[u]})
 	}
 	slices.SortStableFunc(f.inputs, func(a, b TrainedInput) int { return cmp.Compare(b.Importance, a.Importance) })
 	if f.trees, err = model.Parse(text); err != nil {

@@ -17,9 +17,12 @@ import (
 
 const orders = 3000
 
+// A rowChange may alter a row, and its count of payments.
+type rowChange func(r *rand.Rand, i int, row *dataset.Row, count *float32)
+
 // shop returns a table whose first half is the training period. Most cards with a fourth payment in an hour are
-// fraud. change may alter each row and that count.
-func shop(seed uint64, change func(r *rand.Rand, i int, row *dataset.Row, count *float32)) (*dataset.Table, *dataset.Split) {
+// fraud.
+func shop(seed uint64, change rowChange) (*dataset.Table, *dataset.Split) {
 	feature := rule.FeatureDefinition{Name: "card_payments",
 		Text: "name: card_payments\non: payment.attempted\nkey: card\nagg: count\nwindows: [1h]\n"}
 	t := &dataset.Table{On: event.PaymentAttempted, Values: make([][]float32, 3), Columns: []dataset.Column{
@@ -49,7 +52,7 @@ func shop(seed uint64, change func(r *rand.Rand, i int, row *dataset.Row, count 
 	return t, s
 }
 
-func run(t *testing.T, seed uint64, change func(*rand.Rand, int, *dataset.Row, *float32)) *Training {
+func run(t *testing.T, seed uint64, change rowChange) *Training {
 	t.Helper()
 	table, split := shop(seed, change)
 	r, err := Run(t.Context(), table, split, Options{})
@@ -116,7 +119,7 @@ func TestRandomLabelsGiveNoModel(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		name, verdict, says string
-		change              func(r *rand.Rand, i int, row *dataset.Row, count *float32)
+		change              rowChange
 	}{
 		{"few frauds", TooFewLabels, "training period needs 50 frauds",
 			func(_ *rand.Rand, i int, row *dataset.Row, _ *float32) { row.Fraud = i%100 == 0 }},
@@ -156,7 +159,7 @@ func TestVerdicts(t *testing.T) {
 }
 
 func TestForceKeepsOnlyAModelThatHolds(t *testing.T) {
-	for verdict, change := range map[string]func(*rand.Rand, int, *dataset.Row, *float32){
+	for verdict, change := range map[string]rowChange{
 		NotBetter:    func(_ *rand.Rand, _ int, row *dataset.Row, count *float32) { row.Caught = *count >= 4 },
 		NothingHolds: func(_ *rand.Rand, _ int, _ *dataset.Row, count *float32) { *count = 1 },
 	} {
