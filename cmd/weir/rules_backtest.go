@@ -9,16 +9,20 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"weir/cmd/weir/internal/ingest"
 	"weir/cmd/weir/internal/rules"
 	"weir/configs"
+	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/table"
 	"weir/topology/window"
 	"weir/views/backtest"
+	rows "weir/views/sink"
 )
 
 // backtesting is what weir rules backtest is asked for.
@@ -95,6 +99,7 @@ func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
 	}
 	var bar progress
 	var sources *eventSources // of files
+	var unlabelled error
 	if len(b.events) > 0 {
 		total, err := sizeOf(b.events)
 		if err != nil {
@@ -123,6 +128,7 @@ func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
 		}
 		o.Set.UseLists(stored)
 		o.Against.UseLists(stored)
+		o.StoredLabels, unlabelled = storedLabels(ctx, a)
 		h, err := rules.OpenHistory(ctx, &a.Config, &o)
 		if err != nil {
 			return err
@@ -143,6 +149,9 @@ func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
 	if sources != nil {
 		report.Warnings = append(sources.warnings(), report.Warnings...)
 	}
+	if unlabelled != nil {
+		report.Warnings = append(report.Warnings, rules.LabelsMissing(unlabelled))
+	}
 	if err := b.print(a, report); err != nil {
 		return err
 	}
@@ -153,6 +162,23 @@ func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
 		return sources.mostlyRefused()
 	}
 	return nil
+}
+
+// storedLabels reads the labels in the orders table, because the source topics have only those that the shop sent.
+func storedLabels(ctx context.Context, a *app) (func(id string) []*table.Entry, error) {
+	cl, err := a.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer cl.Close()
+	labels := map[string][]*table.Entry{}
+	s := rows.Scanner{Kafka: a.Kafka, Admin: kadm.NewClient(cl), Names: a.Names(), Damaged: func(string, error) {}}
+	err = s.Orders(ctx, func(id string, row *table.Order) {
+		for _, l := range row.Labels {
+			labels[id] = append(labels[id], &table.Entry{Type: l.Type, AtMs: l.AtMs, EventId: l.EventId})
+		}
+	})
+	return func(id string) []*table.Entry { return labels[id] }, client.Diagnose(a.Kafka, err)
 }
 
 // options reads everything but the events.

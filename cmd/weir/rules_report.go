@@ -86,12 +86,14 @@ func hasEpisodes(r *backtest.Report) bool {
 // outcomes prints the figures by order. Rules without a match have none worth a row.
 func (p *reportPrinter) outcomes(r *backtest.Report) {
 	all, name := r.All.Outcomes, "live rules"
-	if !slices.ContainsFunc(r.Rules, func(x backtest.RuleReport) bool { return x.State == "live" }) && r.WithShadow != nil {
+	isLive := func(x backtest.RuleReport) bool { return x.State == "live" }
+	if r.WithShadow != nil && !slices.ContainsFunc(r.Rules, isLive) {
 		all, name = r.WithShadow, "shadow rules"
 	}
 	p.line("%s together, by order; 95%% intervals in brackets\n%s", name, all.Summary())
 	if pending := all.PendingHit.Orders; pending > 0 {
-		p.line("precision if the pending are good\t%s", accuracy.NewProportion(all.Caught.Orders, all.Precision.Of+pending))
+		p.line("precision if the pending are good\t%s",
+			accuracy.NewProportion(all.Caught.Orders, all.Precision.Of+pending))
 	}
 	p.line("%s\n", r.Maturity)
 	p.line("BY ORDER\t%s", accuracy.Columns)

@@ -49,8 +49,8 @@ type Options struct {
 	Events iter.Seq2[sim.Record, error]
 	// Parsers by topic. Nil: the canonical events of the three source streams.
 	Parsers map[string]*event.Parser
-	// From and To bound what is reported: alerts that began in [From, To). Events before From fill features, those that arrived at To
-	// or later only decide outcomes. Figures by order are of the orders placed in [From, To). Zero: no bound.
+	// From and To bound what is reported: alerts that began in [From, To). Events before From fill features, those from To
+	// on only decide outcomes. Figures by order are of the orders placed in [From, To). Zero: no bound.
 	From, To time.Time
 	// Truth is what is known to be fraud, nil if nothing is.
 	Truth *Truth
@@ -199,10 +199,6 @@ func (r *run) close() {
 
 // play reads the events.
 func (r *run) play(ctx context.Context) error {
-	to := event.UnixMilli(0)
-	if !r.To.IsZero() {
-		to = event.UnixMilli(r.To.UnixMilli())
-	}
 	for record, err := range r.Events {
 		switch {
 		case ctx.Err() != nil:
@@ -220,11 +216,7 @@ func (r *run) play(ctx context.Context) error {
 		if record.Timestamp == 0 {
 			record.Timestamp = r.last
 		}
-		play := r.add
-		if to > 0 && record.Timestamp >= to { // another partition may still have earlier ones
-			play = r.postpone
-		}
-		if err := play(record); err != nil {
+		if err := r.take(record); err != nil {
 			return err
 		}
 	}
@@ -234,22 +226,31 @@ func (r *run) play(ctx context.Context) error {
 	return r.flush()
 }
 
-func (r *run) add(record sim.Record) error {
+// take plays an event, unless it happened after the period. Its arrival doesn't decide that, because imported history
+// arrives long after it happened.
+func (r *run) take(record sim.Record) error {
 	if r.Parsers[record.Topic] == nil {
 		return fmt.Errorf("topic %q is not a source topic", record.Topic)
 	}
+	at, kind := record.Timestamp, event.Type(0)
+	if r.finders[record.Topic].ParseInto(&r.event, record.Value, at) == nil {
+		at, kind = min(at, r.event.At), r.event.Type
+	}
+	if !r.To.IsZero() && at >= event.UnixMilli(r.To.UnixMilli()) {
+		return r.postpone(record, kind, at)
+	}
+	if err := r.feedLabels(at); err != nil {
+		return err
+	}
+	r.expectLabels(record.Key, kind, at)
+	return r.add(record, at)
+}
+
+func (r *run) add(record sim.Record, at event.UnixMilli) error {
 	if r.batch > 0 && record.Timestamp-r.batchBegan >= event.UnixMilli(batchTime.Milliseconds()) {
 		if err := r.flush(); err != nil {
 			return err
 		}
-	}
-	at := record.Timestamp
-	if r.finders[record.Topic].ParseInto(&r.event, record.Value, at) == nil {
-		at = min(at, r.event.At)
-		if err := r.feedLabels(at); err != nil {
-			return err
-		}
-		r.expectLabels(record.Key, r.event.Type, at)
 	}
 	if r.batch == 0 {
 		r.batchBegan = record.Timestamp

@@ -86,11 +86,16 @@ func (r *run) eachOrder(fn func(id string, row *table.Order)) (err error) {
 // labelsOf returns an order's labels that aren't among the events.
 func (r *run) labelsOf(id string, row *table.Order) (labels []*table.Entry) {
 	if r.StoredLabels != nil {
-		labels = r.StoredLabels(id)
+		for _, label := range r.StoredLabels(id) {
+			// The shop's own labels are among the events.
+			if outcome.SourceOf(label.EventId) != outcome.Shop {
+				labels = append(labels, label)
+			}
+		}
 	}
 	if r.Truth != nil {
 		if label := r.Truth.labelOf(id, row, r.LabelDelay); label != nil {
-			labels = append(slices.Clip(labels), label)
+			labels = append(labels, label)
 		}
 	}
 	return labels
@@ -140,10 +145,9 @@ type later struct {
 	end     event.UnixMilli // the newest event, whether it is kept or not
 }
 
-// postpone keeps an event that arrived after the period, if it is a report of fraud or belongs to a known order.
-func (r *run) postpone(record sim.Record) error {
-	finder := r.finders[record.Topic]
-	if r.later.bytes > maxLaterBytes || finder == nil || finder.ParseInto(&r.event, record.Value, record.Timestamp) != nil {
+// postpone keeps an event after the period, if it is a report of fraud or belongs to a known order.
+func (r *run) postpone(record sim.Record, t event.Type, at event.UnixMilli) error {
+	if r.later.bytes > maxLaterBytes || t == 0 {
 		return nil
 	}
 	if r.later.end == 0 { // the orders of the last batch have no rows yet
@@ -154,8 +158,7 @@ func (r *run) postpone(record sim.Record) error {
 	if r.Truth != nil {
 		r.Truth.see(record.Key)
 	}
-	r.later.end = max(r.later.end, min(record.Timestamp, r.event.At))
-	t := r.event.Type
+	r.later.end = max(r.later.end, at)
 	if isReport(t) || !t.IsShipment() && record.Key != "" && r.tried.cluster.Row(topology.GroupOrders, record.Key) != nil {
 		record.Value = slices.Clone(record.Value)
 		r.later.records, r.later.bytes = append(r.later.records, record), r.later.bytes+len(record.Value)+len(record.Key)

@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/outcome"
+	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
 	"weir/topology/testkit/ruletest"
@@ -113,6 +114,23 @@ func TestAPeriodSelectsOrdersButNotTheirLabels(t *testing.T) {
 	}
 }
 
+func TestAPeriodOfImportedHistoryIsFoundByEventTime(t *testing.T) {
+	var records []sim.Record
+	var w lines.Writer
+	for line := range lines.Of(disputedShop) {
+		record, err := w.Record(line)
+		if err != nil {
+			t.Fatal(err)
+		}
+		record.Timestamp = event.UnixMilli(january(1).AddDate(0, 3, 0).UnixMilli())
+		records = append(records, record)
+	}
+	r := play(t, Options{Set: ruletest.Compile(t, largeAndDisputed), Events: all(records), To: january(2)})
+	if got := counts(r.All.Outcomes); got != "fraud 1/1 good 0/0 pending 0/0" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestWithoutAnyFraudThereAreNoFigures(t *testing.T) {
 	r := runLines(t, Options{Set: ruletest.Compile(t, largeAndDisputed)}, nil, paid(1, "o", "200.00", "a"))
 	if r.All.Outcomes != nil || r.WithShadow != nil || r.Maturity != "" {
@@ -161,9 +179,10 @@ func TestEveryHitCountsEvenIfAlertsAndRowsAreGone(t *testing.T) {
 		fmt.Fprintf(&events, "%s order.created o%d customer=c total=1.00 EUR\n", at.Format(time.TimeOnly), i)
 		fmt.Fprintf(&file, "o%d\n", i)
 	}
-	events.WriteString("2026-11-01T10:00 order.created next total=1.00 EUR\n2026-11-02T10:00 order.created last total=1.00 EUR")
+	events.WriteString("2026-11-01T10:00 order.created next total=1.00 EUR\n" +
+		"2026-11-02T10:00 order.created last total=1.00 EUR")
 	set := ruletest.Compile(t, ruleWith("count(1h) >= 2\n    entity: customer"))
-	r := runLines(t, Options{Set: set, Truth: labelled(t, file.String()), To: january(20).AddDate(1, 0, 0)}, nil, events.String())
+	r := runLines(t, Options{Set: set, Truth: labelled(t, file.String())}, nil, events.String())
 	if got := counts(r.All.Outcomes); got != "fraud 599/1 good 0/0 pending 0/2" || r.All.Orders >= 599 {
 		t.Errorf("got %s; alerts keep %d orders", got, r.All.Orders)
 	}

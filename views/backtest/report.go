@@ -116,7 +116,7 @@ type Labels struct {
 	Caught      int64     `json:"caught"`
 	Recall      float64   `json:"recall"`
 	Alerts      int64     `json:"alerts"`
-	Unjudged    int64     `json:"unjudged,omitempty"` // alerts beside them of rules with typology operations, which are not about fraud, or on known fraud
+	Unjudged    int64     `json:"unjudged,omitempty"` // other alerts: of operations rules, or on known fraud
 	Touching    int64     `json:"touching"`           // alerts that touch an episode
 	Precision   float64   `json:"precision"`          // their share; 0 without alerts
 	Value       []Money   `json:"value"`              // captured in all episodes; the totals of labelled orders

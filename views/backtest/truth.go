@@ -26,8 +26,9 @@ type Truth struct {
 	byOrder  map[string][]int32
 	played   map[string]bool // labelled orders that had an event in the run
 	file     labelfile.File
-	untimed  bool // some fraud is labelled without a time
-	complete bool // it comes from the generator, so all other orders are good
+	listed   map[string]int32 // indexes into file.Labels, by order
+	untimed  bool             // some fraud is labelled without a time
+	complete bool             // it comes from the generator, so all other orders are good
 }
 
 // knownCase is one episode of fraud, or of legitimate activity that resembles it.
@@ -64,8 +65,9 @@ func ReadTruthIn(src io.Reader, zone *time.Location) (*Truth, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.file = *file
-	for _, label := range file.Labels {
+	t.file, t.listed = *file, make(map[string]int32, len(file.Labels))
+	for i, label := range file.Labels {
+		t.listed[label.OrderID] = int32(i)
 		if t.untimed = t.untimed || label.Kind == outcome.Fraud && label.KnownAt == 0; label.Kind == outcome.Fraud {
 			t.byOrder[label.OrderID] = append(t.byOrder[label.OrderID], int32(len(t.cases)))
 			t.cases = append(t.cases, knownCase{pattern: LabelledPattern, episode: label.OrderID, isOrder: true})
@@ -152,9 +154,7 @@ func (t *Truth) isFraud(id string) bool {
 // labelOf returns an order's label as its row would have it, or nil.
 func (t *Truth) labelOf(id string, row *table.Order, delay time.Duration) *table.Entry {
 	var label labelfile.Label
-	i, listed := slices.BinarySearchFunc(t.file.Labels, id, func(l labelfile.Label, id string) int {
-		return strings.Compare(l.OrderID, id)
-	})
+	i, listed := t.listed[id]
 	start := outcome.Start(row)
 	switch {
 	case listed:

@@ -91,7 +91,7 @@ func (s *Sampler) Note(rec *assessment.Record) {
 
 func stops(a assessment.Action) bool { return a == assessment.Block || a == assessment.Challenge }
 
-// onlyStopper returns the rule that blocks or challenges in an answer. It returns "" if a list or another rule does too.
+// onlyStopper returns the rule that blocks or challenges in an answer, or "" if a list or another rule does too.
 func onlyStopper(rec *assessment.Record) (id string) {
 	for _, reason := range rec.Reasons {
 		switch {

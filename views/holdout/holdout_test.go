@@ -154,12 +154,14 @@ func TestTheCountIsNearlyReachedAndNeverExceeded(t *testing.T) {
 
 func TestInvalidHoldoutsAreRefused(t *testing.T) {
 	for keys, want := range map[string]string{
-		"action: block, holdout: 80/30d":                                                             `as in "80/30d below 200 EUR, 250 USD"`,
-		"action: block, holdout: 0/30d below 5 EUR":                                                  "needs a count",
-		"action: block, holdout: 1% below 5 EUR":                                                     "needs a count",
-		"action: block, holdout: 8/1d below 5 euros":                                                 "needs an amount",
-		"action: review, holdout: 8/1d below 5 EUR":                                                  "block or challenge",
-		"action: block, holdout: 8/1d below 5 EUR, add_to: {list: block}":                            "remove add_to or holdout",
+		"action: block, holdout: 80/30d":             `as in "80/30d below 200 EUR, 250 USD"`,
+		"action: block, holdout: 0/30d below 5 EUR":  "needs a count",
+		"action: block, holdout: 1% below 5 EUR":     "needs a count",
+		"action: block, holdout: 8/1d below 5 euros": "needs an amount",
+		"action: review, holdout: 8/1d below 5 EUR":  "block or challenge",
+
+		"action: block, holdout: 8/1d below 5 EUR, add_to: {list: block}": "remove add_to or holdout",
+
 		`bands: [{when: total > 9, score: 90, action: block}], holdout: "8/1d below 5 EUR, 700 JPY"`: "",
 	} {
 		d, err := rule.Parse("test", []byte("rules:\n  - {id: r, entity: customer, when: total > 1, "+keys+"}"))

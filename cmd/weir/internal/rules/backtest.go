@@ -37,6 +37,11 @@ func OpenHistory(ctx context.Context, cfg *configs.Config, o *backtest.Options) 
 	return h, nil
 }
 
+// LabelsMissing returns a backtest's warning that the orders table couldn't be read.
+func LabelsMissing(cause error) string {
+	return "cannot read the orders table, so uploaded labels and analysts' decisions may be missing: " + cause.Error()
+}
+
 // AliasesOf says how events find their order that don't name it; nil: all do.
 func AliasesOf(cfg *configs.Config) *backtest.Aliases {
 	if !cfg.Aliases.On {

@@ -135,7 +135,7 @@ func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(fu
 		return err
 	}
 	if unread != nil {
-		report.Warnings = append(report.Warnings, "uploaded labels and analysts' decisions may be missing: "+unread.Error())
+		report.Warnings = append(report.Warnings, LabelsMissing(unread))
 	}
 	update(func(job *api.Backtest) { job.Events, job.Report, job.Partial = report.Events, report, report.Partial })
 	if report.Partial == backtest.Cancelled {
