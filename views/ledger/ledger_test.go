@@ -110,7 +110,7 @@ func TestYoungDisputesDontFlatterAPrecision(t *testing.T) {
 	for i, steps := range []string{"pay dispute", "pay", "pay", "pay"} {
 		s.order(fmt.Sprint("old", i), "ann", "100 EUR", time.Duration(i)*time.Hour, steps)
 	}
-	for i, steps := range []string{"pay dispute", "pay fraud", "pay", "pay"} {
+	for i, steps := range []string{"pay dispute", "pay dispute fraud", "pay", "pay"} {
 		s.order(fmt.Sprint("new", i), "bob", "100 EUR", 35*days+time.Duration(i)*time.Hour, steps)
 	}
 	r := s.rule("large")
@@ -343,4 +343,39 @@ func TestTablesAreReadOnlyOnRequestAndOnceForMany(t *testing.T) {
 		service.mu.Unlock()
 	}
 	expect(t, "passes", passes, 1)
+}
+
+// BenchmarkPass reads 600,000 orders, of which 1% are disputed and 2% have an alert. The time includes the pauses.
+func BenchmarkPass(b *testing.B) {
+	s := newShop(b, testRules)
+	s.order("good", "a", "100 EUR", 0, "try authorize pay ship")
+	s.order("fraud", "b", "100 EUR", 0, "try authorize pay ship dispute")
+	const count = 600_000
+	s.cfg.Orders = func(_ context.Context, fn func(string, *table.Order)) error {
+		stored := map[bool][]byte{false: s.cluster.Row("orders", "good"), true: s.cluster.Row("orders", "fraud")}
+		for i := range count {
+			row := new(table.Order)
+			if err := row.UnmarshalVT(stored[i%100 == 0]); err != nil {
+				return err
+			}
+			fn(fmt.Sprint(i), row)
+		}
+		return nil
+	}
+	s.cfg.Alerts = func(_ context.Context, fn func(string, *table.Case)) error {
+		for i := 0; i < count; i += 50 {
+			hit := &table.HitRef{OrderId: fmt.Sprint(i), AtMs: int64(after(0))}
+			fn(fmt.Sprint("customer:", i), &table.Case{Alerts: []*table.Alert{{Rule: "large", HitsKept: []*table.HitRef{hit}}}})
+		}
+		return nil
+	}
+	var known basis
+	for b.Loop() {
+		snap, err := read(b.Context(), &s.cfg, known)
+		if err != nil {
+			b.Fatal(err)
+		}
+		known = snap.basis
+		expect(b, "flagged", snap.ledger(period{after(0), after(days)}, "", nil).All.Flagged.Orders, count/100)
+	}
 }

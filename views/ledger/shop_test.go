@@ -28,7 +28,7 @@ const days = 24 * time.Hour
 
 // testShop runs the groups on the simulator, and reads the ledger from their tables.
 type testShop struct {
-	t       *testing.T
+	t       testing.TB
 	cluster *sim.Cluster
 	cfg     Config
 	book    rulebook.Book
@@ -37,7 +37,7 @@ type testShop struct {
 	events  int
 }
 
-func newShop(t *testing.T, rules string) *testShop {
+func newShop(t testing.TB, rules string) *testShop {
 	t.Helper()
 	set := ruletest.Compile(t, rules)
 	none, err := metric.Compile(nil)
@@ -179,7 +179,7 @@ func noteKinds(l *Ledger) string {
 	return strings.Join(kinds, " ")
 }
 
-func expect[T comparable](t *testing.T, what string, got, want T) {
+func expect[T comparable](t testing.TB, what string, got, want T) {
 	t.Helper()
 	if got != want {
 		t.Errorf("%s: got %v, want %v", what, got, want)

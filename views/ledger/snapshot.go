@@ -48,15 +48,16 @@ type basis struct {
 // order is a fraudulent, matched or refused order.
 type order struct {
 	accuracy.Order
-	at      event.UnixMilli
-	person  links.Key
-	source  outcome.Source
-	fate    fate
-	young   bool    // a dispute may still arrive
-	judged  bool    // rules saw it, and their alerts haven't expired
-	matches []match // one for each rule, made before any fraud was known
-	gaps    []*line // see evidence.gapsOf
-	blocker *line   // the rule whose hold-out represents it, if it was refused
+	at       event.UnixMilli
+	person   links.Key
+	decided  bool // an analyst has labelled it
+	labelled bool // the shop or a file has
+	fate     fate
+	young    bool    // a dispute may still arrive
+	judged   bool    // rules saw it, and their alerts haven't expired
+	matches  []match // one for each rule, made before any fraud was known
+	gaps     []*line // see evidence.gapsOf
+	blocker  *line   // the rule whose hold-out represents it, if it was refused
 }
 
 // snapshot is the result of one pass. It is never modified afterwards.
@@ -191,15 +192,19 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 		result = aged
 	}
 	t, first := r.evidence.traces[id], cmp.Or(row.Creation(), row.Entries[0])
-	o := order{at: event.UnixMilli(links.TimeOf(row)), source: result.Source}
+	o := order{at: event.UnixMilli(links.TimeOf(row))}
 	o.Fraud, o.Good = result.Kind == outcome.Fraud, result.Kind == outcome.Good
 	o.young, o.judged = o.at.Add(r.maturity.After) > r.now, o.at >= r.kept && !first.Imported
+	for _, label := range row.Labels {
+		isDecision := outcome.SourceOf(label.EventId) == outcome.Analyst
+		o.decided, o.labelled = o.decided || isDecision, o.labelled || !isDecision
+	}
 	if first.Imported {
 		r.imported = append(r.imported, o.at)
 	}
 	if o.judged {
 		r.noteArrival(o.at, event.UnixMilli(first.ArrivedAtMs))
-		r.labelsGood = r.labelsGood || o.young && o.Good && isLabel(o.source)
+		r.labelsGood = r.labelsGood || o.young && o.Good && o.labelled
 	}
 	if t == nil && !o.Fraud {
 		r.count(&o)
@@ -214,7 +219,7 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 		r.seen[t] = true
 	}
 	var cancelledAt event.UnixMilli
-	if o.fate, cancelledAt = r.fateOf(row, t.refusal); o.fate == refused && o.source == outcome.Age {
+	if o.fate, cancelledAt = r.fateOf(row, t.refusal); o.fate == refused && result.Source == outcome.Age {
 		o.Good = false // the shop reports no approvals, so only the answer shows that it wasn't paid
 	}
 	o.Amount, o.Currency = accuracy.TotalOf(row, r.exchange)
@@ -225,8 +230,6 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 	o.addMatches(t, counts, cancelledAt)
 	r.keep(&o, t, row.TotalMinor, row.Currency)
 }
-
-func isLabel(s outcome.Source) bool { return s == outcome.Upload || s == outcome.Shop }
 
 // personOf tells buyers apart as well as the order allows.
 func personOf(id string, row *table.Order) links.Key {
@@ -354,7 +357,7 @@ func (s *snapshot) ordersIn(p period) []order {
 }
 
 // isSettled reports whether an order counts in a precision. A young order can be disputed, but can't be good by age, so
-// counting it would flatter every rule. It counts only if its source could have said either.
+// counting it would flatter every rule. It counts only if somebody has labelled it who could have said either.
 func (s *snapshot) isSettled(o *order) bool {
-	return (o.Fraud || o.Good) && (!o.young || o.Good || o.source == outcome.Analyst || s.labelsGood && isLabel(o.source))
+	return (o.Fraud || o.Good) && (!o.young || o.Good || o.decided || s.labelsGood && o.labelled)
 }
