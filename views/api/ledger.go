@@ -12,7 +12,7 @@ import (
 )
 
 type ledgerInput struct {
-	From string `query:"from" maxLength:"64" doc:"a time, a date in the shop's zone, or now-7d; default: 90 days before to"`
+	From string `query:"from" maxLength:"64" doc:"a time, a date in the shop's zone, or now-7d; default: 90 days back"`
 	To   string `query:"to" maxLength:"64" doc:"exclusive; default: the end of the newest order's day"`
 	Rule string `query:"rule" maxLength:"200" doc:"list only this rule, with its days"`
 }

@@ -34,7 +34,7 @@ type firstOrder struct {
 }
 
 // represent notes whether a hold-out could have drawn the order that was stored last. It draws only an entity's first
-// order, below its maximum amount, that no other rule or list stops. It says nothing about other orders: a card tester's
+// order, below its maximum amount, that no other rule or list stops. It says nothing about other orders: a bot's
 // hundredth attempt isn't worth as much as the first.
 func (r *reader) represent(answer *assessment.Record, total int64, currency string) {
 	if len(answer.Reasons) == 0 ||

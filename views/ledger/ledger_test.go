@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology"
 	"weir/topology/alert"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -352,7 +353,8 @@ func BenchmarkPass(b *testing.B) {
 	s.order("fraud", "b", "100 EUR", 0, "try authorize pay ship dispute")
 	const count = 600_000
 	s.cfg.Orders = func(_ context.Context, fn func(string, *table.Order)) error {
-		stored := map[bool][]byte{false: s.cluster.Row("orders", "good"), true: s.cluster.Row("orders", "fraud")}
+		stored := map[bool][]byte{false: s.cluster.Row(topology.GroupOrders, "good"),
+			true: s.cluster.Row(topology.GroupOrders, "fraud")}
 		for i := range count {
 			row := new(table.Order)
 			if err := row.UnmarshalVT(stored[i%100 == 0]); err != nil {

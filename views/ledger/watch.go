@@ -27,7 +27,7 @@ type AlertIndex interface {
 	Progress() query.Progress
 }
 
-// Watcher looks for rules whose share of matches has jumped. It uses only the index of alerts and hourly metric rows, so
+// Watcher looks for rules whose share of matches has jumped. It needs only the alert index and hourly metric rows, so
 // it can always run. It is also a prometheus.Collector.
 type Watcher struct {
 	Alerts    AlertIndex
