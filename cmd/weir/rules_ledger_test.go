@@ -12,8 +12,8 @@ import (
 func TestRulesLedgerCountsLabelledAndBlockedOrders(t *testing.T) {
 	t.Parallel()
 	rules := secretFile(t, `rules:
-  - {id: large, on: order.created, entity: customer, when: total >= 100 EUR, score: 60, state: live}
-  - {id: huge, on: order.created, entity: customer, when: total >= 1000 EUR, score: 90, state: live, action: block}
+  - {id: large, on: order.created, entity: customer, when: total >= 100, score: 60, state: live}
+  - {id: huge, on: order.created, entity: customer, when: total >= 1000, score: 90, state: live, action: block}
 `)
 	up := startUp(t, still+fmt.Sprintf("rules: {file: %s}\n", rules))
 	defer up.stop()
