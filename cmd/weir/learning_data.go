@@ -182,8 +182,8 @@ func fromTable(ctx context.Context, a *app, o dataset.Options) (*dataset.Table, 
 	}), o)
 }
 
-// stepProgress shows the progress of work that has several steps: in one line on a terminal, and elsewhere in a new line
-// every few seconds.
+// stepProgress shows the progress of work that has several steps: in one line on a terminal, and elsewhere in a new
+// line every few seconds.
 type stepProgress struct {
 	w     io.Writer
 	shown time.Time

@@ -156,7 +156,8 @@ func TestShopWithOnlyOrdersInSeveralCurrencies(t *testing.T) {
 	built := build(t, s.table(t), Options{})
 	yen := built.Values[built.column(t, "order_total_in_eur")][built.row("o1")]
 	sum := built.Values[built.column(t, "customer_order_total_sum_1h_in_eur")][built.row("o1")]
-	if built.On != event.OrderCreated || built.Currency != "EUR" || yen < 70 || yen > 130 || math.Abs(float64(sum-yen-100)) > 0.01 {
+	if built.On != event.OrderCreated || built.Currency != "EUR" || yen < 70 || yen > 130 ||
+		math.Abs(float64(sum-yen-100)) > 0.01 {
 		t.Errorf("on %s in %s: 16,000 yen are %v, and the sum with 100 euros is %v", built.On, built.Currency, yen, sum)
 	}
 	checkNames(t, built, nil)
@@ -172,7 +173,8 @@ func checkNames(t *testing.T, built *Table, current *rule.Document) {
 	for i, c := range columns {
 		want := built.Columns[i]
 		sameText := func(a, b rule.FeatureDefinition) bool { return a.Text == b.Text }
-		if c.Expression != want.Expression || c.Words != want.Words || !slices.EqualFunc(c.Features, want.Features, sameText) {
+		if c.Expression != want.Expression || c.Words != want.Words ||
+			!slices.EqualFunc(c.Features, want.Features, sameText) {
 			t.Errorf("%s leads to %+v, want %+v", want.Name, c, want)
 		}
 		if strings.ContainsAny(c.Name, "\",:[]{}<= ") {
@@ -235,7 +237,8 @@ func TestFraudstersAreCountedOnce(t *testing.T) {
 	}
 	built := build(t, s.table(t), Options{})
 	person := func(order string) int32 { return built.Rows[built.row(order)].Person }
-	if person("a") != person("b") || person("a") != person("c") || person("d") == person("e") || person("d") == person("a") {
+	if person("a") != person("b") || person("a") != person("c") || person("d") == person("e") ||
+		person("d") == person("a") {
 		t.Errorf("persons: %d %d %d %d %d", person("a"), person("b"), person("c"), person("d"), person("e"))
 	}
 }
@@ -279,7 +282,8 @@ func TestOrdersLeftOutAreCounted(t *testing.T) {
 			t.Errorf("%q isn't in %q", want, built.Notes)
 		}
 	}
-	if _, err := Build(t.Context(), shop{}.table(t), Options{}); err == nil || !strings.Contains(err.Error(), "no orders") {
+	_, err := Build(t.Context(), shop{}.table(t), Options{})
+	if err == nil || !strings.Contains(err.Error(), "no orders") {
 		t.Errorf("without orders: %v", err)
 	}
 }

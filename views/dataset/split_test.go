@@ -55,7 +55,8 @@ func TestDefaultSplitWaitsForLabels(t *testing.T) {
 }
 
 func TestChosenPeriodsSeeOnlyKnownLabels(t *testing.T) {
-	s := split(t, hourly(30), Periods{TrainTo: began.Add(14 * day), TestFrom: began.Add(14 * day), TestTo: began.Add(30 * day)})
+	noGap := began.Add(14 * day)
+	s := split(t, hourly(30), Periods{TrainTo: noGap, TestFrom: noGap, TestTo: began.Add(30 * day)})
 	notes := strings.Join(s.Notes, " ")
 	if !strings.Contains(notes, "wasn't known when the test period began") || !strings.Contains(notes, "pending") {
 		t.Errorf("notes: %q", s.Notes)
