@@ -58,6 +58,9 @@ func (l *learningData) addFlags(c *cobra.Command) {
 	}
 }
 
+// learningGarbage is the garbage that is always allowed while a table is built. Each event leaves a copy of its rows.
+const learningGarbage = 256 << 20
+
 // learned is what learningData has loaded.
 type learned struct {
 	table   *dataset.Table
@@ -90,7 +93,7 @@ func (l *learningData) load(ctx context.Context, a *app) (d *learned, err error)
 	if d.current, err = l.rulesInForce(ctx, a); err != nil {
 		return nil, err
 	}
-	tuneGC(atLeast(upGC, minGarbage))
+	tuneGC(atLeast(processGC, learningGarbage))
 	steps := &stepProgress{w: a.err, shown: now}
 	defer steps.finish()
 	o := dataset.Options{Current: d.current, SkipCaught: l.skipsCaught, Maturity: a.Outcomes.Maturity,

@@ -137,12 +137,10 @@ func (b *builder) liveRules() (*rule.Set, error) {
 }
 
 // chooseEvent returns payment.attempted if most orders with an outcome have one, and otherwise order.created.
-func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) (event.Type, error) {
+func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) event.Type {
+	const sample = 10_000
 	var all, decided struct{ orders, attempted int }
-	for i := range b.orders {
-		if err := b.tick("finding outcomes", i, 2*len(b.orders)); err != nil {
-			return 0, err
-		}
+	for i := 0; i < len(b.orders); i += 1 + len(b.orders)/sample {
 		row, attempted := b.order(i), 0
 		if !row.Created {
 			continue
@@ -156,22 +154,20 @@ func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) (event.Ty
 		}
 	}
 	if n := cmp.Or(decided, all); 2*n.attempted > n.orders {
-		return event.PaymentAttempted, nil
+		return event.PaymentAttempted
 	}
-	return event.OrderCreated, nil
+	return event.OrderCreated
 }
 
 // listRows fills in the rows without their values, and lists the steps of all orders.
 func (b *builder) listRows(now event.UnixMilli, m outcome.Maturity) (s *survey, err error) {
 	t := b.table
-	if t.On, err = b.chooseEvent(now, m); err != nil {
-		return nil, err
-	}
+	t.On = b.chooseEvent(now, m)
 	s, t.Maturity, t.Rows = newSurvey(), m.After, make([]Row, 0, len(b.orders))
 	var orderOf []int32
 	var uncreated, unattempted, erased int
 	for i := range b.orders {
-		if err := b.tick("finding outcomes", len(b.orders)+i, 2*len(b.orders)); err != nil {
+		if err := b.tick("finding outcomes", i, len(b.orders)); err != nil {
 			return nil, err
 		}
 		row := b.order(i)

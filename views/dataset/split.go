@@ -139,7 +139,7 @@ func (t *Table) assign(s *Split) {
 		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the training period are left out, because their outcome "+
 			"wasn't known when the test period began. End the training period earlier.", late))
 	}
-	if pending > len(s.Test)/4 {
+	if len(s.Test) > 0 && pending > len(s.Test)/4 {
 		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the test period are pending and left out. If most of "+
 			"them turn out good, precision will be lower than measured.", pending))
 	}
