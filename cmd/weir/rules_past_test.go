@@ -132,7 +132,8 @@ func TestABacktestReadsFilesAndTellsWhatItFound(t *testing.T) {
 	if len(r.Rules) != 2 || r.Rules[1].State != "shadow" || r.Rules[1].Alerts == 0 {
 		t.Errorf("a draft is tried as if in shadow: %d rules", len(r.Rules))
 	}
-	if len(r.Warnings) != 2 || r.Warnings[0] != "1 lines were refused" || !strings.Contains(r.Warnings[1], "payments.ndjson:") {
+	if len(r.Warnings) != 3 || r.Warnings[0] != "1 lines were refused" ||
+		!strings.Contains(r.Warnings[1], "payments.ndjson:") || !strings.HasPrefix(r.Warnings[2], "one customer or card") {
 		t.Errorf("warnings %q", r.Warnings)
 	}
 	live, _, _ := inProcess(t, append(args, "--live", "--against", rules)...)
