@@ -106,11 +106,16 @@ func isSameDispute(a, b *table.Entry) bool {
 // dispute the time or the date of its order. Believing that would let features know of fraud days too early.
 func knownAt(row *table.Order, e *table.Entry) event.UnixMilli {
 	at, start := event.UnixMilli(e.AtMs), Start(row)
-	if e.TimeAssumed || e.Imported && at <= start {
+	if lacksTime(e, start) {
 		at = max(at, start.Add(DefaultDelay))
 		if exported := event.UnixMilli(e.SnapshotAtMs); exported != 0 {
 			at = min(at, exported)
 		}
 	}
 	return max(at, start+1)
+}
+
+// lacksTime reports whether a statement's time is borrowed from its order.
+func lacksTime(e *table.Entry, start event.UnixMilli) bool {
+	return e.TimeAssumed || e.Imported && event.UnixMilli(e.AtMs) <= start
 }

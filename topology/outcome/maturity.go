@@ -128,9 +128,17 @@ func (s *Survey) Add(row *table.Order) {
 		s.approved[feedOf(row)]++
 	}
 	// Analysts decide within hours, which says nothing about how long cardholders take.
-	if o := Labelled(row, Ever); o.Kind == Fraud && o.Source != Analyst {
+	if o, e := decide(row, Ever); o.Kind == Fraud && o.Source != Analyst && !hasAssumedDelay(e, start) {
 		s.delays = append(s.delays, time.Duration(o.KnownAt-start)*time.Millisecond)
 	}
+}
+
+// hasAssumedDelay reports whether weir has made up a report's time, so that an estimate would only find DefaultDelay
+// again. A view server backdates an uploaded label that has no time. A backtest's labels arrive at their own time,
+// after the delay that its user chose.
+func hasAssumedDelay(e *table.Entry, start event.UnixMilli) bool {
+	at := event.UnixMilli(e.AtMs)
+	return lacksTime(e, start) || e.EventId == UploadID && at == start.Add(DefaultDelay) && e.ArrivedAtMs > e.AtMs
 }
 
 // Maturity returns the maturity of the orders so far, given the setting (0 for an estimate) and the time up to which

@@ -175,6 +175,19 @@ func TestMaturity(t *testing.T) {
 	}
 }
 
+func TestAssumedTimesAreNoEvidenceOfMaturity(t *testing.T) {
+	var s Survey
+	for range minReports {
+		uploaded := order("0 captured; 7 labelled_fraud upload")
+		uploaded.Labels[0].ArrivedAtMs = int64(onDay(90))
+		s.Add(uploaded)
+		s.Add(order("0 captured; 0 disputed imported assumed"))
+	}
+	if m := s.Maturity(0, onDay(100)); m.Basis != Default {
+		t.Errorf("got %+v, want the default", m)
+	}
+}
+
 func TestWithoutApprovalsAnOrderCountsAsPaidUnlessDeclined(t *testing.T) {
 	var s Survey
 	for range 20 {
