@@ -51,7 +51,8 @@ func TestLabelsFromAFileToRulesAndFromAnAnalystToOrders(t *testing.T) {
 		up.awaitAnswer("", "/v1/orders/old", `"outcome":"fraud","source":"upload"`)
 
 		pay("new", time.Now())
-		decisions := "/v1/alerts/" + up.awaitAnswer("", "/v1/alerts?rule=card_with_fraud", `"id":"([0-9a-f]{16})"`) + "/decisions"
+		alert := up.awaitAnswer("", "/v1/alerts?rule=card_with_fraud", `"id":"([0-9a-f]{16})"`)
+		decisions := "/v1/alerts/" + alert + "/decisions"
 		send(decisions, `{"action":"confirm","author":"ann"}`)
 		up.awaitAnswer("", "/v1/orders/new", `"outcome":"fraud","source":"analyst"`)
 		send(decisions, `{"action":"reopen","author":"ann"}`)

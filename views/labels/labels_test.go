@@ -101,8 +101,10 @@ func TestUploads(t *testing.T) {
 		outcomes []string
 	}{
 		{file, true, "sent 3 unchanged 0 overruled 1 unknown [other]", []string{"pending", "pending", "fraud 3", "pending"}},
-		{file, false, "sent 3 unchanged 0 overruled 1 unknown [other]", []string{"fraud 7", "fraud 20", "fraud 3", "good 50"}},
-		{file, false, "sent 0 unchanged 3 overruled 1 unknown [other]", []string{"fraud 7", "fraud 20", "fraud 3", "good 50"}},
+		{file, false, "sent 3 unchanged 0 overruled 1 unknown [other]",
+			[]string{"fraud 7", "fraud 20", "fraud 3", "good 50"}},
+		{file, false, "sent 0 unchanged 3 overruled 1 unknown [other]",
+			[]string{"fraud 7", "fraud 20", "fraud 3", "good 50"}},
 		{"o2,false,\no3,false,2026-01-31\no4,true,\n", false, "sent 3 unchanged 0 overruled 0 unknown []",
 			[]string{"fraud 7", "good 20", "good 30", "fraud 50"}},
 	} {

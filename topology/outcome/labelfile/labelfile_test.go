@@ -40,8 +40,9 @@ func TestFilesAreReadAsPeopleHaveThem(t *testing.T) {
 		"order_id,dispute_date\n1,01/02/2026\n2,02/13/2026\n":           "1 fraud 2026-01-02 22:59, 2 fraud 2026-02-13 22:59",
 		"Order Number,Dispute Created (UTC)\n1,2026-01-05 10:00\n":      "1 fraud 2026-01-05 10:00",
 
-		"order_id,reason\n1,fraudulent\n2,product_not_received\n3,10.4\n4,13.1\n5,\n": "1 fraud, 3 fraud, 5 fraud, counts 0 0 2",
-		"order_id,reason,dispute_date,refundable\n1,fraudulent,2026-01-02,false\n":    "1 fraud 2026-01-02 22:59",
+		"order_id,reason\n1,fraudulent\n2,product_not_received\n3,10.4\n4,13.1\n5,\n": "" +
+			"1 fraud, 3 fraud, 5 fraud, counts 0 0 2",
+		"order_id,reason,dispute_date,refundable\n1,fraudulent,2026-01-02,false\n": "1 fraud 2026-01-02 22:59",
 
 		"order_id,class\n1,1\n2,0\n":                   "if class says whether the order is fraud, rename it",
 		"order_id,disputed\n1,true\n":                  "if disputed says whether the order is fraud, rename it",
