@@ -17,6 +17,7 @@ import (
 	"weir/views/api/rulebooktest"
 	"weir/views/checkout"
 	"weir/views/decide"
+	"weir/views/personal"
 )
 
 // openScoring serves a model that scores 0.73 if its one input is above 0.5.
@@ -30,8 +31,12 @@ rules:
   - {id: risky, when: "model_score(\"fraud\") > 0.9"}
 `)
 	_, set := book.InForce()
+	mask, err := personal.New("")
+	if err != nil {
+		t.Fatal(err)
+	}
 	return openGuarded(t, func(d *api.Deps) {
-		d.RuleBook = book
+		d.RuleBook, d.Privacy = book, &api.Privacy{Mask: mask, Least: access.Analyst}
 		d.Checkout = checkout.New(checkout.Config{Settings: decide.Settings{Orders: ordersgroup.DefaultSettings()},
 			Timeout: time.Minute, Parser: event.Canonical(), Tables: emptyShop{}, Records: emptyShop{},
 			Rules: rule.NewCurrent(set), Logger: slog.New(slog.DiscardHandler),
