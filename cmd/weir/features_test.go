@@ -29,7 +29,7 @@ func TestFeaturesFromTheOrdersTableAreThoseFromFiles(t *testing.T) {
 		t.Helper()
 		records, err := csv.NewReader(strings.NewReader(succeed(append([]string{"features", "export"}, args...)...).out)).
 			ReadAll()
-		if err != nil || len(records) < 200 || !slices.Contains(records[0], "customer_payments_1h") {
+		if err != nil || len(records) < 200 || !slices.Contains(records[0], "seller_payments_1h") {
 			t.Fatalf("%v: %d lines, error %v", args, len(records), err)
 		}
 		return records
