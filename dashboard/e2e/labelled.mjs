@@ -60,6 +60,7 @@ export async function labelledShop() {
     headers: { 'Content-Type': 'application/json', 'If-Match': `"${revision}"` } })
   await until('the rule is in force', async () => (await shop.get('/v1/rules')).revision > revision)
   await shop.send(orders.flatMap(eventsOf).sort((a, b) => a.time - b.time).map(e => JSON.stringify(e)), LOADING_MS)
+  await until('coverage is known', () => shop.get('/v1/coverage'), LOADING_MS) // the Rules page asks for it
   const chargebacks = ['order_id', ...orders.filter(o => o.isFraud && !o.isDisputed).map(o => o.id), ''].join('\n')
   return { shop, orders, chargebacks }
 }

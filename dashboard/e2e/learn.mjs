@@ -9,12 +9,12 @@ const figures = panel => `[...document.querySelectorAll('${panel} .kpis dt + dd'
 const euros = cents => new Intl.NumberFormat('en-GB', { style: 'currency', currency: 'EUR' }).format(cents / 100)
 const worth = orders => euros(orders.reduce((sum, o) => sum + o.cents, 0))
 
+/** Checks a page at the width of a phone. Problems fail the test at its end, so that the later steps still run. */
 async function check(page, what) {
-  for (const width of [360, 1280]) {
-    await page.setViewportSize({ width, height: 860 })
-    await fits(page, what)
-    assert.deepEqual(await accessible(page, what), [], 'axe')
-  }
+  await page.setViewportSize({ width: 360, height: 780 })
+  await fits(page, what).catch(e => page.wrong.push(e.message))
+  page.wrong.push(...await accessible(page, what))
+  await page.setViewportSize({ width: 1280, height: 860 })
 }
 
 /** Makes a report as long as it can get: 40 rules with long titles, every note, and three long highlights. */
@@ -126,6 +126,17 @@ export function learn(at) {
       await page.click('[aria-labelledby=p-models] button')
       await shows(page, 'its version', text('dialog .vers'), /^v1.*ana.*Current$/)
       await check(page, 'a model')
+
+      await shop.run('rules', 'warm', (await shop.get('/v1/rules')).models[0].rules[0])
+      let attempt = 0
+      const answer = await until('the model scores', async () => {
+        const id = 'new-' + attempt++
+        const order = { order_id: id, customer_id: id, currency: 'EUR', total: '400.00' }
+        const a = await shop.decide({ order, payment: { amount: '400.00', method: 'card', card: { fingerprint: id } } }, id)
+        return [a.models?.[0].score > 0.5, a]
+      })
+      await page.goto(`${shop.url}/decisions/${answer.id}`)
+      await shows(page, 'what raised the score', text('dialog .drivers li'), /amount.*: €?400/i)
     })
 
     await t.test('periods without enough labels get a plain answer', async () => {

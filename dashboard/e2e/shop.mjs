@@ -1,11 +1,12 @@
 // A shop with a past: the real binary in a folder of its own, on free ports, with a seeded replay in it. What comes after NOON is kept back,
 // to be sent while somebody looks.
-import { execFileSync, spawn } from 'node:child_process'
+import { execFile, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createServer } from 'node:net'
+import { promisify } from 'node:util'
 
 const BINARY = process.env.WEIR_BINARY
 if (!BINARY) throw new Error('set WEIR_BINARY to the weir binary to test (make build creates bin/weir)')
@@ -97,6 +98,9 @@ export class Shop {
       return [since && at > since && groups.every(g => g.lag_records === 0), groups.map(g => `${g.name} ${g.lag_records}`)]
     }, patience)
   }
+
+  /** Runs a command of weir against the shop's broker. */
+  run(...args) { return promisify(execFile)(BINARY, [...args, '--brokers', this.kafka], { env }) }
 
   /** Takes so many of the lines that were kept back, for send. */
   next(n) { return this.after.splice(0, n) }

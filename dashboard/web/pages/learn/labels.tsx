@@ -72,7 +72,7 @@ export function Upload({ onClose }: { onClose: () => void }) {
           </p>
         )}
         {receipt && (
-          <dl class="dl">
+          <dl class="dl learn-counts">
             {Object.entries(COUNTS).map(([key, name]) => {
               const n = receipt[key as keyof typeof COUNTS]
               return (

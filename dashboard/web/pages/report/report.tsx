@@ -144,6 +144,7 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }
       </>
     )
   }
+  const decided = `${f.number(decisions.decided)} of ${plural(decisions.alerts, 'alert')} decided`
   const share = all.good_share && `${percentOf(all.good_share.value)} % of ${plural(orders.good, 'good order')}`
   return (
     <dl class="kpis">
@@ -159,10 +160,7 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }
       >
         {f.number(all.good_customers)}
       </Figure>
-      <Figure
-        name="Time to decide"
-        note={`${decisions.decided ? 'median; ' : ''}${f.number(decisions.decided)} of ${plural(decisions.alerts, 'alert')} decided`}
-      >
+      <Figure name="Time to decide" note={decisions.decided ? 'median; ' + decided : decided}>
         {decisions.median_seconds == null ? '–' : f.age(decisions.median_seconds)}
       </Figure>
     </dl>
