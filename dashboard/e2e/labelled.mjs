@@ -1,7 +1,7 @@
-// A shop with 100 days of orders and known fraud. Its own rule, "Large order", catches only a part of that.
+// A shop with 80 days of orders and known fraud. Its own rule, "Large order", catches only a part of that.
 import { Shop, until } from './shop.mjs'
 
-const ORDERS = 3000, DAY = 86400e3, DAYS = 100
+const ORDERS = 3000, DAY = 86400e3, DAYS = 80 // alerts are kept for 90
 const LOADING_MS = 240_000 // it takes a few seconds of CPU time, which a busy machine stretches
 
 const RULE = `title: Large order

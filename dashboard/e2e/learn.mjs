@@ -61,11 +61,10 @@ export function learn(at) {
 
     const frauds = orders.filter(o => o.isFraud)
     await t.test('the ledger has the money that was planted', async () => {
-      const path = '/rules?from=' + new Date(orders[0].time - 86400e3).toISOString()
       const stopped = worth(frauds.filter(o => o.isCancelled)), through = worth(frauds.filter(o => !o.isCancelled))
       await until('the labels are in the ledger', async () =>
-        (await shop.get(path.replace('/rules', '/v1/ledger'))).orders.fraud === frauds.length, 180_000)
-      await page.goto(shop.url + path)
+        (await shop.get('/v1/ledger')).orders.fraud === frauds.length, 180_000)
+      await page.goto(shop.url + '/rules')
       await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${through}`)
       await check(page, 'the ledger')
       await page.click('.ledger a:text-is("Large order")')

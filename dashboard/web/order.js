@@ -31,7 +31,9 @@ function Order() {
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
   const order = useAsk('/v1/orders/' + encodeURIComponent(id), { every: 5000 }), o = order.data
   const alerts = useAsk('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }), { every: 5000 })
-  const found = (alerts.data?.alerts ?? []), answers = useAnswers(id)
+  // The search also finds parts of ids, so o-1 would get the alerts of o-12.
+  const isAnothers = a => a.entity.startsWith('order:') && a.entity !== 'order:' + id && a.entity.includes(id)
+  const found = (alerts.data?.alerts ?? []).filter(a => !isAnothers(a)), answers = useAnswers(id)
   const onlyAsked = order.error?.status === 404 && answers.list.length > 0
   const [raw, showRaw] = useState(null)
   useEffect(() => { if (o) remember(id) }, [o?.order_id])
@@ -46,7 +48,7 @@ function Order() {
       <${Facts} o=${o} />
       <div class="grid"><${Timeline} o=${o} alerts=${found} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
         <div class="c4 col gap"><${Verdict} id=${id} /><${Outcome} of=${o.outcome} />
-          <${Findings} o=${o} of=${alerts} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
+          <${Findings} o=${o} of=${alerts} list=${found} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
     ${raw && html`<${Dialog} title=${raw.topic ? `${eventWord(raw.type)} · ${raw.topic}/${raw.partition}@${raw.offset}` : 'Order ' + id} wide onClose=${() => showRaw(null)}>
         <div class="row raw-head"><span class="sm muted">as returned by the query API</span><span class="sp"></span>
         <button class="btn s" onClick=${async () => tell(await copy(JSON.stringify(raw, null, 2)) ? 'Copied' : 'Couldn’t copy to the clipboard')}>
@@ -146,8 +148,8 @@ function Delay({ r, arrival }) {
   return html`<span class=${r.tells ? 'warn b' : ''} title="Delay between the event and its arrival">+${s < 10 ? f.number(s, 1) + ' s' : f.durationText(s)}</span>`
 }
 
-function Findings({ o, of }) {
-  const list = of.data?.alerts ?? [], rules = o.state.raised.map(r => r.rule).filter((r, i, all) => all.indexOf(r) === i && !list.some(a => a.rule === r))
+function Findings({ o, of, list }) {
+  const rules = o.state.raised.map(r => r.rule).filter((r, i, all) => all.indexOf(r) === i && !list.some(a => a.rule === r))
   return html`<${Panel} id="p-found" title="Findings" what=${list.length ? plural(list.length, 'alert') : ''}>
       <${Asked} of=${of} height=${60}>${list.length + rules.length === 0 ? html`<${State} icon="check" title="No findings">No rule has flagged this order.<//>`
     : html`<ul class="rel">${list.map(a => html`<li key=${a.id}><a href=${to('fraud', a.id)}><${Severity} of=${a.severity} />
