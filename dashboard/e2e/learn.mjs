@@ -126,7 +126,7 @@ export function learn(at) {
       await shows(page, 'its version', text('dialog .vers'), /^v1.*ana.*Current$/)
       await check(page, 'a model')
 
-      await shop.run('rules', 'warm', (await shop.get('/v1/rules')).models[0].rules[0])
+      await shop.run('rules', 'warm', '--all') // in case the model reads features
       let attempt = 0
       const answer = await until('the model scores', async () => {
         const id = 'new-' + attempt++
