@@ -207,11 +207,11 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 		{"a busy shop", -time.Hour, -time.Hour, "Live\n· 0.0 s behind", "true", "0", ""},
 		{"a backlog", -time.Hour, 12 * time.Minute, "Behind\n· 12 min, catching up", "false", "0",
 			"weir is working through a backlog, so the latest numbers will still rise. See Operations for details."},
-		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live\n· quiet 12 min", "false", "0",
+		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live\n· quiet for 12 min", "false", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 		{"records that wait", 12 * time.Minute, 11 * time.Second, "Stale\n· 12 min", "false", "some",
 			"Records are waiting to be processed, or the lag is unknown. See Operations for details."},
-		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live\n· quiet 3 h", "false", "0",
+		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live\n· quiet for 3 h", "false", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 	} {
 		db.Written(time.Now().Add(-is.asOf), time.Now().Add(-is.caughtUpAt))
