@@ -190,7 +190,7 @@ locals {
     "topic weir-deltas Describe" = ["Topic", "weir-deltas", "Literal", "Describe"]
     "topic weir-entities-table Read" = ["Topic", "weir-entities-table", "Literal", "Read"]
     "topic weir-findings Describe" = ["Topic", "weir-findings", "Literal", "Describe"]
-    "topic weir-forwarded Describe" = ["Topic", "weir-forwarded", "Literal", "Describe"]
+    "topic weir-forwarded Write" = ["Topic", "weir-forwarded", "Literal", "Write"]
     "topic weir-incident-events Write" = ["Topic", "weir-incident-events", "Literal", "Write"]
     "topic weir-incident-events Create" = ["Topic", "weir-incident-events", "Literal", "Create"]
     "topic weir-incidents Read" = ["Topic", "weir-incidents", "Literal", "Read"]

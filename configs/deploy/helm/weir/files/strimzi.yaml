@@ -541,7 +541,7 @@ spec:
       - resource: {type: topic, name: "weir-findings", patternType: literal}
         operations: [Describe]
       - resource: {type: topic, name: "weir-forwarded", patternType: literal}
-        operations: [Describe]
+        operations: [Write]
       - resource: {type: topic, name: "weir-incident-events", patternType: literal}
         operations: [Write, Create]
       - resource: {type: topic, name: "weir-incidents", patternType: literal}
