@@ -17,7 +17,7 @@
 //	tests.go    tests that stand beside rules
 //	sweep.go    one rule with several values of a threshold; threshold.go: finds thresholds and their values
 //	preview.go  the report of a sweep; matches.go: collects the orders that it matches
-//	warm.go     features that are new are filled from the past
+//	warm.go     features that are new are filled from the past; warm_stored.go: from the orders table
 package backtest
 
 import (

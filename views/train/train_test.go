@@ -147,6 +147,8 @@ func TestVerdicts(t *testing.T) {
 			}},
 		{"the rules are as good", NotBetter, "doesn't beat",
 			func(_ *rand.Rand, _ int, row *dataset.Row, count *float32) { row.Caught = *count >= 4 }},
+		{"the rules catch a part, and hit no good order", Offered, "in average precision",
+			func(_ *rand.Rand, i int, row *dataset.Row, _ *float32) { row.Caught = row.Fraud && i%3 == 0 }},
 		{"the rules catch a part", Offered, "at no more good orders hit",
 			func(_ *rand.Rand, i int, row *dataset.Row, count *float32) { row.Caught = *count >= 6 || i%50 == 0 }},
 	} {

@@ -75,10 +75,16 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 		caught = own.Caught.Orders
 		comparison = fmt.Sprintf("The rules in force caught %d and hit %d.", current.Caught.Orders, current.GoodHit.Orders)
 	}
-	if caught <= current.Caught.Orders {
-		return NotBetter, "The model holds, but doesn't beat the rules in force. " + result + " " + comparison
+	// Rules are a score with two values, so they have an average precision too.
+	ofRules := current.Recall.Value*current.Precision.Value + (1-current.Recall.Value)*m.FraudRate
+	switch {
+	case caught > current.Caught.Orders:
+		return Offered, "The model beats the rules in force. " + result + " " + comparison
+	case m.AveragePrecision.Low > ofRules && own.Caught.Orders > current.Caught.Orders:
+		return Offered, fmt.Sprintf("The model beats the rules in force in average precision, %.2f against %.2f, "+
+			"but hits more good orders. Run it beside them. %s %s", m.AveragePrecision.Value, ofRules, result, comparison)
 	}
-	return Offered, "The model beats the rules in force. " + result + " " + comparison
+	return NotBetter, "The model holds, but doesn't beat the rules in force. " + result + " " + comparison
 }
 
 // doubts returns the warnings about an offered model.
