@@ -75,7 +75,7 @@ function Details({ of, onClose }: { of: Model; onClose: () => void }) {
           <dl class="dl">
             {Object.entries(of.trained).map(([note, text]) => (
               <>
-                <dt>{sentence(note)}</dt>
+                <dt>{note === 'auc' ? 'AUC' : sentence(note)}</dt>
                 <dd>{text}</dd>
               </>
             ))}
