@@ -27,7 +27,8 @@ func TestAHeldOutOrderPassesAndItsLabelReachesBacktests(t *testing.T) {
 	up.awaitAnswer("", "/readyz", `"ok"`)
 	ask("small", "1.00")
 	up.awaitAnswer("", "/v1/orders/small/verdict?wait=10s", `"complete":true`) // so the assessments are loaded
-	for _, c := range [][3]string{{"dear", "200.00", "block"}, {"first", "90.00", "approve"}, {"second", "90.00", "block"}} {
+	for _, c := range [][3]string{{"dear", "200.00", "block"}, {"first", "90.00", "approve"},
+		{"second", "90.00", "block"}} {
 		if got := ask(c[0], c[1]); !strings.Contains(got, `"action":"`+c[2]) || strings.Contains(got, "held_out") {
 			t.Errorf("order %s: %s", c[0], got)
 		}

@@ -24,7 +24,8 @@ function crowd(report) {
   const big = { ...all.stopped, amount: '123456789012', orders: 12_345, orders_left_out: 1, unconverted: [all.stopped] }
   Object.assign(all, { stopped: big, missed: big, blocked: big, pending: big, good_customers: 12_345 })
   all.estimate = { amount: big, low: big, high: big, orders: 12_345, held_out: 80 }
-  const advice = i => ({ action: i === 39 ? 'back_to_shadow' : 'too_early', text: i === 39 ? 'Back to shadow' : 'Too early to say' })
+  const advice = i => ({ action: i === 39 ? 'back_to_shadow' : 'too_early',
+    text: i === 39 ? 'Back to shadow' : 'Too early to say' })
   ledger.rules = Array.from({ length: 40 }, (_, i) =>
     ({ ...ledger.rules[0], id: 'r' + i, title: `${i} ${words(5)}`, stopped: big, advice: advice(i) }))
   ledger.unjudged = big
@@ -41,7 +42,8 @@ export function learn(at) {
 
     await t.test('a file of labels is checked, and then added', async () => {
       const choose = content =>
-        page.setInputFiles('input[type=file]', { name: 'chargebacks.csv', mimeType: 'text/csv', buffer: Buffer.from(content) })
+        page.setInputFiles('input[type=file]',
+          { name: 'chargebacks.csv', mimeType: 'text/csv', buffer: Buffer.from(content) })
       await page.click('text=Upload labels')
       page.serverAway = true // the refusal is expected
       await choose('name,city\nAna,Porto\n')
@@ -65,11 +67,13 @@ export function learn(at) {
       await until('the labels are in the ledger', async () =>
         (await shop.get('/v1/ledger')).orders.fraud === frauds.length, 180_000)
       await page.goto(shop.url + '/rules')
-      await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${through}`)
+      await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
+        `${stopped}; ${through}`)
       await check(page, 'the ledger')
       await page.click('.ledger a:text-is("Large order")')
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
-      await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`, `${stopped}; ${flagged}`)
+      await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
+        `${stopped}; ${flagged}`)
       await shows(page, 'its precision', figures('.ledger'), /\d+ % \([\d.]+–[\d.]+\)$/)
       await page.selectOption('[aria-labelledby=p-back] select', '')
       await page.click('[aria-labelledby=p-back] button:text-is("Run")')
@@ -88,13 +92,15 @@ export function learn(at) {
         worth(week.filter(o => !o.isCancelled)))
       await check(page, 'the report')
 
-      await page.route('**/v1/report*', async route => route.fulfill({ json: crowd(await (await route.fetch()).json()) }))
+      await page.route('**/v1/report*',
+        async route => route.fulfill({ json: crowd(await (await route.fetch()).json()) }))
       await page.reload()
       await shows(page, 'the rules left out', text('.report-sheet .link'), 'The ledger has 30 more rules.')
       await shows(page, 'that a rule to change is listed', text('.report-sheet td .bad'), 'Back to shadow')
       await page.evaluate(`document.documentElement.dataset.theme = 'dark'`)
       await page.emulateMedia({ media: 'print' })
-      await shows(page, 'the colour of the paper', `getComputedStyle(document.querySelector('.report-sheet')).backgroundColor`,
+      await shows(page, 'the colour of the paper',
+        `getComputedStyle(document.querySelector('.report-sheet')).backgroundColor`,
         'rgb(255, 255, 255)')
       for (const format of ['A4', 'Letter'])
         assert.equal((await page.pdf({ format })).toString('latin1').match(/\/Type \/Page\b/g).length, 1, format)
@@ -131,7 +137,8 @@ export function learn(at) {
       const answer = await until('the model scores', async () => {
         const id = 'new-' + attempt++
         const order = { order_id: id, customer_id: id, currency: 'EUR', total: '400.00' }
-        const a = await shop.decide({ order, payment: { amount: '400.00', method: 'card', card: { fingerprint: id } } }, id)
+        const payment = { amount: '400.00', method: 'card', card: { fingerprint: id } }
+        const a = await shop.decide({ order, payment }, id)
         return [a.models?.[0].score > 0.5, a]
       })
       await page.goto(`${shop.url}/decisions/${answer.id}`)
@@ -154,7 +161,8 @@ export function learn(at) {
         ['analyst', '/rules', '.ledger .kpis', 'Suggest rules,Train a model,Upload labels'],
         ['analyst', '/learn', '.learn-inputs', 'Upload labels,Download rules file'],
       ]) {
-        await page.route('**/v1/session', route => route.fulfill({ json: { required: true, signed_in: true, name: 'ben', role } }))
+        await page.route('**/v1/session',
+          route => route.fulfill({ json: { required: true, signed_in: true, name: 'ben', role } }))
         await page.goto(shop.url + path)
         await page.waitForSelector(drawn)
         await shows(page, `the buttons of the role ${role}`, buttons, want)

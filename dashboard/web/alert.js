@@ -12,7 +12,8 @@ import { Drivers } from './ui/drivers.js'
 import { EvidenceRows } from './ui/evidence.js'
 import { ListActions } from './ui/listed.js'
 import * as f from './format.js'
-import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate, reading, sentence, short, value } from './say.js'
+import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate,
+  reading, sentence, short, value } from './say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
   const left = risk?.orders_left_out

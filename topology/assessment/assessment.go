@@ -80,7 +80,7 @@ type Record struct {
 	Asked Asked       `json:"asked"`
 	Later *Comparison `json:"later,omitempty" doc:"missing until the stream has judged the same events"`
 	// HeldOut isn't part of the Assessment, because the checkout must treat the order like any other.
-	HeldOut string `json:"held_out,omitempty" doc:"the rule that would have stopped the order, had its hold-out not let it through"`
+	HeldOut string `json:"held_out,omitempty" doc:"the rule whose hold-out let the order through"`
 }
 
 // Asked summarizes the request.

@@ -66,7 +66,8 @@ func TestACheckoutSeesTheScoreButNotItsDrivers(t *testing.T) {
 	const driver = `"drivers":[{"condition":"orders of this customer","observed":"1","model":"fraud"}]`
 	for role, seesDriver := range map[access.Role]bool{access.Checkout: false, access.Admin: true} {
 		body := g.as(role, http.MethodPost, "/v1/decide", aCheckout).Body.String()
-		if !strings.Contains(body, `"models":[{"name":"fraud","score":0.731`) || strings.Contains(body, driver) != seesDriver {
+		if !strings.Contains(body, `"models":[{"name":"fraud","score":0.731`) ||
+			strings.Contains(body, driver) != seesDriver {
 			t.Errorf("as %s: %s", role, body)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	guard            // a field is present or missing
 )
 
-// group is a condition, followed by the values of the features that it combines, or of the inputs that raised its score.
+// A group is a condition, followed by the values of its features, or of the inputs that raised its score.
 type group []alert.Predicate
 
 // Rank returns the conditions of a hit with the deciding one first. That is the threshold that the alert's first hit

@@ -79,8 +79,10 @@ function differing(o, path) {
   if (path === '/v1/assessments/summary') return { ...o, compared: 7, differing: 3, missed: 2, fallbacks: 1 }
   return path === '/v1/assessments' ? { ...o, assessments: o.assessments.map(a => ({ ...a, later, fallback: 'stale' })) } : o
 }
-const newestJob = change => ({ body: (o, path) => path === '/v1/learning' ? { jobs: [{ ...o.jobs[0], ...change }] } : o })
-const NOTHING = { verdict: 'nothing_holds', summary: 'No pattern of the training period held on the later one.', yaml: '' }
+const newestJob = change =>
+  ({ body: (o, path) => path === '/v1/learning' ? { jobs: [{ ...o.jobs[0], ...change }] } : o })
+const NOTHING = { verdict: 'nothing_holds', yaml: '',
+  summary: 'No pattern of the training period held on the later one.' }
 const DROPPED = { title: 'A new account', when: 'customer_age < 60s', why: 'it matched no order of the test period' }
 const nothingHolds = o => walk(o, (k, v) => !v?.verdict ? v
   : { ...v, ...NOTHING, ...k === 'suggestions' && { rules: [], dropped: [DROPPED] } })
@@ -111,7 +113,8 @@ const OPENED = {
   },
   decisions: { observing: { server: { body: observing } }, differing: { server: { body: differing } } },
   decision: { model: { server: { body: scored } } },
-  rules: { jump: { server: { body: jumping } }, model: { then: click('fraud') }, viewer: { server: as({ role: 'viewer' }) } },
+  rules: { jump: { server: { body: jumping } }, model: { then: click('fraud') },
+    viewer: { server: as({ role: 'viewer' }) } },
   learn: {
     running: { server: newestJob({ state: 'running', step: 'reading orders', done: 62, total: 100 }) },
     failed: { server: newestJob({ state: 'failed', problem: 'there are no orders to learn from' }) },

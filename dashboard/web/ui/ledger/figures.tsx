@@ -30,7 +30,7 @@ export const Amount = ({ of }: { of: Sum }) => <span title={moneyNote(of)}>{of.o
 export function percentOf(share: number) {
   // An interval's end can miss 0 or 1 by a rounding error.
   const zeros = (x: number) => (x < 1e-9 ? 0 : Math.floor(-Math.log10(x)))
-  return f.percent(share, Math.max(zeros(share), zeros(1 - share) - 1))
+  return f.percent(share, Math.max(zeros(share), zeros(2 * (1 - share)) - 1))
 }
 
 export const intervalText = ({ low, high }: { low: number; high: number }) => `${percentOf(low)}–${percentOf(high)}`
