@@ -47,6 +47,9 @@ func TestLabelsFromAFileToRulesAndFromAnAnalystToOrders(t *testing.T) {
 		upload("1  would be labelled", "--dry-run")
 		up.awaitAnswer("", "/v1/orders/old", `"outcome":\{"outcome":"pending"\}`)
 		upload("1  labelled")
+		upload("1  withdrawn", "--withdraw")
+		up.awaitAnswer("", "/v1/orders/old", `"outcome":\{"outcome":"pending"\}`)
+		upload("1  labelled")
 		upload("1  already had this label")
 		up.awaitAnswer("", "/v1/orders/old", `"outcome":"fraud","source":"upload"`)
 

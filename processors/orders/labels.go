@@ -70,6 +70,10 @@ func stepLabel(row *table.Order, in *Input, out *Output) {
 		Elsewhere: in.Record.Elsewhere, Imported: ev.ImportedAt != 0, TimeAssumed: ev.TimeAssumed,
 		SnapshotAtMs: int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))}
 	isSame := func(l *table.Entry) bool { return l.IdHash == e.IdHash && l.Type == e.Type && l.AtMs == e.AtMs }
+	if ev.ID == outcome.UploadID && !slices.ContainsFunc(of.Labels, isSame) {
+		// An upload may correct a label's time in either direction, so the last to arrive is the only one kept.
+		of.Labels = slices.DeleteFunc(of.Labels, func(l *table.Entry) bool { return l.EventId == ev.ID })
+	}
 	stored := 0
 	for _, o := range orders {
 		stored += len(o.Labels)

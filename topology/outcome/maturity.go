@@ -41,6 +41,7 @@ type Maturity struct {
 
 	// Where a feed doesn't report approvals, an order counts as paid unless it was declined.
 	assumesPaid [feeds]bool
+	until       [feeds]event.UnixMilli // see Survey.Current
 }
 
 // String explains the maturity, for reports.
@@ -112,12 +113,13 @@ type Survey struct {
 	orders, approved [feeds]int
 	first            event.UnixMilli
 	delays           []time.Duration
+	clock            clock
 }
 
 // Add takes note of one order. It keeps nothing of the row.
 func (s *Survey) Add(row *table.Order) {
 	start := Start(row)
-	if start == 0 {
+	if s.clock.addEvents(row, start); start == 0 {
 		return
 	}
 	if s.first == 0 || start < s.first {
@@ -130,12 +132,13 @@ func (s *Survey) Add(row *table.Order) {
 	// Analysts decide within hours, which says nothing about how long cardholders take.
 	if o, e := decide(row, Ever); o.Kind == Fraud && o.Source != Analyst && !hasAssumedDelay(e, start) {
 		s.delays = append(s.delays, time.Duration(o.KnownAt-start)*time.Millisecond)
+		s.clock.addReport(row, o)
 	}
 }
 
 // hasAssumedDelay reports whether weir has made up a report's time, so that an estimate would only find DefaultDelay
-// again. A view server backdates an uploaded label that has no time. A backtest's labels arrive at their own time,
-// after the delay that its user chose.
+// again. A view server marks and backdates an uploaded label that has no time. A backtest's labels arrive at their
+// own time, after the delay that its user chose.
 func hasAssumedDelay(e *table.Entry, start event.UnixMilli) bool {
 	at := event.UnixMilli(e.AtMs)
 	return lacksTime(e, start) || e.EventId == UploadID && at == start.Add(DefaultDelay) && e.ArrivedAtMs > e.AtMs

@@ -51,10 +51,15 @@ func Of(row *table.Order, at event.UnixMilli, m Maturity) Outcome {
 	if o.Kind != Pending {
 		return o
 	}
+	return m.byAge(row, at)
+}
+
+// byAge returns the outcome of an order that has no label.
+func (m Maturity) byAge(row *table.Order, at event.UnixMilli) Outcome {
 	if paid := m.paidAt(row, at); paid != 0 && paid.Add(m.After) <= at {
 		return Outcome{Good, Age, paid.Add(m.After)}
 	}
-	return o
+	return Outcome{Kind: Pending}
 }
 
 // Labelled is like Of, but no order becomes good by age.

@@ -220,3 +220,35 @@ func TestWilson(t *testing.T) {
 		}
 	}
 }
+
+func TestOrdersAgeOnlyAsFarAsDisputesAreKnown(t *testing.T) {
+	for _, c := range []struct {
+		name, other string
+		live        int // the day of the only live order; 0 if there is none
+		want        Kind
+	}{
+		{"a history that ends early", "10 captured imported", 0, Pending},
+		{"a longer history", "30 captured imported", 0, Good},
+		{"live orders right after it", "25 captured imported", 31, Good},
+		{"live orders after a gap", "10 captured imported", 90, Pending},
+		{"a dated upload", "0 captured imported; 40 labelled_fraud upload", 90, Good},
+		{"an undated upload", "0 captured imported; 40 labelled_fraud upload assumed", 0, Pending},
+		{"an analyst's decision", "0 captured imported; 90 labelled_fraud alert=a", 0, Pending},
+	} {
+		rows := []*table.Order{order("0 captured imported"), order(c.other)}
+		for _, row := range rows {
+			row.Entries[0].Imported, row.LastAtMs = true, row.Entries[1].AtMs
+		}
+		if at := int64(onDay(c.live)); c.live != 0 {
+			rows = append(rows, &table.Order{Created: true, CreatedAtMs: at, LastAtMs: at,
+				Entries: []*table.Entry{{Type: uint32(event.OrderCreated), AtMs: at}}})
+		}
+		var s Survey
+		for _, row := range rows {
+			s.Add(row)
+		}
+		if got := Current(rows[0], s.Current(0, onDay(100).Time())); got.Kind != c.want {
+			t.Errorf("%s: got %v, want %s", c.name, got, c.want)
+		}
+	}
+}

@@ -59,7 +59,8 @@ func labelsOf(row *table.Order) (all []OrderLabel) {
 }
 
 type labelsInput struct {
-	DryRun bool `query:"dry_run" doc:"only report what would happen"`
+	DryRun   bool `query:"dry_run" doc:"only report what would happen"`
+	Withdraw bool `query:"withdraw" doc:"withdraw the uploaded labels of the orders that the file labels"`
 
 	request *http.Request
 	writer  http.ResponseWriter
@@ -78,8 +79,9 @@ func (s *server) registerLabels(a huma.API) {
 	route(a, access.Analyst, huma.Operation{OperationID: "upload-labels", Method: http.MethodPost, Path: path,
 		Tags: []string{"orders"}, Summary: "Label orders as fraud or good", Errors: []int{413, 429, 503},
 		Description: "The body is a CSV, NDJSON or Excel file of up to 64 MiB, with the columns order_id, fraud and " +
-			"optionally known_at. A file without a fraud column lists fraudulent orders. If any record is invalid, " +
-			"nothing is sent. Uploading a file again changes nothing."}, s.uploadLabels)
+			"optionally known_at. A file without a fraud column lists fraudulent orders, or disputes, of which " +
+			"only those about fraud count. If any record is invalid, nothing is sent. Uploading a file again " +
+			"changes nothing."}, s.uploadLabels)
 	// Document the body only after registering the route, so that huma doesn't read it.
 	a.OpenAPI().Paths[path].Post.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
 		"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
@@ -92,7 +94,7 @@ func (s *server) uploadLabels(ctx context.Context, in *labelsInput) (*labelsOutp
 	ctx, cancel := context.WithTimeout(ctx, labelsWithin)
 	defer cancel()
 	read := func() (*labelfile.File, error) { return s.readLabels(ctx, in) }
-	report, err := s.Labels.Upload(ctx, read, in.DryRun, s.Now())
+	report, err := s.Labels.Upload(ctx, read, labels.Mode{DryRun: in.DryRun, Withdraw: in.Withdraw}, s.Now())
 	switch {
 	case errors.As(err, new(huma.StatusError)):
 		return nil, err
@@ -103,8 +105,12 @@ func (s *server) uploadLabels(ctx context.Context, in *labelsInput) (*labelsOutp
 	case err != nil:
 		return nil, s.problem(err)
 	}
-	setAuditDetail(ctx, fmt.Sprintf("fraud: %d, good: %d, sent: %d, dry run: %t", report.Fraud, report.Good, report.Sent,
-		report.DryRun))
+	sent := "sent"
+	if report.Withdraw {
+		sent = "withdrawn"
+	}
+	setAuditDetail(ctx, fmt.Sprintf("fraud: %d, good: %d, %s: %d, dry run: %t", report.Fraud, report.Good, sent,
+		report.Sent, report.DryRun))
 	return &labelsOutput{report}, nil
 }
 
@@ -120,12 +126,12 @@ func (s *server) readLabels(ctx context.Context, in *labelsInput) (*labelfile.Fi
 	_, _ = control.SetReadDeadline(end), control.SetWriteDeadline(end) // see patientBody
 	var f *labelfile.File
 	if err == nil {
-		f, err = labelfile.Read(ctx, bytes.NewReader(body), labelfile.Options{Zone: s.Catalogue.Shop.Zone})
+		f, err = labelfile.Read(ctx, bytes.NewReader(body), labelfile.Options{Zone: s.Catalogue.Shop.Zone, Now: s.Now()})
 	}
 	switch {
 	case err != nil:
 		return nil, huma.Error422UnprocessableEntity(err.Error())
-	case len(f.Labels)+f.OtherDisputes == 0:
+	case len(f.Labels)+f.OtherDisputes+f.Inquiries+f.Undisputed+f.Unclear == 0:
 		return nil, huma.Error422UnprocessableEntity("the file has no labels; send the columns order_id and fraud")
 	}
 	return f, nil

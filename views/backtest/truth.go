@@ -194,6 +194,19 @@ func (t *Truth) Warnings() (all []string) {
 	if n := t.file.OtherDisputes; n > 0 {
 		all = append(all, fmt.Sprintf("%d disputes in the labels don't count, because their reason isn't fraud", n))
 	}
+	if n := t.file.Inquiries; n > 0 {
+		all = append(all, fmt.Sprintf("%d inquiries, and prevented or withdrawn disputes, in the labels don't count", n))
+	}
+	if n := t.file.Undisputed; n > 0 {
+		all = append(all, fmt.Sprintf("%d records in the labels don't count, because their dispute columns are empty", n))
+	}
+	if n := t.file.Unclear; n > 0 {
+		all = append(all, fmt.Sprintf("%d records in the labels don't count, because their reason or status is unknown, "+
+			"such as %q; to count them, add a column fraud", n, t.file.UnclearExamples))
+	}
+	if names := t.file.IgnoredColumns; len(names) > 0 {
+		all = append(all, fmt.Sprintf("these columns of the labels weren't used: %q", names))
+	}
 	return all
 }
 

@@ -84,11 +84,12 @@ func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	if b.trim(); b.dropped > 0 {
 		b.note("Only the newest %d orders are used. %d older ones are past the limit.", len(b.orders), b.dropped)
 	}
+	outcomeOf := func(row *table.Order) outcome.Outcome { return outcome.Of(row, now, maturity) }
 	if now == 0 {
-		now = min(b.newest, event.UnixMilli(time.Now().UnixMilli()))
-		maturity = b.survey.Maturity(o.Maturity, now)
+		maturity = b.survey.Current(o.Maturity, time.Now())
+		outcomeOf = func(row *table.Order) outcome.Outcome { return outcome.Current(row, maturity) }
 	}
-	s, err := b.listRows(now, maturity)
+	s, err := b.listRows(outcomeOf, maturity)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +138,7 @@ func (b *builder) liveRules() (*rule.Set, error) {
 }
 
 // chooseEvent returns payment.attempted if most orders with an outcome have one, and otherwise order.created.
-func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) event.Type {
+func (b *builder) chooseEvent(outcomeOf func(*table.Order) outcome.Outcome) event.Type {
 	const sample = 10_000
 	var all, decided struct{ orders, attempted int }
 	for i := 0; i < len(b.orders); i += 1 + len(b.orders)/sample {
@@ -149,7 +150,7 @@ func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) event.Typ
 			attempted = 1
 		}
 		all.orders, all.attempted = all.orders+1, all.attempted+attempted
-		if outcome.Of(row, now, m).Kind != outcome.Pending {
+		if outcomeOf(row).Kind != outcome.Pending {
 			decided.orders, decided.attempted = decided.orders+1, decided.attempted+attempted
 		}
 	}
@@ -160,9 +161,9 @@ func (b *builder) chooseEvent(now event.UnixMilli, m outcome.Maturity) event.Typ
 }
 
 // listRows fills in the rows without their values, and lists the steps of all orders.
-func (b *builder) listRows(now event.UnixMilli, m outcome.Maturity) (s *survey, err error) {
+func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outcome.Maturity) (s *survey, err error) {
 	t := b.table
-	t.On = b.chooseEvent(now, m)
+	t.On = b.chooseEvent(outcomeOf)
 	s, t.Maturity, t.Rows = newSurvey(), m.After, make([]Row, 0, len(b.orders))
 	var orderOf []int32
 	var uncreated, unattempted, erased int
@@ -187,7 +188,7 @@ func (b *builder) listRows(now event.UnixMilli, m outcome.Maturity) (s *survey, 
 		if k < 0 {
 			continue
 		}
-		o, e := outcome.Of(row, now, m), row.Entries[k]
+		o, e := outcomeOf(row), row.Entries[k]
 		r := Row{Order: b.orders[i].id, At: event.UnixMilli(e.AtMs), Known: o.KnownAt, Fraud: o.Kind == outcome.Fraud}
 		r.Minor, r.Currency = accuracy.TotalOf(row, b.Exchange)
 		r.Currency = unique.Make(r.Currency).Value() // otherwise it would keep the encoded order alive

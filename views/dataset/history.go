@@ -24,7 +24,6 @@ type history struct {
 	// cutoff is the start of the newest order that was dropped. All orders after it are kept.
 	cutoff event.UnixMilli
 
-	newest     event.UnixMilli // of all events and labels
 	survey     outcome.Survey
 	keepsAgent bool // rules read user agents or sessions
 	err        error
@@ -42,10 +41,6 @@ func (h *history) add(id string, row *table.Order) {
 		h.add(id, earlier)
 	}
 	h.survey.Add(row)
-	h.newest = max(h.newest, event.UnixMilli(row.LastAtMs))
-	for _, label := range row.Labels {
-		h.newest = max(h.newest, event.UnixMilli(label.AtMs))
-	}
 	start := outcome.Start(row)
 	if start == 0 {
 		return

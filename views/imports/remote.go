@@ -75,9 +75,9 @@ func (r *Remote) Metric(ctx context.Context, name string, params url.Values) (*q
 }
 
 // UploadLabels sends a file of labels, and decodes the server's report.
-func (r Remote) UploadLabels(ctx context.Context, file []byte, isDryRun bool, report any) error {
+func (r Remote) UploadLabels(ctx context.Context, file []byte, isDryRun, withdraw bool, report any) error {
 	r.within, r.role = labelsWithin, "analyst"
-	_, err := r.call(ctx, fmt.Sprint("/v1/labels?dry_run=", isDryRun), file, report)
+	_, err := r.call(ctx, fmt.Sprintf("/v1/labels?dry_run=%t&withdraw=%t", isDryRun, withdraw), file, report)
 	return err
 }
 

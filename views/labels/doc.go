@@ -2,7 +2,7 @@
 // It stores nothing: the labels are in the orders' rows, and package outcome reads them there.
 //
 //	service.go   the Service, and the shop's maturity for showing an order's outcome
-//	upload.go    which labels of a file are new
+//	upload.go    which labels of a file are new, corrected or withdrawn
 //	print.go     the report of an upload, as text
 //	decisions.go keeps the orders' labels in agreement with the decisions on their alerts
 //	kafka.go     writes labels to the topic of forwarded events

@@ -24,11 +24,12 @@ func onDay(n int) event.UnixMilli { return event.UnixMilli(start.AddDate(0, 0, n
 // shop has a Service whose labels go straight into its orders.
 type shop struct {
 	*Service
-	t      *testing.T
-	rows   map[string]*table.Order
-	alerts table.Case
-	sent   int
-	fails  error
+	t         *testing.T
+	rows      map[string]*table.Order
+	alerts    table.Case
+	sent      int
+	fails     error
+	withdraws bool
 }
 
 func newShop(t *testing.T, ids ...string) *shop {
@@ -83,7 +84,7 @@ func (s *shop) upload(file string, isDryRun bool, today int) string {
 	s.t.Helper()
 	r, err := s.Upload(s.t.Context(), func() (*labelfile.File, error) {
 		return labelfile.Read(s.t.Context(), strings.NewReader("order_id,fraud,known_at\n"+file), labelfile.Options{})
-	}, isDryRun, onDay(today).Time())
+	}, Mode{isDryRun, s.withdraws}, onDay(today).Time())
 	if err != nil || r.Queued {
 		s.t.Fatalf("upload: %+v, %v", r, err)
 	}
@@ -93,7 +94,7 @@ func (s *shop) upload(file string, isDryRun bool, today int) string {
 func TestUploads(t *testing.T) {
 	s := newShop(t, "o1", "o2", "o3", "o4")
 	s.apply(&event.Event{ID: "d", Type: event.PaymentDisputed, At: onDay(3), OrderID: "o3"})
-	const file = "o1,true,\no2,true,2026-01-21\no3,false,\no4,false,2027-01-01\nother,true,\n"
+	const file = "o1,true,\no2,true,2026-01-21\no3,false,\no4,false,2026-02-20\nother,true,\n"
 	for _, step := range []struct {
 		file     string
 		isDryRun bool
@@ -112,6 +113,48 @@ func TestUploads(t *testing.T) {
 			t.Errorf("%q: got %s, want %s", step.file, got, step.want)
 		}
 		s.expect(step.outcomes...)
+	}
+}
+
+func TestAnUploadCanBeRetimedAndWithdrawn(t *testing.T) {
+	s := newShop(t, "o1")
+	for _, step := range []struct {
+		file      string
+		withdraws bool
+		sent      int
+		want      string
+	}{
+		{"o1,true,", true, 0, "pending"}, {"o1,true,", false, 1, "fraud 7"}, {"o1,true,2026-01-21", false, 1, "fraud 20"},
+		{"o1,true,", false, 0, "fraud 20"}, {"o1,true,2026-01-04", false, 1, "fraud 3"},
+		{"o1,true,", true, 1, "pending"}, {"o1,true,", true, 0, "pending"}, {"o1,true,2026-01-04", false, 1, "fraud 3"},
+		{"o1,false,2026-01-03", false, 1, "good 2"},
+	} {
+		s.withdraws, s.sent = step.withdraws, 0
+		if s.upload(step.file, false, 50); s.sent != step.sent {
+			t.Errorf("%+v: sent %d", step, s.sent)
+		}
+		s.expect(step.want)
+	}
+	s.apply(&event.Event{ID: "d", Type: event.PaymentDisputed, At: onDay(9), OrderID: "o1"})
+	s.withdraws = true
+	s.upload("o1,true,", false, 50)
+	s.expect("fraud 9")
+}
+
+func TestLabelsWithoutTimesDontSetTheMaturity(t *testing.T) {
+	var ids []string
+	for i := range 50 {
+		ids = append(ids, fmt.Sprint("o", i+1))
+	}
+	s := newShop(t, ids...)
+	s.upload(strings.Join(ids, ",true,\n")+",true,", false, 3)
+	s.expect("fraud 3")
+	var survey outcome.Survey
+	for _, row := range s.rows {
+		survey.Add(row)
+	}
+	if m := survey.Maturity(0, onDay(100)); m.Basis != outcome.Default {
+		t.Errorf("got: %v", m)
 	}
 }
 
@@ -179,11 +222,12 @@ func TestLabelsAreSentOnceKafkaAcceptsThem(t *testing.T) {
 	s.expect("fraud 1")
 }
 
-func TestAnOrderBecomesGoodWithAge(t *testing.T) {
-	s := newShop(t, "o1")
+func TestAnOrderAgesWithTheShopsEventsAndNotWithTheDate(t *testing.T) {
 	for day, want := range map[int]outcome.Kind{0: outcome.Pending, 29: outcome.Pending, 30: outcome.Good} {
-		if got := s.Outcome(t.Context(), s.rows["o1"], onDay(day).Time()); got.Kind != want {
-			t.Errorf("on day %d: got %v, want %s", day, got, want)
+		s := newShop(t, "o1", "o2")
+		s.apply(&event.Event{ID: "d", Type: event.PaymentDisputed, At: onDay(day), OrderID: "o2"})
+		if got := s.Outcome(t.Context(), s.rows["o1"], onDay(100).Time()); got.Kind != want {
+			t.Errorf("with events until day %d: got %v, want %s", day, got, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package labels
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -63,10 +64,7 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.maturity.After == 0 {
-		return outcome.Of(row, at, new(outcome.Survey).Maturity(s.Maturity, at))
-	}
-	return outcome.Of(row, at, s.maturity)
+	return outcome.Current(row, s.maturity) // pending until a survey has finished
 }
 
 // refresh starts a survey if the last one is old. It returns a channel that is closed when the running survey ends, or
@@ -86,11 +84,15 @@ func (s *Service) survey() {
 	defer cancel()
 	var survey outcome.Survey
 	started := time.Now()
-	err := s.Orders.Each(ctx, func(_ string, row *table.Order) { survey.Add(row) })
+	err := s.Orders.Each(ctx, func(_ string, row *table.Order) {
+		for _, o := range append(slices.Clip(row.Earlier), row) {
+			survey.Add(o)
+		}
+	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
-		s.maturity = survey.Maturity(s.Maturity, event.UnixMilli(started.UnixMilli()))
+		s.maturity = survey.Current(s.Maturity, started)
 	}
 	s.freshUntil = time.Now().Add(max(minFresh, freshFactor*time.Since(started)))
 	close(s.surveying)

@@ -15,22 +15,31 @@ import (
 
 // LabelReport says what became of a file of labels. Each of its orders is sent, unchanged, overruled or unknown.
 type LabelReport struct {
-	DryRun bool `json:"dry_run" doc:"nothing was sent; the counts say what would happen"`
-	Orders int  `json:"orders" doc:"distinct orders in the file"`
-	Fraud  int  `json:"fraud" doc:"orders that the file labels as fraud"`
-	Good   int  `json:"good" doc:"orders that the file labels as good"`
+	DryRun   bool `json:"dry_run" doc:"nothing was sent; the counts say what would happen"`
+	Withdraw bool `json:"withdraw" doc:"the labels of the file's orders were withdrawn, not added"`
+	Orders   int  `json:"orders" doc:"distinct orders in the file"`
+	Fraud    int  `json:"fraud" doc:"orders that the file labels as fraud"`
+	Good     int  `json:"good" doc:"orders that the file labels as good"`
 
-	Sent            int      `json:"sent" doc:"new or corrected labels"`
-	Unchanged       int      `json:"unchanged" doc:"labels that an earlier upload has given"`
+	Sent            int      `json:"sent" doc:"new, corrected or withdrawn labels"`
+	Unchanged       int      `json:"unchanged" doc:"labels that an earlier upload has given, or that there was no need to withdraw"`
 	Overruled       int      `json:"overruled" doc:"labels that were skipped because other evidence takes precedence"`
 	UnknownOrders   int      `json:"unknown_orders" doc:"labels that were skipped because weir doesn't have their order"`
 	UnknownExamples []string `json:"unknown_examples" doc:"ids of up to 5 unknown orders"`
 
-	WithoutTime    int  `json:"without_time" doc:"sent labels that count as known 7 days after their payment"`
+	WithoutTime    int  `json:"without_time" doc:"sent labels without a time after their payment"`
+	KnownNow       int  `json:"known_now" doc:"those of them that count from now, because their payment isn't 7 days old"`
+	Retimed        int  `json:"retimed" doc:"sent labels that only correct the time of an earlier upload"`
 	Duplicates     int  `json:"duplicates" doc:"records that repeat another"`
 	Contradictions int  `json:"contradictions" doc:"orders with both labels; the later one counts, or else fraud"`
 	OtherDisputes  int  `json:"other_disputes" doc:"chargebacks that were skipped because their reason isn't fraud"`
 	Queued         bool `json:"queued" doc:"some labels are still on their way to their orders"`
+
+	Inquiries       int      `json:"inquiries" doc:"inquiries, and prevented or withdrawn disputes, which were skipped"`
+	Undisputed      int      `json:"undisputed" doc:"records that were skipped because their dispute columns are empty"`
+	Unclear         int      `json:"unclear" doc:"records that were skipped because weir doesn't know their reason or status"`
+	UnclearExamples []string `json:"unclear_examples" doc:"up to 5 of those reasons and statuses, with their columns"`
+	IgnoredColumns  []string `json:"ignored_columns" doc:"columns that look like a reason, status or type, but weren't used"`
 }
 
 const (
@@ -40,12 +49,18 @@ const (
 	pollEvery   = 50 * time.Millisecond
 )
 
+// Mode says what to do with a file.
+type Mode struct {
+	DryRun   bool // only report what would happen
+	Withdraw bool // withdraw the uploaded labels of its orders
+}
+
 // ErrBusy means that another upload is running.
 var ErrBusy = errors.New("another file of labels is being uploaded; retry when it has finished")
 
 // Upload sends a file's new labels, and waits a while for their orders to show them. After an error, some labels may
 // have been sent, and repeating the upload is safe.
-func (s *Service) Upload(ctx context.Context, read func() (*labelfile.File, error), isDryRun bool, now time.Time,
+func (s *Service) Upload(ctx context.Context, read func() (*labelfile.File, error), mode Mode, now time.Time,
 ) (*LabelReport, error) {
 	if !s.uploading.TryLock() {
 		return nil, ErrBusy
@@ -55,8 +70,10 @@ func (s *Service) Upload(ctx context.Context, read func() (*labelfile.File, erro
 	if err != nil {
 		return nil, err
 	}
-	r := &LabelReport{DryRun: isDryRun, Orders: len(f.Labels), Duplicates: f.Duplicates, UnknownExamples: []string{},
-		Contradictions: f.Contradictions, OtherDisputes: f.OtherDisputes}
+	r := &LabelReport{DryRun: mode.DryRun, Withdraw: mode.Withdraw, Orders: len(f.Labels), Duplicates: f.Duplicates,
+		Contradictions: f.Contradictions, OtherDisputes: f.OtherDisputes, Inquiries: f.Inquiries,
+		Undisputed: f.Undisputed, Unclear: f.Unclear, UnknownExamples: []string{},
+		UnclearExamples: append([]string{}, f.UnclearExamples...), IgnoredColumns: append([]string{}, f.IgnoredColumns...)}
 	last := map[int32]*event.Event{} // by partition
 	for part := range slices.Chunk(f.Labels, batchLabels) {
 		var batch []Label
@@ -65,7 +82,7 @@ func (s *Service) Upload(ctx context.Context, read func() (*labelfile.File, erro
 			if err != nil {
 				return nil, err
 			}
-			if e := r.add(l, row, event.UnixMilli(now.UnixMilli())); e != nil && !isDryRun {
+			if e := r.add(l, row, event.UnixMilli(now.UnixMilli())); e != nil && !mode.DryRun {
 				batch, last[partition] = append(batch, Label{e, partition}), e
 			}
 		}
@@ -94,23 +111,49 @@ func (r *LabelReport) add(l labelfile.Label, row *table.Order, now event.UnixMil
 		return nil
 	}
 	o := orderAt(row, l.KnownAt)
+	if r.Withdraw {
+		return r.withdraw(l.OrderID, o, row, now)
+	}
 	start := outcome.Start(o)
 	e, hasTime := l.Event(min(l.At(start, outcome.DefaultDelay), now)), l.KnownAt > start
-	if last := lastLabel(o, e.ID); last != nil {
-		if event.Type(last.Type) == e.Type {
-			r.Unchanged++
-			return nil
-		}
-		e.At = max(e.At, event.UnixMilli(last.AtMs+1)) // a correction must come after what it corrects
+	last := lastLabel(o, e.ID)
+	was, isSameKind := event.UnixMilli(last.GetAtMs()), event.Type(last.GetType()) == e.Type
+	// Today's date means the time of the upload, which differs each time.
+	isSameTime := was == e.At || l.KnownAt > now && was > l.KnownAt.Add(-24*time.Hour)
+	switch {
+	case isSameKind && (!hasTime || isSameTime):
+		r.Unchanged++
+		return nil
+	case !hasTime && last != nil && event.Type(last.Type) != event.OrderUnlabelled:
+		e.At = max(e.At, was+1) // a correction wasn't known before what it corrects
 	}
 	if isOverruled(o, l.Kind, e, hasTime) {
 		r.Overruled++
 		return nil
 	}
+	if isSameKind {
+		r.Retimed++
+	}
 	if r.Sent++; !hasTime {
-		r.WithoutTime++
+		e.TimeAssumed, e.SnapshotAt = true, e.At // so that it says nothing about how long reports take
+		if r.WithoutTime++; e.At == now {
+			r.KnownNow++
+		}
 	}
 	return e
+}
+
+// withdraw returns the event that withdraws the uploaded label of one of a row's orders, or nil if it has none.
+func (r *LabelReport) withdraw(id string, o, row *table.Order, now event.UnixMilli) *event.Event {
+	last := lastLabel(o, outcome.UploadID)
+	if last == nil || event.Type(last.Type) == event.OrderUnlabelled {
+		r.Unchanged++
+		return nil
+	}
+	if r.Sent++; o != row { // an event goes to the order that has the id at the event's time
+		now = event.UnixMilli(last.AtMs)
+	}
+	return &event.Event{ID: outcome.UploadID, Type: event.OrderUnlabelled, At: now, OrderID: id}
 }
 
 // orderAt returns the order that a label with the given time is about, among those that share an id.
@@ -154,6 +197,7 @@ func (s *Service) await(ctx context.Context, last map[int32]*event.Event) bool {
 func (s *Service) isApplied(e *event.Event) bool {
 	row, _, err := s.Orders.Get(e.OrderID)
 	return err == nil && row != nil && slices.ContainsFunc(append(row.Earlier, row), func(o *table.Order) bool {
-		return lastLabel(o, e.ID).GetAtMs() >= int64(e.At)
+		last := lastLabel(o, e.ID)
+		return last.GetAtMs() == int64(e.At) && event.Type(last.GetType()) == e.Type
 	})
 }

@@ -109,9 +109,9 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 			notes = append(notes, Note{kind, fmt.Sprintf(format, args...)})
 		}
 	}
-	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.now, "young",
+	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.maturity.Now(), "young",
 		"Disputes may still arrive for orders since %s. Until then, they count in a precision only if somebody has "+
-			"judged them.", s.date(max(p.from, s.now.Add(-s.maturity.After))))
+			"judged them.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
 	imported := s.imported.count(p)
 	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
 		plural(imported, "imported order", "imported orders"))

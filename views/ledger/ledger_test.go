@@ -171,7 +171,9 @@ func TestFraudThatNoRuleCouldSeeIsNotMissed(t *testing.T) {
 	each := s.cfg.Orders
 	s.cfg.Orders = func(ctx context.Context, fn func(string, *table.Order)) error {
 		return each(ctx, func(id string, row *table.Order) {
-			row.Creation().Imported = id == "imported"
+			if id == "imported" {
+				row.Creation().Imported = true
+			}
 			fn(id, row)
 		})
 	}
@@ -180,6 +182,13 @@ func TestFraudThatNoRuleCouldSeeIsNotMissed(t *testing.T) {
 	expect(t, "a newer rule", describe(&l.Rules[0].Account), "missed 1 (40.00 EUR)")
 	expect(t, "unjudged", l.Unjudged.cell(), "2 (30.00 EUR)")
 	expect(t, "notes", noteKinds(l), "imported expired")
+}
+
+func TestOrdersAgeWithoutTheWatermark(t *testing.T) {
+	s := newShop(t, testRules)
+	s.order("old", "a", "10 EUR", 0, "pay")
+	s.cfg.Progress = func() query.Progress { return query.Progress{} }
+	expect(t, "good orders", s.ledger("", "", "").Orders.Good, 1)
 }
 
 func TestDroppedMatchesAreReportedAndNotMissed(t *testing.T) {

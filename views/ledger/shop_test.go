@@ -55,8 +55,12 @@ func newShop(t testing.TB, rules string) *testShop {
 	if err != nil {
 		t.Fatal(err)
 	}
+	each := rowsOf[table.Order](s, topology.GroupOrders)
 	s.cfg = Config{Zone: time.UTC, Maturity: 30 * days,
-		Orders:   rowsOf[table.Order](s, topology.GroupOrders),
+		Orders: func(ctx context.Context, fn func(string, *table.Order)) error {
+			fn("newest", &table.Order{LastAtMs: int64(after(s.now))}) // orders age with the newest event
+			return each(ctx, fn)
+		},
 		Alerts:   rowsOf[table.Case](s, topology.GroupAlerts),
 		Progress: func() query.Progress { return query.Progress{Watermark: after(s.now)} },
 		Rules:    func() (rulebook.Book, *rule.Set) { return s.book, set },

@@ -64,7 +64,7 @@ type order struct {
 type snapshot struct {
 	basis
 	asOf     time.Time
-	now      event.UnixMilli // in event time
+	now      event.UnixMilli // the watermark; outcomes go by the clock of the maturity
 	kept     event.UnixMilli // earlier orders or their alerts may have expired
 	zone     *time.Location
 	exchange query.Exchange
@@ -168,33 +168,28 @@ func (r *reader) readOrders(ctx context.Context, cfg *Config) (found basis, err 
 			if i < len(row.Earlier) {
 				o = row.Earlier[i]
 			}
-			if len(o.Entries) == 0 {
+			if survey.Add(o); len(o.Entries) == 0 {
 				continue
 			}
 			if i > 0 {
 				own.from = event.UnixMilli(o.Entries[0].AtMs)
 			}
-			survey.Add(o)
 			found.ships = found.ships || hasShipped(o)
 			r.add(id, o, own)
 			own = period{to: own.from}
 		}
 	})
-	found.maturity = survey.Maturity(cfg.Maturity, r.now)
+	found.maturity = survey.Current(cfg.Maturity, r.asOf)
 	return found, err
 }
 
 // add adds an order, with the matches that its id had in a period.
 func (r *reader) add(id string, row *table.Order, counts period) {
-	// Labels carry the wall clock, which may be ahead of the events.
-	result := outcome.Labelled(row, outcome.Ever)
-	if aged := outcome.Of(row, r.now, r.maturity); result.Kind == outcome.Pending && aged.Source == outcome.Age {
-		result = aged
-	}
+	result := outcome.Current(row, r.maturity)
 	t, first := r.evidence.traces[id], cmp.Or(row.Creation(), row.Entries[0])
 	o := order{at: event.UnixMilli(links.TimeOf(row))}
 	o.Fraud, o.Good = result.Kind == outcome.Fraud, result.Kind == outcome.Good
-	o.young, o.judged = o.at.Add(r.maturity.After) > r.now, o.at >= r.kept && !first.Imported
+	o.young, o.judged = o.at.Add(r.maturity.After) > r.maturity.NowFor(row), o.at >= r.kept && !first.Imported
 	for _, label := range row.Labels {
 		isDecision := outcome.SourceOf(label.EventId) == outcome.Analyst
 		o.decided, o.labelled = o.decided || isDecision, o.labelled || !isDecision

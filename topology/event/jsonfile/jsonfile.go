@@ -93,6 +93,14 @@ func (r *Reader) HasColumn(field string) bool {
 	return ok
 }
 
+// Columns returns the names of a table's columns, in no particular order. Call it after Next has returned a record.
+func (r *Reader) Columns() (names []string) {
+	for name := range r.columns.Range {
+		names = append(names, name.(string))
+	}
+	return names
+}
+
 // Next returns the next record. It returns io.EOF at the end of the file, or another error if the rest of the file is
 // unreadable.
 func (r *Reader) Next() (Record, error) {

@@ -2,12 +2,13 @@ package provider
 
 import (
 	"cmp"
+	"strings"
 
 	"weir/topology/event"
 )
 
 // A provider's export has to yield the same values as its webhooks, or one fact would count under two labels. These
-// functions give package preset the rules that the webhook readers use.
+// functions give packages preset and labelfile the rules that the webhook readers use.
 
 // PaymentTerms returns terms.payment for the name of a payment method, or "" if there is no name.
 func PaymentTerms(method string) string { return string(paymentTerms(method)) }
@@ -43,4 +44,20 @@ func StripeDisputeReason(reason string) string {
 		return ""
 	}
 	return string(cmp.Or(stripeDisputeReasons[text(reason)], event.DisputeOther))
+}
+
+// DisputeReason returns dispute.reason for a reason of Stripe or Shopify, or for a card scheme's code. The scheme may
+// be empty. It returns "other" for an unknown one.
+func DisputeReason(scheme, reason string) string {
+	name := text(strings.ToLower(reason))
+	return string(cmp.Or(stripeDisputeReasons[name], shopifyDisputeReasons[name],
+		chargebackReason(text(strings.ToLower(scheme)), strings.ToUpper(reason))))
+}
+
+// DisputeStage reads a dispute's status or type at Stripe, Shopify or Adyen. It returns dispute.outcome if the status
+// decides the dispute, and reports whether it is only an inquiry, or was prevented.
+func DisputeStage(status string) (outcome string, isOnlyInquiry bool) {
+	name := text(strings.ToLower(status))
+	return string(cmp.Or(shopifyDisputeOutcomes[name], adyenOutcomes[text(strings.ToUpper(status))])),
+		isInquiry(name) || name == "inquiry" || name == "prevented"
 }

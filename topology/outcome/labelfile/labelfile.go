@@ -1,5 +1,12 @@
 // Package labelfile reads files that say which orders are fraud: CSV, NDJSON or a workbook, with one order in each
-// record. A file without a fraud column is a list of fraudulent orders, such as a payment provider's chargebacks.
+// record. A file without a fraud column is a list of fraudulent orders, or a payment provider's disputes. A record
+// that doesn't clearly say fraud is skipped and counted.
+//
+//	labelfile.go Read, and what it returns
+//	columns.go   what a column is for, by its name
+//	record.go    the label of one record, and what only the whole file shows
+//	dispute.go   what a dispute's reason and status mean
+//	times.go     when labels became known
 package labelfile
 
 import (
@@ -19,6 +26,7 @@ import (
 // Limits of a file.
 const (
 	maxRecordBytes = 16 << 20
+	maxColumns     = 10_000
 	maxRecords     = 2_000_000
 )
 
@@ -57,12 +65,20 @@ type File struct {
 	Duplicates, Contradictions int
 	// OtherDisputes counts the records of a list of chargebacks that were skipped because their reason isn't fraud.
 	OtherDisputes int
+	// Inquiries counts the skipped inquiries, and prevented or withdrawn disputes. Undisputed counts the records whose
+	// dispute columns are empty. Unclear counts those with an unknown reason or status.
+	Inquiries, Undisputed, Unclear int
+	UnclearExamples                []string
+	// IgnoredColumns look like a reason, status or type, but weren't used.
+	IgnoredColumns []string
 }
 
 // Options adjust Read.
 type Options struct {
 	// Zone is the time zone of times that name none. The default is UTC.
 	Zone *time.Location
+	// Now, if set, makes later times invalid.
+	Now time.Time
 	// Other, if set, sees each record first, as JSON, and reports whether it has taken it. Columns are those that it
 	// reads.
 	Other   func(record []byte) (bool, error)
@@ -74,7 +90,8 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 	records := jsonfile.NewReader(ctx, src, maxRecordBytes, jsonfile.DefaultChunk,
 		slices.Concat(orderColumns, verdictColumns, o.Columns)...)
 	defer records.Close()
-	r := reader{zone: cmp.Or(o.Zone, time.UTC), flags: map[string]flag{}}
+	r := reader{zone: cmp.Or(o.Zone, time.UTC), now: o.Now, columns: columns{byName: map[string]*column{}},
+		flags: map[string]flag{}}
 	for n := 0; ; n++ {
 		record, err := records.Next()
 		switch {
@@ -87,6 +104,11 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 		}
 		// An empty column must not turn the file into a list of fraudulent orders.
 		r.withVerdict = r.withVerdict || n == 0 && slices.ContainsFunc(verdictColumns, records.HasColumn)
+		if n == 0 {
+			for _, name := range slices.Sorted(slices.Values(records.Columns())) {
+				r.columns.add(name)
+			}
+		}
 		taken := false
 		if err = record.Err; err == nil && o.Other != nil {
 			taken, err = o.Other(record.Data)

@@ -2,6 +2,7 @@ package labelfile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,52 +13,22 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/outcome"
-	"weir/topology/sheet"
-	"weir/topology/spelling"
 )
-
-// The names of a label's columns, in any spelling. If a record has several, the first one counts. A column such as
-// "date" or "created_at" isn't among them, because it may be the order's.
-var (
-	orderColumns = []string{"order_id", "order", "order_number", "order_no", "order_reference", "order_ref",
-		"merchant_reference", "transaction_id"}
-	verdictColumns = []string{"fraud", "is_fraud", "label", "fraudulent", "is_fraudulent", "fraud_flag", "fraud_label",
-		"tx_fraud", "is_chargeback", "has_cbk", "cbk"}
-	timeColumns = []string{"known_at", "labelled_at", "labeled_at", "label_time", "label_date", "reported_at",
-		"report_date", "disputed_at", "dispute_date", "dispute_created_utc", "dispute_created", "chargeback_at",
-		"chargeback_date"}
-	reasonColumns = []string{"dispute_reason", "chargeback_reason", "reason", "reason_code"}
-
-	foldedOrders, foldedVerdicts = fold(orderColumns), fold(verdictColumns)
-	foldedTimes, foldedReasons   = fold(timeColumns), fold(reasonColumns)
-)
-
-func fold(names []string) (folded []string) {
-	for _, name := range names {
-		folded = append(folded, spelling.Fold(name))
-	}
-	return folded
-}
 
 // reader collects the labels of one file.
 type reader struct {
 	File
 	zone                 *time.Location
+	now                  time.Time
+	columns              columns
 	withVerdict, without bool
 	flags                map[string]flag // by column, in a file without a fraud column
+	proofs               []proof         // by label
 	times                []writtenTime   // read at the end, when the order of day and month is known
 }
 
 // flag is which values a column has had.
 type flag struct{ zero, other bool }
-
-// writtenTime is the time of a label as the file has it.
-type writtenTime struct {
-	label int
-	line  int64
-	text  string
-	isUTC bool
-}
 
 // OrderID returns an id as events have it. It converts whole numbers such as 7.0, which pandas writes if a column has
 // missing values, to 7.
@@ -77,57 +48,60 @@ func (r *reader) read(record []byte, line int64) error {
 	if err := d.Decode(&fields); err != nil {
 		return err
 	}
-	cells := make(map[string]string, len(fields))
-	for name, value := range fields {
-		if value != nil {
-			cells[spelling.Fold(name)] = OrderID(fmt.Sprint(value))
-		}
-	}
 	if _, isRun := fields["seed"]; isRun { // `weir generate --truth` describes its run
 		return nil
 	}
-	idColumn, id := first(cells, foldedOrders)
-	_, verdict := first(cells, foldedVerdicts)
+	cells := make(row, len(fields))
+	if r.flatten(cells, "", fields); len(r.columns.byName) > maxColumns {
+		return fmt.Errorf("more than %d different fields; remove those that aren't about the label", maxColumns)
+	}
+	idColumn, id := cells.first(r.columns.orders)
+	verdictColumn, verdict := cells.first(r.columns.verdicts)
 	r.withVerdict, r.without = r.withVerdict || verdict != "", r.without || verdict == ""
 	kind, known := parseVerdict(verdict)
-	_, reason := first(cells, foldedReasons)
-	timeColumn, timeText := first(cells, foldedTimes)
+	timeColumn, timeText := cells.first(r.columns.times)
+	if isBlank(timeText) {
+		timeText = ""
+	}
+	found := byReason
 	switch {
-	case id == "":
-		return errors.New("expected the fields order_id and fraud (true or false); " +
-			"load disputes that have no order id with `weir import`")
 	case r.withVerdict && r.without:
 		return errors.New("the fraud field is set on some lines but not on others; " +
 			"set it to true or false on every line")
 	case r.withVerdict && !known:
 		return fmt.Errorf("invalid fraud value %q (use true or false)", verdict)
 	case !r.withVerdict:
-		if reason == "" || timeText == "" { // otherwise it is a dispute, and its flags are about something else
-			if err := r.noteFlags(fields, idColumn); err != nil {
-				return err
-			}
+		kind, found = outcome.Fraud, r.judge(cells, byListing)
+	case kind == outcome.Fraud && verdictColumn.isDispute: // a chargeback needn't be about fraud
+		found = r.judge(cells, byDispute)
+	}
+	switch {
+	case found == skipped:
+		return nil
+	case id == "":
+		return r.missingOrder()
+	case !r.withVerdict && (found != byReason || timeText == ""): // otherwise its flags are about something else
+		if err := r.noteFlags(cells, idColumn); err != nil {
+			return err
 		}
-		if isOtherReason(reason) {
-			r.OtherDisputes++
-			return nil
-		}
-		kind = outcome.Fraud
 	}
 	if timeText != "" {
-		r.times = append(r.times, writtenTime{len(r.Labels), line, timeText, strings.HasSuffix(timeColumn, "utc")})
+		zone := cmp.Or(cells.named(timeColumn.key+"timezone"), timeColumn.zone, cells.named("timezone"))
+		r.times = append(r.times, writtenTime{len(r.Labels), line, timeText, zone})
 	}
-	r.Labels = append(r.Labels, Label{OrderID: id, Kind: kind})
+	r.Labels, r.proofs = append(r.Labels, Label{OrderID: id, Kind: kind}), append(r.proofs, found)
 	return nil
 }
 
-// first returns the first of the columns that has a value.
-func first(cells map[string]string, columns []string) (column, value string) {
-	for _, column := range columns {
-		if value := cells[column]; value != "" {
-			return column, value
+// flatten adds an object's values to a row. Those of nested objects get names such as dispute.reason.
+func (r *reader) flatten(cells row, prefix string, fields map[string]any) {
+	for name, value := range fields {
+		if nested, ok := value.(map[string]any); ok && prefix == "" {
+			r.flatten(cells, name+".", nested)
+		} else if c := r.columns.add(prefix + name); value != nil {
+			cells[c] = OrderID(fmt.Sprint(value))
 		}
 	}
-	return "", ""
 }
 
 func parseVerdict(text string) (kind outcome.Kind, ok bool) {
@@ -142,41 +116,35 @@ func parseVerdict(text string) (kind outcome.Kind, ok bool) {
 
 // noteFlags looks for a column that may say which orders are fraud, under a name that isn't known. Reading such a file
 // as a list of chargebacks would make every order fraud.
-func (r *reader) noteFlags(fields map[string]any, idColumn string) error {
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		folded := spelling.Fold(name)
-		if fields[name] == nil || folded == idColumn || slices.Contains(foldedReasons, folded) {
+func (r *reader) noteFlags(cells row, idColumn *column) error {
+	for _, c := range slices.SortedFunc(maps.Keys(cells), compareNames) {
+		if c == idColumn {
 			continue
 		}
-		text := OrderID(fmt.Sprint(fields[name]))
-		kind, ok := parseVerdict(text)
-		if ok && len(text) > 1 {
-			return unclear(name)
+		kind, ok := parseVerdict(cells[c])
+		if ok && len(cells[c]) > 1 && !r.columns.isRead(c) {
+			return unclear(c.name)
 		}
-		f := r.flags[name]
-		r.flags[name] = flag{f.zero || kind == outcome.Good, f.other || !ok}
+		f := r.flags[c.name]
+		r.flags[c.name] = flag{f.zero || kind == outcome.Good, f.other || !ok}
 	}
 	return nil
+}
+
+// missingOrder returns the error for a record without an order id.
+func (r *reader) missingOrder() error {
+	const otherwise = "load disputes that have no order id with `weir import`"
+	if len(r.columns.orders) > 0 {
+		return fmt.Errorf("%s is empty; fill it in or remove the record, and %s", r.columns.orders[0].name, otherwise)
+	}
+	names := strings.Join(slices.Sorted(maps.Keys(r.columns.byName)), ", ")
+	return fmt.Errorf("expected the fields order_id and fraud (true or false), but found %.500s; "+
+		"rename the one that has the order's id to order_id, or %s", names, otherwise)
 }
 
 func unclear(column string) error {
 	return fmt.Errorf("missing fraud field; if %s says whether the order is fraud, rename it to fraud, "+
 		"otherwise remove it", column)
-}
-
-// otherReasons are parts of the names and codes of the disputes that aren't about fraud, folded.
-var (
-	otherReasons = []string{"received", "described", "unacceptable", "defective", "duplicate", "creditnot", "refund",
-		"cancel", "incorrect", "insufficient", "notprovided", "general", "customerinitiated", "noncompliant"}
-	otherCodes = []string{"11.", "12.", "13.", "4808", "4831", "4834", "4841", "4853", "4855", "4860"} // Visa, Mastercard
-)
-
-// isOtherReason reports whether a dispute's reason is known not to be fraud.
-func isOtherReason(reason string) bool {
-	folded := spelling.Fold(reason)
-	return !strings.Contains(folded, "fraud") && (folded == event.DisputeOther ||
-		slices.ContainsFunc(otherReasons, func(part string) bool { return strings.Contains(folded, part) }) ||
-		slices.ContainsFunc(otherCodes, func(code string) bool { return strings.HasPrefix(reason, code) }))
 }
 
 // finish checks what only the whole file shows, and returns its labels.
@@ -186,6 +154,16 @@ func (r *reader) finish() (*File, error) {
 			return nil, unclear(name)
 		}
 	}
+	usesDisputes := !r.withVerdict || slices.ContainsFunc(r.columns.verdicts, func(c *column) bool { return c.isDispute })
+	for _, c := range slices.SortedFunc(maps.Values(r.columns.byName), compareNames) {
+		if c.topic != noTopic && !(usesDisputes && r.columns.isRead(c)) {
+			r.IgnoredColumns = append(r.IgnoredColumns, c.name)
+		}
+	}
+	needed := r.columns.needs()
+	if !r.withVerdict && needed == byListing && len(r.IgnoredColumns) > 0 && len(r.Labels) > 0 {
+		return nil, unclear(r.IgnoredColumns[0])
+	}
 	if err := r.readTimes(event.NoOrder); err != nil {
 		// Dates such as 01/12/2026 are only accepted if others in the file show which number is the day.
 		fitting := slices.DeleteFunc([]event.DateOrder{event.DayFirst, event.MonthFirst},
@@ -194,28 +172,21 @@ func (r *reader) finish() (*File, error) {
 			return nil, err
 		}
 	}
+	if err := r.refuseFuture(); err != nil {
+		return nil, err
+	}
+	// NDJSON has no header, so a column may have appeared only after records that lack it.
+	kept := r.Labels[:0]
+	for i, l := range r.Labels {
+		if r.proofs[i] >= needed {
+			kept = append(kept, l)
+		} else {
+			r.skipUnproven(r.proofs[i])
+		}
+	}
+	r.Labels = kept
 	r.OnlyFraud = !r.withVerdict
 	r.merge()
 	f := r.File
 	return &f, nil
-}
-
-// readTimes sets the labels' times. A date means the end of that day, since the label may have arrived only then.
-func (r *reader) readTimes(order event.DateOrder) error {
-	for _, t := range r.times {
-		zone := event.Zone{Location: r.zone, Order: order}
-		if t.isUTC {
-			zone.Location = time.UTC
-		}
-		at, isDate, ok := sheet.ParseTime(t.text, zone)
-		if !ok {
-			return lineError(t.line, fmt.Errorf("invalid or ambiguous time %q (examples: 2026-01-31, "+
-				"2026-01-31T09:15:00Z)", t.text))
-		}
-		if isDate {
-			at = event.UnixMilli(at.Time().In(zone.Location).AddDate(0, 0, 1).UnixMilli()) - 1
-		}
-		r.Labels[t.label].KnownAt = at
-	}
-	return nil
 }

@@ -18,10 +18,15 @@ const COUNTS = {
   duplicates: 'Repeated rows',
   contradictions: 'Both fraud and good in the file',
   other_disputes: 'Disputes that aren’t about fraud, and skipped',
-  without_time: 'Without a date, so known 7 days after the payment',
+  inquiries: 'Inquiries or withdrawn disputes, and skipped',
+  undisputed: 'Without a dispute, and skipped',
+  unclear: 'With an unknown reason or status, and skipped',
+  retimed: 'Only the date is corrected',
+  without_time: 'Without a date, so known 7 days after the payment at the latest',
 }
 
-type Receipt = Record<keyof typeof COUNTS | 'sent', number> & { unknown_examples?: string[] }
+type Receipt = Record<keyof typeof COUNTS | 'sent', number> &
+  Partial<Record<'unknown_examples' | 'unclear_examples' | 'ignored_columns', string[]>>
 
 export function Upload({ onClose }: { onClose: () => void }) {
   const file = useRef<File>(null)
@@ -54,7 +59,8 @@ export function Upload({ onClose }: { onClose: () => void }) {
       <div class="col form">
         <p>
           Choose a CSV, Excel or NDJSON file with a column <code>order_id</code>, such as your provider’s chargebacks.
-          All its orders count as fraud, unless a column <code>fraud</code> says which are.
+          All orders in a plain list count as fraud. Otherwise a column <code>fraud</code>, or each dispute’s reason,
+          says which are.
         </p>
         <div class="row">
           <label class="btn">
@@ -88,6 +94,15 @@ export function Upload({ onClose }: { onClose: () => void }) {
         )}
         {!!receipt?.unknown_examples?.length && (
           <p class="sm warn learn-result">Unknown orders include {receipt.unknown_examples.join(', ')}.</p>
+        )}
+        {!!receipt?.unclear_examples?.length && (
+          <p class="sm warn learn-result">
+            Unknown reasons and statuses include {receipt.unclear_examples.join('; ')}. To count them, add a column{' '}
+            <code>fraud</code>.
+          </p>
+        )}
+        {!!receipt?.ignored_columns?.length && (
+          <p class="sm muted learn-result">Columns that weren’t used: {receipt.ignored_columns.join(', ')}.</p>
         )}
         <div class="row">
           <span class="sp" />
