@@ -122,7 +122,11 @@ func TestYoungDisputesDontFlatterAPrecision(t *testing.T) {
 
 	s.order("cleared", "cat", "100 EUR", 36*days, "pay good")
 	p := s.rule("large").Precision
-	expect(t, "once labels also say good", [2]int{p.Count, p.Of}, [2]int{2, 6})
+	expect(t, "one good label among the chargebacks", [2]int{p.Count, p.Of}, [2]int{1, 5})
+
+	s.order("cleared too", "dan", "100 EUR", 36*days, "pay good")
+	p = s.rule("large").Precision
+	expect(t, "once most labels say good", [2]int{p.Count, p.Of}, [2]int{2, 7})
 }
 
 func TestBlockedOrdersAreEstimatedFromTheHoldOut(t *testing.T) {

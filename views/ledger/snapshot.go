@@ -78,7 +78,7 @@ type snapshot struct {
 	decisions            []decision
 	gaps                 []period
 
-	labelsGood      bool      // the shop also labels young orders as good, so its labels don't favor fraud
+	goodSurplus     int       // young orders labelled good, less those labelled fraud
 	answersSince    time.Time // zero unless answers show that the shop asks before payments
 	answersComplete bool
 }
@@ -199,7 +199,12 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 	}
 	if o.judged {
 		r.noteArrival(o.at, event.UnixMilli(first.ArrivedAtMs))
-		r.labelsGood = r.labelsGood || o.young && o.Good && o.labelled
+		switch {
+		case o.young && o.labelled && o.Good:
+			r.goodSurplus++
+		case o.young && o.labelled && o.Fraud:
+			r.goodSurplus--
+		}
 	}
 	if t == nil && !o.Fraud {
 		r.count(&o)
@@ -353,6 +358,7 @@ func (s *snapshot) ordersIn(p period) []order {
 
 // isSettled reports whether an order counts in a precision. A young order can be disputed, but can't be good by age, so
 // counting it would flatter every rule. It counts only if somebody has labelled it who could have said either.
+// Labels that are mostly fraud are a list of chargebacks, even if a few of them say good.
 func (s *snapshot) isSettled(o *order) bool {
-	return (o.Fraud || o.Good) && (!o.young || o.Good || o.decided || s.labelsGood && o.labelled)
+	return (o.Fraud || o.Good) && (!o.young || o.Good || o.decided || s.goodSurplus > 0 && o.labelled)
 }
