@@ -24,7 +24,7 @@ type Orders interface {
 // A pass reads the whole table, so the pauses between passes grow with the time that one takes.
 const (
 	passWithin = 2 * time.Minute
-	maxWait    = 10 * time.Second // of a request, for a pass
+	maxWait    = 8 * time.Second // of a request, for a pass
 
 	minFresh, freshFactor = time.Second, 20      // a request starts a pass if the last one is this old
 	minPause, pauseFactor = 30 * time.Second, 50 // with providers, a pass starts by itself after this pause
