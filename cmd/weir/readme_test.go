@@ -82,7 +82,7 @@ func loadExample(t *testing.T, page, language, text string) (kind string, err er
 	case language == "yaml" && strings.Contains(text, "\nmetrics:"):
 		_, err = metric.Load(page, []byte(text))
 		return "metrics", err
-	case language == "yaml" && strings.Contains(text, "\nrules:"):
+	case language == "yaml" && (strings.Contains(text, "\nrules:") || strings.HasPrefix(text, "rules:\n  - ")):
 		d, err := rule.Parse(page, []byte(text))
 		if err == nil {
 			_, err = rule.Compile(d)
