@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/window"
 )
 
@@ -36,10 +37,15 @@ const (
 	testShare = 1.0 / 3
 	// settledShare is the share of labels that a default split's gap waits for.
 	settledShare = 0.95
+	// usualShare is how much of the usual share of good orders the younger ones must reach to be in a period.
+	usualShare = 0.9
+	// minPending is the number of pending orders from which a day without any good one counts as unsettled.
+	minPending = 10
 )
 
 // Split divides the rows. It chooses the times that are zero: the test period ends where most orders are still pending
-// and has a third of the frauds, and the gap before it is as long as labels take to arrive.
+// and has a third of the frauds, and the gap before it is as long as labels take to arrive. Either period ends early if
+// its last orders are too young, because it would have their frauds without their good orders.
 func (t *Table) Split(p Periods) (*Split, error) {
 	if len(t.Rows) == 0 {
 		return nil, errors.New("there are no orders to learn from")
@@ -49,7 +55,9 @@ func (t *Table) Split(p Periods) (*Split, error) {
 		p.TrainFrom = t.Rows[0].At.Time().Truncate(day)
 	}
 	if p.TestTo.IsZero() {
-		p.TestTo = t.settledUntil(cmp.Or(p.TestFrom, p.TrainTo, p.TrainFrom))
+		if p.TestTo = t.settledUntil(outcome.Ever); !p.TestTo.After(cmp.Or(p.TestFrom, p.TrainTo, p.TrainFrom)) {
+			p.TestTo = t.after(len(t.Rows)) // the periods are valid, and assign says why they are empty
+		}
 	}
 	chosen := p.TrainTo.IsZero() && p.TestFrom.IsZero()
 	switch {
@@ -65,7 +73,7 @@ func (t *Table) Split(p Periods) (*Split, error) {
 	if chosen && !p.TrainFrom.Before(p.TrainTo) {
 		p.TrainTo = p.TrainFrom
 		s.Notes = append(s.Notes, fmt.Sprintf("The history is too short: labels take %s to arrive, and that much "+
-			"time must lie between a training period and a test period.", window.FormatSpan(gap)))
+			"time must lie between a training period and a test period. "+howToSettle, window.FormatSpan(gap)))
 	} else if err := p.Check(); err != nil {
 		return nil, err
 	}
@@ -116,33 +124,63 @@ func (t *Table) Summary(s *Split) string {
 	return b.String()
 }
 
-// assign fills in the rows of both periods.
+const howToSettle = "If your chargebacks arrive sooner, shorten outcomes.maturity. If you know which orders were good, " +
+	"label them too, with false in the column fraud."
+
+// assign fills in the rows of both periods, and shortens a period whose last orders are too young.
 func (t *Table) assign(s *Split) {
-	late, pending := 0, 0
-	for i := t.search(s.TrainFrom); i < t.search(s.TrainTo); i++ {
-		switch known := t.Rows[i].Known; {
-		case known == 0:
-		case known.Time().After(s.TestFrom):
-			late++
-		default:
-			s.Training = append(s.Training, i)
-		}
+	testFrom, trainTo, testTo := event.UnixMilli(s.TestFrom.UnixMilli()), s.TrainTo, s.TestTo
+	var late, pending int
+	s.TrainTo, s.Training, late = t.settled(s.TrainFrom, trainTo, testFrom)
+	s.TestTo, s.Test, pending = t.settled(s.TestFrom, testTo, outcome.Ever)
+	if young := t.search(trainTo) - t.search(s.TrainTo); young+late > len(s.Training)/10 {
+		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the training period are left out, because they were unpaid "+
+			"or their outcome wasn't known when the test period began. Frauds are left out with the good orders of "+
+			"their age.", young+late))
 	}
-	for i := t.search(s.TestFrom); i < t.search(s.TestTo); i++ {
-		if t.Rows[i].Known == 0 {
-			pending++
+	if young := t.search(testTo) - t.search(s.TestTo); young > 0 {
+		s.Notes = append(s.Notes, fmt.Sprintf("The %d orders from %s on are too young for the test: their good orders "+
+			"are still pending, so their frauds are left out too. "+howToSettle, young, showTime(s.TestTo)))
+	}
+	if pending > len(s.Test)/4 {
+		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the test period are left out, because they or all others "+
+			"of their day are pending. If most of them turn out good, precision will be lower than measured.", pending))
+	}
+}
+
+// isGood reports whether the order was known to be good at a time.
+func (r *Row) isGood(at event.UnixMilli) bool { return !r.Fraud && r.Known != 0 && r.Known <= at }
+
+// settled returns the end of the part of a period that had settled by a time, its rows with an outcome, and the number
+// of its other rows. Single days can be unsettled too, such as the last ones of an imported history.
+func (t *Table) settled(from, to time.Time, at event.UnixMilli) (end time.Time, rows []int, others int) {
+	if end = t.settledUntil(at); t.search(end) >= t.search(to) {
+		end = to
+	} else if end.Before(from) {
+		end = from
+	}
+	type tally struct{ good, pending int }
+	dayOf := func(r *Row) int64 { return int64(r.At) / day.Milliseconds() }
+	days := map[int64]tally{}
+	for i := range t.Rows {
+		r := &t.Rows[i]
+		n := days[dayOf(r)]
+		if r.isGood(at) {
+			n.good++
+		} else if !r.Fraud {
+			n.pending++
+		}
+		days[dayOf(r)] = n
+	}
+	for i, last := t.search(from), t.search(end); i < last; i++ {
+		r := &t.Rows[i]
+		if n := days[dayOf(r)]; r.Known != 0 && r.Known <= at && (n.good > 0 || n.pending < minPending) {
+			rows = append(rows, i)
 		} else {
-			s.Test = append(s.Test, i)
+			others++
 		}
 	}
-	if late > len(s.Training)/10 {
-		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the training period are left out, because their outcome "+
-			"wasn't known when the test period began. End the training period earlier.", late))
-	}
-	if len(s.Test) > 0 && pending > len(s.Test)/4 {
-		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the test period are pending and left out. If most of "+
-			"them turn out good, precision will be lower than measured.", pending))
-	}
+	return end, rows, others
 }
 
 // search returns the index of the first row at or after a time.
@@ -164,21 +202,48 @@ func (t *Table) labelDelay() time.Duration {
 	return (delay.Truncate(time.Second) + day - 1).Truncate(day)
 }
 
-// settledUntil returns the time after the last order that became good in the ordinary way, by age or with a label that
-// took as long as most. Later orders have an outcome only if it came fast, as frauds' often do. If that time isn't
-// after the given one, it returns the end of the table.
-func (t *Table) settledUntil(after time.Time) time.Time {
-	end := t.Rows[len(t.Rows)-1].At.Time().Add(time.Millisecond)
-	usual := max(t.labelDelay()-day, 0)
-	for _, r := range slices.Backward(t.Rows) {
-		if r.Known != 0 && !r.Fraud && r.Known >= r.At.Add(usual) {
-			if settled := r.At.Time().Add(time.Millisecond); settled.After(after) {
-				end = settled
-			}
-			break
+// settledUntil returns the end of the orders whose good ones were known at a time: those past the maturity, and younger
+// ones as long as nearly as many of them are labelled good. Later orders have an outcome only if it came fast, as
+// frauds' often do.
+func (t *Table) settledUntil(at event.UnixMilli) time.Time {
+	n := t.search(min(at, t.Rows[len(t.Rows)-1].At).Add(time.Millisecond - t.Maturity).Time())
+	for i := n; i < len(t.Rows); i++ { // labels and disputes may have moved the clock past the last order
+		if r := &t.Rows[i]; r.isGood(at) && r.Known >= r.At.Add(t.Maturity) {
+			n = i + 1
 		}
 	}
-	return end.Add(time.Second - 1).Truncate(time.Second)
+	var good, all float64
+	for i := range t.Rows[:n] {
+		if r := &t.Rows[i]; r.isGood(at) {
+			good, all = good+1, all+1
+		} else if !r.Fraud {
+			all++
+		}
+	}
+	needed, surplus := usualShare*(good+1)/(all+1), 0.0
+	for i := n; i < len(t.Rows); i++ {
+		switch r := &t.Rows[i]; {
+		case r.isGood(at):
+			surplus += 1 - needed
+		case !r.Fraud:
+			surplus -= needed
+		}
+		if surplus > 0 {
+			n, surplus = i+1, 0
+		}
+	}
+	if !slices.ContainsFunc(t.Rows[n:], func(r Row) bool { return !r.Fraud }) {
+		n = len(t.Rows)
+	}
+	return t.after(n)
+}
+
+// after returns the first whole second after the first n rows, or the zero time if n is 0.
+func (t *Table) after(n int) time.Time {
+	if n == 0 {
+		return time.Time{}
+	}
+	return t.Rows[n-1].At.Time().Truncate(time.Second).Add(time.Second)
 }
 
 // testStart returns the latest hour, or midnight in a longer history, from which the test period has its share of the

@@ -77,3 +77,63 @@ func TestShortHistoryHasNothingToTrainOn(t *testing.T) {
 		}
 	}
 }
+
+// checkShares checks that neither period has many more frauds than the tenth that hourly tables have.
+func checkShares(t *testing.T, table *Table, s *Split) {
+	t.Helper()
+	for name, rows := range map[string][]int{"training": s.Training, "test": s.Test} {
+		frauds := 0
+		for _, i := range rows {
+			if table.Rows[i].Fraud {
+				frauds++
+			}
+		}
+		if frauds > len(rows)/10+1 {
+			t.Errorf("%s has %d frauds among %d orders, with the periods %v", name, frauds, len(rows), s.Periods)
+		}
+	}
+}
+
+func TestPeriodsNeverHaveFraudsWithoutTheirGoodOrders(t *testing.T) {
+	at := func(days time.Duration) time.Time { return began.Add(days * day) }
+	table := hourly(31)
+	for _, p := range []Periods{{}, {TestTo: at(31)}, {TrainTo: at(14), TestFrom: at(14)}, {TestFrom: at(26)}} {
+		checkShares(t, table, split(t, table, p))
+	}
+	s := split(t, table, Periods{TestFrom: at(26)})
+	if notes := strings.Join(s.Notes, " "); len(s.Test) > 0 || !strings.Contains(notes, "outcomes.maturity") {
+		t.Errorf("%d orders for the test; notes: %q", len(s.Test), notes)
+	}
+
+	// Uploaded frauds are dated a week after their payment, which is longer than the maturity.
+	table.Maturity = 5 * day
+	for i := range table.Rows {
+		r := &table.Rows[i]
+		if r.Known, r.Fraud = r.At.Add(table.Maturity), i%10 == 0; r.Fraud {
+			r.Known = r.At.Add(7 * day)
+		} else if r.Known.Time().After(at(31)) {
+			r.Known = 0
+		}
+	}
+	s = split(t, table, Periods{})
+	if checkShares(t, table, s); s.TestTo.Round(day) != at(26) || len(s.Test) < 100 {
+		t.Errorf("%d orders for the test, with the periods %v", len(s.Test), s.Periods)
+	}
+
+	// An imported history stops aging at its end, although live orders follow.
+	table = hourly(60)
+	for i := 20 * 24; i < 27*24; i++ {
+		if !table.Rows[i].Fraud {
+			table.Rows[i].Known = 0
+		}
+	}
+	checkShares(t, table, split(t, table, Periods{}))
+}
+
+func TestLabelsSettleOrdersBeforeTheMaturity(t *testing.T) {
+	table := hourly(44)
+	table.Maturity = 30 * day
+	if s := split(t, table, Periods{TestFrom: began.Add(32 * day)}); s.TestTo.Sub(began).Round(day) != 37*day {
+		t.Errorf("periods: %v", s.Periods)
+	}
+}
