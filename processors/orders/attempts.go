@@ -2,6 +2,7 @@ package orders
 
 import (
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/table"
@@ -33,7 +34,7 @@ func impliedAttempts(entries []*table.Entry, implied []int) []int {
 	open := make([]int, 0, 4) // indexes in implied
 	var seen map[string]bool  // includes the payment ids of all open attempts, once there are manyAttempts
 	for i, e := range entries {
-		if !isOutcome(e) || sent.covers(i) {
+		if !isOutcome(e) || sent.covers(i) || e.Summary && slices.ContainsFunc(entries, explainsSummary) {
 			continue
 		}
 		if seen == nil && len(open) >= manyAttempts {
@@ -127,7 +128,20 @@ func isAttempt(e *table.Entry) bool { return event.Type(e.Type) == event.Payment
 // isOutcome reports whether e is the result of an attempt, even if it was undone later.
 func isOutcome(e *table.Entry) bool {
 	t := e.EventType()
-	return t == event.PaymentAuthorized || t == event.PaymentFailed || t == event.PaymentCaptured
+	return t == event.PaymentAuthorized || t == event.PaymentFailed || t == event.PaymentCaptured ||
+		t == event.PaymentSummary && (e.Attempt || isExportedCardPayment(e))
+}
+
+// isExportedCardPayment reports whether a summary comes from an export's row with a card. Unlike a live summary, it is
+// all that weir will hear of that payment. A backtest doesn't mark its tables as imported, so the id must tell.
+func isExportedCardPayment(e *table.Entry) bool {
+	return e.Card.GetFingerprint() != "" && (e.Imported || strings.HasPrefix(e.EventId, "import:"))
+}
+
+// explainsSummary reports whether e is a better report of the payment that a summary stands for.
+func explainsSummary(e *table.Entry) bool {
+	t := e.EventType()
+	return t == event.PaymentAttempted || t == event.PaymentAuthorized || t == event.PaymentCaptured
 }
 
 func cardsDiffer(a, b *table.Entry) bool {

@@ -182,3 +182,34 @@ func TestPayerOfAnUnknownOrderIsErased(t *testing.T) {
 		s.expect("payer after "+ev.ID, strings.Contains(s.row.String(), "payer-1"), false)
 	}
 }
+
+func TestExportedCardPaymentStandsForItsAttempt(t *testing.T) {
+	for _, c := range []struct {
+		id, text string
+		want     []bool
+	}{
+		{"import:o:paid", "summary - A", []bool{true}},
+		{"import:o:paid", "summary -", []bool{false}},
+		{"live", "summary - A", []bool{false}},
+		{"import:o:paid", "summary - A, captured p1 B", []bool{false, true}},
+		{"import:o:paid", "summary - A, attempted p1 B", []bool{false, false}},
+	} {
+		events := payments(t, c.text)
+		events[0].ID = c.id
+		for range 2 {
+			s := newShop(t)
+			s.send(created("o", noon, 2000))
+			for _, ev := range events {
+				s.send(ev)
+			}
+			var got []bool
+			for _, e := range s.row.Entries[1:] {
+				got = append(got, e.Attempt)
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("%s as %s: got %v, want %v", c.text, c.id, got, c.want)
+			}
+			slices.Reverse(events)
+		}
+	}
+}

@@ -89,6 +89,18 @@ func itemsOf(lines []*row, currency string) (items []item) {
 	return items
 }
 
+// sellersOf returns an item for each seller of rows that have no lines. Events name a seller only in an item, and one
+// without units or a price adds nothing to what was sold.
+func sellersOf(rows []*row) (items []item) {
+	for _, r := range rows {
+		i := item{seller: r.text("items.seller_id")}
+		if i.seller != "" && !slices.Contains(items, i) && len(items) < event.DefaultLimits().Items {
+			items = append(items, i)
+		}
+	}
+	return items
+}
+
 // fold reduces the items to as many as an event can hold. It keeps the largest, and adds up the others by category, so
 // that their amounts and quantities still count.
 func fold(items []item) (kept []item, isFolded bool) {

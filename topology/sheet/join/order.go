@@ -73,6 +73,10 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 		o.create()
 	}
 	o.addPayments(byKind[Payments], byKind[Refunds], byKind[Disputes])
+	if len(o.rows) > 0 && o.head.has("card.fingerprint") &&
+		!slices.ContainsFunc(o.facts, func(f fact) bool { return f.event.IsPayment() }) {
+		o.rows[0].note(unpaidCard)
+	}
 	o.addShipments(byKind[Shipments])
 	if o.isCancelled(byKind[Payments]) {
 		o.add(fact{event: event.OrderCancelled, name: Cancelled, from: o.head}, o.head, specNamed(Cancelled))
@@ -301,6 +305,9 @@ func (o *order) create() {
 	items, isFolded := fold(itemsOf(o.lines, o.currency))
 	if isFolded {
 		o.lines[0].note(foldedLines.about(o.id))
+	}
+	if len(items) == 0 {
+		items = sellersOf(o.rows)
 	}
 	o.head.add("country", o.head.text("shipping_country", "billing_country"))
 	if !o.head.has("created_at") {
