@@ -227,7 +227,7 @@ func (t *table) mapLineID(m *join.Mapping) {
 	}
 	if t.kind == join.Orders && len(t.orders)*4 < len(t.sample) && share(t.orders, areCopies) == 1 {
 		t.assume("a row that repeats another in every column counts once")
-		if t.orders = nil; t.hasLines() || len(t.money.prices) > 0 {
+		if t.orders = nil; t.hasLines() || t.fields["items.category"] != nil || len(t.money.prices) > 0 {
 			m.Columns["items.id"] = id.name
 		}
 	}
