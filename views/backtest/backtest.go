@@ -9,6 +9,7 @@
 //	rows.go     rows beyond a few hundred megabytes lie in a temporary file
 //	report.go   Report
 //	collect.go  the table of alerts is counted; sample.go: some of them; tell.go: counts → Report
+//	blind.go    warns of rules that the events give nothing to look at
 //	truth.go    what is known to be fraud; feed.go: passes labels to the rules when they become known
 //	labels.go   recall and precision by episode and alert
 //	orders.go   all orders with their labels, and the events after the period that decide their outcomes

@@ -65,8 +65,10 @@ func quality(t testing.TB, o shop.Options) *Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Warnings) > 0 {
-		t.Errorf("warnings: %v", r.Warnings)
+	for _, w := range r.Warnings { // the generator has no provider's checks or risk levels
+		if !strings.Contains(w, "for lack of checks.") && !strings.Contains(w, "for lack of risk.level") {
+			t.Errorf("warning: %s", w)
+		}
 	}
 	return r
 }

@@ -219,3 +219,21 @@ func TestAPreviewCountsOnlyMatchesBeforeTheLabel(t *testing.T) {
 		t.Errorf("got %+v", step)
 	}
 }
+
+func TestRulesThatCannotMatchAreNamed(t *testing.T) {
+	const rules = `
+rules:
+  - {id: card3, on: payment.attempted, entity: card, when: "count(1d) >= 3"}
+  - {id: attempt, on: payment.attempted, when: total > 1}
+  - {id: large, when: total > 1000}
+`
+	r := runLines(t, Options{Set: ruletest.Compile(t, rules)}, nil, "2026-01-01T10:00 order.created a total=5.00 EUR")
+	want := []string{"card3 can't match on payment.attempted, for lack of card.fingerprint, payment.attempted",
+		"attempt can't match on payment.attempted, for lack of payment.attempted"}
+	if !slices.Equal(r.Warnings, want) {
+		t.Errorf("got %q\nwant %q", r.Warnings, want)
+	}
+	if r = runLines(t, Options{Set: ruletest.Compile(t, rules)}, nil, paid(1, "a", "5.00", "k")); r.Warnings != nil {
+		t.Errorf("with a card payment: %q", r.Warnings)
+	}
+}

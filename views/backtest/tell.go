@@ -50,11 +50,15 @@ func (r *run) report() (*Report, error) {
 		}
 		sides = append(sides, other)
 	}
+	blind, err := r.blindRules(c)
+	if err != nil {
+		return nil, err
+	}
 	maturity, warnings, err := r.measure(sides...) // only now, because it plays the events after the period
 	if err != nil {
 		return nil, err
 	}
-	out.All, out.Maturity, out.Warnings = c.tell(c.all), maturity, append(out.Warnings, warnings...)
+	out.All, out.Maturity, out.Warnings = c.tell(c.all), maturity, slices.Concat(out.Warnings, blind, warnings)
 	if other != nil {
 		out.Against = r.compare(c, other)
 	}
