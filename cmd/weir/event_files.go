@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -65,6 +66,11 @@ func (f *eventFile) isTables() bool {
 	_, ok := f.records.(*imports.TableReader)
 	return ok
 }
+
+// isExport reports whether the file is a table, with or without a mapping in the setting tables.
+func (f *eventFile) isExport() bool { return f.isTables() || tableName.MatchString(f.name) }
+
+var tableName = regexp.MustCompile(`(?i)\.(csv|tsv|xlsx)(\.(zst|gz|bz2))?$`)
 
 // recordReader reads a file of events, or all tables together.
 type recordReader interface {
@@ -200,6 +206,9 @@ func (e *eventFiles) advance(f *eventFile) error {
 	}
 }
 
+const howToMapExports = "if this is a shop's export, save its mapping with " +
+	"`weir import --dry-run --write weir.yaml FILE`, and pass --config weir.yaml"
+
 // records returns all events as input for a backtest, with offsets as if each topic had one partition.
 func (e *eventFiles) records() iter.Seq2[sim.Record, error] {
 	offsets := map[string]int64{}
@@ -212,6 +221,9 @@ func (e *eventFiles) records() iter.Seq2[sim.Record, error] {
 			r := sim.Record{Topic: next.topic, Offset: offsets[next.topic], Timestamp: next.at,
 				Key: strings.Clone(next.key), Value: next.value}
 			offsets[next.topic]++
+			if err != nil && e.lines == 0 && slices.ContainsFunc(e.files, (*eventFile).isExport) {
+				err = fmt.Errorf("%w; %s", err, howToMapExports)
+			}
 			if !yield(r, err) || err != nil {
 				return
 			}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -156,6 +157,7 @@ func (l *learningData) fromFiles(ctx context.Context, a *app, o dataset.Options)
 	}
 	defer events.close()
 	replay.Events, replay.Aliases = events.records(), rules.AliasesOf(&a.Config)
+	o.IsExport = slices.ContainsFunc(events.files, (*eventFile).isExport)
 	replay.Progress = func(int64) { o.Progress("reading events", read.Load(), total) }
 	t, err := dataset.Build(ctx, dataset.Replayed(replay), o)
 	if refused := sources.mostlyRefused(); refused != nil || err != nil {

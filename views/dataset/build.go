@@ -46,6 +46,7 @@ type Options struct {
 	SkipCaught bool           // leaves Row.Caught false, which saves time
 	Maturity   time.Duration  // 0 for an estimate
 	Exchange   query.Exchange // for the orders' totals
+	IsExport   bool           // the orders come from tables, which have the values of the day of their export
 	// Progress is called every few milliseconds, and may rest to slow the work down. The total is 0 if it is unknown.
 	Progress func(step string, done, total int64)
 
@@ -97,7 +98,7 @@ func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	c.basis, b.table.Currency = s.basis(b.table.On, o.Exchange.Base)
 	b.table.Columns = s.columns(c)
 	s.linkFrauds(b.table.Rows)
-	isImported := s.imported > s.orders/2
+	isImported := o.IsExport || s.imported > s.orders/2
 	if err := b.fillValues(c); err != nil {
 		return nil, err
 	}

@@ -260,6 +260,9 @@ func TestImportedFieldThatGivesFraudAwayIsLeftOut(t *testing.T) {
 			t.Errorf("imported %t: columns %v, notes %q", isImported, built.names(), built.Notes)
 		}
 	}
+	if built := build(t, s.files(t), Options{IsExport: true}); slices.Contains(built.names(), "field_charged_back") {
+		t.Errorf("from an export's file: columns %v", built.names())
+	}
 }
 
 func TestOrdersLeftOutAreCounted(t *testing.T) {

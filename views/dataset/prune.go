@@ -12,6 +12,10 @@ import (
 // so such a field stays, with a warning.
 func (b *builder) dropUseless(isImported bool) {
 	t := b.table
+	if isImported && t.On == event.OrderCreated {
+		b.note("There are no features of cards, because most orders have no card payment. If your export has cards, map " +
+			"card.fingerprint, and a status or the field paid.")
+	}
 	var telltale []string
 	for i := range t.Columns {
 		field := t.Columns[i].Field
