@@ -293,14 +293,15 @@ func TestStreamIsBoundedByAge(t *testing.T) {
 func TestTableExpiresOnlyWithTheDeletePolicyAndItsOwnRetention(t *testing.T) {
 	b := quiet(t, Config{DataDir: t.TempDir(), Retention: time.Hour, RetentionBytes: 1000})
 	cl := client(t, b.Addr())
-	for topic, c := range map[string]struct {
+	topics := map[string]struct {
 		configs map[string]*string
 		start   int64
 	}{
 		"expires":  {config("cleanup.policy", "compact,delete", "retention.ms", "3600000"), 1},
 		"compact":  {config("cleanup.policy", "compact", "retention.ms", "3600000"), 0},
 		"no-limit": {config("cleanup.policy", "compact,delete"), 0},
-	} {
+	}
+	for topic, c := range topics {
 		create(t, cl, topic, 1, c.configs)
 		for i, age := range []time.Duration{2 * time.Hour, 0, 0, 0} {
 			if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte{byte(i)},
@@ -308,9 +309,12 @@ func TestTableExpiresOnlyWithTheDeletePolicyAndItsOwnRetention(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := b.tidier.tidy(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+	}
+	// Tidy only once: a second pass right away could use a cached list of topics.
+	if err := b.tidier.tidy(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for topic, c := range topics {
 		if p := b.cluster.PartitionInfo(topic, 0); p.LogStartOffset != c.start {
 			t.Errorf("topic %s starts at %d, want %d", topic, p.LogStartOffset, c.start)
 		}
