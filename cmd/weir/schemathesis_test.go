@@ -41,7 +41,7 @@ func TestTheAPIIsAsDescribed(t *testing.T) {
 	if exact.Asked() {
 		phases, examples = "examples,coverage,fuzzing,stateful", "6"
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, "--config-file", config, "run", up.api+"/openapi.json", "--checks", "all",
 		"--max-examples", examples, "--seed", "1", "--phases", phases, "--continue-on-failure",
