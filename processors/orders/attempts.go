@@ -133,7 +133,7 @@ func isOutcome(e *table.Entry) bool {
 }
 
 // isExportedCardPayment reports whether a summary comes from an export's row with a card. Unlike a live summary, it is
-// all that weir will hear of that payment. A backtest doesn't mark its tables as imported, so the id must tell.
+// the payment's only event. A backtest doesn't mark its tables as imported, so this also checks the event id.
 func isExportedCardPayment(e *table.Entry) bool {
 	return e.Card.GetFingerprint() != "" && (e.Imported || strings.HasPrefix(e.EventId, "import:"))
 }

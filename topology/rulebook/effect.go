@@ -33,9 +33,9 @@ type Effect struct {
 	Recounts         bool
 }
 
-// Compare gives what next changes of before: defaults, features, lists, models, rules or metrics, each in the order of
-// next, then what is gone. A rule whose text is the same is changed where its hash tells that it means something else,
-// since a feature does.
+// Compare returns the changes between two documents: defaults, features, lists, models, and rules or metrics, each in
+// the order of the newer document, followed by removals. A rule with the same text counts as changed if its hash
+// differs, which happens when one of its features changes.
 func Compare(before, next *Document) []Effect {
 	var effects []Effect
 	if before.Defaults != next.Defaults {

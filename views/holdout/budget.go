@@ -10,7 +10,7 @@ import (
 const (
 	maxPeriod     = 90 * 24 * time.Hour // the longest that a rule accepts
 	maxCandidates = 256                 // the newest ones, which give the current rate of matches
-	// surplus raises the chance of each candidate, to make up for those that are drawn while there is no room.
+	// surplus raises the chance of each candidate, to make up for candidates drawn while the budget is full.
 	surplus = 1.25
 	// aheadShare is the part of the count by which a hold-out may run ahead of an even spread.
 	aheadShare = 20

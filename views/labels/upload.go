@@ -22,7 +22,7 @@ type LabelReport struct {
 	Good     int  `json:"good" doc:"orders that the file labels as good"`
 
 	Sent            int      `json:"sent" doc:"new, corrected or withdrawn labels"`
-	Unchanged       int      `json:"unchanged" doc:"labels that an earlier upload has given, or that there was no need to withdraw"`
+	Unchanged       int      `json:"unchanged" doc:"labels already uploaded, or with nothing to withdraw"`
 	Overruled       int      `json:"overruled" doc:"labels that were skipped because other evidence takes precedence"`
 	UnknownOrders   int      `json:"unknown_orders" doc:"labels that were skipped because weir doesn't have their order"`
 	UnknownExamples []string `json:"unknown_examples" doc:"ids of up to 5 unknown orders"`

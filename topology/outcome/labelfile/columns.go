@@ -48,7 +48,7 @@ func snake(text string) string {
 	return strings.Trim(separators.ReplaceAllString(text, "_"), "_")
 }
 
-// topic is what a column says about a dispute.
+// A topic is the aspect of a dispute that a column describes.
 type topic uint8
 
 const (
@@ -69,11 +69,11 @@ type column struct {
 
 func compareNames(a, b *column) int { return cmp.Compare(a.name, b.name) }
 
-// columns are those that a file has shown so far.
+// columns holds the columns seen in a file so far.
 type columns struct {
 	byName                  map[string]*column
 	orders, verdicts, times []*column // the best first
-	reasons, statuses       []*column // those that are read
+	reasons, statuses       []*column // the columns in use
 	ofDisputes              []*column
 }
 
@@ -118,8 +118,8 @@ func (all *columns) add(name string) *column {
 	return c
 }
 
-// choose adds a column of reasons to those that are read. One such as "Decline Reason" is only read while there is no
-// other kind.
+// choose adds a column of reasons to the columns in use. A column such as "Decline Reason" is used only if there is
+// no other kind.
 func choose(read []*column, c *column) []*column {
 	isOther := func(c *column) bool { return !c.isDispute && !c.isPlain }
 	if read = append(read, c); slices.ContainsFunc(read, func(c *column) bool { return !isOther(c) }) {

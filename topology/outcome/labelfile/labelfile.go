@@ -55,7 +55,7 @@ func (l Label) Event(at event.UnixMilli) *event.Event {
 	return &event.Event{ID: outcome.UploadID, Type: kind, At: at, OrderID: l.OrderID}
 }
 
-// File is what a file says.
+// File is the result of reading a label file.
 type File struct {
 	Labels []Label // one for each order, sorted by id
 	// OnlyFraud means that the file has no fraud column, so that it says nothing about other orders.
@@ -79,8 +79,8 @@ type Options struct {
 	Zone *time.Location
 	// Now, if set, makes later times invalid.
 	Now time.Time
-	// Other, if set, sees each record first, as JSON, and reports whether it has taken it. Columns are those that it
-	// reads.
+	// Other, if set, sees each record first, as JSON, and reports whether it has handled it. Columns lists the
+	// columns that it reads.
 	Other   func(record []byte) (bool, error)
 	Columns []string
 }
