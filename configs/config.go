@@ -76,6 +76,8 @@ type Config struct {
 
 	Sink Sink `yaml:"sink"`
 
+	RemoteTables RemoteTables `yaml:"remote_tables"`
+
 	Serve    Serve    `yaml:"serve"`
 	Access   Access   `yaml:"access"`
 	Process  Process  `yaml:"process"`
@@ -175,6 +177,7 @@ type Serve struct {
 	PublicURL       string   `yaml:"public_url"`        // of the dashboard, in links; "": no links
 	Profiles        bool     `yaml:"profiles"`          // /debug/pprof for other machines, too
 	EventsTokenFile string   `yaml:"events_token_file"` // for POST /v1/events from other machines; "": none may
+	Tables          string   `yaml:"tables"`            // copy or TablesRemote
 	// Connections of live push, in all and of one address.
 	Connections           int `yaml:"connections"`
 	ConnectionsPerAddress int `yaml:"connections_per_address"`
@@ -289,6 +292,16 @@ type Process struct {
 	TLSCertFile string `yaml:"tls_cert_file"`
 	TLSKeyFile  string `yaml:"tls_key_file"`
 	StockGoka   bool   `yaml:"stock_goka"`
+}
+
+// TablesRemote is the value of serve.tables with which a view server asks the instances for orders and entities.
+const TablesRemote = "remote"
+
+// RemoteTables configures how instances answer view servers that don't copy their tables.
+type RemoteTables struct {
+	Listen     string `yaml:"listen"`    // "": this instance answers none
+	Advertise  string `yaml:"advertise"` // host or host:port
+	SecretFile string `yaml:"secret_file"`
 }
 
 // Up are settings of the whole in one process.

@@ -164,8 +164,15 @@ sink:
     password_file: ""
     schema: weir
 
+# For view servers with `serve.tables: remote`, which ask weir process for orders and entities.
+remote_tables:
+  listen: ""                    # on weir process, such as :9200
+  advertise: ""                 # host or host:port; "": the address in listen, or the host name
+  secret_file: ""               # the same on all instances and view servers
+
 serve:
   listen: 127.0.0.1:8080
+  tables: copy                  # remote: keep no copy of orders and entities
   allowed_origins: []
   allowed_hosts: []             # names in the Host header, without ports; *: any
   connections: 12000            # total for live push

@@ -252,6 +252,8 @@ var keys = []Key{
 		Help: "maximum concurrent backtests per client; the server runs at most three"},
 	{Path: "serve.public_url", Help: "external URL of the dashboard, including any path prefix; " +
 		"used for links in webhooks (default: no links)"},
+	{Path: "serve.tables", OneOf: []string{"copy", TablesRemote},
+		Help: "whether weir serve copies the tables of orders and entities, or asks weir process for their rows"},
 	{Path: "serve.profiles", Help: "allow other machines to access Go's profiles (/debug/pprof)"},
 	{Path: "serve.events_token_file", Help: "file with bearer tokens, one per line, for sending events " +
 		"from other machines (default: only this machine may send events)"},
@@ -294,6 +296,12 @@ var keys = []Key{
 		"addresses and cards; lower roles see it masked",
 		OneOf: access.RoleNames()},
 	{Path: "access.audit_retention", Help: "retention of the audit log; applied when its topic is created"},
+	{Path: "remote_tables.listen",
+		Help: "address at which weir process answers view servers with serve.tables: remote (default: none)"},
+	{Path: "remote_tables.advertise",
+		Help: "host or host:port at which view servers reach that address (default: its host, or the host name)"},
+	{Path: "remote_tables.secret_file",
+		Help: "file with the secret that instances and view servers share, of at least 32 characters"},
 	{Path: "process.listen", Flag: "listen", On: []string{"process", "sink"},
 		Help: "listen address for /metrics, /healthz, /readyz and /debug/pprof (default: none)"},
 	{Path: "process.tokens_file",

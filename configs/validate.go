@@ -45,8 +45,11 @@ func (l *Loaded) Validate() error {
 	if err := l.SchemaRegistry.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("schema_registry.%w", err))
 	}
-	for _, path := range []string{"serve.listen", "up.kafka_listen", "process.listen"} {
-		if text := field(&l.Config, path).String(); text != "" || path != "process.listen" {
+	for _, path := range []string{"serve.listen", "up.kafka_listen"} {
+		fail(path, checkListen(field(&l.Config, path).String()))
+	}
+	for _, path := range []string{"process.listen", "remote_tables.listen"} {
+		if text := field(&l.Config, path).String(); text != "" {
 			fail(path, checkListen(text))
 		}
 	}

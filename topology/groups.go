@@ -16,6 +16,7 @@ var groups = []Group{
 		Outputs:     []string{Deltas, Observations, Findings}, // its inputs are the configured source topics
 		Definitions: []string{Rules, MetricBook},
 		Erasure:     RewriteRows,
+		RemoteTable: true,
 	},
 	{
 		Name: GroupMetrics, Key: metricKey, PartitionedBy: "metric row",
@@ -34,6 +35,7 @@ var groups = []Group{
 		Upstream:    []string{GroupOrders},
 		Runs:        WithRules,
 		Erasure:     RewriteRows,
+		RemoteTable: true,
 	},
 	{
 		Name: GroupAlerts, Key: EntityKey, PartitionedBy: "alerted entity",
@@ -53,6 +55,8 @@ var groups = []Group{
 		Loops:   []string{References},
 		Runs:    WithAliases,
 		Erasure: PurgeFiles, // waiting events can't be traced to a customer
+
+		RemoteTable: true,
 	},
 }
 
@@ -78,6 +82,9 @@ type Group struct {
 	Erasure Erasure // required
 	// CopyTable makes a view server in the same process keep its own copy of the table, instead of reading the group's.
 	CopyTable bool
+	// RemoteTable makes a view server with `serve.tables: remote` read the table from the group's instances. It suits
+	// large tables that are read by key; a remote table has no snapshots.
+	RemoteTable bool
 }
 
 // Condition determines which installations run a group.

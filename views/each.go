@@ -2,8 +2,12 @@ package views
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"weir/topology/engine"
 	"weir/topology/logic"
+	"weir/topology/retry"
 	rows "weir/topology/table"
 	"weir/views/query"
 )
@@ -16,13 +20,16 @@ func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) 
 	if ok, _ := o.recovered(); !ok || o.deps.Copies == nil {
 		return o.incomplete()
 	}
+	if n, _ := o.deps.Copies.Unreachable(o.table); n > 0 { // don't read most of the table for nothing
+		return o.readError(engine.ErrUnreachable)
+	}
 	states, _ := o.Partitions()
 	for _, state := range states {
 		for start := ""; ; {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			keys, values, err := o.page(state.Partition, start)
+			keys, values, err := o.awaitPage(ctx, state.Partition, start)
 			if err != nil {
 				return &query.NotReadyError{Table: o.table, Why: err.Error()}
 			}
@@ -43,6 +50,20 @@ func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) 
 		}
 	}
 	return nil
+}
+
+// pageWithin is how long a pass over a remote table waits for a restarting instance, rather than starting over.
+const pageWithin = 30 * time.Second
+
+func (o *Orders) awaitPage(ctx context.Context, partition int32, start string) ([]string, [][]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, pageWithin)
+	defer cancel()
+	for {
+		keys, values, err := o.page(partition, start)
+		if !errors.Is(err, engine.ErrUnreachable) || !retry.Pause(ctx, lookEvery) {
+			return keys, values, err
+		}
+	}
 }
 
 func (o *Orders) page(partition int32, start string) (keys []string, values [][]byte, err error) {

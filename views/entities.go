@@ -67,20 +67,10 @@ func (e *Entities) EachSeriesRow(fn func(row []byte) error) error {
 
 // List gives the ids of a kind that begin with prefix and come after another id, in their order, at most limit of them.
 func (e *Entities) List(kind, prefix, after string, limit int) ([]string, error) {
-	ok, _ := e.recovered()
-	if !ok {
-		return nil, e.incomplete()
-	}
 	start := kind + ":" + prefix
 	end := start + "\xff" // no UTF-8 has it
 	if from := kind + ":" + after + "\x00"; after != "" && from > start {
 		start = from
 	}
-	s, release, err := e.snapshot()
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	ids, err := s.Keys(start, end, limit, len(kind)+1)
-	return ids, e.readError(err)
+	return e.keysBetween(start, end, limit, len(kind)+1)
 }

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"weir/topology/rule"
@@ -50,14 +51,22 @@ func (v *view) keys(head, prefix string, limit int) ([]string, error) {
 	if v.Missing() {
 		return nil, nil
 	}
+	return v.keysBetween(start, head+prefix+lastKey, limit, len(head))
+}
+
+// keysBetween returns the first keys with start ≤ key < end, without their first `skip` bytes.
+func (v *view) keysBetween(start, end string, limit, skip int) ([]string, error) {
 	if ok, _ := v.recovered(); !ok {
 		return nil, v.incomplete()
 	}
-	s, release, err := v.snapshot()
-	if err != nil {
-		return nil, err
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	if v.goka == nil || v.deps.Copies == nil {
+		return nil, v.notReady()
 	}
-	defer release()
-	keys, err := s.Keys(start, head+prefix+lastKey, limit, len(head))
-	return keys, v.readError(err)
+	keys, err := v.deps.Copies.Keys(v.table, start, end, limit, skip)
+	if err != nil {
+		return nil, v.readError(fmt.Errorf("reading %s: %w", v.table, err))
+	}
+	return keys, nil
 }

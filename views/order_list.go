@@ -69,9 +69,25 @@ func (l *OrderList) List(ctx context.Context, f *orderlist.Filter, after *orderl
 	if err != nil {
 		return orderlist.Result{}, err
 	}
-	r, err := x.list.List(ctx, f, after, limit, l.orders, each)
-	r.Partial = partial
+	source := &readableOrders{orders: l.orders}
+	r, err := x.list.List(ctx, f, after, limit, source, each)
+	r.Total, r.Partial = r.Total+source.skipped, partial || source.skipped > 0
 	return r, err
+}
+
+// readableOrders skips the orders that can't be read at the moment, so that a list still shows the others.
+type readableOrders struct {
+	orders  *Orders
+	skipped int
+}
+
+func (r *readableOrders) Get(id string) (*rows.Order, int32, error) {
+	row, partition, err := r.orders.Get(id)
+	if errors.As(err, new(*query.NotReadyError)) {
+		r.skipped++
+		return nil, 0, nil
+	}
+	return row, partition, err
 }
 
 // indexes returns the current indexes, and starts building them if nobody has asked before.
@@ -109,7 +125,6 @@ func (l *OrderList) follow(ctx context.Context) error {
 			if !errors.As(err, &starting) && ctx.Err() == nil {
 				l.orders.log.Warn("cannot index orders; retrying", "error", err)
 			}
-			l.changed.everything()
 			pause = retryEvery
 		}
 		release()
@@ -123,7 +138,7 @@ func (l *OrderList) follow(ctx context.Context) error {
 }
 
 // renew indexes the rows that have changed, or all rows if too many have. A new index replaces the old one only when it
-// is complete, but the first one is searched while it fills.
+// is complete, but the first one is searched while it fills. After an error, the unfinished work stays noted.
 func (l *OrderList) renew(ctx context.Context, first bool) error {
 	if l.changed.overflowed() { // before the mark is taken, so that no request sees neither
 		l.behind.Store(true)
@@ -155,12 +170,15 @@ func (l *OrderList) renew(ctx context.Context, first bool) error {
 			}
 		})
 		if err != nil {
+			l.changed.everything()
 			return err
 		}
 	}
-	for _, id := range keys {
+	for i, id := range keys {
 		pace()
 		if err := reread(id); err != nil {
+			l.behind.Store(true)
+			l.changed.noteAll(keys[i:], all)
 			return err
 		}
 	}

@@ -119,11 +119,16 @@ func (v *view) copyFailure() error {
 
 // readError is the error of a read. Where the copy itself has failed it is repaired in a moment, so the question is worth asking again.
 func (v *view) readError(err error) error {
+	if errors.Is(err, engine.ErrUnreachable) {
+		return &query.NotReadyError{Table: v.table, Why: whyUnreachable}
+	}
 	if err != nil && v.copyFailure() != nil {
 		return &query.NotReadyError{Table: v.table, Why: "its local copy failed and is being repaired"}
 	}
 	return err
 }
+
+const whyUnreachable = "no weir process instance answers for some of its partitions; the view server's log says why"
 
 // recovered tells whether all partitions are there, and if not, what is missing.
 func (v *view) recovered() (ok bool, why string) {
@@ -135,6 +140,10 @@ func (v *view) recovered() (ok bool, why string) {
 		return false, "starting"
 	case n < len(states):
 		return false, fmt.Sprintf("%d of %d partitions recovered", n, len(states))
+	}
+	// Later outages don't count: they would take all view servers out of service at once.
+	if _, n := v.deps.Copies.Unreachable(v.table); n > 0 {
+		return false, whyUnreachable
 	}
 	return true, ""
 }

@@ -20,6 +20,7 @@ import (
 	"weir/topology/engine"
 	"weir/topology/enrich"
 	"weir/topology/products"
+	"weir/topology/remote"
 	"weir/topology/tracing"
 	"weir/views/audit"
 	answers "weir/views/checkout"
@@ -46,6 +47,8 @@ type app struct {
 	erasures    *forget.Requests // of customers; nil: no groups run here
 	certificate *certificate     // of the view server; nil: HTTP without TLS
 	groups      *status.Groups   // nil: none run here
+	advertised  string           // where this process answers remote view servers; "": it doesn't
+	remote      *remote.Client   // nil: the view server reads no remote tables
 	lent        *engine.Lent     // nil: no group of this process lends the view server its table
 	hurry       *engine.Hurry    // nil unless groups and view server share this process
 	warnings    []string         // about the cluster, for /v1/status

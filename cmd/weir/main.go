@@ -10,6 +10,7 @@
 //	pipeline.go   the processor groups and the view server, wired
 //	kafka.go      connections and topics
 //	http.go       limits of HTTP connections
+//	remote_tables.go  how view servers and instances connect for remote tables
 //	traces.go     OpenTelemetry traces
 //	access.go     API tokens and the certificate of the view server
 //	up.go, connect*.go, process.go, serve.go, generate.go, replay.go, mapping*.go, topics.go, topology.go, doctor.go,

@@ -57,6 +57,9 @@ func process(ctx context.Context, a *app, _ []string) error {
 		a.log.Info("serving metrics, health and profiles", "address", ln.Addr())
 		parts.start("metrics endpoint", func(ctx context.Context) error { return a.serveMetrics(ctx, ln, ready) })
 	}
+	if err := a.answerViewServers(parts); err != nil {
+		return parts.abandon(ctx, err)
+	}
 	if err := a.startTraces(ctx, parts); err != nil {
 		return parts.abandon(ctx, err)
 	}

@@ -104,15 +104,6 @@ func InstanceOf(m *kadm.DescribedGroupMember) string {
 	return m.MemberID
 }
 
-// Standby is the join metadata of a group member that keeps standby copies of other members' tables.
-const Standby = "standby"
-
-// IsStandby reports whether a group member keeps standby copies of other members' tables.
-func IsStandby(m *kadm.DescribedGroupMember) bool {
-	metadata, ok := m.Join.AsConsumer()
-	return ok && string(metadata.UserData) == Standby
-}
-
 // ReadLayout fetches the partition counts from the cluster. A missing source topic is an error. The name of the
 // forwarding topic may be empty. If there are no source topics, all records arrive through the forwarding topic, which
 // then counts as the source. The remaining arguments name the tables of groups that could take over a source; see

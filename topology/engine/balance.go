@@ -13,28 +13,29 @@ import (
 // member supports. Older weir versions support only "range", which stops all partitions whenever a member joins or
 // leaves. at_least_once also uses "range", because it can't roll back output already sent for the partitions it keeps.
 func (rt *Runtime) balancers(a *assignment) kgo.GroupOpt {
-	eager := trackingBalancer{kgo.RangeBalancer(), a, rt.cfg.Standby}
+	metadata := client.JoinMetadata(rt.cfg.Standby, rt.cfg.Address)
+	eager := trackingBalancer{kgo.RangeBalancer(), a, metadata}
 	if rt.eager {
 		return kgo.Balancers(eager)
 	}
-	return kgo.Balancers(trackingBalancer{copartitionBalancer{kgo.CooperativeStickyBalancer()}, a, rt.cfg.Standby}, eager)
+	return kgo.Balancers(trackingBalancer{copartitionBalancer{kgo.CooperativeStickyBalancer()}, a, metadata}, eager)
 }
 
 // trackingBalancer wraps a balancer. It reports the outcome of each rebalance to this instance's assignment tracker,
-// and advertises to the group whether this member keeps standby copies.
+// and advertises to the group whether this member keeps standby copies, and where it answers view servers.
 type trackingBalancer struct {
 	kgo.GroupBalancer
-	a         *assignment
-	isStandby bool
+	a        *assignment
+	metadata []byte
 }
 
 func (n trackingBalancer) JoinGroupMetadata(topics []string, has map[string][]int32, generation int32) []byte {
 	raw := n.GroupBalancer.JoinGroupMetadata(topics, has, generation)
 	var meta kmsg.ConsumerMemberMetadata
-	if !n.isStandby || meta.ReadFrom(raw) != nil {
+	if len(n.metadata) == 0 || meta.ReadFrom(raw) != nil {
 		return raw
 	}
-	meta.UserData = []byte(client.Standby)
+	meta.UserData = n.metadata
 	return meta.AppendTo(nil)
 }
 

@@ -81,8 +81,12 @@
 //
 //	view.go            options for a goka.View
 //	viewstore.go       a view's storage, which exposes only whole transactions
-//	page.go            reads a view's partition in pages
+//	page.go            reads ranges of rows and keys
 //	lent.go            lets a view read the rows of a group in the same process
+//	answer.go          lets a view in another process read them
+//	remotetable.go     the other side: a view that reads rows from instances instead of copying them
+//	remotestore.go     its storage for one partition, which only caches
+//	instances.go       finds the instances, and asks one that can answer
 //	border.go          finds transaction boundaries in a changelog; StoreRows
 //	local.go           Local: a database for a view that follows a topic without goka
 //

@@ -16,6 +16,8 @@ import (
 //
 //	group ─► Store ─► changelog ─► view: which keys changed
 //	           └──────── rows ───────┘
+//
+// It also answers view servers in other processes, from these tables and from standby copies: see Answer.
 type Lent struct {
 	mu      sync.Mutex
 	stores  map[topicPartition]*Store // includes stores that are still being restored
@@ -52,7 +54,7 @@ func (l *Lent) state(table string) (open, readable int, changed <-chan struct{})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for tp, s := range l.stores {
-		if tp.topic != table {
+		if tp.topic != table || s.isStandby {
 			continue
 		}
 		open++
@@ -100,8 +102,16 @@ func (l *Lent) notify() {
 	}
 }
 
-// get returns a partition's store, or nil if there is no readable one.
+// get returns the store of a partition that this process owns, or nil if there is no readable one.
 func (l *Lent) get(tp topicPartition) *Store {
+	if s := l.readable(tp); s != nil && !s.isStandby {
+		return s
+	}
+	return nil
+}
+
+// readable is like get, but also returns a standby copy.
+func (l *Lent) readable(tp topicPartition) *Store {
 	if l == nil {
 		return nil
 	}
@@ -130,6 +140,13 @@ func (r *reading) lock() {
 func (r *reading) unlock() {
 	r.row.Unlock()
 	r.mu.Unlock()
+}
+
+// exclude runs a change of the store while nobody reads it.
+func (r *reading) exclude(change func() error) error {
+	r.lock()
+	defer r.unlock()
+	return change()
 }
 
 // isOpen reports whether the store is readable. It must not take mu: a scan that is blocking a commit also calls it,
@@ -180,25 +197,33 @@ func (s *Store) committedRow(key string) ([]byte, error) {
 	if !s.reading.isOpen() {
 		return nil, errStoreClosed
 	}
-	if row, ok := s.settled.get(key); ok {
-		return row, nil
-	}
-	if row, ok := s.flushing.get(key); ok {
-		return row, nil
+	for _, committed := range s.inMemory() {
+		if row, ok := committed.get(key); ok {
+			return row, nil
+		}
 	}
 	row, err := getOrNil(s.db.DB, append([]byte{rowPrefix}, key...))
 	return row, s.db.note(err)
 }
 
+// inMemory returns the committed rows that may not be in LevelDB yet: the newer ones, then the older ones.
+func (s *Store) inMemory() [2]*rows {
+	if s.isStandby { // all of its rows come from the changelog, so even the dirty ones are committed
+		return [2]*rows{&s.dirty, &s.flushing}
+	}
+	return [2]*rows{&s.settled, &s.flushing}
+}
+
 // unwritten returns the committed rows that may not be in LevelDB yet and whose keys are in the range [start, limit).
 // The rows are sorted by key. The caller must hold reading.mu.
 func (s *Store) unwritten(start, limit string) (found []row) {
-	for i, committed := range []*rows{&s.settled, &s.flushing} {
+	all := s.inMemory()
+	for i, committed := range all {
 		for _, r := range committed.Items() {
 			if r.key < start || limit != "" && r.key >= limit {
 				continue
 			}
-			if i == 0 || !s.settled.has(r.key) {
+			if i == 0 || !all[0].has(r.key) {
 				found = append(found, r)
 			}
 		}
@@ -291,21 +316,23 @@ func (v *lentStore) failed() error {
 
 // snapshot returns a consistent snapshot, which blocks the group's commits until it is released. Tables that are
 // scanned frequently should therefore be copied instead.
-func (v *lentStore) snapshot() (*sharedSnapshot, error) {
-	v.of.reading.mu.RLock()
-	if !v.of.reading.isOpen() {
-		v.of.reading.mu.RUnlock()
+func (s *Store) snapshot() (*sharedSnapshot, error) {
+	s.reading.mu.RLock()
+	if !s.reading.isOpen() {
+		s.reading.mu.RUnlock()
 		return nil, errStoreClosed
 	}
-	rows, err := v.of.db.GetSnapshot()
+	rows, err := s.db.GetSnapshot()
 	if err != nil {
-		v.of.reading.mu.RUnlock()
-		return nil, v.of.db.note(err)
+		s.reading.mu.RUnlock()
+		return nil, s.db.note(err)
 	}
-	s := share(rows, v.of.db)
-	s.lent = v.of
-	return s, nil
+	shared := share(rows, s.db)
+	shared.lent = s
+	return shared, nil
 }
+
+func (v *lentStore) snapshot() (*sharedSnapshot, error) { return v.of.snapshot() }
 
 func (v *lentStore) Iterator() (storage.Iterator, error) { return nil, errNoIterator }
 func (v *lentStore) IteratorWithRange(_, _ []byte) (storage.Iterator, error) {

@@ -51,10 +51,14 @@ func (g *generation) watchPeers(ctx context.Context) {
 }
 
 func (g *generation) describe(ctx context.Context) (kadm.DescribedGroup, error) {
+	return describeGroup(ctx, kadm.NewClient(g.s.client()), g.rt.name)
+}
+
+func describeGroup(ctx context.Context, adm *kadm.Client, name string) (kadm.DescribedGroup, error) {
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
-	groups, err := kadm.NewClient(g.s.client()).DescribeGroups(ctx, g.rt.name)
-	if group := groups[g.rt.name]; err == nil {
+	groups, err := adm.DescribeGroups(ctx, name)
+	if group := groups[name]; err == nil {
 		return group, group.Err
 	}
 	return kadm.DescribedGroup{}, err

@@ -104,10 +104,10 @@ func (s *standbys) copy(ctx context.Context, partition int32, c *standby, follow
 			err = closed
 		}
 	}()
-	reached, err := store.GetOffset(-1)
-	if err != nil {
-		return err
-	}
+	reached := store.offset
+	store.isStandby = true
+	store.reading.setOpen(true)
+	s.rt.cfg.Lent.lend(store)
 	end, err := s.rt.topics.GetOffset(s.rt.table, partition, sarama.OffsetNewest)
 	if err != nil {
 		return err
@@ -136,14 +136,14 @@ func (s *standbys) copy(ctx context.Context, partition int32, c *standby, follow
 		case err := <-changes.Errors():
 			return err
 		case <-write.C:
-			if err := store.writeRecovered(); err != nil {
+			if err := store.reading.exclude(store.writeRecovered); err != nil {
 				return err
 			}
 		case m, ok := <-changes.Messages():
 			if !ok {
 				return fmt.Errorf("changelog reader for %s/%d stopped", s.rt.table, partition)
 			}
-			if err := StoreRows(store, m.Value, nil); err != nil {
+			if err := store.reading.exclude(func() error { return StoreRows(store, m.Value, nil) }); err != nil {
 				return err
 			}
 			reached = m.Offset

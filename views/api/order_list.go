@@ -126,7 +126,8 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	case err != nil:
 		return nil, s.problem(err)
 	case result.Partial && isExport: // a file can't say that it is incomplete
-		return nil, tryAgain(huma.Error503ServiceUnavailable("orders are still being indexed; try again in a moment"))
+		return nil, tryAgain(huma.Error503ServiceUnavailable(
+			"orders are still being indexed, or some can't be read; try again in a moment"))
 	}
 	for i, id := range customers {
 		customers[i] = "customer:" + id

@@ -225,6 +225,9 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
 				Copies: copies, Thrifty: cfg.Kafka.Dial != nil}
+			if deps.readsRemotely(cfg, table) {
+				vc.Remote, vc.CacheBytes = deps.Remote, int(cfg.CacheBytes)
+			}
 			if deps.lends(cfg, table) {
 				vc.Lent = deps.Lent
 				deps.Lent.Await(ctx, table, partitions)

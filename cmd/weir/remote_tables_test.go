@@ -1,0 +1,231 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"weir/topology"
+	"weir/topology/testkit/kafkatest"
+	"weir/views/api"
+)
+
+// remoteSettings returns the settings for instances and view servers with remote tables.
+func remoteSettings(t *testing.T, secret string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(file, []byte(strings.Repeat(secret, 32)+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("remote_tables: {listen: '127.0.0.1:0', secret_file: %q}\n", file)
+}
+
+const serveRemotely = "serve: {tables: remote}\n"
+
+// remoteShop is two instances on Kafka that have processed a month of orders, and answer view servers.
+type remoteShop struct {
+	*fleet
+	copying *running // a view server with its own copies, as the reference
+	orders  []api.ListedOrder
+}
+
+func startRemoteShop(t *testing.T, settings string) *remoteShop {
+	t.Helper()
+	longForm(t)
+	addr, run := kafkatest.Start(t), kafkatest.Unique("remote")+"-"
+	cl := dial(t, addr)
+	in := &crashInput{cl: cl, prefix: run, lines: fraudEvents(t, 120), replicas: 1, over: time.Second}
+	in.makeTopics(t)
+	s := &remoteShop{fleet: &fleet{t: t, addr: addr, source: run, prefix: run, session: 5 * time.Minute,
+		dir: t.TempDir(), running: map[string]*running{}, settings: settings + remoteSettings(t, "a")}}
+	s.startReady("one")
+	s.startReady("two")
+	in.produce(t, make(chan struct{}))
+	s.settle(cl)
+	s.copying = startServe(t, s.config())
+	s.copying.ready()
+	s.copying.settled(int64(len(in.lines)))
+	s.copying.wait("both instances have partitions", func() bool {
+		status, ok := s.copying.status()
+		return ok && !slices.ContainsFunc(status.Groups, func(g api.GroupStatus) bool { return g.Instances != 2 })
+	})
+	s.orders = s.copying.listOrders(allOrders, false).Orders
+	if len(s.orders) < 120 {
+		t.Fatalf("%d orders are listed, want at least 120", len(s.orders))
+	}
+	return s
+}
+
+// serve starts a remote view server, and waits until it is ready.
+func (s *remoteShop) serve() *running {
+	r := startServe(s.t, s.config()+serveRemotely)
+	r.ready()
+	return r
+}
+
+const allOrders = "/v1/orders?limit=1000&from=2025-12-01T00:00:00Z"
+
+// listOrders waits until a list of orders is, or isn't, partial.
+func (r *running) listOrders(path string, partial bool) (list api.OrderList) {
+	r.t.Helper()
+	r.eventually("listing orders", func() string {
+		if status, body := r.get(path, &list); status != http.StatusOK || list.Meta.Partial != partial {
+			return fmt.Sprintf("%d, partial: %v: %.200s", status, list.Meta.Partial, body)
+		}
+		return ""
+	})
+	return list
+}
+
+// answersLike waits until a view server gives the same answer as another, apart from how fresh it is.
+func (r *running) answersLike(other *running, path string) {
+	r.t.Helper()
+	r.eventually("GET "+path, func() string {
+		var got, want map[string]any
+		status, body := r.get(path, &got)
+		wantStatus, wantBody := other.get(path, &want)
+		delete(got, "meta")
+		delete(want, "meta")
+		if status != wantStatus || !reflect.DeepEqual(got, want) {
+			return fmt.Sprintf("got %d %.2000s\nwant %d %.2000s", status, body, wantStatus, wantBody)
+		}
+		return ""
+	})
+}
+
+func TestRemoteViewServerAnswersLikeACopy(t *testing.T) {
+	t.Parallel()
+	s := startRemoteShop(t, "")
+	folder := t.TempDir()
+	before := start(t, "copying", s.config(), "serve", "--listen", "127.0.0.1:0", "--data", folder)
+	before.api = before.says(`dashboard=(http://\S+)`)
+	before.ready()
+	before.stop()
+	r := start(t, "remote", s.config()+serveRemotely, "serve", "--listen", "127.0.0.1:0", "--data", folder)
+	r.api = r.says(`dashboard=(http://\S+)`)
+	r.ready()
+	for table, want := range map[string]int{topology.TableOrders: 0, topology.TableEntities: 0, topology.TableAlerts: 1} {
+		if found, _ := filepath.Glob(filepath.Join(folder, "*", s.prefix+table)); len(found) != want {
+			t.Errorf("copies of %s: %v, want %d", table, found, want)
+		}
+	}
+
+	paths := []string{allOrders, "/v1/orders/no-such-order", "/v1/entities/customer?limit=30", "/v1/cases"}
+	for _, o := range s.orders {
+		paths = append(paths, "/v1/orders/"+url.PathEscape(o.ID))
+	}
+	for _, o := range s.orders[:5] {
+		customer := url.PathEscape(o.CustomerID)
+		paths = append(paths, "/v1/search?q="+url.QueryEscape(o.ID[:len(o.ID)-1]),
+			"/v1/customers/"+customer, "/v1/entities/customer/"+customer, "/v1/entities/customer/"+customer+"/links")
+	}
+	for _, path := range paths {
+		r.answersLike(s.copying, path)
+	}
+
+	t.Log("an erasure reaches the rows that the server has cached")
+	erased := s.orders[0]
+	start(t, "forget", s.config(), "forget", "customer", erased.CustomerID).finished()
+	r.wait("the order loses its customer", func() bool {
+		status, body := r.get("/v1/orders/"+url.PathEscape(erased.ID), nil)
+		return status == http.StatusOK && !strings.Contains(body, erased.CustomerID)
+	})
+	r.neverFailed()
+
+	t.Log("a server with another secret reads nothing")
+	s.settings = remoteSettings(t, "b")
+	stranger := startServe(t, s.config()+serveRemotely)
+	stranger.says(`no instance answers for a partition.*(a different remote_tables.secret_file)`)
+	for _, path := range []string{"/readyz", "/v1/orders/" + url.PathEscape(erased.ID)} {
+		if status, body := stranger.get(path, nil); status != http.StatusServiceUnavailable {
+			t.Errorf("GET %s: %d %s, want 503", path, status, body)
+		}
+	}
+}
+
+func TestRemoteViewServerSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	s := startRemoteShop(t, "")
+	r := s.serve()
+	r.listOrders("/v1/orders?limit=1", false) // builds the index, but caches only one order
+	s.kill("two")                             // its session keeps the other instance from taking over
+
+	statuses := map[int]int{}
+	for _, o := range s.orders {
+		status, _ := r.get("/v1/orders/"+url.PathEscape(o.ID), nil)
+		statuses[status]++
+	}
+	if len(statuses) != 2 || statuses[http.StatusOK] == 0 || statuses[http.StatusServiceUnavailable] == 0 {
+		t.Errorf("statuses %v, want 200 for one instance's orders and 503 for the other's", statuses)
+	}
+	list := r.listOrders(allOrders, true)
+	if len(list.Orders) == 0 || len(list.Orders) >= len(s.orders) || list.Total != len(s.orders) {
+		t.Errorf("%d orders of %d are listed, want some of %d", len(list.Orders), list.Total, len(s.orders))
+	}
+	for path, want := range map[string]int{
+		allOrders + "&format=csv":       http.StatusServiceUnavailable,
+		"/v1/orders/no-such-order":      http.StatusServiceUnavailable,
+		"/readyz":                       http.StatusOK,
+		"/v1/metrics/orders?window=all": http.StatusOK,
+		"/v1/alerts":                    http.StatusOK,
+	} {
+		if status, body := r.get(path, nil); status != want {
+			t.Errorf("GET %s: %d %.200s, want %d", path, status, body, want)
+		}
+	}
+
+	s.startReady("two") // with a new port
+	r.answersLike(s.copying, allOrders)
+	r.listOrders(allOrders, false)
+}
+
+func TestStandbysAnswerForAnInstanceThatIsAway(t *testing.T) {
+	t.Parallel()
+	s := startRemoteShop(t, "standby: true\n")
+	r := s.serve()
+	finds := func(when string, orders []api.ListedOrder) {
+		t.Helper()
+		for _, o := range orders {
+			if status, body := r.get("/v1/orders/"+url.PathEscape(o.ID), nil); status != http.StatusOK {
+				t.Fatalf("%s: order %s: %d %s", when, o.ID, status, body)
+			}
+		}
+	}
+	if err := s.running["one"].cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	finds("while an instance is frozen", s.orders[:60])
+	s.kill("one")
+	finds("after it was killed", s.orders[60:]) // these aren't cached yet
+}
+
+func TestAdvertisedAddress(t *testing.T) {
+	host, err := os.Hostname()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, one := &net.TCPAddr{IP: net.IPv6zero, Port: 9200}, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: 9200}
+	for _, c := range []struct {
+		setting  string
+		listener *net.TCPAddr
+		want     string // "": an error
+	}{
+		{"", all, host + ":9200"}, {"", one, "127.0.0.2:9200"}, {":19200", one, "127.0.0.2:19200"},
+		{"weir-0.weir", all, "weir-0.weir:9200"}, {"weir-0:1", one, "weir-0:1"},
+		{"fd00::7", all, "[fd00::7]:9200"}, {"[fd00::7]", all, "[fd00::7]:9200"}, {"[fd00::7]:1", all, "[fd00::7]:1"},
+		{"https://weir-0:9200", all, ""}, {"https://weir-0", all, ""}, {"weir-0:70000", all, ""},
+	} {
+		if got, err := advertisedAddress(c.setting, c.listener); got != c.want || (err == nil) != (c.want != "") {
+			t.Errorf("%q on %s: got %q, %v; want %q", c.setting, c.listener, got, err, c.want)
+		}
+	}
+}
