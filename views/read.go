@@ -95,6 +95,10 @@ func (v *view) atHome(key string) (data []byte, partition int32, err error) {
 	if !states[partition].Recovered {
 		return nil, 0, &query.NotReadyError{Table: v.table, Why: fmt.Sprintf("partition %d is not recovered", partition)}
 	}
+	if v.deps.Copies.IsRemote(v.table) { // goka would turn ErrUnreachable into plain text
+		data, err = v.rowAt(partition, key)
+		return data, partition, err
+	}
 	value, err := v.goka.Get(key)
 	if err != nil {
 		return nil, 0, v.readError(fmt.Errorf("reading %q of %s: %w", key, v.table, err))

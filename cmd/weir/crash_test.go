@@ -49,7 +49,7 @@ type disturbance struct {
 	cluster                  *kafkaCluster // for what happens to brokers
 	every                    time.Duration // between two disturbances; 0: see leastPause
 	instances                int           // in the beginning; 0: one
-	views                    int           // view servers
+	views                    int           // view servers; all but the first read remote tables
 	frozenFor                time.Duration // longer than the session timeout
 	session                  time.Duration
 	anyKeys                  bool // the disturbed run reads topics with random keys
@@ -173,15 +173,26 @@ func disturb(t *testing.T, addr string, d disturbance) {
 	if d.fullDisks > 0 {
 		disturbed.onSmallDisk("one")
 	}
+	if d.views > 1 {
+		disturbed.settings += remoteSettings(t, "a")
+	}
 	for _, name := range instanceNames[:max(1, d.instances)] {
 		disturbed.start(name)
 	}
 	var views []*running
-	for range d.views {
-		views = append(views, startServe(t, disturbed.config()))
+	for i := range d.views {
+		config := disturbed.config()
+		if i > 0 {
+			config += serveRemotely
+		}
+		views = append(views, startServe(t, config))
 	}
 	var working sync.WaitGroup
 	chaosOver := make(chan struct{})
+	watched := orderPaths(t, in.lines)
+	for _, view := range views[min(1, d.views):] {
+		working.Go(func() { view.keepReading(watched, chaosOver) })
+	}
 	last := &crashInput{}
 	if d.recreated {
 		last = in.holdBack(len(in.lines) / 10)
@@ -230,6 +241,13 @@ func disturb(t *testing.T, addr string, d disturbance) {
 	for _, view := range views {
 		view.ready()
 		sheetOf(t, d.events, time.Time{}).agrees(t, view, "")
+	}
+	for _, view := range views[min(1, d.views):] {
+		for _, path := range watched {
+			view.answersLike(views[0], path)
+		}
+	}
+	for _, view := range views {
 		view.stop()
 	}
 	peaceful.stop()

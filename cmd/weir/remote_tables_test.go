@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -100,6 +101,32 @@ func (r *running) answersLike(other *running, path string) {
 		}
 		return ""
 	})
+}
+
+// orderPaths returns the API's paths for up to 2,000 orders, spread over the events.
+func orderPaths(t *testing.T, events [][]byte) (paths []string) {
+	t.Helper()
+	for i := 0; i < len(events); i += len(events)/2000 + 1 {
+		var e struct {
+			OrderID string `json:"order_id"`
+		}
+		if json.Unmarshal(events[i], &e) == nil && e.OrderID != "" {
+			paths = append(paths, "/v1/orders/"+url.PathEscape(e.OrderID))
+		}
+	}
+	return paths
+}
+
+// keepReading requests the paths in turn until over is closed, so that a wrong row would get into the server's cache.
+func (r *running) keepReading(paths []string, over <-chan struct{}) {
+	for i := 0; ; i++ {
+		select {
+		case <-over:
+			return
+		case <-time.After(20 * time.Millisecond): // pacing
+			_ = fetch(http.DefaultClient, strings.TrimPrefix(r.api, "http://"), paths[i%len(paths)]) // faults fail some
+		}
+	}
 }
 
 func TestRemoteViewServerAnswersLikeACopy(t *testing.T) {

@@ -146,13 +146,20 @@ func (t *remoteTable) partitions() []*remoteStore {
 	})
 }
 
+func (t *remoteTable) store(partition int32) (*remoteStore, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s := t.stores[partition]; s != nil {
+		return s, nil
+	}
+	return nil, fmt.Errorf("%w for partition %d yet", ErrUnreachable, partition)
+}
+
 // page returns the rows in a query's range from one partition.
 func (t *remoteTable) page(partition int32, q remote.Query) (rows []remote.Row, err error) {
-	t.mu.Lock()
-	s := t.stores[partition]
-	t.mu.Unlock()
-	if s == nil {
-		return nil, fmt.Errorf("partition %d is not available", partition)
+	s, err := t.store(partition)
+	if err != nil {
+		return nil, err
 	}
 	return t.read(s, q)
 }
@@ -209,6 +216,9 @@ func (c *Copies) remote(table string) *remoteTable {
 	t, _ := found.(*remoteTable)
 	return t
 }
+
+// IsRemote reports whether the table's view reads it from the group's instances.
+func (c *Copies) IsRemote(table string) bool { return c.remote(table) != nil }
 
 // Unreachable returns for how many partitions of a remote table no instance answers at the moment, and for how many
 // none has answered since the view started. Both are 0 for a local table.

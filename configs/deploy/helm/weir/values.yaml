@@ -69,6 +69,13 @@ serve:
     limits: {memory: 2Gi}
   autoscaling: {enabled: false, minReplicas: 2, maxReplicas: 6, cpuPercent: 70}
 
+# Let weir serve ask weir process for orders and entities, instead of copying them. See docs/remote-tables.md.
+remoteTables:
+  # Secret whose key "secret" has at least 32 random characters. Setting it makes weir process answer view servers.
+  secret: ""
+  # Switch the view servers over. In a running installation, set this in a second upgrade, after secret.
+  enabled: false
+
 # Syncs orders, metrics, alerts and decisions to PostgreSQL.
 sink:
   enabled: false

@@ -8,6 +8,7 @@ access: {secret: weir-access, protectMetrics: true}
 kafka: {ensureTopics: true}
 process: {autoscaling: {enabled: true}, storage: {className: fast}}
 serve: {autoscaling: {enabled: true}}
+remoteTables: {secret: weir-tables, enabled: true}
 sink: {enabled: true, passwordSecret: weir-database}
 ingress: {enabled: true, className: nginx, tlsSecret: weir-tls, annotations: {example.com/a: b}}
 monitoring: {serviceMonitor: true, rules: true, dashboards: true, labels: {release: prometheus}}

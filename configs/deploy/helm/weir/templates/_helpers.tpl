@@ -125,6 +125,11 @@ env:
   secret: {secretName: {{ .Values.access.secret }}, items: [{key: tokens, path: tokens}]}
 {{- end }}
 
+{{- define "weir.tables" -}}
+- name: tables
+  secret: {secretName: {{ required "remoteTables.enabled needs remoteTables.secret" .Values.remoteTables.secret }}}
+{{- end }}
+
 {{- define "weir.mounts" -}}
 - {name: config, mountPath: /etc/weir, readOnly: true}
 {{- if and .Values.kafka.tls .Values.kafka.caSecret.name }}

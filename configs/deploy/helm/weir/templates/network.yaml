@@ -14,10 +14,19 @@ spec:
   {{- if eq $component "serve" }}
   {{- $from = concat $from ($.Values.networkPolicy.from | default (list (dict "podSelector" dict))) }}
   {{- end }}
-  {{- with $from }}
+  {{- $answers := and (eq $component "process") $.Values.remoteTables.secret }}
+  {{- if or $from $answers }}
   ingress:
+    {{- with $from }}
     - ports: [{port: http}]
       from: {{ toYaml . | nindent 8 }}
+    {{- end }}
+    {{- if $answers }}
+    - ports: [{port: tables}]
+      from:
+        - podSelector:
+            matchLabels: {{ include "weir.labels" (dict "root" $ "component" "serve") | nindent 14 }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}

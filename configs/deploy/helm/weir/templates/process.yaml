@@ -27,7 +27,17 @@ spec:
           {{- if include "weir.protected" . }}
             - {name: WEIR_PROCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
-          ports: [{name: http, containerPort: 8080}]
+          {{- if .Values.remoteTables.secret }}
+            - {name: WEIR_REMOTE_TABLES_SECRET_FILE, value: /run/secrets/tables/secret}
+            - {name: WEIR_REMOTE_TABLES_LISTEN, value: ":9200"}
+            - name: WEIR_REMOTE_TABLES_ADVERTISE
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+          {{- end }}
+          ports:
+            - {name: http, containerPort: 8080}
+            {{- if .Values.remoteTables.secret }}
+            - {name: tables, containerPort: 9200}
+            {{- end }}
           {{- include "weir.probes" "/readyz" | nindent 10 }}
           resources: {{ toYaml .Values.process.resources | nindent 12 }}
           volumeMounts:
@@ -35,8 +45,14 @@ spec:
             {{- if include "weir.protected" . }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
+            {{- if .Values.remoteTables.secret }}
+            - {name: tables, mountPath: /run/secrets/tables, readOnly: true}
+            {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
       volumes:
+        {{- if .Values.remoteTables.secret }}
+        {{- include "weir.tables" . | nindent 8 }}
+        {{- end }}
         {{- if include "weir.protected" . }}
         {{- include "weir.access" . | nindent 8 }}
         {{- end }}

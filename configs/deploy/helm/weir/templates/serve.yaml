@@ -29,6 +29,10 @@ spec:
           {{- if .Values.access.secret }}
             - {name: WEIR_ACCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
+          {{- if .Values.remoteTables.enabled }}
+            - {name: WEIR_REMOTE_TABLES_SECRET_FILE, value: /run/secrets/tables/secret}
+            - {name: WEIR_SERVE_TABLES, value: remote}
+          {{- end }}
           ports: [{name: http, containerPort: 8080}]
           {{- include "weir.probes" "/readyz?kafka=optional" | nindent 10 }}
           lifecycle: {preStop: {sleep: {seconds: 5}}} # wait for the Service to stop routing requests here
@@ -41,8 +45,14 @@ spec:
             {{- if .Values.access.secret }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
+            {{- if .Values.remoteTables.enabled }}
+            - {name: tables, mountPath: /run/secrets/tables, readOnly: true}
+            {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
       volumes:
+        {{- if .Values.remoteTables.enabled }}
+        {{- include "weir.tables" . | nindent 8 }}
+        {{- end }}
         - name: data
           emptyDir: {sizeLimit: {{ .Values.serve.storage.size }}}
         {{- if .Values.access.signIn }}
