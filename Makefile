@@ -123,8 +123,9 @@ storybook: build $(NODE_MODULES) ## record the data of /storybook again, after a
 .PHONY: bench
 bench: build ## measure throughput, CPU and latency on Kafka against their goals; CPU profiles and a plot go to bin/bench
 	.ci/peer/run
+	.ci/flink/run
 	.ci/kafka exec bash -c 'kafka=$$WEIR_KAFKA; unset WEIR_KAFKA; exec ./bin/weir bench --brokers "$$kafka" \
-		--config all --peer .ci/peer/run --profiles bin/bench $(ARGS)'
+		--config all --peer .ci/peer/run --flink .ci/flink/run --profiles bin/bench $(ARGS)'
 
 .PHONY: soak
 soak: build ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg

@@ -253,6 +253,7 @@ bench:
   measure: 45s
   growth: 1
   peer: ""
+  flink: ""
   profiles: ""
   clients: 0
   subs: 3

@@ -387,6 +387,9 @@ var keys = []Key{
 	{Path: "bench.peer", Flag: "peer", On: []string{"bench"},
 		Help: "another program to compare on the same events; it is passed the brokers, " +
 			"a prefix and a folder (default: none)"},
+	{Path: "bench.flink", Flag: "flink", On: []string{"bench"},
+		Help: "a Flink program to compare on the same events, with the same arguments as --peer; " +
+			"its results must equal weir's (default: none)"},
 	{Path: "bench.profiles", Flag: "profiles", On: []string{"bench"},
 		Help: "folder for CPU profiles, and for the plot of --config all (default: none)"},
 	{Path: "bench.clients", Flag: "clients", On: []string{"bench"},

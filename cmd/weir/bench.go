@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,8 +25,8 @@ type workloadFlag string
 func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
-	if text != "w" && text != benchRekeyed && text != "default" && text != bench.Shop && text != benchAll {
-		return errors.New("must be w, rekeyed, default, shop or all (see weir bench --help)")
+	if !slices.Contains([]string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchAll}, text) {
+		return errors.New("must be w, rekeyed, default, shop, history, fleet or all (see weir bench --help)")
 	}
 	*w = workloadFlag(text)
 	return nil
@@ -45,6 +46,9 @@ and the given number of websockets subscribe to typical dashboard data. The resu
 reach the clients, and what each connection costs.`,
 			`With --decide, it measures POST /v1/decide instead: 1,000 requests per second (--queries) beside a shop with
 200 orders per second. It uses Kafka if brokers are configured, and otherwise an embedded broker.`,
+			`With --config history, it replays a year of a shop's orders into weir up, and needs no cluster. With
+--config fleet, four instances process a shop's orders, and two view servers read them from the instances. It looks up
+every order, then random ones during a rolling restart. --orders sets the size of both.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092
@@ -52,6 +56,7 @@ figures exclude startup and the first third of the events. Machines vary, so com
   weir bench --brokers 127.0.0.1:9092 --stock-goka --rate 0
   weir bench --clients 10000 --subs 3 --stuck 1%
   weir bench --decide --hot
+  weir bench --brokers 127.0.0.1:9092 --config fleet --orders 20000
   weir bench --brokers 127.0.0.1:9092 --config all --profiles bench`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
@@ -64,12 +69,18 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		if a.Bench.Clients > 0 && workload != benchAll {
 			return a.inBenchDir(func(binary, dir string) error { return runBenchClients(ctx, a, binary, dir) })
 		}
+		if workload == benchHistory {
+			return a.inBenchDir(func(binary, dir string) error { return runBenchHistory(ctx, a, binary, dir) })
+		}
 		if _, err := a.probe(ctx); err != nil {
 			return err
 		}
 		return a.inBenchDir(func(binary, dir string) error {
-			if workload == benchAll {
+			switch workload {
+			case benchAll:
 				return runBenchGoals(ctx, a, binary, dir)
+			case benchFleet:
+				return runBenchFleet(ctx, a, binary, dir)
 			}
 			return runBench(ctx, a, string(workload), binary, dir)
 		})
@@ -77,7 +88,9 @@ figures exclude startup and the first third of the events. Machines vary, so com
 	c.AddCommand(newBenchFloor(sys))
 	c.Flags().Var(&workload, configFlag, "workload to measure: w (reference workload with its own metrics and rules), "+
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
-		"shop (realistic shop events with the built-in metrics and rules), all (every performance goal, in one table)")
+		"shop (realistic shop events with the built-in metrics and rules), "+
+		"history (a year of orders into weir up), fleet (order lookups on four instances and two view servers), "+
+		"all (every performance goal, in one table)")
 	return c
 }
 
@@ -116,8 +129,13 @@ func (a *app) benchOptions(workload, binary, dir string) (bench.Options, error) 
 		Kafka: a.Kafka, Binary: binary, Partitions: int32(a.Topics.Partitions), Orders: a.Bench.Orders,
 		Metrics: workload, Rekeyed: rekeyed,
 		Fraud: a.Rules.File != configs.RulesOff, Rate: a.Bench.Rate, Warm: a.Bench.Warm, Measure: a.Bench.Measure,
-		Profiles: a.Bench.Profiles,
-		Process:  children("process"), Serve: children("serve"), Progress: newBenchProgress(a.err),
+		Profiles: a.Bench.Profiles, Dir: dir,
+		Data: func(role, prefix, listen string) string { return benchData(dir, role, prefix, listen) },
+		Up: func(listen, kafka string) []string {
+			return []string{"up", "--listen", listen, "--kafka-listen", kafka, "--generate", "0",
+				"--data", filepath.Join(dir, "up"), "--log-level", "warn"}
+		},
+		Process: children("process"), Serve: children("serve"), Progress: newBenchProgress(a.err),
 	}
 	if workload == "w" {
 		o.Floor = func(prefix string, events int, upTo bench.Duty) []string {
@@ -125,9 +143,10 @@ func (a *app) benchOptions(workload, binary, dir string) (bench.Options, error) 
 				"--config", filepath.Join(dir, benchConfig), "--data", filepath.Join(dir, prefix+"floor")}
 		}
 		if a.Bench.Peer != "" {
-			o.Peer = func(prefix string) []string {
-				return []string{a.Bench.Peer, strings.Join(a.Kafka.Brokers, ","), prefix, filepath.Join(dir, "peer")}
-			}
+			o.Peers = append(o.Peers, bench.KafkaStreams(a.Bench.Peer))
+		}
+		if a.Bench.Flink != "" {
+			o.Peers = append(o.Peers, bench.Flink(a.Bench.Flink))
 		}
 	}
 	return o, nil
@@ -210,15 +229,25 @@ func (a *app) benchChildren(dir, workload string) (func(role string) func(prefix
 	}
 	return func(role string) func(prefix, listen string) []string {
 		return func(prefix, listen string) []string {
-			_, port, _ := strings.Cut(listen, ":") // tells instances of a run apart
 			args := []string{role, "--config", file, "--metrics", metrics, "--prefix", prefix, "--rules", rules,
-				"--data", filepath.Join(dir, prefix+role+port), "--listen", listen, "--log-level", "warn"}
+				"--data", benchData(dir, role, prefix, listen), "--listen", listen, "--log-level", "warn"}
 			if role == "process" {
-				args = append(args, "--instance", "bench-"+port)
+				args = append(args, "--instance", "bench-"+benchPort(listen))
 			}
 			return args
 		}
 	}, nil
+}
+
+// benchData returns the data folder of a measured process.
+func benchData(dir, role, prefix, listen string) string {
+	return filepath.Join(dir, prefix+role+benchPort(listen))
+}
+
+// benchPort returns the port of a process's HTTP address, which identifies the process within a run.
+func benchPort(listen string) string {
+	_, port, _ := strings.Cut(listen, ":")
+	return port
 }
 
 // newBenchProgress shows long steps on a terminal and keeps silent elsewhere.

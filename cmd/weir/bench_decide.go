@@ -14,13 +14,12 @@ func runBenchDecide(ctx context.Context, a *app, binary, dir string) error {
 	if err != nil {
 		return err
 	}
-	o := bench.DecideOptions{Options: options, Hot: a.Bench.Hot}
+	o := bench.DecideOptions{Options: options, Hot: a.Bench.Hot, Embedded: !a.isGiven("kafka.brokers")}
 	o.Rate = cmp.Or(a.Bench.Queries, benchQueries)
-	if !a.isGiven("kafka.brokers") {
-		up := a.benchClients(binary, dir).Up
-		o.Up = func(listen, kafka string) []string { return append(up(listen, kafka), "--generate", "0") }
-	} else if _, err := a.probe(ctx); err != nil {
-		return err
+	if !o.Embedded {
+		if _, err := a.probe(ctx); err != nil {
+			return err
+		}
 	}
 	d, err := bench.RunDecide(ctx, o)
 	if err == nil {

@@ -14,6 +14,8 @@ import (
 const (
 	benchAll     = "all"     // --config value: measure all performance goals
 	benchRekeyed = "rekeyed" // --config value: workload W with re-keyed sources
+	benchHistory = "history" // --config value: a year of orders into weir up
+	benchFleet   = "fleet"   // --config value: order lookups on several instances and view servers
 	benchMetric  = "gross"   // the workload W metric that the latency test subscribes to
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
@@ -43,6 +45,31 @@ func runBenchGoals(ctx context.Context, a *app, binary, dir string) error {
 		return err
 	}
 	return errors.Join(err, writePlot(filepath.Join(a.Bench.Profiles, "cost.svg"), goals))
+}
+
+func runBenchHistory(ctx context.Context, a *app, binary, dir string) error {
+	o, err := a.benchOptions(bench.Shop, binary, dir)
+	if err != nil {
+		return err
+	}
+	h, err := bench.RunHistory(ctx, o)
+	if err == nil {
+		fmt.Fprintf(a.out, "HISTORY %s\n", h)
+	}
+	return err
+}
+
+func runBenchFleet(ctx context.Context, a *app, binary, dir string) error {
+	o, err := a.benchOptions(bench.Shop, binary, dir)
+	if err != nil {
+		return err
+	}
+	f, err := bench.RunFleet(ctx, o)
+	if err != nil {
+		return fmt.Errorf("%w\nresults so far: %s", err, f)
+	}
+	fmt.Fprintf(a.out, "FLEET %s\n\n", f)
+	return f.Goals().Print(a.out)
 }
 
 func writePlot(path string, goals *bench.Goals) error {

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"context"
 	"encoding/json"
 	"time"
 
@@ -16,22 +15,7 @@ const (
 
 // liveShop returns a shop with fraud. All such shops have the same customers, so checkouts find their rows.
 func liveShop(start time.Time) (*shop.Shop, error) {
-	mix, err := shop.ParseMix("default")
-	if err != nil {
-		return nil, err
-	}
-	return shop.New(shop.Options{Seed: 7, Start: start, Rate: decideOrders, LifeScale: 0.001, Fraud: mix})
-}
-
-// runShop produces each of a shop's events when it is due, until ctx is cancelled.
-func runShop(ctx context.Context, produce func(record)) error {
-	s, err := liveShop(time.Now())
-	for err == nil && ctx.Err() == nil {
-		r, _ := s.Next() // the shop has no end
-		time.Sleep(time.Until(r.Due.Time()))
-		produce(record{stream: streams[r.Type.Stream()], key: r.OrderID, value: string(r.Value)})
-	}
-	return err
+	return newShop(shop.Options{Seed: 7, Start: start, Rate: decideOrders, LifeScale: liveScale})
 }
 
 // checkouts returns n request bodies, each with an order and its first payment attempt.

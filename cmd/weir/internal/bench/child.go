@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -109,6 +111,20 @@ func (c *child) check() error {
 	}
 }
 
+// ended reports whether the child has exited, and returns an error if it failed.
+func (c *child) ended() (bool, error) {
+	select {
+	case err := <-c.done:
+		c.done <- err
+		if err != nil {
+			return true, fmt.Errorf("weir %s failed (%v); last output:\n%s", c.name, err, c.log)
+		}
+		return true, nil
+	default:
+		return false, nil
+	}
+}
+
 const stoppedWithin = 2 * time.Minute
 
 // terminate asks the child to stop.
@@ -119,7 +135,7 @@ func (c *child) terminate() {
 	})
 }
 
-// stop ends the child gracefully and returns its whole CPU time and peak memory.
+// stop ends the child gracefully and returns its total CPU time and peak memory. It may be called again.
 func (c *child) stop() (cpu time.Duration, peakBytes int64, err error) {
 	c.terminate()
 	select {
@@ -128,8 +144,23 @@ func (c *child) stop() (cpu time.Duration, peakBytes int64, err error) {
 		_ = c.cmd.Process.Kill()
 		err = errors.Join(fmt.Errorf("did not stop within %v of SIGTERM", stoppedWithin), <-c.done)
 	}
+	c.done <- err
 	cpu, peakBytes = c.used()
 	return cpu, peakBytes, err
+}
+
+// finish waits until the child exits by itself, and returns its CPU time. It stops the child if ctx is cancelled.
+func (c *child) finish(ctx context.Context) (time.Duration, error) {
+	select {
+	case err := <-c.done:
+		c.done <- err
+		_, err = c.ended()
+		cpu, _ := c.used()
+		return cpu, err
+	case <-ctx.Done():
+		_, _, err := c.stop()
+		return 0, errors.Join(ctx.Err(), err)
+	}
 }
 
 // used is what a child that has ended took: its whole CPU time and peak memory.
@@ -175,9 +206,11 @@ func (c children) cpu() (sum time.Duration) {
 // readyWithin is for a busy machine.
 const readyWithin = 4 * time.Minute
 
-// awaitReady waits until a view server is.
-func awaitReady(ctx context.Context, c *child) error {
-	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+// awaitReady waits until a child that has little to restore reports that it is ready.
+func awaitReady(ctx context.Context, c *child) error { return awaitReadyWithin(ctx, c, readyWithin) }
+
+func awaitReadyWithin(ctx context.Context, c *child, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
 		if err := c.check(); err != nil {
@@ -189,7 +222,7 @@ func awaitReady(ctx context.Context, c *child) error {
 		}
 		if resp, err := http.DefaultClient.Do(req); err == nil {
 			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
+			if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusNoContent {
 				return nil
 			}
 		}
@@ -331,4 +364,29 @@ func (c *child) get(ctx context.Context, path string) (io.ReadCloser, error) {
 		return nil, errors.Join(fmt.Errorf("%s returned %s", path, res.Status), res.Body.Close())
 	}
 	return res.Body, nil
+}
+
+// getJSON decodes the response to a GET request into v.
+func (c *child) getJSON(ctx context.Context, path string, v any) error {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	body, err := c.get(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return json.NewDecoder(body).Decode(v)
+}
+
+// folderBytes returns the total size of the files under dir. Files that are deleted during the walk are skipped.
+func folderBytes(dir string) (n int64) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			if info, err := d.Info(); err == nil {
+				n += info.Size()
+			}
+		}
+		return nil
+	})
+	return n
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -19,15 +18,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/topology/assessment"
-	"weir/topology/client"
+	"weir/topology/sim/shop"
 )
 
 // DecideOptions describe a load of checkouts that ask before they pay.
 type DecideOptions struct {
-	Options      // of the workload Shop; Rate is in answers per second
-	Hot     bool // all requests have the same card
-	// Up returns the arguments of a `weir up` without a shop. If it is nil, a process and a view server run on Kafka.
-	Up func(listen, kafka string) []string
+	Options       // of the workload Shop; Rate is in answers per second
+	Hot      bool // all requests have the same card
+	Embedded bool // measure `weir up`, instead of a process and a view server on Kafka
 }
 
 // Decisions is what the checkouts saw, and what they cost the server.
@@ -51,7 +49,7 @@ func (d *Decisions) String() string {
 		return fmt.Sprintf("p50=%.2f p99=%.2f p999=%.2f max=%.2f", at(.5), at(.99), at(.999), at(1))
 	}
 	o := &d.options
-	text := fmt.Sprintf("embedded=%v hot=%v rate=%d/s orders=%d/s answers=%d fallbacks=%d", o.Up != nil, o.Hot, o.Rate,
+	text := fmt.Sprintf("embedded=%v hot=%v rate=%d/s orders=%d/s answers=%d fallbacks=%d", o.Embedded, o.Hot, o.Rate,
 		decideOrders, len(d.latency), d.fallbacks)
 	for _, action := range assessment.Actions() {
 		text += fmt.Sprintf(" %s=%d", action, d.actions[action])
@@ -81,7 +79,13 @@ func RunDecide(ctx context.Context, o DecideOptions) (d *Decisions, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return runShop(ctx, produce) })
+	g.Go(func() error {
+		s, err := liveShop(time.Now())
+		if err == nil {
+			runShop(ctx, s, func(r *shop.Record) { produce(recordOf(r)) })
+		}
+		return err
+	})
 	g.Go(func() error {
 		defer cancel()
 		d = &Decisions{options: o, actions: map[assessment.Action]int{}}
@@ -97,13 +101,10 @@ func startDeciding(
 ) (server *child, produce func(record), stop func() error, err error) {
 	var all children
 	var cl *kgo.Client
-	var refused atomic.Pointer[error]
+	to := new(sender)
 	prefix := ""
 	stop = func() (err error) {
-		if first := refused.Load(); first != nil {
-			err = fmt.Errorf("producing the shop's events: %w", *first)
-		}
-		err = errors.Join(err, all.stop())
+		err = errors.Join(to.err(), all.stop())
 		if cl != nil {
 			if prefix != "" {
 				o.removeTopics(kadm.NewClient(cl), prefix)
@@ -112,13 +113,13 @@ func startDeciding(
 		}
 		return err
 	}
-	if o.Up != nil {
-		all, o.Kafka, err = startEmbedded(ctx, o)
+	if o.Embedded {
+		all, o.Kafka, err = startEmbedded(ctx, o.Options)
 	}
 	if err == nil {
 		cl, err = o.Kafka.Client(kgo.ProducerLinger(5 * time.Millisecond))
 	}
-	if err == nil && o.Up == nil {
+	if err == nil && !o.Embedded {
 		prefix = newPrefix()
 		if err = topicsOf(prefix).create(ctx, kadm.NewClient(cl), o.Partitions); err == nil {
 			all, err = startBoth(ctx, o.Options, prefix)
@@ -127,30 +128,8 @@ func startDeciding(
 	if err != nil {
 		return nil, nil, stop, err
 	}
-	t := topicsOf(prefix)
-	return all[len(all)-1], func(r record) {
-		cl.Produce(ctx, &kgo.Record{Topic: t[r.stream], Key: []byte(r.key), Value: []byte(r.value)},
-			func(_ *kgo.Record, err error) {
-				if err != nil {
-					refused.CompareAndSwap(nil, &err)
-				}
-			})
-	}, stop, nil
-}
-
-// startEmbedded starts `weir up`, and returns the settings for its broker.
-func startEmbedded(ctx context.Context, o DecideOptions) (all children, kafka client.Config, err error) {
-	var addresses [2]string
-	for i := range addresses {
-		if addresses[i], err = freeAddress(); err != nil {
-			return nil, kafka, err
-		}
-	}
-	up, err := startProcess("up", o.Binary, nil, addresses[0], o.Up(addresses[0], addresses[1])...)
-	if err != nil {
-		return nil, kafka, err
-	}
-	return children{up}, client.Config{Brokers: addresses[1:]}, awaitReady(ctx, up)
+	to.cl, to.topics = cl, topicsOf(prefix)
+	return all[len(all)-1], func(r record) { to.send(ctx, r) }, stop, nil
 }
 
 // measure sends the requests. The shop's own cost grows as its orders age, so it is measured both before and after.

@@ -1,4 +1,21 @@
-// Package bench measures weir from outside, as its users' machines would: it fills a cluster with the reference workload W, starts
-// the same binary as a child process, and reads the child's CPU time, memory and effects. It is the last stop of the
-// journey: nothing of weir runs in the measuring process.
+// Package bench measures weir from outside. It produces a workload, starts the weir binary in child processes, and
+// reads their CPU time, memory, files and results. No group or view server runs in the measuring process.
+//
+//	workload.go, shop.go, checkouts.go   the events: reference workload W, a realistic shop, and its checkouts
+//	child.go, instances.go, profile.go   starting, watching and stopping child processes
+//	status.go                            waiting until a child has counted all events
+//	throughput.go, facts.go              a backlog, and checks of its results
+//	floor*.go, duties.go, velocity.go    the floor: the least that a program must do for W
+//	peer.go                              W on Kafka Streams and Flink
+//	latency.go, minutes.go, alert.go     a live stream, from the producer to a websocket
+//	takeover.go                          pauses while partitions move
+//	history.go                           a year of past orders into `weir up`
+//	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
+//	clients.go, client.go, queries.go    many websockets and queries
+//	decide.go                            answers to checkouts
+//	soak*.go                             `weir up` over a long time
+//	goals.go                             the suite that measures every goal in one run
+//	goals_backlog.go, goals_live.go,
+//	goals_storage.go                     its measurements
+//	goals_report.go, chart.go            its table and plot
 package bench

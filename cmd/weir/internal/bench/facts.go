@@ -59,8 +59,8 @@ func (t *Throughput) readFacts(ctx context.Context, o Options, prefix string) er
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256([]byte(strings.Join(lines, "")))
-	hash := hex.EncodeToString(sum[:8])
+	hash := hashOf(lines)
+	t.sumsHash = hash
 	t.Facts = fmt.Sprintf("FACTS agg_rows=%d agg_sha=%s", len(lines), hash)
 	if o.Orders == wOrders && (len(lines) != wAggRows || hash != wAggHash) {
 		return fmt.Errorf("wrong result: %s, want agg_rows=%d agg_sha=%s", t.Facts, wAggRows, wAggHash)
@@ -69,6 +69,13 @@ func (t *Throughput) readFacts(ctx context.Context, o Options, prefix string) er
 		return nil
 	}
 	return t.readAlerts(ctx, o, names)
+}
+
+// hashOf sorts the lines and returns their hash.
+func hashOf(lines []string) string {
+	slices.Sort(lines)
+	sum := sha256.Sum256([]byte(strings.Join(lines, "")))
+	return hex.EncodeToString(sum[:8])
 }
 
 // countAlerts tells how many alerts each rule raised. Withdrawn ones depend on timing, and are left out.
@@ -118,9 +125,8 @@ func (t *Throughput) readAlerts(ctx context.Context, o Options, names topology.N
 			}
 		}
 	}
-	slices.Sort(lines)
-	sum := sha256.Sum256([]byte(strings.Join(lines, "")))
-	hash := hex.EncodeToString(sum[:8])
+	hash := hashOf(lines)
+	t.alertsHash = hash
 	facts := fmt.Sprintf("alerts velocity_count=%d velocity_sum=%d payment_mismatch=%d alerts_sha=%s", count["velocity_count"], count["velocity_sum"], count["payment_mismatch"], hash)
 	t.Facts += " " + facts
 	if o.Orders == wOrders && (count["velocity_count"] != wAlertCount || count["velocity_sum"] != wAlertSum || hash != wAlertHash) {
@@ -172,7 +178,6 @@ func aggregates(cells map[string][]byte) ([]string, error) {
 	for at, l := range lines {
 		out = append(out, fmt.Sprintf("%s,%d,%d,%d,%d,%d\n", at, l.orders, l.gross, l.payments, l.paid, l.shipments))
 	}
-	slices.Sort(out)
 	return out, nil
 }
 

@@ -106,15 +106,5 @@ func (t *Throughput) floorCPU(ctx context.Context, o Options, prefix string, upT
 	if err != nil {
 		return 0, err
 	}
-	select {
-	case err := <-c.done:
-		if err != nil {
-			return 0, fmt.Errorf("the floor failed: %w; last output:\n%s", err, c.log)
-		}
-		cpu, _ := c.used()
-		return cpu, nil
-	case <-ctx.Done():
-		_, _, err := c.stop()
-		return 0, errors.Join(ctx.Err(), err)
-	}
+	return c.finish(ctx)
 }

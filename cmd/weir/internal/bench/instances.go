@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"weir/topology/client"
 )
 
 // Kafka assigns all of a group's partitions to the first instance, and moves some only when another joins. To share a
@@ -78,4 +80,19 @@ func (c children) balanced(ctx context.Context, partitions int) bool {
 		}
 	}
 	return true
+}
+
+// startEmbedded starts `weir up`, and returns the settings for its broker.
+func startEmbedded(ctx context.Context, o Options) (all children, kafka client.Config, err error) {
+	var addresses [2]string
+	for i := range addresses {
+		if addresses[i], err = freeAddress(); err != nil {
+			return nil, kafka, err
+		}
+	}
+	up, err := startProcess("up", o.Binary, nil, addresses[0], o.Up(addresses[0], addresses[1])...)
+	if err != nil {
+		return nil, kafka, err
+	}
+	return children{up}, client.Config{Brokers: addresses[1:]}, awaitReady(ctx, up)
 }

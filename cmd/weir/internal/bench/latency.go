@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -174,19 +173,7 @@ func pace(ctx context.Context, cl *kgo.Client, t topics, o Options, m *minutes, 
 	raises := false
 	w.paced = func(o *order, i int) { raises = o.probe(i) }
 	run := time.Now().UnixMilli()
-	sent, orders := 0, 0
-	var failed error
-	var mu sync.Mutex
-	send := func(r record) {
-		sent++
-		cl.Produce(ctx, &kgo.Record{Topic: t[r.stream], Key: []byte(r.key), Value: []byte(r.value)}, func(_ *kgo.Record, err error) {
-			if err != nil {
-				mu.Lock()
-				failed = err
-				mu.Unlock()
-			}
-		})
-	}
+	to, orders := &sender{cl: cl, topics: t}, 0
 	start := time.Now()
 	for elapsed := time.Duration(0); elapsed < o.Warm+o.Measure; elapsed = time.Since(start) {
 		for due := int(elapsed.Seconds() * float64(o.Rate) / 3); orders < due; orders++ {
@@ -201,21 +188,18 @@ func pace(ctx context.Context, cl *kgo.Client, t topics, o Options, m *minutes, 
 			if raises {
 				alerts.produce(id, now)
 			}
-			send(e)
+			to.send(ctx, e)
 			if j := orders - wPaymentAfter; j >= 0 {
-				send(w.paymentEvent(j, now))
+				to.send(ctx, w.paymentEvent(j, now))
 			}
 			if j := orders - wShipmentAfter; j >= 0 {
-				send(w.shipmentEvent(j, now))
+				to.send(ctx, w.shipmentEvent(j, now))
 			}
 		}
-		tick(sent)
+		tick(to.sent)
 		if !retry.Pause(ctx, time.Millisecond) {
-			return sent, ctx.Err()
+			return to.sent, ctx.Err()
 		}
 	}
-	err := cl.Flush(ctx)
-	mu.Lock()
-	defer mu.Unlock()
-	return sent, errors.Join(err, failed)
+	return to.sent, to.flush(ctx)
 }

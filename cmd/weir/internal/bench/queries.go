@@ -23,11 +23,33 @@ const (
 	queryTimeout         = 10 * time.Second
 )
 
-// sendQueries sends the given number of queries per second until ctx is cancelled. Latency is measured from when a
-// query was due, so it includes any time spent waiting for a slot.
+// sendQueries sends the given number of queries per second until ctx is cancelled.
 func (l *loaded) sendQueries(ctx context.Context, listen string, rate int) {
-	client := &http.Client{Timeout: queryTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxConcurrentQueries}}
+	client := newQueryClient()
 	defer client.CloseIdleConnections()
+	atRate(ctx, rate, func(n int, due time.Time) {
+		address := "http://" + listen + queries[n%len(queries)]
+		status, err := query(ctx, client, address, io.Discard)
+		if ctx.Err() != nil {
+			return
+		}
+		if err == nil && status != http.StatusOK {
+			err = fmt.Errorf("%s returned status %d", address, status)
+		}
+		l.note(err)
+		if l.measuring.Load() {
+			l.asked.add(time.Since(due))
+		}
+	})
+}
+
+func newQueryClient() *http.Client {
+	return &http.Client{Timeout: queryTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxConcurrentQueries}}
+}
+
+// atRate calls send on a fixed schedule until ctx is cancelled, and then waits for the running calls. Measure latency
+// from due, so that it includes any time spent waiting for a slot.
+func atRate(ctx context.Context, rate int, send func(n int, due time.Time)) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	free := make(chan struct{}, maxConcurrentQueries)
@@ -44,33 +66,24 @@ func (l *loaded) sendQueries(ctx context.Context, listen string, rate int) {
 		}
 		all.Go(func() {
 			defer func() { <-free }()
-			err := query(ctx, client, "http://"+listen+queries[n%len(queries)])
-			if ctx.Err() != nil {
-				return
-			}
-			l.note(err)
-			if l.measuring.Load() {
-				l.asked.add(time.Since(due))
-			}
+			send(n, due)
 		})
 	}
 }
 
-func query(ctx context.Context, client *http.Client, address string) error {
+// query sends a GET request, and copies the response to body.
+func query(ctx context.Context, client *http.Client, address string, body io.Writer) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	resp, err := client.Do(r)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer resp.Body.Close()
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil {
-		return fmt.Errorf("reading the response from %s: %w", address, err)
+	if _, err := io.Copy(body, resp.Body); err != nil {
+		return 0, fmt.Errorf("reading the response from %s: %w", address, err)
 	}
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s returned %s", address, resp.Status)
-	}
-	return nil
+	return resp.StatusCode, nil
 }

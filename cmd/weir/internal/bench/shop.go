@@ -1,14 +1,21 @@
 package bench
 
 import (
+	"context"
 	"fmt"
 	"time"
 
+	"weir/topology/event"
 	"weir/topology/sim/shop"
 )
 
 // shopRate is how many orders a second the shop takes; their parcels arrive within the hour.
 const shopRate = 20
+
+const (
+	shopDuplicates = 0.002 // share of events that are sent twice, as in `weir generate`
+	liveScale      = 0.001 // makes the parcels of a live shop arrive within minutes
+)
 
 // streams maps the name of a stream to its number in a record.
 var streams = map[string]int{"orders": 0, "payments": 1, "shipments": 2}
@@ -17,20 +24,40 @@ var streams = map[string]int{"orders": 0, "payments": 1, "shipments": 2}
 // produced: what weir's shipped metrics and rules are made for. W repeats its customers every few minutes and has a new address for
 // each order.
 func shopEvents(n int, send func(record)) error {
-	mix, err := shop.ParseMix("default")
+	s, err := newShop(shop.Options{Seed: 7, Start: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), Rate: shopRate,
+		Orders: int64(n), LifeScale: 0.005, Rhythm: true, Duplicates: shopDuplicates})
 	if err != nil {
 		return err
 	}
-	s, err := shop.New(shop.Options{Seed: 7, Start: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), Rate: shopRate, Orders: int64(n),
-		LifeScale: 0.005, Rhythm: true, Duplicates: 0.002, Fraud: mix})
-	if err != nil {
-		return fmt.Errorf("starting the event generator: %w", err)
+	for r, ok := s.Next(); ok; r, ok = s.Next() {
+		send(recordOf(r))
 	}
-	for {
-		r, ok := s.Next()
-		if !ok {
-			return nil
-		}
-		send(record{stream: streams[r.Type.Stream()], key: r.OrderID, value: string(r.Value)})
+	return nil
+}
+
+// newShop returns an event generator that plants the default mix of fraud.
+func newShop(o shop.Options) (s *shop.Shop, err error) {
+	if o.Fraud, err = shop.ParseMix("default"); err != nil {
+		return nil, err
+	}
+	if s, err = shop.New(o); err != nil {
+		return nil, fmt.Errorf("starting the event generator: %w", err)
+	}
+	return s, nil
+}
+
+func recordOf(r *shop.Record) record {
+	return record{stream: streams[r.Type.Stream()], key: r.OrderID, value: string(r.Value)}
+}
+
+// createsOrder reports whether r is the first delivery of an order.created event.
+func createsOrder(r *shop.Record) bool { return r.Type == event.OrderCreated && !r.Duplicate }
+
+// runShop produces each event of an endless shop when it is due, until ctx is cancelled.
+func runShop(ctx context.Context, s *shop.Shop, produce func(*shop.Record)) {
+	for ctx.Err() == nil {
+		r, _ := s.Next()
+		time.Sleep(time.Until(r.Due.Time()))
+		produce(r)
 	}
 }

@@ -2,11 +2,8 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -196,11 +193,10 @@ func (w *soakProcess) live(ctx context.Context, d time.Duration) error {
 // month generates thirty days of orders as fast as possible, and waits until all of them have been processed.
 func (w *soakProcess) month(ctx context.Context, orders int) error {
 	const month = 30 * 24 * time.Hour
-	const life = 60 * 24 * time.Hour // an order's lifetime, including returns; keeps all events in the past
 	shop, err := startProcess("generate", w.Binary, nil, "",
 		"generate", "--brokers", w.kafka, "--orders", strconv.Itoa(orders),
 		"--rate", strconv.FormatFloat(float64(orders)/month.Seconds(), 'g', -1, 64),
-		"--start", time.Now().Add(-month-life).UTC().Format(time.RFC3339), "--log-level", "warn")
+		"--start", time.Now().Add(-month-orderLife).UTC().Format(time.RFC3339), "--log-level", "warn")
 	if err != nil {
 		return err
 	}
@@ -217,55 +213,11 @@ func (w *soakProcess) month(ctx context.Context, orders int) error {
 			return err
 		}
 		// The status request may time out under load, and the broker still compacts tables after the last event.
-		if lag, err := w.lag(ctx); !ended || err != nil || lag > watermarks || w.isBusy() {
+		if s, err := w.status(ctx); !ended || err != nil || s.lag() > watermarks || w.isBusy() {
 			quiet = time.Now()
 		}
 	}
 	return nil
-}
-
-// ended reports whether the child has exited, and returns an error if it failed.
-func (c *child) ended() (bool, error) {
-	select {
-	case err := <-c.done:
-		c.done <- err
-		if err != nil {
-			return true, fmt.Errorf("weir %s failed (%v); last output:\n%s", c.name, err, c.log)
-		}
-		return true, nil
-	default:
-		return false, nil
-	}
-}
-
-// lag returns the number of records that the groups haven't read yet.
-func (c *child) lag(ctx context.Context) (n int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.listen+"/v1/status", nil)
-	if err != nil {
-		return 0, err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, err
-	}
-	defer resp.Body.Close()
-	var status struct {
-		Groups []struct {
-			LagRecords int64 `json:"lag_records"`
-		} `json:"groups"`
-	}
-	if err := json.NewDecoder(resp.Body).Decode(&status); err != nil {
-		return 0, err
-	}
-	if len(status.Groups) == 0 {
-		return 0, errors.New("/v1/status lists no groups")
-	}
-	for _, g := range status.Groups {
-		n += g.LagRecords
-	}
-	return n, nil
 }
 
 // written returns the number of bytes that the child has written to disk. The kernel counts whole dirtied pages.
@@ -280,17 +232,4 @@ func (c *child) written() (int64, error) {
 		}
 	}
 	return 0, errors.New("/proc/…/io has no write_bytes")
-}
-
-// folderBytes returns the total size of the files under dir. Files that are deleted during the walk are skipped.
-func folderBytes(dir string) (n int64) {
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			if info, err := d.Info(); err == nil {
-				n += info.Size()
-			}
-		}
-		return nil
-	})
-	return n
 }

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/configs"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/retry"
@@ -33,10 +36,13 @@ type Options struct {
 	Process, Serve func(prefix, listen string) []string
 	// Floor gives the arguments of a child that runs Floor on the topics of this prefix; nil: leave it out.
 	Floor  func(prefix string, events int, upTo Duty) []string
-	Duties bool // also measure the floor with each Duty
-	// Peer gives a program that works off W as well, and its arguments; nil: none. It commits as group peer behind the
-	// prefix, and ends on SIGTERM.
-	Peer     func(prefix string) []string
+	Duties bool   // also measure the floor with each Duty
+	Peers  []Peer // other programs that process W's backlog
+	// Up returns the arguments of a `weir up` without a shop.
+	Up func(listen, kafka string) []string
+	// Data returns the data folder of the child with this role and HTTP address.
+	Data     func(role, prefix, listen string) string
+	Dir      string // for the run's other files
 	Binary   string
 	Progress func(what string, done, of int)
 }
@@ -52,14 +58,17 @@ type Throughput struct {
 	WarmCPU             time.Duration // of what followed the first third of the events
 	WarmEvents          int64         // 0: that part can't be told from the rest
 	PeakBytes           int64
+	StoredBytes         int64           // see storedBytes
 	FloorCPU            time.Duration   // of Floor on the same events; 0: it did not run
 	DutiesCPU           []time.Duration // of Floor with one Duty more each, with Options.Duties
-	PeerCPU             time.Duration   // of Options.Peer on the same events; 0: it did not run
+	Peers               []PeerResult    // of Options.Peers on the same events
 	Pause               time.Duration   // the longest of any partition, with Options.Takeover
 	Commits, Aborts     float64
 	Changelog, Deltas   float64
 	OrderRows, CellRows int
 	Facts               string
+
+	sumsHash, alertsHash string // of W's results; see facts.go
 }
 
 // perEvent is the time for each event in µs.
@@ -67,30 +76,38 @@ func perEvent(d time.Duration, events float64) float64 {
 	return float64(d.Nanoseconds()) / 1000 / max(events, 1)
 }
 
+// perEvent converts a total CPU time to µs per event.
+func (t Throughput) perEvent(cpu time.Duration) float64 { return perEvent(cpu, float64(t.Events)) }
+
 func (t Throughput) String() string {
 	others := ""
 	if t.FloorCPU > 0 {
 		others = fmt.Sprintf(" floor_cpu_us_per_event=%.2f to_floor=%.2f",
 			perEvent(t.FloorCPU, float64(t.Events)), t.CPU.Seconds()/t.FloorCPU.Seconds())
 	}
-	if t.PeerCPU > 0 {
-		others += fmt.Sprintf(" peer_cpu_us_per_event=%.2f", perEvent(t.PeerCPU, float64(t.Events)))
+	for _, p := range t.Peers {
+		others += fmt.Sprintf(" %s_cpu_us_per_event=%.2f", p.name, t.perEvent(p.CPU))
 	}
 	warm := ""
 	if t.WarmEvents > 0 {
 		warm = fmt.Sprintf(" warm_cpu_us_per_event=%.2f", perEvent(t.WarmCPU, float64(t.WarmEvents)))
 	}
 	return fmt.Sprintf("events=%d rate=%.0f/s cpu_us_per_event=%.2f%s peak_mb=%d commits=%.0f aborts=%.0f "+
-		"changelog_records=%.0f order_rows=%d metric_rows=%d%s\n%s",
+		"changelog_records=%.0f order_rows=%d metric_rows=%d stored_kb=%d%s\n%s",
 		t.Events, float64(t.Events)/t.Wall.Seconds(), t.perEvent(t.CPU), warm, t.PeakBytes>>20, t.Commits, t.Aborts,
-		t.Changelog, t.OrderRows, t.CellRows, others, t.Facts)
+		t.Changelog, t.OrderRows, t.CellRows, t.StoredBytes>>10, others, t.Facts)
+}
+
+// producer returns a client that is tuned for producing a backlog.
+func (o *Options) producer() (*kgo.Client, error) {
+	return o.Kafka.Client(kgo.ProducerLinger(5*time.Millisecond), kgo.MaxBufferedRecords(100_000),
+		kgo.UnknownTopicRetries(30)) // a busy broker takes a while to create topics
 }
 
 // RunThroughput fills fresh topics, lets one process work them off, and reads the result. The topics are removed at the end.
 func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	prefix := newPrefix()
-	cl, err := o.Kafka.Client(kgo.ProducerLinger(5*time.Millisecond), kgo.MaxBufferedRecords(100_000),
-		kgo.UnknownTopicRetries(30)) // a busy broker takes a while until it has new topics
+	cl, err := o.producer()
 	if err != nil {
 		return Throughput{}, err
 	}
@@ -110,8 +127,7 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 			return t, err
 		}
 	}
-	producing := func(n int) { o.Progress("producing", n, 3*o.Orders) }
-	if t.Events, err = fill(ctx, cl, topicsOf(prefix), o, producing); err != nil {
+	if t.Events, err = fill(ctx, cl, topicsOf(prefix), o); err != nil {
 		return t, err
 	}
 	all, err := o.start(prefix, listens)
@@ -131,6 +147,7 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	for _, c := range all {
 		cpu, peak := c.used()
 		t.CPU, t.PeakBytes = t.CPU+cpu, t.PeakBytes+peak
+		t.StoredBytes += storedBytes(o.Data("process", prefix, c.listen), prefix)
 	}
 	if err := errors.Join(runErr, stopErr); err != nil {
 		return t, fmt.Errorf("%w; last output of weir process:\n%s", err, all[0].log)
@@ -146,10 +163,21 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 			return t, err
 		}
 	}
-	if o.Peer == nil {
-		return t, nil
+	for _, p := range o.Peers {
+		if err := t.runPeer(ctx, adm, o, prefix, p); err != nil {
+			return t, fmt.Errorf("%s: %w", p.Title, err)
+		}
 	}
-	return t, t.runPeer(ctx, adm, o, prefix)
+	return t, nil
+}
+
+// storedBytes returns the size of the tables that grow with the orders. The metrics table grows with time instead.
+func storedBytes(dataDir, prefix string) (n int64) {
+	dir, names := (&configs.Config{DataDir: dataDir}).GroupsDir(), topology.Names{Prefix: prefix}
+	for _, table := range []string{topology.TableOrders, topology.TableEntities, topology.TableAlerts} {
+		n += folderBytes(filepath.Join(dir, names.In(table)))
+	}
+	return n
 }
 
 // count adds what a process says of its commits.
@@ -243,30 +271,35 @@ func progressOf(ctx context.Context, adm *kadm.Client, groups []string) (done, l
 
 // Progress is how many input records a group has committed and how many are left.
 func Progress(ctx context.Context, adm *kadm.Client, group string) (done, left int64, err error) {
-	offsets, err := adm.FetchOffsets(ctx, group)
+	committed, ends, err := offsetsOf(ctx, adm, group)
 	if err != nil {
 		return 0, 0, err
 	}
-	var names []string
-	for topic := range offsets {
-		names = append(names, topic)
-	}
-	if len(names) == 0 {
+	if len(ends) == 0 {
 		return 0, 1, nil
 	}
-	ends, err := adm.ListEndOffsets(ctx, names...)
-	if err != nil {
-		return 0, 0, err
-	}
-	ends.Each(func(e kadm.ListedOffset) {
-		if at, ok := offsets.Lookup(e.Topic, e.Partition); ok && at.At >= 0 {
-			done += at.At
-			left += e.Offset - at.At
-		} else {
-			left += e.Offset
-		}
-	})
+	done, left = progressTo(committed, ends)
 	return done, left, nil
+}
+
+// offsetsOf returns a group's committed offsets, and the end offsets of their topics.
+func offsetsOf(ctx context.Context, adm *kadm.Client, group string) (kadm.OffsetResponses, kadm.ListedOffsets, error) {
+	committed, err := adm.FetchOffsets(ctx, group)
+	if err != nil || len(committed) == 0 {
+		return nil, nil, err
+	}
+	ends, err := adm.ListEndOffsets(ctx, slices.Collect(maps.Keys(committed))...)
+	return committed, ends, err
+}
+
+// progressTo returns how many records are committed, and how many are left before ends.
+func progressTo(committed kadm.OffsetResponses, ends kadm.ListedOffsets) (done, left int64) {
+	ends.Each(func(end kadm.ListedOffset) {
+		c, _ := committed.Lookup(end.Topic, end.Partition)
+		at := max(c.At, 0)
+		done, left = done+at, left+max(end.Offset-at, 0)
+	})
+	return done, left
 }
 
 func (o *Options) removeTopics(adm *kadm.Client, prefix string) {
@@ -286,5 +319,5 @@ func (o *Options) removeTopics(adm *kadm.Client, prefix string) {
 		_, _ = adm.DeleteTopics(ctx, ours...) // a leftover costs the cluster disk, not the figures
 	}
 	_, _ = adm.DeleteGroups(ctx, slices.Concat(o.groupsBeside(prefix), o.groupsIntake(prefix),
-		floorGroups(prefix), []string{prefix + topology.GroupOrders})...)
+		floorGroups(prefix), o.peerGroups(prefix), []string{prefix + topology.GroupOrders})...)
 }

@@ -120,31 +120,54 @@ func (t topics) create(ctx context.Context, adm *kadm.Client, partitions int32) 
 	return nil
 }
 
-// fill produces n orders with all that follows them.
-func fill(ctx context.Context, cl *kgo.Client, t topics, o Options, progress func(sent int)) (sent int, err error) {
-	var failed atomic.Pointer[error]
-	send := func(r record) {
-		cl.Produce(ctx, &kgo.Record{Topic: t[r.stream], Key: []byte(r.key), Value: []byte(r.value)}, func(_ *kgo.Record, err error) {
+// sender produces events to a run's topics, and remembers the first failure.
+type sender struct {
+	cl     *kgo.Client
+	topics topics
+	sent   int
+	failed atomic.Pointer[error]
+}
+
+func (s *sender) send(ctx context.Context, r record) {
+	s.sent++
+	s.cl.Produce(ctx, &kgo.Record{Topic: s.topics[r.stream], Key: []byte(r.key), Value: []byte(r.value)},
+		func(_ *kgo.Record, err error) {
 			if err != nil {
-				failed.CompareAndSwap(nil, &err)
+				s.failed.CompareAndSwap(nil, &err)
 			}
 		})
-		if sent++; sent%50_000 == 0 && progress != nil {
-			progress(sent)
+}
+
+// err returns the first failure so far.
+func (s *sender) err() error {
+	if err := s.failed.Load(); err != nil {
+		return fmt.Errorf("producing the workload: %w", *err)
+	}
+	return nil
+}
+
+// flush waits until Kafka has stored all events.
+func (s *sender) flush(ctx context.Context) error {
+	if err := s.cl.Flush(ctx); err != nil {
+		return err
+	}
+	return s.err()
+}
+
+// fill produces o.Orders orders with all their events, and returns the number of events.
+func fill(ctx context.Context, cl *kgo.Client, t topics, o Options) (int, error) {
+	to := &sender{cl: cl, topics: t}
+	send := func(r record) {
+		if to.send(ctx, r); to.sent%50_000 == 0 {
+			o.Progress("producing", to.sent, 3*o.Orders)
 		}
 	}
 	if o.Metrics == Shop {
 		if err := shopEvents(o.Orders, send); err != nil {
-			return sent, err
+			return to.sent, err
 		}
 	} else {
 		newWorkload().all(o.Orders, send)
 	}
-	if err := cl.Flush(ctx); err != nil {
-		return sent, err
-	}
-	if err := failed.Load(); err != nil {
-		return sent, fmt.Errorf("producing the workload: %w", *err)
-	}
-	return sent, nil
+	return to.sent, to.flush(ctx)
 }

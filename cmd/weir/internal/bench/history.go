@@ -1,0 +1,125 @@
+package bench
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"weir/topology/sim/shop"
+)
+
+const (
+	day         = 24 * time.Hour
+	historySpan = 365 * day
+	orderLife   = 60 * day // from an order to its last event, including returns
+)
+
+// Backfill is what it cost `weir up` to load a year of a shop's orders.
+type Backfill struct {
+	Orders, Events int           // including fraud
+	Wall           time.Duration // from the start of the replay until everything was counted; accurate to a second
+	CPU            time.Duration // of the whole process, including its broker, start and stop
+	ReplayCPU      time.Duration // of `weir replay`
+	PeakBytes      int64
+}
+
+func (h Backfill) String() string {
+	return fmt.Sprintf("orders=%d events=%d seconds=%.1f cpu_us_per_event=%.1f peak_mb=%d replay_cpu_us_per_event=%.1f",
+		h.Orders, h.Events, h.Wall.Seconds(), perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20,
+		perEvent(h.ReplayCPU, float64(h.Events)))
+}
+
+// timeLimit returns the deadline for a step that handles all orders of a shop. It allows for a slow, busy machine.
+func (o *Options) timeLimit() time.Duration {
+	return readyWithin + time.Duration(o.Orders)*5*time.Millisecond
+}
+
+// RunHistory spreads o.Orders orders over a year, replays them into a new `weir up`, and checks that all were counted.
+func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
+	ctx, cancel := context.WithTimeout(ctx, o.timeLimit())
+	defer cancel()
+	file := filepath.Join(o.Dir, "history.ndjson")
+	start := time.Now().UTC().Add(-historySpan - orderLife).Truncate(day)
+	if err := h.write(ctx, file, start, o.Orders); err != nil {
+		return h, err
+	}
+	all, kafka, err := startEmbedded(ctx, o)
+	if err == nil {
+		err = h.replay(ctx, o, all[0], kafka.Brokers[0], file)
+	}
+	if err == nil {
+		err = h.checkOrders(ctx, all[0], start)
+	}
+	if err := errors.Join(err, all.stop()); err != nil {
+		return h, err
+	}
+	h.CPU, h.PeakBytes = all[0].used()
+	return h, nil
+}
+
+// write saves the year's events as `weir generate` would, and counts them.
+func (h *Backfill) write(ctx context.Context, file string, start time.Time, orders int) error {
+	s, err := newShop(shop.Options{Seed: 1, Start: start, Rate: float64(orders) / historySpan.Seconds(),
+		Orders: int64(orders), Rhythm: true, Duplicates: shopDuplicates})
+	if err != nil {
+		return err
+	}
+	f, err := os.Create(file)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriter(f)
+	now := time.Now() // a small shop's last orders may be much later than planned
+	for r, ok := s.Next(); ok && r.Due.Time().Before(now) && ctx.Err() == nil; r, ok = s.Next() {
+		_, _ = w.Write(r.Value) // Flush returns any error
+		_ = w.WriteByte('\n')
+		if h.Events++; createsOrder(r) {
+			h.Orders++
+		}
+	}
+	return errors.Join(w.Flush(), f.Close(), ctx.Err())
+}
+
+// replay sends the file, and waits until up has counted it.
+func (h *Backfill) replay(ctx context.Context, o Options, up *child, broker, file string) (err error) {
+	began := time.Now()
+	replay, err := startProcess("replay", o.Binary, nil, "", "replay", "--strict", "--brokers", broker, file)
+	if err != nil {
+		return err
+	}
+	if h.ReplayCPU, err = replay.finish(ctx); err != nil {
+		return errors.Join(err, up.check())
+	}
+	if err := up.awaitEvents(ctx, o, h.Events); err != nil {
+		return err
+	}
+	counted, err := up.awaitIdle(ctx)
+	h.Wall = counted.Sub(began)
+	return err
+}
+
+// checkOrders compares the metric orders with the file, to catch updates that the metrics group dropped.
+func (h *Backfill) checkOrders(ctx context.Context, up *child, start time.Time) error {
+	var answer struct {
+		Series []struct{ Points []struct{ Value int } }
+	}
+	path := fmt.Sprintf("/v1/metrics/orders?window=1d&from=%s&to=%s",
+		start.Format(time.DateOnly), time.Now().UTC().Add(day).Format(time.DateOnly))
+	if err := up.getJSON(ctx, path, &answer); err != nil {
+		return err
+	}
+	counted := 0
+	for _, series := range answer.Series {
+		for _, point := range series.Points {
+			counted += point.Value
+		}
+	}
+	if counted != h.Orders {
+		return fmt.Errorf("wrong result: the metric orders adds up to %d, but %d were sent", counted, h.Orders)
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// status is the part of a view server's /v1/status that shows how far it and the groups have come.
+type status struct {
+	Groups []struct {
+		LagRecords int64 `json:"lag_records"`
+	} `json:"groups"`
+	Tables []struct {
+		LagRecords int64 `json:"lag_records"`
+	} `json:"tables"`
+	Counters struct {
+		Events int `json:"events"` // read by the orders group, including duplicates
+	} `json:"counters"`
+	DeadLetters int `json:"dead_letters"`
+	Measured    struct {
+		At time.Time `json:"at"`
+	} `json:"measured"`
+}
+
+func (c *child) status(ctx context.Context) (s status, err error) {
+	if err = c.getJSON(ctx, "/v1/status", &s); err == nil && len(s.Groups) == 0 {
+		err = errors.New("/v1/status lists no groups")
+	}
+	return s, err
+}
+
+// lag returns the number of records that the groups haven't read yet.
+func (s status) lag() (n int64) {
+	for _, g := range s.Groups {
+		n += g.LagRecords
+	}
+	return n
+}
+
+// isIdle reports whether the groups and the view server have nothing left to read.
+func (s status) isIdle() bool {
+	for _, t := range s.Tables {
+		if t.LagRecords > 0 {
+			return false
+		}
+	}
+	return s.lag() == 0
+}
+
+// statusEvery is the interval between status requests. A server measures its status once a second at most.
+const statusEvery = 250 * time.Millisecond
+
+// awaitStatus polls the status of c until done returns true. It fails on dead letters, since all events are valid.
+func (c *child) awaitStatus(ctx context.Context, done func(status) bool) error {
+	for {
+		s, err := c.status(ctx) // may time out under load
+		if s.DeadLetters > 0 {
+			return fmt.Errorf("wrong result: weir %s reports %d dead letters", c.name, s.DeadLetters)
+		}
+		if err == nil && done(s) {
+			return nil
+		}
+		if failed := errors.Join(c.check(), wait(ctx, statusEvery)); failed != nil {
+			return fmt.Errorf("waiting for weir %s, at %d events and a lag of %d records: %w",
+				c.name, s.Counters.Events, s.lag(), errors.Join(failed, err))
+		}
+	}
+}
+
+// awaitEvents waits until c shows that the orders group has counted exactly this many events.
+func (c *child) awaitEvents(ctx context.Context, o Options, events int) error {
+	counted := 0
+	err := c.awaitStatus(ctx, func(s status) bool {
+		counted = s.Counters.Events
+		o.Progress("counting", counted, events)
+		return counted >= events
+	})
+	if err == nil && counted != events {
+		err = fmt.Errorf("wrong result: weir %s counted %d events, but %d were sent", c.name, counted, events)
+	}
+	return err
+}
+
+// awaitIdle waits until c and all groups have read everything, and returns when that was first seen. A status isn't a
+// snapshot: records may have moved on to a group whose lag was already read. So a second status must confirm the first.
+func (c *child) awaitIdle(ctx context.Context) (since time.Time, err error) {
+	err = c.awaitStatus(ctx, func(s status) bool {
+		if !s.isIdle() {
+			since = time.Time{}
+			return false
+		}
+		if since.IsZero() {
+			since = s.Measured.At
+		}
+		return s.Measured.At.After(since)
+	})
+	return since, err
+}
