@@ -102,7 +102,7 @@ func TestDamageNeverReadsAsMissingRows(t *testing.T) {
 			}
 		}
 	}
-	s.rt.levels.close()
+	s.db.Close() // unlike levels.close, this leaves the rows in the journal
 
 	rebuilt := 0
 	for round := range rounds {

@@ -68,7 +68,7 @@
 //	level.go           LevelDB key layout, options and error handling
 //	files.go           buffers writes to LevelDB's files
 //	blocks.go          the block cache shared by all databases
-//	journal.go         repairs partially written journals
+//	journal.go         empties journals at a stop, and repairs partially written ones
 //	thrifty.go         reduces disk writes with the embedded broker
 //	latejournal.go     buffers journals in memory
 //	purge.go           removes old row versions from disk after an erasure

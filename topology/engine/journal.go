@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -12,6 +13,23 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/journal"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
+
+// emptyJournal moves the rows in a closed database's journal to a table file, where they are compressed to half their
+// size. The next start would do the same. To keep stops quick, it does nothing if the journal is small or makes up less
+// than a third of the folder.
+//
+// It reopens the database, because CompactRange would also merge tables, and OpenTransaction hangs on a full disk (see
+// thrifty.go).
+func emptyJournal(path string, log *slog.Logger) error {
+	if storedBytes(path, ".log") < max(smallestBuffer, storedBytes(path, "")/3) {
+		return nil
+	}
+	db, err := openLevel(path, tuning{buffer: largestBuffer}, log)
+	if err != nil {
+		return err
+	}
+	return db.Close()
+}
 
 // cutJournal repairs a database that failed to open with the given error. If the cause is a corrupt record in the
 // newest journal, it truncates the journal before that record and returns true.

@@ -151,7 +151,7 @@ func TestDamagedOrForeignTableIsRebuilt(t *testing.T) {
 	}
 	commitStore(t, s, p)
 	s.Close()
-	s.rt.levels.close()
+	s.db.Close() // unlike levels.close, this leaves the rows in the journal
 	path := filepath.Join(dir, "g-table", "0")
 
 	t.Run("damaged", func(t *testing.T) {
