@@ -452,7 +452,9 @@ func compareTables(t *testing.T, want, got tables) (diffs []string) {
 		}
 	}
 	set := defaultMetrics(t)
-	both("order", want.orders, got.orders, func(string, []byte, []byte) bool { return false })
+	both("order", want.orders, got.orders, func(_ string, a, b []byte) bool {
+		return bytes.Equal(withoutLabels(t, a), withoutLabels(t, b))
+	})
 	both("metric row", wholeCells(t, set, want.cells), wholeCells(t, set, got.cells),
 		func(key string, a, b []byte) bool { return sameValue(t, set, key, a, b) })
 	slices.Sort(diffs)
@@ -465,6 +467,21 @@ func compareTables(t *testing.T, want, got tables) (diffs []string) {
 		}
 	}
 	return diffs
+}
+
+// withoutLabels removes an order's labels. They come from the clerk's decisions, which only the disturbed run has.
+func withoutLabels(t *testing.T, row []byte) []byte {
+	t.Helper()
+	var o table.Order
+	if err := o.UnmarshalVT(row); err != nil {
+		t.Fatal(err)
+	}
+	o.Labels = nil
+	row, err := o.MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return row
 }
 
 // wholeCells merges what is new for large rows into them, as readers do: when the group does so depends on its batches.
