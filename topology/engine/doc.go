@@ -18,6 +18,9 @@
 //	runs.go            groups a poll's records by key
 //	await.go           pauses partitions whose records can't be processed yet
 //	commit.go          when and how to commit, and what an abort discards
+//	chain.go           Chain: passes output to later groups of the process, within one transaction
+//	guest.go           a later group's part in that transaction
+//	rest.go            skips the pause between commits while events are rare
 //	hurry.go           commits sooner while a request waits for the results
 //	size.go            adapts the number of records per transaction
 //	session.go         the guarantees: transactions (exactly_once) or flush, then commit (at_least_once)

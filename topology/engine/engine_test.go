@@ -58,6 +58,10 @@ type counting struct {
 	ready   func(*kgo.Record) error // of the first group; nil: all records are
 	old     string                  // name of an instance that rebalances as earlier versions do
 	begins  func(partition int32)   // nil, or hears of each partition that an instance begins to process in the first group
+
+	adds   func(*Runtime, goka.Context) // if set, called before the second group adds a record to its row
+	latest [2]*Runtime                  // the groups of the instance that was started last
+	aborts atomic.Int64                 // of the first group
 }
 
 func newCounting(t *testing.T, brokers []string, parts int32) *counting {
@@ -118,6 +122,7 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 					return nil
 				},
 				Rollback: func() {
+					c.aborts.Add(1)
 					for _, m := range added {
 						clear(m)
 					}
@@ -136,6 +141,9 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 				}
 				return
 			}
+			if c.adds != nil {
+				c.adds(rt, ctx)
+			}
 			ctx.SetValue(bytesOf(number(ctx.Value()) + number(msg)))
 		}
 		return Spec{Graph: goka.DefineGroup(goka.Group(c.second()), rt.Input(c.mid(), cb), goka.Persist(new(codec.Bytes)))}
@@ -151,7 +159,10 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 	}
 	if instance == c.old {
 		first.eager, second.eager = true, true
+	} else {
+		Chain(first, second)
 	}
+	c.latest = [2]*Runtime{first, second}
 	return run(t, first, second)
 }
 

@@ -168,6 +168,10 @@ func (g *generation) activate(ctx context.Context, hosts []*host) error {
 	if err := g.findPositions(ctx, hosts); err != nil {
 		return err
 	}
+	g.rt.link.mayHaveWritten() // the partitions' former owners may have
+	if me := g.rt.link.asGuest; me != nil {
+		me.mayLag.Store(true)
+	}
 	g.rt.stats.assigned.Set(float64(len(g.owned)))
 	if hook := g.rt.spec.Hooks.Assigned; hook != nil {
 		hook()

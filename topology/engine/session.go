@@ -91,7 +91,11 @@ func (rt *Runtime) newSession(ctx context.Context, a *assignment) (session, erro
 		ender.close(txn.Client())
 		return nil, fmt.Errorf("starting transactional producer %q: %w", id, err)
 	}
-	return &txnSession{s: txn, closer: ender, by: client.CommittedBy(rt.cfg.Version)}, nil
+	s := &txnSession{s: txn, closer: ender, by: client.CommittedBy(rt.cfg.Version)}
+	if rt.link.asGuest != nil || len(rt.link.guests) > 0 {
+		return &chainSession{txnSession: s}, nil
+	}
+	return s, nil
 }
 
 func (rt *Runtime) transactionalID(instance string) string { return rt.name + "-" + instance }
@@ -223,12 +227,20 @@ func (t *txnSession) poll(ctx context.Context, n int) kgo.Fetches {
 	return t.s.PollRecords(ctx, n)
 }
 func (t *txnSession) produce(r *kgo.Record, promise func(*kgo.Record, error)) {
-	t.produced.Add(r.Topic)
 	t.rt.cfg.Traces.Stamp(r)
+	t.send(r, promise)
+}
+func (t *txnSession) send(r *kgo.Record, promise func(*kgo.Record, error)) {
+	t.produced.Add(r.Topic)
 	t.produceOn(t.s.Client(), r, promise)
 }
 func (t *txnSession) settle(context.Context) error { return nil } // the transaction binds all of it
 func (t *txnSession) commit(ctx context.Context) (bool, error) {
+	return t.commitIf(ctx, func(context.Context) (bool, error) { return true, nil })
+}
+
+// commitIf commits, unless othersAreMembers refuses. It asks once all output is acknowledged.
+func (t *txnSession) commitIf(ctx context.Context, othersAreMembers func(context.Context) (bool, error)) (bool, error) {
 	open, cancel := context.WithTimeout(ctx, transactionTimeout)
 	defer cancel()
 	err := flushed(open, func(ctx context.Context) error {
@@ -242,7 +254,10 @@ func (t *txnSession) commit(ctx context.Context) (bool, error) {
 		err = t.produced.Wait(open, t.s.Client())
 	}
 	isMember := true
-	if err == nil && len(t.s.Client().UncommittedOffsets()) == 0 {
+	if err == nil {
+		isMember, err = othersAreMembers(open)
+	}
+	if err == nil && isMember && len(t.s.Client().UncommittedOffsets()) == 0 {
 		isMember, err = t.isMember(open)
 	}
 	if err != nil {
