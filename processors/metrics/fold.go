@@ -101,6 +101,9 @@ func (f *fold) timer(in *Input, row []byte) error {
 	}
 	m := f.set.MetricOf(in.Key)
 	for _, d := range f.out.Deltas {
+		if at, ok := f.set.Expiry(d.Key); ok && at <= in.Watermark { // in a backlog, sessions close days after they end
+			continue
+		}
 		if err := f.ended.add(m, d); err != nil {
 			return err
 		}

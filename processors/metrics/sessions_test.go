@@ -63,7 +63,7 @@ metrics:
 			if err != nil {
 				rt.Fatal(err)
 			}
-			if err := f.timer(&Input{Key: key, Timer: true, Watermark: event.UnixMilli(1 << 50)}, row); err != nil {
+			if err := f.timer(&Input{Key: key, Timer: true, Watermark: 12 * 3_600_000}, row); err != nil {
 				rt.Fatal(err)
 			}
 		}
@@ -84,4 +84,26 @@ metrics:
 			rt.Fatal("send did not clear the sums")
 		}
 	})
+}
+
+func TestEndedSessionsSendNothingToExpiredWindows(t *testing.T) {
+	set, err := metric.Load("test", []byte(`
+defaults: {windows: [{every: 1m, keep: 1d}, {every: 1h, keep: 9d}], grace: 1h, max_series: 100}
+metrics: [{name: visits, on: order.created, value: count, session: {by: customer_id, gap: 30m}}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	row, err := (&table.Cell{Sessions: []*table.Session{{StartMs: 1, EndMs: 2}}}).MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const minuteExpires = (24*60 + 1) * 60_000
+	for watermark, want := range map[event.UnixMilli]int{minuteExpires - 1: 2, minuteExpires: 1} {
+		f := &fold{set: set, rows: &memory{rows: map[string][]byte{}}, ended: new(ended)}
+		in := &Input{Key: "visits/session-30m/1970-01-01T00:00:00Z/c", Timer: true, Watermark: watermark}
+		if err := f.timer(in, row); err != nil || len(f.ended.sums) != want {
+			t.Errorf("watermark %d: deltas %v, want %d (%v)", watermark, f.ended.sums, want, err)
+		}
+	}
 }

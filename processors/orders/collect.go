@@ -69,14 +69,10 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 	}
 	g.sendObserved(tx, observed)
 	from, to := tx.Ahead()
+	expires := func(at event.UnixMilli) bool { return at <= max(g.Until, importedAt) || from < at && at <= to }
+	send := func(key string, cell *table.Cell) error { return sendDelta(tx, key, cell) }
 	for _, set := range sets {
-		err := metric.DrainAll(accs[set], func(key string, cell *table.Cell) error {
-			if expiry, ok := set.Expiry(key); ok && (expiry <= max(g.Until, importedAt) || from < expiry && expiry <= to) {
-				return nil
-			}
-			return sendDelta(tx, key, cell)
-		})
-		if err != nil {
+		if err := metric.DrainExcept(accs[set], expires, send); err != nil {
 			return err
 		}
 	}

@@ -42,6 +42,9 @@ type Window struct {
 	Retention time.Duration
 }
 
+// expiry returns when the rows of the window that begins at start are deleted.
+func (w *Window) expiry(start event.UnixMilli) event.UnixMilli { return w.End(start).Add(w.Retention) }
+
 // Metric is a compiled definition. It does not change.
 type Metric struct {
 	Name, Help string
@@ -530,7 +533,7 @@ func (s *Set) Expiry(key string) (event.UnixMilli, bool) {
 	if !ok || w == nil || !w.Fixed() {
 		return 0, false
 	}
-	return w.End(start).Add(w.Retention), true
+	return w.expiry(start), true
 }
 
 // LateAfter returns the watermark beyond which a row takes no more updates: its window's end + grace. It is false where

@@ -19,11 +19,20 @@ func (a *Accumulator) Drain(fn func(key string, cell *table.Cell) error) error {
 
 // DrainAll is Drain over accumulators of one Set taken together: what they add to the same row comes as one cell.
 func DrainAll(accs []*Accumulator, fn func(key string, cell *table.Cell) error) error {
+	return DrainExcept(accs, func(event.UnixMilli) bool { return false }, fn)
+}
+
+// DrainExcept is like DrainAll, but drops the rows for whose expiry (see Set.Expiry) skip returns true. They are never
+// summed or encoded, which matters in a year of history, where most rows expire before anyone can read them.
+func DrainExcept(
+	accs []*Accumulator, skip func(expiry event.UnixMilli) bool, fn func(key string, cell *table.Cell) error,
+) error {
 	if len(accs) == 0 {
 		return nil
 	}
 	d := &accs[0].drain
 	d.begin(accs[0])
+	d.skip = skip
 	d.gather(accs)
 	err := d.emit(accs, fn)
 	d.end()
@@ -50,6 +59,7 @@ type drain struct {
 	cell     table.Cell
 	key      []byte
 
+	skip   func(expiry event.UnixMilli) bool
 	starts []event.UnixMilli
 	spread []spreadCell
 
@@ -83,7 +93,7 @@ func (d *drain) end() {
 		}
 	}
 	d.cells, d.spread, d.open = reuse(d.cells), reuse(d.spread), reuse(d.open)
-	d.granules = reuse(d.granules)
+	d.granules, d.skip = reuse(d.granules), nil
 	clearCell(&d.cell)
 }
 
@@ -145,13 +155,13 @@ func (d *drain) rollUp(s *series) {
 			*into = append(*into, row{start: Placeholder, text: s.text, granules: granules})
 		case window.Hopping:
 			d.spreadOut(b, w)
-			d.runs(into, s, nil)
+			d.runs(into, s, b.windows[i], nil)
 		default:
 			d.spread = d.spread[:0]
 			for _, c := range d.cells {
 				d.spread = append(d.spread, spreadCell{window.Floor(event.UnixMilli(c.start), w.Size), c})
 			}
-			d.runs(into, s, granules)
+			d.runs(into, s, b.windows[i], granules)
 		}
 	}
 }
@@ -167,23 +177,27 @@ func (d *drain) spreadOut(b *bundle, w window.Window) {
 	slices.SortStableFunc(d.spread, func(a, b spreadCell) int { return compareInts(a.start, b.start) })
 }
 
-// runs adds one row for each run of equal starts. If granules isn't nil, it has the same cells as d.spread.
-func (d *drain) runs(into *[]row, s *series, granules []*cell) {
+// runs adds one row for each run of equal starts, unless it is skipped. If granules isn't nil, it has the same cells as
+// d.spread.
+func (d *drain) runs(into *[]row, s *series, w Window, granules []*cell) {
 	for rest := d.spread; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].start == rest[0].start {
 			n++
 		}
-		parts := rest[0].cell.parts
-		if n > 1 {
-			parts = d.sum(rest[:n], len(parts))
-		}
-		r := row{start: rest[0].start, text: s.text, parts: parts}
+		run := rest[:n]
+		rest = rest[n:]
+		r := row{start: run[0].start, text: s.text, parts: run[0].cell.parts}
 		if granules != nil {
 			r.granules, granules = granules[:n], granules[n:]
 		}
+		if d.skip(w.expiry(r.start)) {
+			continue
+		}
+		if n > 1 {
+			r.parts = d.sum(run, len(r.parts))
+		}
 		*into = append(*into, r)
-		rest = rest[n:]
 	}
 }
 
