@@ -33,3 +33,19 @@ func TestGarbageFollowsTheRateOfCheckouts(t *testing.T) {
 		}
 	}
 }
+
+func TestUpLimitsItsMemoryOnlyInABacklog(t *testing.T) {
+	inBulk, limit := true, int64(0)
+	percent := new(app).upPercent(func() bool { return inBulk }, func(to int64) int64 { limit = to; return 0 })
+	check := func(live, wantPercent int, wantLimit int64) {
+		t.Helper()
+		wantLimit = min(wantLimit, configuredLimit())
+		if got := percent(live); got != wantPercent || limit != wantLimit {
+			t.Errorf("%d live bytes: %d%% and a limit of %d, want %d%% and %d", live, got, limit, wantPercent, wantLimit)
+		}
+	}
+	check(100<<20, bulkGC, bulkLimit)
+	check(1_000_000_000, bulkGC, 1_400_000_000)
+	inBulk = false
+	check(100<<20, upGC, configuredLimit())
+}

@@ -23,6 +23,9 @@ type Group struct {
 // Define builds the goka graph on rt.
 func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	p := newProcessor(g.Metrics, g.Shipped, g.Names, g.Logger)
-	return groupspec.Define(rt, g.Names, topology.GroupMetrics,
+	spec := groupspec.Define(rt, g.Names, topology.GroupMetrics,
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Metrics)})
+	// Most sessions end in the transaction that began them.
+	spec.Bulk = engine.Bulk{FiresEarly: engine.Always}
+	return spec
 }

@@ -89,10 +89,19 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	spec.ByKey, spec.CheckKeys = true, true
 	spec.TimersSend = true // timers send findings
 	spec.SeldomRead = true // compared with the rows of entities and metrics
+	// Payments and shipments follow within days.
+	spec.Bulk = engine.Bulk{CacheBytes: 32 << 20, FiresEarly: p.outlives}
 	if slices.ContainsFunc(g.Sources, func(s Source) bool { return s.Parser.Decodes() }) {
 		spec.Ready, spec.Key = p.ready, p.key
 	}
 	return spec
+}
+
+// outlives reports whether a row is still kept at the given watermark. An order must reach the changelog before it
+// expires, because sinks keep orders for longer than weir does.
+func (g *processor) outlives(row []byte, watermark event.UnixMilli) bool {
+	lastAtMs, _ := times(row)
+	return expiry(&g.Settings, lastAtMs) > watermark
 }
 
 // ready moves schema ids out of the headers, and returns why the record can't be read yet. A topic without a parser is

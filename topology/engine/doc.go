@@ -59,6 +59,7 @@
 //	pace.go            keeps this process's groups close together in event time
 //	backlog.go         signals a backlog to downstream groups
 //	horizon.go         predicts how far a backlog will advance event time
+//	bulk.go            trades memory for CPU while the embedded broker has a long backlog
 //	fit.go             scales buffers to the memory limit
 //
 // Local state:

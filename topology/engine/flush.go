@@ -36,7 +36,7 @@ func (s *Store) flushDue(now time.Time, watermark event.UnixMilli) error {
 	if err := s.filter.settle(); err != nil {
 		return fmt.Errorf("reading the keys of %s/%d: %w", s.topic, s.partition, s.db.note(err))
 	}
-	s.cache.limit = s.rt.cfg.CacheBytes / int(max(s.rt.levels.inUse.Load(), 1))
+	s.sizeCaches()
 	if len(s.flushed) == 1 {
 		if err := s.waitFlush(); err != nil {
 			return err
@@ -102,12 +102,21 @@ func (s *Store) flush() error {
 	go func() {
 		w := <-s.rt.writers
 		defer s.rt.giveBack(w)
-		if !s.rt.cfg.Thrifty && offset >= 0 {
-			w.batch.Put(metaAhead, strconv.AppendInt(nil, offset, 10))
+		w.ahead = nil
+		if offset >= 0 {
+			w.ahead = strconv.AppendInt(nil, offset, 10)
+		}
+		if s.rt.cfg.Thrifty { // beyond 3,000 entries, growing a batch takes quadratic time
+			w.batch = *leveldb.MakeBatch(min(2*s.flushing.bytes(), thriftyPiece) + keptBatchBytes)
+		} else if w.ahead != nil {
+			w.batch.Put(metaAhead, w.ahead)
 		}
 		earliest := handled.put(&w.batch) // before the rows: a row may ask for the same deadline again
 		added, err := s.addRows(w, &s.flushing)
 		s.nextDeadlineFlushed = min(earliest, added)
+		if err == nil && s.rt.inBulk() && len(w.batch.Dump()) >= pieceBytes {
+			err = s.writeAhead(w)
+		}
 		if err == nil {
 			err = s.db.write(&w.batch, offset, written)
 		}
@@ -156,6 +165,9 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 	w.timers = w.timers[:0]
 	var buf []byte
 	for _, r := range w.rows {
+		if r.leavesNoTrace() {
+			continue
+		}
 		buf = append(append(buf[:0], rowPrefix), r.key...)
 		if r.value == nil {
 			w.batch.Delete(buf)
@@ -172,14 +184,30 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 	return s.addTimers(w)
 }
 
-// writePiece writes a batch that is large enough. Thrifty stores write all at once, since each write of theirs becomes a
-// table; recovery does too, since its batches are small.
+// writePiece writes a batch that is large enough. Thrifty stores write larger pieces, since each write of theirs
+// becomes a table. Recovery writes all at once, since its batches are small.
 func (s *Store) writePiece(w *rowWriter) error {
-	if s.rt.cfg.Thrifty || !s.recovered || len(w.batch.Dump()) < pieceBytes {
+	size, isThrifty := len(w.batch.Dump()), s.rt.cfg.Thrifty
+	if !s.recovered || size < pieceBytes || isThrifty && size < thriftyPiece {
 		return nil
 	}
 	defer w.batch.Reset()
+	if isThrifty {
+		if err := s.writeAhead(w); err != nil {
+			return err
+		}
+	}
 	return s.db.note(s.db.Write(&w.batch, nil))
+}
+
+// writeAhead stores metaAhead before a large write of a thrifty store. Doing that separately also saves memory: LevelDB
+// replaces a write buffer that is too small with one that fits, but only if it isn't empty. An empty one grows step by
+// step, and allocates five times the size of the batch.
+func (s *Store) writeAhead(w *rowWriter) error {
+	if w.ahead == nil {
+		return nil
+	}
+	return s.db.note(s.db.Put(metaAhead, w.ahead, nil))
 }
 
 // rowWriter is the memory of a write to LevelDB. A runtime has as many as there are cores: more writes at once would only need more.
@@ -187,6 +215,7 @@ type rowWriter struct {
 	batch  leveldb.Batch
 	rows   []row
 	timers []timer // of these rows
+	ahead  []byte  // the value of metaAhead for these rows; nil if they have no offset
 }
 
 func newRowWriters() chan *rowWriter {

@@ -35,11 +35,15 @@ type inputAhead struct {
 	reaches event.UnixMilli
 }
 
-// lookAhead refreshes the horizon in the background while the group is far behind.
+// lookAhead refreshes the horizon in the background while the group is far behind, and keeps a thrifty process in
+// bulk mode.
 func (g *generation) lookAhead(now time.Time) {
 	h := &g.horizon
 	if g.rt.spec.EventTime == nil || now.Sub(h.lookedAt) < horizonEvery || g.behind() < farBehind {
 		return
+	}
+	if g.rt.cfg.Thrifty {
+		extendBulk(now)
 	}
 	isFirst, looked, live := h.lookedAt.IsZero(), make(chan struct{}), g.live
 	h.lookedAt = now

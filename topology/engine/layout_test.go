@@ -13,7 +13,7 @@ import (
 func TestNewPartitionsOfTheNextGroupGetWatermarks(t *testing.T) {
 	c := newCounting(t, cluster(t), 1)
 	cl := newClient(t, c.brokers)
-	reminders(t, c)
+	reminders(t, c, false)
 	put := func(at int) {
 		t.Helper()
 		r := &kgo.Record{Topic: c.in(), Key: []byte("k"), Value: bytesOf(uint64(at))}

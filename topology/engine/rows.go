@@ -14,10 +14,14 @@ type row struct {
 	key      string
 	value    []byte          // nil for a tombstone
 	deadline event.UnixMilli // cached at commit; if 0, call Store.deadline
+	isNew    bool            // the transaction that wrote this row also created it
 }
 
 // Key implements keyed.Item.
 func (r row) Key() string { return r.key }
+
+// leavesNoTrace reports whether the row was created and deleted in one transaction, and so needs no tombstone.
+func (r row) leavesNoTrace() bool { return r.isNew && r.value == nil }
 
 func (r row) compareKey(key string) int { return strings.Compare(r.key, key) }
 

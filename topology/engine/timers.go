@@ -203,7 +203,7 @@ func (s *Store) fire(now event.UnixMilli, limit int, fn func(key string, row []b
 
 // fireRow calls fn for a row that is due, or reschedules the row if its deadline is still in the future.
 func (s *Store) fireRow(now event.UnixMilli, key string, fn func(key string, row []byte) error) error {
-	row, err := s.Get(key)
+	row, err := s.get(key, !s.inBulk) // expiring rows would push current ones out of the cache
 	if err != nil || row == nil {
 		return err
 	}

@@ -18,15 +18,18 @@ import (
 )
 
 // reminders is a group whose rows want a timer a day after their event; the timer sends that time to the next group.
-func reminders(t *testing.T, c *counting) {
+func reminders(t *testing.T, c *counting, thrifty bool) {
 	t.Helper()
-	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "a", DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true}, c.first(), func(rt *Runtime) Spec {
+	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "a", DataDir: t.TempDir(),
+		SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true, Thrifty: thrifty}, c.first(), func(rt *Runtime) Spec {
 		cb := func(ctx goka.Context, msg []byte) {
 			rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), event.UnixMilli(number(msg)))
 			ctx.SetValue(msg)
 		}
 		return Spec{Sources: []string{c.in()}, MarkTopics: []string{c.mid()}, TimersSend: true,
-			Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), cb), goka.Persist(new(codec.Bytes))),
+			Bulk:      Bulk{FiresEarly: Always},
+			EventTime: func(r *kgo.Record) (event.UnixMilli, bool) { return event.UnixMilli(number(r.Value)), true },
+			Graph:     goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), cb), goka.Persist(new(codec.Bytes))),
 			Hooks: Hooks{
 				Deadline: func(_ string, row []byte) (event.UnixMilli, bool) {
 					return event.UnixMilli(binary.BigEndian.Uint64(row)) + day, true
@@ -92,7 +95,7 @@ func TestTimersComeBeforeTheWatermarkThatCallsThem(t *testing.T) {
 	if err := cl.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	reminders(t, c)
+	reminders(t, c, false)
 	r := &received{due: map[string]event.UnixMilli{}, late: map[string]event.UnixMilli{},
 		cl: newClient(t, c.brokers, kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeTopics(c.mid()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))}
 	r.until(t, days*day)
