@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -47,7 +48,11 @@ func (a *app) answerViewServers(parts *stages) error {
 	server := newHTTPServer(remote.Handler(a.lent.Answer), a.log)
 	server.ErrorLog = slog.NewLogLogger(a.log.Handler(), slog.LevelDebug) // view servers log failed handshakes
 	parts.start("remote tables", func(ctx context.Context) error {
-		return runHTTP(ctx, server, tls.NewListener(bounded, config))
+		context.AfterFunc(ctx, func() { _ = server.Close() }) // the groups have stopped, so there is nothing to finish
+		if err := server.Serve(tls.NewListener(bounded, config)); !errors.Is(err, http.ErrServerClosed) {
+			return err
+		}
+		return nil
 	})
 	return nil
 }

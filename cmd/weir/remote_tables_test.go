@@ -235,6 +235,20 @@ func TestStandbysAnswerForAnInstanceThatIsAway(t *testing.T) {
 	finds("after it was killed", s.orders[60:]) // these aren't cached yet
 }
 
+func TestRemoteViewServerStartsWithoutTheFraudGroups(t *testing.T) {
+	longForm(t)
+	t.Parallel()
+	run := kafkatest.Unique("remote") + "-"
+	f := &fleet{t: t, addr: kafkatest.Start(t), source: run, prefix: run, session: time.Minute, dir: t.TempDir(),
+		running: map[string]*running{}, settings: "rules: {file: 'off'}\n" + remoteSettings(t, "a")}
+	f.startReady("one")
+	r := startServe(t, f.config()+serveRemotely)
+	r.ready()
+	if status, body := r.get("/v1/orders/no-such-order", nil); status != http.StatusNotFound {
+		t.Errorf("got %d %s, want 404", status, body)
+	}
+}
+
 func TestAdvertisedAddress(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {

@@ -106,7 +106,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: 'The view server on {{ $labels.instance }} is missing partitions of {{ $labels.table }}'
-          description: 'It is still restoring its copy, or a partition has no leader. Its responses are marked as partial.'
+          description: 'It is still restoring its copy, a partition has no leader, or no instance answers. Responses say partial.'
           runbook: 'docs/runbook.md#weiranswerspartially'
 
       - alert: WeirMisplacedKeys

@@ -216,8 +216,8 @@ func (in *instances) explain(failures map[string]error) error {
 }
 
 // askTogether sends queries for different partitions, in one call to each partition's most promising instance. It
-// doesn't retry: the answer is nil where that instance refused or was slow.
-func (in *instances) askTogether(ctx context.Context, queries []remote.Query) []*remote.Answer {
+// doesn't retry. An answer has the same key as its query, and is missing if that instance refused or was slow.
+func (in *instances) askTogether(ctx context.Context, queries map[int]remote.Query) map[int]remote.Answer {
 	ctx, cancel := context.WithTimeout(ctx, 2*rowPatience.each)
 	defer cancel()
 	byAddress := map[string][]int{}
@@ -226,7 +226,8 @@ func (in *instances) askTogether(ctx context.Context, queries []remote.Query) []
 			byAddress[to[0]] = append(byAddress[to[0]], i)
 		}
 	}
-	answers := make([]*remote.Answer, len(queries))
+	answers := map[int]remote.Answer{}
+	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for address, indexes := range byAddress {
 		calls.Go(func() {
@@ -235,9 +236,11 @@ func (in *instances) askTogether(ctx context.Context, queries []remote.Query) []
 				batch = append(batch, queries[i])
 			}
 			got, _ := in.client.Ask(ctx, address, batch...)
+			mu.Lock()
+			defer mu.Unlock()
 			for n, i := range indexes[:len(got)] {
 				if got[n].Refusal == "" {
-					answers[i] = &got[n]
+					answers[i] = got[n]
 				}
 			}
 		})

@@ -190,18 +190,21 @@ func (t *remoteTable) pages(q remote.Query) ([]remote.Row, error) {
 // readAll runs the same query on several partitions, usually with one call per instance. If some partitions fail, it
 // still returns the rows of the others.
 func (t *remoteTable) readAll(stores []*remoteStore, q remote.Query) ([][]remote.Row, error) {
-	queries := make([]remote.Query, len(stores))
+	queries := map[int]remote.Query{}
 	for i, s := range stores {
-		queries[i] = s.position(q)
+		if !s.isUnreachable.Load() {
+			queries[i] = s.position(q)
+		}
 	}
+	answers := t.instances.askTogether(t.ctx, queries)
 	rows, errs := make([][]remote.Row, len(stores)), make([]error, len(stores))
 	var retries sync.WaitGroup
-	for i, a := range t.instances.askTogether(t.ctx, queries) {
-		if a != nil && !a.More {
+	for i, s := range stores {
+		if a, ok := answers[i]; ok && !a.More {
 			rows[i] = a.Rows
 			continue
 		}
-		retries.Go(func() { rows[i], errs[i] = t.read(stores[i], q) })
+		retries.Go(func() { rows[i], errs[i] = t.read(s, q) })
 	}
 	retries.Wait()
 	return rows, cmp.Or(errs...)
