@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/capacity"
+	"weir/configs"
 )
 
 func newPlan(sys system) *cobra.Command {
@@ -35,7 +36,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 	}
 	l := capacity.Load{OrdersPerDay: a.Plan.OrdersPerDay, EventsPerOrder: a.Plan.EventsPerOrder, Peak: a.Plan.Peak,
 		Orders: a.Orders.Retention, Streams: a.Topics.Retention, Replicas: a.Topics.Replication,
-		Standby: a.Standby}
+		Standby: a.Standby, RecoverAhead: a.RecoverAhead, RemoteTables: a.Serve.Tables == configs.TablesRemote}
 	if l.Replicas == 0 {
 		l.Replicas = declaredReplicas
 	}
@@ -67,6 +68,26 @@ func plan(_ context.Context, a *app, _ []string) error {
 		p.Partitions, size(p.Kafka.DiskGB), p.Kafka.WriteMBPerSecond, l.Replicas)
 	if price > 0 {
 		fmt.Fprintf(a.out, "CPU cost per million orders: %.2f\n", p.PerMillionOrders(l, price))
+	}
+	return printPlanNotes(a, l, p)
+}
+
+// printPlanNotes prints the memory for the indexes, and the settings that would make large disks smaller.
+func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
+	const largeDiskGB = 20
+	fmt.Fprintf(a.out, "\nLists of orders, search and cases take another %s of memory in each weir serve.\n",
+		size(p.IndexMB/1000))
+	l.RemoteTables, l.Standby, l.RecoverAhead = true, false, false
+	least, err := capacity.For(l)
+	if err != nil {
+		return err
+	}
+	if p.Serve.DiskGB > max(least.Serve.DiskGB, largeDiskGB) {
+		fmt.Fprintf(a.out, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
+	}
+	if p.Process.DiskGB > max(least.Process.DiskGB, largeDiskGB) {
+		fmt.Fprintf(a.out, "Without standby and recover_ahead, each weir process needs %s of disk while all of them run.\n",
+			size(least.Process.DiskGB))
 	}
 	return nil
 }

@@ -20,7 +20,11 @@ const (
 	SourceBytes = 120
 	OwnBytes    = 550
 	// StoredBytes is the size of an order with its entities and alerts, both on disk and in Kafka after compaction.
-	StoredBytes = 2_600
+	StoredBytes = 1_300
+	// AlertBytes is the alerts' part of that, which is all that a view server with remote tables copies of an order.
+	AlertBytes = 100
+	// IndexBytes is the memory that an order takes in a view server's indexes.
+	IndexBytes = 330
 
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
 	// uses while it copies the tables.

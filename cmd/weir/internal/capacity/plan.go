@@ -28,6 +28,8 @@ type Load struct {
 	Streams        time.Duration // retention of events in Kafka
 	Replicas       int
 	Standby        bool // whether every instance keeps a copy of all tables
+	RecoverAhead   bool // whether an instance copies all tables when it joins others
+	RemoteTables   bool // whether view servers ask the instances for orders and entities
 }
 
 // Plan lists the resources that an installation needs.
@@ -39,6 +41,9 @@ type Plan struct {
 	Process    Instances `json:"process"`
 	Serve      Instances `json:"serve"`
 	Kafka      Brokers   `json:"kafka"`
+
+	// IndexMB is the memory that a view server needs in addition, once somebody asks for a list of orders or for cases.
+	IndexMB float64 `json:"index_mb_each"`
 }
 
 // Instances describes a set of identically sized processes.
@@ -71,13 +76,18 @@ func For(l Load) (Plan, error) {
 			"each with its own topics.prefix")
 	}
 	p.Partitions = min(max(minPartitions, growth*n), maxPartitions)
-	stored := l.OrdersPerDay * days(l.Orders) * StoredBytes / 1e9
+	orders := l.OrdersPerDay * days(l.Orders)
+	stored := orders * StoredBytes / 1e9
 	each := max(leastCores, math.Ceil(10*cores/float64(n))/10)
 	p.Process = Instances{n, each, InstanceMB, stored * uncompacted}
-	if !l.Standby {
+	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
 	p.Serve = Instances{servers, leastCores, ServerMB, stored * uncompacted}
+	if l.RemoteTables {
+		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
+	}
+	p.IndexMB = orders * IndexBytes / 1e6
 	replicas := float64(l.Replicas)
 	p.Kafka.WriteMBPerSecond = p.PeakPerSecond * (SourceBytes + OwnBytes) * replicas / 1e6
 	p.Kafka.DiskGB = (daily*days(l.Streams)*(SourceBytes+OwnBytes)/1e9 + stored*uncompacted) * replicas

@@ -44,14 +44,25 @@ func TestPlansGrowWithTheShop(t *testing.T) {
 	}
 }
 
-func TestStandbysKeepAllTables(t *testing.T) {
+func TestStandbysAndJoiningInstancesKeepAllTables(t *testing.T) {
 	l := shop(100e6)
 	shared, _ := For(l)
-	l.Standby = true
-	copied, err := For(l)
-	if total := shared.Process.DiskGB * float64(shared.Process.Count); err != nil || shared.Process.Count < 2 ||
-		math.Abs(copied.Process.DiskGB/total-1) > 1e-9 {
-		t.Errorf("each has %.0f GB, all tables are %.0f GB, %v", copied.Process.DiskGB, total, err)
+	for _, l.Standby = range []bool{true, false} {
+		l.RecoverAhead = !l.Standby
+		copied, err := For(l)
+		if total := shared.Process.DiskGB * float64(shared.Process.Count); err != nil || shared.Process.Count < 2 ||
+			math.Abs(copied.Process.DiskGB/total-1) > 1e-9 {
+			t.Errorf("each has %.0f GB, all tables are %.0f GB, %v", copied.Process.DiskGB, total, err)
+		}
+	}
+}
+
+func TestRemoteTablesNeedATenthOfTheDisk(t *testing.T) {
+	l := shop(5e6)
+	copied, _ := For(l)
+	l.RemoteTables = true
+	if remote, err := For(l); err != nil || remote.Serve.DiskGB > copied.Serve.DiskGB/10 {
+		t.Errorf("%.0f GB instead of %.0f GB, %v", remote.Serve.DiskGB, copied.Serve.DiskGB, err)
 	}
 }
 
@@ -73,7 +84,8 @@ func TestConstantsMatchTheManual(t *testing.T) {
 	}
 	for figure, constant := range map[string]bool{
 		"37.0 µs per event in a live": LiveMicros == 37.0, "stream, 8.4 µs": BacklogMicros == 8.4,
-		"18.7 µs with all": ShopMicros == 18.7, "on disk | 2,600 |": StoredBytes == 2600,
+		"18.7 µs with all": ShopMicros == 18.7, "on disk | 1,300 |": StoredBytes == 1300,
+		"its alerts | 100 |": AlertBytes == 100, "in memory | 330 |": IndexBytes == 330,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "up to 450 MB": ServerMB == 450,
 	} {
