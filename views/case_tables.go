@@ -64,7 +64,11 @@ func (t caseTables) Links(ctx context.Context) (*links.Index, bool, error) {
 	if t.alerts.Missing() { // without fraud detection, the index would be built for nothing
 		return nil, false, t.alerts.incomplete()
 	}
-	return t.list.Links(ctx)
+	index, complete, err := t.list.Links(ctx)
+	if err == nil && !complete { // say so if the index is waiting for an instance
+		err = t.list.orders.reachable()
+	}
+	return index, complete, err
 }
 
 func (t caseTables) Progress() query.Progress { return t.alerts.Progress() }

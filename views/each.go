@@ -20,8 +20,8 @@ func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) 
 	if ok, _ := o.recovered(); !ok || o.deps.Copies == nil {
 		return o.incomplete()
 	}
-	if n, _ := o.deps.Copies.Unreachable(o.table); n > 0 { // don't read most of the table for nothing
-		return o.readError(engine.ErrUnreachable)
+	if err := o.reachable(); err != nil { // don't read most of the table for nothing
+		return err
 	}
 	states, _ := o.Partitions()
 	for _, state := range states {

@@ -6,6 +6,7 @@ import (
 	"weir/processors/entities"
 	"weir/topology/event"
 	rows "weir/topology/table"
+	"weir/views/query"
 )
 
 // Entity is what a row of weir-entities-table says about a customer, a card, an address or the like.
@@ -46,7 +47,11 @@ func (e *Entities) Get(kind, id string) (*Entity, int32, error) {
 	if row == nil || err != nil || e.deps.Entity == nil {
 		return nil, partition, err
 	}
-	at := e.Progress().Watermark
+	progress := e.Progress()
+	at := progress.Watermark
+	if at == 0 && progress.Present < progress.Expected { // the clock would give the features of another time
+		return nil, partition, &query.NotReadyError{Table: e.table, Why: "its event time isn't known yet"}
+	}
 	if at == 0 {
 		at = event.UnixMilli(time.Now().UnixMilli())
 	}

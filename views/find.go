@@ -54,7 +54,8 @@ func (v *view) keys(head, prefix string, limit int) ([]string, error) {
 	return v.keysBetween(start, head+prefix+lastKey, limit, len(head))
 }
 
-// keysBetween returns the first keys with start ≤ key < end, without their first `skip` bytes.
+// keysBetween returns the first keys with start ≤ key < end, without their first `skip` bytes. If some
+// partitions of a remote table are unreachable, it returns the others' keys along with the error.
 func (v *view) keysBetween(start, end string, limit, skip int) ([]string, error) {
 	if ok, _ := v.recovered(); !ok {
 		return nil, v.incomplete()
@@ -66,7 +67,7 @@ func (v *view) keysBetween(start, end string, limit, skip int) ([]string, error)
 	}
 	keys, err := v.deps.Copies.Keys(v.table, start, end, limit, skip)
 	if err != nil {
-		return nil, v.readError(fmt.Errorf("reading %s: %w", v.table, err))
+		err = v.readError(fmt.Errorf("reading %s: %w", v.table, err))
 	}
-	return keys, nil
+	return keys, err
 }

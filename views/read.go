@@ -134,6 +134,14 @@ func (v *view) readError(err error) error {
 
 const whyUnreachable = "no weir process instance answers for some of its partitions; the view server's log says why"
 
+// reachable returns an error if no instance answers for some partition of a remote table.
+func (v *view) reachable() error {
+	if n, _ := v.deps.Copies.Unreachable(v.table); n > 0 {
+		return v.readError(engine.ErrUnreachable)
+	}
+	return nil
+}
+
 // recovered tells whether all partitions are there, and if not, what is missing.
 func (v *view) recovered() (ok bool, why string) {
 	states, err := v.Partitions()

@@ -10,6 +10,7 @@ import (
 	"weir/configs"
 	"weir/topology/client"
 	"weir/topology/engine"
+	"weir/topology/remote"
 	"weir/views/doctor"
 )
 
@@ -70,6 +71,13 @@ func (a *app) doctorConfig() (*doctor.Config, error) {
 		ACLsOf:      []string{configs.ACLsOfProcess, configs.ACLsOfServe}}
 	for _, g := range graph.Groups {
 		c.Groups = append(c.Groups, g.Name)
+	}
+	if a.RemoteTables.Listen != "" || a.Serve.Tables == configs.TablesRemote {
+		config, err := a.remoteTLS()
+		if err != nil {
+			return nil, err
+		}
+		c.Remote = remote.NewClient(config)
 	}
 	c.MissingACLs = func(ctx context.Context, command string) ([]string, error) {
 		needs, err := a.ACLs(command)

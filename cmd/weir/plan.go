@@ -75,7 +75,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 // printPlanNotes prints the memory for the indexes, and the settings that would make large disks smaller.
 func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 	const largeDiskGB = 20
-	fmt.Fprintf(a.out, "\nLists of orders, search and cases take another %s of memory in each weir serve.\n",
+	fmt.Fprintf(a.out, "\nIn each weir serve, %s of the memory is for lists of orders, search and cases.\n",
 		size(p.IndexMB/1000))
 	l.RemoteTables, l.Standby, l.RecoverAhead = true, false, false
 	least, err := capacity.For(l)
@@ -86,7 +86,7 @@ func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 		fmt.Fprintf(a.out, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
 	}
 	if p.Process.DiskGB > max(least.Process.DiskGB, largeDiskGB) {
-		fmt.Fprintf(a.out, "Without standby and recover_ahead, each weir process needs %s of disk while all of them run.\n",
+		fmt.Fprintf(a.out, "Without standby and recover_ahead, each weir process needs %s of disk while all run.\n",
 			size(least.Process.DiskGB))
 	}
 	return nil

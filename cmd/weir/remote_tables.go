@@ -1,11 +1,14 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -14,9 +17,9 @@ import (
 	"strings"
 
 	"weir/configs"
-	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/remote"
+	"weir/topology/textfile"
 )
 
 // viewServerConnections limits the connections from view servers. Each needs only a few.
@@ -95,11 +98,14 @@ func (a *app) remoteTLS() (*tls.Config, error) {
 		return nil, errors.New("remote tables need remote_tables.secret_file; create it with `openssl rand -hex 32`, " +
 			"and give the same file to every weir process and weir serve")
 	}
-	secrets, err := client.ReadSecret("remote_tables.secret_file", a.RemoteTables.SecretFile)
-	if err != nil {
-		return nil, err
+	text, err := os.ReadFile(a.RemoteTables.SecretFile)
+	if err == nil {
+		text, err = io.ReadAll(textfile.Decode(bufio.NewReader(bytes.NewReader(text))))
 	}
-	config, err := remote.TLS(strings.Fields(secrets))
+	var config *tls.Config
+	if err == nil {
+		config, err = remote.TLS(strings.Fields(string(text)))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("remote_tables.secret_file: %w", err)
 	}

@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"weir/configs"
 	"weir/topology"
 	"weir/topology/testkit/kafkatest"
 	"weir/views/api"
@@ -210,6 +212,22 @@ func TestRemoteViewServerSaysWhatIsMissing(t *testing.T) {
 		}
 	}
 
+	var alerts api.AlertList
+	r.must("/v1/alerts", &alerts)
+	var alert api.AlertDetail
+	if r.must("/v1/alerts/"+alerts.Alerts[0].ID, &alert); !alert.Meta.Partial {
+		t.Error("an alert's evidence looks complete")
+	}
+	for _, o := range list.Orders[:3] {
+		if _, body := r.get("/v1/search?q="+url.QueryEscape(o.ID), nil); !strings.Contains(body, `"id":"`+o.ID) {
+			t.Errorf("search doesn't find the readable order %s: %s", o.ID, body)
+		}
+	}
+	doctor := weir(t, invocation{args: []string{"doctor", "--config", r.config}})
+	if !regexp.MustCompile(`problem +remote tables +two at \S+: .*refused`).MatchString(doctor.out) {
+		t.Errorf("weir doctor doesn't name the instance:\n%s%s", doctor.out, doctor.err)
+	}
+
 	s.startReady("two") // with a new port
 	r.answersLike(s.copying, allOrders)
 	r.listOrders(allOrders, false)
@@ -246,6 +264,25 @@ func TestRemoteViewServerStartsWithoutTheFraudGroups(t *testing.T) {
 	r.ready()
 	if status, body := r.get("/v1/orders/no-such-order", nil); status != http.StatusNotFound {
 		t.Errorf("got %d %s, want 404", status, body)
+	}
+}
+
+func TestSecretMayBeSavedOnWindows(t *testing.T) {
+	secret := strings.Repeat("a", 32)
+	var keys []any
+	for _, text := range []string{secret, "\xef\xbb\xbf" + secret + "\r\n", "\xff\xfe" + strings.Repeat("a\x00", 32)} {
+		a := &app{Loaded: new(configs.Loaded)}
+		a.RemoteTables.SecretFile = filepath.Join(t.TempDir(), "secret")
+		if err := os.WriteFile(a.RemoteTables.SecretFile, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		config, err := a.remoteTLS()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if keys = append(keys, config.Certificates[0].PrivateKey); !reflect.DeepEqual(keys[0], keys[len(keys)-1]) {
+			t.Errorf("%q gives another key", text)
+		}
 	}
 }
 

@@ -215,9 +215,14 @@ func (s *server) getAlert(_ context.Context, in *alertInput) (*alertOutput, erro
 	if err != nil {
 		return nil, err
 	}
-	body := AlertDetail{Alert: s.shown(c, a), OrderIDs: search.OrdersOf(a, maxOrderIDs), Meta: progress.Meta(),
+	body := AlertDetail{Alert: s.shown(c, a), OrderIDs: search.OrdersOf(a, maxOrderIDs),
 		Case:     Case{a.Entity, alert.CaseScore(c), s.alertsOf(a.Entity, c, a.Id)},
 		Resolved: search.IsResolved(a), Evidence: s.evidenceOf(a)}
+	progress = s.withEvidence(progress)
+	if err := in.enough(progress, s.Now()); err != nil {
+		return nil, err
+	}
+	body.Meta = progress.Meta()
 	return &alertOutput{etag(a), body}, nil
 }
 

@@ -184,6 +184,8 @@ func (s *server) getCase(ctx context.Context, in *caseInput) (*caseOutput, error
 	if err != nil {
 		return nil, err
 	}
+	reasons := mapped(firstOf(e.Reasons, maxCaseReasons), s.caseReason)
+	state.Progress = s.withEvidence(state.Progress)
 	if err := in.enough(state.Progress, s.Now()); err != nil {
 		return nil, err
 	}
@@ -191,7 +193,7 @@ func (s *server) getCase(ctx context.Context, in *caseInput) (*caseOutput, error
 	d := CaseDetail{Case: caseSummary(e), Shipped: caseMoney(&e.Shipped), Against: append([]string{}, e.Against...),
 		Shared: caseLinks(e.Shared), Ignored: caseLinks(e.Ignored), Block: blockedLinks(e.Case),
 		Spared: caseLinks(e.Spared), Days: caseDays(e.Case, s.Catalogue.Shop.Location()), History: caseHistory(e, now),
-		Reasons: mapped(firstOf(e.Reasons, maxCaseReasons), s.caseReason), Meta: state.Meta()}
+		Reasons: reasons, Meta: state.Meta()}
 	d.Members, _ = caseMembers(e.Case, first) // only a cursor can be invalid
 	d.Orders, _ = caseOrders(e.Orders, first)
 	d.Alerts, _ = caseAlerts(e.Case, first, now)

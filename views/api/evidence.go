@@ -4,6 +4,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/table"
 	"weir/views/evidence"
+	"weir/views/query"
 )
 
 // Evidence explains an alert to an analyst.
@@ -28,6 +29,15 @@ type EvidenceEvent struct {
 	Method        string `json:"method,omitempty" doc:"payment method"`
 	DeclineCode   string `json:"decline_code,omitempty" doc:"also on an attempt that was declined later"`
 	DeclineReason string `json:"decline_reason,omitempty"`
+}
+
+// withEvidence returns the progress of an answer that includes evidence. It is partial while orders can't be read. Call
+// it after evidenceOf, whose reads may be the first to fail.
+func (s *server) withEvidence(p query.Progress) query.Progress {
+	if orders := s.Orders.Progress(); orders.Present < orders.Expected {
+		p.Present, p.Expected = p.Present+orders.Present, p.Expected+orders.Expected
+	}
+	return p
 }
 
 // evidenceOf explains an alert with details from its orders. It leaves out the details of orders that can't be read, so

@@ -6,5 +6,6 @@
 //	cluster.go  brokers, transactions, clocks
 //	topics.go   topics, partitions, replicas, ACLs
 //	groups.go   running instances and their lag
+//	remote.go   whether the instances answer view servers
 //	folder.go   the data folder
 package doctor

@@ -11,6 +11,7 @@ import (
 
 	"weir/topology/broker"
 	"weir/topology/client"
+	"weir/topology/remote"
 )
 
 // Level is the severity of a finding.
@@ -47,6 +48,8 @@ type Config struct {
 	MissingACLs func(ctx context.Context, command string) ([]string, error)
 	// ACLsOf lists the weir commands whose ACLs are checked.
 	ACLsOf []string
+	// Remote is nil unless remote tables are configured.
+	Remote *remote.Client
 }
 
 // IsEmbedded reports whether cl is connected to the broker embedded in weir up.
@@ -77,6 +80,9 @@ func (c *Config) Installation(ctx context.Context, cl *kgo.Client) []Check {
 	checks := []Check{clocks(ctx, cl, c.MaxFuture)}
 	checks = append(checks, c.topics(ctx, adm)...)
 	checks = append(checks, c.acls(ctx)...)
+	if c.Remote != nil {
+		checks = append(checks, c.remoteTables(ctx, adm))
+	}
 	return append(checks, c.groups(ctx, adm)...)
 }
 

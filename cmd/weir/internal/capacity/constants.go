@@ -24,7 +24,7 @@ const (
 	// AlertBytes is the alerts' part of that, which is all that a view server with remote tables copies of an order.
 	AlertBytes = 100
 	// IndexBytes is the memory that an order takes in a view server's indexes.
-	IndexBytes = 330
+	IndexBytes = 340
 
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
 	// uses while it copies the tables.

@@ -42,7 +42,7 @@ type Plan struct {
 	Serve      Instances `json:"serve"`
 	Kafka      Brokers   `json:"kafka"`
 
-	// IndexMB is the memory that a view server needs in addition, once somebody asks for a list of orders or for cases.
+	// IndexMB is the part of a view server's memory that holds the indexes for lists of orders, search and cases.
 	IndexMB float64 `json:"index_mb_each"`
 }
 
@@ -83,11 +83,11 @@ func For(l Load) (Plan, error) {
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
-	p.Serve = Instances{servers, leastCores, ServerMB, stored * uncompacted}
+	p.IndexMB = orders * IndexBytes / 1e6
+	p.Serve = Instances{servers, leastCores, ServerMB + p.IndexMB, stored * uncompacted}
 	if l.RemoteTables {
 		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
 	}
-	p.IndexMB = orders * IndexBytes / 1e6
 	replicas := float64(l.Replicas)
 	p.Kafka.WriteMBPerSecond = p.PeakPerSecond * (SourceBytes + OwnBytes) * replicas / 1e6
 	p.Kafka.DiskGB = (daily*days(l.Streams)*(SourceBytes+OwnBytes)/1e9 + stored*uncompacted) * replicas
