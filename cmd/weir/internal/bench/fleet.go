@@ -19,6 +19,9 @@ import (
 const (
 	fleetInstances = 4
 	fleetServers   = 2
+	// fleetCommitInterval leaves CPU for the lookups. With the default, the transactions of 16 groups keep two cores
+	// busy, however few events there are.
+	fleetCommitInterval = "500ms"
 	// afterRestart is how long lookups continue after the last restart, so that the last server gets its share.
 	afterRestart = 2 * time.Second
 )
@@ -287,7 +290,8 @@ func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 
 func (r *fleetRun) startInstance(listen string) (*child, error) {
 	return r.start("process", listen, r.o.Process,
-		r.secret, "WEIR_REMOTE_TABLES_LISTEN=127.0.0.1:0", "WEIR_STANDBY=true")
+		r.secret, "WEIR_REMOTE_TABLES_LISTEN=127.0.0.1:0", "WEIR_STANDBY=true",
+		"WEIR_COMMIT_INTERVAL="+fleetCommitInterval)
 }
 
 func (r *fleetRun) startRemote(listen string) (*child, error) {
