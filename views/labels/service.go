@@ -38,16 +38,19 @@ type Service struct {
 	maturity   outcome.Maturity // zero until a survey has finished
 	freshUntil time.Time
 	surveying  chan struct{} // closed when the running survey ends; nil if none is running
+	startedAt  time.Time     // of that survey
 }
 
 // A survey reads the whole table, so the time until the next one grows with the time that it takes.
 const (
 	surveyWithin          = 2 * time.Minute
 	minFresh, freshFactor = time.Second, 200
+	// quickSurvey is how long into a survey requests wait for it. With millions of orders, it runs for a minute.
+	quickSurvey = time.Second
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
-// it starts another and waits for it until ctx ends. It may be called on a nil Service.
+// it starts another, and waits for it unless it turns out to be slow. It may be called on a nil Service.
 func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) outcome.Outcome {
 	o, at := outcome.Labelled(row, outcome.Ever), event.UnixMilli(now.UnixMilli())
 	if s == nil || o.Kind != outcome.Pending {
@@ -56,9 +59,10 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 	if s.Maturity == 0 && at < outcome.Start(row).Add(outcome.MinEstimate) {
 		return o
 	}
-	if ended := s.refresh(); ended != nil {
+	if ended, startedAt := s.refresh(); ended != nil {
 		select {
 		case <-ended:
+		case <-time.After(time.Until(startedAt.Add(quickSurvey))):
 		case <-ctx.Done():
 		}
 	}
@@ -68,15 +72,15 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 }
 
 // refresh starts a survey if the last one is old. It returns a channel that is closed when the running survey ends, or
-// nil if none is running.
-func (s *Service) refresh() <-chan struct{} {
+// nil if none is running, and when that survey started.
+func (s *Service) refresh() (<-chan struct{}, time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.surveying == nil && !time.Now().Before(s.freshUntil) {
-		s.surveying = make(chan struct{})
+		s.surveying, s.startedAt = make(chan struct{}), time.Now()
 		go s.survey()
 	}
-	return s.surveying
+	return s.surveying, s.startedAt
 }
 
 func (s *Service) survey() {
