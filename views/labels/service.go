@@ -45,12 +45,11 @@ type Service struct {
 const (
 	surveyWithin          = 2 * time.Minute
 	minFresh, freshFactor = time.Second, 200
-	// quickSurvey is how long into a survey requests wait for it. With millions of orders, it runs for a minute.
-	quickSurvey = time.Second
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
-// it starts another, and waits for it unless it turns out to be slow. It may be called on a nil Service.
+// it starts another and waits for it. The time that ctx allows counts from the survey's start, or every request would
+// be slow for the minute that millions of orders take. It may be called on a nil Service.
 func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) outcome.Outcome {
 	o, at := outcome.Labelled(row, outcome.Ever), event.UnixMilli(now.UnixMilli())
 	if s == nil || o.Kind != outcome.Pending {
@@ -60,9 +59,13 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 		return o
 	}
 	if ended, startedAt := s.refresh(); ended != nil {
+		if deadline, ok := ctx.Deadline(); ok {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, deadline.Add(-time.Since(startedAt)))
+			defer cancel()
+		}
 		select {
 		case <-ended:
-		case <-time.After(time.Until(startedAt.Add(quickSurvey))):
 		case <-ctx.Done():
 		}
 	}
