@@ -142,7 +142,8 @@ func TestRemoteViewServerAnswersLikeACopy(t *testing.T) {
 	r := start(t, "remote", s.config()+serveRemotely, "serve", "--listen", "127.0.0.1:0", "--data", folder)
 	r.api = r.says(`dashboard=(http://\S+)`)
 	r.ready()
-	for table, want := range map[string]int{topology.TableOrders: 0, topology.TableEntities: 0, topology.TableAlerts: 1} {
+	copies := map[string]int{topology.TableOrders: 0, topology.TableEntities: 0, topology.TableAlerts: 1}
+	for table, want := range copies {
 		if found, _ := filepath.Glob(filepath.Join(folder, "*", s.prefix+table)); len(found) != want {
 			t.Errorf("copies of %s: %v, want %d", table, found, want)
 		}

@@ -32,7 +32,8 @@ func (c *Config) remoteTables(ctx context.Context, adm *kadm.Client) Check {
 		}
 	}
 	if len(addresses) == 0 {
-		return Check{name, Unknown, "no instance is running, or the groups are rebalancing", "run weir doctor again later"}
+		return Check{name, Unknown, "no instance is running, or the groups are rebalancing",
+			"run weir doctor again later"}
 	}
 	ctx, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
