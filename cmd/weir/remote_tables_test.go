@@ -149,6 +149,14 @@ func TestRemoteViewServerAnswersLikeACopy(t *testing.T) {
 		}
 	}
 
+	seeded := s.serve() // its folder is empty, so it gets metrics from the instances
+	for _, metric := range []string{"orders", "revenue", "items_sold"} {
+		seeded.answersLike(s.copying, "/v1/metrics/"+metric+"?window=1d&from=2026-01-01T00:00:00Z&to=2026-03-01T00:00:00Z")
+	}
+	if log := seeded.log.String(); strings.Contains(log, "reading it from Kafka") {
+		t.Errorf("the copy wasn't seeded:\n%s", log)
+	}
+
 	paths := []string{allOrders, "/v1/orders/no-such-order", "/v1/entities/customer?limit=30", "/v1/cases"}
 	for _, o := range s.orders {
 		paths = append(paths, "/v1/orders/"+url.PathEscape(o.ID))

@@ -91,6 +91,7 @@
 //	remotetable.go     the other side: a view that reads rows from instances instead of copying them
 //	remotestore.go     its storage for one partition, which only caches
 //	instances.go       finds the instances, and asks one that can answer
+//	seed.go            fills a new copy from an instance, instead of the whole changelog
 //	border.go          finds transaction boundaries in a changelog; StoreRows
 //	local.go           Local: a database for a view that follows a topic without goka
 //

@@ -224,7 +224,7 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 		Count:  count, Entity: views.ReadEntities(deps.Rules),
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
-				Copies: copies, Thrifty: cfg.Kafka.Dial != nil}
+				Copies: copies, Thrifty: cfg.Kafka.Dial != nil, SeedFrom: deps.Remote, Context: ctx}
 			if deps.readsRemotely(cfg, table) {
 				vc.Remote, vc.CacheBytes = deps.Remote, int(cfg.CacheBytes)
 			}
