@@ -212,7 +212,7 @@ func (in *instances) explain(failures map[string]error) error {
 	if err := errors.Join(all...); err != nil {
 		return err
 	}
-	return errors.New("Kafka hasn't listed the group's instances yet")
+	return errors.New("the group's instances aren't known yet")
 }
 
 // askTogether sends queries for different partitions, in one call to each partition's most promising instance. It
