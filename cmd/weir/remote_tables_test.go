@@ -41,12 +41,25 @@ type remoteShop struct {
 	orders  []api.ListedOrder
 }
 
+// stolenCard returns events that raise an alert: several orders with one card, when the generated shop opens.
+func stolenCard() (lines [][]byte) {
+	const common = `"id":"%[1]s-%[2]s","type":"%[2]s","time":"2026-01-01T00:00:00Z","order_id":"%[1]s","currency":"EUR"`
+	for i := range 5 {
+		order := fmt.Sprint("tested-", i)
+		lines = append(lines, fmt.Appendf(nil, `{`+common+`,"total":"9.00"}`, order, "order.created"),
+			fmt.Appendf(nil, `{`+common+`,"amount":"9.00","payment_id":"p-%[1]s","card":{"fingerprint":"stolen"}}`,
+				order, "payment.attempted"))
+	}
+	return lines
+}
+
 func startRemoteShop(t *testing.T, settings string) *remoteShop {
 	t.Helper()
 	longForm(t)
 	addr, run := kafkatest.Start(t), kafkatest.Unique("remote")+"-"
 	cl := dial(t, addr)
-	in := &crashInput{cl: cl, prefix: run, lines: fraudEvents(t, 120), replicas: 1, over: time.Second}
+	in := &crashInput{cl: cl, prefix: run, lines: append(stolenCard(), fraudEvents(t, 120)...), replicas: 1,
+		over: time.Second}
 	in.makeTopics(t)
 	s := &remoteShop{fleet: &fleet{t: t, addr: addr, source: run, prefix: run, session: 5 * time.Minute,
 		dir: t.TempDir(), running: map[string]*running{}, settings: settings + remoteSettings(t, "a")}}
@@ -222,7 +235,9 @@ func TestRemoteViewServerSaysWhatIsMissing(t *testing.T) {
 	}
 
 	var alerts api.AlertList
-	r.must("/v1/alerts", &alerts)
+	if r.must("/v1/alerts", &alerts); len(alerts.Alerts) == 0 {
+		t.Fatal("there is no alert")
+	}
 	var alert api.AlertDetail
 	if r.must("/v1/alerts/"+alerts.Alerts[0].ID, &alert); !alert.Meta.Partial {
 		t.Error("an alert's evidence looks complete")
