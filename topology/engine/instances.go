@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -22,6 +23,7 @@ import (
 type instances struct {
 	client *remote.Client
 	stale  chan struct{} // asks follow to look at the group soon
+	usual  atomic.Int64  // moving average of the time that an instance takes for a row, in nanoseconds
 
 	mu        sync.Mutex
 	addresses []string
@@ -118,17 +120,29 @@ var (
 	pagePatience = patience{each: 250 * time.Millisecond, total: 5 * time.Second}
 )
 
-func patienceFor(q remote.Query) patience {
-	if q.Limit > 0 && !q.KeysOnly {
-		return pagePatience
+// patienceFor returns how long a query waits. It gives each instance more time while answers are slow in general,
+// because asking several would add to the load that makes them slow.
+func (in *instances) patienceFor(q remote.Query) patience {
+	wait := rowPatience
+	if isPage(q) {
+		wait = pagePatience
 	}
-	return rowPatience
+	wait.each = min(max(wait.each, 4*time.Duration(in.usual.Load())), wait.total/4)
+	return wait
+}
+
+func isPage(q remote.Query) bool { return q.Limit > 0 && !q.KeysOnly }
+
+// noteAnswer updates the usual time of an answer. Concurrent calls may lose a sample.
+func (in *instances) noteAnswer(took time.Duration) {
+	usual := in.usual.Load()
+	in.usual.Store(usual + (int64(took)-usual)/16)
 }
 
 // ask returns the first answer that any instance gives. It moves on to the next instance as soon as one refuses or is
 // slow, and starts over until its time is up. The error then has each instance's reason.
 func (in *instances) ask(ctx context.Context, q remote.Query) (remote.Answer, error) {
-	wait := patienceFor(q)
+	wait := in.patienceFor(q)
 	ctx, cancel := context.WithTimeout(ctx, wait.total)
 	defer cancel()
 	type result struct {
@@ -180,6 +194,7 @@ func (in *instances) ask(ctx context.Context, q remote.Query) (remote.Answer, er
 var errNoAnswer = errors.New("it didn't answer in time")
 
 func (in *instances) askOne(ctx context.Context, address string, q remote.Query) (remote.Answer, error) {
+	began := time.Now()
 	answers, err := in.client.Ask(ctx, address, q)
 	if err != nil {
 		if ctx.Err() == nil { // the instance may have a new address
@@ -192,6 +207,9 @@ func (in *instances) askOne(ctx context.Context, address string, q remote.Query)
 	}
 	if why := answers[0].Refusal; why != "" {
 		return remote.Answer{}, errors.New(why)
+	}
+	if !isPage(q) {
+		in.noteAnswer(time.Since(began))
 	}
 	return answers[0], nil
 }
@@ -218,7 +236,7 @@ func (in *instances) explain(failures map[string]error) error {
 // askTogether sends queries for different partitions, in one call to each partition's most promising instance. It
 // doesn't retry. An answer has the same key as its query, and is missing if that instance refused or was slow.
 func (in *instances) askTogether(ctx context.Context, queries map[int]remote.Query) map[int]remote.Answer {
-	ctx, cancel := context.WithTimeout(ctx, 2*rowPatience.each)
+	ctx, cancel := context.WithTimeout(ctx, 2*in.patienceFor(remote.Query{}).each)
 	defer cancel()
 	byAddress := map[string][]int{}
 	for i, q := range queries {

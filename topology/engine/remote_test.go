@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"weir/topology/remote"
 )
@@ -169,6 +170,22 @@ func TestRemoteViewDoesNotWaitForAFrozenInstance(t *testing.T) {
 	wantRemote(t, view, "o-1", "placed")
 	if first := view.table.instances.candidates(0)[0]; first != standby.address {
 		t.Errorf("the next query goes to %s, want the standby at %s", first, standby.address)
+	}
+}
+
+func TestRemoteViewAsksFewerInstancesWhileAllAreSlow(t *testing.T) {
+	in := newInstances(nil)
+	for _, c := range []struct{ took, least, most time.Duration }{
+		{100 * time.Millisecond, 200 * time.Millisecond, 400 * time.Millisecond},
+		{time.Minute, rowPatience.total / 4, rowPatience.total / 4},
+		{time.Millisecond, rowPatience.each, rowPatience.each},
+	} {
+		for range 300 {
+			in.noteAnswer(c.took)
+		}
+		if got := in.patienceFor(remote.Query{}).each; got < c.least || got > c.most {
+			t.Errorf("with answers after %v, it waits for %v, want %v to %v", c.took, got, c.least, c.most)
+		}
 	}
 }
 
