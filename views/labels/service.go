@@ -101,9 +101,9 @@ func (s *Service) survey() {
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
 		s.maturity = survey.Current(s.Maturity, started)
 	}
-	pause := freshFactor * time.Since(started)
-	if err != nil && ctx.Err() == nil { // most of the time may have been spent waiting for an instance
-		pause /= freshFactor
+	pause := time.Since(started)
+	if err == nil || ctx.Err() != nil { // otherwise most of the time may have been spent waiting for an instance
+		pause *= freshFactor
 	}
 	s.freshUntil = time.Now().Add(max(minFresh, pause))
 	close(s.surveying)
