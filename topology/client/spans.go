@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/topology/retry"
 )
 
 // Span is a range of offsets in a partition. From is inclusive and To is exclusive.
@@ -18,6 +20,7 @@ const (
 	spanFetchBytes  = 4 << 20
 	spanPollRecords = 2000
 	spanFetchWait   = 250 * time.Millisecond
+	stablePause     = 10 * time.Millisecond
 	spanIdle        = time.Second // if no records arrive for this long, ReadSpans checks whether any are left
 )
 
@@ -33,6 +36,31 @@ func Bounds(ctx context.Context, adm *kadm.Client, topics ...string) (starts, en
 		err = ends.Error()
 	}
 	return starts, ends, err
+}
+
+// AwaitStable waits until no transaction is open at or before the given offsets of a topic's partitions, so that
+// consumers can see them. Kafka acknowledges a commit or abort before that is so.
+func AwaitStable(ctx context.Context, adm *kadm.Client, topic string, offsets map[int32]int64) error {
+	for {
+		ends, err := adm.ListCommittedOffsets(ctx, topic)
+		if err == nil {
+			err = ends.Error()
+		}
+		if err != nil {
+			return err
+		}
+		stable := true
+		for p, at := range offsets {
+			end, ok := ends.Lookup(topic, p)
+			stable = stable && ok && end.Offset > at
+		}
+		if stable {
+			return nil
+		}
+		if !retry.Pause(ctx, stablePause) {
+			return ctx.Err()
+		}
+	}
 }
 
 // NewestSpans returns a span covering the newest n offsets, or fewer, in each non-empty partition of a topic. The end

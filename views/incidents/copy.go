@@ -2,12 +2,14 @@ package incidents
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
@@ -18,17 +20,20 @@ import (
 // those that the second topic has, or has deleted, so it is safe to run again. An incident keeps its id and what
 // receivers know about it, so an open one isn't announced twice, and is still resolved.
 func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (incidents, marks int, err error) {
+	cl, err := kafka.Client()
+	if err != nil {
+		return 0, 0, err
+	}
+	defer cl.Close()
+	if err := awaitPublisher(ctx, kadm.NewClient(cl), from.Name); err != nil {
+		return 0, 0, fmt.Errorf("wait for open transactions in %s: %w", from.Name, err)
+	}
 	old, err := latestValues(ctx, kafka, from)
 	maps.DeleteFunc(old, func(key string, value []byte) bool { return value == nil || key == verdictKey })
 	if err != nil || len(old) == 0 {
 		return 0, 0, err
 	}
 	s := New(Config{Kafka: kafka, Topic: to})
-	cl, err := kafka.Client()
-	if err != nil {
-		return 0, 0, err
-	}
-	defer cl.Close()
 	if err := client.EnsureTopic(ctx, kadm.NewClient(cl), to); err != nil {
 		return 0, 0, fmt.Errorf("topic %s: %w", to.Name, err)
 	}
@@ -60,6 +65,26 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 		}
 	}
 	return incidents, marks, nil
+}
+
+// awaitPublisher waits until all that is in the topic now can be read. An open transaction hides later decisions and
+// marks, and that of a stopped publisher stays open until Kafka times it out.
+func awaitPublisher(ctx context.Context, adm *kadm.Client, topic string) error {
+	ctx, cancel := context.WithTimeout(ctx, 4*kafkaTimeout)
+	defer cancel()
+	ends, err := adm.ListEndOffsets(ctx, topic)
+	if err == nil {
+		err = ends.Error()
+	}
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	last := map[int32]int64{}
+	ends.Each(func(end kadm.ListedOffset) { last[end.Partition] = end.Offset - 1 })
+	return client.AwaitStable(ctx, adm, topic, last)
 }
 
 // latestValues reads each key's latest value, which is nil if the key was deleted. A missing topic counts as empty.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/topology"
 	"weir/views/incidents"
 	"weir/views/incidents/incidentstest"
@@ -36,6 +38,12 @@ func TestACopiedIncidentIsResolvedButNotOpenedAgain(t *testing.T) {
 	c.must(old.AddMark(t.Context(), &incidents.Mark{Time: in.Since, Text: "deploy"}))
 	stop()
 	c.must(<-stopped)
+	// As if the publisher had stopped in the middle of a transaction. Until that times out, it hides the decision.
+	cl, err := c.kafka.Client(kgo.TransactionalID(from.Topic.Name+"-writer"), kgo.TransactionTimeout(time.Second))
+	c.must(err)
+	defer cl.Close()
+	c.must(cl.BeginTransaction())
+	c.must(cl.ProduceSync(t.Context(), &kgo.Record{Topic: from.Topic.Name, Key: []byte("unfinished")}).FirstErr())
 	c.must(old.Decide(t.Context(), in.ID, &incidents.IncidentDecision{Reason: "planned", Time: time.Now()}))
 	copies(1, 1)
 	got := c.shows(next, incidents.StatusResolved)

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
-	"weir/topology/retry"
 )
 
 const (
@@ -18,7 +17,6 @@ const (
 	transactionTimeout = 5 * time.Minute
 	writeTimeout       = transactionTimeout - 30*time.Second
 	abortTimeout       = 15 * time.Second
-	pollInterval       = 10 * time.Millisecond
 )
 
 var (
@@ -87,30 +85,5 @@ func (e *eraser) write(
 		}
 		return err
 	}
-	return e.settle(ctx, topic, written)
-}
-
-// settle waits until the written offsets are visible to consumers. Kafka acknowledges a commit or abort before that
-// happens.
-func (e *eraser) settle(ctx context.Context, topic string, written offsets) error {
-	for {
-		ends, err := e.adm.ListCommittedOffsets(ctx, topic)
-		if err == nil {
-			err = ends.Error()
-		}
-		if err != nil {
-			return err
-		}
-		visible := true
-		for p, at := range written {
-			end, ok := ends.Lookup(topic, p)
-			visible = visible && ok && end.Offset > at
-		}
-		if visible {
-			return nil
-		}
-		if !retry.Pause(ctx, pollInterval) {
-			return ctx.Err()
-		}
-	}
+	return client.AwaitStable(ctx, e.adm, topic, written)
 }
