@@ -5,7 +5,9 @@
 //	child.go, instances.go, profile.go   starting, watching and stopping child processes
 //	status.go                            waiting until a child has counted all events
 //	throughput.go, facts.go              a backlog, and checks of its results
-//	floor*.go, duties.go, velocity.go    the floor: the least that a program must do for W
+//	floor.go, floor_run.go, duties.go,
+//	velocity.go                          the floor: the least that a program must do for W
+//	buffer_unix.go, buffer_other.go      a small socket buffer, for clients that stop reading
 //	peer.go                              W on Kafka Streams and Flink
 //	latency.go, minutes.go, alert.go     a live stream, from the producer to a websocket
 //	takeover.go                          pauses while partitions move
@@ -13,7 +15,8 @@
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
 //	clients.go, client.go, queries.go    many websockets and queries
 //	decide.go                            answers to checkouts
-//	soak*.go                             `weir up` over a long time
+//	soak.go, soak_report.go,
+//	soak_plot.go                         `weir up` over a long time
 //	goals.go                             the suite that measures every goal in one run
 //	goals_backlog.go, goals_live.go,
 //	goals_storage.go                     its measurements
