@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -68,14 +67,23 @@ func (in *instance) stop() error {
 func (w *Weir) runtimes(in *instance) ([]*engine.Runtime, error) {
 	deps := pipeline.Deps{Logger: w.place.Logger.With("instance", in.name), Registry: in.registry, Rules: w.rules,
 		Metrics: w.metrics.Current, Fault: w.place.Fault}
-	if !w.own {
-		return pipeline.Processors(&in.config, deps)
+	together, apart := in.config, in.config
+	together.Groups, apart.Groups = nil, nil
+	for _, name := range in.config.Groups {
+		switch {
+		case name == "alerts" && w.place.AlertsApart:
+			apart.Groups = append(apart.Groups, name)
+		case name != "orders" || !w.own:
+			together.Groups = append(together.Groups, name)
+		}
 	}
-	config := in.config
-	config.Groups = slices.DeleteFunc(slices.Clone(config.Groups), func(name string) bool { return name == "orders" })
-	runtimes, err := pipeline.Processors(&config, deps)
+	runtimes, err := pipeline.Processors(&together, deps)
 	if err != nil {
 		return nil, err
+	}
+	more, err := pipeline.Processors(&apart, deps)
+	if runtimes = append(runtimes, more...); err != nil || !w.own {
+		return runtimes, err
 	}
 	rt, err := w.ownOrders(in, deps)
 	return append(runtimes, rt), err

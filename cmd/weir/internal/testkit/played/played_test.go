@@ -38,6 +38,8 @@ type Place struct {
 	Patience time.Duration
 	// Fault is given to all groups: see engine.Config.
 	Fault func(group, key string, isTimer bool)
+	// AlertsApart keeps the alerts group out of shared transactions, so that all findings are in their topic.
+	AlertsApart bool
 }
 
 // Weir is a weir on a broker. It is a scenario.Runner.

@@ -114,6 +114,11 @@ func playOne(t *testing.T, bootstrap, path string, s scenario.Schedule, total *t
 	})
 	place := Place{Brokers: []string{bootstrap}, Prefix: kafkatest.Unique("scenario") + "-", DataDir: t.TempDir(), Patience: 4 * time.Minute,
 		Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo}))}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	place.AlertsApart = bytes.Contains(text, []byte("\nfindings\n"))
 	scenario.Run(t, path, s, func(t testing.TB, setup scenario.Setup) scenario.Runner {
 		w, err := New(place, setup)
 		if err != nil {
