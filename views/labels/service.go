@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/outcome"
+	"weir/topology/retry"
 	"weir/topology/table"
 )
 
@@ -43,13 +44,20 @@ type Service struct {
 
 // A survey reads the whole table, so the time until the next one grows with the time that it takes.
 const (
-	surveyWithin          = 2 * time.Minute
+	surveyWithin          = 24 * time.Hour
 	minFresh, freshFactor = time.Second, 200
+)
+
+// After its first second, a survey rests three times as long as it works, to leave the CPU to requests.
+const (
+	unpacedWork  = time.Second
+	restPerWork  = 3
+	shortestRest = 30 * time.Millisecond
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
 // it starts another and waits for it. The time that ctx allows counts from the survey's start, or every request would
-// be slow for the minute that millions of orders take. It may be called on a nil Service.
+// be slow for the minutes that millions of orders take. It may be called on a nil Service.
 func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) outcome.Outcome {
 	o, at := outcome.Labelled(row, outcome.Ever), event.UnixMilli(now.UnixMilli())
 	if s == nil || o.Kind != outcome.Pending {
@@ -90,10 +98,17 @@ func (s *Service) survey() {
 	ctx, cancel := context.WithTimeout(context.Background(), surveyWithin)
 	defer cancel()
 	var survey outcome.Survey
+	var rested time.Duration
 	started := time.Now()
+	worked := func() time.Duration { return time.Since(started) - rested }
 	err := s.Orders.Each(ctx, func(_ string, row *table.Order) {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
 			survey.Add(o)
+		}
+		if owed := restPerWork*(worked()-unpacedWork) - rested; owed >= shortestRest {
+			from := time.Now()
+			retry.Pause(ctx, owed)
+			rested += time.Since(from)
 		}
 	})
 	s.mu.Lock()
@@ -101,7 +116,7 @@ func (s *Service) survey() {
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
 		s.maturity = survey.Current(s.Maturity, started)
 	}
-	pause := time.Since(started)
+	pause := worked()
 	if err == nil || ctx.Err() != nil { // otherwise most of the time may have been spent waiting for an instance
 		pause *= freshFactor
 	}

@@ -57,3 +57,35 @@ func TestAFailedSurveyIsRepeatedSoon(t *testing.T) {
 		}
 	})
 }
+
+// manyOrders is a table with 3,000 orders, each of which takes 100 ms to read.
+type manyOrders struct {
+	*shop
+	took chan time.Duration // by a complete pass
+}
+
+func (m *manyOrders) Each(ctx context.Context, fn func(string, *table.Order)) error {
+	began := time.Now()
+	for range 3000 {
+		<-time.After(100 * time.Millisecond)
+		fn("o1", m.rows["o1"])
+	}
+	m.took <- time.Since(began)
+	return ctx.Err()
+}
+
+func TestALongSurveyRestsAndFinishes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShop(t, "o1")
+		orders := &manyOrders{shop: s, took: make(chan time.Duration)}
+		s.Orders = orders
+		waitsFor(s)
+		if took, want := <-orders.took, 20*time.Minute-3*time.Second; took != want {
+			t.Errorf("five minutes of work took %v, want %v", took, want)
+		}
+		synctest.Wait()
+		if s.maturity.After == 0 {
+			t.Error("the survey gave no maturity")
+		}
+	})
+}
