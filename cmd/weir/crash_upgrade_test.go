@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -32,11 +33,23 @@ func releasedBinary(t *testing.T) string {
 	return binary
 }
 
+// releasedRules returns the setting that gives every version the released built-in rules. With each version's own
+// rules, a redefined feature would start empty at every restart, and its rules would be silent.
+func releasedRules(t *testing.T) string {
+	t.Helper()
+	rules, err := exec.CommandContext(t.Context(), "git", "show", released+":configs/rules.yaml").Output()
+	file := filepath.Join(t.TempDir(), "rules.yaml")
+	if err = errors.Join(err, os.WriteFile(file, rules, 0o600)); err != nil {
+		t.Fatalf("reading the rules of %s, which must be in the clone: %v", released, err)
+	}
+	return fmt.Sprintf("rules: {file: %q}", file)
+}
+
 // TestRollingUpgrade upgrades instances of the released version one at a time under load, rolls them back, and upgrades
 // them again. Each event must be counted once.
 func TestRollingUpgrade(t *testing.T) {
 	addr := crashKafka(t)
-	old := releasedBinary(t)
+	old, rules := releasedBinary(t), releasedRules(t)
 	run := fmt.Sprintf("upgrade%d-", time.Now().UnixMilli())
 	cl := dial(t, addr)
 	events := liveEvents(t, 12_000)
@@ -44,7 +57,7 @@ func TestRollingUpgrade(t *testing.T) {
 		over: time.Duration(len(events)) * time.Second / rollingRate}
 	in.makeTopics(t)
 	f := &fleet{t: t, addr: addr, source: run, prefix: run + "b-", session: 6 * time.Second, dir: t.TempDir(),
-		running: map[string]*running{}, binary: old}
+		running: map[string]*running{}, binary: old, settings: rules}
 	names := []string{"one", "two", "three"}
 	for _, name := range names {
 		f.startWorking(name)
@@ -66,7 +79,7 @@ func TestRollingUpgrade(t *testing.T) {
 	fleets := []*fleet{f}
 	for i, binary := range []string{"", old} {
 		only := &fleet{t: t, addr: addr, source: run, prefix: fmt.Sprintf("%sa%d-", run, i), session: 6 * time.Second,
-			dir: t.TempDir(), running: map[string]*running{}, binary: binary}
+			dir: t.TempDir(), running: map[string]*running{}, binary: binary, settings: rules}
 		only.start("only")
 		only.settle(cl)
 		fleets = append(fleets, only)
