@@ -60,6 +60,7 @@ type fleetRun struct {
 	prefix string
 	secret string // the environment variable that names the shared secret
 	shop   *shop.Shop
+	opened time.Time // when the shop began
 	to     *sender
 	ids    []string // of the backlog's orders
 
@@ -154,8 +155,8 @@ func (r *fleetRun) drain(ctx context.Context) error {
 // fill opens a shop far enough in the past that it has its orders by now, and produces their events. The same shop
 // later continues live, so event time doesn't jump and no order expires.
 func (r *fleetRun) fill(ctx context.Context) (err error) {
-	start := time.Now().Add(-time.Duration(r.o.Orders) * time.Second / shopRate)
-	r.shop, err = newShop(shop.Options{Seed: 7, Start: start, Rate: shopRate, LifeScale: liveScale,
+	r.opened = time.Now().Add(-time.Duration(r.o.Orders) * time.Second / shopRate)
+	r.shop, err = newShop(shop.Options{Seed: 7, Start: r.opened, Rate: shopRate, LifeScale: liveScale,
 		Duplicates: shopDuplicates})
 	if err != nil {
 		return err
@@ -261,7 +262,7 @@ func (r *fleetRun) restart(ctx context.Context, all children, i int, start func(
 	return awaitReadyWithin(ctx, c, r.o.timeLimit())
 }
 
-// compareServers starts a view server that copies the tables, checks its count, and measures each server's folder.
+// compareServers starts a view server that copies the tables, and then checks and measures every server.
 func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 	if err := r.drain(ctx); err != nil {
 		return err
@@ -274,6 +275,9 @@ func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 		return err
 	}
 	for _, c := range r.servers {
+		if err := r.awaitOrders(ctx, c); err != nil {
+			return err
+		}
 		_, peak, err := c.stop()
 		if err != nil {
 			return err
@@ -286,6 +290,16 @@ func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 		cost.PeakBytes = max(cost.PeakBytes, peak)
 	}
 	return nil
+}
+
+// awaitOrders waits until a server's metrics have every order. Remote servers got most of them from the instances.
+func (r *fleetRun) awaitOrders(ctx context.Context, c *child) error {
+	for deadline := time.Now().Add(readyWithin); ; {
+		err := c.checkOrders(ctx, r.opened, r.Orders)
+		if err == nil || time.Now().After(deadline) || wait(ctx, statusEvery) != nil {
+			return err
+		}
+	}
 }
 
 func (r *fleetRun) startInstance(listen string) (*child, error) {

@@ -52,7 +52,7 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 		err = h.replay(ctx, o, all[0], kafka.Brokers[0], file)
 	}
 	if err == nil {
-		err = h.checkOrders(ctx, all[0], start)
+		err = all[0].checkOrders(ctx, start, h.Orders)
 	}
 	if err := errors.Join(err, all.stop()); err != nil {
 		return h, err
@@ -100,26 +100,4 @@ func (h *Backfill) replay(ctx context.Context, o Options, up *child, broker, fil
 	counted, err := up.awaitIdle(ctx)
 	h.Wall = counted.Sub(began)
 	return err
-}
-
-// checkOrders compares the metric orders with the file, to catch updates that the metrics group dropped.
-func (h *Backfill) checkOrders(ctx context.Context, up *child, start time.Time) error {
-	var answer struct {
-		Series []struct{ Points []struct{ Value int } }
-	}
-	path := fmt.Sprintf("/v1/metrics/orders?window=1d&from=%s&to=%s",
-		start.Format(time.DateOnly), time.Now().UTC().Add(day).Format(time.DateOnly))
-	if err := up.getJSON(ctx, path, &answer); err != nil {
-		return err
-	}
-	counted := 0
-	for _, series := range answer.Series {
-		for _, point := range series.Points {
-			counted += point.Value
-		}
-	}
-	if counted != h.Orders {
-		return fmt.Errorf("wrong result: the metric orders adds up to %d, but %d were sent", counted, h.Orders)
-	}
-	return nil
 }

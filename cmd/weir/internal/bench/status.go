@@ -98,3 +98,25 @@ func (c *child) awaitIdle(ctx context.Context) (since time.Time, err error) {
 	})
 	return since, err
 }
+
+// checkOrders compares the metric orders with the number sent since start, to catch updates that were lost.
+func (c *child) checkOrders(ctx context.Context, start time.Time, sent int) error {
+	var answer struct {
+		Series []struct{ Points []struct{ Value int } }
+	}
+	path := fmt.Sprintf("/v1/metrics/orders?window=1d&from=%s&to=%s",
+		start.UTC().Format(time.DateOnly), time.Now().UTC().Add(day).Format(time.DateOnly))
+	if err := c.getJSON(ctx, path, &answer); err != nil {
+		return err
+	}
+	counted := 0
+	for _, series := range answer.Series {
+		for _, point := range series.Points {
+			counted += point.Value
+		}
+	}
+	if counted != sent {
+		return fmt.Errorf("wrong result: the metric orders adds up to %d, but %d were sent", counted, sent)
+	}
+	return nil
+}
