@@ -1,5 +1,6 @@
 // Package cores holds process-wide scheduling settings: how many cores are available, and how precisely timers fire. A
-// mostly idle weir spends more CPU on waking threads than on events, so it temporarily lowers both.
+// mostly idle weir spends more CPU on waking threads than on events, so it temporarily lowers both. It also
+// paces background tasks.
 package cores
 
 import "runtime"

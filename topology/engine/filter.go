@@ -64,7 +64,7 @@ func newLayer(keys uint64) *blobloom.Filter {
 }
 
 // Reading the keys of large tables takes seconds of CPU, just when their partitions have come to this instance. So it
-// lets their first commits go ahead, and then leaves them half of the cores.
+// lets their first commits go ahead, and is then paced, for a few partitions at a time.
 const (
 	fewKeys    = 4096
 	keysPutOff = time.Second
@@ -91,6 +91,7 @@ func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
 	it := db.NewIterator(&util.Range{Start: []byte{rowPrefix}, Limit: []byte{rowPrefix + 1}}, &opt.ReadOptions{DontFillCache: true})
 	defer it.Release()
 	var hashes []uint64
+	var pacer *cores.Pacer
 	for it.Next() {
 		if len(hashes)%1024 == 0 && isClosed(stop) || len(hashes) > maxFilterKeys {
 			return nil, nil // never complete: every read searches, which is right and slow
@@ -100,6 +101,10 @@ func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
 				return nil, nil
 			}
 			defer func() { <-keyReaders }()
+			pacer = cores.NewPacer(0)
+		}
+		if pacer != nil && len(hashes)%1024 == 0 {
+			pacer.Rest(stop)
 		}
 		hashes = append(hashes, maphash.Bytes(keySeed, it.Key()[1:]))
 	}

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"weir/topology/cores"
 	"weir/topology/event"
 	"weir/topology/outcome"
-	"weir/topology/retry"
 	"weir/topology/table"
 )
 
@@ -45,14 +45,8 @@ type Service struct {
 // A survey reads the whole table, so the time until the next one grows with the time that it takes.
 const (
 	surveyWithin          = 24 * time.Hour
+	unpacedSurvey         = time.Second // requests wait for about that long
 	minFresh, freshFactor = time.Second, 200
-)
-
-// After its first second, a survey rests three times as long as it works, to leave the CPU to requests.
-const (
-	unpacedWork  = time.Second
-	restPerWork  = 3
-	shortestRest = 30 * time.Millisecond
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
@@ -98,25 +92,19 @@ func (s *Service) survey() {
 	ctx, cancel := context.WithTimeout(context.Background(), surveyWithin)
 	defer cancel()
 	var survey outcome.Survey
-	var rested time.Duration
-	started := time.Now()
-	worked := func() time.Duration { return time.Since(started) - rested }
+	started, pacer := time.Now(), cores.NewPacer(unpacedSurvey)
 	err := s.Orders.Each(ctx, func(_ string, row *table.Order) {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
 			survey.Add(o)
 		}
-		if owed := restPerWork*(worked()-unpacedWork) - rested; owed >= shortestRest {
-			from := time.Now()
-			retry.Pause(ctx, owed)
-			rested += time.Since(from)
-		}
+		pacer.Rest(ctx.Done())
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
 		s.maturity = survey.Current(s.Maturity, started)
 	}
-	pause := worked()
+	pause := pacer.Worked()
 	if err == nil || ctx.Err() != nil { // otherwise most of the time may have been spent waiting for an instance
 		pause *= freshFactor
 	}
