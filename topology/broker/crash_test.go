@@ -148,7 +148,8 @@ func TestKilledBrokerLosesNothingAcknowledgedAndKeepsTransactionsWhole(t *testin
 	stop := make(chan struct{})
 	var shop, processor sync.WaitGroup
 	shop.Go(func() {
-		cl := client(t, front.addr, kgo.MetadataMinAge(50*time.Millisecond), kgo.MaxBufferedRecords(2000))
+		cl := client(t, front.addr, kgo.MetadataMinAge(50*time.Millisecond), kgo.MaxBufferedRecords(2000),
+			kgo.AlwaysRetryEOF()) // the entrance closes new connections while the broker is away
 		for i := 0; ; i++ {
 			select {
 			case <-stop:
