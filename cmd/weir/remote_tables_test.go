@@ -109,10 +109,13 @@ func (r *running) answersLike(other *running, path string) {
 		var got, want map[string]any
 		status, body := r.get(path, &got)
 		wantStatus, wantBody := other.get(path, &want)
-		delete(got, "meta")
-		delete(want, "meta")
-		if status != wantStatus || !reflect.DeepEqual(got, want) {
+		if status != wantStatus {
 			return fmt.Sprintf("got %d %.2000s\nwant %d %.2000s", status, body, wantStatus, wantBody)
+		}
+		for _, field := range slices.Concat(sortedKeys(got), sortedKeys(want)) {
+			if field != "meta" && !reflect.DeepEqual(got[field], want[field]) {
+				return fmt.Sprintf("%s: got %v\nwant %v", field, got[field], want[field])
+			}
 		}
 		return ""
 	})

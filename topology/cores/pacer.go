@@ -16,12 +16,10 @@ type Pacer struct {
 // NewPacer starts to time a task, which may work for the given time before it has to rest.
 func NewPacer(free time.Duration) *Pacer { return &Pacer{started: time.Now(), free: free} }
 
-// Worked returns the task's time so far, without its rests.
-func (p *Pacer) Worked() time.Duration { return time.Since(p.started) - p.rested }
-
 // Rest sleeps if the task has worked more than its share, but not after stop is closed. Call it often.
 func (p *Pacer) Rest(stop <-chan struct{}) {
-	owed := restPerWork*(p.Worked()-p.free) - p.rested
+	worked := time.Since(p.started) - p.rested
+	owed := restPerWork*(worked-p.free) - p.rested
 	if owed < shortestRest {
 		return
 	}

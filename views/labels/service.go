@@ -42,11 +42,13 @@ type Service struct {
 	startedAt  time.Time     // of that survey
 }
 
-// A survey reads the whole table, so the time until the next one grows with the time that it takes.
 const (
-	surveyWithin          = 24 * time.Hour
-	unpacedSurvey         = time.Second // requests wait for about that long
-	minFresh, freshFactor = time.Second, 200
+	surveyWithin  = 24 * time.Hour
+	unpacedSurvey = time.Second // requests wait for about that long
+
+	// A survey reads the whole table, so the time until the next one grows with the orders. It doesn't depend on how
+	// long the survey took, which may have been spent waiting for an instance.
+	minFresh, freshPerOrder = time.Second, time.Millisecond
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
@@ -92,11 +94,13 @@ func (s *Service) survey() {
 	ctx, cancel := context.WithTimeout(context.Background(), surveyWithin)
 	defer cancel()
 	var survey outcome.Survey
+	var fresh time.Duration
 	started, pacer := time.Now(), cores.NewPacer(unpacedSurvey)
 	err := s.Orders.Each(ctx, func(_ string, row *table.Order) {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
 			survey.Add(o)
 		}
+		fresh += freshPerOrder
 		pacer.Rest(ctx.Done())
 	})
 	s.mu.Lock()
@@ -104,11 +108,7 @@ func (s *Service) survey() {
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
 		s.maturity = survey.Current(s.Maturity, started)
 	}
-	pause := pacer.Worked()
-	if err == nil || ctx.Err() != nil { // otherwise most of the time may have been spent waiting for an instance
-		pause *= freshFactor
-	}
-	s.freshUntil = time.Now().Add(max(minFresh, pause))
+	s.freshUntil = time.Now().Add(max(minFresh, fresh))
 	close(s.surveying)
 	s.surveying = nil
 }

@@ -43,19 +43,21 @@ func TestOnlyTheFirstRequestsWaitForASlowSurvey(t *testing.T) {
 	})
 }
 
-func TestAFailedSurveyIsRepeatedSoon(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newShop(t, "o1")
-		orders := &slowOrders{shop: s, err: errors.New("no instance answers")}
-		s.Orders = orders
-		for range 2 {
-			waitsFor(s)
-			<-time.After(2 * time.Minute)
-		}
-		if orders.passes != 2 {
-			t.Errorf("%d passes, want 2", orders.passes)
-		}
-	})
+func TestASurveyThatWaitedForAnInstanceIsRepeatedSoon(t *testing.T) {
+	for _, err := range []error{nil, errors.New("no instance answers")} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newShop(t, "o1")
+			orders := &slowOrders{shop: s, err: err}
+			s.Orders = orders
+			for range 2 {
+				waitsFor(s)
+				<-time.After(time.Minute)
+			}
+			if orders.passes != 2 {
+				t.Errorf("with error %v: %d passes, want 2", err, orders.passes)
+			}
+		})
+	}
 }
 
 // manyOrders is a table with 3,000 orders, each of which takes 100 ms to read.
