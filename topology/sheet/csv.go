@@ -184,7 +184,11 @@ func (s *splitter) cells() []string {
 	isASCII := !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 	if !isASCII && s.encoding == undecided {
 		var found evidence
-		found.add(s.data)
+		end := len(s.data)
+		if s.err == nil {
+			end = wholeRunes(s.data)
+		}
+		found.add(s.data[:end])
 		s.encoding = found.encoding()
 	}
 	from := 0

@@ -45,6 +45,16 @@ func (e evidence) encoding() encoding {
 	return unicode8
 }
 
+// wholeRunes returns the length of text without a last character that the next read has to complete.
+func wholeRunes(text []byte) int {
+	for i := max(0, len(text)-utf8.UTFMax+1); i < len(text); i++ {
+		if !utf8.FullRune(text[i:]) {
+			return i
+		}
+	}
+	return len(text)
+}
+
 // survey reads a whole file to decide its encoding and to check its size, so that a file past a limit is refused before
 // any of its rows is used.
 func survey(ctx context.Context, src io.Reader) (encoding, error) {
@@ -68,10 +78,8 @@ func survey(ctx context.Context, src io.Reader) (encoding, error) {
 		feeds += int64(bytes.Count(read, []byte{'\n'}))
 		returns += int64(bytes.Count(read, []byte{'\r'}))
 		end := kept + n
-		for i := max(0, end-utf8.UTFMax+1); i < end && err == nil; i++ {
-			if !utf8.FullRune(buffer[i:end]) {
-				end = i // the next read completes this character
-			}
+		if err == nil {
+			end = wholeRunes(buffer[:end])
 		}
 		found.add(buffer[:end])
 		kept = copy(buffer, buffer[end:kept+n])

@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -225,4 +226,24 @@ func TestCellsMatchTheStandardLibrary(t *testing.T) {
 			r.Fatalf("%q:\n got %q\nwant %q", file.String(), got, want)
 		}
 	})
+}
+
+func TestAReadThatEndsInACharacterDoesNotChangeTheEncoding(t *testing.T) {
+	const text = "name,city\nAna,Köln\nBo,€ 5\n"
+	cut := strings.Index(text, "€") + 2
+	tables, err := Read(t.Context(), io.MultiReader(strings.NewReader(text[:cut]), strings.NewReader(text[cut:])),
+		Options{Known: func(string) bool { return true }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for row, err := range tables[0].Rows(t.Context()) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, row.Cells[1])
+	}
+	if want := []string{"Köln", "€ 5"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
