@@ -212,7 +212,8 @@ func TestEveryFeatureIsExact(t *testing.T) {
 	soonest := make([]int64, len(all)+1) // the least time of what is still to come
 	soonest[len(all)] = all[len(all)-1].comes
 	for i := len(all) - 1; i >= 0; i-- {
-		soonest[i] = min(soonest[i+1], all[i].at-2*minute) // payments before their order wait for it
+		// An event can change all earlier payments of its order: they wait for it, or stop standing in for an attempt.
+		soonest[i] = min(soonest[i+1], all[i].at-31*minute)
 	}
 	late, newest, began, fed := 0, int64(0), time.Now(), 0
 	err := uneven(1, all, func(piece []delivery) error {
