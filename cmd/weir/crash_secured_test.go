@@ -27,10 +27,11 @@ import (
 	"weir/topology/testkit/kafkatest"
 )
 
-// notExercised matches the ACLs that this test never triggers, such as those for alerts, dead letters and manual
-// changes.
+// notExercised matches the ACLs that this test never triggers, such as those for alerts, dead letters, checkouts,
+// records with other keys and manual changes. Some topics already exist, so a view server doesn't create them.
 var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-commands|-writer|erasures Read|` +
-	`weir-serve topic shop-weir-(rules|metric-book) Write`)
+	`forwarded Write|weir-serve topic shop-weir-(rules|metric-book|assessments|incident-events|lists) Write|` +
+	`weir-serve topic shop-weir-(assessments|incident-events|incidents|lists|monitors|panels) Create`)
 
 // TestSecuredKafkaAndCrash runs weir against Apache Kafka with TLS and ACLs. Each command uses a different
 // authentication method and has exactly the ACLs that weir prints for it. The authorizer's log then shows that none of
