@@ -61,7 +61,8 @@ export function Orders({ recent }: { recent: string[] }) {
 
 function Summary({ of, list, isHeld }: { of: Selection; list: OrderList; isHeld: boolean }) {
   const notes = [
-    list.meta.partial && 'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
+    list.meta.partial &&
+      'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
     of.metric && 'An order is listed once, even if several of its events or items count.',
     list.kept_since &&
       list.from &&
