@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -50,6 +51,10 @@ func TestDashboardInABrowser(t *testing.T) {
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it ends its weir and its browser
 	cmd.WaitDelay = 10 * time.Second
 	if out, err := cmd.CombinedOutput(); err != nil {
+		// The report repeats its failures at the end. Before them are hundreds of passed tests, which would hide them.
+		if _, failures, ok := bytes.Cut(out, []byte("failing tests:")); ok {
+			out = failures
+		}
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
