@@ -10,11 +10,11 @@ package capacity
 const (
 	// LiveMicros is the CPU time per event of a live stream, in µs. It covers processing and one view server, with the
 	// metrics and rules of the reference workload W.
-	LiveMicros = 37.0
+	LiveMicros = 25.9
 	// BacklogMicros is the CPU time per event in a backlog with W's metrics and rules, in µs. ShopMicros is the same
 	// with all built-in metrics and rules.
-	BacklogMicros = 8.4
-	ShopMicros    = 18.7
+	BacklogMicros = 6.3
+	ShopMicros    = 18.5
 
 	// SourceBytes and OwnBytes are the compressed bytes per event in the source topics and in weir's own topics.
 	SourceBytes = 120

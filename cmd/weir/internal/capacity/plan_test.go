@@ -83,8 +83,8 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"37.0 µs per event in a live": LiveMicros == 37.0, "stream, 8.4 µs": BacklogMicros == 8.4,
-		"18.7 µs with all": ShopMicros == 18.7, "on disk | 1,300 |": StoredBytes == 1300,
+		"view server | 25.9 µs": LiveMicros == 25.9, "backlog of W | 6.3 µs": BacklogMicros == 6.3,
+		"events | 18.5 µs": ShopMicros == 18.5, "on disk | 1,300 |": StoredBytes == 1300,
 		"its alerts | 100 |": AlertBytes == 100, "in memory | 340 |": IndexBytes == 340,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "up to 450 MB": ServerMB == 450,
