@@ -17,8 +17,7 @@ type files struct {
 	log  *slog.Logger
 }
 
-// tableBufferSize is the size of the write buffer for SSTables. Without it, LevelDB makes a system call for every 4 KiB
-// block, which costs about 3% more CPU in a backlog.
+// tableBufferSize is the size of the write buffer for SSTables. Without it, LevelDB makes a system call per block.
 const tableBufferSize = 128 << 10
 
 var tableBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, tableBufferSize) }}
