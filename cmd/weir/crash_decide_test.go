@@ -130,10 +130,11 @@ func (l *checkoutLoad) await(watched *running, fallback string) {
 
 func TestCheckoutsSurviveKills(t *testing.T) {
 	longForm(t)
-	t.Parallel()
 	away, every, inTime := time.Duration(0), 40*time.Millisecond, 5*time.Second // other tests share the machine
 	if os.Getenv("WEIR_CRASH") != "" {
-		away, every, inTime = time.Minute, 2*time.Millisecond, time.Second
+		away, every, inTime = time.Minute, 2*time.Millisecond, time.Second // needs the machine to itself
+	} else {
+		t.Parallel()
 	}
 	dir := t.TempDir()
 	settings := broker.Config{Listen: fmt.Sprint("127.0.0.1:", freePort(t)), DataDir: filepath.Join(dir, "kafka")}
