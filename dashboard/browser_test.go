@@ -15,6 +15,7 @@ import (
 	"weir/topology/table"
 	"weir/views/api"
 	"weir/views/coverage"
+	"weir/views/incidents"
 	"weir/views/live"
 	"weir/views/query"
 	"weir/views/query/querytest"
@@ -28,6 +29,15 @@ func (noOrders) Get(string) (*table.Order, int32, error) { return nil, 0, nil }
 type noPanels struct{ api.Book }
 
 func (noPanels) Newest() (rulebook.Book, string) { return rulebook.Book{}, "" }
+
+// noIncidents is a shop in which nothing has gone wrong. It only supports listing.
+type noIncidents struct{ api.Incidents }
+
+func (noIncidents) List(incidents.Filter) (*incidents.IncidentList, error) {
+	return &incidents.IncidentList{State: "normal", Incidents: []incidents.Incident{}}, nil
+}
+
+func (noIncidents) Marks(_, _ time.Time) ([]incidents.Mark, error) { return []incidents.Mark{}, nil }
 
 // site is the view server over tables in memory. It keeps its port while it is stopped, and ends connections unanswered.
 type site struct {
@@ -60,8 +70,8 @@ func serve(t *testing.T, db *querytest.Table, address string, more ...func(*api.
 		}
 		served := api.Deps{Catalogue: querytest.Catalogue(), Metrics: db, Orders: noOrders{db}, Version: "test",
 			Ready: func() (bool, string) { return true, "" }, Dashboard: root(), PanelBook: noPanels{},
-			Assessments: noAssessments{},
-			Coverage:    &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
+			Assessments: noAssessments{}, Incidents: noIncidents{},
+			Coverage: &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
 		for _, f := range more {
 			f(&served, &pushed)
 		}

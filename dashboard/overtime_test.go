@@ -333,6 +333,8 @@ func TestBrowserUnderAPath(t *testing.T) {
 	s := serve(t, db, "127.0.0.1:0", func(d *api.Deps, _ *live.Config) { d.Base, d.Dashboard = "/weir", dashboard.Handler("/weir") })
 	p := startBrowser(t).open(s.url+"/weir/", 1280, 900)
 	p.until("the connection", `document.querySelector('.fresh')?.textContent.split('·')[0]`, "Live")
+	p.until("the first page's request", `performance.getEntriesByType('resource').find(
+		r => r.name.includes('/weir/v1/incidents'))?.responseStatus + ''`, "200")
 	p.eval(`document.querySelector('.rail a[title=Funnel]').click()`)
 	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent, performance.getEntriesByType('navigation').length].join()`, "/weir/funnel,Funnel,1")
 	p.eval(`document.querySelector('.rail a[title=Orders]').click()`)
