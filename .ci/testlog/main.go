@@ -26,6 +26,9 @@ type event struct {
 	FailedBuild string
 }
 
+// stillRunning is in the line that datadriven logs every 10 s. Those lines would bury the reason for a timeout.
+const stillRunning = ": still running after "
+
 const (
 	maxLine  = 16 << 20
 	maxSlow  = 10 // tests in the list of the slowest
@@ -79,6 +82,9 @@ func (l *log) see(e event) {
 	case "start":
 		l.running[e.Package] = true
 	case "output":
+		if strings.Contains(e.Output, stillRunning) {
+			return
+		}
 		l.pending[key] = append(l.pending[key], e.Output)
 		l.race(e)
 	case "build-output":
