@@ -69,6 +69,7 @@ func (rt *Runtime) checkHealth(now time.Time) {
 	rt.vitals.mu.Lock()
 	h, due := rt.vitals.report(now)
 	h = rt.withProgress(h, now)
+	rt.vitals.recordRestore(rt.stats.restores.lastAdvance())
 	hung := rt.vitals.hung(now)
 	stop, end := rt.vitals.stopProcessor, rt.vitals.endClient
 	remedy := ""
@@ -98,7 +99,7 @@ const (
 	// calmAfter is how long an idle group must run after a failure to count as working again. A group with pending work
 	// must commit instead.
 	calmAfter = 10 * time.Second
-	// hungAfter is how long the processor may show no activity before it is restarted. No transaction can stay open
+	// hungAfter is how long the processor may make no progress before it is restarted. No transaction can stay open
 	// that long, so the restart discards nothing that could still be committed.
 	hungAfter = 3 * time.Minute
 	// restoreHungAfter replaces hungAfter during a restore, because opening a large table is slow and reports no
@@ -121,7 +122,7 @@ const (
 type vitals struct {
 	waiting string    // what blocks processing; empty while the group is processing
 	since   time.Time // when the group started waiting or working
-	seen    time.Time // last sign of activity
+	seen    time.Time // last progress; retries don't count
 
 	failure          string // latest failure; cleared by the next success
 	failedAt, lastAt time.Time
@@ -139,12 +140,27 @@ type vitals struct {
 	retryAt  time.Time
 }
 
-// setWaiting records that the group can't process yet, and why.
+// setWaiting records that the group can't process yet, and why. Further calls don't postpone the watchdog, because
+// every failed join causes one.
 func (v *vitals) setWaiting(now time.Time, why string) {
 	if v.waiting == "" || v.since.IsZero() {
-		v.since = now
+		v.since, v.seen = now, now
 	}
-	v.waiting, v.stuck, v.seen = why, "", now
+	v.waiting, v.stuck = why, ""
+}
+
+// startWaiting is like setWaiting, but resets the watchdog. It is for a processor that is new or deliberately paused,
+// which a restart wouldn't help.
+func (v *vitals) startWaiting(now time.Time, why string) {
+	v.setWaiting(now, why)
+	v.seen = now
+}
+
+// recordRestore records when the restore of the tables last advanced.
+func (v *vitals) recordRestore(advanced time.Time) {
+	if v.waiting == restoring && advanced.After(v.seen) {
+		v.seen = advanced
+	}
 }
 
 // setWorking records that the group has joined and restored its tables.
@@ -171,7 +187,10 @@ func (v *vitals) recordBarrier(now time.Time, idle bool) {
 	if now.Sub(v.barrier) > silentAfter {
 		v.since = now
 	}
-	v.barrier, v.seen = now, now
+	v.barrier = now
+	if v.failure == "" { // otherwise the loop may be repeating records that it can't commit
+		v.seen = now
+	}
 	if idle && now.Sub(v.lastAt) > calmAfter {
 		v.clearFailure(now)
 	}
@@ -180,7 +199,7 @@ func (v *vitals) recordBarrier(now time.Time, idle bool) {
 // clearFailure records that a commit succeeded, or that the group has been idle for calmAfter.
 func (v *vitals) clearFailure(now time.Time) {
 	if v.failure != "" {
-		v.failure, v.since = "", now
+		v.failure, v.since, v.seen = "", now, now
 	}
 }
 
@@ -253,7 +272,7 @@ func (v *vitals) hung(now time.Time) string {
 			what = v.doing
 		}
 		v.seen = now
-		return fmt.Sprintf("no activity for %s while %s", limit, what)
+		return fmt.Sprintf("no progress for %s while %s", limit, what)
 	case v.stuck != "" && now.Sub(v.stuckAt) > hungAfter && (v.stuck != v.retried || now.Sub(v.retryAt) > time.Hour):
 		v.retried, v.retryAt, v.seen = v.stuck, now, now
 		return "partitions are stuck: " + v.stuck

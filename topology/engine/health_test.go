@@ -65,7 +65,7 @@ func TestHungProcessorsAreRestarted(t *testing.T) {
 	v.setWorking(start)
 	v.setActivity(committing)
 	now := start.Add(hungAfter + time.Second)
-	if want := "no activity for 3m0s while committing"; v.hung(now) != want {
+	if want := "no progress for 3m0s while committing"; v.hung(now) != want {
 		t.Errorf("a hung commit was not reported as %q", want)
 	}
 	if why := v.hung(now.Add(time.Second)); why != "" {
@@ -80,6 +80,53 @@ func TestHungProcessorsAreRestarted(t *testing.T) {
 		v.recordBarrier(at, true) // the loop itself keeps running
 		if why := v.hung(at); (why != "") != step.restarts {
 			t.Errorf("stuck for %s: restart %q, want one: %t", step.after, why, step.restarts)
+		}
+	}
+}
+
+func TestWatchdogCountsProgressNotAttempts(t *testing.T) {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	const step = 10 * time.Second
+	for _, c := range []struct {
+		name    string
+		repeat  func(v *vitals, now time.Time)
+		restart time.Duration // 0: not within two hours
+	}{
+		{"failed joins", func(v *vitals, now time.Time) {
+			v.setWaiting(now, "cannot join the group: timed out")
+			v.setWaiting(now, joining)
+			v.recordRestore(now) // standby copies keep reading
+		}, hungAfter + step},
+		{"refused commits", func(v *vitals, now time.Time) {
+			v.recordBarrier(now, false)
+			v.recordFailure(now, "commit refused")
+		}, hungAfter + step},
+		{"commits that succeed when retried", func(v *vitals, now time.Time) {
+			v.recordFailure(now, "commit refused")
+			v.recordBarrier(now, false)
+			v.clearFailure(now)
+		}, 0},
+		{"a stalled restore", func(v *vitals, now time.Time) {
+			v.setWaiting(now, restoring)
+			v.recordRestore(start)
+		}, restoreHungAfter + step},
+		{"a long restore", func(v *vitals, now time.Time) {
+			v.setWaiting(now, restoring)
+			v.recordRestore(now)
+		}, 0},
+		{"a quiet night", func(v *vitals, now time.Time) { v.recordBarrier(now, true) }, 0},
+		{"a pause for repartitioning", func(v *vitals, now time.Time) { v.startWaiting(now, "paused") }, 0},
+	} {
+		v := &vitals{}
+		v.setWorking(start)
+		var restart time.Duration
+		for after := time.Duration(0); after < 2*time.Hour && restart == 0; after += step {
+			if c.repeat(v, start.Add(after)); v.hung(start.Add(after)) != "" {
+				restart = after
+			}
+		}
+		if restart != c.restart {
+			t.Errorf("%s: restarted after %s, want %s", c.name, restart, c.restart)
 		}
 	}
 }

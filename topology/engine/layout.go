@@ -78,7 +78,7 @@ func (rt *Runtime) awaitLayout(ctx context.Context) error {
 					"error", err)
 			}
 		}
-		rt.vital(func(v *vitals, now time.Time) { v.setWaiting(now, why.Error()) }) // Runtime.watch logs it repeatedly
+		rt.vital(func(v *vitals, now time.Time) { v.startWaiting(now, why.Error()) }) // Runtime.watch keeps logging it
 		if why.Error() != logged {
 			logged = why.Error()
 			rt.log.Error("group paused: "+logged, "retry", layoutEvery)

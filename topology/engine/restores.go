@@ -19,6 +19,8 @@ type restores struct {
 	began time.Time
 	parts map[topicPartition]*span
 	ends  map[topicPartition]int64 // changelog end offsets, including other instances' partitions
+
+	advanced time.Time // when a partition that was behind last got further
 }
 
 // span is the range of changelog offsets read so far.
@@ -66,10 +68,19 @@ func (r *restores) read(tp topicPartition, next, end int64, now time.Time) {
 	if p == nil {
 		return
 	}
+	if p.next < min(next, r.ends[tp]) { // a copy that has caught up must not cover for one that is stuck
+		r.advanced = now
+	}
 	p.next, r.ends[tp] = next, end
 	read, left := r.sum()
 	r.records.Set(float64(left))
 	r.seconds.Set(timeLeft(read, left, now.Sub(r.began)).Seconds())
+}
+
+func (r *restores) lastAdvance() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.advanced
 }
 
 // finish resets the progress once all tables are restored.
