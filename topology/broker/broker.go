@@ -155,15 +155,19 @@ func Start(cfg Config) (_ *Broker, err error) {
 			cfg.DataDir, err)
 	}
 	h := newHandlers(b.cluster)
+	watchEpochs(h, b.log)
 	if b.intent != nil {
 		b.room.watch(h) // first: it makes room for the others
 		b.intent.watch(h)
 		keepStarts(h, cfg.DataDir, cfg.Logger)
 		state.watch(h)
+		recordDeletedGroups(h, cfg.DataDir)
 	}
 	nameTopics(h)
 	refuseAppendTime(h)
 	answerNewGroups(h)
+	hideAborted(h)
+	watchRebalances(h)
 	ln.open() // no client is served before the watch is on
 	if b.tidier, err = startTidier(cfg, h, state, b.Dial); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)

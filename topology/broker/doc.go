@@ -16,6 +16,8 @@
 //   - forgetting idle producers (producers.go), which kfake would keep until it ends.
 //   - a look at requests before kfake handles them (handlers.go), without keeping them in memory.
 //   - members that died while joining (members.go) leave their group; kfake alone would give them partitions for good.
+//   - Kafka's behaviour where kfake's differs: aborted records stay hidden (fetch.go), rebalances end (rebalance.go),
+//     and fenced producers stay fenced (epochs.go). The contract tests run against both brokers.
 //
 // The files are kfake's own, in the version pinned in go.mod. The crash tests of this package fail where a newer kfake
 // lays them out in another way.

@@ -40,6 +40,15 @@ func (h *handlers) add(key kmsg.Key, f handler) (remove func()) {
 	}
 }
 
+// prepare runs f on kfake's goroutine, after the handlers and right before kfake handles the request. It may change the
+// request and kfake's state, but must not block or call the cluster. For a fetch that waited, it runs a second time.
+func (h *handlers) prepare(key kmsg.Key, f func(kmsg.Request)) {
+	h.cluster.Fault(kfake.Fault{Keys: []kmsg.Key{key}, TopLevel: true, Count: -1, When: func(req kmsg.Request) bool {
+		f(req)
+		return false
+	}})
+}
+
 func (h *handlers) of(key kmsg.Key) []*handler {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,6 +13,9 @@ import (
 type logger struct {
 	*slog.Logger
 	failures atomic.Int64
+
+	// beforeTimeout is called from kfake's warning, the only notice that it gives before it aborts a transaction.
+	beforeTimeout func() (repeated bool)
 }
 
 func (l *logger) Logf(level kfake.LogLevel, msg string, args ...any) {
@@ -21,6 +24,7 @@ func (l *logger) Logf(level kfake.LogLevel, msg string, args ...any) {
 	case level == kfake.LogLevelError:
 		l.failures.Add(1)
 		l.Error(text())
+	case strings.HasPrefix(msg, "txn timeout abort") && l.beforeTimeout(): // already logged
 	case level == kfake.LogLevelWarn && !strings.HasPrefix(msg, "txn: EndTxn slow"):
 		l.Warn(text())
 	}

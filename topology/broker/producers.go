@@ -3,12 +3,10 @@ package broker
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"reflect"
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -22,15 +20,15 @@ const (
 // transactional ones and keeps the rest forever, at about 830 bytes each. That adds up for shops that create a producer
 // per order.
 type producers struct {
-	cluster *kfake.Cluster
-	looked  time.Time
+	handlers *handlers
+	looked   time.Time
 
 	mu    sync.Mutex
 	wrote map[int64]time.Time // time of each producer's last write
 }
 
 func watchProducers(h *handlers) *producers {
-	p := &producers{cluster: h.cluster, looked: time.Now(), wrote: map[int64]time.Time{}}
+	p := &producers{handlers: h, looked: time.Now(), wrote: map[int64]time.Time{}}
 	h.add(kmsg.Produce, func(req kmsg.Request) (kmsg.Response, error) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -64,18 +62,8 @@ func (p *producers) tidy(ctx context.Context) error {
 // forget edits kfake's private state by reflection, on the goroutine that owns that state. A test fails if a newer
 // kfake changes those fields.
 func (p *producers) forget(ctx context.Context, before time.Time) (forgotten int, err error) {
-	defer func() { err = orPanic(recover(), err) }()
-	work := private(reflect.ValueOf(p.cluster).Elem(), "adminCh").Interface().(chan func())
-	done := make(chan error, 1)
-	select {
-	case work <- func() {
-		defer func() { done <- orPanic(recover(), nil) }()
-		forgotten = p.forgetNow(before)
-	}:
-		return forgotten, <-done
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	}
+	err = p.handlers.onLoop(ctx, func() { forgotten = p.forgetNow(before) })
+	return forgotten, err
 }
 
 func (p *producers) forgetNow(before time.Time) (forgotten int) {
@@ -86,7 +74,7 @@ func (p *producers) forgetNow(before time.Time) (forgotten int) {
 			delete(p.wrote, id)
 		}
 	}
-	known := private(private(reflect.ValueOf(p.cluster).Elem(), "pids"), "ids")
+	known := private(p.handlers.state("pids"), "ids")
 	for each := known.MapRange(); each.Next(); {
 		one := each.Value().Elem()
 		began := private(one, "lastActive").Interface().(time.Time)
@@ -97,17 +85,4 @@ func (p *producers) forgetNow(before time.Time) (forgotten int) {
 		forgotten++
 	}
 	return forgotten
-}
-
-// private returns a settable value for an unexported struct field.
-func private(of reflect.Value, name string) reflect.Value {
-	f := of.FieldByName(name)
-	return reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem()
-}
-
-func orPanic(p any, err error) error {
-	if p != nil {
-		return fmt.Errorf("cannot expire idle producers because kfake's fields have changed: %v", p)
-	}
-	return err
 }

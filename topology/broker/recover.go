@@ -257,7 +257,7 @@ func fence(p *producerJSON, committing *commitIntent) {
 	if commit && !committing.Bumps {
 		return
 	}
-	if p.Epoch < math.MaxInt16-1 {
+	if p.Epoch < math.MaxInt16 { // as on Kafka, the epoch after lastEpoch is reserved for fencing
 		p.Epoch++
 	}
 }
