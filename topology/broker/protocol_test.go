@@ -237,7 +237,8 @@ func TestContractOffsetsByTime(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for at, want := range map[time.Duration]int64{-time.Hour: 0, 3 * time.Hour: 3, 3*time.Hour + 1: 3, 9 * time.Hour: 9} {
+		wants := map[time.Duration]int64{-time.Hour: 0, 3 * time.Hour: 3, 3*time.Hour + 1: 3, 9 * time.Hour: 9}
+		for at, want := range wants {
 			o, _ := must(c.adm.ListOffsetsAfterMilli(ctx, day.Add(at).UnixMilli(), c.name))(t).Lookup(c.name, 0)
 			if o.Offset != want {
 				t.Errorf("after %v: offset %d, want %d", at, o.Offset, want)

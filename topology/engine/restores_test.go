@@ -34,6 +34,11 @@ func TestProgressOfRestoringTables(t *testing.T) {
 	r.read(second, 1_000, 2_000, now)
 	expect("both are read", restoring+": 83% done, about 2s left", 1_000, 2)
 
+	r.read(first, 5_001, 5_001, now.Add(time.Hour)) // it had caught up, so this is no progress
+	if at := r.lastAdvance(); !at.Equal(now) {
+		t.Errorf("last advanced at %s, want %s", at, now)
+	}
+
 	r.finish()
 	expect("the group works", restoring, 0, 0)
 	if h := rt.withProgress(Health{Reason: committing}, now); h.Reason != committing {
