@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bufio"
+	"errors"
 	"log/slog"
 	"sync"
 
@@ -28,6 +29,9 @@ func openFiles(path string, o *opt.Options, thrifty bool, log *slog.Logger) (*le
 	disk, err := storage.OpenFile(path, false)
 	if err != nil {
 		return nil, err
+	}
+	if err := dropJournalsAfterGap(disk); err != nil {
+		return nil, errors.Join(err, disk.Close())
 	}
 	return openOn(files{disk, path, log}, o, thrifty)
 }

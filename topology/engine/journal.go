@@ -2,12 +2,15 @@ package engine
 
 import (
 	"bufio"
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	lerrors "github.com/syndtr/goleveldb/leveldb/errors"
 	"github.com/syndtr/goleveldb/leveldb/journal"
@@ -60,6 +63,59 @@ func cutJournal(path string, failure error) (bool, error) {
 		return false, errors.Join(fmt.Errorf("truncating a corrupt journal: %w", err), os.Remove(cut))
 	}
 	return true, nil
+}
+
+// dropJournalsAfterGap removes the journals that don't continue the one before. Journals aren't synced, so a power cut
+// can lose the end of one and keep the next. LevelDB would open that without an error, with the newest changelog offset
+// but without some rows before it.
+func dropJournalsAfterGap(disk storage.Storage) error {
+	all, err := disk.List(storage.TypeJournal)
+	if err != nil || len(all) < 2 {
+		return err
+	}
+	slices.SortFunc(all, func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) })
+	var expected uint64
+	for i, fd := range all {
+		first, next, err := journalSpan(disk, fd)
+		if err != nil {
+			return err
+		}
+		if i > 0 && (first == 0 || first != expected) {
+			for _, later := range all[i:] {
+				err = errors.Join(err, disk.Remove(later))
+			}
+			return err
+		}
+		expected = next
+	}
+	return nil
+}
+
+// journalSpan returns the sequence number of a journal's first write, and the one after its last readable write. Both
+// are 0 if it has none.
+func journalSpan(disk storage.Storage, fd storage.FileDesc) (first, next uint64, err error) {
+	f, err := disk.Open(fd)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer f.Close()
+	for r := journal.NewReader(f, nil, true, true); ; {
+		var batch struct {
+			Sequence uint64
+			Writes   uint32
+		}
+		record, err := r.Next()
+		if err == nil {
+			err = binary.Read(record, binary.LittleEndian, &batch)
+		}
+		if err == nil {
+			_, err = io.Copy(io.Discard, record)
+		}
+		if err != nil { // the end, or damage that LevelDB will report
+			return first, next, nil
+		}
+		first, next = cmp.Or(first, batch.Sequence), batch.Sequence+uint64(batch.Writes)
+	}
 }
 
 // copyJournal copies a journal's records, stopping at the first corrupt one.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"weir/topology/statefile"
 )
 
 // lateJournals is a LevelDB storage that buffers journals in memory. LevelDB usually writes rows to an SSTable soon
@@ -152,6 +154,10 @@ func (j *lateJournal) write() (err error) {
 	if j.file == nil {
 		if j.file, err = j.in.Storage.Create(j.fd); err != nil {
 			j.file = nil
+			return err
+		}
+		// A power cut must not keep a later journal without a trace of this one; see dropJournalsAfterGap.
+		if err := statefile.SyncFolder(j.in.path); err != nil {
 			return err
 		}
 	}

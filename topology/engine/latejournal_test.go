@@ -32,7 +32,7 @@ func (s *slowTables) Create(fd storage.FileDesc) (storage.Writer, error) {
 	return s.Storage.Create(fd)
 }
 
-// After a kill, the database contains a prefix of the writes. After a clean close, it contains all of them.
+// After a kill or a power cut, the database contains a prefix of the writes. After a clean close, it has all of them.
 func TestLateJournalsKeepTheOrderOfWrites(t *testing.T) {
 	for seed := range uint64(5) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -71,8 +71,13 @@ func TestLateJournalsKeepTheOrderOfWrites(t *testing.T) {
 					write()
 				}
 				_ = journals.waiting[rnd.IntN(2)].Sync()
-				killed := copyOpen(t, path)
+				killed, older := copyOpen(t, path), journals.waiting[0].fd.String()
 				tables.gate.Unlock()
+				if rnd.IntN(2) == 0 { // the power was cut before the older journal reached the disk
+					if err := os.Truncate(filepath.Join(killed, older), 0); err != nil {
+						t.Fatal(err)
+					}
+				}
 				if state := stateOf(t, killed, o, log); state > written {
 					t.Errorf("killed after write %d, the database has write %d", written, state)
 				}
