@@ -11,6 +11,7 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.5.0
 
 FUZZTIME    ?= 20s
 KILLS       ?= 60
+CUTS        ?= 1000
 SOAK        ?= 1h
 EVENTS      ?= 1000000
 PKGS        ?= ./...
@@ -134,6 +135,7 @@ soak: build ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memo
 .PHONY: crash
 crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedded broker; read a database through Debezium
 	WEIR_TEST_KILLS=$(KILLS) $(GO) test -count=1 -timeout 30m -v -run 'TestKilledBroker' ./topology/broker
+	WEIR_TEST_CUTS=$(CUTS) $(GO) test -count=1 -timeout 60m -v -run 'TestPowerCuts' ./cmd/weir/internal/testkit/played
 	WEIR_CRASH=1 .ci/kafka exec $(GO) test -count=1 -timeout 60m -v -run 'Kill|Crash|Disturb|Starvation|Debezium|Faults|Restarts|Standbys|RollingUpgrade' ./cmd/weir
 	WEIR_CRASH=1 $(GO) test -count=1 -timeout 10m -v -run 'Keycloak' ./views/signin
 	$(SCENARIOS) $(GO) test -count=1 -timeout 30m -v -run Scenarios ./cmd/weir/internal/testkit/played

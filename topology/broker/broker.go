@@ -49,7 +49,8 @@ type Config struct {
 	TidyEvery time.Duration // how often retention and compaction are looked after
 
 	Partitions int // of topics created without a count
-	// SyncWrites makes each write durable against power loss, at a cost; without it data is safe against a killed process.
+	// SyncWrites puts writes on the disk before any client learns of them, so that they survive a power cut. Without it,
+	// they only survive a killed process.
 	SyncWrites bool
 	Logger     *slog.Logger
 }
@@ -89,6 +90,7 @@ type Broker struct {
 	ln      *gatedListener
 	log     *logger
 	lock    *folderLock
+	journal *journal // nil: writes aren't synced
 	intent  *intent
 	room    *room // nil: without a folder
 	tidier  *tidier
@@ -139,27 +141,31 @@ func Start(cfg Config) (_ *Broker, err error) {
 	}
 	if cfg.DataDir != "" {
 		opts = append(opts, kfake.DataDir(cfg.DataDir))
-		if cfg.SyncWrites {
-			opts = append(opts, kfake.SyncWrites())
-		}
 	}
 	ln, err := listen(cfg.Listen, cfg.Advertise, cfg.Logger)
 	if err != nil {
 		return nil, err
 	}
 	b.ln, b.addr = ln, ln.advertised.String()
-	opts = append(opts, kfake.ListenFn(func(string, string) (net.Listener, error) { return ln, nil }))
+	opts = append(opts, kfake.ListenFn(func(string, string) (net.Listener, error) {
+		return b.journal.holdResponses(ln), nil
+	}))
 	if b.cluster, err = kfake.NewCluster(opts...); err != nil {
 		ln.Close()
 		return nil, fmt.Errorf("broker: open %s: %w; if the folder is damaged, restore a backup or use a new folder",
 			cfg.DataDir, err)
+	}
+	if b.journal != nil {
+		if err := b.journal.attach(b.cluster); err != nil {
+			return nil, fmt.Errorf("broker: %w", err)
+		}
 	}
 	h := newHandlers(b.cluster)
 	watchEpochs(h, b.log)
 	if b.intent != nil {
 		b.room.watch(h) // first: it makes room for the others
 		b.intent.watch(h)
-		keepStarts(h, cfg.DataDir, cfg.Logger)
+		keepStarts(h, b.journal, cfg.DataDir, cfg.Logger)
 		state.watch(h)
 		recordDeletedGroups(h, cfg.DataDir)
 	}
@@ -169,7 +175,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	hideAborted(h)
 	watchRebalances(h)
 	ln.open() // no client is served before the watch is on
-	if b.tidier, err = startTidier(cfg, h, state, b.Dial); err != nil {
+	if b.tidier, err = startTidier(cfg, h, state, b.journal, b.Dial); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
 	}
 	b.joins = watchJoins(h, b.tidier.cl, cfg.Logger)
@@ -186,11 +192,23 @@ func (b *Broker) openFolder() error {
 	if b.lock, err = lockFolder(dir); err != nil {
 		return err
 	}
+	journaled, err := isJournaled(dir)
+	if err == nil && !journaled && b.cfg.SyncWrites {
+		err = statefile.SyncTree(dir) // the journal builds on these files
+	}
+	if err != nil {
+		return fmt.Errorf("broker: %w", err)
+	}
 	if err := recoverFolder(dir, b.cfg.Logger); err != nil {
 		return fmt.Errorf("broker: recover %s: %w", dir, err)
 	}
 	b.room = openRoom(dir, b.cfg.Logger)
-	if b.intent, err = openIntent(dir, b.cfg.Logger); err != nil {
+	if b.cfg.SyncWrites {
+		if b.journal, err = openJournal(dir); err != nil {
+			return fmt.Errorf("broker: %w", err)
+		}
+	}
+	if b.intent, err = openIntent(dir, b.journal, b.cfg.Logger); err != nil {
 		return fmt.Errorf("broker: %w", err)
 	}
 	return nil
@@ -220,6 +238,8 @@ func (b *Broker) Close() error {
 		if b.log.failures.Load() > failures {
 			b.closed = errors.New("broker: could not save all state on shutdown (see the log); " +
 				"it will be recovered from the records at the next start")
+		} else if b.journal != nil {
+			b.closed = markJournaled(b.cfg.DataDir) // kfake has overwritten the mark
 		}
 		b.release()
 	})
@@ -232,6 +252,9 @@ func (b *Broker) release() {
 	}
 	if b.intent != nil {
 		b.intent.close()
+	}
+	if b.journal != nil {
+		b.journal.file.Close() // each write was synced, so the error doesn't matter
 	}
 	if b.lock != nil {
 		b.lock.release()

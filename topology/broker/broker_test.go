@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 		if err == nil {
 			var b *Broker
 			if b, err = Start(Config{Listen: "127.0.0.1:0", Advertise: c.Advertise, DataDir: c.DataDir, RetentionBytes: c.RetentionBytes, SegmentBytes: c.SegmentBytes,
-				TidyEvery: c.TidyEvery, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))}); err == nil {
+				TidyEvery: c.TidyEvery, SyncWrites: true, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))}); err == nil {
 				fmt.Println(b.ln.Listener.Addr())
 				select {}
 			}

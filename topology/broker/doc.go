@@ -7,6 +7,7 @@
 //   - recovery (recover.go) at every start. kfake alone, killed, may commit half of a transaction that was being ended, may
 //     bring back an aborted one after a second kill, may tell a producer that a lost transaction was committed, and may
 //     misread a log whose last write was cut.
+//   - a journal (journal.go, replay.go, durable.go), so that a power cut does no more harm than a kill.
 //   - the intent to commit (endtxn.go), written before a transaction is ended, so that recovery ends it everywhere or nowhere.
 //   - where logs start after records were deleted (starts.go), which kfake forgets when killed.
 //   - room for the ends of transactions on a full disk (room.go).

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"log/slog"
 	"maps"
 	"os"
@@ -22,7 +23,10 @@ const intentFile = "endtxn"
 // marker after another and then the groups' positions; killed in between it would have committed half. It handles one
 // request at a time, so at most one commit is under way, and one slot, overwritten in place, holds it.
 type intent struct {
-	f   *os.File
+	f interface {
+		io.WriterAt
+		io.Closer
+	}
 	log *slog.Logger
 
 	mu     sync.Mutex
@@ -69,12 +73,18 @@ type commitIntent struct {
 }
 
 // openIntent starts with an empty slot: what it held was finished by recovery.
-func openIntent(dir string, log *slog.Logger) (*intent, error) {
+func openIntent(dir string, j *journal, log *slog.Logger) (*intent, error) {
 	f, err := os.OpenFile(filepath.Join(dir, intentFile), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	return &intent{f: f, log: log, staged: map[producerEpoch]*stagedOffsets{}}, nil
+	in := &intent{f: f, log: log, staged: map[producerEpoch]*stagedOffsets{}}
+	if j != nil {
+		if in.f, err = j.track(f); err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
 }
 
 func (in *intent) close() { in.f.Close() }

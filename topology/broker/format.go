@@ -8,6 +8,8 @@ import (
 	"hash/crc32"
 	"net/url"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"weir/topology/statefile"
@@ -129,6 +131,14 @@ type windowsJSON struct {
 
 func partitionDir(dir, topic string, partition int) string {
 	return filepath.Join(dir, partitionsDir, fmt.Sprintf("%s-%d", url.PathEscape(topic), partition))
+}
+
+func isSegment(path string) bool { return filepath.Ext(path) == ".dat" }
+func isIndex(path string) bool   { return filepath.Ext(path) == ".idx" }
+
+// segmentBase returns the first offset of a segment, which is in the file's name.
+func segmentBase(path string) (int64, error) {
+	return strconv.ParseInt(strings.TrimSuffix(filepath.Base(path), ".dat"), 10, 64)
 }
 
 func indexEntry(b batch) [indexEntrySize]byte {

@@ -230,6 +230,9 @@ func (t *tidier) blankTopic(topic string) error {
 	if t.cfg.DataDir == "" {
 		return nil
 	}
+	if err := t.journal.checkpoint(); err != nil { // the journal has copies of the records
+		return err
+	}
 	var shared error
 	for _, p := range t.cluster.PartitionInfos(topic) {
 		dir := partitionDir(t.cfg.DataDir, topic, int(p.Partition))
@@ -317,7 +320,7 @@ func finishBlanking(segment string) error {
 		return err
 	}
 	_, err = f.Write(raw)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(err, statefile.Sync(f), f.Close()); err != nil {
 		return err
 	}
 	return os.Remove(blankFile(segment))

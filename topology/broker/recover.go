@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,10 @@ func recoverFolder(dir string, log *slog.Logger) error {
 		return err
 	}
 	began := time.Now()
+	journaled, err := replayJournal(dir)
+	if err != nil {
+		return err
+	}
 	var topics topicsJSON
 	if _, err := statefile.ReadJSON(filepath.Join(dir, topicsFile), &topics); err != nil {
 		return err
@@ -50,8 +55,12 @@ func recoverFolder(dir string, log *slog.Logger) error {
 	if committing != nil && pids.timedOut[producerEpoch{committing.Producer, committing.Epoch}] {
 		committing = nil // it came too late and was refused
 	}
-	scans, err := scanLogs(dir, topics, log)
+	scans, err := scanLogs(dir, topics, journaled, log)
 	if err != nil {
+		return err
+	}
+	// Remove journaledMark, because a power cut may tear the markers below.
+	if err := errors.Join(removeIfThere(filepath.Join(dir, windowsFile)), statefile.SyncFolder(dir)); err != nil {
 		return err
 	}
 	var ended, aborted, batches int
@@ -97,7 +106,7 @@ func recoverFolder(dir string, log *slog.Logger) error {
 	return removeIfThere(filepath.Join(dir, intentFile))
 }
 
-func scanLogs(dir string, topics topicsJSON, log *slog.Logger) ([]*logScan, error) {
+func scanLogs(dir string, topics topicsJSON, journaled bool, log *slog.Logger) ([]*logScan, error) {
 	var starts byPartition[int64]
 	if _, err := statefile.ReadJSON(filepath.Join(dir, startsFile), &starts); err != nil {
 		log.Warn("embedded broker: cannot read log start offsets; deleted records may reappear", "error", err)
@@ -112,7 +121,7 @@ func scanLogs(dir string, topics topicsJSON, log *slog.Logger) ([]*logScan, erro
 		for p := range t.Partitions {
 			known[filepath.Base(partitionDir(dir, t.Name, p))] = true
 			group.Go(func() error {
-				s, err := scanLog(dir, t.Name, p, from[int32(p)])
+				s, err := scanLog(dir, t.Name, p, from[int32(p)], journaled)
 				if err != nil {
 					return fmt.Errorf("topic %s, partition %d: %w", t.Name, p, err)
 				}
@@ -162,7 +171,7 @@ func removeStrays(dir string, known map[string]bool, log *slog.Logger) error {
 		log.Warn("embedded broker: found records of an unknown topic; moved them aside",
 			"partition", e.Name(), "to", aside)
 	}
-	return nil
+	return statefile.SyncFolder(filepath.Join(dir, partitionsDir))
 }
 
 func hasRecords(partition string) bool {
@@ -295,18 +304,21 @@ func recoverPositions(dir string, topics topicsJSON, committing *commitIntent, n
 	return statefile.Replace(path, out)
 }
 
-// writeSnapshots doesn't wait for the disk: there may be thousands, and logScan can do without.
+// writeSnapshots saves the snapshots that have changed. They are synced, because only they say where each log starts.
 func writeSnapshots(scans []*logScan) error {
+	var group errgroup.Group
+	group.SetLimit(syncsAtOnce)
 	for _, s := range scans {
-		data, err := json.Marshal(s.snapshot())
-		if err == nil {
-			err = statefile.ReplaceUnsynced(filepath.Join(s.dir, snapshotFile), data)
-		}
-		if err != nil {
-			return err
-		}
+		group.Go(func() error {
+			path := filepath.Join(s.dir, snapshotFile)
+			data, err := json.Marshal(s.snapshot())
+			if old, _ := os.ReadFile(path); err != nil || bytes.Equal(old, data) { // an unreadable one is replaced
+				return err
+			}
+			return statefile.Replace(path, data)
+		})
 	}
-	return nil
+	return group.Wait()
 }
 
 // writeWindows lets an idempotent producer that outlived the broker repeat what was written but not acknowledged.

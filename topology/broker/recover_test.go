@@ -516,7 +516,7 @@ func FuzzTornWrite(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		s, err := scanLog(dir, "orders", 0, 0)
+		s, err := scanLog(dir, "orders", 0, 0, false)
 		if err != nil {
 			t.Fatal(err)
 		}

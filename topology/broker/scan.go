@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -108,8 +107,8 @@ type logScan struct {
 }
 
 // scanLog reads a partition's segments, rebuilds their index files, and cuts off a torn last write. Records before start
-// are deleted. nil means that nothing was ever written.
-func scanLog(dir, topic string, partition int, start int64) (*logScan, error) {
+// are deleted. nil means that nothing was ever written. A journaled log has no torn write, so any damage is an error.
+func scanLog(dir, topic string, partition int, start int64, journaled bool) (*logScan, error) {
 	pdir := partitionDir(dir, topic, partition)
 	files, err := os.ReadDir(pdir)
 	if os.IsNotExist(err) {
@@ -120,8 +119,8 @@ func scanLog(dir, topic string, partition int, start int64) (*logScan, error) {
 	}
 	var bases []int64
 	for _, f := range files {
-		if name, ok := strings.CutSuffix(f.Name(), ".dat"); ok {
-			base, err := strconv.ParseInt(name, 10, 64)
+		if isSegment(f.Name()) {
+			base, err := segmentBase(f.Name())
 			if err != nil {
 				return nil, fmt.Errorf("%s is not a segment file; remove it from the data folder", filepath.Join(pdir, f.Name()))
 			}
@@ -136,7 +135,7 @@ func scanLog(dir, topic string, partition int, start int64) (*logScan, error) {
 	}
 	s.before.LogStartOffset = max(s.before.LogStartOffset, start)
 	for i, base := range bases {
-		if err := s.segment(base, bases[i+1:]); err != nil {
+		if err := s.segment(base, bases[i+1:], journaled); err != nil {
 			return nil, err
 		}
 	}
@@ -163,7 +162,7 @@ func (s *logScan) file(base int64, ext string) string {
 	return filepath.Join(s.dir, strconv.FormatInt(base, 10)+ext)
 }
 
-func (s *logScan) segment(base int64, later []int64) error {
+func (s *logScan) segment(base int64, later []int64, journaled bool) error {
 	path := s.file(base, ".dat")
 	if err := finishBlanking(path); err != nil {
 		return err
@@ -192,13 +191,11 @@ func (s *logScan) segment(base int64, later []int64) error {
 	if pos < len(raw) {
 		if followed, err := s.isFollowed(raw[pos:], later); err != nil {
 			return err
-		} else if followed {
-			return fmt.Errorf("%s is damaged at byte %d of %d, and newer data follows it; "+
-				"restore a backup or use a new data folder. "+
-				"To discard the rest of this file and continue, run: truncate -s %[2]d %[1]q", path, pos, len(raw))
+		} else if followed || journaled {
+			return damaged(path, pos, len(raw))
 		}
 		s.cut += int64(len(raw) - pos)
-		if err := os.Truncate(path, int64(pos)); err != nil {
+		if err := errors.Join(os.Truncate(path, int64(pos)), statefile.SyncFile(path)); err != nil {
 			return err
 		}
 	}
@@ -283,7 +280,9 @@ func (s *logScan) append(raw []byte) error {
 	if size != len(raw) {
 		return fmt.Errorf("invalid transaction marker for producer %d", b.producer)
 	}
+	write := appendFile
 	if len(s.segments) == 0 {
+		write = statefile.Replace
 		s.segments = []segmentJSON{{BaseOffset: b.base, MinEpoch: b.leaderEpoch, MaxEpoch: b.leaderEpoch}}
 		if err := removeIfThere(s.file(b.base, ".idx")); err != nil { // of a segment whose deletion was cut short
 			return err
@@ -291,7 +290,7 @@ func (s *logScan) append(raw []byte) error {
 	}
 	seg := &s.segments[len(s.segments)-1]
 	e := indexEntry(b)
-	if err := appendFile(s.file(seg.BaseOffset, ".dat"), raw); err != nil {
+	if err := write(s.file(seg.BaseOffset, ".dat"), raw); err != nil {
 		return err
 	}
 	if err := appendFile(s.file(seg.BaseOffset, ".idx"), e[:]); err != nil {
@@ -347,7 +346,7 @@ func appendFile(path string, data []byte) error {
 		f.Close()
 		return err
 	}
-	return f.Close()
+	return errors.Join(statefile.Sync(f), f.Close())
 }
 
 func removeIfThere(path string) error {

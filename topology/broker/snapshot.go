@@ -74,6 +74,9 @@ func SnapshotFolder(dir string, each CopyFile) error {
 		return err
 	}
 	defer lock.release()
+	if _, err := replayJournal(dir); err != nil { // the broker may have lost power
+		return fmt.Errorf("broker: snapshot: %w", err)
+	}
 	var s snapshot
 	defer s.close()
 	if err := s.open(dir); err != nil {
@@ -103,6 +106,8 @@ func (s *snapshot) open(dir string) error {
 		case err != nil:
 			return err
 		case !entry.Type().IsRegular() || name == "lock" || name == reserveFile || strings.HasSuffix(name, ".tmp"):
+			return nil
+		case name == journalFile: // the other files have all of its writes
 			return nil
 		case path.Dir(name) == ".":
 			data, err := os.ReadFile(filepath.Join(dir, name))

@@ -11,10 +11,14 @@ import (
 // kill, deleted records would reappear and an empty log would restart at offset 0.
 const startsFile = "starts.json"
 
-// keepStarts saves the new start offsets before kfake handles a DeleteRecords request.
-func keepStarts(h *handlers, dir string, log *slog.Logger) {
+// keepStarts saves the new start offsets before kfake handles a DeleteRecords request. First it syncs whatever
+// replaces the records: the copies of a compaction, or the commit of the group that has read them.
+func keepStarts(h *handlers, j *journal, dir string, log *slog.Logger) {
 	starts := &partitionFile[int64]{cluster: h.cluster, path: filepath.Join(dir, startsFile), values: byPartition[int64]{}}
 	h.add(kmsg.DeleteRecords, func(req kmsg.Request) (kmsg.Response, error) {
+		if err := j.checkpoint(); err != nil {
+			return refused(req, err)
+		}
 		for _, t := range req.(*kmsg.DeleteRecordsRequest).Topics {
 			topic := h.cluster.TopicInfo(t.Topic)
 			if topic == nil {

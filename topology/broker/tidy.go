@@ -46,6 +46,7 @@ type tidier struct {
 	ends    map[partition][]tableEnd // of the last TableLag, the oldest first
 	warned  map[string]time.Time     // topics by when their backlog was last reported
 	state   *stateLogs
+	journal *journal
 
 	producers *producers
 	maxNewer  int
@@ -67,11 +68,11 @@ type partition struct {
 
 type dialer = func(ctx context.Context, network, host string) (net.Conn, error)
 
-func startTidier(cfg Config, h *handlers, state *stateLogs, dial dialer) (*tidier, error) {
+func startTidier(cfg Config, h *handlers, state *stateLogs, j *journal, dial dialer) (*tidier, error) {
 	t := &tidier{
 		cfg: cfg, cluster: h.cluster, handlers: h, log: cfg.Logger,
 		readers: map[string]*readers{}, tables: openTableStates(h.cluster, cfg.DataDir, cfg.Logger), ends: map[partition][]tableEnd{}, warned: map[string]time.Time{},
-		state: state, producers: watchProducers(h), maxNewer: maxNewer,
+		state: state, journal: j, producers: watchProducers(h), maxNewer: maxNewer,
 	}
 	t.opts = []kgo.Opt{
 		kgo.SeedBrokers("embedded"), // dial does not look at addresses

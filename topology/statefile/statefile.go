@@ -54,7 +54,7 @@ func replace(path string, data []byte, synced bool) error {
 		return err
 	}
 	if _, err = f.Write(data); err == nil && synced {
-		err = f.Sync()
+		err = Sync(f)
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
@@ -68,10 +68,13 @@ func replace(path string, data []byte, synced bool) error {
 // SyncFolder syncs a directory, which makes earlier renames in it durable.
 func SyncFolder(dir string) error {
 	f, err := os.Open(dir)
-	if err != nil {
+	if errors.Is(err, os.ErrPermission) || errors.Is(err, os.ErrNotExist) {
 		return nil // the folder may be writable but not readable
 	}
-	err = f.Sync()
+	if err != nil {
+		return err
+	}
+	err = Sync(f)
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) || runtime.GOOS == "windows" {
 		err = nil // the file system doesn't support syncing directories
 	}

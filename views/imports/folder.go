@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"weir/topology/statefile"
 	"weir/views/demo"
 )
 
@@ -70,7 +71,7 @@ func mark(dir, marker string) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, marker), []byte("{}\n"), 0o640)
+	return statefile.Replace(filepath.Join(dir, marker), []byte("{}\n"))
 }
 
 // Advise adds the place and the way out to ErrDemo and ErrGenerated. It returns other errors as they are.

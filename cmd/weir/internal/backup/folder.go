@@ -99,6 +99,9 @@ func (f Folder) Restore(ctx context.Context, file string) error {
 	if err := broker.Adopt(filepath.Join(unpacked, filepath.Base(f.Config.BrokerDir())), isTable); err != nil {
 		return err
 	}
+	if err := statefile.SyncTree(unpacked); err != nil {
+		return err
+	}
 	if entries, err = os.ReadDir(unpacked); err != nil {
 		return err
 	}
@@ -107,7 +110,10 @@ func (f Folder) Restore(ctx context.Context, file string) error {
 			return err
 		}
 	}
-	return statefile.SyncFolder(dir)
+	if err := statefile.SyncFolder(dir); err != nil {
+		return err
+	}
+	return errors.Join(os.Remove(unpacked), statefile.SyncFolder(dir)) // weir up doesn't start while it exists
 }
 
 // CheckRestored returns an error if a restore into the folder was started but hasn't finished.
@@ -127,8 +133,6 @@ func unpack(file string, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(f, content); err == nil {
-		err = f.Sync()
-	}
+	_, err = io.Copy(f, content)
 	return errors.Join(err, f.Close())
 }
