@@ -144,13 +144,15 @@ func tile(out []Segment, windows []metric.Window, from, to event.UnixMilli) []Se
 func (q *Query) counting(segments []Segment, p Progress) []Segment {
 	var out []Segment
 	for _, s := range segments {
-		since := ceil(q.since(p, s.Window.Name), s.Window.Size)
+		began := q.since(p, s.Window.Name)
+		since := ceil(began, s.Window.Size)
 		if s.From >= since {
 			out = append(out, s)
 			continue
 		}
 		finer := slices.DeleteFunc(slices.Clone(q.def.tiles), func(w metric.Window) bool {
-			return w.Size >= s.Window.Size || q.since(p, w.Name) >= since || q.kept(Segment{w, s.From, s.To}, p.Watermark) != nil
+			return w.Size >= s.Window.Size || q.since(p, w.Name) >= began ||
+				q.kept(Segment{w, s.From, s.To}, p.Watermark) != nil
 		})
 		if len(finer) == 0 {
 			out = append(out, s)
