@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -106,6 +107,9 @@ func checkSameDefinitions(t *testing.T, original, restored *kgo.Client) {
 	t.Helper()
 	for _, topic := range []string{topology.Rules, topology.MetricBook, topology.Tokens} {
 		want, got := readTable(t, original, topic), readTable(t, restored, topic)
+		for _, rows := range []map[string][]byte{want, got} { // these notes can be written after the backup
+			maps.DeleteFunc(rows, func(key string, _ []byte) bool { return strings.HasPrefix(key, "tables/") })
+		}
 		if len(want) == 0 || fmt.Sprint(want) != fmt.Sprint(got) {
 			t.Errorf("%s has %d rows that differ from the original's %d", topic, len(got), len(want))
 		}

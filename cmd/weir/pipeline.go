@@ -10,6 +10,7 @@ import (
 	"weir/cmd/weir/internal/forget"
 	"weir/cmd/weir/internal/metricbook"
 	"weir/cmd/weir/internal/pipeline"
+	"weir/cmd/weir/internal/rebuild"
 	"weir/cmd/weir/internal/rules"
 	"weir/configs"
 	"weir/topology/event"
@@ -133,13 +134,20 @@ func (a *app) watchGroups() {
 
 // runProcessors runs the groups that the configuration names until ctx ends. The topics exist.
 func runProcessors(ctx context.Context, a *app) error {
-	runtimes, err := pipeline.Processors(&a.Config, a.deps())
+	deps := a.deps()
+	deps.Rebuilds = rebuild.NewTracker(&a.Config, a.log)
+	runtimes, err := pipeline.Processors(&a.Config, deps)
 	if err != nil {
 		return err
 	}
 	if a.groups != nil {
 		a.groups.Watch(runtimes)
 	}
+	tracking, stop := context.WithCancel(context.WithoutCancel(ctx)) // until the groups' last commit
+	var tracker sync.WaitGroup
+	defer tracker.Wait()
+	defer stop()
+	tracker.Go(func() { deps.Rebuilds.Run(tracking) })
 	return pipeline.Run(ctx, &a.Config, runtimes)
 }
 

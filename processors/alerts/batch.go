@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/table"
 )
@@ -18,6 +19,7 @@ type batch struct {
 	key      string
 	rules    ruleSet
 	findings []*table.Finding
+	sentAt   event.UnixMilli // timestamp of the newest record
 }
 
 // enqueue adds a finding to its partition's batch. It applies the batch at once, unless the row is large and more
@@ -36,7 +38,7 @@ func (s *processor) enqueue(p logic.Input, r *logic.Record, f *table.Finding) er
 	case !b.rules.has(f) && rules.has(f):
 		b.rules = rules
 	}
-	b.findings = append(b.findings, f)
+	b.findings, b.sentAt = append(b.findings, f), max(b.sentAt, r.Timestamp)
 	if r.More && len(b.findings) < maxBatch {
 		if stored, err := p.Get(r.Key); err != nil || len(stored) >= largeRow {
 			return err
@@ -56,4 +58,6 @@ func (s *processor) flush(p logic.Input) error {
 	return s.update(p, b.key, b.input(), b.rules, false)
 }
 
-func (b *batch) input() *Input { return &Input{Finding: b.findings[0], more: b.findings[1:]} }
+func (b *batch) input() *Input {
+	return &Input{Finding: b.findings[0], more: b.findings[1:], sentAt: b.sentAt}
+}

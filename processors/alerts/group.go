@@ -8,6 +8,7 @@ import (
 	"weir/topology/engine"
 	"weir/topology/erasure"
 	"weir/topology/groupspec"
+	"weir/topology/logic"
 	"weir/topology/rule"
 )
 
@@ -18,6 +19,7 @@ type Group struct {
 	Retention time.Duration // of a row, in event time after the last hit of its last alert; 0: DefaultRetention
 	Logger    *slog.Logger
 	Erasures  *erasure.Requests // nil: none are carried out
+	Rebuilds  logic.Rebuilds    // nil if no table was rebuilt
 }
 
 // DefaultRetention is how long alerts are kept in event time.
@@ -26,7 +28,7 @@ const DefaultRetention = 90 * 24 * time.Hour
 // Define builds the goka graph on rt.
 func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	p := newProcessor(rulesOf(g.Rules), g.Names, g.Retention, g.Logger)
-	p.patience = knowsWithin
+	p.patience, p.rebuilds = knowsWithin, g.Rebuilds
 	spec := groupspec.Define(rt, g.Names, topology.GroupAlerts,
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase})
 	spec.ByKey = true

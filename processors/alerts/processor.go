@@ -26,6 +26,7 @@ type processor struct {
 	rules     ruleSet       // the rules of the current transaction
 	patience  time.Duration // how long to wait for a rule that another instance saw first; 0 in the simulator
 	onHit     HitFunc
+	rebuilds  logic.Rebuilds
 	batches   [topology.MaxPartitions]*batch
 }
 
@@ -114,7 +115,7 @@ func (s *processor) decision(p logic.Input, r *logic.Record) error {
 		return nil
 	}
 	_, quiet := p.Headers()[QuietHeader]
-	return s.update(p, r.Key, &Input{Decision: d, Quiet: quiet}, s.rules, true)
+	return s.update(p, r.Key, &Input{Decision: d, Quiet: quiet, sentAt: r.Timestamp}, s.rules, true)
 }
 
 // update runs one step on the row with the given key. If the alone argument is true, the input is just the current
@@ -185,6 +186,7 @@ func (s *processor) step(row *table.Case, in *Input, out *Output) (err error) {
 		}
 	}()
 	Step(row, in, out)
+	out.Tell = s.withoutRepeats(in, out.Tell)
 	return nil
 }
 

@@ -28,6 +28,8 @@ type Input struct {
 
 	more  []*table.Finding // follow Finding, in a batch
 	onHit HitFunc          // may be nil
+
+	sentAt event.UnixMilli // timestamp of the newest record
 }
 
 // Output is what follows from an Input.

@@ -8,6 +8,7 @@ import (
 	"weir/topology/engine"
 	"weir/topology/erasure"
 	"weir/topology/groupspec"
+	"weir/topology/logic"
 	"weir/topology/rule"
 )
 
@@ -17,12 +18,15 @@ type Group struct {
 	Rules    *rule.Current
 	Logger   *slog.Logger
 	Erasures *erasure.Requests // nil: none are carried out
+	Rebuilds logic.Rebuilds    // nil if no table was rebuilt
 }
 
 // Define builds the goka graph on rt.
 func (g *Group) Define(rt *engine.Runtime) engine.Spec {
+	p := newProcessor(g.Rules, g.Logger)
+	p.rebuilds = g.Rebuilds
 	spec := groupspec.Define(rt, g.Names, topology.GroupEntities,
-		groupspec.Logic{Processor: newProcessor(g.Rules, g.Logger), Erasures: g.Erasures, Erase: Erase(g.Rules)})
+		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Rules)})
 	spec.TimerSlack = time.Minute // timers only drop data that no rule reads any more, so they may fire late
 	// Most rows are read again, by a timer.
 	spec.Bulk = engine.Bulk{CacheBytes: 56 << 20, FiresEarly: engine.Always}

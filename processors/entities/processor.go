@@ -21,6 +21,8 @@ type processor struct {
 	rules   *rule.Set // the rules of the current transaction
 	begun   uint64    // transaction counter
 	shards  [topology.MaxPartitions]*shard
+
+	rebuilds logic.Rebuilds
 }
 
 // shard holds a partition's state between records.
@@ -29,6 +31,8 @@ type shard struct {
 	out   Output
 	began began
 	at    uint64 // the transaction that last read the began field
+
+	isReplay bool // the current record was meant for a deleted table, so its findings have already been sent
 }
 
 func newProcessor(current *rule.Current, log *slog.Logger) *processor {
@@ -62,7 +66,13 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 	if err := g.syncSeries(p, s); err != nil {
 		return err
 	}
+	rebuiltAt := g.rebuilds.Of(topology.GroupEntities)
+	s.isReplay = rebuiltAt > 0 && r.Timestamp < rebuiltAt
 	switch {
+	case s.isReplay && isWarm(r.Key): // it says nothing about this table
+		return nil
+	case s.isReplay && r.Timestamp < g.rebuilds.Of(topology.GroupOrders): // that group sends its observations again
+		return nil
 	case r.Key == table.BundleKey:
 		var failed error
 		err := table.EachOfBundle(r.Value, func(key string, observations []byte) error {
@@ -105,6 +115,9 @@ func (g *processor) observe(p logic.Input, s *shard, key string, raw []byte) err
 		refuse(p, key, raw, err)
 		return nil
 	}
+	if s.isReplay {
+		s.out.Findings = nil
+	}
 	if len(s.out.Findings) > MaxCited { // in a burst, sort by entity so that the alerts group can batch them
 		byEntity := func(a, b *table.Finding) int { return strings.Compare(a.Entity, b.Entity) }
 		slices.SortStableFunc(s.out.Findings, byEntity)
@@ -135,7 +148,11 @@ func (g *processor) syncSeries(p logic.Input, s *shard) error {
 	if err != nil {
 		return err
 	}
-	changed, err := s.began.update(g.rules, row, int64(p.Watermark()))
+	since := p.Watermark()
+	if at := g.rebuilds.Of(topology.GroupEntities); row == nil && at > 0 { // the input topic has only part of the past
+		row, since = []byte{seriesVersion}, at
+	}
+	changed, err := s.began.update(g.rules, row, int64(since))
 	if err != nil { // the start times are lost, so treat all series as starting now
 		if err := p.Corrupt(seriesKey, row, err); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"weir/topology/engine"
 	"weir/topology/erasure"
 	"weir/topology/groupspec"
+	"weir/topology/logic"
 	"weir/topology/metric"
 )
 
@@ -18,11 +19,13 @@ type Group struct {
 	Shipped  *metric.Set
 	Logger   *slog.Logger
 	Erasures *erasure.Requests // nil: none are carried out
+	Rebuilds logic.Rebuilds    // nil if no table was rebuilt
 }
 
 // Define builds the goka graph on rt.
 func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	p := newProcessor(g.Metrics, g.Shipped, g.Names, g.Logger)
+	p.rebuilds = g.Rebuilds
 	spec := groupspec.Define(rt, g.Names, topology.GroupMetrics,
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Metrics)})
 	// Most sessions end in the transaction that began them.

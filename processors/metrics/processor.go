@@ -21,6 +21,9 @@ type processor struct {
 	names   topology.Names
 	log     *slog.Logger
 
+	rebuilds  logic.Rebuilds
+	rebuiltAt event.UnixMilli // of this group's table, as of the current transaction
+
 	ended       ended
 	shards      [topology.MaxPartitions]*shard
 	noted       map[string]bool // metrics whose change has already been logged
@@ -52,6 +55,7 @@ func newProcessor(current *metric.Current, shipped *metric.Set, names topology.N
 // Begin loads the metrics for the new transaction.
 func (g *processor) Begin() {
 	g.transaction++
+	g.rebuiltAt = g.rebuilds.Of(topology.GroupMetrics)
 	if set := g.current.Load(); set != g.metrics {
 		g.metrics = set
 		clear(g.noted)
@@ -79,6 +83,9 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 	s.delta.Reset()
 	if err := s.delta.UnmarshalVT(r.Value); err != nil {
 		g.refuse(p, r, fmt.Errorf("invalid delta record: %w", err))
+		return nil
+	}
+	if g.skipsStale(p, r, &s.delta) {
 		return nil
 	}
 	history, err := g.history(p, s)

@@ -57,6 +57,9 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 	if err := g.declare(tx); err != nil {
 		return err
 	}
+	for _, sum := range g.ended.sums {
+		sum.RebuiltMs = int64(g.rebuiltAt)
+	}
 	return g.ended.send(tx)
 }
 

@@ -46,8 +46,12 @@ func (s *shard) send(p logic.Partition) error {
 // BeforeCommit implements logic.Collector. It emits the transaction's buffered output: one delta per metric row, and
 // the observations for each entity.
 func (g *processor) BeforeCommit(tx logic.Transaction) error {
-	var sets []*metric.Set // just one, unless a backfill is running
-	accs := map[*metric.Set][]*metric.Accumulator{}
+	type target struct {
+		set       *metric.Set
+		rebuiltMs int64
+	}
+	var targets []target // just one, unless a backfill is running
+	accs := map[target][]*metric.Accumulator{}
 	var observed []*outbox
 	var importedAt event.UnixMilli // history isn't late, so it isn't sent for windows that had expired by then
 	for _, s := range g.shards {
@@ -61,18 +65,19 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 		s.importedAt = 0
 		observed = append(observed, &s.observed)
 		for _, acc := range s.counting.accumulators() {
-			if accs[acc.Set()] == nil {
-				sets = append(sets, acc.Set())
+			t := target{acc.Set(), s.counting.fill.RebuiltMs}
+			if accs[t] == nil {
+				targets = append(targets, t)
 			}
-			accs[acc.Set()] = append(accs[acc.Set()], acc)
+			accs[t] = append(accs[t], acc)
 		}
 	}
 	g.sendObserved(tx, observed)
 	from, to := tx.Ahead()
 	expires := func(at event.UnixMilli) bool { return at <= max(g.Until, importedAt) || from < at && at <= to }
-	send := func(key string, cell *table.Cell) error { return sendDelta(tx, key, cell) }
-	for _, set := range sets {
-		if err := metric.DrainExcept(accs[set], expires, send); err != nil {
+	for _, t := range targets {
+		send := func(key string, cell *table.Cell) error { return sendDelta(tx, key, cell, t.rebuiltMs) }
+		if err := metric.DrainExcept(accs[t], expires, send); err != nil {
 			return err
 		}
 	}
@@ -82,8 +87,10 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 	return g.judgeSome(tx)
 }
 
-func sendDelta(tx logic.Transaction, key string, cell *table.Cell) error {
+func sendDelta(tx logic.Transaction, key string, cell *table.Cell, rebuiltMs int64) error {
+	cell.RebuiltMs = rebuiltMs
 	value, err := cell.MarshalVT()
+	cell.RebuiltMs = 0
 	if err == nil {
 		tx.Emit(topology.Deltas, key, value)
 	}

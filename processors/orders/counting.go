@@ -16,7 +16,7 @@ import (
 // counting tracks which metrics a partition's orders are counted in. A metric added at runtime is backfilled from the
 // stored orders, in key order, a batch per transaction. Live events count toward it only once the backfill has passed
 // their order, so each event is counted exactly once. Progress is stored in a reserved row, which commits with
-// everything else.
+// everything else. If the metrics table is rebuilt, all metrics are backfilled in this way.
 type counting struct {
 	set    *metric.Set // the active metrics
 	row    []byte      // the progress row, as last read
@@ -40,7 +40,7 @@ func (c *counting) settle(g *processor, p logic.Partition) error {
 	}
 	c.read = g.transaction
 	row, err := p.Get(metric.FillKey)
-	if err != nil || c.set == g.metrics && bytes.Equal(row, c.row) {
+	if err != nil || c.set == g.metrics && bytes.Equal(row, c.row) && c.fill.RebuiltMs >= g.rebuiltMs {
 		return err
 	}
 	c.row = bytes.Clone(row)
@@ -50,6 +50,12 @@ func (c *counting) settle(g *processor, p logic.Partition) error {
 			"partition", p.Number(), "error", err)
 		c.fill.Reset()
 		c.fill.Filled = []*table.MetricsFilled{{BeganMs: g.metrics.Newest(), CountedMs: p.Now().UnixMilli(), SinceMs: p.Now().UnixMilli()}}
+		c.fill.RebuiltMs = g.rebuiltMs
+		c.fill.RecountedMs, c.fill.RecountedSinceMs = p.Now().UnixMilli(), p.Now().UnixMilli()
+	}
+	if c.fill.RebuiltMs < g.rebuiltMs {
+		c.fill.Reset()
+		c.fill.RebuiltMs, c.fill.FillingMs = g.rebuiltMs, max(g.metrics.Newest(), configuredMetrics)
 	}
 	if c.fill.FillingMs != 0 { // resume the backfill, even if its metrics have since been removed
 		g.fills.Store(true)
@@ -80,8 +86,18 @@ func (g *processor) newAccumulator(set *metric.Set) *metric.Accumulator {
 	return a
 }
 
-// done returns the start time of the newest metrics whose backfill has finished, or 0 if there are none.
+// Metrics from the configured file have the start time 0. These bounds make a backfill include them.
+const (
+	noMetrics         = -1
+	configuredMetrics = 1
+)
+
+// done returns the start time of the newest metrics whose backfill has finished, or 0 if there are none. During a
+// recount it returns noMetrics.
 func (c *counting) done() int64 {
+	if c.fill.RebuiltMs != 0 && c.fill.RecountedMs == 0 {
+		return noMetrics
+	}
 	if n := len(c.fill.Filled); n > 0 {
 		return c.fill.Filled[n-1].BeganMs
 	}
@@ -146,7 +162,7 @@ func (s *sets) get(of *metric.Set, done, filling int64) (counts, filled *metric.
 	made, ok := s.made[key]
 	if !ok {
 		made = [2]*metric.Set{
-			of.Only(func(m *metric.Metric) bool { return m.Began <= done }),
+			of.Only(func(m *metric.Metric) bool { return m.Began <= done || done == noMetrics && !m.CountsRows() }),
 			of.Only(func(m *metric.Metric) bool { return m.Began > done && m.Began <= filling && m.CountsRows() }),
 		}
 		s.made[key] = made
@@ -161,7 +177,7 @@ const knowsWithin = 5 * time.Second
 
 // await returns the active metrics, first waiting up to knowsWithin for a revision from the given time or later.
 func (g *processor) await(at int64) *metric.Set {
-	if g.metrics.At >= at || at <= g.forgotten.Load() {
+	if g.metrics.At >= at || at <= max(g.forgotten.Load(), configuredMetrics) {
 		return g.metrics
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), knowsWithin)

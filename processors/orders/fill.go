@@ -1,6 +1,8 @@
 package orders
 
 import (
+	"time"
+
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/metric"
@@ -18,7 +20,7 @@ func (g *processor) Busy() bool { return g.fills.Load() || g.unjudged.Load() }
 
 // Assigned implements logic.Busy.
 func (g *processor) Assigned() {
-	g.fills.Store(g.metrics.Newest() > 0 && !g.SendEach)
+	g.fills.Store((g.metrics.Newest() > 0 || g.rebuiltMs > 0) && !g.SendEach)
 	g.assigned.Add(1)
 }
 
@@ -53,7 +55,7 @@ func (g *processor) fillSome(tx logic.Transaction) error {
 			return err
 		}
 		if complete {
-			c.finish(g.expire(p))
+			c.finish(g.expire(p), p.Now())
 		}
 		if !complete || newest > c.done() {
 			g.fills.Store(true)
@@ -100,7 +102,7 @@ func (c *counting) send(tx logic.Transaction, watermark event.UnixMilli) error {
 			return nil
 		}
 		cell.Recounted = true
-		err := sendDelta(tx, key, cell)
+		err := sendDelta(tx, key, cell, c.fill.RebuiltMs)
 		cell.Recounted = false
 		return err
 	})
@@ -108,8 +110,11 @@ func (c *counting) send(tx logic.Transaction, watermark event.UnixMilli) error {
 
 // finish records that the backfill is complete. Orders up to the given time had already expired, so the backfill
 // doesn't include them.
-func (c *counting) finish(expired event.UnixMilli) {
+func (c *counting) finish(expired event.UnixMilli, now time.Time) {
 	f := &c.fill
+	if c.done() == noMetrics {
+		f.RecountedMs, f.RecountedSinceMs = now.UnixMilli(), int64(max(expired, 0))
+	}
 	f.Filled = append(f.Filled, &table.MetricsFilled{BeganMs: f.FillingMs, SinceMs: int64(max(expired, 0)), CountedMs: f.LatestMs})
 	f.FillingMs, f.Reached, f.LatestMs = 0, "", 0
 	needed := map[*table.MetricsFilled]bool{f.Filled[len(f.Filled)-1]: true}

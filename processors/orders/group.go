@@ -38,6 +38,7 @@ type Group struct {
 	Aliases  bool          // group aliases finds the order of events that don't name it
 	Logger   *slog.Logger
 	Erasures *erasure.Requests // nil: none are carried out
+	Rebuilds logic.Rebuilds    // nil if no table was rebuilt
 	// SendEach sends deltas and observations with every record instead of at the commit: for a plain goka processor,
 	// which has no hooks.
 	SendEach bool

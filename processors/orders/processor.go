@@ -33,6 +33,7 @@ type processor struct {
 	sets        sets
 	fills       atomic.Bool  // a metric backfill may be pending
 	forgotten   atomic.Int64 // time of the newest metric revision whose wait timed out
+	rebuiltMs   int64        // when the metrics table was rebuilt, as of the current transaction
 
 	judging  uint64       // hash of the active order rules
 	unjudged atomic.Bool  // a scan after a rule change is pending
@@ -102,8 +103,9 @@ func (g *processor) shard(partition int32) *shard {
 // Begin loads the rules and metrics for the new transaction.
 func (g *processor) Begin() {
 	g.transaction++
-	if set := g.Metrics.Load(); set != g.metrics {
-		g.metrics = set
+	rebuiltMs := int64(g.Rebuilds.Of(topology.GroupMetrics))
+	if set := g.Metrics.Load(); set != g.metrics || rebuiltMs != g.rebuiltMs {
+		g.metrics, g.rebuiltMs = set, rebuiltMs
 		g.Assigned()
 	}
 	if g.Rules == nil {

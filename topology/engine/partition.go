@@ -167,7 +167,7 @@ func (p *Partition) restore() {
 	if p.counters == nil {
 		p.counters = map[string]int64{}
 	}
-	p.dirty = false
+	p.dirty = m.RebuiltMs < int64(p.rt.rebuiltAt)
 }
 
 // resumeClock continues event time as if the instance had run since the marks row was written: how long inputs have been quiet counts on,
@@ -252,6 +252,7 @@ func (p *Partition) produceMarks(to session, now time.Time) error {
 func (p *Partition) marks(now time.Time) *table.Marks {
 	m := &table.Marks{WatermarkMs: int64(p.Watermark()), ExpiredMs: int64(p.expired), Counters: maps.Clone(p.counters),
 		Sources: p.clock.Marks(), WrittenMs: now.UnixMilli(), WokeMs: wallMs(now, p.clock.WokeAt)}
+	m.RebuiltMs = max(int64(p.rt.rebuiltAt), p.committedMarks.GetRebuiltMs())
 	for _, c := range p.claims {
 		if c.position >= 0 {
 			m.Inputs = append(m.Inputs, &table.Position{Topic: c.topic, TopicId: c.topicID, NextOffset: c.position, LastMs: wallMs(now, c.inputAt)})

@@ -54,6 +54,18 @@ type Busy interface {
 	Assigned()
 }
 
+// Rebuilds returns the wall-clock time at which a group's table last replaced a deleted one, or 0 if it never did.
+// Records with an earlier timestamp were meant for the deleted table. It is safe for concurrent use.
+type Rebuilds func(group string) event.UnixMilli
+
+// Of calls r, or returns 0 if r is nil.
+func (r Rebuilds) Of(group string) event.UnixMilli {
+	if r == nil {
+		return 0
+	}
+	return r(group)
+}
+
 // HeaderReplay marks a dead letter that was replayed to its original topic. Its value is the dead letter's id.
 const HeaderReplay = "weir-replay"
 

@@ -148,6 +148,8 @@ type History struct {
 	unmarked map[string][]Shape
 	since    map[string]event.UnixMilli // by metric/window
 	fills    []*table.MetricFill        // one per partition of the orders table
+
+	recountedSince, liveSince event.UnixMilli // see Rebuilt
 }
 
 // NewHistory merges the definitions stored in a table's partitions.
@@ -200,6 +202,9 @@ func (h *History) Since(m *Metric, window string) event.UnixMilli {
 	if !counts {
 		return NotYet
 	}
+	if at = max(at, h.recountedSince); !m.CountsRows() {
+		at = max(at, h.liveSince)
+	}
 	if m.Began == 0 {
 		return at
 	}
@@ -215,7 +220,20 @@ func (h *History) Since(m *Metric, window string) event.UnixMilli {
 }
 
 // Fills reports whether the metric is still being backfilled from existing orders.
-func (h *History) Fills(m *Metric) bool { return m.Began > 0 && h.filledSince(m, m.Began) == NotYet }
+func (h *History) Fills(m *Metric) bool {
+	return h != nil && h.recountedSince == NotYet || m.Began > 0 && h.filledSince(m, m.Began) == NotYet
+}
+
+// Rebuilt returns a copy of the history for a table that replaced a deleted one. Metrics that count stored orders are
+// complete from the first time on, and the others from the second. Both times are NotYet during the recount.
+func (h *History) Rebuilt(recountedSince, liveSince event.UnixMilli) *History {
+	var out History
+	if h != nil {
+		out = *h
+	}
+	out.recountedSince, out.liveSince = recountedSince, liveSince
+	return &out
+}
 
 // periods returns, for the current period and each earlier one with the same definition, the time from which its data
 // is complete. The newest comes first.

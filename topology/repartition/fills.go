@@ -1,10 +1,33 @@
 package repartition
 
 import (
+	"context"
 	"errors"
+	"math"
 
+	"weir/topology/client"
 	"weir/topology/table"
 )
+
+// checkFills fails during a backfill. It must run before the sources grow: that pauses the group, so the backfill could
+// never finish.
+func (m *mover) checkFills(ctx context.Context) error {
+	listing, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	starts, ends, err := client.Bounds(listing, m.adm, m.Table)
+	if err != nil {
+		return err
+	}
+	spans, err := client.NewestSpans(m.Table, starts, ends, math.MaxInt64)
+	if err != nil {
+		return err
+	}
+	_, marks, err := m.table(ctx, spans)
+	if err == nil {
+		_, err = mergeFills(m.fills, len(marks))
+	}
+	return err
+}
 
 // mergeFills builds the metric backfill row for new partitions from those of the existing partitions. It returns nil if
 // no metric was ever added at runtime. Orders move between partitions, so it fails unless all partitions have finished
@@ -19,9 +42,10 @@ func mergeFills(notes map[int32][]byte, partitions int) ([]byte, error) {
 		if all == nil {
 			all = one
 		}
-		if one.FillingMs != 0 || newest(one) != newest(all) {
+		if one.FillingMs != 0 || newest(one) != newest(all) || one.RebuiltMs != all.RebuiltMs {
 			return nil, errFilling
 		}
+		all.RecountedSinceMs = max(all.RecountedSinceMs, one.RecountedSinceMs)
 		for i, f := range one.Filled {
 			if i < len(all.Filled) {
 				all.Filled[i].SinceMs = max(all.Filled[i].SinceMs, f.SinceMs)

@@ -104,6 +104,11 @@ func (m *mover) run(ctx context.Context) (*Result, error) {
 	if from == m.n && l.Check() == nil {
 		return &Result{From: from, To: m.n}, nil
 	}
+	if l.Check() == nil {
+		if err := m.checkFills(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if err := m.grow(ctx, m.n, m.Sources...); err != nil {
 		return nil, err
 	}

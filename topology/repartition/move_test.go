@@ -1,6 +1,7 @@
 package repartition
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -9,6 +10,8 @@ import (
 
 	"weir/topology/broker"
 	"weir/topology/client"
+	"weir/topology/metric"
+	"weir/topology/table"
 )
 
 // The embedded broker can compact the table at any time. Rows that it copies to the end of the log during a read must
@@ -53,5 +56,37 @@ func TestTableIsRereadAfterConcurrentCompaction(t *testing.T) {
 	})
 	if err != nil || strings.Join(read, ",") != ",ab" {
 		t.Errorf("keys of each attempt %q, want none, then all (%v)", read, err)
+	}
+}
+
+func TestSourcesDoNotGrowDuringABackfill(t *testing.T) {
+	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { b.Close() })
+	cfg := Config{Kafka: client.Config{Brokers: []string{b.Addr()}}, Table: "rows", Sources: []string{"orders"},
+		Partitions: 2, Say: t.Logf}
+	cl, err := cfg.Kafka.Client(kgo.DefaultProduceTopic(cfg.Table))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	ctx, adm := t.Context(), kadm.NewClient(cl)
+	if _, err := adm.CreateTopics(ctx, 1, 1, nil, cfg.Table, "orders"); err != nil {
+		t.Fatal(err)
+	}
+	fill, err := (&table.MetricFill{FillingMs: 1}).MarshalVT()
+	if err == nil {
+		err = cl.ProduceSync(ctx, kgo.KeySliceRecord([]byte(metric.FillKey), fill)).FirstErr()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Run(ctx, cfg); !errors.Is(err, errFilling) {
+		t.Fatalf("got %v, want %v", err, errFilling)
+	}
+	if l, err := client.ReadLayout(ctx, adm, cfg.Sources, cfg.Table, ""); err != nil || l.Greatest() != 1 {
+		t.Errorf("the group can't finish its backfill: %+v, %v", l, err)
 	}
 }

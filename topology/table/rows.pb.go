@@ -1296,6 +1296,7 @@ type Cell struct {
 	// Count and sum for parts of the window, see metric.Cut. Each part is four numbers: its start and end in minutes
 	// from the window's start, its count and its sum.
 	Subtotals     []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
+	RebuiltMs     int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1444,6 +1445,13 @@ func (x *Cell) GetSubtotals() []int64 {
 		return x.Subtotals
 	}
 	return nil
+}
+
+func (x *Cell) GetRebuiltMs() int64 {
+	if x != nil {
+		return x.RebuiltMs
+	}
+	return 0
 }
 
 // Definitions is the reserved row "\x00definitions" of weir-metrics-table: the metrics as the partition has known them.
@@ -1698,13 +1706,16 @@ func (x *SeenEvents) GetBefore() []uint64 {
 // MetricFill is the reserved row "\x00metrics" of weir-orders-table: how far the partition's orders are counted in metrics that came while
 // weir ran. It commits with the rows and deltas, so each order counts once, by the fill or by its events.
 type MetricFill struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Filled        []*MetricsFilled       `protobuf:"bytes,1,rep,name=filled,proto3" json:"filled,omitempty"`                         // in the order of began_ms; only those that metrics in force need, and the newest
-	FillingMs     int64                  `protobuf:"varint,2,opt,name=filling_ms,json=fillingMs,proto3" json:"filling_ms,omitempty"` // metrics that began after the newest filled ones, and up to this time, are being filled; 0 = none
-	Reached       string                 `protobuf:"bytes,3,opt,name=reached,proto3" json:"reached,omitempty"`                       // orders up to this key have been counted in them
-	LatestMs      int64                  `protobuf:"varint,4,opt,name=latest_ms,json=latestMs,proto3" json:"latest_ms,omitempty"`    // greatest event time of the partition since the fill began
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Filled           []*MetricsFilled       `protobuf:"bytes,1,rep,name=filled,proto3" json:"filled,omitempty"`                                                // in the order of began_ms; only those that metrics in force need, and the newest
+	FillingMs        int64                  `protobuf:"varint,2,opt,name=filling_ms,json=fillingMs,proto3" json:"filling_ms,omitempty"`                        // metrics that began after the newest filled ones, and up to this time, are being filled; 0 = none
+	Reached          string                 `protobuf:"bytes,3,opt,name=reached,proto3" json:"reached,omitempty"`                                              // orders up to this key have been counted in them
+	LatestMs         int64                  `protobuf:"varint,4,opt,name=latest_ms,json=latestMs,proto3" json:"latest_ms,omitempty"`                           // greatest event time of the partition since the fill began
+	RebuiltMs        int64                  `protobuf:"varint,5,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"`                        // the Marks.rebuilt_ms of the metrics table that this row is about
+	RecountedMs      int64                  `protobuf:"varint,6,opt,name=recounted_ms,json=recountedMs,proto3" json:"recounted_ms,omitempty"`                  // wall clock when all orders had been counted for that table; 0 = not yet
+	RecountedSinceMs int64                  `protobuf:"varint,7,opt,name=recounted_since_ms,json=recountedSinceMs,proto3" json:"recounted_since_ms,omitempty"` // events up to this time may be of orders that had expired by then
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MetricFill) Reset() {
@@ -1758,6 +1769,27 @@ func (x *MetricFill) GetReached() string {
 func (x *MetricFill) GetLatestMs() int64 {
 	if x != nil {
 		return x.LatestMs
+	}
+	return 0
+}
+
+func (x *MetricFill) GetRebuiltMs() int64 {
+	if x != nil {
+		return x.RebuiltMs
+	}
+	return 0
+}
+
+func (x *MetricFill) GetRecountedMs() int64 {
+	if x != nil {
+		return x.RecountedMs
+	}
+	return 0
+}
+
+func (x *MetricFill) GetRecountedSinceMs() int64 {
+	if x != nil {
+		return x.RecountedSinceMs
 	}
 	return 0
 }
@@ -2175,6 +2207,7 @@ type Marks struct {
 	WrittenMs     int64                  `protobuf:"varint,5,opt,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty"`                                                        // wall clock when this row was written
 	WokeMs        int64                  `protobuf:"varint,6,opt,name=woke_ms,json=wokeMs,proto3" json:"woke_ms,omitempty"`                                                                 // wall clock since when the sources have not all been idle
 	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`                                                        // rows whose last event is up to this time may have expired; never goes back
+	RebuiltMs     int64                  `protobuf:"varint,8,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"`                                                        // wall clock when this table replaced a deleted one; 0 = it is the original
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2251,6 +2284,13 @@ func (x *Marks) GetWokeMs() int64 {
 func (x *Marks) GetExpiredMs() int64 {
 	if x != nil {
 		return x.ExpiredMs
+	}
+	return 0
+}
+
+func (x *Marks) GetRebuiltMs() int64 {
+	if x != nil {
+		return x.RebuiltMs
 	}
 	return 0
 }
@@ -4045,7 +4085,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x03bin\x18\x02 \x01(\tR\x03bin\x12\x14\n" +
 	"\x05last4\x18\x03 \x01(\tR\x05last4\x12\x18\n" +
 	"\acountry\x18\x04 \x01(\tR\acountry\x12\x18\n" +
-	"\afunding\x18\x05 \x01(\tR\afunding\"\xe3\x03\n" +
+	"\afunding\x18\x05 \x01(\tR\afunding\"\x82\x04\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -4065,7 +4105,9 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"own_labels\x18\x0f \x01(\tR\townLabels\x12\x1c\n" +
 	"\trecounted\x18\x10 \x01(\bR\trecounted\x12\x1c\n" +
-	"\tsubtotals\x18\x11 \x03(\x12R\tsubtotals\"E\n" +
+	"\tsubtotals\x18\x11 \x03(\x12R\tsubtotals\x12\x1d\n" +
+	"\n" +
+	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\"E\n" +
 	"\vDefinitions\x126\n" +
 	"\ametrics\x18\x01 \x03(\v2\x1c.weir.table.MetricDefinitionR\ametrics\"\xe2\x01\n" +
 	"\x10MetricDefinition\x12\x16\n" +
@@ -4085,14 +4127,18 @@ const file_rows_proto_rawDesc = "" +
 	"SeenEvents\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\x03R\x03day\x12\x16\n" +
 	"\x06hashes\x18\x02 \x03(\x06R\x06hashes\x12\x16\n" +
-	"\x06before\x18\x03 \x03(\x06R\x06before\"\x95\x01\n" +
+	"\x06before\x18\x03 \x03(\x06R\x06before\"\x85\x02\n" +
 	"\n" +
 	"MetricFill\x121\n" +
 	"\x06filled\x18\x01 \x03(\v2\x19.weir.table.MetricsFilledR\x06filled\x12\x1d\n" +
 	"\n" +
 	"filling_ms\x18\x02 \x01(\x03R\tfillingMs\x12\x18\n" +
 	"\areached\x18\x03 \x01(\tR\areached\x12\x1b\n" +
-	"\tlatest_ms\x18\x04 \x01(\x03R\blatestMs\"d\n" +
+	"\tlatest_ms\x18\x04 \x01(\x03R\blatestMs\x12\x1d\n" +
+	"\n" +
+	"rebuilt_ms\x18\x05 \x01(\x03R\trebuiltMs\x12!\n" +
+	"\frecounted_ms\x18\x06 \x01(\x03R\vrecountedMs\x12,\n" +
+	"\x12recounted_since_ms\x18\a \x01(\x03R\x10recountedSinceMs\"d\n" +
 	"\rMetricsFilled\x12\x19\n" +
 	"\bbegan_ms\x18\x01 \x01(\x03R\abeganMs\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x1d\n" +
@@ -4128,7 +4174,7 @@ const file_rows_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\x05R\n" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xd5\x02\n" +
+	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xf4\x02\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -4138,7 +4184,9 @@ const file_rows_proto_rawDesc = "" +
 	"written_ms\x18\x05 \x01(\x03R\twrittenMs\x12\x17\n" +
 	"\awoke_ms\x18\x06 \x01(\x03R\x06wokeMs\x12\x1d\n" +
 	"\n" +
-	"expired_ms\x18\a \x01(\x03R\texpiredMs\x1a;\n" +
+	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12\x1d\n" +
+	"\n" +
+	"rebuilt_ms\x18\b \x01(\x03R\trebuiltMs\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"u\n" +

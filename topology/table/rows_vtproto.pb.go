@@ -356,6 +356,7 @@ func (m *Cell) CloneVT() *Cell {
 	r.Revised = m.Revised
 	r.OwnLabels = m.OwnLabels
 	r.Recounted = m.Recounted
+	r.RebuiltMs = m.RebuiltMs
 	if rhs := m.Distinct; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -509,6 +510,9 @@ func (m *MetricFill) CloneVT() *MetricFill {
 	r.FillingMs = m.FillingMs
 	r.Reached = m.Reached
 	r.LatestMs = m.LatestMs
+	r.RebuiltMs = m.RebuiltMs
+	r.RecountedMs = m.RecountedMs
+	r.RecountedSinceMs = m.RecountedSinceMs
 	if rhs := m.Filled; rhs != nil {
 		tmpContainer := make([]*MetricsFilled, len(rhs))
 		for k, v := range rhs {
@@ -665,6 +669,7 @@ func (m *Marks) CloneVT() *Marks {
 	r.WrittenMs = m.WrittenMs
 	r.WokeMs = m.WokeMs
 	r.ExpiredMs = m.ExpiredMs
+	r.RebuiltMs = m.RebuiltMs
 	if rhs := m.Sources; rhs != nil {
 		tmpContainer := make([]*Mark, len(rhs))
 		for k, v := range rhs {
@@ -1883,6 +1888,9 @@ func (this *Cell) EqualVT(that *Cell) bool {
 			return false
 		}
 	}
+	if this.RebuiltMs != that.RebuiltMs {
+		return false
+	}
 	return string(this.unknownFields) == string(that.unknownFields)
 }
 
@@ -2069,6 +2077,15 @@ func (this *MetricFill) EqualVT(that *MetricFill) bool {
 		return false
 	}
 	if this.LatestMs != that.LatestMs {
+		return false
+	}
+	if this.RebuiltMs != that.RebuiltMs {
+		return false
+	}
+	if this.RecountedMs != that.RecountedMs {
+		return false
+	}
+	if this.RecountedSinceMs != that.RecountedSinceMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -2326,6 +2343,9 @@ func (this *Marks) EqualVT(that *Marks) bool {
 		return false
 	}
 	if this.ExpiredMs != that.ExpiredMs {
+		return false
+	}
+	if this.RebuiltMs != that.RebuiltMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -4473,6 +4493,13 @@ func (m *Cell) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.RebuiltMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RebuiltMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
+	}
 	if len(m.Subtotals) > 0 {
 		var pksize2 int
 		for _, num := range m.Subtotals {
@@ -4889,6 +4916,21 @@ func (m *MetricFill) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.RecountedSinceMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RecountedSinceMs))
+		i--
+		dAtA[i] = 0x38
+	}
+	if m.RecountedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RecountedMs))
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.RebuiltMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RebuiltMs))
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.LatestMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LatestMs))
@@ -5308,6 +5350,11 @@ func (m *Marks) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.RebuiltMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RebuiltMs))
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.ExpiredMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiredMs))
@@ -7682,6 +7729,9 @@ func (m *Cell) SizeVT() (n int) {
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
+	if m.RebuiltMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -7798,6 +7848,15 @@ func (m *MetricFill) SizeVT() (n int) {
 	}
 	if m.LatestMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.LatestMs))
+	}
+	if m.RebuiltMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
+	}
+	if m.RecountedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RecountedMs))
+	}
+	if m.RecountedSinceMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RecountedSinceMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7985,6 +8044,9 @@ func (m *Marks) SizeVT() (n int) {
 	}
 	if m.ExpiredMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExpiredMs))
+	}
+	if m.RebuiltMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -12720,6 +12782,25 @@ func (m *Cell) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Subtotals", wireType)
 			}
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -13469,6 +13550,63 @@ func (m *MetricFill) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.LatestMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RecountedMs", wireType)
+			}
+			m.RecountedMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RecountedMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RecountedSinceMs", wireType)
+			}
+			m.RecountedSinceMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RecountedSinceMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -14672,6 +14810,25 @@ func (m *Marks) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ExpiredMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -23467,6 +23624,25 @@ func (m *Cell) UnmarshalVTUnsafe(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Subtotals", wireType)
 			}
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -24232,6 +24408,63 @@ func (m *MetricFill) UnmarshalVTUnsafe(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.LatestMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RecountedMs", wireType)
+			}
+			m.RecountedMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RecountedMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RecountedSinceMs", wireType)
+			}
+			m.RecountedSinceMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RecountedSinceMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -25451,6 +25684,25 @@ func (m *Marks) UnmarshalVTUnsafe(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ExpiredMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RebuiltMs", wireType)
+			}
+			m.RebuiltMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RebuiltMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -157,7 +157,7 @@ func (a *answer) tellFreshness(h http.Header) {
 	if at := a.meta.CurrentAt(); at != nil {
 		h.Set(ageHeader, strconv.Itoa(int(max(0, math.Floor(a.now.Sub(*at).Seconds())))))
 	}
-	if p := a.meta.Partitions; p.Present < p.Expected {
+	if p := a.meta.Partitions; p.Present < p.Expected || a.meta.Partial && a.meta.RebuiltAt != nil {
 		h.Set(partialHeader, strconv.Itoa(p.Present)+"/"+strconv.Itoa(p.Expected))
 	}
 	if a.meta.Skipped > 0 {
@@ -228,6 +228,8 @@ func (in Freshness) enough(p query.Progress, now time.Time) error {
 		return refuse("nothing has been read yet")
 	case p.Present < p.Expected:
 		return refuse("only " + strconv.Itoa(p.Present) + " of " + strconv.Itoa(p.Expected) + " partitions are recovered")
+	case p.Rebuilding:
+		return refuse("the table is being rebuilt")
 	case age > limit:
 		return refuse("the data was last current at " + p.CurrentAt().UTC().Format(time.RFC3339Nano) + ", " +
 			age.Round(time.Millisecond).String() + " ago; omit max_staleness to get it anyway")

@@ -146,6 +146,7 @@ func together(a, b query.Progress) query.Progress {
 	a.Waiting = max(a.Waiting, b.Waiting) // mostly the same records
 	a.Present += b.Present
 	a.Expected += b.Expected
+	a.RebuiltAt = max(a.RebuiltAt, b.RebuiltAt)
 	a.Missed = max(a.Missed, b.Missed) // both count those of the groups before them
 	return a
 }

@@ -30,7 +30,7 @@ type Status struct {
 	Live       *LiveStatus      `json:"live,omitempty" doc:"WebSocket statistics of this view server"`
 	Webhooks   []WebhookStatus  `json:"webhooks" doc:"webhook receivers and their lag"`
 	Measured   Measured         `json:"measured"`
-	Warnings   []string         `json:"warnings,omitempty" doc:"cluster settings that put results at risk, each with a fix"`
+	Warnings   []string         `json:"warnings,omitempty" doc:"risky cluster settings, and what rebuilt tables lack"`
 	Rules      *RulesStatus     `json:"rules,omitempty" doc:"the rule revision that this server uses; absent if rules are off"`
 	Version    string           `json:"version"`
 	Time       time.Time        `json:"time"`

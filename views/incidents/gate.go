@@ -24,7 +24,7 @@ type moment struct {
 // momentOf returns the moment to check. It returns false if the table may lack events, because partitions are missing,
 // records are queued or Kafka is unreachable: weir being behind must not look like the shop being silent.
 func momentOf(p query.Progress, now time.Time) (moment, bool) {
-	if p.Watermark == 0 || p.Expected == 0 || p.Present < p.Expected || now.Sub(p.CaughtUpAt) > maxDelay {
+	if p.Watermark == 0 || p.Expected == 0 || p.Meta().Partial || now.Sub(p.CaughtUpAt) > maxDelay {
 		return moment{}, false
 	}
 	at, queued := p.Watermark.Time().UTC(), p.LagRecords+p.Waiting > 0

@@ -159,6 +159,9 @@ func (s *server) partial(warnings annotations.Annotations) annotations.Annotatio
 			"are too low",
 			p.Present, p.Expected))
 	}
+	if p.Rebuilding {
+		out.Add(errors.New("partial result: the metrics table is being rebuilt, so values are too low"))
+	}
 	if p.Watermark == 0 && p.Present > 0 {
 		out.Add(errors.New("the watermark is not known yet: the newest windows may still grow"))
 	}

@@ -55,6 +55,8 @@ type Progress struct {
 	Expected   int             // partitions that there are
 	Changes    int64           // transactions read since the start: while it stays, so do the rows
 	Missed     int64           // input records that were deleted, or skipped, before the groups could read them
+	RebuiltAt  event.UnixMilli // when the table replaced a deleted one; 0 if it is the original
+	Rebuilding bool            // the stored orders aren't all counted in it yet
 	// Definitions is what the table's metrics have been; nil while unknown.
 	Definitions *metric.History
 	// Imports says how far imported history reaches, and when the live feed began; nil if nothing was imported.

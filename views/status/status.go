@@ -144,6 +144,7 @@ func (s *Source) ask(ctx context.Context) (api.Status, error) {
 				api.TableStatus{Name: t.Group.Table(), Meta: t.Progress().Meta(), Missing: t.Missing()})
 		}
 	}
+	st.Warnings = append(s.rebuildWarnings(), st.Warnings...)
 	st.Orphans = st.Counters[orders.CounterWaiting]
 	st.Strays = st.Counters[aliases.CounterWaiting]
 	st.Duplicates = st.Counters[orders.CounterDuplicates]

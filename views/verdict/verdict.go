@@ -6,6 +6,7 @@ import (
 
 	"weir/processors/orders"
 	"weir/topology/assessment"
+	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/decide"
@@ -59,6 +60,8 @@ type Judge struct {
 	// HoldEarlier is how much older than an order with a match the orders of its card or customer may be, and still be
 	// held. 0 holds none.
 	HoldEarlier time.Duration
+	// MayLackAlerts, if set, reports whether alerts on an event at the given time may have been lost.
+	MayLackAlerts func(at event.UnixMilli) bool
 
 	large largeCases
 }
@@ -78,10 +81,17 @@ func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
 	action, score, weighed := j.weigh(o, reasons)
 	v := j.verdict(orderID, action, now)
 	v.Score, v.Reasons, v.Paid, v.Shipped = score, weighed, slices.ContainsFunc(o.row.Entries, isApproval), o.hasShipped()
-	if o.isWaiting() || r.lacksAnswers {
+	if o.isWaiting() || r.lacksAnswers || j.mayLackAlerts(o, weighed) {
 		v.MarkIncomplete()
 	}
 	return v, nil
+}
+
+// mayLackAlerts reports whether lost alerts could change the verdict. They can't outweigh an explicit approval.
+func (j *Judge) mayLackAlerts(o *order, reasons []assessment.Reason) bool {
+	approves := func(r assessment.Reason) bool { return r.Action == assessment.Approve }
+	return j.MayLackAlerts != nil && len(o.row.Entries) > 0 && !slices.ContainsFunc(reasons, approves) &&
+		j.MayLackAlerts(event.UnixMilli(o.row.Entries[0].AtMs))
 }
 
 // Unknown returns the verdict on an order whose events may still be on their way.

@@ -14,5 +14,6 @@ func newJudge(cfg *configs.Config, deps Deps, tables *views.Views) *verdict.Judg
 	}
 	return &verdict.Judge{Rows: views.VerdictRows{Views: tables}, Rules: deps.Rules, Observe: cfg.Decide.Observing(),
 		Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: cfg.Decide.HoldEarlier,
-		Listed: deps.Lists.Lookup}
+		MayLackAlerts: tables.Alerts.MayLack,
+		Listed:        deps.Lists.Lookup}
 }
