@@ -255,8 +255,9 @@ func TestCodeInTheManualExists(t *testing.T) {
 	}
 }
 
-// The security checklist names a test for each claim.
-func TestTestsInTheManualExist(t *testing.T) {
+// declaredTests returns the names of all tests in the repository.
+func declaredTests(t *testing.T) map[string]bool {
+	t.Helper()
 	tests := map[string]bool{}
 	declared := regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(`)
 	for _, folder := range []string{"cmd", "configs", "dashboard", "processors", "topology", "views"} {
@@ -277,7 +278,12 @@ func TestTestsInTheManualExist(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	named := 0
+	return tests
+}
+
+// The security checklist names a test for each claim.
+func TestTestsInTheManualExist(t *testing.T) {
+	tests, named := declaredTests(t), 0
 	for page, text := range manual(t) {
 		for _, m := range regexp.MustCompile("`((?:Test|Fuzz)[A-Z]\\w+)`").FindAllStringSubmatch(text, -1) {
 			if named++; !tests[m[1]] {
