@@ -122,6 +122,7 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	run("rules", "apply", blocked, "--comment", "chargeback of "+canaries["customer_id"])
 
 	totals := func() string {
+		up.awaitTotals()
 		var alerts api.AlertList
 		up.must("/v1/alerts", &alerts)
 		all := []any{alerts.Total, alerts.Facets.Rule}

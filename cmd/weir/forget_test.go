@@ -114,6 +114,23 @@ func findInDatabases(t *testing.T, folder, text string) (places []string) {
 	return places
 }
 
+// awaitTotals waits until the responses about metrics and alerts include everything sent so far. It isn't enough that
+// the groups have no lag: the view server follows their tables, and then indexes the alerts. There must be an alert.
+func (r *running) awaitTotals() {
+	r.t.Helper()
+	since := time.Now()
+	r.awaitAnswer("", "/v1/alerts", `"rule":"`)
+	for _, path := range []string{"/v1/alerts", "/v1/metrics/orders"} {
+		r.eventually(path+" hasn't caught up", func() string {
+			at, err := time.Parse(time.RFC3339, r.awaitAnswer("", path, `"caught_up_at":"([^"]+)"`))
+			if err != nil || !at.After(since) {
+				return fmt.Sprint("caught up at ", at, err)
+			}
+			return ""
+		})
+	}
+}
+
 func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "shop")
@@ -131,6 +148,7 @@ func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
 	}
 	up.settled(records)
 	totals := func() string {
+		up.awaitTotals()
 		var all []string
 		for _, metric := range []string{"orders", "revenue", "customers", "payments_failed"} {
 			all = append(all, fmt.Sprint(metric, up.answer(metric, "")))
