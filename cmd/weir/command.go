@@ -19,6 +19,7 @@ import (
 	"weir/configs"
 	"weir/topology/engine"
 	"weir/topology/enrich"
+	"weir/topology/event"
 	"weir/topology/products"
 	"weir/topology/remote"
 	"weir/topology/tracing"
@@ -157,7 +158,7 @@ func isTerminal(w any) bool {
 }
 
 func newLogger(w io.Writer, c configs.Log) *slog.Logger {
-	options := &slog.HandlerOptions{}
+	options := &slog.HandlerOptions{ReplaceAttr: withoutCardNumbers}
 	levels := map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
 	options.Level = levels[c.Level]
 	if c.Format == "json" {
@@ -168,10 +169,21 @@ func newLogger(w io.Writer, c configs.Log) *slog.Logger {
 			if len(groups) == 0 && a.Key == slog.TimeKey {
 				return slog.String(slog.TimeKey, a.Value.Time().Format("15:04:05.000"))
 			}
-			return a
+			return withoutCardNumbers(groups, a)
 		}
 	}
 	return slog.New(slog.NewTextHandler(w, options))
+}
+
+// withoutCardNumbers masks the card numbers in a log field. The field's name tells the detector if the value is an id.
+func withoutCardNumbers(_ []string, a slog.Attr) slog.Attr {
+	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
+		field := a.String()
+		if masked := event.MaskCardNumbers(field); masked != field {
+			return slog.String(a.Key, strings.TrimPrefix(masked, a.Key+"="))
+		}
+	}
+	return a
 }
 
 // long joins the lines of a help text's paragraphs.

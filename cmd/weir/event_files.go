@@ -200,7 +200,7 @@ func (e *eventFiles) advance(f *eventFile) error {
 		}
 		f.found = true
 		if topic, ok := e.parse(f, record); ok {
-			f.head = fileEvent{topic, e.event.Key(), record.Data, max(f.head.at, e.event.At)}
+			f.head = fileEvent{topic, e.event.Key(), e.value, max(f.head.at, e.event.At)}
 			return nil
 		}
 	}

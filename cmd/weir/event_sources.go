@@ -19,6 +19,7 @@ import (
 type eventSources struct {
 	ingest.Sources
 	event event.Event // the most recently parsed event
+	value []byte      // its record, without card numbers
 
 	mappings   []join.Mapping  // the setting tables
 	isSampling bool            // for weir connect, which has no mapping yet
@@ -63,6 +64,7 @@ func (s *eventSources) parse(f *eventFile, record jsonfile.Record) (topic string
 	switch {
 	case cause == nil:
 		s.taken++
+		s.value = by.Parser.Redact(record.Data)
 		if s.event.LooksGrouped {
 			s.grouped++
 		}

@@ -457,7 +457,7 @@ func (r *running) stopAndCheck() {
 		r.t.Errorf("panics: %q\n%s", counts, r.log.String())
 	}
 	r.stop()
-	logged := strings.ReplaceAll(r.log.String(), withCanaries("comment=<comment>"), "") // admins' comments are logged
+	logged := r.log.String()
 	if fields := canariesIn(logged); len(fields) > 0 {
 		r.t.Errorf("the log shows %v:\n%s", fields, r.log.String())
 	}

@@ -12,6 +12,7 @@ import (
 // processor implements the group's logic. It stores no rows of its own, and the engine tracks its position in the
 // source.
 type processor struct {
+	parser     *event.Parser
 	finder     *event.Parser
 	references bool // whether to report payment and parcel ids to the aliases group
 	maxFuture  time.Duration
@@ -32,7 +33,7 @@ func newProcessor(parser *event.Parser, references bool, maxFuture time.Duration
 	if references {
 		parser = parser.ByReference()
 	}
-	return &processor{finder: parser.Finder(), references: references, maxFuture: maxFuture}
+	return &processor{parser: parser, finder: parser.Finder(), references: references, maxFuture: maxFuture}
 }
 
 // Process implements logic.Processor.
@@ -73,6 +74,9 @@ func (g *processor) send(s *shard, in logic.Input, r *logic.Record) error {
 	}
 	if found.Ignored && !g.finder.IsWhole() {
 		return nil // a database row maps to many events, including some that haven't happened yet
+	}
+	if found.Key != s.event.OrderID { // the producer's own key, which may be a card number
+		found.Key = g.parser.RedactKey(found.Key, g.parser.Redact(r.Value))
 	}
 	if found.At > 0 {
 		in.Observe(found.At)

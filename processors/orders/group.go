@@ -86,7 +86,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	spec := groupspec.Define(rt, g.Names, topology.GroupOrders,
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Metrics), MoreInputs: inputs})
 	spec.Sources, spec.Upstream, spec.Distant, spec.Others, spec.AnyKey = topics, upstream, distant, others, anyKey
-	spec.Forwarded, spec.EventTime = forwarded, p.eventTime
+	spec.Forwarded, spec.EventTime, spec.Parsers = forwarded, p.eventTime, parsers
 	spec.ByKey, spec.CheckKeys = true, true
 	spec.TimersSend = true // timers send findings
 	spec.SeldomRead = true // compared with the rows of entities and metrics

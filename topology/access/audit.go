@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"weir/topology/event"
 )
 
 // Deed is one audit record: who viewed or changed what, and with what outcome.
@@ -53,7 +55,7 @@ func (d *Deed) Encode() ([]byte, error) {
 	}
 	d.Time = d.Time.UTC().Truncate(time.Millisecond)
 	for _, text := range []*string{&d.Actor, &d.About, &d.Detail, &d.Action, &d.Origin} {
-		*text = sanitize(*text)
+		*text = sanitize(event.MaskCardNumbers(*text))
 	}
 	return json.Marshal(d)
 }

@@ -85,7 +85,8 @@ func (p *Partition) bundle(in *input, key string, value []byte) {
 	if len(b.to[to].value)+len(value) > maxBundle {
 		p.sendBundle(to)
 	}
-	b.to[to].add(key, in.r, in.sourcePosition(), value)
+	value, headers := p.redact(in.r, value)
+	b.to[to].add(key, &kgo.Record{Headers: headers}, in.sourcePosition(), value)
 }
 
 // sendBundles sends all pending bundles.

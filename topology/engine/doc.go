@@ -50,6 +50,7 @@
 //	standby.go         standby copies of other instances' partitions
 //	layout.go          pauses a group while its table has fewer partitions than its sources
 //	forward.go         forwards records to the partition that has their row
+//	redact.go          removes card numbers from source records before they are forwarded or stored
 //	sourceposition.go  the original position of a forwarded record
 //	bundle.go          packs records for another group into one Kafka record
 //

@@ -72,8 +72,9 @@ func (p *Partition) Forward(ctx goka.Context, value []byte, at event.UnixMilli) 
 		p.dirty = true
 	}
 	in := ctx.(*input)
+	value, headers := p.redact(in.r, value)
 	r := &kgo.Record{Topic: p.rt.spec.Forwarded, Partition: home, Key: []byte(key), Value: value,
-		Headers: append(slices.Clip(in.r.Headers), in.sourcePosition().header())}
+		Headers: append(slices.Clip(headers), in.sourcePosition().header())}
 	s := p.rt.session
 	p.rt.forwards.hold(at)
 	s.produce(r, func(r *kgo.Record, err error) {

@@ -139,8 +139,9 @@ func (a *atRecord) Rekey(topic, key string, value []byte) bool {
 }
 
 func (a *atRecord) Stray(value []byte) *table.Stray {
+	r := a.redacted(value)
 	return &table.Stray{Topic: string(a.ctx.Topic()), Partition: a.r.Partition, Offset: a.r.Offset,
-		ArrivedMs: int64(a.r.Timestamp), Key: a.rawKey(), Value: value, Headers: a.ctx.Headers()}
+		ArrivedMs: int64(a.r.Timestamp), Key: r.Key, Value: r.Value, Headers: r.Headers}
 }
 
 func (a *atRecord) Place(topic, orderID string, s *table.Stray) {
@@ -157,7 +158,7 @@ func (a *atRecord) Emit(topic, key string, value []byte, headers map[string][]by
 }
 
 func (a *atRecord) Refuse(cause error) int64 {
-	a.refuse(event.Refused{Key: a.rawKey(), Value: a.r.Value, Headers: a.ctx.Headers()}, cause)
+	a.refuse(a.redacted(a.r.Value), cause)
 	return a.counters[event.CounterDeadLetters]
 }
 

@@ -31,6 +31,12 @@ func (p *Parser) readAttributes(e *Event, w *walk) {
 			e.omit(&Malformed{ReasonBadValue, s.of.Name, wrongType("a string or a number", raw)})
 			continue
 		}
+		if s.mayNeedMask(raw) {
+			var m *Malformed
+			if raw, m = s.withoutCardNumbers(s.of.Name, raw); m != nil {
+				e.omit(m)
+			}
+		}
 		value, m := s.of.canonical(raw, p.amounts.mark)
 		if m != nil {
 			e.omit(m)

@@ -32,6 +32,8 @@
 //
 // ParseConstant (constant.go) reads what people compare a field with, in rules and metrics, as events are read.
 //
+// cardnumber.go detects card numbers, for all of weir. redact.go removes them from events and from raw records.
+//
 // written.go reads times as people and exports write them.
 //
 // Rules that the canonical shape's description leaves open, and that hold for every shape:

@@ -84,7 +84,7 @@ var errNotYet = error(ignoredError("one of the record's events has no time, so i
 // ErrUnpaidRefund is of a negative amount that was only attempted or authorized, or that failed: no money went back.
 var ErrUnpaidRefund = error(ignoredError("the refund wasn't paid out"))
 
-// The headers of a record on the dead-letter topic. Its key and value are the original bytes.
+// The headers of a record on the dead-letter topic. Its key and value are the original bytes, without card numbers.
 const (
 	HeaderReason    = "weir-reason"
 	HeaderDetail    = "weir-detail"
@@ -145,6 +145,9 @@ const quotedBytes = 64
 
 // quote shows a value in an error: quoted, cut, safe to print.
 func quote[B ~string | ~[]byte](value B) string {
+	if mayHaveCardNumber(value[:min(len(value), 2*quotedBytes)]) {
+		value = B(MaskCardNumbers(string(value)))
+	}
 	if len(value) <= quotedBytes {
 		return strconv.Quote(string(value))
 	}

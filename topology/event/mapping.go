@@ -346,6 +346,7 @@ func (c *compilation) field(f field) error {
 		if terms, err = tree.terms(sources, f.textual()); err != nil {
 			return fmt.Errorf("fields.%s: %w", f, err)
 		}
+		c.parser.expect(tree, f.content())
 	}
 	if value, ok := c.mapping.Defaults[f.String()]; ok && !isConstant {
 		constant, isConstant = value, true
@@ -392,7 +393,8 @@ func (c *compilation) attribute(a *Attribute) error {
 		return nil
 	}
 	s := source{field: fields, slot: -1, rest: terms, said: expression, placeholders: a.placeholders(),
-		values: c.mapping.Values[a.Name]}
+		values: c.mapping.Values[a.Name], content: contentOf(a.Name)}
+	c.parser.expect(c.record, s.content)
 	if terms[0].slot >= 0 {
 		s.slot, s.rest = terms[0].slot, terms[1:]
 		s.optional = len(s.rest) == 0
@@ -406,7 +408,7 @@ const templateReserve = 64
 
 func (c *compilation) plan(f field, terms []term, expression string) {
 	s := source{field: f, form: f.form(), slot: -1, rest: terms, said: expression, placeholders: f.placeholders(),
-		values: c.mapping.Values[f.String()]}
+		values: c.mapping.Values[f.String()], content: f.content()}
 	if s.placeholders != nil && len(c.mapping.Absent) > 0 && !f.required() {
 		s.placeholders = s.placeholders.clone().add(c.mapping.Absent...)
 	}

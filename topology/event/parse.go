@@ -60,6 +60,8 @@ type Parser struct {
 	split             *split        // nil: each record is one event
 	finds             bool          // the rest of a record doesn't matter once all fields are found
 	borrows           bool          // see Borrowing
+
+	contents map[memberName]content // of the members that it reads; see Redact
 }
 
 // ignored marks, among a mapping's types, those to be passed over.
@@ -69,6 +71,7 @@ const ignored Type = 255
 type source struct {
 	field            field
 	form             form
+	content          content
 	optional         bool              // absent unless its slot has a value
 	placeholders     wordSet           // texts that are no value
 	values           map[string]string // of codes; nil: the record has no codes
@@ -245,7 +248,7 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 func (p *Parser) isAsWritten(s *source, text []byte) bool {
 	n := len(text)
 	return s.form <= formIdentity && s.values == nil && n > 0 && n <= p.limits.TextBytes && plain(text[0]) &&
-		plain(text[n-1]) && !s.placeholders.has(text)
+		plain(text[n-1]) && !s.placeholders.has(text) && !s.mayNeedMask(text)
 }
 
 // malformed explains why the walk ended.
@@ -263,7 +266,8 @@ func (w *walk) malformed() *Malformed {
 		}
 		return &Malformed{ReasonJSON, "", detail}
 	}
-	near := w.data[min(w.at, len(w.data)):]
+	near := string(w.data[min(w.at, len(w.data)):min(w.at+quotedBytes, len(w.data))])
+	near = maskCards(near, cardData, nil) // before it is cut
 	detail := w.fault.String() + " at byte " + strconv.Itoa(w.at)
 	if len(near) > 0 {
 		detail += ", near " + quote(near[:min(len(near), 16)])
@@ -497,10 +501,14 @@ func (p *Parser) readText(s *source, raw []byte, kind jsonscan.Kind) ([]byte, *M
 	default:
 		return nil, &Malformed{ReasonBadValue, s.field.String(), wrongType("a string", raw)}
 	}
-	if len(raw) <= p.limits.TextBytes {
-		return raw, nil
+	var m *Malformed
+	if s.mayNeedMask(raw) {
+		raw, m = s.withoutCardNumbers(s.field.String(), raw)
 	}
-	m := &Malformed{ReasonTooLarge, s.field.String(), "value is " + overLimit(len(raw), p.limits.TextBytes)}
+	if len(raw) <= p.limits.TextBytes {
+		return raw, m
+	}
+	m = &Malformed{ReasonTooLarge, s.field.String(), "value is " + overLimit(len(raw), p.limits.TextBytes)}
 	if s.form != formText {
 		return nil, m
 	}

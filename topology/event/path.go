@@ -197,6 +197,8 @@ type tree struct {
 
 	around *tree    // of the record that lines are in; nil: of a record, or of one that is a line itself
 	copied []copied // what lines read of it, as $parent
+
+	added []memberName // see Parser.expect
 }
 
 // copied is a place of a record that its lines read too: a slot of the record, and one of each line.
@@ -269,6 +271,7 @@ func (t *tree) slotOf(path string, text bool) (int, error) {
 	if slices.Contains(steps, step{index: every}) {
 		return 0, fmt.Errorf("invalid path %q: [] is only allowed in fields.items; use an index such as [0]", path)
 	}
+	t.added = append(t.added, memberNameOf(steps))
 	if t.around != nil && steps[0].name == parentName && len(steps) > 1 {
 		return t.slotAround(steps[1:], text)
 	}

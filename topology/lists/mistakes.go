@@ -3,7 +3,6 @@ package lists
 import (
 	"errors"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 
@@ -47,28 +46,10 @@ func StripComment(line string) string {
 	return event.TrimText(line)
 }
 
-var (
-	cardNumberText = regexp.MustCompile(`^(4[0-9]{12}|3[0689][0-9]{12}|[2-6][0-9]{14,15}|[3-6][0-9]{16,18})$`)
-	separators     = strings.NewReplacer(" ", "", "-", "", ".", "", "\u00A0", "")
-	// printedNumber matches digits that are grouped as on a card, or not at all.
-	printedNumber = regexp.MustCompile(`\b(\d{14,19}|\d{4}([ .-]\d{4}){3}|\d{4}[ .-]\d{6}[ .-]\d{4,5})\b`)
-)
-
 // HasCardNumber reports whether free text contains a payment card's number.
 func HasCardNumber(text string) bool {
-	return IsCardNumber(text) || slices.ContainsFunc(printedNumber.FindAllString(text, -1), IsCardNumber)
+	return IsCardNumber(text) || event.MaskCardNumbers(text) != text
 }
 
 // IsCardNumber reports whether text has the prefix, length and check digit of a payment card's number.
-func IsCardNumber(text string) bool {
-	digits := separators.Replace(text)
-	if !cardNumberText.MatchString(digits) {
-		return false
-	}
-	sum := 0
-	for i := range len(digits) {
-		d := int(digits[len(digits)-1-i]-'0') << (i % 2)
-		sum += d/10 + d%10
-	}
-	return sum%10 == 0
-}
+func IsCardNumber(text string) bool { return event.IsCardNumber(strings.Trim(text, " -.\u00A0")) }

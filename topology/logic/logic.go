@@ -135,7 +135,8 @@ type Input interface {
 	Stray(value []byte) *table.Stray
 	// Place forwards a record stored by Stray to its order's partition in another topic, keeping its original position.
 	Place(topic, orderID string, s *table.Stray)
-	// Refuse sends the unmodified record to the dead letters. It returns this partition's total number of dead letters.
+	// Refuse sends the record to the dead letters, without card numbers. It returns this partition's total
+	// number of dead letters.
 	Refuse(cause error) int64
 	// RefusePart sends one part of the record to the dead letters, under its own key.
 	RefusePart(key string, value []byte, cause error)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/event"
 	"weir/topology/retry"
 )
 
@@ -292,7 +293,7 @@ func (s *Store) now() time.Time {
 }
 
 func (s *Store) following(before Book, c Change) Book {
-	b := Book{Revision: before.Revision + 1, At: s.now(), Author: c.Author, Comment: c.Comment}
+	b := Book{Revision: before.Revision + 1, At: s.now(), Author: c.Author, Comment: event.MaskCardNumbers(c.Comment)}
 	b.Document = Succeed(before.Document, c.Next, c.Author, b.At)
 	return b
 }

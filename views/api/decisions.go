@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/alert"
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/search"
 )
@@ -197,7 +198,8 @@ func (s *server) decision(ctx context.Context, key string, b *DecisionBody) (*ta
 	if key == "" {
 		key = rand.Text()
 	}
-	d := &table.Decision{Id: key, Action: b.Action, Author: by, Reason: b.Reason, Assignee: b.Assignee, SeenAtMs: now.UnixMilli()}
+	d := &table.Decision{Id: key, Action: b.Action, Author: by, Reason: event.MaskCardNumbers(b.Reason),
+		Assignee: b.Assignee, SeenAtMs: now.UnixMilli()}
 	if b.Until != nil {
 		d.UntilMs = b.Until.UnixMilli()
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/access"
+	"weir/topology/event"
 	"weir/views/incidents"
 )
 
@@ -153,7 +154,8 @@ type createMarkInput struct{ Body MarkBody }
 type markOutput struct{ Body incidents.Mark }
 
 func (s *server) createMark(ctx context.Context, in *createMarkInput) (*markOutput, error) {
-	m := incidents.Mark{Time: s.Now(), Text: strings.TrimSpace(in.Body.Text), Author: author(ctx, in.Body.Author)}
+	m := incidents.Mark{Time: s.Now(), Text: event.MaskCardNumbers(strings.TrimSpace(in.Body.Text)),
+		Author: author(ctx, in.Body.Author)}
 	if m.Text == "" {
 		return nil, wrongField("body.text", "is blank; say what happened", in.Body.Text)
 	}

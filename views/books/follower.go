@@ -151,8 +151,7 @@ func (f *Follower) Take(b rulebook.Book) {
 	}
 	f.inForce, f.problem = b, ""
 	f.gauge.Set(float64(b.Revision))
-	f.log.Info(of+" loaded", "revision", b.Revision, of, len(b.Document.IDs()),
-		"author", b.Author, "comment", b.Comment)
+	f.log.Info(of+" loaded", "revision", b.Revision, of, len(b.Document.IDs()), "author", b.Author)
 }
 
 // usePartial activates only the definitions in b that compile, and reports whether it succeeded. It is used when the

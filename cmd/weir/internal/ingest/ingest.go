@@ -139,20 +139,22 @@ type routed struct {
 	all     int
 }
 
-// route chooses the topic for each event. Values are left unchanged, so each record is the same as if the shop had
+// route chooses the topic for each event. Apart from card numbers, each record is the same as if the shop had
 // written it to Kafka directly.
 func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed {
 	out := &routed{all: len(records), refused: map[int]api.RefusedEvent{}}
 	var e event.Event
 	for i, record := range records {
 		var topic string
+		var by *configs.Input
 		cause := record.Err
 		if cause == nil {
-			topic, _, cause = s.Place(&e, record.Data, now)
+			topic, by, cause = s.Place(&e, record.Data, now)
 		}
 		switch {
 		case cause == nil:
-			out.records = append(out.records, &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: record.Data})
+			out.records = append(out.records, &kgo.Record{Topic: topic, Key: []byte(e.Key()),
+				Value: by.Parser.Redact(record.Data)})
 			out.indexes = append(out.indexes, i)
 		case errors.Is(cause, event.ErrIgnored):
 			out.ignored++
@@ -160,7 +162,8 @@ func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed 
 			out.refuse(i, record.Data, cause)
 			if s.Invalid != "" {
 				orderID, _ := event.IDs(record.Data)
-				out.records = append(out.records, &kgo.Record{Topic: s.Invalid, Key: []byte(orderID), Value: record.Data})
+				out.records = append(out.records, &kgo.Record{Topic: s.Invalid, Key: []byte(orderID),
+					Value: event.Canonical().Redact(record.Data)})
 				out.indexes = append(out.indexes, i)
 			}
 		}

@@ -24,7 +24,7 @@ func (g *Ingest) Send(events [][]byte) error {
 	}
 	var e event.Event
 	for i, data := range events {
-		topic, _, err := own.Place(&e, data, event.UnixMilli(time.Now().UnixMilli()))
+		topic, by, err := own.Place(&e, data, event.UnixMilli(time.Now().UnixMilli()))
 		size := int64(len(data))
 		if err == nil && !g.memory.TryAcquire(size) {
 			err = errors.New("too many events are waiting for Kafka")
@@ -33,7 +33,7 @@ func (g *Ingest) Send(events [][]byte) error {
 			g.posted.WithLabelValues("lost").Add(float64(len(events) - i))
 			return err
 		}
-		record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: data}
+		record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: by.Parser.Redact(data)}
 		g.client.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) { // the client has a timeout
 			g.memory.Release(size)
 			outcome := "accepted"

@@ -1,0 +1,262 @@
+package event
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"weir/topology/event/jsonscan"
+)
+
+// content returns what the field's values are expected to be.
+func (f field) content() content {
+	switch {
+	case strings.HasPrefix(f.String(), "card."):
+		return cardData
+	case f.form() == formIdentity || f.form() == formAddress || f == fieldCoupon:
+		return identifier
+	}
+	return freeText
+}
+
+// mayNeedMask reports whether withoutCardNumbers could change the text.
+func (s *source) mayNeedMask(text []byte) bool {
+	return s.content != identifier && len(text) >= minCardDigits && hasMaskOrNumber(text)
+}
+
+func hasMaskOrNumber(text []byte) bool {
+	return bytes.IndexByte(text, cardMask[0]) >= 0 || mayHaveCardNumber(text)
+}
+
+// withoutCardNumbers masks the card numbers in a field's text, and returns an error if there were any. A value that is
+// only a mask, which Redact may have put there, is dropped. Otherwise all such cards would count as one.
+func (s *source) withoutCardNumbers(name string, text []byte) ([]byte, *Malformed) {
+	masked := maskCards(string(text), s.content, nil)
+	switch {
+	case !strings.Contains(masked, cardMask):
+		return text, nil
+	case masked == cardMask || s.content == cardData:
+		masked = ""
+	}
+	return []byte(masked), &Malformed{ReasonBadValue, name,
+		"a card number was removed; send your payment provider's fingerprint instead"}
+}
+
+// memberName locates a value by its name and that of its object. Unlike a whole path, it also applies inside an envelope
+// or a list, and in JSON that is cut off.
+type memberName struct{ object, name string }
+
+func memberNameOf(path []step) (m memberName) {
+	for _, s := range path {
+		if s.name != "" && s.name != parentName {
+			m = memberName{m.name, s.name}
+		}
+	}
+	return m
+}
+
+// expect records the content of the paths that were added to a tree since the last call.
+func (p *Parser) expect(t *tree, c content) {
+	if p.contents == nil {
+		p.contents = map[memberName]content{}
+	}
+	for _, m := range t.added {
+		p.contents[m] = max(p.contents[m], c)
+	}
+	t.added = nil
+}
+
+// mappedContent returns the content of the fields that the mapping reads from a member, if there are any.
+func (p *Parser) mappedContent(m memberName) (c content, isMapped bool) {
+	c, isMapped = p.contents[m]
+	if p.split != nil {
+		for _, part := range p.split.parts {
+			if other, ok := part.contents[m]; ok {
+				c, isMapped = max(c, other), true
+			}
+		}
+	}
+	return c, isMapped
+}
+
+// contentAt returns what the mapping, or else the names, say about a member.
+func (p *Parser) contentAt(m memberName) content {
+	if c, ok := p.mappedContent(m); ok {
+		return c
+	}
+	if contentOf(m.object) == cardData && contentOf(m.name) != identifier {
+		return cardData
+	}
+	if c, ok := p.mappedContent(memberName{name: m.name}); ok {
+		return c
+	}
+	if c := contentOf(m.name); c != freeText || contentOf(m.object+" "+m.name) != identifier {
+		return c
+	}
+	if strings.EqualFold(m.object, "payment") { // payment.number is as likely to be the card's
+		return freeText
+	}
+	return identifier
+}
+
+// Redact returns a record without card numbers, even in fields that the mapping doesn't read. Call it before storing a
+// record as it was sent. The record may be invalid; if it is valid, it still parses to the same event. Redact doesn't
+// modify its argument, and returns it if there is nothing to remove.
+func (p *Parser) Redact(record []byte) []byte {
+	switch {
+	case IsEncoded(record):
+		return p.redactEncoded(record)
+	case !mayHaveCardNumber(record):
+		return record
+	}
+	return p.redactJSON(record, "", nil)
+}
+
+// RedactKey is like Redact, for a record's key. It keeps a number that the redacted value has too, since that is an id.
+func (p *Parser) RedactKey(key string, value []byte) string {
+	if !mayHaveCardNumber(key) || IsEncoded(key) || IsEncoded(value) || bytes.Contains(value, []byte(key)) {
+		return key
+	}
+	if strings.HasPrefix(key, "{") {
+		return string(p.redactJSON([]byte(key), keyName, nil))
+	}
+	return maskCards(key, p.contentAt(memberName{name: keyName}), nil)
+}
+
+// RedactHeader is like Redact, for the value of a Kafka header.
+func (p *Parser) RedactHeader(name string, value []byte) []byte {
+	if !mayHaveCardNumber(value) {
+		return value
+	}
+	return []byte(maskCards(string(value), p.contentAt(memberName{headersName, name}), nil))
+}
+
+// redactJSON masks the card numbers in the value of the given member. It has its own tokenizer, because dead letters are
+// often not valid JSON.
+func (p *Parser) redactJSON(data []byte, member string, found *[]string) []byte {
+	out, at := make([]byte, 0, len(data)), memberName{name: member}
+	var outer []memberName
+	for len(data) > 0 {
+		token := data[:tokenLength(data)]
+		data = data[len(token):]
+		next := jsonscan.Space(data, 0)
+		switch {
+		case token[0] == '{':
+			outer, at = append(outer, at), memberName{object: at.name}
+		case token[0] == '}' && len(outer) > 0:
+			outer, at = outer[:len(outer)-1], outer[len(outer)-1]
+		case len(outer) > 0 && next < len(data) && data[next] == ':':
+			at.name = string(unquoted(token))
+			if strings.HasPrefix(at.name, "$number") && len(outer) > 0 { // MongoDB wraps numbers in objects
+				at = outer[len(outer)-1]
+			}
+			token = p.redactToken(token, memberName{}, found)
+		default:
+			token = p.redactToken(token, at, found)
+			if token[0] == '"' && next < len(data) && strings.IndexByte(",]}", data[next]) < 0 {
+				at = memberName{} // a quote is missing, so names can no longer be told from values
+			}
+		}
+		out = append(out, token...)
+	}
+	return out
+}
+
+// tokenLength returns the length of the string, the punctuation mark or the other text that data starts with.
+func tokenLength(data []byte) int {
+	if data[0] == '"' {
+		for i := 1; i < len(data); i++ {
+			if data[i] == '"' {
+				return i + 1
+			} else if data[i] == '\\' {
+				i++
+			}
+		}
+	} else if i := bytes.IndexAny(data, `{}[],:"`); i >= 0 {
+		return max(i, 1)
+	}
+	return len(data)
+}
+
+// unquoted returns the text of a valid JSON string, and any other token as it is.
+func unquoted(token []byte) []byte {
+	if token[0] == '"' {
+		if end, _, fault := jsonscan.Text(token, 1); fault == jsonscan.OK {
+			return jsonscan.AppendUnescaped(nil, token[1:end])
+		}
+	}
+	return token
+}
+
+func (p *Parser) redactToken(token []byte, at memberName, found *[]string) []byte {
+	if !mayHaveCardNumber(token) {
+		return token
+	}
+	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
+	isString, isValid := token[0] == '"', json.Valid(token)
+	if inside := embedded(token); isString && inside[0] != '"' {
+		text, masked = string(inside), string(p.redactJSON(inside, at.name, found))
+	} else if masked = maskCards(text, c, found); masked != text && isValid && !isString {
+		masked = cardMask
+	}
+	switch {
+	case masked == text:
+		return token
+	case !isValid:
+		return []byte(masked)
+	}
+	quoted, _ := json.Marshal(masked) // can't fail for a string
+	return quoted
+}
+
+// redactEncoded overwrites the card numbers in the strings of an Avro or Protobuf record. It keeps their length, so that
+// the record still fits its schema.
+func (p *Parser) redactEncoded(record []byte) []byte {
+	masked, isPossible := maskAnywhere(record)
+	if !isPossible || p.decoder == nil {
+		return masked
+	}
+	decoded, err := p.decoder.Append(nil, record)
+	if err != nil {
+		return masked
+	}
+	var found []string
+	kept := p.redactJSON(decoded, "", &found)
+	if len(found) > maxReplaced {
+		return masked
+	}
+	for _, number := range found {
+		if !bytes.Contains(kept, []byte(number)) { // otherwise it is one of the record's ids
+			record = bytes.ReplaceAll(record, []byte(number), paddedMask(len(number)))
+		}
+	}
+	return record
+}
+
+// maxReplaced limits the passes over an encoded record.
+const maxReplaced = 1_000
+
+func paddedMask(length int) []byte { return fmt.Appendf(nil, "%-*s", length, cardMask) }
+
+// maskAnywhere masks binary data as if it were all free text, and reports whether it has any possible card number. The
+// bytes around a string can look like digits too, so it tries every position and length.
+func maskAnywhere(data []byte) (masked []byte, isPossible bool) {
+	masked = data
+	for from, to := nextNumeric(data, 0); from < to; from, to = nextNumeric(data, to) {
+		for i := from; i <= to-minCardDigits; i++ {
+			for end := min(to, i+2*maxCardDigits); end >= i+minCardDigits; end-- {
+				if cardNumberEnd(data[:end], i, cardData) != end {
+					continue
+				}
+				if !isPossible {
+					masked, isPossible = bytes.Clone(data), true
+				}
+				if cardNumberEnd(data[:end], i, freeText) == end {
+					copy(masked[i:], paddedMask(end-i))
+				}
+			}
+		}
+	}
+	return masked, isPossible
+}
