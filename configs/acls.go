@@ -84,22 +84,20 @@ var AllGroups = client.ACL{Type: client.GroupACL, Name: "*", Operations: []clien
 // forget adds the ACLs for erasing a customer from weir's own topics.
 func (a *acls) forget() {
 	n := a.Names()
-	for _, g := range topology.Groups() {
-		if g.Erasure == topology.RewriteRows {
-			a.Allow(client.TopicACL, n.In(g.Table()), client.OpRead, client.OpDescribeConfigs)
+	for _, t := range topology.TopicErasures() {
+		switch topic := n.In(t.Topic); t.Erasure {
+		case topology.RewriteRows, topology.AwaitRetention:
+			a.Allow(client.TopicACL, topic, client.OpRead, client.OpDescribeConfigs)
+		case topology.ReplaceValues, topology.AmendRevisions:
+			a.Allow(client.TopicACL, topic, client.OpRead, client.OpWrite, client.OpDescribeConfigs)
+		case topology.TrimConsumed, topology.TrimOnRequest, topology.DropRecords, topology.AnonymizeRecords:
+			a.Allow(client.TopicACL, topic, client.OpRead, client.OpWrite, client.OpDelete, client.OpDescribeConfigs)
+		case topology.DeleteRequests:
+			a.Allow(client.TopicACL, topic, client.OpCreate, client.OpRead, client.OpWrite, client.OpDelete,
+				client.OpDescribeConfigs, client.OpAlterConfigs)
 		}
 	}
-	a.Allow(client.TopicACL, n.In(topology.Erasures), client.OpCreate, client.OpRead, client.OpWrite, client.OpDelete,
-		client.OpDescribeConfigs, client.OpAlterConfigs)
-	a.Allow(client.TopicACL, n.In(topology.Rules), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
 	a.Allow(client.TxnACL, n.In(topology.Rules)+"-writer", client.OpWrite)
-	a.Allow(client.TopicACL, n.In(topology.MetricBook), client.OpRead, client.OpDescribeConfigs)
-	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
-	for _, stream := range slices.Concat(topology.InternalStreams(), topology.PublishedStreams(),
-		[]string{topology.DeadLetters, topology.Audit}) {
-		a.Allow(client.TopicACL, n.In(stream), client.OpRead, client.OpWrite, client.OpDelete, client.OpDescribeConfigs)
-	}
-	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
 	for _, in := range a.inputs { // the receipt shows their retention
 		a.Allow(client.TopicACL, in.Topic, client.OpDescribe, client.OpDescribeConfigs)
 	}

@@ -97,8 +97,8 @@ const (
 	WithAliases           // if some events have no order id; it then runs wherever the orders group does
 )
 
-// Erasure says what `weir forget` does with a group's table. The zero value is invalid, so that a new group can't keep
-// personal data by oversight.
+// Erasure says what `weir forget` does with a group's table or another topic. The zero value is invalid, so that
+// neither can keep personal data by oversight.
 type Erasure int
 
 // The kinds of erasure.
@@ -111,7 +111,59 @@ const (
 	PurgeFiles
 	// NoPersonalData is for tables that never hold anything about a customer. The command doesn't wait for the group.
 	NoPersonalData
+
+	// The remaining kinds are for topics other than tables.
+
+	TrimConsumed     // the records that every group has read are deleted
+	TrimOnRequest    // other programs read it, so it is only trimmed with --trim-alerts; the receipt lists the rest
+	AwaitRetention   // it isn't changed; the receipt says when the customer's records expire
+	DropRecords      // it is copied without the customer's records
+	AnonymizeRecords // it is copied with random names in place of the customer's values
+	ReplaceValues    // it is compacted; the affected keys are overwritten or deleted
+	AmendRevisions   // earlier revisions lose the customer; the receipt lists what a person has to change
+	DeleteRequests   // the command deletes its own requests at the end
 )
+
+// TopicErasure declares how a topic is erased. The name doesn't include the installation's prefix.
+type TopicErasure struct {
+	Topic   string
+	Erasure Erasure
+}
+
+// otherTopics declares the topics that don't follow from the groups. A test fails for a topic that is in neither list.
+var otherTopics = []TopicErasure{
+	{Rules, AmendRevisions},
+	{MetricBook, AmendRevisions},
+	{Monitors, AmendRevisions},
+	{Panels, AmendRevisions},
+	{Lists, ReplaceValues},
+	{Incidents, ReplaceValues},       // marks are free text
+	{IncidentEvents, AwaitRetention}, // they quote marks
+	{DeadLetters, DropRecords},
+	{Audit, AnonymizeRecords},
+	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention
+	{Erasures, DeleteRequests},
+	{Tokens, NoPersonalData},     // staff and programs
+	{Holds, NoPersonalData},      // verdicts, and ids of orders and alerts
+	{Cases, NoPersonalData},      // counts, amounts and ids of alerts
+	{CaseEvents, NoPersonalData}, // the same
+}
+
+// TopicErasures returns all of weir's own topics, except the intake groups' tables, which have no rows. The steps of
+// `weir forget`, their order, its ACLs and its receipt follow from this list.
+func TopicErasures() (all []TopicErasure) {
+	for _, g := range groups {
+		all = append(all, TopicErasure{g.Table(), g.Erasure})
+	}
+	all = append(all, otherTopics...)
+	for _, topic := range InternalStreams() {
+		all = append(all, TopicErasure{topic, TrimConsumed})
+	}
+	for _, topic := range PublishedStreams() {
+		all = append(all, TopicErasure{topic, TrimOnRequest})
+	}
+	return all
+}
 
 // Groups returns all processor groups except the intake groups.
 func Groups() []Group { return slices.Clone(groups) }

@@ -11,7 +11,7 @@ func TestEveryGroupIsFullyDescribed(t *testing.T) {
 		if g.Key == "" || g.Does == "" || g.PartitionedBy == "" {
 			t.Errorf("%s: Key, Does and PartitionedBy are required", g.Name)
 		}
-		if g.Erasure == 0 {
+		if g.Erasure < RewriteRows || g.Erasure > NoPersonalData {
 			t.Errorf("%s: set Erasure; use RewriteRows if its keys or rows can hold personal data", g.Name)
 		}
 		if slices.ContainsFunc(groups[:i], func(other Group) bool { return other.Name == g.Name }) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -66,6 +67,11 @@ func findInTopics(t *testing.T, cl *kgo.Client, text string) (places []string) {
 	for _, topic := range topics.Names() {
 		if !(topology.Names{}).IsOwn(topic) {
 			continue
+		}
+		_, isIntake := topology.Names{}.IntakeSource(topic)
+		isDeclared := func(d topology.TopicErasure) bool { return d.Topic == topic }
+		if !isIntake && !slices.ContainsFunc(topology.TopicErasures(), isDeclared) {
+			t.Errorf("declare how topic %s is erased, in topology/groups.go", topic)
 		}
 		compacted := strings.HasSuffix(topic, "-table") || topic == topology.Erasures
 		last := map[string][]byte{}
@@ -314,5 +320,52 @@ func TestPayerWithoutAnIDIsErasedByEmail(t *testing.T) {
 	if len(findInTopics(t, cl, "bobs-hash")) == 0 || len(findInTopics(t, cl, "bobs-card")) == 0 {
 		t.Error("another payer was erased")
 	}
+	up.neverFailed()
+}
+
+// accepted sends a request that must succeed.
+func (r *running) accepted(method, path, body string) {
+	r.t.Helper()
+	if got := r.request("", method, path, body); got.status >= http.StatusMultipleChoices {
+		r.t.Fatalf("%s %s: %s", method, path, got)
+	}
+}
+
+func TestErasureReachesCheckoutValuesListedAddressesAndMarks(t *testing.T) {
+	t.Parallel()
+	const address, block = "Ann@example.com", "/v1/lists/block/entries"
+	hashes := provider.PossibleEmailHashes(address)
+	ofShop := hashes[len(hashes)-1]
+	up := startUp(t, "decide: {timeout: 2s}\n")
+	up.accepted("POST", "/v1/events", fmt.Sprintf(`{"id":"e-1","type":"order.created","time":%d,"order_id":"o-1",`+
+		`"customer_id":%q,"email_hash":%q}`, time.Now().UnixMilli(), forgettable, ofShop))
+	up.awaitAnswer("", "/v1/entities/email/"+ofShop+"/links", `"o-1"`)
+	up.eventually("the checkout's card isn't recorded", func() string { // an answer that times out has no entities
+		up.accepted("POST", "/v1/decide", `{"order":{"order_id":"o-2","customer_id":"`+forgettable+`"},`+
+			`"payment":{"card":{"fingerprint":"forgettable-card-1"}}}`)
+		if got := up.request("", "GET", "/v1/orders/o-2/assessments", ""); !strings.Contains(got.body, "forgettable-card") {
+			return got.body
+		}
+		return ""
+	})
+	up.accepted("POST", block, `{"kind":"card","values":["forgettable-card-1"],"author":"bob"}`)
+	up.accepted("POST", block, `{"kind":"email","values":["`+address+`"],"author":"bob"}`)
+	up.awaitAnswer("", block+"?q="+address, ofShop)
+	up.awaitAnswer("", "/v1/entities/email/"+address+"/lists", ofShop)
+	up.awaitAnswer("", "/v1/marks", `"marks"`)
+	up.accepted("POST", "/v1/marks", `{"text":"blocked `+forgettable+`"}`)
+
+	r := weir(t, invocation{args: []string{"forget", "customer", forgettable, "--brokers", up.kafka, "--trim-alerts"}})
+	if r.code != 0 || !strings.Contains(r.out, topology.Incidents) || strings.Contains(r.out, "ACLs") {
+		t.Fatalf("exit code %d\n%s%s", r.code, r.out, r.err)
+	}
+	for _, text := range append(hashes, "forgettable") {
+		if places := findInTopics(t, dial(t, up.kafka), text); len(places) > 0 {
+			t.Errorf("%s is still in %s", text, strings.Join(places, "\n"))
+		}
+	}
+	up.awaitAnswer("", block, `"total":0`)
+	up.accepted("DELETE", "/v1/marks/"+up.awaitAnswer("", "/v1/marks", `"id":"([^"]+)"[^}]+blocked forgotten-`), "")
+	up.awaitAnswer("", "/v1/marks", `"marks":\[\]`)
 	up.neverFailed()
 }

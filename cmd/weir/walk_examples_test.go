@@ -120,6 +120,7 @@ var examples = map[string]example{
 	"get-incident":   {paths: []string{"/v1/incidents/unknown"}, status: http.StatusNotFound},
 	"decide-incident": {paths: []string{"/v1/incidents/unknown/decisions"}, body: `{"decision":"undo"}`,
 		status: http.StatusNotFound},
+	"delete-mark": {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},
 	"create-mark": {body: `{"text":"Checkout 4.12 was deployed"}`},
 
 	"get-dead-letter":     {paths: []string{"/v1/dead-letters/{letter}"}},

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/provider"
 )
 
 // Counts returns the number of active entries of each list that has any.
@@ -65,6 +68,11 @@ func (t *Table) Matcher(term string, whole bool) func(Entry) bool {
 		}
 		for _, e := range t.Covering(entity) {
 			exact = append(exact, e.Entity)
+		}
+	}
+	if strings.Contains(term, "@") {
+		for _, hash := range provider.PossibleEmailHashes(event.Unpaste(term)) {
+			exact = append(exact, "email:"+hash)
 		}
 	}
 	lower := strings.ToLower(term)

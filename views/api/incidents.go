@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,9 @@ func (s *server) registerIncidents(a huma.API) {
 		Tags: tags, Summary: "Mark a moment, such as a deploy", DefaultStatus: http.StatusCreated, Errors: []int{503},
 		Description: "Every role sees the text. A mark with the same time and text is stored only once."},
 		withIncidents(s, s.createMark))
+	route(a, access.Analyst, huma.Operation{OperationID: "delete-mark", Method: http.MethodDelete, Path: "/v1/marks/{id}",
+		Tags: tags, Summary: "Delete a mark", Description: "The response has the deleted mark.", Errors: []int{404, 503}},
+		withIncidents(s, s.deleteMark))
 }
 
 // withIncidents wraps a handler so that it returns 503 on a server without incidents.
@@ -171,4 +175,33 @@ func (s *server) createMark(ctx context.Context, in *createMarkInput) (*markOutp
 	}
 	setAuditDetail(ctx, "", "mark:"+m.ID)
 	return &markOutput{m}, nil
+}
+
+// markDeleter is an Incidents that can also delete marks.
+type markDeleter interface {
+	DeleteMark(ctx context.Context, id string) error
+}
+
+type deleteMarkInput struct {
+	ID string `path:"id" maxLength:"64" doc:"the mark's id"`
+}
+
+func (s *server) deleteMark(ctx context.Context, in *deleteMarkInput) (*markOutput, error) {
+	setAuditDetail(ctx, "", "mark:"+in.ID)
+	marks, err := s.Incidents.Marks(time.Time{}, time.Time{})
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	i := slices.IndexFunc(marks, func(m incidents.Mark) bool { return m.ID == in.ID })
+	if i < 0 {
+		return nil, huma.Error404NotFound(fmt.Sprintf("there is no mark %q; GET /v1/marks lists them", in.ID))
+	}
+	store, ok := s.Incidents.(markDeleter)
+	if !ok {
+		return nil, huma.Error503ServiceUnavailable("marks can't be deleted on this server")
+	}
+	if err := store.DeleteMark(ctx, in.ID); err != nil {
+		return nil, tryAgain(huma.Error503ServiceUnavailable("couldn't delete the mark: " + err.Error()))
+	}
+	return &markOutput{marks[i]}, nil
 }

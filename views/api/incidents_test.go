@@ -67,6 +67,8 @@ func TestIncidentsAndMarks(t *testing.T) {
 		{access.Analyst, "POST /v1/marks", `{"text":"4.12","time":"2020-01-01T01:00:00+01:00"}`, http.StatusCreated,
 			`"time":"2020-01-01T00:00:00Z"`, "mark:m-1 done"},
 		{access.Viewer, "GET /v1/marks?from=2020-01-01T00:00:00Z", "", 200, `"text":"4.12"`, ""},
+		{access.Viewer, "DELETE /v1/marks/m-1", "", 403, "analyst", "refused"},
+		{access.Analyst, "DELETE /v1/marks/m-2", "", 404, "there is no mark", "mark:m-2 failed"},
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 		w := g.as(c.role, method, path, c.body)

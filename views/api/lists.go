@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -16,9 +17,11 @@ import (
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/event/provider"
 	"weir/topology/lists"
 	"weir/topology/rule"
 	"weir/topology/window"
+	"weir/views/links"
 	liststore "weir/views/lists"
 	"weir/views/personal"
 )
@@ -168,7 +171,7 @@ func (s *server) checkList(name string) error {
 
 func (s *server) listEntries(ctx context.Context, in *entriesInput) (*entriesOutput, error) {
 	now, found := s.Now(), s.Lists.Matcher(in.Q, hides(ctx))
-	setAuditDetail(ctx, "list "+in.Name, searchedInList(in)...)
+	setAuditDetail(ctx, "list "+in.Name, s.searchedInList(ctx, in)...)
 	if err := s.checkList(in.Name); err != nil && s.Lists.Counts(now)[in.Name] == 0 {
 		return nil, err
 	}
@@ -188,10 +191,10 @@ func (s *server) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 }
 
 // searchedInList returns the audit subject of a search.
-func searchedInList(in *entriesInput) []string {
+func (s *server) searchedInList(ctx context.Context, in *entriesInput) []string {
 	term := strings.TrimSpace(in.Q)
-	if hashed, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
-		return []string{hashed} // weir never stores email addresses
+	if _, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
+		return []string{s.emailResolver(ctx)(term)} // weir never stores email addresses
 	}
 	if term == "" || strings.ContainsAny(term, " ,@") || lists.HasCardNumber(term) {
 		return []string{"list:" + in.Name} // erasure couldn't find a name or a street address
@@ -231,8 +234,38 @@ func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
 	}
 }
 
+// linksWait is how long a request waits for the index of links to find an email address.
+const linksWait = 5 * time.Second
+
+// emailResolver returns a function that converts an email address to its entity. If the shop hashes addresses itself, only
+// that hash matches its events, and only that one is found when the customer is erased.
+func (s *server) emailResolver(ctx context.Context) func(address string) string {
+	index := sync.OnceValue(func() (index *links.Index) {
+		if linker, ok := s.OrderList.(linkIndexer); ok {
+			ctx, cancel := context.WithTimeout(ctx, linksWait)
+			defer cancel()
+			index, _, _ = linker.Links(ctx) // without it, the entities table still has the recent addresses
+		}
+		return index
+	})
+	isKnown := func(hash string) bool {
+		if _, _, err := s.entity("email", hash); err == nil || index() == nil {
+			return err == nil
+		}
+		_, orders := index().Orders("email:"+hash, links.Span{}, 0)
+		return orders > 0
+	}
+	return func(address string) string {
+		hashes := provider.PossibleEmailHashes(event.Unpaste(event.TrimText(address)))
+		if ofShop := hashes[len(hashes)-1]; !isKnown(hashes[0]) && isKnown(ofShop) {
+			return "email:" + ofShop
+		}
+		return "email:" + hashes[0]
+	}
+}
+
 // listedEntity normalizes a value from a request, which may be a mask.
-func (s *server) listedEntity(kind, value string) (string, error) {
+func (s *server) listedEntity(kind, value string, ofEmail func(address string) string) (string, error) {
 	if s.Privacy != nil {
 		value = s.Privacy.Mask.Reveal(value, new(bool))
 	}
@@ -242,6 +275,9 @@ func (s *server) listedEntity(kind, value string) (string, error) {
 	entity, err := lists.Entity(kind, value)
 	if err != nil {
 		return "", err
+	}
+	if kind == "email" && strings.Contains(value, "@") {
+		return ofEmail(value), nil
 	}
 	if err := lists.Mistake(entity); err != nil {
 		id := entity[len(kind)+1:]
@@ -262,14 +298,14 @@ func (s *server) listedEntities(ctx context.Context, b *NewEntries) (entities []
 	const maxInDetail = 5
 	var wrong []error
 	var detail []string
-	seen := map[string]bool{}
+	seen, ofEmail := map[string]bool{}, s.emailResolver(ctx)
 	for i, value := range b.Values {
 		if b.Kind == "ip" {
 			if value = lists.StripComment(value); value == "" {
 				continue
 			}
 		}
-		entity, err := s.listedEntity(b.Kind, value)
+		entity, err := s.listedEntity(b.Kind, value, ofEmail)
 		switch {
 		case err != nil:
 			problem := &huma.ErrorDetail{Message: err.Error(), Location: fmt.Sprintf("body.values[%d]", i)}
@@ -366,7 +402,14 @@ func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 
 // entityInPath normalizes the value in a path, and makes it the subject of the audit record.
 func (s *server) entityInPath(ctx context.Context, in *ListedValue, detail string) (string, error) {
-	entity, err := s.listedEntity(in.Kind, in.ID)
+	entity, err := s.listedEntity(in.Kind, in.ID, func(address string) string {
+		for _, hash := range provider.PossibleEmailHashes(event.Unpaste(event.TrimText(address))) {
+			if slices.ContainsFunc(s.Lists.Of("email:"+hash), func(e lists.Entry) bool { return e.Active(s.Now()) }) {
+				return "email:" + hash // it may have been listed before its first order, or its orders may have expired
+			}
+		}
+		return s.emailResolver(ctx)(address)
+	})
 	if exact := in.Kind + ":" + in.ID; len(s.Lists.Of(exact)) > 0 { // rules add ids as events spell them
 		entity, err = exact, nil
 	}

@@ -18,17 +18,8 @@ func Erase(r *erasure.Request, record *kgo.Record) *kgo.Record {
 	if header(record, headerErased) != nil || json.Unmarshal(record.Value, &a) != nil {
 		return nil
 	}
-	isNamed := func(entity string) bool {
-		hash, isEmail := strings.CutPrefix(entity, "email:")
-		return entity == r.Entity() || isEmail && slices.Contains(r.Emails, hash)
-	}
+	entities, isOwn := entitiesOf(r, &a)
 	isTraced := func(entity string) bool { return r.Renamed(entity) != entity }
-	isOther := func(entity string) bool { return strings.HasPrefix(entity, "customer:") && entity != r.Entity() }
-	entities := slices.Clone(a.Asked.Entities)
-	for _, reason := range slices.Concat(a.Reasons, a.Shadow) {
-		entities = append(entities, reason.Entity)
-	}
-	isOwn := slices.ContainsFunc(entities, isNamed) || r.HasOrder(a.OrderID) && !slices.ContainsFunc(entities, isOther)
 	if !isOwn && !slices.ContainsFunc(entities, isTraced) {
 		return nil
 	}
@@ -49,4 +40,29 @@ func Erase(r *erasure.Request, record *kgo.Record) *kgo.Record {
 	}
 	return &kgo.Record{Topic: record.Topic, Partition: record.Partition, Key: record.Key, Value: value,
 		Timestamp: record.Timestamp, Headers: []kgo.RecordHeader{{Key: headerErased, Value: []byte("true")}}}
+}
+
+// Traces returns the entities in the request of a record of the topic, and whether it is the customer's request.
+func Traces(r *erasure.Request, value []byte) (entities []string, isOwn bool) {
+	var a assessment.Record
+	if json.Unmarshal(value, &a) != nil {
+		return nil, false
+	}
+	_, isOwn = entitiesOf(r, &a)
+	return a.Asked.Entities, isOwn
+}
+
+// entitiesOf returns the entities of a request and of its reasons, and whether it is the customer's request.
+func entitiesOf(r *erasure.Request, a *assessment.Record) (entities []string, isOwn bool) {
+	isNamed := func(entity string) bool {
+		hash, isEmail := strings.CutPrefix(entity, "email:")
+		return entity == r.Entity() || isEmail && slices.Contains(r.Emails, hash)
+	}
+	isOther := func(entity string) bool { return strings.HasPrefix(entity, "customer:") && entity != r.Entity() }
+	entities = slices.Clone(a.Asked.Entities)
+	for _, reason := range slices.Concat(a.Reasons, a.Shadow) {
+		entities = append(entities, reason.Entity)
+	}
+	isOwn = slices.ContainsFunc(entities, isNamed) || r.HasOrder(a.OrderID) && !slices.ContainsFunc(entities, isOther)
+	return entities, isOwn
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unique"
 
+	"github.com/cespare/xxhash/v2"
+
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -25,6 +27,7 @@ type input struct {
 	footprint *footprint
 	region    *region
 	removed   bool
+	history   uint64 // see hashOfHistory
 }
 
 // evidence is what an alert says about orders.
@@ -51,12 +54,22 @@ func (a *Alert) equal(other *Alert) bool { return reflect.DeepEqual(a, other) }
 
 func newInput(entity string, a *table.Alert) *input {
 	intern := func(s string) string { return unique.Make(s).Value() }
-	return &input{evidence: evidenceOf(entity, a), Alert: &Alert{
+	return &input{evidence: evidenceOf(entity, a), history: hashOfHistory(a), Alert: &Alert{
 		ID: a.Id, Entity: entity, Formerly: a.Formerly, Rule: intern(a.Rule), Title: intern(a.Title),
 		Reason: intern(a.Reason), Typology: intern(a.Typology), Severity: intern(a.Severity), Status: intern(a.Status),
 		Assignee: a.Assignee, Score: a.Score, Hits: a.Hits, Revision: a.Revision, Started: event.UnixMilli(a.StartedMs),
 		Last: event.UnixMilli(a.LastMs), SnoozedUntil: event.UnixMilli(a.SnoozedUntilMs),
 	}}
+}
+
+// hashOfHistory detects changes to an alert's decisions. An erasure rewrites them without a new revision.
+func hashOfHistory(a *table.Alert) (sum uint64) {
+	for _, c := range a.History {
+		if c.Decision != "" {
+			sum += xxhash.Sum64String(c.Decision + "\x00" + c.Author + "\x00" + c.Reason)
+		}
+	}
+	return sum
 }
 
 func evidenceOf(entity string, a *table.Alert) (e evidence) {

@@ -86,8 +86,8 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 		}
 		in := newInput(entity, a)
 		if old := gone[a.Id]; old != nil && old.evidence.equal(&in.evidence) && old.Typology == in.Typology {
-			if !old.Alert.equal(in.Alert) {
-				old.Alert = in.Alert
+			if !old.Alert.equal(in.Alert) || old.history != in.history {
+				old.Alert, old.history = in.Alert, in.history
 				old.region.expire(j)
 			}
 			in = old

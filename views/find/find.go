@@ -2,8 +2,6 @@ package find
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"strings"
 	"unicode"
@@ -206,6 +204,5 @@ func emailHashes(text string) []string {
 	if name, domain, _ := strings.Cut(address, "@"); name == "" || domain == "" {
 		return nil
 	}
-	sum := sha256.Sum256([]byte(address))
-	return append(provider.EmailHashes(address), hex.EncodeToString(sum[:]))
+	return provider.PossibleEmailHashes(address)
 }

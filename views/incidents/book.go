@@ -159,6 +159,19 @@ func (c *contents) marksIn(from, to time.Time) []Mark {
 	return found
 }
 
+// MarkOf decodes a record of the topic of incidents as a mark. The id is empty for other records, and the mark is nil if
+// it was deleted or is corrupt.
+func MarkOf(key string, value []byte) (id string, m *Mark) {
+	id, isMark := strings.CutPrefix(key, markKey)
+	if !isMark {
+		return "", nil
+	}
+	if json.Unmarshal(value, &m) != nil {
+		return id, nil
+	}
+	return id, m
+}
+
 // Announced decodes a record of the topic of incidents for receivers that mirror its state. It reports whether they
 // were notified that the incident is open. The incident is nil if they were never notified of this record.
 func Announced(key string, value []byte) (in *Incident, firing bool, err error) {

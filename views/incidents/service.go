@@ -220,6 +220,11 @@ func (s *Service) AddMark(ctx context.Context, m *Mark) error {
 	return s.write(ctx, markKey+m.ID, value)
 }
 
+// DeleteMark deletes a mark, if it exists.
+func (s *Service) DeleteMark(ctx context.Context, id string) error {
+	return s.write(ctx, markKey+id, nil)
+}
+
 // write stores a record in the topic, and shows it on this server at once.
 func (s *Service) write(ctx context.Context, key string, value []byte) error {
 	if why := s.unshared.Load(); why != nil {

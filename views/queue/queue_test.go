@@ -341,3 +341,17 @@ func TestServersAgree(t *testing.T) {
 		}
 	}
 }
+
+func TestErasedCommentsLeaveTheCase(t *testing.T) {
+	s := open(t, queue.Config{})
+	a := queuetest.Decide(s.suspect("a", "card", 100, 0), "d-1", "confirm", "ann", minute(1))
+	for _, reason := range []string{"same parcel shop as c-7", "same parcel shop as NAME", ""} {
+		a = a.CloneVT()
+		a.History[len(a.History)-1].Reason = reason
+		s.put(a)
+		s.sync()
+		if got := s.find("k-a").Verdict().Reason; got != reason {
+			t.Errorf("the reason is %q, want %q", got, reason)
+		}
+	}
+}

@@ -2,55 +2,47 @@ package forget
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"time"
+	"strings"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/erasure"
-	"weir/topology/retry"
+	"weir/topology/table"
 	"weir/views/assessments"
 )
 
-// comparisonDelay is longer than a view server takes to see an erased assessment. Until then, it may write the
-// assessment back with its comparison.
-const comparisonDelay = time.Second
-
-// assessments replaces the customer's assessments with anonymous ones. The view servers' copies follow.
-func (e *eraser) assessments(ctx context.Context, r *erasure.Request, out *Receipt) error {
-	topic, erased := e.cfg.AssessmentsTopic().Name, map[string]*kgo.Record{}
-	for range maxRounds {
-		todo := map[string]*kgo.Record{}
-		_, err := e.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
-			delete(todo, string(record.Key))
-			if anonymous := assessments.Erase(r, record); anonymous != nil {
-				todo[string(record.Key)] = anonymous
+// traceAssessments collects the cards, devices and addresses that the customer used at the checkout. A blocked attempt
+// often has no event, so no order has them. They count as shared if another person has used them there too.
+func (e *eraser) traceAssessments(ctx context.Context, t *traces) error {
+	r, added := t.request.With(slices.Collect(maps.Keys(t.orders)), nil), map[string]bool{}
+	err := e.rows(ctx, topology.Assessments, func(_ string, value []byte) {
+		entities, isOwn := assessments.Traces(r, value)
+		for _, entity := range entities {
+			kind, id, _ := strings.Cut(entity, ":")
+			if isOwn && erasure.IsHandle(kind) && !table.IsStandIn(id) && !t.values[entity] {
+				t.values[entity], added[entity] = true, true
 			}
-			return record
-		})
-		if err == nil && len(todo) > 0 {
-			err = e.write(ctx, topic, kgo.TryCommit,
-				func(_ context.Context, send send) error { return send(slices.Collect(maps.Values(todo))) })
 		}
-		switch {
-		case client.IsDenied(err):
-			out.Left = append(out.Left, Left{Where: topic, Why: "access was denied; it has data if checkouts ask weir",
-				How: "add the ACLs that `weir topics acls forget` prints, and run the command again"})
-			return nil
-		case err != nil:
-			return fmt.Errorf("topic %s: %w", topic, client.Diagnose(e.cfg.Kafka, err))
-		case len(todo) == 0:
-			if len(erased) > 0 {
-				out.Changed = append(out.Changed, Changed{topic, len(erased), "records anonymized"})
-			}
-			return nil
-		}
-		maps.Copy(erased, todo)
-		retry.Pause(ctx, comparisonDelay)
+	})
+	if client.IsDenied(err) {
+		return nil // the step for this topic reports it
 	}
-	return errors.New("checkouts keep asking about this customer; run the command again later")
+	if err != nil || len(added) == 0 {
+		return err
+	}
+	isOtherPerson := func(entity string) bool {
+		return strings.HasPrefix(entity, "customer:") || strings.HasPrefix(entity, "email:") && !t.values[entity]
+	}
+	return e.rows(ctx, topology.Assessments, func(key string, value []byte) {
+		key = "assessment:" + key
+		delete(t.sharing, key)
+		entities, isOwn := assessments.Traces(r, value)
+		for _, entity := range entities {
+			if added[entity] && !isOwn && slices.ContainsFunc(entities, isOtherPerson) {
+				t.sharing[key] = append(t.sharing[key], entity)
+			}
+		}
+	})
 }

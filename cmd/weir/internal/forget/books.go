@@ -11,41 +11,41 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"weir/topology"
 	"weir/topology/erasure"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 )
 
-// books removes the customer from the rule lists in every revision. Rules and metrics that still mention the customer
-// are only reported in the receipt, because a person has to decide how to change a condition.
-func (e *eraser) books(ctx context.Context, r *erasure.Request, o Options, out *Receipt) {
-	for _, of := range []struct {
-		subject rulebook.Subject
-		topic   string
-	}{{rulebook.Rules, topology.Rules}, {rulebook.Metrics, topology.MetricBook}} {
-		store := &rulebook.Store{Of: of.subject, Kafka: e.cfg.Kafka, Topic: e.cfg.Names().In(of.topic)}
-		var err error
-		if of.subject == rulebook.Rules && !o.KeepLists {
-			err = unlistAll(ctx, store, r, out)
-		}
-		if err = errors.Join(err, reportDefinitions(ctx, store, r.Search(), out)); err != nil &&
+// book returns a step that removes the customer from rule lists and from earlier revisions' comments. Definitions that
+// still mention the customer are only reported in the receipt, because a person has to decide how to change a condition.
+func (j *job) book(of rulebook.Subject) step {
+	return func(ctx context.Context, topic string) error {
+		store := &rulebook.Store{Of: of, Kafka: j.cfg.Kafka, Topic: topic}
+		err := amend(ctx, store, j.request, of == rulebook.Rules && !j.options.KeepLists, j.out)
+		if err = errors.Join(err, reportDefinitions(ctx, store, j.request.Search(), j.out)); err != nil &&
 			!errors.Is(err, rulebook.ErrMissing) {
-			e.requests.log.Warn("cannot check the "+of.subject.String(), "error", err)
-			out.Elsewhere = append(out.Elsewhere, Left{Where: store.Topic, Why: "couldn't be checked or changed",
-				How: "add the ACLs that `weir topics acls forget` prints, and run the command again"})
+			j.requests.log.Warn("cannot check the "+of.String(), "error", err)
+			j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: topic, Why: "couldn't be checked or changed", How: addACLs})
 		}
+		return nil
 	}
 }
 
-// unlistAll removes the customer's list entries: it writes a new revision without them, then amends the earlier
-// revisions. It does nothing while the rules come from a file, which only the shop can change.
-func unlistAll(ctx context.Context, store *rulebook.Store, r *erasure.Request, out *Receipt) error {
+// amend removes the customer from the comments of earlier revisions. If withLists is set, it also removes the customer's
+// list entries, after writing a new revision without them. It does nothing while the definitions come from a file, which
+// only the shop can change.
+func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withLists bool, out *Receipt) error {
+	unlisted := func(b *rulebook.Book) int {
+		if !withLists {
+			return 0
+		}
+		return unlist(b, r)
+	}
 	book, err := store.Read(ctx)
 	if err != nil || book.Revision == 0 {
 		return err
 	}
-	if entries := unlist(&book, r); entries > 0 {
+	if entries := unlisted(&book); entries > 0 {
 		next, err := book.Document.Recheck()
 		if err == nil {
 			_, err = store.Write(ctx, rulebook.Change{On: book.Revision, Next: next, Author: r.By,
@@ -60,7 +60,7 @@ func unlistAll(ctx context.Context, store *rulebook.Store, r *erasure.Request, o
 	revisions, err := store.Amend(ctx, func(b *rulebook.Book) bool {
 		comment := b.Comment
 		b.Comment = search.Without(comment)
-		return unlist(b, r) > 0 || b.Comment != comment
+		return unlisted(b) > 0 || b.Comment != comment
 	})
 	if revisions > 0 && err == nil {
 		out.Changed = append(out.Changed, Changed{store.Topic, revisions, "earlier revisions changed"})
@@ -136,6 +136,8 @@ func reportDefinitions(ctx context.Context, store *rulebook.Store, search *erasu
 		how := fmt.Sprintf("change it with `weir %s apply`", store.Of)
 		if books[0].Revision == 0 {
 			how = fmt.Sprintf("edit your %s file and restart weir", store.Of)
+		} else if store.Of == rulebook.Panels {
+			how = "change it on the dashboard"
 		}
 		why := "currently in use: " + strings.Join(found, ", ")
 		if store.Of == rulebook.Metrics {
@@ -183,7 +185,7 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 	for _, m := range b.Document.Models {
 		check("model "+m.ID, rulebook.BriefModel(m.YAML))
 	}
-	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics) {
+	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics, b.Document.Entries) {
 		check(of.One()+" "+one.ID, one.YAML)
 	}
 	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) {

@@ -2,18 +2,22 @@ package forget
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/topology"
 	"weir/topology/erasure"
 	"weir/topology/table"
+	"weir/views/incidents"
 )
 
-// maxReportedAlerts limits how many alerts are listed on one line of the receipt.
-const maxReportedAlerts = 20
+// maxReportedIDs limits how many ids are listed on one line of the receipt.
+const maxReportedIDs = 20
 
 // reportComments lists in the receipt the alerts whose comments still contain the customer's id as a word. The groups
 // don't replace the id where it could mean something else, such as an amount or another person.
@@ -36,12 +40,44 @@ func (e *eraser) reportComments(ctx context.Context, r *erasure.Request, out *Re
 	if err != nil || len(alerts) == 0 {
 		return err
 	}
-	slices.Sort(alerts)
-	named := strings.Join(alerts[:min(len(alerts), maxReportedAlerts)], ", ")
-	if more := len(alerts) - maxReportedAlerts; more > 0 {
-		named += fmt.Sprintf(" and %d more", more)
-	}
+	named := firstIDs(alerts)
 	out.Left = append(out.Left, Left{Where: "comments on other alerts",
 		Why: "the id appears as a word or number that may mean something else; kept until these alerts expire: " + named})
 	return nil
+}
+
+// marks removes the customer from the texts of marks, and lists those in which the id may mean something else.
+func (j *job) marks(ctx context.Context, topic string) error {
+	search, unsure := j.request.Search(), map[string]bool{}
+	err := j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		id, mark := incidents.MarkOf(string(record.Key), record.Value)
+		if delete(unsure, id); mark == nil {
+			return nil
+		}
+		was := mark.Text
+		if mark.Text = search.Without(was); search.HasAsWord(mark.Text) {
+			unsure[id] = true
+		}
+		if mark.Text == was {
+			return nil
+		}
+		value, _ := json.Marshal(mark) // on failure, the mark is deleted instead
+		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key, Value: value}
+	})
+	if len(unsure) > 0 {
+		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: "marks", How: "DELETE /v1/marks/{id}",
+			Why: "the id appears as a word or number that may mean something else: " +
+				firstIDs(slices.Collect(maps.Keys(unsure)))})
+	}
+	return err
+}
+
+// firstIDs sorts ids, and formats as many as fit on one line of the receipt.
+func firstIDs(ids []string) string {
+	slices.Sort(ids)
+	named := strings.Join(ids[:min(len(ids), maxReportedIDs)], ", ")
+	if more := len(ids) - maxReportedIDs; more > 0 {
+		named += fmt.Sprintf(" and %d more", more)
+	}
+	return named
 }

@@ -31,3 +31,17 @@ func TestReceiptListsCommentsThatContainTheID(t *testing.T) {
 		t.Errorf("receipt = %+v", receipt.Left)
 	}
 }
+
+func TestMarksLoseTheIDOrAreListed(t *testing.T) {
+	e, topic := start(t, topology.Incidents, 1)
+	mark := func(id, text string) *kgo.Record {
+		return &kgo.Record{Key: []byte("mark:" + id), Value: []byte(`{"text":"` + text + `"}`)}
+	}
+	e.produce(t, topic, mark("m-1", "blocked customer 48213"), mark("m-2", "build 48213"), mark("m-3", "48213"),
+		&kgo.Record{Key: []byte("mark:m-3")})
+	j := &job{eraser: e, request: &erasure.Request{Customer: "48213", Stand: "NAME"}, out: new(Receipt)}
+	if err := j.marks(t.Context(), topic); err != nil || len(j.out.Changed) != 1 || j.out.Changed[0].Records != 1 ||
+		len(j.out.Elsewhere) != 1 || !strings.HasSuffix(j.out.Elsewhere[0].Why, ": m-2") {
+		t.Errorf("receipt: %+v, %v", j.out, err)
+	}
+}

@@ -8,15 +8,17 @@
 //	run.go         runs the steps in order
 //	lock.go        lets only one command run at a time
 //	traces.go      finds the customer's orders, cards, addresses and custom fields
+//	assessments.go finds the cards and addresses that only the checkout has seen
+//	topics.go      erases each topic as topology/groups.go declares
+//	stores.go      declares how files and memory are erased
 //	tables.go      sends a request and waits until every partition has applied it
 //	streams.go     finds and deletes records in weir's streams
-//	assessments.go anonymizes the answers given before payments
 //	edit.go        drops or anonymizes a single record
 //	rewrite.go     preserves other customers' records by copying them to the end of the topic
 //	transaction.go writes records atomically and fences earlier commands
 //	books.go       cleans rule lists and reports definitions that mention the customer
 //	lists.go       deletes the customer's entries from the stored lists
-//	comments.go    reports comments in which the id may be an ordinary word or number
+//	comments.go    cleans marks, and reports comments in which the id may be an ordinary word or number
 //	files.go       deletes the requests and makes `weir up` purge its files
 //	left.go        reports the data that can't be erased yet
 //	receipt.go     defines the receipt

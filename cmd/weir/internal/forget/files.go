@@ -33,7 +33,7 @@ func (e *eraser) files(ctx context.Context, r *erasure.Request, partitions map[s
 	if err := e.deleteRequests(ctx); isDenied(err) {
 		out.Left = append(out.Left, Left{Where: requests,
 			Why: "erasure requests link the random name to the customer until Kafka compacts the topic",
-			How: "add the ACLs that `weir topics acls forget` prints, and run the command again"})
+			How: addACLs})
 	} else if err != nil {
 		return fmt.Errorf("topic %s: %w", requests, err)
 	}

@@ -37,7 +37,6 @@ func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) error 
 	out.Left = append(out.Left,
 		Left{Where: "hashes of the erased ids in the tables", Why: "for `weir sink parquet`", Until: &marksEnd},
 		Left{Where: "hashes in distinct counts", Why: "until their metric and feature windows end"},
-		Left{Where: "backtest results in view servers' memory", Why: "for an hour after the backtest ends"},
 		Left{Where: "audit records that contain part of the id",
 			Why: "such as searches for it; until access.audit_retention ends"},
 		Left{Where: "values that weir can no longer trace to the customer",
@@ -48,18 +47,10 @@ func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) error 
 				" they become dead letters",
 			How: "run the command again after that"})
 	}
-	out.Elsewhere = append(out.Elsewhere,
-		Left{Where: "`weir sink postgres`", Why: "erases its copy when it next runs",
-			How: "VACUUM FULL clears the database's files"},
-		Left{Where: "`weir sink parquet`", Why: "erases its files if it runs before the hashes expire",
-			Until: &marksEnd},
-		Left{Where: "uploads on the Connect page",
-			Why: "not changed; deleted after 30 minutes without use, but importing one brings the customer back",
-			How: "cancel the upload or restart the view server; after an import, run this command again"},
-		Left{Where: "exported files, logs and alert receivers", Why: "weir can't reach them",
-			How: "delete the customer there"},
-		Left{Where: "backups", Why: "existing backups still contain the customer",
-			How: "delete them, or run this command again after a restore"})
+	out.Elsewhere = append(out.Elsewhere, Left{Where: "email addresses that were listed or looked up in a list",
+		Why: "their hash stays in lists and the audit log if it isn't the customer's email_hash",
+		How: "`weir forget email ADDRESS`"})
+	reportStores(out)
 	inputs, err := e.cfg.Inputs()
 	if err != nil {
 		return err

@@ -15,6 +15,8 @@ import (
 	"weir/views/deadletter"
 )
 
+var errKeepArriving = errors.New("records about this customer keep arriving; run the command again later")
+
 // rewrite applies an edit to a topic and returns how many records it changed or dropped. In each affected partition, it
 // copies the surviving records to the end of the log, in order, and then deletes the originals. It repeats this until
 // no newly arrived record needs editing.
@@ -36,7 +38,7 @@ func (e *eraser) rewrite(ctx context.Context, topic string, edit edit) (records 
 			return records, client.Diagnose(e.cfg.Kafka, err)
 		}
 	}
-	return records, errors.New("records about this customer keep arriving; run the command again later")
+	return records, errKeepArriving
 }
 
 // replace appends edited copies of the given partitions' records, and then deletes the originals.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -92,11 +91,9 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 			out.Changed = append(out.Changed, Changed{table, count, "rows changed or deleted"})
 		}
 	}
-	e.books(ctx, r, o, out)
 	if err = client.Diagnose(cfg.Kafka, e.open(ctx)); err == nil {
 		defer e.writer.Close()
-		err = errors.Join(e.lists(ctx, r, o.KeepLists, out), e.assessments(ctx, r, out),
-			e.streams(ctx, r, o.TrimAlerts, out))
+		err = (&job{e, r, o, out}).topics(ctx)
 		err = errors.Join(err, e.reportComments(ctx, r, out), e.files(ctx, r, partitions, out), e.left(ctx, shared, out))
 	}
 	if err != nil {
@@ -111,7 +108,7 @@ func (o Options) request(customer string, partitions []int32) (*erasure.Request,
 	}
 	var hashes []string
 	if strings.Contains(customer, "@") {
-		hashes = provider.EmailHashes(customer)
+		hashes = provider.PossibleEmailHashes(customer)
 	}
 	// Keep an address too: dead letters may contain it.
 	return erasure.NewByEmail(append(hashes, customer), o.By, time.Now(), partitions...)
@@ -163,61 +160,4 @@ func (e *eraser) partitions(ctx context.Context) (map[string]int32, error) {
 		out[t.Name] = t.Partitions
 	}
 	return out, nil
-}
-
-// streams deletes the customer's records from weir's streams. Records that a consumer may still need are listed in the
-// receipt instead.
-func (e *eraser) streams(ctx context.Context, r *erasure.Request, trimAlerts bool, out *Receipt) error {
-	n := e.cfg.Names()
-	for _, kept := range []struct {
-		topic, what string
-		edit        edit
-	}{
-		{n.In(topology.DeadLetters), "records deleted", dropRecords(r)},
-		{n.In(topology.Audit), "records anonymized", anonymizeAudit(r)},
-	} {
-		records, err := e.rewrite(ctx, kept.topic, kept.edit)
-		if err != nil {
-			return fmt.Errorf("topic %s: %w", kept.topic, err)
-		}
-		if records > 0 {
-			out.Changed = append(out.Changed, Changed{kept.topic, records, kept.what})
-		}
-	}
-	published := topology.PublishedStreams()
-	for _, name := range append(topology.InternalStreams(), published...) {
-		topic := n.In(name)
-		var upTo offsets // nil means everything that has been consumed
-		before := matches{}
-		if slices.Contains(published, name) { // other programs read this topic and may need its older records
-			var err error
-			if before, err = e.find(ctx, topic, dropMentions(r)); err != nil {
-				return fmt.Errorf("topic %s: %w", topic, err)
-			}
-			if upTo = before.last; before.records == 0 {
-				continue
-			}
-			if !trimAlerts {
-				out.Left = append(out.Left, e.until(ctx, topic, before.newest, fmt.Sprintf(
-					"%d records that other programs may read (--trim-alerts deletes them now, along with all older records)",
-					before.records)))
-				continue
-			}
-		}
-		if err := e.trim(ctx, topic, upTo); err != nil {
-			return fmt.Errorf("topic %s: %w", topic, client.Diagnose(e.cfg.Kafka, err))
-		}
-		after, err := e.find(ctx, topic, dropMentions(r))
-		if err != nil {
-			return fmt.Errorf("topic %s: %w", topic, err)
-		}
-		if gone := before.records - after.records; gone > 0 {
-			out.Changed = append(out.Changed, Changed{topic, gone, "records deleted"})
-		}
-		if after.records > 0 {
-			out.Left = append(out.Left, e.until(ctx, topic, after.newest,
-				fmt.Sprintf("%d records that a consumer group hasn't read yet", after.records)))
-		}
-	}
-	return nil
 }

@@ -73,6 +73,9 @@ func (e *eraser) trace(
 		return nil, nil, fmt.Errorf("nothing was erased, because this email belongs to the customer ids %q; "+
 			"erase them with `weir forget customer ID`, then repeat this command", ids[:min(len(ids), maxNamed)])
 	}
+	if err := e.traceAssessments(ctx, t); err != nil {
+		return nil, nil, err
+	}
 	leftovers := t.addKept()
 	for _, pass := range []struct {
 		table string

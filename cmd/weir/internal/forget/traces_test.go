@@ -218,3 +218,21 @@ func TestRequestsAreDeletedFromACompactedTopic(t *testing.T) {
 		t.Errorf("receipt = %+v", l)
 	}
 }
+
+func TestValuesSeenOnlyAtTheCheckoutAreTraced(t *testing.T) {
+	e, topic := start(t, topology.Assessments, 1)
+	asked := func(key string, entities ...string) *kgo.Record {
+		return &kgo.Record{Key: []byte(key), Value: []byte(`{"asked":{"entities":["` + strings.Join(entities, `","`) + `"]}}`)}
+	}
+	e.produce(t, topic, asked("1", "customer:c-7", "card:own", "device:once-shared", "ip:192.0.2.1", "bin:411111"),
+		asked("2", "customer:c-8", "card:other", "ip:192.0.2.1"), asked("3", "card:own"),
+		asked("4", "customer:c-9", "device:once-shared"), asked("4"))
+	r, shared, err := e.trace(t.Context(), &erasure.Request{Customer: "c-7", Stand: "NAME"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(slices.Sorted(maps.Keys(r.Traces.Names)), shared)
+	if want := "[card:own device:once-shared] [ip]"; got != want {
+		t.Errorf("found %s, want %s", got, want)
+	}
+}

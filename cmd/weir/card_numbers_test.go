@@ -1,0 +1,94 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/configs"
+	"weir/topology"
+)
+
+const cardNumber, idLikeACard = "4111111111111111", "5555555555554444"
+
+func TestCardNumbersAreNeverStored(t *testing.T) {
+	t.Parallel()
+	for name, settings := range map[string]string{"forwarded": "", "through intake": "aliases: {use: always}\n"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			up := startUp(t, settings)
+			cl, payments := dial(t, up.kafka), 0
+			payment := func(order string) string {
+				payments++
+				return fmt.Sprintf(`{"id":"e-%d","payment_id":"p-%[1]d","type":"payment.captured","time":%d,"order_id":%q,`+
+					`"currency":"EUR","amount":"1.00","card":{"fingerprint":%q},"memo":"use %[4]s"}`,
+					payments, time.Now().UnixMilli(), order, cardNumber)
+			}
+			up.accepted("POST", "/v1/events", fmt.Sprintf(`[{"id":"e","type":"order.created","time":%d,"order_id":%s,`+
+				`"currency":"EUR","total":"6.00"},%s]`, time.Now().UnixMilli(), idLikeACard, payment(idLikeACard)))
+			file := writeFile(t, "events.ndjson", payment(idLikeACard))
+			if r := weir(t, invocation{args: []string{"replay", file, "--brokers", up.kafka}}); r.code != 0 {
+				t.Fatal(r.out, r.err)
+			}
+			up.accepted("POST", "/v1/decide?send=true", `{"payment":{"order_id":"o-2","memo":"`+cardNumber+`"}}`)
+			up.settled(4)
+			for _, r := range readCommitted(t, cl, topology.Payments) {
+				if bytes.Contains(r.Value, []byte(cardNumber)) {
+					t.Errorf("weir wrote %s", r.Value)
+				}
+			}
+
+			produce := func(key, value string) {
+				if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: topology.Payments, Key: []byte(key),
+					Value: []byte(value), Headers: []kgo.RecordHeader{{Key: "pan", Value: []byte(cardNumber)}},
+				}).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			produce(cardNumber, payment("")) // waits for its order, or becomes a dead letter
+			produce(cardNumber, strings.TrimSuffix(payment("o-broken"), `"}`))
+			for _, key := range []string{idLikeACard, cardNumber, "a", "b"} {
+				produce(key, payment(idLikeACard))
+			}
+			up.awaitAnswer("", "/v1/orders/"+idLikeACard, `"captured":\{"amount":"600"`)
+			up.awaitAnswer("", "/v1/orders/"+idLikeACard, "a card number was removed")
+			up.awaitAnswer("", "/v1/dead-letters", "o-broken")
+			up.awaitAnswer("", "/v1/marks", `"marks"`)
+			up.accepted("POST", "/v1/marks", `{"text":"tested with `+cardNumber+`"}`)
+			buy(t, cl, "c-1", "o-3")
+			up.accepted("POST", "/v1/alerts/"+up.awaitAnswer("", "/v1/alerts", `"id":"(\w+)"`)+"/decisions",
+				`{"action":"comment","author":"ann","reason":"paid with `+cardNumber+`"}`)
+			up.keptUp()
+
+			if places := findInTopics(t, cl, cardNumber); len(places) > 0 {
+				t.Errorf("the number is in %s", strings.Join(places, "\n"))
+			}
+			for _, topic := range []string{topology.Forwarded, topology.DeadLetters} {
+				var all []byte
+				for _, r := range readCommitted(t, cl, topic) {
+					all = fmt.Appendf(all, "%s %s\n", r.Value, r.Headers)
+				}
+				if bytes.Contains(all, []byte(cardNumber)) || !bytes.Contains(all, []byte("use [card number]")) {
+					t.Errorf("topic %s has %q", topic, all)
+				}
+			}
+			up.neverFailed()
+		})
+	}
+}
+
+func TestCardNumbersAreNotLogged(t *testing.T) {
+	for _, format := range []string{"text", "json"} {
+		var out bytes.Buffer
+		newLogger(&out, configs.Log{Format: format}).With("key", "card:"+cardNumber).
+			Warn("invalid value "+cardNumber, "error", errors.New(cardNumber), "order", idLikeACard)
+		if got := out.String(); strings.Count(got, "[card number]") != 3 || !strings.Contains(got, idLikeACard) {
+			t.Errorf("logged %s", got)
+		}
+	}
+}
