@@ -12,6 +12,7 @@ import (
 
 	"weir/configs"
 	"weir/topology"
+	"weir/topology/access"
 )
 
 const cardNumber, idLikeACard = "4111111111111111", "5555555555554444"
@@ -89,6 +90,16 @@ func TestCardNumbersAreNotLogged(t *testing.T) {
 			Warn("invalid value "+cardNumber, "error", errors.New(cardNumber), "order", idLikeACard)
 		if got := out.String(); strings.Count(got, "[card number]") != 3 || !strings.Contains(got, idLikeACard) {
 			t.Errorf("logged %s", got)
+		}
+	}
+}
+
+func TestAuditRecordsKeepIDsButNoCardNumbers(t *testing.T) {
+	for about, want := range map[string]string{"alert:" + cardNumber + "…": "alert:[card number]…",
+		"card:" + cardNumber: "card:[card number]", "customer:" + idLikeACard: "customer:" + idLikeACard} {
+		d := access.Deed{About: about, Detail: "/v1/alerts?q=" + cardNumber}
+		if record, err := d.Encode(); err != nil || d.About != want || bytes.Contains(record, []byte(cardNumber)) {
+			t.Errorf("%s: got %s, %v", about, record, err)
 		}
 	}
 }

@@ -54,6 +54,9 @@ func (d *Deed) Encode() ([]byte, error) {
 		d.ID = strings.ToLower(rand.Text()[:16])
 	}
 	d.Time = d.Time.UTC().Truncate(time.Millisecond)
+	if kind, term, ok := strings.Cut(d.About, ":"); ok && strings.HasSuffix(term, "…") {
+		d.About = kind + ":" + event.MaskCardNumbers(term) // a search term needn't be an id of that kind
+	}
 	for _, text := range []*string{&d.Actor, &d.About, &d.Detail, &d.Action, &d.Origin} {
 		*text = sanitize(event.MaskCardNumbers(*text))
 	}

@@ -67,8 +67,8 @@ func maskCards(text string, c content, found *[]string) string {
 	return out.String() + text[copied:]
 }
 
-// mayHaveCardNumber is the quick check that nearly all data fails. A card number covers at least minCardDigits bytes, so
-// it looks closer only where one byte in that many could belong to a number.
+// mayHaveCardNumber is the quick check that nearly all data fails. A card number covers at least minCardDigits bytes,
+// so it looks closer only where one byte in that many could belong to a number.
 func mayHaveCardNumber[B ~string | ~[]byte](data B) bool {
 	for from, to := nextNumeric(data, 0); from < to; from, to = nextNumeric(data, to) {
 		for i := from; i <= to-minCardDigits; i++ {
@@ -144,8 +144,8 @@ func cardNumberEnd[B ~string | ~[]byte](data B, i int, c content) (end int) {
 	}
 }
 
-// isInCardRange reports whether cards have numbers with this prefix and length. For free text, it leaves out ranges with
-// few cards and many other numbers: EANs and Shopify's ids (13 digits), timestamps (2026…) and most 64-bit ids.
+// isInCardRange reports whether cards have numbers with this prefix and length. For free text, it leaves out ranges
+// with few cards and many other numbers: EANs and Shopify's ids (13 digits), timestamps (2026…) and most 64-bit ids.
 func isInCardRange(digits []byte, c content) bool {
 	prefix := int(digits[0])*10 + int(digits[1])
 	within := func(from, to int) bool { return prefix >= from && prefix <= to }

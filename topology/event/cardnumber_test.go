@@ -17,7 +17,8 @@ func withNumbers(text, pan string) string {
 }
 
 func TestCardNumbersInTextAreMasked(t *testing.T) {
-	for _, number := range []string{visa, "4111 1111 1111 1111", "4111-1111-1111-1111", "4111\u00A01111\u00A01111\u00A01111",
+	for _, number := range []string{visa, "4111 1111 1111 1111", "4111-1111-1111-1111",
+		"4111\u00A01111\u00A01111\u00A01111",
 		"378282246310005", "3782 822463 10005", "2223003122003222", "36227206271667", "6205500000000000004"} {
 		for _, text := range []string{"PAN", "paid PAN.", "PAN 12/30", "12/2030 PAN", "PAN, PAN", "order ID, card PAN",
 			"?entity=card%3APAN&q=a%20PAN", "cancelled the order, PAN", "card id PAN", "please charge PAN"} {
@@ -58,8 +59,9 @@ func TestEventsLoseOnlyTheirCardNumbers(t *testing.T) {
 	for detail, omitted := range map[string]string{
 		`"card":{"fingerprint":"PAN"}`: "card.fingerprint", `"card":{"fingerprint":PAN}`: "card.fingerprint",
 		`"card":{"fingerprint":"visa PAN"}`: "card.fingerprint", `"source":{"id":"PAN"}`: "card.fingerprint",
-		`"card":"{\"bin\":\"PAN\"}"`: "card.bin", `"card":{"country":"PAN"}`: "card.country", `"method":"visa PAN"`: "method",
-		`"note":"use\nPAN"`: "note", `"note":PAN`: "note", `"card":{"number":"PAN"}`: "", `"extra":[{"PAN":[PAN]}]`: "",
+		`"card":"{\"bin\":\"PAN\"}"`: "card.bin", `"card":{"country":"PAN"}`: "card.country",
+		`"method":"visa PAN"`: "method",
+		`"note":"use\nPAN"`:   "note", `"note":PAN`: "note", `"card":{"number":"PAN"}`: "", `"extra":[{"PAN":[PAN]}]`: "",
 	} {
 		record := []byte(withNumbers(start+detail+"}", visa))
 		e, err := p.Parse(record, 0)

@@ -43,8 +43,8 @@ func (s *source) withoutCardNumbers(name string, text []byte) ([]byte, *Malforme
 		"a card number was removed; send your payment provider's fingerprint instead"}
 }
 
-// memberName locates a value by its name and that of its object. Unlike a whole path, it also applies inside an envelope
-// or a list, and in JSON that is cut off.
+// memberName locates a value by its name and that of its object. Unlike a whole path, it also applies inside an
+// envelope or a list, and in JSON that is cut off.
 type memberName struct{ object, name string }
 
 func memberNameOf(path []step) (m memberName) {
@@ -132,8 +132,8 @@ func (p *Parser) RedactHeader(name string, value []byte) []byte {
 	return []byte(maskCards(string(value), p.contentAt(memberName{headersName, name}), nil))
 }
 
-// redactJSON masks the card numbers in the value of the given member. It has its own tokenizer, because dead letters are
-// often not valid JSON.
+// redactJSON masks the card numbers in the value of the given member. It has its own tokenizer, because dead letters
+// are often not valid JSON.
 func (p *Parser) redactJSON(data []byte, member string, found *[]string) []byte {
 	out, at := make([]byte, 0, len(data)), memberName{name: member}
 	var outer []memberName
@@ -210,8 +210,8 @@ func (p *Parser) redactToken(token []byte, at memberName, found *[]string) []byt
 	return quoted
 }
 
-// redactEncoded overwrites the card numbers in the strings of an Avro or Protobuf record. It keeps their length, so that
-// the record still fits its schema.
+// redactEncoded overwrites the card numbers in the strings of an Avro or Protobuf record. It keeps their length, so
+// that the record still fits its schema.
 func (p *Parser) redactEncoded(record []byte) []byte {
 	masked, isPossible := maskAnywhere(record)
 	if !isPossible || p.decoder == nil {

@@ -237,8 +237,8 @@ func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
 // linksWait is how long a request waits for the index of links to find an email address.
 const linksWait = 5 * time.Second
 
-// emailResolver returns a function that converts an email address to its entity. If the shop hashes addresses itself, only
-// that hash matches its events, and only that one is found when the customer is erased.
+// emailResolver returns a function that converts an email address to its entity. If the shop hashes addresses itself,
+// only that hash matches its events, and only that one is found when the customer is erased.
 func (s *server) emailResolver(ctx context.Context) func(address string) string {
 	index := sync.OnceValue(func() (index *links.Index) {
 		if linker, ok := s.OrderList.(linkIndexer); ok {

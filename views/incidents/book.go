@@ -159,8 +159,8 @@ func (c *contents) marksIn(from, to time.Time) []Mark {
 	return found
 }
 
-// MarkOf decodes a record of the topic of incidents as a mark. The id is empty for other records, and the mark is nil if
-// it was deleted or is corrupt.
+// MarkOf decodes a record of the topic of incidents as a mark. The id is empty for other records, and the mark is nil
+// if it was deleted or is corrupt.
 func MarkOf(key string, value []byte) (id string, m *Mark) {
 	id, isMark := strings.CutPrefix(key, markKey)
 	if !isMark {

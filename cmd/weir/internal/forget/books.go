@@ -17,7 +17,8 @@ import (
 )
 
 // book returns a step that removes the customer from rule lists and from earlier revisions' comments. Definitions that
-// still mention the customer are only reported in the receipt, because a person has to decide how to change a condition.
+// still mention the customer are only reported in the receipt, because a person has to decide how to change a
+// condition.
 func (j *job) book(of rulebook.Subject) step {
 	return func(ctx context.Context, topic string) error {
 		store := &rulebook.Store{Of: of, Kafka: j.cfg.Kafka, Topic: topic}
@@ -31,9 +32,9 @@ func (j *job) book(of rulebook.Subject) step {
 	}
 }
 
-// amend removes the customer from the comments of earlier revisions. If withLists is set, it also removes the customer's
-// list entries, after writing a new revision without them. It does nothing while the definitions come from a file, which
-// only the shop can change.
+// amend removes the customer from the comments of earlier revisions. If withLists is set, it also removes the
+// customer's list entries, after writing a new revision without them. It does nothing while the definitions come from a
+// file, which only the shop can change.
 func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withLists bool, out *Receipt) error {
 	unlisted := func(b *rulebook.Book) int {
 		if !withLists {

@@ -222,7 +222,8 @@ func TestRequestsAreDeletedFromACompactedTopic(t *testing.T) {
 func TestValuesSeenOnlyAtTheCheckoutAreTraced(t *testing.T) {
 	e, topic := start(t, topology.Assessments, 1)
 	asked := func(key string, entities ...string) *kgo.Record {
-		return &kgo.Record{Key: []byte(key), Value: []byte(`{"asked":{"entities":["` + strings.Join(entities, `","`) + `"]}}`)}
+		return &kgo.Record{Key: []byte(key),
+			Value: []byte(`{"asked":{"entities":["` + strings.Join(entities, `","`) + `"]}}`)}
 	}
 	e.produce(t, topic, asked("1", "customer:c-7", "card:own", "device:once-shared", "ip:192.0.2.1", "bin:411111"),
 		asked("2", "customer:c-8", "card:other", "ip:192.0.2.1"), asked("3", "card:own"),
