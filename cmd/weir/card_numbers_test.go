@@ -57,7 +57,7 @@ func TestCardNumbersAreNeverStored(t *testing.T) {
 				produce(key, payment(idLikeACard))
 			}
 			up.awaitAnswer("", "/v1/orders/"+idLikeACard, `"captured":\{"amount":"600"`)
-			up.awaitAnswer("", "/v1/orders/"+idLikeACard, "a card number was removed")
+			up.awaitAnswer("", "/v1/status", `"omitted:card.fingerprint":6`)
 			up.awaitAnswer("", "/v1/dead-letters", "o-broken")
 			up.awaitAnswer("", "/v1/marks", `"marks"`)
 			up.accepted("POST", "/v1/marks", `{"text":"tested with `+cardNumber+`"}`)

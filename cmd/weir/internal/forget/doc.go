@@ -9,7 +9,7 @@
 //	lock.go        lets only one command run at a time
 //	traces.go      finds the customer's orders, cards, addresses and custom fields
 //	assessments.go finds the cards and addresses that only the checkout has seen
-//	topics.go      erases each topic as topology/groups.go declares
+//	topics.go      erases each topic as topology.TopicErasures declares
 //	stores.go      declares how files and memory are erased
 //	tables.go      sends a request and waits until every partition has applied it
 //	streams.go     finds and deletes records in weir's streams

@@ -23,7 +23,7 @@ const (
 type store struct {
 	fate    fate
 	files   string        // source files that create files, or folders for all of theirs
-	memory  string        // types, as folder.Type, or folders for all of theirs
+	memory  string        // types and variables, as folder.Name, or folders for all of theirs
 	receipt Left          // required for expires and external
 	lasts   time.Duration // sets the receipt's date
 }
@@ -32,7 +32,7 @@ var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
-		topology/erasure.Requests cmd/weir/internal/forget.Requests
+		topology/erasure.Requests
 		views.view views.Alerts views.OrderList views/orderlist.Index views/links.Index views/search.Index
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store
@@ -41,7 +41,7 @@ var stores = []store{
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing
-		views.changedCases views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
+		views.feeds views.changedCases views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
 		views/deadletter.writing views/labels.Service views/lists.Filler views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile cmd/weir/connect.go cmd/weir/lock_unix.go cmd/weir/tokens.go
@@ -50,7 +50,9 @@ var stores = []store{
 		topology/client topology/enrich topology/products topology/registry views/api.clientLimiter views/api.overview
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
-		views/status views/tokens views/verdict/push.tables views/webhook.Sender`},
+		views/status views/tokens views/verdict/push.tables views/webhook.Sender
+		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
+		topology/statefile cmd/weir/internal/rebuild.Tracker`},
 	{fate: impersonal, // generated shops
 		files: `cmd/weir/bench.go cmd/weir/bench_goals.go cmd/weir/generate.go cmd/weir/internal/bench
 		cmd/weir/internal/soak views/demo`,
