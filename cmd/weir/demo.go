@@ -92,6 +92,7 @@ func (a *app) runDemo(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	sink.isHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.send, Flush: sink.flush, Metrics: a.metrics.Current().Load(),
 		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked}
 	disconnect, err := out.ConnectRows(ctx, a.Kafka, a.Names())

@@ -11,6 +11,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/remote"
+	"weir/topology/rule"
 	"weir/views/doctor"
 )
 
@@ -69,6 +70,9 @@ func (a *app) doctorConfig() (*doctor.Config, error) {
 	c := &doctor.Config{Kafka: a.Kafka, Specs: specs, Version: buildVersion(), MaxFuture: a.MaxFuture,
 		ExactlyOnce: a.Guarantee == string(engine.ExactlyOnce),
 		ACLsOf:      []string{configs.ACLsOfProcess, configs.ACLsOfServe}}
+	if c.Names = a.Names(); a.Rules.File != configs.RulesOff {
+		c.Rules = a.newestRules
+	}
 	for _, g := range graph.Groups {
 		c.Groups = append(c.Groups, g.Name)
 	}
@@ -87,6 +91,18 @@ func (a *app) doctorConfig() (*doctor.Config, error) {
 		return a.missingACLs(ctx, needs)
 	}
 	return c, nil
+}
+
+func (a *app) newestRules(ctx context.Context) (*rule.Set, error) {
+	book, err := a.openRules(ctx)
+	if err != nil {
+		return nil, err
+	}
+	newest, err := book.Newest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return newest.Compile()
 }
 
 // printChecks prints the results, and returns an error if any check found a problem.

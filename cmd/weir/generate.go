@@ -161,6 +161,7 @@ func (g *generation) run(ctx context.Context) error {
 				return nil
 			}
 		}
+		markIfHistory(g.sink, r.At)
 		if err := g.sink.send(r.Type.Stream(), r.OrderID, r.Value); err != nil {
 			if ctx.Err() != nil {
 				return nil

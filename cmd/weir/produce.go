@@ -12,6 +12,8 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/engine"
+	"weir/topology/event"
+	"weir/topology/logic"
 )
 
 // Limits of producing: what waits for the brokers, and for how long.
@@ -36,6 +38,8 @@ type kafkaSink struct {
 
 	slab    []byte
 	records []kgo.Record
+
+	isHistory bool // the next events get logic.HeaderHistory
 }
 
 // newKafkaSink connects and makes sure that the topics of the canonical streams exist.
@@ -87,6 +91,13 @@ func (s *kafkaSink) send(stream, orderID string, value []byte) error {
 	return s.produce(s.topics[stream], s.slab[from:middle:middle], s.slab[middle:len(s.slab):len(s.slab)])
 }
 
+// markIfHistory prepares a sink for an event of the given time. Only Kafka has headers, so other sinks ignore it.
+func markIfHistory(sink any, at event.UnixMilli) {
+	if s, ok := sink.(*kafkaSink); ok {
+		s.isHistory = logic.MayLookLate(time.Since(at.Time()))
+	}
+}
+
 // produce keeps key and value until they are acknowledged. It blocks while too much waits.
 func (s *kafkaSink) produce(topic string, key, value []byte) error {
 	if len(s.records) == 0 {
@@ -95,6 +106,9 @@ func (s *kafkaSink) produce(topic string, key, value []byte) error {
 	r := &s.records[0]
 	s.records = s.records[1:]
 	r.Topic, r.Key, r.Value = topic, key, value
+	if s.isHistory {
+		r.Headers = []kgo.RecordHeader{{Key: logic.HeaderHistory, Value: []byte("true")}}
+	}
 	s.client.Produce(s.ctx, r, s.done)
 	return s.failed()
 }

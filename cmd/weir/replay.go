@@ -139,6 +139,7 @@ func (r *replaying) files(ctx context.Context, stdin io.Reader, names []string, 
 			r.old++
 		}
 		if r.to != nil {
+			markIfHistory(r.to, next.at)
 			if err := r.to.produce(next.topic, []byte(next.key), next.value); err != nil {
 				return err
 			}

@@ -224,3 +224,22 @@ tests:
           - {labels: '{alertname="WeirAnswersDiffer"}', value: 1}
           - {labels: '{alertname="WeirAnswersFallBack"}', value: 1}
           - {labels: '{alertname="WeirAnswersUnrecorded"}', value: 1}
+
+  - name: one late event, then event time ahead, then a producer that stays late
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x120'}
+      - {series: 'weir_events_unjudged{cause="late"}', values: '1x15 0x44 1x39 0x20'}
+      - {series: 'weir_events_unjudged{cause="time_ahead"}', values: '0x30 1x10 0x80'}
+    promql_expr_test:
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="WeirEventsUnjudged", cause="late"}', value: 1}]
+      - {expr: 'ALERTS', eval_time: 28m}
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="WeirRulesBlind", cause="time_ahead"}', value: 1}]
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 90m
+        exp_samples: [{labels: '{alertname="WeirRulesBlind", cause="late"}', value: 1}]
+      - {expr: 'ALERTS', eval_time: 110m}

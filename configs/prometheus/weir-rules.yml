@@ -196,6 +196,27 @@ groups:
           description: 'They are missing from the Decisions page and the sinks, and other servers did not count them.'
           runbook: 'docs/runbook.md#weiranswersunrecorded'
 
+      - alert: WeirRulesBlind
+        expr: >- # one late event shows for 15 minutes, so it does not page
+          max by (cause) (weir_events_unjudged{cause=~"time_ahead|behind"}) > 0
+          or max by (cause) (weir_events_unjudged{cause="late"}) > 0
+          and max by (cause) (weir_events_unjudged offset 20m) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'Fraud rules are not judging fresh events ({{ $labels.cause }})'
+          description: 'Fraud may go unnoticed. weir doctor and /v1/status have the cause and the fix.'
+          runbook: 'docs/runbook.md#weirrulesblind'
+
+      - alert: WeirEventsUnjudged
+        expr: max by (cause) (weir_events_unjudged{cause!~"time_ahead|behind"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Some events were not checked for fraud ({{ $labels.cause }})'
+          description: 'weir doctor and /v1/status have the cause and the fix.'
+          runbook: 'docs/runbook.md#weireventsunjudged'
+
       - alert: WeirRuleBroken
         expr: sum by (rule) (increase(weir_rule_broken_total[15m])) > 0
         labels: {severity: ticket}

@@ -11,6 +11,7 @@ import { catalogue, failure, fresh, held, me, openCases, overTime, paused, range
 import { PAGES } from './pages.js'
 import { hasRole, session, signOut, signedOut } from './ui/session.js'
 import { DemoBanner } from './ui/demo.js'
+import { UnjudgedBanner, useStatus } from './ui/unjudged.js'
 import { FIND_KEYS, Find } from './ui/find/find.js'
 import { SignIn } from './pages/signin/signin.js'
 import { declare, go, pageOf, route } from './router.js'
@@ -72,8 +73,8 @@ const addressOf = at => PAGES[at].overTime ? overTime(at.slice(1)) : at
  * Returns the number of dead letters that are waiting. Listing them is audited, so they are only counted when their
  * total changes, and while Operations, which can replay them, is open.
  */
-function useDeadLetters(page) {
-  const total = useAsk(catalogue.value && hasRole('analyst') ? '/v1/status' : null, { every: 15_000 }).data?.dead_letters
+function useDeadLetters(page, status) {
+  const total = hasRole('analyst') ? status?.dead_letters : 0
   const watching = page === 'operations'
   return useAsk(total > 0 ? '/v1/dead-letters?replayed=exclude&limit=1' : null,
     { every: watching ? 5000 : 0, version: `${total} ${watching}` }).data?.total
@@ -85,9 +86,9 @@ const Badge = ({ n, what, kind = '' }) => n > 0 &&
 const Progress = () => fresh.value.meta && html`<div class="foot"><b>${fresh.value.meta.partitions.present}</b>
   ${' '}of ${fresh.value.meta.partitions.expected} partitions<br /><b>${number(waiting.value)}</b> records behind</div>`
 
-function Rail({ page }) {
+function Rail({ page, status }) {
   const [more, showMore] = useState(false)
-  const dead = html`<${Badge} n=${useDeadLetters(page)} what="dead letters" kind="warn" />`
+  const dead = html`<${Badge} n=${useDeadLetters(page, status)} what="dead letters" kind="warn" />`
   const badges = { '/cases': html`<${Badge} n=${openCases.value?.total} what="open cases" />`, '/operations': dead }
   const pages = Object.entries(PAGES).filter(([, p]) => p.icon && hasRole(p.role))
   const link = ([at, p]) => html`<a href=${addressOf(at)} class=${p.phone ? null : 'wide-rail'} title=${p.title}
@@ -100,6 +101,12 @@ function Rail({ page }) {
     <${Progress} /></nav>
   ${more && html`<${Dialog} title="More pages" onClose=${() => showMore(false)}>
     <div class="more-pages" onClick=${() => showMore(false)}>${pages.filter(([, p]) => !p.phone).map(link)}</div><//>`}`
+}
+
+function RailAndBanners({ page }) {
+  const status = useStatus()
+  return html`<${Rail} page=${page} status=${status} />
+    <div class="banner"><${UnjudgedBanner} status=${status} /><${DemoBanner} /></div>`
 }
 
 // Overview used to be the home page, and links to it carry its parameters.
@@ -154,7 +161,7 @@ function Shell() {
   useKeys({ '?': () => showKeys(true), p: () => setPaused(!paused.value), ...Object.fromEntries(pages) })
   return html`<a class="skip" href="#main">Skip to content</a>
       <${Top} timed=${pageOf(page)?.overTime} onKeys=${() => showKeys(true)} />
-      <${Rail} page=${pageOf(page)?.under ?? page} /><div class="banner"><${DemoBanner} /></div>
+      <${RailAndBanners} page=${pageOf(page)?.under ?? page} />
       <${Page} /><${Notice} /><${Who} />
   ${keys && html`<${Dialog} title="Keyboard shortcuts" onClose=${() => showKeys(false)} wide><dl class="keysheet-l">${KEYS.map(([k, what]) => html`<div>
       <dt>${k.map(x => html`<span class="kbd">${x}</span>`)}</dt><dd>${what}</dd></div>`)}</dl><//>`}`

@@ -12,6 +12,7 @@
 //	index.go     a row's values by series; read.go: features of one observation
 //	slide.go     large windows, read incrementally
 //	judge.go     gates: which observations are judged again; explain.go: the findings
+//	unjudged.go  the record of events that rules had to skip
 //	inputs.go    findings that carry a model's inputs
 //	abridge.go   short findings in the middle of a burst
 //	ask.go       what Step would find for an event that has not happened yet

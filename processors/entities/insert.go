@@ -11,7 +11,7 @@ import (
 )
 
 // take reads the record's observations into s.fresh, sorted and each once.
-func (s *scratch) take(record []byte, watermark int64, counts *Counts) error {
+func (s *scratch) take(j judge, record []byte, watermark int64, counts *Counts) error {
 	sorted := true
 	for off := 0; off < len(record); {
 		r, err := refAt(record, off)
@@ -25,6 +25,9 @@ func (s *scratch) take(record []byte, watermark int64, counts *Counts) error {
 		counts.Observations++
 		flags := record[int(r.off)+flagsAt]
 		isImported := flags&table.FlagImported != 0
+		if r.flags = flags; r.at <= s.shape.settled(watermark) {
+			s.noteLate(j, record[r.off:off])
+		}
 		if r.at <= s.shape.forgotten(watermark) {
 			if !isImported {
 				counts.Late++
@@ -175,7 +178,7 @@ func (s *scratch) combine(old, r *ref, counts *Counts) bool {
 
 // equal reports whether two observations say the same, however often the event was sent.
 func equal(a, b []byte) bool {
-	return (a[flagsAt]^b[flagsAt])&^table.FlagAgain == 0 && bytes.Equal(a[:flagsAt], b[:flagsAt]) &&
+	return (a[flagsAt]^b[flagsAt])&^(table.FlagAgain|transitFlags) == 0 && bytes.Equal(a[:flagsAt], b[:flagsAt]) &&
 		bytes.Equal(a[flagsAt+1:], b[flagsAt+1:])
 }
 

@@ -207,6 +207,7 @@ func (s *scratch) ask(j judge, q *question, m *moment, was standing, in *Input, 
 	}
 	if !s.readings(p, m) {
 		out.Counts.Unjudged++
+		s.noteHot(p, r)
 		return cmp.Or(s.keep(q, r), was), nil
 	}
 	s.evidence.Of(s.operands, s.values, s.currency)

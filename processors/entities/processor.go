@@ -129,6 +129,12 @@ func (g *processor) observe(p logic.Input, s *shard, key string, raw []byte) err
 		}
 		p.Emit(topology.Findings, f.Entity, value, nil)
 	}
+	for _, k := range s.out.scratch.skipped {
+		k.isHistory = k.isHistory || s.isReplay
+		if err := g.recordSkip(p, k); err != nil {
+			return err
+		}
+	}
 	s.out.Counts.each(p.Count)
 	switch {
 	case s.out.Delete:

@@ -69,8 +69,9 @@ type ref struct {
 	size  int32
 	first int32 // where its event comes first in the record
 	src   source
-	fresh bool // came with this record, and is judged
-	late  bool // and is to be marked so
+	flags uint8 // as it arrived; 0 if it was in the row
+	fresh bool  // came with this record, and is judged
+	late  bool  // and is to be marked so
 }
 
 func (r *ref) before(o *ref) bool { return r.at < o.at || r.at == o.at && r.hash < o.hash }

@@ -90,6 +90,7 @@ type scratch struct {
 	currency string // of the observation that is judged
 	code     uint32 // currency's
 	raised   []raised
+	skipped  []skip
 	replaced []replaced // sorted by (at, hash) once the record is inserted
 
 	overCap       bool // a window that readings has just read has more entries than its series' cap
@@ -104,6 +105,8 @@ func Step(set *rule.Set, plan *rule.Plan, row []byte, in *Input, out *Output) er
 
 func step(j judge, plan *rule.Plan, grace time.Duration, row []byte, in *Input, out *Output) error {
 	out.Row, out.Unchanged, out.Delete, out.Findings, out.Counts = nil, false, false, out.Findings[:0], Counts{}
+	clear(out.scratch.skipped)
+	out.scratch.skipped = out.scratch.skipped[:0]
 	if plan == nil {
 		out.Unchanged, out.Delete = !in.Timer, in.Timer
 		out.Counts.Unknown = 1
@@ -116,7 +119,7 @@ func step(j judge, plan *rule.Plan, grace time.Duration, row []byte, in *Input, 
 		return err
 	}
 	if !in.Timer {
-		if err := s.take(in.Record, wm, &out.Counts); err != nil {
+		if err := s.take(j, in.Record, wm, &out.Counts); err != nil {
 			return err
 		}
 		if err := s.leaveOutFolded(in.Since, &out.Counts); err != nil {
@@ -244,7 +247,11 @@ func (s *scratch) write(due int64) []byte {
 		row = append(row, b[begin:end]...)
 	}
 	for i := range s.refs {
-		if r := &s.refs[i]; r.late {
+		r := &s.refs[i]
+		if r.fresh {
+			row[int(r.off)+flagsAt] &^= transitFlags
+		}
+		if r.late {
 			row[int(r.off)+flagsAt] |= table.FlagLate
 		}
 	}

@@ -112,6 +112,7 @@ func (g *processor) orderless(p logic.Input, r *logic.Record, ev *event.Event, s
 		p.Refuse(s.out.refusal())
 		return nil
 	}
+	s.flagHistory(p, &s.in)
 	if err := s.collect(p, ""); err != nil {
 		return err
 	}

@@ -48,6 +48,7 @@ type shard struct {
 	counting     counting
 	imports      importLog
 	importedAt   event.UnixMilli // the watermark at which this transaction counted history; 0 if it didn't
+	historyAt    event.UnixMilli // wall time of the last event that was late on purpose
 	observed     outbox
 	settled      settled
 	noneSilentIn int64 // the last transaction that found no silent streams
@@ -213,6 +214,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 		return s.open.undo(p, &g.Settings)
 	}
 	s.open.keep()
+	s.flagHistory(p, in)
 	if err := s.imports.noteDeleted(p, s.out.deleted); err != nil {
 		return err
 	}
@@ -386,6 +388,7 @@ func (g *processor) Timer(p logic.Partition, key string, stored []byte) error {
 	s.in.Attributes = s.readsAttributes(g.rules)
 	s.out.Reset()
 	expired := Timer(&g.Settings, row, key, &s.in, &s.out)
+	s.flagTimerHistory(p)
 	if err := s.collect(p, key); err != nil {
 		return err
 	}

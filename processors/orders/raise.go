@@ -42,6 +42,9 @@ func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *O
 		in.Rules.Observe(out.factsThen(t, in), &out.earlier)
 		o.Observations = showAgain(in, out.facts.At, out.earlier.Observations, o.Observations, true)
 	}
+	if t != nil || out.replacedBy(e) != nil || e.TimeAssumed || e.Summary {
+		flag(out.Observed[n:], table.FlagRestated)
+	}
 	out.Findings = append(out.Findings, o.Findings...)
 }
 

@@ -25,6 +25,7 @@ const (
 	FallbackStale       = "stale"       // the rows are older than decide.max_staleness
 	FallbackUnavailable = "unavailable" // a partition is missing or can't be read
 	FallbackOverloaded  = "overloaded"
+	FallbackUnjudged    = "unjudged" // event time is ahead of the clock, or no rule is live
 )
 
 // Known describes the data behind an answer.

@@ -69,6 +69,15 @@ func (r Rebuilds) Of(group string) event.UnixMilli {
 // HeaderReplay marks a dead letter that was replayed to its original topic. Its value is the dead letter's id.
 const HeaderReplay = "weir-replay"
 
+// HeaderHistory marks a past event that is sent on purpose. If it is too late for rules, the status doesn't warn.
+const HeaderHistory = "weir-history"
+
+// HistoryAfter is the age from which an event counts as history even without HeaderHistory.
+const HistoryAfter = 7 * 24 * time.Hour
+
+// MayLookLate reports whether history of the given age needs HeaderHistory to be distinguished from a delayed event.
+func MayLookLate(age time.Duration) bool { return time.Minute < age && age <= HistoryAfter }
+
 // IsReserved reports whether a key belongs to weir's internal bookkeeping rather than to an order or other entity.
 func IsReserved(key string) bool { return len(key) > 0 && key[0] == 0 }
 

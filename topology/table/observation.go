@@ -44,7 +44,12 @@ const (
 	FlagRiskUnknown uint8 = 4  // the order has no total in Currency, which is not 0
 	FlagAgain       uint8 = 8  // the entity was sent the event before; of which series it had no value then, NewSeries says
 	FlagImported    uint8 = 16 // history: it fills features, but neither it nor later events are judged for it
+	FlagRestated    uint8 = 32 // it revises or sums up earlier events, so its time says nothing about delays
+	FlagHistory     uint8 = 64 // it is late on purpose: if rules skip it, the status doesn't warn
 )
+
+// FlagObservation sets flags in an encoded observation.
+func FlagObservation(b []byte, flags uint8) { b[21] |= flags }
 
 // NewSeries is the series of entries that are no values: their bits are the id of a series of which the entity had no
 // value of this event before.

@@ -31,9 +31,17 @@ type Status struct {
 	Webhooks   []WebhookStatus  `json:"webhooks" doc:"webhook receivers and their lag"`
 	Measured   Measured         `json:"measured"`
 	Warnings   []string         `json:"warnings,omitempty" doc:"risky cluster settings, and what rebuilt tables lack"`
+	Unjudged   []Unjudged       `json:"unjudged,omitempty" doc:"why fraud rules don't judge fresh events"`
 	Rules      *RulesStatus     `json:"rules,omitempty" doc:"the rule revision that this server uses; absent if rules are off"`
 	Version    string           `json:"version"`
 	Time       time.Time        `json:"time"`
+}
+
+// Unjudged is one reason why fraud rules don't judge fresh events.
+type Unjudged struct {
+	Cause   string `json:"cause" enum:"time_ahead,behind,no_rules,late,hot_entity"`
+	Message string `json:"message"`
+	Fix     string `json:"fix"`
 }
 
 // GroupStatus is one consumer group.

@@ -47,6 +47,9 @@ func (s *server) getVerdict(ctx context.Context, in *verdictInput) (*verdictOutp
 	defer cancel()
 	isComplete := s.Stream.Await(waiting) == nil
 	v, err := s.Verdicts.Of(in.ID, s.Now())
+	if v != nil {
+		err = s.Verdicts.MarkUnjudged(v)
+	}
 	switch {
 	case err != nil:
 		return nil, s.problem(err)

@@ -40,6 +40,9 @@ func (s *Service) assess(req *decide.Request) finding {
 	if f.fallback == "" && stale > s.c.MaxStaleness {
 		f.fallback = assessment.FallbackStale
 	}
+	if f.fallback == "" && s.c.IsBlind != nil && s.c.IsBlind() {
+		f.fallback = assessment.FallbackUnjudged
+	}
 	isAllowed := len(f.Reasons) > 0 && f.Reasons[0].Action == assessment.Approve
 	if f.fallback != "" && !isAllowed {
 		f.Action = assessment.Stronger(f.Action, s.c.Fallback)

@@ -53,6 +53,8 @@ type Config struct {
 	Sender  Sender
 	Holdout *holdout.Sampler // may be nil
 	Logger  *slog.Logger
+	// IsBlind reports whether rules would miss an event that happens now. It may be nil, and must not block.
+	IsBlind func() bool
 	// Listed implements decide.Rows.Listed.
 	Listed func(entities []string, ip string, at time.Time) []assessment.Reason
 }

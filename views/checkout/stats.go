@@ -35,7 +35,7 @@ func newStats() stats {
 		s.answers.WithLabelValues(string(action))
 	}
 	for _, cause := range []string{assessment.FallbackTimeout, assessment.FallbackStale,
-		assessment.FallbackUnavailable, assessment.FallbackOverloaded} {
+		assessment.FallbackUnavailable, assessment.FallbackOverloaded, assessment.FallbackUnjudged} {
 		s.fallbacks.WithLabelValues(cause)
 	}
 	return s

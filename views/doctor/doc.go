@@ -6,6 +6,7 @@
 //	cluster.go  brokers, transactions, clocks
 //	topics.go   topics, partitions, replicas, ACLs
 //	groups.go   running instances and their lag
+//	unjudged.go whether fraud rules judge fresh events
 //	remote.go   whether the instances answer view servers
 //	folder.go   the data folder
 package doctor

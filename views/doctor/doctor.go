@@ -9,9 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/remote"
+	"weir/topology/rule"
 )
 
 // Level is the severity of a finding.
@@ -50,6 +52,9 @@ type Config struct {
 	ACLsOf []string
 	// Remote is nil unless remote tables are configured.
 	Remote *remote.Client
+	Names  topology.Names
+	// Rules reads the current rules. It is nil if fraud detection is off.
+	Rules func(context.Context) (*rule.Set, error)
 }
 
 // IsEmbedded reports whether cl is connected to the broker embedded in weir up.

@@ -14,17 +14,19 @@ import (
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/flow"
+	"weir/views/internal/unjudged"
 	"weir/views/status"
 )
 
 const (
+	lagOf       = "lag of " // plus a group: the name of a check
 	sampleEvery = time.Second
 	// samplesFor is how long lagging groups are watched. It is just long enough for package flow to recognize a stuck
 	// group.
 	samplesFor = flow.Lagging + 2*sampleEvery
 )
 
-// groups checks which instances are running and whether each group is keeping up.
+// groups checks which instances are running, whether each group is keeping up, and whether events are judged.
 func (c *Config) groups(ctx context.Context, adm *kadm.Client) []Check {
 	var history flow.History
 	var lags kadm.DescribedGroupLags
@@ -46,7 +48,7 @@ func (c *Config) groups(ctx context.Context, adm *kadm.Client) []Check {
 			checks = append(checks, lag(&history, name, lags[name]))
 		}
 	}
-	return checks
+	return slices.Concat(checks, c.judging(ctx, adm, lags, checks), c.deadLetters(ctx, adm))
 }
 
 func behind(lags kadm.DescribedGroupLags) bool {
@@ -125,7 +127,7 @@ func instances(lags kadm.DescribedGroupLags, own string) Check {
 
 // lag rates a group by its worst partition.
 func lag(h *flow.History, group string, l kadm.DescribedGroupLag) Check {
-	name := "lag of " + group
+	name := lagOf + group
 	worst, where := flow.Outlook{Verdict: flow.KeepsUp}, ""
 	topics := slices.Sorted(maps.Keys(l.Lag))
 	partitions := 0
@@ -142,7 +144,11 @@ func lag(h *flow.History, group string, l kadm.DescribedGroupLag) Check {
 	case flow.KeepsUp:
 		return Check{name, OK, records, ""}
 	case flow.CatchesUp:
-		return Check{name, OK, fmt.Sprintf("%s; will catch up in about %s", records, worst.Left.Round(time.Second)), ""}
+		found := fmt.Sprintf("%s; will catch up in about %s", records, worst.Left.Round(time.Second))
+		if worst.Left >= unjudged.LongBacklog {
+			return Check{name, Warning, found, "new events wait until then; start more weir process instances"}
+		}
+		return Check{name, OK, found, ""}
 	case flow.FallsBehind:
 		return Check{name, Warning, records + ", and growing in " + where,
 			"start more weir process instances, up to one per partition"}

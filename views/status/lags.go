@@ -26,14 +26,15 @@ var (
 
 // Describe implements prometheus.Collector.
 func (l Lags) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{groupLagRecords, groupLagSeconds, groupLeft, groupVerdicts} {
+	for _, d := range []*prometheus.Desc{groupLagRecords, groupLagSeconds, groupLeft, groupVerdicts, eventsUnjudged} {
 		out <- d
 	}
 }
 
-// Collect implements prometheus.Collector. It reports the latest status that Follow fetched, or nothing if that fetch
+// Collect implements prometheus.Collector. It reports the latest status that Follow fetched, without lag if that fetch
 // failed.
 func (l Lags) Collect(out chan<- prometheus.Metric) {
+	l.Source.collectUnjudged(out)
 	l.Source.mu.Lock()
 	last, err := l.Source.last, l.Source.lastErr
 	l.Source.mu.Unlock()

@@ -16,6 +16,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/engine"
+	"weir/topology/rule"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/flow"
@@ -34,6 +35,7 @@ type Config struct {
 	Receivers []string            // of webhooks
 	Warnings  []string            // about the cluster
 	Hurry     *engine.Hurry       // of the groups in this process; may be nil
+	Rules     *rule.Current       // nil if fraud detection is off
 	Now       func() time.Time
 }
 
@@ -52,6 +54,7 @@ type Source struct {
 	away    string // why Kafka cannot be reached; "": it can
 
 	history flow.History // with the fields below only touched by whoever has the turn
+	delays  delays
 	members map[string]map[string]bool
 	changes []api.GroupChange
 	begun   map[behindKey]int64 // how far behind a partition was when it was first seen so
@@ -100,6 +103,7 @@ func (s *Source) Status(ctx context.Context) (api.Status, error) {
 	ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.within) // others wait for the same answer
 	defer cancel()
 	st, err := s.ask(ask)
+	st.Unjudged = s.findUnjudged(&st, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last, s.lastErr, s.lastAt = st, err, s.Now()

@@ -8,5 +8,6 @@
 //	lists.go     list entries as reasons
 //	answers.go   answers before payment as reasons; which event belongs to which answer
 //	related.go   later orders that hold earlier ones; Judge.Affected
+//	unjudged.go  orders that rules have skipped
 //	compare.go   Judge.Compare: an answer before payment against the stream's hits
 package verdict

@@ -31,13 +31,17 @@ type Verdict struct {
 // MarkIncomplete records that the stream may still find more. An approval is then pending.
 func (v *Verdict) MarkIncomplete() {
 	v.Complete = false
-	action := &v.Action
-	if v.Would != "" {
-		action = &v.Would
-	}
-	if *action == assessment.Approve {
+	if action := v.realAction(); *action == assessment.Approve {
 		*action = Pending
 	}
+}
+
+// realAction returns the field that has weir's own choice.
+func (v *Verdict) realAction() *assessment.Action {
+	if v.Would != "" {
+		return &v.Would
+	}
+	return &v.Action
 }
 
 // Rows reads the view server's copies of the tables. A row that doesn't exist is nil, without an error.
@@ -62,6 +66,8 @@ type Judge struct {
 	HoldEarlier time.Duration
 	// MayLackAlerts, if set, reports whether alerts on an event at the given time may have been lost.
 	MayLackAlerts func(at event.UnixMilli) bool
+	// Skipped reports whether rules have skipped an event of an order that began at the given time. It may be nil.
+	Skipped func(orderID string, began event.UnixMilli) (bool, error)
 
 	large largeCases
 }

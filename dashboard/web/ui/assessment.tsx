@@ -70,6 +70,7 @@ const FALLBACKS: Record<string, string> = {
   stale: 'its data was out of date',
   unavailable: 'some of its data was unavailable',
   overloaded: 'it was overloaded',
+  unjudged: 'its rules weren’t judging new events',
 }
 
 const SOURCES: Record<string, string> = {
@@ -110,9 +111,13 @@ export function Reasons({ of }: { of: Reason[] }) {
       {of.map(r => (
         <li>
           <div class="row wrap">
-            <a class="link" href={r.rule ? to('rules', r.rule) : '/lists?' + query({ list: r.list })}>
-              {r.title}
-            </a>
+            {r.rule || r.list ? (
+              <a class="link" href={r.rule ? to('rules', r.rule) : '/lists?' + query({ list: r.list })}>
+                {r.title}
+              </a>
+            ) : (
+              <b>{r.title}</b>
+            )}
             <span class="sp" />
             <span class="sm muted">
               {sentence([r.action, r.score > 0 && `score ${r.score}`].filter(Boolean).join(', '))}

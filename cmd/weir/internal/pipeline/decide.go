@@ -15,7 +15,7 @@ import (
 
 // newCheckout wires the service behind POST /v1/decide.
 func newCheckout(cfg *configs.Config, deps Deps, tables *views.Views, sender checkout.Sender, recent *decide.Recent,
-	records checkout.Records, sampler *holdout.Sampler,
+	records checkout.Records, sampler *holdout.Sampler, isBlind func() bool,
 ) *checkout.Service {
 	d := &cfg.Decide
 	service := checkout.New(checkout.Config{
@@ -23,7 +23,7 @@ func newCheckout(cfg *configs.Config, deps Deps, tables *views.Views, sender che
 		Observing: d.Observing(), Fallback: assessment.Action(d.Fallback), Timeout: d.Timeout,
 		MaxStaleness: d.MaxStaleness, Parser: cfg.CheckoutParser(), Rules: deps.Rules,
 		Tables: tables.FraudRows(deps.Rules != nil), Listed: deps.Lists.Lookup, Recent: recent, Records: records,
-		Sender: sender, Holdout: sampler, Logger: deps.Logger})
+		Sender: sender, Holdout: sampler, IsBlind: isBlind, Logger: deps.Logger})
 	if deps.Registry != nil {
 		deps.Registry.MustRegister(service)
 	}

@@ -126,7 +126,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		return nil, err
 	}
 	state := status.New(status.Config{Admin: adm, Ping: cl.Ping, Names: cfg.Names(), Graph: graph, Views: tables, Rows: copies,
-		Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings, Hurry: deps.Hurry})
+		Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings, Hurry: deps.Hurry, Rules: deps.Rules})
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
 	monitor.Features = tables.Entities
 	base, origins := reachedAt(&cfg.Serve)
@@ -184,7 +184,8 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	if served.Verdicts != nil {
 		served.Verdicts.Answers = records.OfOrder
 	}
-	served.Assessments, served.Checkout = records, newCheckout(cfg, deps, tables, events, recent, records, sampler)
+	served.Assessments = records
+	served.Checkout = newCheckout(cfg, deps, tables, events, recent, records, sampler, state.IsBlind)
 	keepLedger := serveLedger(cfg, deps, tables, records, &served)
 	watcher := newIncidents(cfg, deps, &served)
 	served.Incidents = watcher

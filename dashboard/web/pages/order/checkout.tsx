@@ -19,7 +19,7 @@ const VERDICTS: Record<string, [pill: string[], advice: string]> = {
   approve: [['good', 'Approve', 'check'], 'No reason to hold this order.'],
   review: [['warn', 'Review', 'eye'], 'Hold this order until an analyst has decided.'],
   block: [['bad', 'Block', 'x'], 'Don’t capture or ship this order.'],
-  pending: [['', 'Pending', 'clock'], 'weir hasn’t judged all of this order’s events yet.'],
+  pending: [['', 'Pending', 'clock'], 'weir hasn’t judged all of this order’s events.'],
 }
 
 const orderPath = (id: string) => '/v1/orders/' + encodeURIComponent(id)
@@ -41,7 +41,7 @@ export function Verdict({ id }: { id: string }) {
       <Asked of={answer} height={40}>
         <p>{v?.shipped && isHeld ? 'A parcel has left already, so it’s too late to hold this order.' : advice}</p>
         {isHeld && v?.would && <p class="sm muted">weir is only observing, so it tells your shop to approve.</p>}
-        {isHeld && !v?.complete && <p class="sm muted">{VERDICTS.pending[1]}</p>}
+        {action !== 'pending' && !v?.complete && <p class="sm muted">{VERDICTS.pending[1]}</p>}
         <Reasons of={v?.reasons ?? []} />
       </Asked>
     </Panel>

@@ -20,6 +20,7 @@ import { type Day, definition, sales, useDay, useMetric, useSoFar, weekdayOf, wr
 import { IncidentRow } from './incidents.js'
 import { Matrix, Numbers, SUCCESS } from './numbers.js'
 import type { Incident, IncidentList } from './types.js'
+import { UnjudgedBanner, useStatus } from '../../ui/unjudged.js'
 import { Verdict } from './verdict.js'
 
 /** With fewer orders an hour, charts show hours instead of minutes. */
@@ -97,6 +98,8 @@ function Heading(props: { id?: string; title: string; note: string; children?: C
 /** Says so if the figures are incomplete or out of date. It is separate because freshness changes twice a second. */
 const Staleness = () => <Strip f={fresh.value} />
 
+const WallWarnings = () => <UnjudgedBanner status={useStatus()} />
+
 /** Switches the wall screen on or off. On the wall, it also says what the hidden banner and top bar would. */
 function WallControls({ wall }: { wall: boolean }) {
   return (
@@ -149,6 +152,7 @@ function Report(props: { day: Day; list: IncidentList | null; reload: () => void
         <WallControls wall={wall} />
       </div>
       <Staleness />
+      {wall && <WallWarnings />}
       <Verdict day={day} list={list} totals={totals} />
       {closed && (
         <>

@@ -1,0 +1,101 @@
+// Package unjudged works out why fraud rules don't judge fresh events. The status and weir doctor gather the facts in
+// different ways, and share the conclusions and their wording.
+package unjudged
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/processors/entities"
+	"weir/topology/rule"
+)
+
+// The causes. Late and HotEntity affect single events, and the others affect all.
+const (
+	TimeAhead = "time_ahead"
+	Behind    = "behind"
+	NoRules   = "no_rules"
+	Late      = "late"
+	HotEntity = "hot_entity"
+)
+
+// Causes lists all causes.
+var Causes = []string{TimeAhead, Behind, NoRules, Late, HotEntity}
+
+const (
+	// Recent is how long a skipped event is reported.
+	Recent = 15 * time.Minute
+	// LongBacklog is how long a backlog may last before it is reported. Imports and replays rarely take that long.
+	LongBacklog = 15 * time.Minute
+)
+
+// Facts describe an installation at one moment.
+type Facts struct {
+	Now       time.Time
+	Rules     *rule.Set
+	Watermark time.Time        // of the entities group
+	Skips     []entities.Skips // of its partitions
+	Behind    string           // why events wait, if they have waited too long
+}
+
+// Warning is one reason why events aren't judged.
+type Warning struct{ Cause, Message, Fix string }
+
+// HasLiveRule reports whether any rule can count against an order.
+func HasLiveRule(set *rule.Set) bool {
+	return slices.ContainsFunc(set.Rules(), func(r *rule.Rule) bool { return r.State == rule.Live })
+}
+
+// Warnings returns the causes that apply, the gravest first.
+func (f *Facts) Warnings() (all []Warning) {
+	grace := f.Rules.Grace
+	if lead := f.Watermark.Sub(f.Now); lead >= grace {
+		all = append(all, Warning{TimeAhead,
+			fmt.Sprintf("Event time is %s ahead of the clock, so rules with features skip all new events (grace: %s).",
+				short(lead), short(grace)),
+			"Check this machine's clock, fix the producer that dates events in the future, " +
+				"and restart weir with max_future below the grace."})
+	}
+	if f.Behind != "" {
+		all = append(all, Warning{Behind, "New events are waiting to be judged: " + f.Behind + ".",
+			"Check that Kafka and weir process are running, and read their logs. For a backlog, add instances."})
+	}
+	if !HasLiveRule(f.Rules) {
+		all = append(all, Warning{NoRules, "No rule is live, so only lists can stop an order.",
+			"Enable rules on the Rules page or with weir rules enable, or set rules.file to off."})
+	}
+	var late, hot entities.Skip
+	for _, s := range f.Skips {
+		late, hot = newer(late, s.Late), newer(hot, s.Hot)
+	}
+	if ago := f.Now.Sub(late.SeenAt.Time()); ago < Recent {
+		all = append(all, Warning{Late,
+			fmt.Sprintf("Events arrived too late for rules with features. The last one, %s ago, was %s, %s late "+
+				"(grace: %s).", short(ago), late.Type, short(late.Behind), short(grace)),
+			"Check the producer's clock and time zone. If such delays are normal, raise defaults.grace in the rules."})
+	}
+	if ago := f.Now.Sub(hot.SeenAt.Time()); ago < Recent {
+		all = append(all, Warning{HotEntity,
+			fmt.Sprintf("Rules skipped delayed events of a very busy card, address or other entity. The last one, "+
+				"%s ago, was %s.", short(ago), hot.Type),
+			"Send events sooner or raise the features' cap, and check whether many shoppers share one id."})
+	}
+	return all
+}
+
+func newer(a, b entities.Skip) entities.Skip {
+	if b.SeenAt > a.SeenAt {
+		return b
+	}
+	return a
+}
+
+// short formats a duration as 40s, 12m, 2h or 2h5m.
+func short(d time.Duration) string {
+	if d < time.Minute {
+		return max(d, 0).Truncate(time.Second).String()
+	}
+	return strings.Replace(strings.TrimSuffix(d.Round(time.Minute).String(), "0s"), "h0m", "h", 1)
+}

@@ -1,0 +1,30 @@
+package unjudged
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"weir/processors/entities"
+	"weir/topology/event"
+	"weir/topology/rule"
+)
+
+func TestSkipsAreReportedOnlyWhileRecent(t *testing.T) {
+	none, err := rule.Compile(new(rule.Document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	skip := entities.Skip{SeenAt: event.UnixMilli(now.UnixMilli()), Behind: 2 * time.Hour, Type: event.PaymentFailed}
+	f := Facts{Now: now.Add(10 * time.Minute), Rules: none, Skips: []entities.Skips{{Late: skip}, {Hot: skip}, {}}}
+	got := f.Warnings()
+	if len(got) != 3 || got[2].Cause != HotEntity ||
+		!strings.Contains(got[1].Message, "10m ago, was payment.failed, 2h late (grace: 1h)") {
+		t.Errorf("got %+v", got)
+	}
+	f.Now = now.Add(Recent)
+	if got := f.Warnings(); len(got) != 1 || got[0].Cause != NoRules {
+		t.Errorf("later: got %+v", got)
+	}
+}

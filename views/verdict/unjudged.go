@@ -1,0 +1,48 @@
+package verdict
+
+import (
+	"slices"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/views/internal/unjudged"
+)
+
+// MarkUnjudged marks a verdict as incomplete if rules haven't judged its order and never will. Asking again wouldn't
+// help, so a skipped order gets a review instead of staying pending. Without live rules the action stays, because the
+// shop has chosen that.
+//
+// It isn't part of Of, which also drives holds: one wrong clock would hold every order, with no alert to release them.
+func (j *Judge) MarkUnjudged(v *Verdict) error {
+	if len(v.Reasons) > 0 && v.Reasons[0].Action == assessment.Approve {
+		return nil // no match could overrule it
+	}
+	why := assessment.Reason{Source: assessment.FromOrder, Title: "Not judged"}
+	if isSkipped, err := j.isSkipped(v.OrderID); err != nil || !isSkipped {
+		if *v.realAction() == assessment.Approve && !unjudged.HasLiveRule(j.Rules.Load()) {
+			why.Text = "No rule is live, so weir has checked only the lists."
+			v.Complete, v.Reasons = false, append(v.Reasons, why)
+		}
+		return err
+	}
+	why.Action = assessment.Review
+	why.Text = "Some rules skipped this order, because its events were too far behind event time. Check it by hand. " +
+		"To release the order, put its card or customer on the allow list."
+	at := len(v.Reasons)
+	if action := v.realAction(); *action == assessment.Approve || *action == Pending {
+		*action, at = assessment.Review, 0
+	}
+	v.Complete, v.Reasons = false, slices.Insert(v.Reasons, at, why)
+	return nil
+}
+
+func (j *Judge) isSkipped(orderID string) (bool, error) {
+	if j.Skipped == nil {
+		return false, nil
+	}
+	row, err := j.Rows.Order(orderID)
+	if err != nil || len(row.GetEntries()) == 0 {
+		return false, err
+	}
+	return j.Skipped(orderID, event.UnixMilli(row.Entries[0].AtMs))
+}
