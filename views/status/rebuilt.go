@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -26,7 +27,7 @@ func (s *Source) rebuildWarnings() (warnings []string) {
 		if p.RebuiltAt == 0 || !p.Rebuilding && s.Now().Sub(p.RebuiltAt.Time()) > warnsOfRebuild {
 			continue
 		}
-		lost := lostInRebuild[t.Group.Name]
+		lost := cmp.Or(lostInRebuild[t.Group.Name], "earlier rows may be missing")
 		if p.Rebuilding {
 			lost = "orders are still being recounted; if that doesn't end, restart every `weir process`"
 		}
