@@ -68,6 +68,8 @@ var procedures = map[string]string{
 	"runbook: WeirAnswersFallBack":      "TestFallbackIsNeverWeakerThanWhatWasFound TestCheckoutsSurviveKills",
 	"runbook: WeirAnswersDiffer":        "TestServersShareAnswersAndResumeAfterARestart",
 	"runbook: WeirAnswersUnrecorded":    "TestRecordDropsAndCountsWhenTheBufferIsFull",
+	"runbook: WeirRulesBlind":           "TestUnjudgedWarningsEndWithTheirCause",
+	"runbook: WeirEventsUnjudged":       "TestUnjudgedLateEventsAreReportedButHistoryIsNot",
 	"runbook: WeirRuleBroken":           "TestRunbookForRulesAndWebhooks TestPoisonedRulesLeaveTheOthersAlone",
 	"runbook: WeirRulesDiffer":          "TestARuleIsInForceOnEveryInstance",
 	"runbook: WeirOrdersNotHeld":        "TestOrdersAreHeldAndReleasedAcrossAKill",
