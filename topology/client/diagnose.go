@@ -47,6 +47,11 @@ func Diagnose(cfg Config, err error) error {
 	if e.fromSASL(cfg, err) || e.fromCertificate(err) || e.fromNetwork(err) {
 		return e
 	}
+	if cfg.Dial != nil && errors.Is(err, kerr.UnknownServerError) { // Kafka has no final error for a full disk
+		e.Cause = "the embedded broker can't write, probably because the disk is full"
+		e.Remedy = "free some space on the disk of the data folder"
+		return e
+	}
 	if !connectionLost(err) {
 		return err
 	}

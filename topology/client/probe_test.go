@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -235,5 +236,14 @@ func TestALostConnectionIsBlamedOnTheBrokerThatIsGone(t *testing.T) {
 	err := Diagnose(Config{Brokers: append(cluster(t).ListenAddrs(), gone)}, io.EOF)
 	if !strings.Contains(err.Error(), gone) || strings.Contains(err.Error(), "SASL") {
 		t.Errorf("%v; %s is gone", err, gone)
+	}
+}
+
+func TestOnlyTheEmbeddedBrokersUnknownErrorSuggestsAFullDisk(t *testing.T) {
+	for _, cfg := range []Config{{}, {Dial: new(net.Dialer).DialContext}} {
+		err := Diagnose(cfg, kerr.UnknownServerError)
+		if embedded := cfg.Dial != nil; strings.Contains(err.Error(), "disk is full") != embedded {
+			t.Errorf("embedded %v: %v", embedded, err)
+		}
 	}
 }

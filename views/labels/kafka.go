@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
@@ -36,6 +37,9 @@ func (k Kafka) Send(ctx context.Context, labels []Label) error {
 				Value: event.AppendJSON(nil, l.Event)}
 		}
 		err = cl.ProduceSync(ctx, records...).FirstErr()
+	}
+	if errors.Is(err, kerr.UnknownServerError) { // such as a full disk
+		return fmt.Errorf("%w to topic %s: %w", ErrNotSent, k.Topic, client.Diagnose(k.Config, err))
 	}
 	if err != nil {
 		return fmt.Errorf("%w to topic %s: %w; if the topic or its ACLs are missing, apply `weir topics acls`, "+

@@ -154,6 +154,9 @@ func (s *Store) withClient(ctx context.Context, do func(context.Context, *kgo.Cl
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return fmt.Errorf("topic %s: %w; add the ACLs that `weir topics acls` prints", s.topic.Topic, err)
 	}
+	if errors.Is(err, kerr.UnknownServerError) { // such as a full disk
+		return client.Diagnose(s.topic.Kafka, err)
+	}
 	return err
 }
 

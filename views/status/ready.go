@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -47,6 +48,16 @@ func (g *Groups) Need(check func() error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.needs = append(g.needs, check)
+}
+
+// Blocked reports whether one of the checks added with Need fails. It returns false on a nil Groups.
+func (g *Groups) Blocked() bool {
+	if g == nil {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.ContainsFunc(g.needs, func(check func() error) bool { return check() != nil })
 }
 
 // Ready reports whether all groups are working and, if not, why.

@@ -50,6 +50,12 @@ func TestReadyWhileGroupsWork(t *testing.T) {
 	expect("after the grace period", "weir-orders: joining")
 	metrics.health = engine.Health{Since: now.Add(-time.Minute), Reason: "no disk"}
 	expect("two fail", "weir-orders: joining", "weir-metrics: no disk")
+	if g.Blocked() {
+		t.Error("failing groups count as a full disk")
+	}
+	if g.Need(func() error { return errors.New("disk is full") }); !g.Blocked() {
+		t.Error("a full disk doesn't block the groups")
+	}
 }
 
 func TestReadinessNeedsKafka(t *testing.T) {

@@ -131,7 +131,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	monitor.Features = tables.Entities
 	base, origins := reachedAt(&cfg.Serve)
 	served := api.Deps{
-		Letters: letters, KafkaAway: state.KafkaAway,
+		Letters: letters, KafkaAway: func() bool { return state.KafkaAway() || deps.Groups.Blocked() },
 		Events: events, EventTokens: tokens,
 		Catalogue: catalogue, Metrics: tables.Metrics, Orders: tables.Orders, Ready: func() (bool, string) { return state.Ready(deps.Groups) },
 		Alerts: tables.Alerts, Entities: tables.Entities,
