@@ -155,12 +155,12 @@ func Start(cfg Config) (_ *Broker, err error) {
 		return nil, fmt.Errorf("broker: open %s: %w; if the folder is damaged, restore a backup or use a new folder",
 			cfg.DataDir, err)
 	}
+	h := newHandlers(b.cluster)
 	if b.journal != nil {
-		if err := b.journal.attach(b.cluster); err != nil {
+		if err := b.journal.attach(h); err != nil {
 			return nil, fmt.Errorf("broker: %w", err)
 		}
 	}
-	h := newHandlers(b.cluster)
 	watchEpochs(h, b.log)
 	if b.intent != nil {
 		b.room.watch(h) // first: it makes room for the others

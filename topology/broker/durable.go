@@ -12,8 +12,6 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-
 	"weir/topology/statefile"
 )
 
@@ -43,19 +41,15 @@ type (
 // attach replaces the file system of a cluster that hasn't served a client yet. kfake has no API for this, and no other
 // package can implement an interface that returns a private type. But interfaces with the same methods have the same
 // layout, so attach compares the methods and then overwrites the field.
-func (j *journal) attach(c *kfake.Cluster) error {
-	fields := reflect.ValueOf(c).Elem()
-	field := fields.FieldByName("fs")
-	if !field.IsValid() || methodsOf(field.Type()) != methodsOf(reflect.TypeFor[fileSystem]()) {
+func (j *journal) attach(h *handlers) error {
+	field := h.state("fs")
+	if methodsOf(field.Type()) != methodsOf(reflect.TypeFor[fileSystem]()) {
 		return errors.New("cannot sync writes because kfake's file system has changed")
 	}
-	done := make(chan struct{})
-	private(fields, "adminCh").Interface().(chan func()) <- func() {
-		defer close(done)
-		inner := (*fileSystem)(field.Addr().UnsafePointer())
-		*inner = journaledFS{*inner, j}
+	inner := (*fileSystem)(field.Addr().UnsafePointer())
+	if err := h.onLoop(context.Background(), func() { *inner = journaledFS{*inner, j} }); err != nil {
+		return err
 	}
-	<-done
 	return markJournaled(j.dir)
 }
 
