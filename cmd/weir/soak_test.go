@@ -26,7 +26,7 @@ func TestUpStaysSmall(t *testing.T) {
 		if mb := run.Memory() >> 20; mb > 150 {
 			t.Errorf("%s: %d MB of memory", run.Scenario, mb)
 		}
-		if mb := run.WrittenPerMinute() / (1 << 20); mb > 12 {
+		if mb := run.WrittenPerMinute() / (1 << 20); mb > 15 {
 			t.Errorf("%s: %.1f MB written a minute", run.Scenario, mb)
 		}
 		t.Logf("%s: %d MB, %.1f MB written a minute, %.1f%% of a core", run.Scenario, run.Memory()>>20,

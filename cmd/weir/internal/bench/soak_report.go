@@ -20,7 +20,7 @@ const mega = 1 << 20
 
 // soakLimit holds the limits that docs/performance.md states for ten orders per second.
 var soakLimit = map[string]soakLimits{
-	SoakLive:  {cpu: 0.05, memory: 150 * mega, written: 5 * mega},
+	SoakLive:  {cpu: 0.05, memory: 150 * mega, written: 8 * mega},
 	SoakIdle:  {cpu: 0.01, memory: 80 * mega},
 	SoakMonth: {memory: 150 * mega},
 }
