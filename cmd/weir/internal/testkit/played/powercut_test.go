@@ -3,10 +3,12 @@ package played
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,7 +18,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"weir/cmd/weir/internal/pipeline"
@@ -132,7 +136,11 @@ func (s *cutShop) connect(ctx context.Context, b *broker.Broker) {
 		"topics.partitions": fmt.Sprint(s.partitions), "commit_interval": "5ms", "cache_bytes": "1MiB"}})
 	s.must(err)
 	s.config = loaded.Config
-	s.config.DataDir, s.config.Kafka = s.dir, client.Config{Brokers: []string{b.Addr()}, Dial: b.Dial}
+	s.config.DataDir, s.config.Kafka = s.dir, client.Config{Brokers: []string{b.Addr()},
+		Dial: func(ctx context.Context, network, host string) (net.Conn, error) {
+			conn, err := b.Dial(ctx, network, host)
+			return shortFetches{conn}, err
+		}}
 	s.orders, s.metrics = s.config.Names().In(topology.TableOrders), s.config.Names().In(topology.TableMetrics)
 	s.cl, err = s.config.Kafka.Client(kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	s.must(err)
@@ -148,6 +156,21 @@ func (s *cutShop) connect(ctx context.Context, b *broker.Broker) {
 	created, err := adm.CreateTopics(ctx, 1, 1, map[string]*string{"cleanup.policy": new("compact")},
 		entriesTopic, debitsTopic, creditsTopic)
 	s.must(errors.Join(err, created.Error()))
+}
+
+// shortFetches limits how long a fetch waits. A group's first fetch may lack the partitions that have records, which
+// would delay every start by five seconds.
+type shortFetches struct{ net.Conn }
+
+func (c shortFetches) Write(request []byte) (int, error) {
+	r := kbin.Reader{Src: request}
+	if _, key, version := r.Int32(), r.Int16(), r.Int16(); key == kmsg.Fetch.Int16() && version >= 15 {
+		r.Int32()          // correlation id
+		r.NullableString() // client id
+		kmsg.SkipTags(&r)
+		binary.BigEndian.PutUint32(r.Src, 100) // MaxWaitMillis
+	}
+	return c.Conn.Write(request)
 }
 
 func (s *cutShop) startGroups(log *slog.Logger) (stop func()) {
