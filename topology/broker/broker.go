@@ -233,6 +233,7 @@ func (b *Broker) Close() error {
 	b.once.Do(func() {
 		b.joins.stop()
 		b.tidier.stop()
+		b.tidier.handlers.stop(b.ln)
 		failures := b.log.failures.Load()
 		b.cluster.Close()
 		if b.log.failures.Load() > failures {

@@ -1,8 +1,11 @@
 package broker
 
 import (
+	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,6 +19,7 @@ type handler func(kmsg.Request) (kmsg.Response, error)
 type handlers struct {
 	cluster *kfake.Cluster
 	files   sync.Mutex // held while a snapshot reads segments or a purge overwrites one
+	stopped atomic.Bool
 
 	mu    sync.Mutex
 	byKey map[kmsg.Key][]*handler // copy-on-write, because a request may be iterating over a list
@@ -63,6 +67,9 @@ func (h *handlers) control(key kmsg.Key) {
 	next = func(req kmsg.Request) (kmsg.Response, error, bool) {
 		h.cluster.DropControl()
 		h.cluster.ControlKey(key.Int16(), next)
+		if h.stopped.Load() {
+			return nil, net.ErrClosed, true
+		}
 		for _, f := range h.of(key) {
 			if resp, err := (*f)(req); resp != nil || err != nil {
 				return resp, err, true
@@ -71,4 +78,19 @@ func (h *handlers) control(key kmsg.Key) {
 		return nil, nil, false
 	}
 	h.cluster.ControlKey(key.Int16(), next)
+}
+
+// stop refuses all further requests that have a handler, and waits for the current one. kfake can close while a handler
+// runs, and would then carry out the request in a folder that is no longer locked.
+func (h *handlers) stop(ln *gatedListener) {
+	h.stopped.Store(true)
+	conn, err := ln.dial()
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	// Requests are handled in order, so any outcome of this one will do.
+	_ = conn.SetDeadline(time.Now().Add(pauseTimeout))
+	_, _ = conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 0))
+	_, _ = conn.Read(make([]byte, 1))
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/topology/statefile"
 )
@@ -187,4 +188,25 @@ func TestAPurgeLeavesNoCopyInTheJournal(t *testing.T) {
 		}
 	}
 	wantOrders(t, copyFolder(t, b.cfg.DataDir), 1)
+}
+
+func TestCloseWaitsForTheCurrentRequest(t *testing.T) {
+	b := journaledOrders(t)
+	h, entered := b.tidier.handlers, make(chan struct{})
+	h.add(kmsg.Produce, func(kmsg.Request) (kmsg.Response, error) {
+		for close(entered); !h.stopped.Load(); {
+			runtime.Gosched()
+		}
+		return nil, nil
+	})
+	client(t, b.Addr()).Produce(t.Context(), &kgo.Record{Topic: "orders"}, nil)
+	<-entered
+	if err := b.Close(); err != nil {
+		t.Fatal(err)
+	}
+	var saved snapshotJSON
+	must(statefile.ReadJSON(filepath.Join(partitionDir(b.cfg.DataDir, "orders", 0), snapshotFile), &saved))(t)
+	if saved.HighWatermark != 4 {
+		t.Errorf("the broker saved its state after %d records, want 4", saved.HighWatermark)
+	}
 }

@@ -39,7 +39,7 @@ const cutsPerFolder = 10
 // TestPowerCuts cuts the power of the embedded broker and the real groups while they recover, work, compact and stop.
 // The seed decides at which sync that happens and what is lost, but not how goroutines interleave.
 func TestPowerCuts(t *testing.T) {
-	cuts, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_TEST_CUTS"), "10"))
+	cuts, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_TEST_CUTS"), "20"))
 	if err != nil {
 		t.Fatal(err)
 	}
