@@ -210,6 +210,7 @@ func TestRebuildFraudTables(t *testing.T) {
 	o.order("dan", 1, 1)
 	o.serve.awaitAnswer("", "/v1/orders/dan-1/verdict", `"action":"approve"`)
 	o.serve.awaitAnswer("", "/v1/orders/bob-1/verdict", `"action":"pending"`)
+	o.serve.awaitAnswer("", "/v1/ledger", "Orders before .* are left out")
 
 	o.deleteTables(topology.GroupEntities)
 	o.start()

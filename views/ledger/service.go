@@ -26,6 +26,8 @@ type Config struct {
 	Rules    func() (rulebook.Book, *rule.Set)
 	Exchange func() (query.Exchange, error)
 	Jumps    func() map[string]*Jump // optional
+	// AlertsRebuilt, if set, returns when the alerts table was rebuilt, or 0.
+	AlertsRebuilt func() event.UnixMilli
 
 	Zone           *time.Location
 	Maturity       time.Duration // 0 means an estimate

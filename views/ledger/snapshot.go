@@ -95,6 +95,9 @@ func read(ctx context.Context, cfg *Config, known basis) (*snapshot, error) {
 	if s.now != 0 {
 		s.kept = s.now.Add(-min(alerts.DefaultRetention, cmp.Or(cfg.OrderRetention, alerts.DefaultRetention)))
 	}
+	if cfg.AlertsRebuilt != nil { // fraud whose alerts were lost would count as missed
+		s.kept = max(s.kept, cfg.AlertsRebuilt())
+	}
 	for _, r := range set.Rules() {
 		if isAboutFraud(r) {
 			l := &line{id: r.ID, title: r.Title, state: string(r.State), rule: r, ran: period{from: never}}

@@ -103,6 +103,7 @@ func (w *Watcher) check(now time.Time) error {
 	}
 	before, jumps := w.Jumps(), map[string]*Jump{}
 	importedTo := event.UnixMilli(w.Progress().Imports.GetImportedToMs())
+	rebuiltAt := w.Alerts.Progress().RebuiltAt
 	for id, h := range histories {
 		// Days on which the rule may not have run would make any match look like a jump.
 		since := event.UnixMilli(0)
@@ -110,7 +111,7 @@ func (w *Watcher) check(now time.Time) error {
 			since = min(event.UnixMilli(stored.At.UnixMilli()), h.first)
 		}
 		for i := range h.days {
-			if i == 0 || end-event.UnixMilli(i+1)*day >= max(since, importedTo) {
+			if i == 0 || end-event.UnixMilli(i+1)*day >= max(since, importedTo, rebuiltAt) {
 				h.days[i].orders = orders[i]
 			}
 		}

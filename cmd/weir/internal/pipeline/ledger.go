@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/configs"
+	"weir/topology/event"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/assessments"
@@ -28,7 +29,9 @@ func serveLedger(cfg *configs.Config, deps Deps, tables *views.Views, records *a
 	served.Ledger = ledger.New(ledger.Config{Orders: tables.Orders.Each, Alerts: tables.CaseTables().EachAlerts,
 		Answers: records.EachNotable, Progress: tables.Orders.Progress, Rules: deps.Book.InForce, Jumps: watcher.Jumps,
 		Exchange: func() (query.Exchange, error) { return served.Catalogue.Exchange(tables.Metrics, time.Now()) },
-		Zone:     served.Catalogue.Shop.Location(), Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention})
+		Zone:     served.Catalogue.Shop.Location(), Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,
+
+		AlertsRebuilt: func() event.UnixMilli { return tables.Alerts.Progress().RebuiltAt }})
 	return func(ctx context.Context) error {
 		var parts errgroup.Group
 		parts.Go(func() error { return watcher.Run(ctx) })
