@@ -114,6 +114,20 @@ func TestJumpsAreLoggedOnceAndExported(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(w)
+	gauges := func() string {
+		families, err := registry.Gather()
+		if err != nil || len(families) != 1 {
+			t.Fatalf("got %v, %v", families, err)
+		}
+		text := families[0].GetName()
+		for _, m := range families[0].Metric {
+			text += fmt.Sprintf(" %s=%v", m.Label[0].GetValue(), m.Gauge.GetValue())
+		}
+		return text
+	}
+	expect(t, "gauges before the first check", gauges(), "weir_rule_share_jumped disputed=0 huge=0 large=0 medium=0")
 	check()
 	check()
 	expect(t, "warnings", strings.Count(log.String(), "jumped"), 2)
@@ -122,16 +136,7 @@ func TestJumpsAreLoggedOnceAndExported(t *testing.T) {
 			t.Errorf("%s: got %+v", id, j)
 		}
 	}
-	registry, gauges := prometheus.NewRegistry(), ""
-	registry.MustRegister(w)
-	families, err := registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range families[0].Metric {
-		gauges += fmt.Sprintf(" %s=%v", m.Label[0].GetValue(), m.Gauge.GetValue())
-	}
-	expect(t, "gauges", families[0].GetName()+gauges, "weir_rule_share_jumped disputed=0 huge=1 large=1 medium=0")
+	expect(t, "gauges", gauges(), "weir_rule_share_jumped disputed=0 huge=1 large=1 medium=0")
 	metrics.Imported(&table.Imports{ImportedToMs: int64(after(8 * days))})
 	check()
 	expect(t, "after imported history, which has no alerts", w.Jumps()["large"], nil)

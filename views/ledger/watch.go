@@ -81,6 +81,8 @@ type history struct {
 	first event.UnixMilli // of its earliest alert
 }
 
+func isWatched(r *rule.Rule) bool { return r.State.Evaluated() && isAboutFraud(r) }
+
 func (w *Watcher) check(now time.Time) error {
 	book, set := w.Rules()
 	watermark := w.Alerts.Progress().Watermark
@@ -90,7 +92,7 @@ func (w *Watcher) check(now time.Time) error {
 	end := window.Floor(watermark, time.Hour).Add(time.Hour)
 	histories := map[string]*history{}
 	for _, r := range set.Rules() {
-		if r.State.Evaluated() && isAboutFraud(r) {
+		if isWatched(r) {
 			histories[r.ID] = &history{first: never}
 		}
 	}
@@ -216,13 +218,19 @@ var jumpedDesc = prometheus.NewDesc("weir_rule_share_jumped",
 // Describe implements prometheus.Collector.
 func (w *Watcher) Describe(out chan<- *prometheus.Desc) { out <- jumpedDesc }
 
-// Collect implements prometheus.Collector.
+// Collect implements prometheus.Collector. Each running rule has a series at once, because the next check can be
+// minutes away.
 func (w *Watcher) Collect(out chan<- prometheus.Metric) {
-	for id, j := range w.Jumps() {
+	_, set := w.Rules()
+	jumps := w.Jumps()
+	for _, r := range set.Rules() {
+		if !isWatched(r) {
+			continue
+		}
 		value := 0.0
-		if j != nil {
+		if jumps[r.ID] != nil {
 			value = 1
 		}
-		out <- prometheus.MustNewConstMetric(jumpedDesc, prometheus.GaugeValue, value, id)
+		out <- prometheus.MustNewConstMetric(jumpedDesc, prometheus.GaugeValue, value, r.ID)
 	}
 }
