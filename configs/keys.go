@@ -88,7 +88,7 @@ var keys = []Key{
 		Help: "CSV table of card prefixes (bin, country, brand, type); fills card_country, card_brand and card_type"},
 	{Path: "enrich.rates_file", Help: "CSV table of exchange rates: date, currency, rate; fills base_total and base_currency"},
 	{Path: "enrich.base_currency",
-		Help: "currency of base_total and of converted totals; each rate is the price of one unit of this currency. " +
+		Help: "currency of base_total and of converted totals; the rates must be quoted against it, or include it. " +
 			"Without a rates file, totals are in the currency with the most orders"},
 	{Path: "schema_registry.urls", Flag: "schema-registry", On: onSchemas,
 		Help: "schema registry URLs, such as http://registry:8081, for Avro, Protobuf or JSON Schema sources"},

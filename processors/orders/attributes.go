@@ -43,7 +43,8 @@ func keepRate(row *table.Order, ev *event.Event) {
 		return
 	}
 	ev.Attributes = slices.DeleteFunc(ev.Attributes, func(a event.AttributeValue) bool {
-		return a.Name == enrich.BaseTotal
+		// If the base currency has changed since, the amount that is kept must keep its currency too.
+		return a.Name == enrich.BaseTotal || a.Name == enrich.BaseCurrency && row.Attribute(a.Name) != ""
 	})
 }
 

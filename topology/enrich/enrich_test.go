@@ -168,9 +168,51 @@ func TestBaseTotal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { checkBaseTotals(t, content) })
 	}
-	_, err := readRates([]byte("Date,Total\n2026-01-02,1\n"))
+	_, err := readRates([]byte("Date,Total\n2026-01-02,1\n"), "EUR")
 	if err == nil || !strings.Contains(err.Error(), "missing column currency") {
 		t.Errorf("a file without currencies: %v", err)
+	}
+}
+
+func TestRatesQuotedAgainstAnotherCurrency(t *testing.T) {
+	const ecb = "Date,USD,JPY,GBP,RUB,\n2026-01-02,1.2000,180.00,0.8000,N/A,\n2022-03-01,1.1,128,0.83,117,\n"
+	at := event.UnixMilli(time.Date(2026, 1, 4, 12, 0, 0, 0, time.UTC).UnixMilli())
+	for _, c := range []struct{ name, file, base, want string }{ // want: 100 GBP, 10,000 JPY and 100 EUR
+		{"the file's own base", ecb, "EUR", "125,55.56,100"},
+		{"dollars", ecb, "USD", "150,66.67,120"},
+		{"yen", ecb, "JPY", "22500,10000,18000"},
+		{"a base that is no longer quoted", ecb, "RUB", ",,"},
+		{"a file in dollars", "date,currency,rate\n2026-01-02,EUR,0.8\n2026-01-02,GBP,0.64\n", "EUR", "125,,100"},
+		{"pounds aren't taken for euros", "Date,USD,JPY\n2026-01-02,1.25,200\n", "USD", ",62.5,"},
+		{"a file that lists its own currency", "Date,USD,GBP\n2026-01-02,1.25,1\n", "USD", "125,,"},
+		{"a base that is listed once", "date,currency,rate\n2020-01-01,USD,1\n2026-01-02,GBP,0.8\n", "USD", "125,,"},
+		{"a base near the euro", "Date,USD,GBP\n2026-01-02,1.25,0.8\n", "CHF", "125,,"},
+	} {
+		path := filepath.Join(t.TempDir(), "rates.csv")
+		replace(t, path, []byte(c.file), time.Now())
+		tables := New(Config{RatesFile: path, BaseCurrency: c.base}, slog.New(slog.DiscardHandler))
+		var totals []string
+		for _, code := range []string{"GBP", "JPY", "EUR"} {
+			e := event.Event{Type: event.OrderCreated, At: at, Currency: code, AmountMinor: 10000, HasAmount: true}
+			tables.Enrich(&e)
+			total := ""
+			for _, a := range e.Attributes {
+				if a.Name == BaseTotal {
+					total = a.Value
+				}
+			}
+			totals = append(totals, total)
+			rate, _ := tables.Rate(code, at)
+			if minor, ok := rate.Exchange(10000, code, c.base); ok && event.AmountValue(minor, c.base) != total {
+				t.Errorf("%s: queries convert %s to %d, but base_total is %q", c.name, code, minor, total)
+			}
+		}
+		if got := strings.Join(totals, ","); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+	if _, err := readRates([]byte(ecb), "AED"); err == nil || !strings.Contains(err.Error(), "quoted against EUR") {
+		t.Errorf("a base that the file lacks: %v", err)
 	}
 }
 
@@ -180,7 +222,8 @@ func TestUnreadableRatesAreNamed(t *testing.T) {
 		"02/01/2026;USD;1.17\n":                          `line 2: the order of day and month in "02/01/2026" is unclear`,
 		"2026-01-02;KRW;1,500.00\n2026-01-02;USD;high\n": `rows that can't be read: 1, such as line 3: "high" is not a rate`,
 	} {
-		if _, err := readRates([]byte("date;currency;rate\n" + rows)); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := readRates([]byte("date;currency;rate\n"+rows), "EUR")
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", rows, err, want)
 		}
 	}

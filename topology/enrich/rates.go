@@ -3,6 +3,7 @@ package enrich
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -47,7 +48,7 @@ type quote struct {
 	date, code, price string
 }
 
-func readRates(content []byte) (rates, error) {
+func readRates(content []byte, base string) (rates, error) {
 	var quotes []quote
 	var skipped skippedRows
 	add := func(q quote) {
@@ -78,8 +79,47 @@ func readRates(content []byte) (rates, error) {
 	for _, days := range table {
 		slices.SortStableFunc(days, func(a, b dayRate) int { return cmp.Compare(a.day, b.day) })
 	}
-	return table, skipped.result(len(table) > 0)
+	hasRates := len(table) > 0
+	if err := table.prepareFor(base); err != nil {
+		return nil, err
+	}
+	return table, skipped.result(hasRates)
 }
+
+// par is the rate of a currency against itself.
+var par, _ = event.ParseRate("1")
+
+// prepareFor keeps the base currency's own rates only if they show that the file is quoted against another currency.
+func (r rates) prepareFor(base string) error {
+	switch own := r[base]; {
+	case len(own) == 0:
+		if r.isInEuros() && !isNear(PerEuro(base), 1) {
+			return fmt.Errorf("the rates are quoted against EUR and don't include the base currency %s; "+
+				"add its rates, or change enrich.base_currency", base)
+		}
+	case !slices.ContainsFunc(own, func(d dayRate) bool { return d.rate != par }):
+		delete(r, base)
+	case r.isInEuros():
+		for _, d := range own {
+			r["EUR"] = append(r["EUR"], dayRate{d.day, par})
+		}
+	}
+	return nil
+}
+
+// isInEuros recognizes files like the European Central Bank's, which don't name their own currency. They lack the euro,
+// and have the dollar and the pound at about the price of one.
+func (r rates) isInEuros() bool {
+	fits := func(code string) bool {
+		days := r[code]
+		return len(days) > 0 && days[len(days)-1].rate != par &&
+			isNear(float64(days[len(days)-1].rate)/float64(par), PerEuro(code))
+	}
+	return len(r["EUR"]) == 0 && fits("USD") && fits("GBP")
+}
+
+// isNear reports whether two rates differ by no more than major currencies drift over the years.
+func isNear(a, b float64) bool { return max(a/b, b/a) < 1.3 }
 
 func (r rates) add(q quote, mark byte, zone event.Zone) error {
 	number, _, _ := sheet.ParseNumber(q.price, mark)
@@ -151,4 +191,19 @@ func (r rates) of(currency string, at event.UnixMilli) (event.Rate, bool) {
 		return 0, false
 	}
 	return days[next-1].rate, true
+}
+
+// against returns the price of one unit of the base currency. If the file is quoted against another currency, that is
+// a cross rate, which needs both rates.
+func (r rates) against(base, currency string, at event.UnixMilli) (event.Rate, bool) {
+	rate, ok := r.of(currency, at)
+	if !ok || len(r[base]) == 0 {
+		return rate, ok
+	}
+	own, ok := r.of(base, at)
+	cross := math.Round(float64(rate) / float64(own) * float64(par))
+	if !ok || cross < 1 || cross >= math.MaxInt64 {
+		return 0, false
+	}
+	return event.Rate(cross), true
 }

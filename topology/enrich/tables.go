@@ -13,7 +13,7 @@ type Config struct {
 	IPCountryFile string `yaml:"ip_country_file"`
 	CardFile      string `yaml:"card_file"`
 	RatesFile     string `yaml:"rates_file"`
-	BaseCurrency  string `yaml:"base_currency"` // the currency that the rates are quoted against
+	BaseCurrency  string `yaml:"base_currency"` // the currency that totals are converted to
 }
 
 // HasFiles reports whether any file is configured.
@@ -72,7 +72,8 @@ func New(c Config, log *slog.Logger) *Tables {
 	}
 	if c.RatesFile != "" {
 		t.base = c.BaseCurrency
-		t.rates = &file[rates]{path: c.RatesFile, what: "exchange rate table", read: readRates, log: log}
+		read := func(content []byte) (rates, error) { return readRates(content, t.base) }
+		t.rates = &file[rates]{path: c.RatesFile, what: "exchange rate table", read: read, log: log}
 	}
 	return t
 }
@@ -109,7 +110,7 @@ func (t *Tables) Enrich(e *event.Event) {
 func (t *Tables) Rate(currency string, at event.UnixMilli) (event.Rate, bool) {
 	if t.rates != nil {
 		if table := t.rates.get(time.Now()); table != nil {
-			return table.of(currency, at)
+			return table.against(t.base, currency, at)
 		}
 	}
 	return 0, false
@@ -119,7 +120,7 @@ func (t *Tables) Rate(currency string, at event.UnixMilli) (event.Rate, bool) {
 func (t *Tables) exchange(e *event.Event, table rates) {
 	total, ok := e.AmountMinor, e.Currency == t.base
 	if !ok {
-		rate, known := table.of(e.Currency, e.At)
+		rate, known := table.against(t.base, e.Currency, e.At)
 		if !known {
 			return
 		}
