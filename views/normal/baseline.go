@@ -56,6 +56,23 @@ func (b *Baseline) Judge(labels map[string]string, p query.Point) (Verdict, bool
 	return v, true
 }
 
+// IsBelowSoFar is like Judge's Below, for a period that should so far have only the given share of its final value.
+// The doubt is the standard deviation of that share.
+func (b *Baseline) IsBelowSoFar(labels map[string]string, p query.Point, share, doubt float64) bool {
+	final := b.byLabels[labelsKey(labels)]
+	if final == nil {
+		return false
+	}
+	// Each event that will count has arrived with the probability `share`.
+	e := *final
+	e.mean = share * final.mean
+	e.scatter = share*share*final.scatter + share*(1-share)*final.mean
+	e.drift = share*share*final.drift + doubt*doubt*final.mean*final.mean
+	value, _ := number(p.Value)
+	s := span{minuteOf(p.Start), minuteOf(p.End)}
+	return value < e.normal(s).Low && e.isUnusual(s, value, float64(p.Count))
+}
+
 // labelsKey returns a key that is the same for equal labels.
 func labelsKey(labels map[string]string) string { return fmt.Sprintf("%q", labels) }
 

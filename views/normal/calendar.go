@@ -92,7 +92,7 @@ func newCalendar(shop query.Shop, at minute, excluded []span) *calendar {
 	c := &calendar{past: span{today - history, today}, end: today + horizon}
 	for m := c.past.from; m < c.end; m += hour {
 		t := (m + hour/2).time().In(shop.Location())
-		holiday := shop.IsHoliday(t)
+		holiday := shop.IsHoliday(m.time()) || shop.IsHoliday((m + hour - 1).time()) // midnight can be within the hour
 		c.hours = append(c.hours, calendarHour{int(t.Weekday())*24 + t.Hour(), holiday, holiday})
 	}
 	for _, s := range excluded {

@@ -131,18 +131,25 @@ func (c *check) findSignals() {
 	// A place where nobody can pay says more than the decline code that they get, and parts say more than their sum.
 	outage := slices.ContainsFunc(c.signals, func(s signal) bool { return s.slice.isOutage(s.window) })
 	for i, s := range c.signals {
-		if outage && s.slice.isCode() || s.slice.isSumOfParts(s.window) {
+		if outage && s.slice.isCode() || s.slice.isSumOfParts(s.window) || c.failsMoreWidely(s) {
 			c.signals[i].margin = 0
 		}
 	}
 	slices.SortStableFunc(c.signals, func(a, b signal) int { return cmp.Compare(b.margin, a.margin) })
 }
 
+// failsMoreWidely reports whether nearly all payments fail in a wider place, which then should get the incident.
+func (c *check) failsMoreWidely(s signal) bool {
+	return s.slice.family.kind == Failing && slices.ContainsFunc(c.signals, func(wider signal) bool {
+		return wider.slice != s.slice && wider.slice.place.contains(s.slice.place) && wider.slice.nearlyAllFail(s.window)
+	})
+}
+
 // isSumOfParts reports whether the gap in w comes from several troubled parts of the slice, while much of it is fine.
 func (s *slice) isSumOfParts(w span) bool {
 	for _, cut := range s.family.cuts {
-		if slices.Contains(cut, declineCode) && s.isOutage(w) { // nothing is fine, however few the codes
-			continue
+		if slices.Contains(cut, declineCode) && (s.isOutage(w) || s.nearlyAllFail(w)) {
+			continue // nothing is fine, however few the codes
 		}
 		var parts int
 		var gap, share float64
@@ -211,6 +218,9 @@ func (c *check) reportSilence() {
 	for _, s := range c.wholes() {
 		reported := slices.ContainsFunc(c.incidents, func(in *tracked) bool { return in.slice == s })
 		if !reported && c.missesTooMuch(s) {
+			if w := c.calendar.afterHolidays(span{since, c.at}); w.length() > 0 && s.levelOnHoliday(since) == 0 {
+				since = w.from // the shop may have been closed until then
+			}
 			c.open(orders, since).Kind = Silent
 			return
 		}
@@ -221,7 +231,7 @@ func (c *check) reportSilence() {
 // isn't, whatever was missing before it.
 func (c *check) missesTooMuch(s *slice) bool {
 	w := s.events.align(span{max(c.lastEvent(), c.earliest(s)), c.at})
-	return s.watched && s.family.kind == Missing && w.length() >= 1 && s.surprise(w, 0) > s.limit(w.length())
+	return s.watched && s.family.kind == Missing && (s.isBeyondLimit(w) || s.isBeyondLimit(c.calendar.afterHolidays(w)))
 }
 
 // lastEvent returns the end of the newest minute with an event.
@@ -244,11 +254,21 @@ func (c *check) assign(s signal) {
 			return
 		}
 	}
+	earliest := c.earliest(s.slice)
 	for _, in := range c.incidents {
 		if in.slice == nil {
 			continue
 		}
-		if c.isBetterName(s, in) {
+		w, collapsed := c.collapse(s.slice, in)
+		if collapsed && in.slice.effectOn(s.slice, s.window) > 0 {
+			s.window, earliest = w, max(earliest, w.from-w.length())
+			if in.slice.isCode() || !in.slice.isDown(w, 1) && !in.slice.isDown(span{minuteOf(in.Since), c.at}, 1) {
+				continue // a mild problem doesn't explain an outage
+			}
+		}
+		// Nobody is notified of a new name, so an incident mustn't take that of an earlier or a later problem.
+		isEarlier := len(causes) > 0 && causes[0].Opened.Before(in.Since) && s.isExplained(explained)
+		if !collapsed && !isEarlier && c.isBetterName(s, in) && !c.beganAfter(s, in) {
 			previous := in.slice
 			in.name(s.slice)
 			in.showsIn(previous)
@@ -262,8 +282,8 @@ func (c *check) assign(s signal) {
 		for _, in := range causes {
 			in.showsIn(s.slice)
 		}
-	} else if len(c.incidents) < maxOpen {
-		c.open(s.slice, s.slice.changePoint(s.window, c.earliest(s.slice)))
+	} else if len(c.incidents) < maxOpen || s.slice.isWhole() {
+		c.open(s.slice, s.slice.changePoint(s.window, earliest))
 	}
 }
 
@@ -287,6 +307,8 @@ func (c *check) isBetterName(s signal, in *tracked) bool {
 	case effect <= 0 || effect < gap/2:
 		return false
 	case s.slice.family != in.slice.family: // it is the cause
+		return true
+	case in.slice.isCode() && s.slice.nearlyAllFail(s.window) && effect >= nearlyAll*gap:
 		return true
 	case s.slice.place.contains(in.slice.place): // the rest of the wider place must be affected too
 		return !s.isExplained(in.slice.effectOn(s.slice, s.window))
@@ -318,7 +340,7 @@ func (s *slice) effectOn(other *slice, w span) float64 {
 	}
 	part := cmp.Or(f.byPlace[common], s)
 	gap := part.gap(w)
-	if f.kind == Failing && other.family != f && !part.isCode() {
+	if f.kind == Failing && other.family != f && !part.isCode() && part.amounts.in(w) >= part.events.in(w)/2 {
 		gap = max(gap, part.missingCaptures(w)) // customers stop trying
 	}
 	if other.isCode() && !part.isCode() {

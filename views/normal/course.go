@@ -52,30 +52,6 @@ func (c *check) isOver(in *tracked) bool {
 	return in.slice.hasRecovered(since, opened, c.at)
 }
 
-// replaceIfCollapsed ends a mild incident whose events have nearly stopped since it was reported, and opens a new one.
-// Otherwise a slow morning would hide an outage at noon.
-func (c *check) replaceIfCollapsed(in *tracked) {
-	const enoughEvents, mild, collapsed = 20, 0.5, 0.2
-	s, opened := in.slice, minuteOf(in.Opened).ceil(1)
-	if s == nil || in.Kind != Missing || !s.family.funnel {
-		return
-	}
-	for _, length := range windows {
-		w := s.window(c.at, length)
-		before := s.events.align(span{opened, w.from})
-		if length > day || w.from <= opened || s.expected(before) < enoughEvents {
-			return
-		}
-		level, expected := min(1, s.events.in(before)/s.expected(before)), s.expected(w)
-		if level >= mild && s.events.in(w) <= collapsed*level*expected &&
-			s.surprise(w, (1-level)*expected) > s.limit(w.length()) {
-			in.Ended = c.at.time()
-			c.open(s, w.from)
-			return
-		}
-	}
-}
-
 // sinceResumed returns the shortest window that shows whether orders are back after a silence. It reports whether any
 // stream had recovered before that window.
 func (c *check) sinceResumed(in *tracked) (span, bool) {

@@ -17,6 +17,8 @@
 //	model.go        all watched metrics together
 //	slice.go        what is expected of one slice, and missing events; failing.go: payments; cheap.go: prices
 //	check.go        turns the slices that are out of range into incidents
+//	collapse.go     new problems during an open incident
+//	holiday.go      outages on holidays
 //	course.go       when an incident began and ended; describe.go: its figures
 //
 // Normal ranges of any query:

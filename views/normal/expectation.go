@@ -92,8 +92,11 @@ func (e *expectation) normal(s span) Range {
 
 // isUnusual reports whether chance explains the value of s, which has that many events, less than once a month.
 func (e *expectation) isUnusual(s span, value, events float64) bool {
-	return e.surprise(s, value, events) > math.Log(tailMargin*float64(max(1, month/s.length())))
+	return e.surprise(s, value, events) > monthlyLimit(s)
 }
+
+// monthlyLimit returns the surprise that chance exceeds about once a month in periods as long as s.
+func monthlyLimit(s span) float64 { return math.Log(tailMargin * float64(max(1, month/s.length()))) }
 
 // surprise returns how surprising a value is. It is 0 if the difference isn't worth reporting.
 func (e *expectation) surprise(s span, value, events float64) float64 {

@@ -86,6 +86,10 @@ func (s *slice) isOutage(w span) bool {
 		countSurprise(captured, expected, s.varianceIn(w)) >= 4 && failed <= retries*s.usual(w)*s.family.model.rush(w)+5
 }
 
+func (s *slice) nearlyAllFail(w span) bool {
+	return s.family.kind == Failing && !s.isCode() && s.isDown(w, 1)
+}
+
 // widespreadFailures estimates the excess failures in w without the worst country, and without any other that stands
 // out from the rest, as long as enough of a rest remains. It reports false if the slice is mostly in one country.
 func (s *slice) widespreadFailures(w span) (float64, bool) {

@@ -78,6 +78,11 @@ func (f *forecast) curveBefore(m minute) float64 {
 // typical returns what the week brings in s, whatever the pace.
 func (f *forecast) typical(s span) float64 { return f.curveBefore(s.to) - f.curveBefore(s.from) }
 
+// leastTypical is like typical, but allows for events being a quarter of an hour early or late.
+func (f *forecast) leastTypical(s span) float64 {
+	return min(f.typical(s), f.typical(span{s.from - 15, s.to - 15}), f.typical(span{s.from + 15, s.to + 15}))
+}
+
 // pace returns actual/expected, pulled toward 1 as far as the prior variance demands.
 func pace(actual, expected, variance float64) float64 {
 	return (max(0, actual) + 1/variance) / (max(0, expected) + 1/variance)

@@ -120,14 +120,17 @@ func (s *slice) expected(w span) float64 { return s.expectedSince(w, w.from) }
 
 // expectedSince is like expected, but ignores any slowdown after `since`.
 func (s *slice) expectedSince(w span, since minute) float64 {
-	return s.withRest(w, func(of *slice) float64 {
-		// A quarter of an hour early or late is no incident.
-		e := min(of.typical(w), of.typical(span{w.from - 15, w.to - 15}), of.typical(span{w.from + 15, w.to + 15}))
+	expected := s.withRest(w, func(of *slice) float64 {
+		e := of.leastTypical(w)
 		if s.family.lags {
 			e *= s.family.model.recentSales(of.place, w.to)
 		}
 		return e * of.cautiousPace(since)
 	})
+	if level := s.levelOnHoliday(since); level > 0 {
+		return min(expected, level*s.usual(w))
+	}
+	return expected
 }
 
 // lowestLimit is below every limit, so a smaller surprise needs no closer look.
@@ -140,6 +143,10 @@ func (s *slice) limit(length minute) float64 {
 	f := s.family
 	tries := float64(month/max(length, 1)) * independentWindows * float64(len(f.cuts))
 	return math.Log(tailMargin * tries / (f.model.FalseAlarms * f.budget * max(1e-5, s.share)))
+}
+
+func (s *slice) isBeyondLimit(w span) bool {
+	return w.length() >= 1 && s.surprise(w, 0) > s.limit(w.length())
 }
 
 // gap returns how much is wrong in w: missing events, excess failures, or missing value in usual prices.
@@ -175,15 +182,19 @@ func (s *slice) missingSurprise(w span, explained float64) float64 {
 	if actual > enough*expected || !s.isWhole() && s.family.whole.events.in(w) == 0 { // a silent stream blames no slice
 		return 0
 	}
+	if s.isMostOfShop() && s.calendar.touchesHoliday(w) {
+		return s.stopSurprise(w, actual)
+	}
 	return countSurprise(actual/s.batch, expected/s.batch, s.varianceIn(w))
 }
 
-// varianceIn returns the relative variance beyond chance in w. On a holiday, the shop as a whole can do anything.
+// varianceIn returns the relative variance beyond chance in w. On a holiday, the shop as a whole can do anything
+// until it has shown its pace.
 func (s *slice) varianceIn(w span) float64 {
 	switch {
-	case !s.calendar.touchesHoliday(w):
+	case !s.calendar.touchesHoliday(w) || s.levelOnHoliday(w.from) > 0:
 		return s.varianceOver(w.length())
-	case s.share > 0.5:
+	case s.isMostOfShop():
 		return 1
 	}
 	return s.varianceOver(w.length()) + 0.1

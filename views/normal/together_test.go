@@ -82,6 +82,61 @@ func TestAnOutageDuringAMildDropIsANewIncident(t *testing.T) {
 	}
 }
 
+func TestOpenIncidentDoesNotHideANewOne(t *testing.T) {
+	frenchCards := []string{methodFails, "country", "FR", "method", "card"}
+	germanCards := []string{methodFails, "country", "DE", "method", "card"}
+	germany := []string{countrySilent, "country", "DE"}
+	for name, c := range map[string]struct {
+		first, second []string // a fault and its labels
+		kind          normal.Kind
+	}{
+		"a country during a drop":        {[]string{ordersDip}, germany, normal.Missing},
+		"a category during a drop":       {[]string{ordersDip}, []string{soldOut, "category", "fashion"}, normal.Missing},
+		"failures during a drop":         {[]string{ordersDip}, []string{paymentsFail}, normal.Failing},
+		"all payments after some":        {[]string{successSinks}, []string{paymentsFail}, normal.Failing},
+		"a method during mild failures":  {[]string{successSinks}, germanCards, normal.Failing},
+		"orders during mild failures":    {[]string{successSinks}, []string{ordersStop}, normal.Missing},
+		"a country during mild failures": {[]string{successSinks}, germany, normal.Missing},
+		"all payments after one method":  {frenchCards, []string{paymentsFail}, normal.Failing},
+		"a second country's cards":       {frenchCards, germanCards, normal.Failing},
+		"all orders after one country":   {germany, []string{ordersStop}, normal.Missing},
+		"silence after one country":      {germany, []string{streamsStop}, normal.Silent},
+		"all payments after one bank": {[]string{bankDeclines, "decline_code", "issuer_unavailable"},
+			[]string{paymentsFail}, normal.Failing},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newEstablishedShop(t, 18)
+			s.plant(c.first[0], day, c.first[1:]...).size = .2
+			s.watch(4*time.Hour, 10*time.Minute)
+			s.want(1)
+			f := s.plant(c.second[0], day, c.second[1:]...)
+			s.watch(15*time.Minute, time.Minute)
+			s.watch(time.Hour, 5*time.Minute)
+			s.want(2)
+			if in := s.incidents[1]; in.Kind != c.kind || !maps.Equal(in.Labels, f.labels) || !in.Ended.IsZero() ||
+				in.Since.Sub(f.from).Abs() > 15*time.Minute {
+				t.Errorf("got %s after %s; the fault began at %s", describe(in), describe(s.incidents[0]), f.from)
+			}
+		})
+	}
+}
+
+func TestSecondOutageAfterAPartialRecoveryIsANewIncident(t *testing.T) {
+	for _, dismissed := range []bool{false, true} {
+		s := newEstablishedShop(t, 18)
+		s.plant(ordersStop, 2*time.Hour)
+		s.scale = func(time.Time) float64 { return 0.3 }
+		s.watch(3*time.Hour, 10*time.Minute)
+		if in := s.only(); !in.Ended.IsZero() {
+			t.Fatalf("got %s", describe(in))
+		}
+		s.incidents[0].Dismissed = dismissed
+		s.plant(ordersStop, day)
+		s.watch(40*time.Minute, 2*time.Minute)
+		s.want(2)
+	}
+}
+
 // Each shop has 15 orders an hour, from the given countries in turn. Then 120 payments fail within four minutes.
 func TestBurstInTwoCountriesOfASmallShopNamesBoth(t *testing.T) {
 	france, germany := map[string]string{"country": "FR"}, map[string]string{"country": "DE"}
