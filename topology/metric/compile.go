@@ -76,6 +76,14 @@ type Metric struct {
 // order, can't be read from their rows: it counts them from then on.
 func (m *Metric) CountsRows() bool { return m.Session == nil && m.source.event.HasOrder() }
 
+// Stage returns the funnel stage that the metric's condition selects, or "" if it doesn't select exactly one.
+func (m *Metric) Stage() string {
+	if c := m.where; c != nil && c.field == "stage" && !c.negate && len(c.values) == 1 {
+		return c.values[0]
+	}
+	return ""
+}
+
 // period is a Period, and the meaning that its rows have.
 type period struct {
 	Period

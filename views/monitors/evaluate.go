@@ -39,6 +39,7 @@ type result struct {
 	hasValue bool
 	normal   *normal.Range
 	missing  []string // currencies that were left out
+	pending  float64  // the share of the final value that usually arrives later
 }
 
 // Evaluate tests a monitor on the period that ends at the watermark at. If the monitor is already firing, it keeps
@@ -50,8 +51,11 @@ func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (inciden
 		return incidents.Reading{}, err
 	}
 	step := monitor.Step(t.def)
-	end := at.Truncate(step)
-	r, err := t.run(end, m.Period())
+	if t.wait > predictable { // the minutes may have expired by then
+		step = max(step, time.Hour)
+	}
+	end, length := at.Add(-t.wait).Truncate(step), roundUp(m.Period(), step)
+	r, err := t.run(end, length)
 	if err != nil || !r.Known {
 		return incidents.Reading{}, err
 	}
@@ -61,7 +65,7 @@ func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (inciden
 	}
 	for back := step; firing && !r.Firing && err == nil && back < calm; back += step {
 		var earlier result
-		if earlier, err = t.run(end.Add(-back), m.Period()); earlier.Firing {
+		if earlier, err = t.run(end.Add(-back), length); earlier.Firing {
 			r = earlier // the incident keeps the figures that met the condition
 		}
 	}
@@ -79,6 +83,9 @@ type test struct {
 	currency string           // empty unless the metric involves money
 	limit    float64          // for a fixed limit
 	baseline *normal.Baseline // otherwise
+
+	toStage, toAnswer delays        // see pending.go
+	wait              time.Duration // after a period, until it can be tested
 }
 
 func newTest(m *monitor.Monitor, src Source, now time.Time) (*test, error) {
@@ -99,6 +106,9 @@ func newTest(m *monitor.Monitor, src Source, now time.Time) (*test, error) {
 			}
 			t.currency = x.Base
 		}
+	}
+	if err := t.learnDelays(); err != nil {
+		return nil, err
 	}
 	if !m.IsFixed() {
 		t.baseline, err = src.Ranges.Baseline(src.Metrics, m.Metric, t.params, now)
@@ -126,12 +136,17 @@ func (t *test) labels() map[string]string {
 // isCount reports whether a period without events has the value 0, rather than no value.
 func (t *test) isCount() bool { return t.def.Kind != metric.Ratio && t.def.Kind != metric.Quantiles }
 
-// total reads the metric over one period.
-func (t *test) total(params url.Values, from, to time.Time) (*query.Answer, error) {
+// totalQuery returns the query for a metric over one period.
+func (t *test) totalQuery(name string, params url.Values, from, to time.Time) (*query.Query, error) {
 	all := url.Values{"window": {query.WindowAll}, "from": {from.UTC().Format(time.RFC3339)},
 		"to": {to.UTC().Format(time.RFC3339)}}
 	maps.Copy(all, params)
-	q, err := t.Catalogue.Parse(t.m.Metric, all)
+	return t.Catalogue.Parse(name, all)
+}
+
+// total reads the metric over one period.
+func (t *test) total(params url.Values, from, to time.Time) (*query.Answer, error) {
+	q, err := t.totalQuery(t.m.Metric, params, from, to)
 	if err != nil {
 		return nil, err
 	}
@@ -175,18 +190,31 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 	if r.hasValue = t.isCount() || p.Value != nil; !t.isCount() && (p.Value == nil || p.Count < t.m.Needs()) {
 		return r, nil
 	}
+	p.Start, p.End = r.Since, r.Until
 	if t.m.IsFixed() {
 		if t.def.Kind == metric.Count || t.def.Kind == metric.Sum {
 			r.Limit *= float64(length) / float64(t.m.Period())
 		}
 		isEqual := math.Abs(r.Value-r.Limit) < 1e-12 // 7 of 100 isn't below 7%, whatever the rounding
 		r.Known, r.Firing = true, !isEqual && t.m.IsBelow() == (r.Value < r.Limit)
-		return r, nil
+	} else if v, ok := t.baseline.Judge(t.labels(), p); ok {
+		r.Known, r.Firing, r.Limit, r.normal = true, t.firesOn(v), v.Normal.Mid, &v.Normal
 	}
-	p.Start, p.End = r.Since, r.Until
-	if v, ok := t.baseline.Judge(t.labels(), p); ok {
-		r.Known, r.Limit, r.normal = true, v.Normal.Mid, &v.Normal
-		r.Firing = v.Below && t.m.IsBelow() || v.Above && !t.m.IsBelow()
+	if err = t.allowForPending(&r, p); err == nil && !r.Firing && t.m.When == monitor.BelowNormal {
+		r.Firing, err = t.baseline.StoppedOnHoliday(t.labels(), p, t.count)
 	}
-	return r, nil
+	return r, err
+}
+
+func (t *test) firesOn(v normal.Verdict) bool {
+	return v.Below && t.m.IsBelow() || v.Above && !t.m.IsBelow()
+}
+
+// count returns the monitor's events in a period.
+func (t *test) count(from, to time.Time) (float64, error) {
+	a, err := t.total(t.params, from, to)
+	if err != nil || len(a.Series) == 0 {
+		return 0, err
+	}
+	return float64(a.Series[0].Points[0].Count), nil
 }

@@ -245,6 +245,36 @@ func TestPreviewAndEvaluationFindTheSameOutages(t *testing.T) {
 	}
 }
 
+func TestMonitorFiresOnAHolidayOnlyIfTheShopWasOpen(t *testing.T) {
+	for name, c := range map[string]struct {
+		early, late int64 // orders an hour, before and after 9:00
+		fires       bool
+	}{"closed": {0, 0, false}, "slow": {20, 20, false}, "a rush ends": {400, 20, false}, "outage": {120, 0, true}} {
+		s := newShop(t)
+		s.Catalogue.Shop.Holidays = []string{noon.Format(time.DateOnly)}
+		for hours := 1; hours < 22*24; hours++ {
+			n := int64(40)
+			if hours <= 3 {
+				n = c.late
+			} else if hours <= 12 {
+				n = c.early
+			}
+			parts := int64(1)
+			if hours <= 48 { // minutes show how many orders come together
+				parts = n
+			}
+			for i := range time.Duration(parts) {
+				s.orders(noon.Add(i*time.Hour/time.Duration(parts)-time.Duration(hours)*time.Hour), n/parts, "FR")
+			}
+		}
+		const fields = "metric: orders, when: below_normal"
+		r, p := s.evaluate(s.monitor(fields), noon, false), s.preview(fields)
+		if !r.Known || r.Firing != c.fires || (len(p.Fired) > 0) != c.fires {
+			t.Errorf("%s: got %+v, and the preview fired %+v", name, r, p.Fired)
+		}
+	}
+}
+
 func TestPreviewOfAYoungShop(t *testing.T) {
 	s := newShop(t)
 	s.withOutages(6)

@@ -3,6 +3,7 @@
 //
 //	parse.go     files and books of monitors; checking one
 //	evaluate.go  the test, and when it stops firing
+//	pending.go   allows for events that are counted late, such as payments in the funnel
 //	preview.go   the same test on the past weeks
 //	words.go     a result as a sentence
 package monitors

@@ -62,7 +62,7 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 	if over >= time.Hour { // whole rows are much cheaper to read than their parts
 		every = roundUp(every, time.Hour)
 	}
-	to := at.Truncate(max(grain, min(every, time.Hour))).UTC()
+	to := at.Add(-t.wait).Truncate(max(grain, min(every, time.Hour))).UTC()
 	from, err := t.firstEvent(to.Add(-min(previewOver, kept-grain).Truncate(every)), to, every)
 	if err != nil {
 		return nil, err

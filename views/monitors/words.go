@@ -14,6 +14,12 @@ import (
 // summary describes a result, such as "72% in the past 15m. The limit is 80%."
 func (t *test) summary(r result) string {
 	text := fmt.Sprintf("%s in the past %s.", t.format(r.Value), t.m.For)
+	if t.wait > 0 {
+		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", t.format(r.Value),
+			window.FormatSpan(r.Until.Sub(r.Since)), r.Until.In(t.Catalogue.Shop.Location()).Format("2 Jan 15:04 MST"))
+	} else if r.pending > 0 {
+		text += fmt.Sprintf(" Usually about %.0f%% of the payments have arrived by now.", 100*(1-r.pending))
+	}
 	if t.m.Quantile != 0 {
 		text = "The p" + decimal(t.m.Quantile*100) + " was " + text
 	}
