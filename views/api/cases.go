@@ -65,7 +65,7 @@ type casesInput struct {
 	Assignee []string `query:"assignee,explode" doc:"names, or - for unassigned cases"`
 	Entity   []string `query:"entity,explode" doc:"kind:id of what an alert is about, or an order uses; repeat the parameter for several"`
 	Alert    []string `query:"alert,explode" doc:"alert ids"`
-	Order    []string `query:"order,explode" doc:"order ids; for one with a comma, use entity=order:id"`
+	Order    []string `query:"order,explode" doc:"order ids; one with a comma needs a parameter of its own"`
 	Q        string   `query:"q" doc:"part of the sentence or of a rule's title, or the full id of a case, alert, order or entity"`
 	Reopened string   `query:"reopened" doc:"true or false"`
 	Sort     string   `query:"sort" doc:"money (default), severity, newest or oldest (first hit), recent (last hit), or decided (latest verdict)"`

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/topology/metric"
+	"weir/views/panels"
 	"weir/views/query"
 	"weir/views/search"
 )
@@ -32,6 +33,12 @@ func tableOf(v any) tabular {
 		return listTable[Revision]{v.Next, revisionColumns, v.Revisions, revisionCells}
 	case Rules:
 		return listTable[Rule]{v.Next, ruleColumns, v.Rules, ruleCells}
+	case Definitions:
+		return listTable[Definition]{v.Next, definitionColumns, v.Metrics, definitionCells}
+	case Monitors:
+		return listTable[CurrentMonitor]{v.Next, monitorColumns, v.Monitors, monitorCells}
+	case PanelList:
+		return listTable[panels.Panel]{v.Next, panelColumns, v.Panels, panelCells}
 	case AuditList:
 		return listTable[AuditRecord]{v.Next, auditColumns, v.Records, auditCells}
 	case EntityList:
@@ -217,6 +224,29 @@ var ruleColumns = []string{"id", "title", "state", "version", "severity", "score
 func ruleCells(r *Rule) []any {
 	return []any{r.ID, r.Title, r.State, r.Version, r.Severity, r.Score, r.Kind, r.Entity, r.Typology, r.Author,
 		r.ChangedAt, r.Reason, r.Text}
+}
+
+var definitionColumns = []string{"name", "description", "kind", "unit", "on", "labels", "windows", "version", "author",
+	"changed_at", "text"}
+
+func definitionCells(d *Definition) []any {
+	return []any{d.Name, d.Description, string(d.Kind), d.Unit, d.On, strings.Join(d.Labels, ","),
+		strings.Join(d.Windows, ","), d.Version, d.Author, d.ChangedAt, d.Text}
+}
+
+var monitorColumns = []string{"id", "title", "metric", "where", "when", "limit", "for", "severity", "problem",
+	"version", "author", "changed_at", "text"}
+
+func monitorCells(m *CurrentMonitor) []any {
+	return []any{m.ID, m.Title, m.Metric, strings.Join(m.Where, ","), m.When, m.Limit, m.For, m.Severity, m.Problem,
+		m.Version, m.Author, m.ChangedAt, m.Text}
+}
+
+var panelColumns = []string{"id", "title", "metric", "where", "by", "compare", "quantile", "worse"}
+
+func panelCells(p *panels.Panel) []any {
+	return []any{p.ID, p.Title, p.Metric, strings.Join(p.Where, ","), strings.Join(p.By, ","), p.Compare, p.Quantile,
+		p.Worse}
 }
 
 var entityColumns = []string{"entity"}

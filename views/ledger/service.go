@@ -157,6 +157,10 @@ func (s *Service) Ledger(ctx context.Context, fromText, toText, ruleID string) (
 	if err != nil {
 		return nil, err
 	}
+	tooLong := invalid("from", "the period is longer than %d days; choose a later start", maxDays)
+	if s.isClearlyTooLong(fromBound, toBound) {
+		return nil, tooLong
+	}
 	snap, err := s.current(ctx)
 	if err != nil {
 		return nil, err
@@ -166,12 +170,23 @@ func (s *Service) Ledger(ctx context.Context, fromText, toText, ruleID string) (
 	case p.from >= p.to:
 		return nil, invalid("from", "must be before to")
 	case p.to-p.from > maxDays*day:
-		return nil, invalid("from", "the period is longer than %d days; choose a later start", maxDays)
+		return nil, tooLong
 	case ruleID != "" && snap.lines[ruleID] == nil:
 		return nil, &query.ParamError{Status: http.StatusNotFound, Param: "rule",
 			Detail: fmt.Sprintf("the ledger has no rule %q; it omits operations rules and approve rules", ruleID)}
 	}
 	return snap.ledger(p, ruleID, s.Jumps()), nil
+}
+
+// isClearlyTooLong reports whether a period can be refused without reading the tables. An open period ends with the
+// newest order, which may be years old, but doesn't predate online shops.
+func (s *Service) isClearlyTooLong(from, to query.Bound) bool {
+	watermark, now := s.cfg.Progress().Watermark, time.Now()
+	end := to.At(watermark, now)
+	if to.Open() {
+		end = event.UnixMilli(time.Date(1990, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
+	}
+	return !from.Open() && end-from.At(watermark, now) > maxDays*day
 }
 
 // Report returns the report of the week that contains a date. Without a date, that is the newest complete week that has

@@ -60,6 +60,11 @@ func Parse(params url.Values) (*Filter, error) {
 		if *p.into, err = search.Values(params, p.name, p.known); err != nil {
 			return nil, err
 		}
+		for _, text := range params[p.name] {
+			if p.name == "order" && strings.Contains(text, ",") && len(f.order) > 0 { // a list, or one id with a comma
+				f.order = append(f.order, text)
+			}
+		}
 		canonical[p.name] = *p.into
 	}
 	for _, p := range []struct {

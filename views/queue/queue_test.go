@@ -107,6 +107,13 @@ func (s *shop) expect(params, want string) {
 	}
 }
 
+func TestOrderIDWithACommaIsFound(t *testing.T) {
+	s := open(t, queue.Config{})
+	s.put(s.suspect("a,1", "fa", 100_00, 1))
+	s.put(s.suspect("b", "fb", 300_00, 2))
+	s.expect("order=o-a,1", "a,1")
+}
+
 func TestFiltersAndSorting(t *testing.T) {
 	s := open(t, queue.Config{})
 	a, b := s.suspect("a", "fa", 100_00, 1), s.suspect("b", "fb", 300_00, 2)
