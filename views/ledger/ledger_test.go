@@ -341,7 +341,8 @@ func TestInvalidRequestsNameTheirParameter(t *testing.T) {
 func TestLongPeriodIsRefusedWithoutReadingTheTables(t *testing.T) {
 	service := New(newShop(t, testRules).cfg) // it doesn't run, so it can't read
 	for from, to := range map[string]string{"1970-01-01": "", "2020-01-01": "2026-01-01"} {
-		if _, err := service.Ledger(t.Context(), from, to, ""); err == nil || !strings.Contains(err.Error(), "400 days") {
+		_, err := service.Ledger(t.Context(), from, to, "")
+		if err == nil || !strings.Contains(err.Error(), "400 days") {
 			t.Errorf("from %s: got %v", from, err)
 		}
 	}

@@ -90,7 +90,7 @@ func TestPendingPaymentsAreNoDrop(t *testing.T) {
 		"all a day later":     {func(r *rand.Rand) int { return 1440 + r.IntN(60) }, all[:4], 28 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &payingShop{newShop(t), noon.AddDate(0, 0, -17), rand.New(rand.NewPCG(5, 6)), c.delay,
+			s := &payingShop{newShop(t), noon.AddDate(0, 0, -17), rand.New(rand.NewPCG(7, 8)), c.delay,
 				map[int64][]time.Time{}}
 			s.Catalogue = query.NewCatalogue(set)
 			s.Ranges = normal.NewRanges(s.Catalogue)

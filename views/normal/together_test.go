@@ -85,13 +85,13 @@ func TestAnOutageDuringAMildDropIsANewIncident(t *testing.T) {
 func TestOpenIncidentDoesNotHideANewOne(t *testing.T) {
 	frenchCards := []string{methodFails, "country", "FR", "method", "card"}
 	germanCards := []string{methodFails, "country", "DE", "method", "card"}
-	germany := []string{countrySilent, "country", "DE"}
+	germany, fashion := []string{countrySilent, "country", "DE"}, []string{soldOut, "category", "fashion"}
 	for name, c := range map[string]struct {
 		first, second []string // a fault and its labels
 		kind          normal.Kind
 	}{
 		"a country during a drop":        {[]string{ordersDip}, germany, normal.Missing},
-		"a category during a drop":       {[]string{ordersDip}, []string{soldOut, "category", "fashion"}, normal.Missing},
+		"a category during a drop":       {[]string{ordersDip}, fashion, normal.Missing},
 		"failures during a drop":         {[]string{ordersDip}, []string{paymentsFail}, normal.Failing},
 		"all payments after some":        {[]string{successSinks}, []string{paymentsFail}, normal.Failing},
 		"a method during mild failures":  {[]string{successSinks}, germanCards, normal.Failing},
