@@ -63,6 +63,9 @@ func (n *began) update(set *rule.Set, row []byte, watermark int64) (changed []by
 			case was.horizon > 0 && longer && watermark > 0:
 				now.since = max(was.since, watermark-was.horizon)
 			}
+			if watermark > 0 { // event time may have been set back since
+				now.since = min(now.since, watermark)
+			}
 			list[i], known[s.ID] = now.since, now
 		}
 		n.since[kind] = list

@@ -33,6 +33,7 @@
 //
 //	logic.go           runs a logic.Processor, the same code that the simulator runs
 //	partition.go       Partition: a callback's access to rows, counters and the watermark
+//	eventtime.go       corrects stored event time, and makes it wait after downtime
 //	tx.go              Tx: what hooks can do at the barrier; sends watermarks and fires timers
 //	timers.go          the deadline index
 //	scan.go            iterates over rows in key order

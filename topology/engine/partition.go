@@ -72,7 +72,7 @@ func (p *Partition) Observe(topic string, at event.UnixMilli) {
 
 // Mark takes a watermark record of a group upstream.
 func (p *Partition) Mark(value []byte) error {
-	if err := p.clock.Mark(value); err != nil {
+	if err := p.clock.MarkUpTo(value, p.latestPossible(p.Now())); err != nil {
 		return err
 	}
 	p.dirty = true
@@ -151,8 +151,11 @@ func (p *Partition) join(g *generation, now time.Time) error {
 			}
 		}
 	}
+	corrected := p.takeBackFuture(now)
 	p.restore()
+	p.dirty = corrected
 	p.resumeClock(now)
+	p.awaitMissed(now)
 	if p.store != nil { // recovery has written all rows, with their deadlines
 		p.store.settledTo, p.store.flushingTo, p.store.indexedTo = p.Watermark(), p.Watermark(), p.Watermark()
 	}

@@ -243,18 +243,7 @@ func (c *counting) setOffsets(t *testing.T, adm *kadm.Client, at int64) {
 // clockOf returns a partition with one source, as if it had just been restored from the given marks row.
 func clockOf(t *testing.T, row *table.Marks, now time.Time) *Partition {
 	t.Helper()
-	value, err := row.MarshalVT()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := newPartition(&Runtime{cfg: Config{Idle: 30 * time.Second}, spec: Spec{Sources: []string{"orders"}}}, 0)
-	p.store = new(Store)
-	p.store.dirty.set(MarksKey, value)
-	at := topicPartition{"orders", 0}
-	if err := p.join(&generation{claims: map[topicPartition]*claim{at: {topicPartition: at, inputAt: now}}}, now); err != nil {
-		t.Fatal(err)
-	}
-	return p
+	return restored(t, &Runtime{cfg: Config{Idle: 30 * time.Second}}, row, now)
 }
 
 // receive simulates one record, after which the topic is caught up.

@@ -6,6 +6,7 @@ package watermark
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -21,8 +22,9 @@ type Clock struct {
 	WokeAt    time.Time // wall time when the partition last stopped being idle
 	Told      Told
 
-	cfg    Config
-	inputs *Clock // after Exchange, the clock for the real inputs; Sources then lists the group's partitions
+	cfg       Config
+	heldUntil time.Time // see HoldUntil
+	inputs    *Clock    // after Exchange, the clock for the real inputs; Sources then lists the group's partitions
 }
 
 // Config lists the sources of a partition's event time: topics, upstream groups, or both.
@@ -163,7 +165,10 @@ func (c *Clock) Observe(topic string, at event.UnixMilli) bool {
 const maxSources = 4096
 
 // Mark applies a watermark record from an upstream partition.
-func (c *Clock) Mark(value []byte) error {
+func (c *Clock) Mark(value []byte) error { return c.MarkUpTo(value, math.MaxInt64) }
+
+// MarkUpTo is like Mark, but ignores the record's time if it is later than limit.
+func (c *Clock) MarkUpTo(value []byte, limit event.UnixMilli) error {
 	var m table.Mark
 	if err := m.UnmarshalVT(value); err != nil {
 		return fmt.Errorf("watermark record: %w", err)
@@ -180,7 +185,10 @@ func (c *Clock) Mark(value []byte) error {
 		return fmt.Errorf("watermark from %q, which is not an upstream group", m.Source)
 	}
 	s := c.upstream(&m)
-	s.At, s.Idle = max(s.At, event.UnixMilli(m.WatermarkMs)), m.Idle
+	if at := event.UnixMilli(m.WatermarkMs); at <= limit {
+		s.At = max(s.At, at)
+	}
+	s.Idle = m.Idle
 	return nil
 }
 
@@ -243,11 +251,7 @@ func (c *Clock) advance(now time.Time) bool {
 	at := earliest
 	switch {
 	case idle && latest > 0:
-		at = latest
-		if !last.IsZero() { // follow the wall clock, so that deadlines also pass in a quiet shop
-			quiet := now.Sub(last) - c.cfg.IdleAfter
-			at = at.Add(quiet.Truncate(idleStep))
-		}
+		at = max(latest, c.afterSilence(last, now))
 	case idle || !known:
 		return false
 	}
@@ -260,6 +264,30 @@ func (c *Clock) advance(now time.Time) bool {
 	c.Watermark = at
 	return true
 }
+
+// afterSilence returns the event time of topics that have had no record since last, or 0 if silence doesn't count.
+// It follows the wall clock, so that deadlines also pass in a quiet shop, but never overtakes it. Upstream groups are
+// left out, because their watermarks already include their own silence.
+func (c *Clock) afterSilence(last, now time.Time) event.UnixMilli {
+	var newest event.UnixMilli
+	for _, s := range c.Sources {
+		if s.IsRead {
+			newest = max(newest, s.At)
+		}
+	}
+	if newest == 0 || now.Before(c.heldUntil) {
+		return 0
+	}
+	silence := now.Sub(last)
+	arrived := event.UnixMilli(last.UnixMilli())
+	if setBack := silence - now.Round(0).Sub(last); setBack > time.Second { // Round drops the monotonic reading
+		arrived = arrived.Add(-setBack.Round(time.Second))
+	}
+	return min(newest, arrived).Add((silence - c.cfg.IdleAfter).Truncate(idleStep))
+}
+
+// HoldUntil keeps silence from advancing event time until the given wall time. Events still advance it.
+func (c *Clock) HoldUntil(t time.Time) { c.own().heldUntil = t }
 
 // quiet reports whether every source is idle, and when the last record arrived.
 func (c *Clock) quiet(now time.Time) (idle bool, last time.Time) {
