@@ -34,6 +34,9 @@ func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book)) err
 		case errors.Is(err, ErrMissing):
 			t.tell(Book{}) // serve may be started before the topics are made
 			pauses.Reset()
+			if s.awaitTopic(ctx) == nil {
+				continue
+			}
 		case denied && client.IsDenied(err): // one warning is enough, since old ACLs may stay for long
 		default:
 			denied = s.Of >= Monitors && client.IsDenied(err)
@@ -43,6 +46,21 @@ func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book)) err
 		retry.Pause(ctx, pauses.NextAfter(started))
 	}
 	return nil
+}
+
+// awaitTopic waits until the topic exists. That may never happen, so it uses one client for all checks.
+func (s *Store) awaitTopic(ctx context.Context) error {
+	cl, err := s.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	for err = ErrMissing; errors.Is(err, ErrMissing) && retry.Pause(ctx, tailPause); {
+		within, cancel := context.WithTimeout(ctx, readWithin)
+		_, err = s.span(within, cl)
+		cancel()
+	}
+	return err
 }
 
 type tail struct {
