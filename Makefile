@@ -84,7 +84,7 @@ dist: $(if $(BINARY),,build) ## build an archive and a Debian package, into DIST
 
 # These targets share one set of compiled packages. With cmd/weir/default.pgo, tests would compile everything twice, and
 # without -trimpath once more for each clone. Debug information takes a sixth of the compile time, and tests don't use it.
-test check fuzz exact crash scenarios rewrite: export GOFLAGS += -pgo=off -trimpath -gcflags=all=-dwarf=false
+test check fuzz exact crash life scenarios rewrite: export GOFLAGS += -pgo=off -trimpath -gcflags=all=-dwarf=false
 
 # Without npm, the browser tests are skipped and say so.
 .PHONY: test
@@ -145,6 +145,10 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
+
+.PHONY: life
+life: ## run a small shop for 48 hours of virtual time; SETUP is events, stripe, woocommerce, shopify,adyen and so on
+	WEIR_LIFE=weekend WEIR_LIFE_SETUP=$(or $(SETUP),events) $(GO) test -count=1 -timeout 90m -v -run '^TestLife$$' ./cmd/weir
 
 .PHONY: kafka
 kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 17 and Maven)

@@ -116,7 +116,7 @@ func describeBackup(m *backup.Manifest) string {
 }
 
 func (a *app) folder() backup.Folder {
-	return backup.Folder{Config: &a.Config, Version: buildVersion()}
+	return backup.Folder{Config: &a.Config, Version: buildVersion(), Network: a.network()}
 }
 
 func (a *app) withCluster(ctx context.Context, fn func(*backup.Cluster) error) error {

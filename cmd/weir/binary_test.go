@@ -295,7 +295,7 @@ func TestHelpIsAsItWasWritten(t *testing.T) {
 }
 
 func TestEveryFlagIsAKeyOfTheFileAndAVariable(t *testing.T) {
-	root := newRoot(system{io.NopCloser(nil), io.Discard, io.Discard, nil})
+	root := newRoot(system{in: io.NopCloser(nil), out: io.Discard, err: io.Discard})
 	seen := 0
 	for _, c := range append(root.Commands(), subcommand(t, root.Commands(), "inspect", "order")) {
 		name := c.Name()

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/engine"
 )
@@ -164,8 +165,12 @@ func (a *app) needTopics(ctx context.Context, cl *kgo.Client, writes bool, names
 }
 
 // listen opens an address; the error tells what to do.
-func listen(address, flag string) (*net.TCPListener, error) {
-	ln, err := net.Listen("tcp", address)
+func listen(address, flag string) (net.Listener, error) {
+	return listenOn(broker.Sockets, address, flag)
+}
+
+func listenOn(network broker.Network, address, flag string) (net.Listener, error) {
+	ln, err := network.Listen("tcp", address)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("%s is already in use; stop the other program (find it with `ss -ltnp`), "+
@@ -178,5 +183,5 @@ func listen(address, flag string) (*net.TCPListener, error) {
 	case err != nil:
 		return nil, fmt.Errorf("listening on %s: %w; choose another address with %s", address, err, flag)
 	}
-	return ln.(*net.TCPListener), nil
+	return ln, nil
 }

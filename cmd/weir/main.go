@@ -19,6 +19,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"weir/topology/broker"
 )
 
 // Exit codes.
@@ -41,7 +44,7 @@ const (
 )
 
 func main() {
-	os.Exit(run(os.Args[1:], system{os.Stdin, os.Stdout, os.Stderr, os.Environ()}))
+	os.Exit(run(os.Args[1:], system{in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ()}))
 }
 
 // system is what a command touches of the process it runs in.
@@ -49,7 +52,10 @@ type system struct {
 	in       io.Reader
 	out, err io.Writer
 	environ  []string
+	virtual  broker.Network // set by tests that run weir in virtual time
 }
+
+func (s system) network() broker.Network { return cmp.Or(s.virtual, broker.Sockets) }
 
 func run(args []string, sys system) int {
 	ctx, stop := signals(sys.err)

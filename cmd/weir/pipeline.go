@@ -152,7 +152,7 @@ func runProcessors(ctx context.Context, a *app) error {
 }
 
 // runServer runs the view server on ln until ctx ends. It closes ln.
-func runServer(ctx context.Context, a *app, ln *net.TCPListener) error {
+func runServer(ctx context.Context, a *app, ln net.Listener) error {
 	deps := a.deps()
 	if err := pipeline.ReadTeamBooks(ctx, &a.Config, &deps); err != nil {
 		return firstOf(err, ln.Close())

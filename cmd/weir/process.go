@@ -40,7 +40,7 @@ func process(ctx context.Context, a *app, _ []string) error {
 		return err
 	}
 	defer lock.release()
-	var ln *net.TCPListener
+	var ln net.Listener
 	if a.Process.Listen != "" {
 		if ln, err = listen(a.Process.Listen, "--listen"); err != nil {
 			return err
@@ -100,7 +100,7 @@ func (a *app) operators() (*signin.Service, error) {
 }
 
 // serveMetrics is /metrics, /healthz, /readyz and /debug/pprof of a process without a view server.
-func (a *app) serveMetrics(ctx context.Context, ln *net.TCPListener, ready func() (bool, string)) error {
+func (a *app) serveMetrics(ctx context.Context, ln net.Listener, ready func() (bool, string)) error {
 	desk, err := a.operators()
 	if err != nil {
 		return firstOf(err, ln.Close())

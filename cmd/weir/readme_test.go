@@ -116,7 +116,7 @@ func TestCommandsInTheManualExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := newRoot(system{strings.NewReader(""), io.Discard, io.Discard, nil})
+	root := newRoot(system{in: strings.NewReader(""), out: io.Discard, err: io.Discard})
 	found := 0
 	for page, text := range manual(t) {
 		for _, line := range commandLines(text) {

@@ -47,7 +47,7 @@ func (a *app) answerViewServers(parts *stages) error {
 	}
 	a.lent = new(engine.Lent)
 	a.log.Info("answering view servers", "address", ln.Addr(), "advertised", a.advertised)
-	bounded := &boundedListener{TCPListener: ln, limit: viewServerConnections, files: openFilesLimit(), log: a.log}
+	bounded := &boundedListener{Listener: ln, limit: viewServerConnections, files: openFilesLimit(), log: a.log}
 	server := newHTTPServer(remote.Handler(a.lent.Answer), a.log)
 	server.ErrorLog = slog.NewLogLogger(a.log.Handler(), slog.LevelDebug) // view servers log failed handshakes
 	parts.start("remote tables", func(ctx context.Context) error {

@@ -18,7 +18,7 @@ import (
 func inProcess(t *testing.T, args ...string) (code int, out, errs string) {
 	t.Helper()
 	var o, e bytes.Buffer
-	code = run(args, system{strings.NewReader(""), &o, &e, nil})
+	code = run(args, system{in: strings.NewReader(""), out: &o, err: &e})
 	return code, o.String(), e.String()
 }
 

@@ -34,7 +34,7 @@ This page is generated from the code: ` + "`make rewrite`" + ` updates it.
 `
 
 func TestSettingsPageMatchesTheCode(t *testing.T) {
-	root := newRoot(system{strings.NewReader(""), io.Discard, io.Discard, nil})
+	root := newRoot(system{in: strings.NewReader(""), out: io.Discard, err: io.Discard})
 	page := settingsIntro + commandTable(root) + settingTables() + flagTable(root)
 	if *rewrite {
 		if err := os.WriteFile(settingsPage, []byte(page), 0o644); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -77,7 +78,7 @@ func TestAStopDuringTheStartIsNoFailure(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer silent.Close()
-			if err := silent.SetDeadline(time.Now().Add(patience)); err != nil {
+			if err := silent.(*net.TCPListener).SetDeadline(time.Now().Add(patience)); err != nil {
 				t.Fatal(err)
 			}
 			r := start(t, command, fmt.Sprintf("kafka: {brokers: [%q]}\nserve: {listen: 127.0.0.1:0}\n", silent.Addr()), command)

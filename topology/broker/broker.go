@@ -33,9 +33,10 @@ const EmbeddedConfig = "weir.embedded"
 
 // Config of the embedded broker. The zero value of a field is its default.
 type Config struct {
-	Listen    string // host:port; port 0 takes a free one
-	Advertise string // host:port told to clients; default: where it listens
-	DataDir   string // empty: in memory, gone at Close
+	Listen    string  // host:port; port 0 takes a free one
+	Advertise string  // host:port told to clients; default: where it listens
+	DataDir   string  // empty: in memory, gone at Close
+	Network   Network // default: Sockets
 
 	// Retention and RetentionBytes (of one partition) bound streams for which the topic itself says nothing. What a group
 	// with members has not read is never removed.
@@ -142,7 +143,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	if cfg.DataDir != "" {
 		opts = append(opts, kfake.DataDir(cfg.DataDir))
 	}
-	ln, err := listen(cfg.Listen, cfg.Advertise, cfg.Logger)
+	ln, err := listen(cfg)
 	if err != nil {
 		return nil, err
 	}

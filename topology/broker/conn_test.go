@@ -72,7 +72,7 @@ func (f *flaky) Accept() (net.Conn, error) {
 
 func TestAcceptContinuesAfterErrors(t *testing.T) {
 	var log bytes.Buffer
-	ln := must(listen("127.0.0.1:0", "", slog.New(slog.NewTextHandler(&log, nil))))(t)
+	ln := must(listen(Config{Listen: "127.0.0.1:0", Logger: slog.New(slog.NewTextHandler(&log, nil))}))(t)
 	defer ln.Close()
 	ln.Listener = &flaky{ln.Listener, 3}
 	ln.open()

@@ -2,9 +2,10 @@ package broker
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
 	"sync"
@@ -25,17 +26,33 @@ type gatedListener struct {
 	closing    sync.Once
 }
 
+// Network opens ports and connections. A test in virtual time provides its own, since sockets would stop its clock.
+type Network interface {
+	Listen(network, address string) (net.Listener, error)
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Sockets is the operating system's Network.
+var Sockets Network = new(sockets)
+
+type sockets struct{ net.Dialer }
+
+func (*sockets) Listen(network, address string) (net.Listener, error) {
+	return net.Listen(network, address)
+}
+
 type hostPort string
 
 func (hostPort) Network() string  { return "tcp" }
 func (h hostPort) String() string { return string(h) }
 
-func listen(address, advertise string, log *slog.Logger) (*gatedListener, error) {
+func listen(cfg Config) (*gatedListener, error) {
+	address, advertise := cfg.Listen, cfg.Advertise
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, fmt.Errorf("broker: %q is not host:port; for example %s", address, DefaultListen)
 	}
-	ln, err := net.Listen("tcp", address)
+	ln, err := cmp.Or(cfg.Network, Sockets).Listen("tcp", address)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("broker: port %s on %s is in use%s; "+
@@ -51,7 +68,7 @@ func listen(address, advertise string, log *slog.Logger) (*gatedListener, error)
 	case err != nil:
 		return nil, fmt.Errorf("broker: listen on %s: %w", address, err)
 	}
-	g := &gatedListener{Listener: ln, advertised: ln.Addr(), gate: &gate{log: log},
+	g := &gatedListener{Listener: ln, advertised: ln.Addr(), gate: &gate{log: cfg.Logger},
 		conns: make(chan net.Conn), closed: make(chan struct{})}
 	if advertise != "" {
 		if _, _, err := net.SplitHostPort(advertise); err != nil {

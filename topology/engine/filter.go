@@ -7,6 +7,7 @@ import (
 	"github.com/greatroar/blobloom"
 	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/util"
+	"golang.org/x/sync/semaphore"
 
 	"weir/topology/cores"
 )
@@ -70,20 +71,20 @@ const (
 	keysPutOff = time.Second
 )
 
-var keyReaders = make(chan struct{}, max(cores.Most/2, 1))
+// keyReaders isn't a channel, because waiting for a global one stops the clock of tests in virtual time.
+var keyReaders = semaphore.NewWeighted(int64(max(cores.Most/2, 1)))
 
 // awaitTurn takes a place in keyReaders, unless stop is closed first.
 func awaitTurn(stop <-chan struct{}) bool {
-	select {
-	case <-time.After(keysPutOff):
-	case <-stop:
-		return false
-	}
-	select {
-	case keyReaders <- struct{}{}:
-		return true
-	case <-stop:
-		return false
+	for wait := keysPutOff; ; wait = keysPutOff / 100 {
+		select {
+		case <-time.After(wait):
+		case <-stop:
+			return false
+		}
+		if keyReaders.TryAcquire(1) {
+			return true
+		}
 	}
 }
 
@@ -100,7 +101,7 @@ func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
 			if !awaitTurn(stop) {
 				return nil, nil
 			}
-			defer func() { <-keyReaders }()
+			defer keyReaders.Release(1)
 			pacer = cores.NewPacer(0)
 		}
 		if pacer != nil && len(hashes)%1024 == 0 {

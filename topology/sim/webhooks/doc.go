@@ -12,6 +12,7 @@
 //	generator.go    options, and the queue that delays and repeats deliveries
 //	order.go        an order's state, and the steps that change it
 //	plan.go         turns an order's events into steps
+//	retell.go       the webhooks of a single order
 //	books.go        the money that the chosen systems can see
 //	identity.go     ids, addresses and cards
 //	truth.go        planted fraud, under the ids that the webhooks use

@@ -40,8 +40,8 @@ type planner struct {
 	known   []string                    // the ids under which the webhooks report the order
 }
 
-// plan queues the steps of an order that the shop has finished.
-func (g *Generator) plan(s *story) {
+// plan queues the steps of an order that the shop has finished, and returns its ids in the webhooks.
+func (g *Generator) plan(s *story) (ids []string) {
 	p := &planner{Generator: g, planted: s.planted, last: map[event.Type]*event.Event{},
 		rand: rand.New(rand.NewPCG(uint64(g.options.Shop.Seed), uint64(s.sequence)+1))}
 	var declines []*event.Event
@@ -84,6 +84,7 @@ func (g *Generator) plan(s *story) {
 	if s.planted && g.options.Shop.Truth {
 		g.planted[s.sequence] = p.known
 	}
+	return p.known
 }
 
 // begin starts a new order.

@@ -21,6 +21,7 @@ import (
 type Folder struct {
 	Config  *configs.Config
 	Version string
+	Network broker.Network // for the socket
 }
 
 // write writes an archive of the folder. The snapshot callback provides the broker's files.

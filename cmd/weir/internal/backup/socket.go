@@ -50,7 +50,7 @@ func (f Folder) Serve(ctx context.Context, b *broker.Broker, audit func(author s
 	defer os.Remove(file)
 	return f.atSocket(func(address string) error {
 		_ = os.Remove(file) // left over from a killed process; Listen reports it if removal fails
-		ln, err := net.Listen("unix", address)
+		ln, err := f.Network.Listen("unix", address)
 		if err != nil {
 			return err
 		}
@@ -89,7 +89,9 @@ func (f Folder) answer(ctx context.Context, conn net.Conn, b *broker.Broker, aud
 func (f Folder) fetch(ctx context.Context, to io.Writer, author string) (running bool, err error) {
 	var conn net.Conn
 	err = f.atSocket(func(address string) (err error) {
-		conn, err = (&net.Dialer{Timeout: stallLimit}).DialContext(ctx, "unix", address)
+		ctx, cancel := context.WithTimeout(ctx, stallLimit)
+		defer cancel()
+		conn, err = f.Network.DialContext(ctx, "unix", address)
 		return err
 	})
 	if errors.Is(err, fs.ErrPermission) {

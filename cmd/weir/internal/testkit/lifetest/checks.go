@@ -1,0 +1,171 @@
+package lifetest
+
+import (
+	"encoding/json"
+	"maps"
+	"net/url"
+	"runtime"
+	"slices"
+	"time"
+
+	"weir/views/api"
+)
+
+// settleTime is how long weir gets to finish a step's work.
+const settleTime = 2 * time.Minute
+
+// check verifies what a shop relies on.
+func (l *life) check() {
+	time.Sleep(settleTime)
+	l.checkStatus()
+	l.checkBooks()
+	l.checkAlerts()
+	l.checkIncidents()
+	l.checkBlockList()
+	l.checkUsage()
+}
+
+func (l *life) status() (s api.Status) {
+	l.weir.get("/v1/status", &s)
+	return s
+}
+
+// checkStatus verifies that event time follows the clock, and that weir has nothing to complain about.
+func (l *life) checkStatus() {
+	s := l.status()
+	catchingUp := time.Since(l.weir.startedAt) < 11*time.Minute // event time waits after downtime
+	for _, g := range s.Groups {
+		if g.Watermark == nil {
+			continue
+		}
+		if lead := time.Until(*g.Watermark); lead > 0 || lead < -time.Hour && !catchingUp {
+			l.Errorf("the event time of %s leads the clock by %s", g.Name, lead)
+		}
+	}
+	if len(s.Unjudged) > 0 {
+		l.Errorf("events aren't judged: %+v", s.Unjudged)
+	}
+	if len(s.Warnings) > 0 || s.Dead > 0 {
+		l.Errorf("the status has %d dead letters, and the warnings %q", s.Dead, s.Warnings)
+	}
+}
+
+// checkBooks verifies that each day's figures equal the shop's books.
+func (l *life) checkBooks() {
+	missing := maps.Clone(l.shop.books)
+	for _, metric := range bookOf {
+		var answer struct {
+			Meta   struct{ Partial bool }
+			Series []struct {
+				Labels struct{ Currency string }
+				Points []struct {
+					Start time.Time
+					Value json.Number
+				}
+			}
+		}
+		if l.weir.get("/v1/metrics/"+metric+"?window=1d&by=currency&from=now-60d", &answer); answer.Meta.Partial {
+			l.Errorf("%s is partial", metric)
+		}
+		for _, s := range answer.Series {
+			for _, p := range s.Points {
+				amount, _ := p.Value.Int64() // a day without a value counts as 0
+				missing[entry{metric, l.shop.dayOf(p.Start), s.Labels.Currency}] -= amount
+			}
+		}
+	}
+	for key, amount := range missing {
+		if want := l.shop.books[key]; amount != 0 {
+			l.Errorf("%v is %d, but the books have %d", key, want-amount, want)
+		}
+	}
+}
+
+// checkAlerts verifies that every attack has a serious alert, and that nothing else has one.
+func (l *life) checkAlerts() {
+	var answer struct {
+		Alerts []struct {
+			Rule    string
+			Started time.Time
+		}
+	}
+	l.weir.get("/v1/alerts?severity=high,critical&limit=200", &answer)
+	found := map[int]bool{}
+	for _, alert := range answer.Alerts {
+		i := slices.IndexFunc(l.attacks, func(a attack) bool { return a.contains(alert.Started) })
+		if found[i] = true; i < 0 {
+			l.Errorf("an honest customer raised %s at %s", alert.Rule, alert.Started.In(l.zone))
+		}
+	}
+	for i, a := range l.attacks {
+		var verdict struct{ Action string }
+		l.weir.get("/v1/orders/"+url.PathEscape(a.lastOrder)+"/verdict", &verdict)
+		if !found[i] || verdict.Action != "block" && verdict.Action != "review" {
+			l.Errorf("the attack at %s was missed (alert: %t, verdict: %s)", a.from.In(l.zone), found[i], verdict.Action)
+		}
+	}
+}
+
+// recoveryTime is how long an incident may stay open after its outage.
+const recoveryTime = 2 * time.Hour
+
+// checkIncidents verifies that every outage has an incident that ends after it, and that nothing else has one.
+func (l *life) checkIncidents() {
+	var answer struct {
+		State     string
+		Incidents []struct {
+			Title, Status string
+			OpenedAt      time.Time `json:"opened_at"`
+		}
+	}
+	if l.weir.get("/v1/incidents?status=all", &answer); answer.State == "behind" && len(l.shop.books) > 0 {
+		l.Error("weir isn't checking for incidents")
+	}
+	found := map[int]bool{}
+	for _, in := range answer.Incidents {
+		i := slices.IndexFunc(l.outages, func(p period) bool { return p.contains(in.OpenedAt) })
+		if found[i] = true; i < 0 {
+			l.Errorf("false incident at %s: %s", in.OpenedAt.In(l.zone), in.Title)
+		} else if in.Status == "open" && time.Since(l.outages[i].to) > recoveryTime {
+			l.Errorf("an incident is still open: %s", in.Title)
+		}
+	}
+	for i, outage := range l.outages {
+		if !found[i] {
+			l.Errorf("the outage at %s has no incident (state: %s)", outage.from.In(l.zone), answer.State)
+		}
+	}
+}
+
+func (l *life) checkBlockList() {
+	type listed struct{ Value string }
+	var answer struct{ Entries []listed }
+	l.weir.get("/v1/lists/block/entries", &answer)
+	for _, card := range l.blocked {
+		if !slices.Contains(answer.Entries, listed{card}) {
+			l.Errorf("card %s is no longer blocked", card)
+		}
+	}
+}
+
+// usage is what the process uses after a garbage collection.
+type usage struct{ goroutines, heapMiB int }
+
+// allowance is how far usage may rise above that of the first check. Caches fill up, and clients open connections
+// when they need them.
+var allowance = usage{goroutines: 250, heapMiB: 32}
+
+func (l *life) checkUsage() {
+	runtime.GC()
+	runtime.GC() // empties the pools
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	now := usage{runtime.NumGoroutine(), int(m.HeapAlloc >> 20)}
+	if l.baseline == (usage{}) {
+		l.baseline = now
+	}
+	l.Logf("  %s: %d goroutines, %d MiB", time.Now().In(l.zone).Format("Mon 15:04"), now.goroutines, now.heapMiB)
+	if now.goroutines > l.baseline.goroutines+allowance.goroutines || now.heapMiB > l.baseline.heapMiB+allowance.heapMiB {
+		l.Errorf("usage has grown from %+v to %+v", l.baseline, now)
+	}
+}

@@ -1,0 +1,11 @@
+// Package lifetest tests weir as a shop runs it: for days, with quiet nights and the default settings. It runs the real
+// `weir up` in the virtual time of testing/synctest, plays a scenario, and checks after each step what the shop relies
+// on. docs/contributing.md explains the scenarios.
+//
+//	life.go     plays a scenario, in a process of its own
+//	steps.go    the steps that scenarios can take
+//	checks.go   what must hold after each step
+//	shop.go     the shop's orders, attackers and books
+//	weir.go     starts weir and calls its API
+//	network.go  connections without sockets
+package lifetest

@@ -1,0 +1,159 @@
+package lifetest
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/sim/webhooks"
+)
+
+// steps maps the first words of a scenario's line to a function, which gets the rest of the line.
+var steps = map[string]func(l *life, rest string){
+	"it is":                    (*life).begin,
+	"the shop has sold since":  (*life).addHistory,
+	"business as usual until":  func(l *life, end string) { l.sellUntil(l.next(end)) },
+	"the checkout fails until": (*life).failUntil,
+	"a card tester attacks":    (*life).attack,
+	"an analyst blocks card":   (*life).block,
+	"weir starts":              (*life).start,
+	"weir stops":               func(l *life, _ string) { l.weir.stop() },
+	"weir restarts":            (*life).start,
+	"weir is backed up":        (*life).backUp,
+	"the backup is restored":   (*life).restore,
+	"event time gets ahead by": (*life).getAhead,
+}
+
+func (l *life) take(line string) {
+	for words, step := range steps {
+		if rest, ok := strings.CutPrefix(line, words); ok {
+			step(l, strings.TrimSpace(rest))
+			return
+		}
+	}
+	l.Fatal("unknown step; steps.go lists them")
+}
+
+// begin sets the clock and the shop's time zone, as in "2026-10-23 19:00 in Europe/Berlin".
+func (l *life) begin(rest string) {
+	at, name, _ := strings.Cut(rest, " in ")
+	var err error
+	l.zone, err = time.LoadLocation(name)
+	must(l.T, err)
+	time.Sleep(time.Until(l.parse("2006-01-02 15:04", at)))
+	l.shop = newShop(l.T, l.setup, l.zone)
+	l.weir.environ = append(l.weir.environ, "WEIR_SHOP_TIME_ZONE="+name)
+}
+
+func (l *life) parse(layout, text string) time.Time {
+	t, err := time.ParseInLocation(layout, text, l.zone)
+	must(l.T, err)
+	return t
+}
+
+// next returns the next time that the shop's clock shows a weekday and time, such as "Sat 09:00".
+func (l *life) next(text string) time.Time {
+	now := time.Now().In(l.zone).Truncate(time.Minute)
+	for t := now; t.Before(now.AddDate(0, 0, 6)); t = t.Add(time.Minute) {
+		if t.Format("Mon 15:04") == text {
+			return t
+		}
+	}
+	l.Fatalf("%q isn't within six days of %s", text, now.Format("Mon 15:04"))
+	return now
+}
+
+// addHistory adds the orders since a date. The shop sends them when weir starts.
+func (l *life) addHistory(date string) { l.shop.sell(period{l.parse(time.DateOnly, date), time.Now()}) }
+
+func (l *life) sellUntil(end time.Time) {
+	l.shop.sell(period{time.Now(), end})
+	l.deliver()
+	time.Sleep(time.Until(end))
+}
+
+// deliver sends everything in the shop's outbox when it is due. While weir is down, the shop keeps it.
+func (l *life) deliver() {
+	if !l.weir.isRunning() {
+		return
+	}
+	for _, d := range l.shop.takeOutbox() {
+		time.Sleep(time.Until(d.Due))
+		if l.weir.deliver(d); l.saved.file != "" {
+			l.saved.sentSince = append(l.saved.sentSince, d)
+		}
+	}
+}
+
+func (l *life) failUntil(end string) {
+	outage := period{time.Now(), l.next(end)}
+	l.outages = append(l.outages, outage)
+	time.Sleep(time.Until(outage.to))
+}
+
+// attack is a visit of a card tester.
+type attack struct {
+	period
+	lastOrder string
+}
+
+func (l *life) attack(string) {
+	now := time.Now()
+	a := attack{period{now, now.Add(7 * time.Minute)}, l.shop.testCards(len(l.attacks)+1, now)}
+	l.attacks = append(l.attacks, a)
+	l.sellUntil(a.to)
+}
+
+func (l *life) block(card string) {
+	l.weir.post("/v1/lists/block/entries", fmt.Appendf(nil, `{"kind":"card", "values":[%q], "reason":"fraud"}`, card))
+	l.blocked = append(l.blocked, card)
+}
+
+// start starts or restarts weir. The shop notices after two minutes, and sends what weir has missed.
+func (l *life) start(string) {
+	l.weir.stop()
+	l.weir.start()
+	time.Sleep(2 * time.Minute)
+	l.deliver()
+}
+
+// backup is a backup file, and what the shop needs to continue from it.
+type backup struct {
+	file      string
+	blocked   []string
+	sentSince []webhooks.Webhook
+}
+
+func (l *life) backUp(string) {
+	l.saved = backup{file: filepath.Join(l.TempDir(), "shop.tar.zst"), blocked: slices.Clone(l.blocked)}
+	must(l.T, l.weir.run(l.Context(), nil, "backup", l.saved.file))
+}
+
+// restore follows docs/backup.md. Incidents and list entries since the backup are lost.
+func (l *life) restore(string) {
+	l.weir.stop()
+	l.weir.data = l.TempDir()
+	must(l.T, l.weir.run(l.Context(), nil, "restore", l.saved.file))
+	l.shop.outbox = append(l.shop.outbox, l.saved.sentSince...)
+	l.blocked, l.saved = l.saved.blocked, backup{}
+	l.start("")
+}
+
+// getAhead leaves weir stopped, with a stored event time that is ahead of the clock.
+func (l *life) getAhead(by string) {
+	lead, err := time.ParseDuration(by)
+	must(l.T, err)
+	l.weir.stop()
+	l.weir.start("WEIR_MAX_FUTURE=" + by)
+	l.weir.post("/v1/events", fmt.Appendf(nil, `{"id":"early", "type":"payment.attempted", "order_id":"early",
+		"payment_id":"early", "amount":"1.00", "currency":"EUR", "time":%d}`, time.Now().Add(lead).UnixMilli()))
+	time.Sleep(5 * time.Minute)
+	for _, g := range l.status().Groups {
+		if g.Watermark != nil && time.Until(*g.Watermark) < lead/2 {
+			l.Errorf("the event time of %s didn't get ahead", g.Name)
+		}
+	}
+	l.weir.stop()
+}

@@ -1,0 +1,135 @@
+package lifetest
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology/sim/webhooks"
+)
+
+// secret is both the admin's token and the key that signs webhooks.
+const secret = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
+// weir is an installation with sign-in and the secrets of the shop's providers. All other settings are the defaults.
+type weir struct {
+	t       *testing.T
+	command Command
+	network network
+	client  http.Client
+	environ []string
+	data    string
+	halt    func() error // nil unless weir is running
+
+	startedAt time.Time
+}
+
+func newWeir(t *testing.T, command Command, setup string) *weir {
+	w := &weir{t: t, command: command, data: t.TempDir()}
+	w.client = http.Client{Timeout: time.Minute, Transport: &http.Transport{DialContext: w.network.DialContext}}
+	w.setFile("ACCESS_TOKENS", "owner admin "+secret)
+	if setup != OwnEvents {
+		for provider := range strings.SplitSeq(strings.ToUpper(setup), ",") {
+			w.setFile("PROVIDERS_"+provider+"_SECRET", secret)
+		}
+	}
+	return w
+}
+
+func (w *weir) setFile(setting, content string) {
+	file := filepath.Join(w.t.TempDir(), setting)
+	must(w.t, os.WriteFile(file, []byte(content), 0o600))
+	w.environ = append(w.environ, "WEIR_"+setting+"_FILE="+file)
+}
+
+// run runs a command on the data folder, with additional settings.
+func (w *weir) run(ctx context.Context, environ []string, args ...string) error {
+	return w.command(ctx, &w.network, w.t.Output(), slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn"}),
+		append(args, "--data", w.data))
+}
+
+func (w *weir) isRunning() bool { return w.halt != nil }
+
+// start starts `weir up`, and waits until it is ready.
+func (w *weir) start(environ ...string) {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- w.run(ctx, environ, "up", "--generate=0") }()
+	w.startedAt = time.Now()
+	w.halt = func() error {
+		cancel()
+		return <-ended
+	}
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
+		_, err := w.request(http.MethodGet, "/readyz", nil, nil)
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			w.t.Fatalf("weir didn't get ready: %v", err)
+		}
+	}
+}
+
+func (w *weir) stop() {
+	if halt := w.halt; halt != nil {
+		w.halt = nil
+		w.client.CloseIdleConnections()
+		must(w.t, halt())
+	}
+}
+
+// request returns the body of a successful response. Without a header, the request is the admin's.
+func (w *weir) request(method, path string, header http.Header, body []byte) ([]byte, error) {
+	req, err := http.NewRequest(method, "http://127.0.0.1:8080"+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	if req.Header = header; header == nil {
+		req.Header = http.Header{"Authorization": {"Bearer " + secret}, "Content-Type": {"application/json"}}
+	}
+	resp, err := w.client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, answer)
+	}
+	return answer, err
+}
+
+func (w *weir) get(path string, into any) {
+	w.t.Helper()
+	answer, err := w.request(http.MethodGet, path, nil, nil)
+	must(w.t, err)
+	must(w.t, json.Unmarshal(answer, into))
+}
+
+func (w *weir) post(path string, body []byte) {
+	w.t.Helper()
+	_, err := w.request(http.MethodPost, path, nil, body)
+	must(w.t, err)
+}
+
+// deliver sends one of the shop's events or webhooks.
+func (w *weir) deliver(d webhooks.Webhook) {
+	if d.From == OwnEvents {
+		w.post("/v1/events", d.Body)
+		return
+	}
+	header, body, err := d.Sign(secret, time.Now())
+	must(w.t, err)
+	_, err = w.request(http.MethodPost, "/v1/intake/"+d.From, header, body)
+	must(w.t, err)
+}
