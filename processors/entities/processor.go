@@ -154,6 +154,7 @@ func (g *processor) syncSeries(p logic.Input, s *shard) error {
 	if err != nil {
 		return err
 	}
+	s.began.clock = p.Now().UnixMilli()
 	since := p.Watermark()
 	if at := g.rebuilds.Of(topology.GroupEntities); row == nil && at > 0 { // the input topic has only part of the past
 		row, since = []byte{seriesVersion}, at

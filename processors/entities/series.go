@@ -29,6 +29,7 @@ const (
 
 // began is what one partition knows about the series of a set.
 type began struct {
+	clock int64 // wall time in ms; 0 if unknown
 	set   *rule.Set
 	row   []byte             // of which it was made
 	since map[string][]int64 // by kind, by index in Plan.Series
@@ -63,8 +64,8 @@ func (n *began) update(set *rule.Set, row []byte, watermark int64) (changed []by
 			case was.horizon > 0 && longer && watermark > 0:
 				now.since = max(was.since, watermark-was.horizon)
 			}
-			if watermark > 0 { // event time may have been set back since
-				now.since = min(now.since, watermark)
+			if watermark > 0 && n.clock > 0 { // event time may have been ahead of the clock, and set back since
+				now.since = min(now.since, max(watermark, n.clock))
 			}
 			list[i], known[s.ID] = now.since, now
 		}
