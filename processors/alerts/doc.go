@@ -11,6 +11,7 @@
 //	decide.go    what people make of alerts
 //	limit.go     every bound, and the fuse of a rule
 //	record.go    what the records of both inputs must be
+//	rebuild.go   what changes after the table was deleted
 //	processor.go what is done with a record or a timer, on Kafka and in the simulator
 //	batch.go     findings that share one step, in a burst
 //	group.go     the goka graph

@@ -8,6 +8,7 @@
 //	gather.go       keeps what is new for a large row in a small one beside it
 //	sessions.go     sums the deltas of ended sessions
 //	definitions.go  what each partition's metrics are and have been
+//	rebuild.go      which deltas count after the table was deleted
 //	processor.go    what is done with a record or a timer, on Kafka and in the simulator
 //	group.go        the goka graph
 //	simulate.go     the group in the simulator

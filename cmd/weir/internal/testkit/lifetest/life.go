@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/topology/broker"
+	"weir/topology/statefile"
 )
 
 // Command runs one of weir's commands in this process, until it is done or ctx ends.
@@ -48,6 +49,7 @@ func Play(t *testing.T, file, setup string, command Command) {
 		isolate(t)
 		return
 	}
+	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	synctest.Test(t, func(t *testing.T) {
 		text, err := os.ReadFile(file)
 		must(t, err)
