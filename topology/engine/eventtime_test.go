@@ -11,7 +11,7 @@ import (
 
 var (
 	evening = time.Date(2026, 1, 2, 17, 0, 0, 0, time.UTC)
-	guarded = Config{Idle: 30 * time.Second, MaxLead: 6 * time.Minute, CatchUp: time.Minute}
+	limited = Config{Idle: 30 * time.Second, MaxLead: 6 * time.Minute, CatchUp: time.Minute}
 )
 
 // restored returns a partition of the given runtime, as if it had just been restored from a marks row.
@@ -42,7 +42,7 @@ func TestStoredEventTimeAheadOfTheClockIsSetBack(t *testing.T) {
 	} {
 		at, now := evening.Add(c.lead).UnixMilli(), evening.Add(c.startsAfter)
 		ahead := &table.Mark{Source: "intake", Partitions: 1, WatermarkMs: at, Idle: true}
-		p := restored(t, &Runtime{cfg: guarded, spec: Spec{Upstream: []string{"intake"}}}, &table.Marks{
+		p := restored(t, &Runtime{cfg: limited, spec: Spec{Upstream: []string{"intake"}}}, &table.Marks{
 			WatermarkMs: at, WrittenMs: evening.UnixMilli(),
 			Sources: []*table.Mark{{Source: "orders", WatermarkMs: at}, ahead}}, now)
 		ahead.WatermarkMs, p.batchAt = now.Add(8*time.Hour).UnixMilli(), now
@@ -53,7 +53,7 @@ func TestStoredEventTimeAheadOfTheClockIsSetBack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.advance(now.Add(guarded.Idle))
+		p.advance(now.Add(limited.Idle))
 		if got := p.Watermark().Time().Sub(evening); got != c.want {
 			t.Errorf("%s: event time is %s after the row was stored, want %s", name, got, c.want)
 		}
@@ -61,14 +61,14 @@ func TestStoredEventTimeAheadOfTheClockIsSetBack(t *testing.T) {
 }
 
 func TestEventTimeWaitsForMissedEventsAfterDowntime(t *testing.T) {
-	p := restored(t, &Runtime{cfg: guarded}, &table.Marks{}, evening)
+	p := restored(t, &Runtime{cfg: limited}, &table.Marks{}, evening)
 	p.receive("orders", event.UnixMilli(evening.UnixMilli()), evening)
 	now := evening.Add(24 * time.Hour)
-	p = restored(t, &Runtime{cfg: guarded}, p.marks(evening), now)
-	if p.advance(now.Add(guarded.CatchUp - time.Second)); !p.Watermark().Time().Equal(evening) {
+	p = restored(t, &Runtime{cfg: limited}, p.marks(evening), now)
+	if p.advance(now.Add(limited.CatchUp - time.Second)); !p.Watermark().Time().Equal(evening) {
 		t.Errorf("event time has leapt to %s", p.Watermark().Time())
 	}
-	if p.advance(now.Add(guarded.CatchUp)); p.Watermark().Time().Before(now) {
+	if p.advance(now.Add(limited.CatchUp)); p.Watermark().Time().Before(now) {
 		t.Errorf("event time is still %s", p.Watermark().Time())
 	}
 }
