@@ -17,8 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"weir/topology/internal/decompress"
 )
 
 const (
@@ -82,7 +80,6 @@ func startTidier(cfg Config, h *handlers, state *stateLogs, j *journal, dial dia
 		kgo.DisableFetchSessions(),
 		kgo.DisableClientMetrics(),
 		kgo.Dialer(dial),
-		kgo.WithDecompressor(decompress.Shared),
 	}
 	var err error
 	if t.cl, err = kgo.NewClient(t.opts...); err != nil {

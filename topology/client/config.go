@@ -17,8 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
-
-	"weir/topology/internal/decompress"
 )
 
 // The SASL mechanisms that weir speaks. An empty mechanism is no SASL.
@@ -191,8 +189,7 @@ func (c Config) Options() ([]kgo.Opt, error) {
 	if c.Dial != nil {
 		// Nobody looks at the metrics that clients would send to such a broker. In a fetch session it begins each
 		// answer with the partition that brought something before: in a backlog the others get nothing.
-		opts = append(opts, kgo.Dialer(c.Dial), kgo.DisableClientMetrics(), kgo.DisableFetchSessions(),
-			kgo.WithDecompressor(decompress.Shared))
+		opts = append(opts, kgo.Dialer(c.Dial), kgo.DisableClientMetrics(), kgo.DisableFetchSessions())
 	}
 	if c.TLS.Enabled {
 		secure, err := c.TLS.renewing()

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/topology/internal/decompress"
 	"weir/topology/retry"
 )
 
@@ -162,7 +161,7 @@ func isEmpty(ctx context.Context, cl *kgo.Client, topic string, partition int32,
 	found := &resp.Topics[0].Partitions[0]
 	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: partition, Offset: s.From, KeepControlRecords: true,
 		IsolationLevel: kgo.ReadCommitted()}
-	fetched, next := kgo.ProcessFetchPartition(opts, found, decompress.Shared, nil)
+	fetched, next := kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
 	return fetched.Err == nil && found.LastStableOffset >= s.To && len(fetched.Records) == 0 &&
 		(len(found.RecordBatches) == 0 || next >= s.To)
 }
