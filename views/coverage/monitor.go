@@ -24,10 +24,11 @@ type Orders interface {
 // A pass reads the whole table, so the pauses between passes grow with the time that one takes.
 const (
 	passWithin = 2 * time.Minute
+	firstPause = 30 * time.Second
 	maxWait    = 8 * time.Second // of a request, for a pass
 
-	minFresh, freshFactor = time.Second, 20      // a request starts a pass if the last one is this old
-	minPause, pauseFactor = 30 * time.Second, 50 // with providers, a pass starts by itself after this pause
+	minFresh, freshFactor = time.Second, 20     // a request starts a pass if the last one is this old
+	minPause, pauseFactor = 5 * time.Minute, 50 // with providers, a pass starts by itself after this pause
 )
 
 // ErrReading means that the first pass over the table is still running.
@@ -65,7 +66,7 @@ func NewMonitor(orders Orders, rules *rule.Current, providers []string) *Monitor
 
 // Run reads the table when Findings asks for it, until ctx ends. If there are providers, it also does so periodically.
 func (m *Monitor) Run(ctx context.Context) error {
-	for pause := minPause; ; {
+	for pause := firstPause; ; {
 		var due <-chan time.Time
 		if len(m.providers) > 0 {
 			due = time.After(pause)
