@@ -92,7 +92,8 @@ func TestClusterAcceptsAnyKeyAcrossKills(t *testing.T) {
 }
 
 // In a backlog of keyless events, one partition can be far ahead of another in event time. Orders with events in the
-// slower partition must not be treated as expired.
+// slower partition must not be treated as expired. Partitions wait for each other only once a record has been
+// forwarded, so the first order, order-3, belongs to partition 1.
 func TestOrdersDontExpireWhileOtherPartitionsHaveTheirEvents(t *testing.T) {
 	longForm(t)
 	t.Parallel()
@@ -103,7 +104,7 @@ func TestOrdersDontExpireWhileOtherPartitionsHaveTheirEvents(t *testing.T) {
 		for range 10 {
 			sent += 3
 			for _, kind := range []string{"order.created", "payment.attempted", "shipment.in_transit"} {
-				const event = `{"id":%q,"type":%[1]q,"time":%q,"order_id":"o-%d","currency":"EUR","total":"1"}`
+				const event = `{"id":%q,"type":%[1]q,"time":%q,"order_id":"order-%d","currency":"EUR","total":"1"}`
 				r := toItsTopic(t, fmt.Appendf(nil, event, kind, at.Format(time.RFC3339), sent))
 				r.Key, r.Partition = nil, partition
 				if err := cl.ProduceSync(t.Context(), r).FirstErr(); err != nil {
