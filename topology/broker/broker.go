@@ -209,6 +209,7 @@ func (b *Broker) openFolder() error {
 			return fmt.Errorf("broker: %w", err)
 		}
 	}
+	b.log.journal = b.journal
 	if b.intent, err = openIntent(dir, b.journal, b.cfg.Logger); err != nil {
 		return fmt.Errorf("broker: %w", err)
 	}

@@ -164,21 +164,17 @@ func (f *journaledFile) Write(data []byte) (n int, err error) {
 	if isSegment(f.name) && len(data) >= batchHeader {
 		kind = binary.BigEndian.Uint16(data[crcFrom:]) & (attrTransaction | attrControl)
 	}
-	if err = f.j.lockFor(f); err == nil {
-		n, err = f.File.Write(data)
-		f.size += int64(n)
-		if err == nil || !isSegment(f.name) { // kfake truncates a torn batch, and so must a replay
-			f.j.record(f, data[:n])
-		}
-		if kind != attrTransaction { // a transaction's records can wait for its marker
-			f.j.due.Add(1)
-		}
-		f.j.mu.Unlock()
+	if err := f.j.lockFor(f); err != nil {
+		return 0, err
 	}
-	if err != nil && kind&attrControl != 0 {
-		if marker, _ := parseBatch(data); marker.commit {
-			return n, f.j.mustSucceed(err)
-		}
+	defer f.j.mu.Unlock()
+	n, err = f.File.Write(data)
+	f.size += int64(n)
+	if err == nil || !isSegment(f.name) { // kfake truncates a torn batch, and so must a replay
+		f.j.record(f, data[:n])
+	}
+	if kind != attrTransaction { // a transaction's records can wait for its marker
+		f.j.due.Add(1)
 	}
 	return n, err
 }

@@ -122,6 +122,31 @@ func TestNothingIsAcknowledgedAfterAFailedSync(t *testing.T) {
 	wantOrders(t, b.cfg.DataDir, 5) // this disk has kept the frame after all
 }
 
+func TestNothingIsAcknowledgedAfterAFailedWrite(t *testing.T) {
+	b := must(Start(Config{Listen: "127.0.0.1:0", DataDir: t.TempDir(), SyncWrites: true}))(t)
+	cl := client(t, b.Addr(), kgo.DefaultProduceTopic("orders"))
+	create(t, cl, "orders", 1, nil)
+	obstacle := filepath.Join(b.cfg.DataDir, firstSegment)
+	if err := os.MkdirAll(obstacle, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	unanswered, answer := context.WithCancelCause(t.Context())
+	cl.Produce(context.Background(), kgo.StringRecord("unwritten"), func(_ *kgo.Record, err error) { answer(err) })
+	if b.WatchDisk(unanswered) == nil {
+		t.Errorf("the broker carries on, and answered: %v", context.Cause(unanswered))
+	}
+	if cl.Close(); b.Close() == nil {
+		t.Error("the broker claims a clean stop")
+	}
+	if err := os.Remove(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	addr := quiet(t, Config{DataDir: b.cfg.DataDir, SyncWrites: true}).Addr()
+	if produceOrders(t, addr, 0, 1); count(readAll(t, addr, "orders")) != 1 {
+		t.Error("the order after the restart is missing")
+	}
+}
+
 func TestDamageToSyncedDataIsRefused(t *testing.T) {
 	b := journaledOrders(t)
 	killed := copyFolder(t, b.cfg.DataDir)

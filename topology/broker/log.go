@@ -16,6 +16,9 @@ type logger struct {
 
 	// beforeTimeout is called from kfake's warning, the only notice that it gives before it aborts a transaction.
 	beforeTimeout func() (repeated bool)
+	// journal is failed if kfake can't write a batch. kfake has recorded the batch's sequence number by then, so it
+	// would take the producer's next batch for a duplicate, and acknowledge it without storing it.
+	journal *journal
 }
 
 func (l *logger) Logf(level kfake.LogLevel, msg string, args ...any) {
@@ -24,6 +27,8 @@ func (l *logger) Logf(level kfake.LogLevel, msg string, args ...any) {
 	case level == kfake.LogLevelError:
 		l.failures.Add(1)
 		l.Error(text())
+	case strings.HasPrefix(msg, "persist batch") && l.journal != nil:
+		_ = l.journal.mustSucceed(fmt.Errorf(msg, args...)) // WatchDisk reports it
 	case strings.HasPrefix(msg, "txn timeout abort") && l.beforeTimeout(): // already logged
 	case level == kfake.LogLevelWarn && !strings.HasPrefix(msg, "txn: EndTxn slow"):
 		l.Warn(text())
