@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,11 @@ const (
 
 // Bounds returns the start offsets and last stable offsets of the topics' partitions.
 func Bounds(ctx context.Context, adm *kadm.Client, topics ...string) (starts, ends kadm.ListedOffsets, err error) {
+	// For a missing topic, listing offsets would fetch the metadata of all topics. The client caches this answer.
+	found, err := adm.ListTopics(ctx, topics...)
+	if err = cmp.Or(err, found.Error()); err != nil {
+		return nil, nil, err
+	}
 	if starts, err = adm.ListStartOffsets(ctx, topics...); err == nil {
 		err = starts.Error()
 	}

@@ -97,7 +97,7 @@ func (t *tail) follow(ctx context.Context) error {
 	}
 	from := map[string]map[int32]kgo.Offset{t.Topic: {bookPartition: kgo.NewOffset().At(end)}}
 	cl, err := t.Kafka.Client(kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(fetchWait))
+		kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(max(fetchWait, t.Kafka.FetchWait())))
 	if err != nil {
 		return err
 	}
