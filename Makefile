@@ -14,37 +14,53 @@ KILLS       ?= 60
 CUTS        ?= 1000
 SOAK        ?= 1h
 EVENTS      ?= 1000000
-PKGS        ?= ./...
+PKGS        ?= ./... ./.ci/testlog
+RUN         :=
 PREFIX      ?= /usr/local
 # `make install` and `make dist` take this program instead of building one.
 BINARY      ?=
 DIST        ?= bin/dist
 VERSION     ?= $(or $(shell git describe --tags --match 'v[0-9]*' 2> /dev/null | sed 's/^v//'),$(UNTAGGED))
 UNTAGGED     = $(shell TZ=UTC git show -s --date=format-local:%Y%m%d%H%M%S --abbrev=12 --format=0.0.0-%cd-%h)
-# What `make test` does with few events, pages or requests, and `make exact` with all of them.
+# What the tiers of tests do with few events, pages or requests, and `make exact` with all of them.
 SAMPLED     := GeneratedWebhooksAddUp|RealEvents|BadInput|EventsOfExpiredOrders|TheAPIIsAsDescribed|DashboardInABrowser|PresetsReachTheDashboard
 # All scenario files; a number greater than 0 plays each under so many more schedules of crashes.
 SCENARIOS   := WEIR_TEST_SEEDS=$${WEIR_TEST_SEEDS:-0}
 
 .PHONY: help
 help: ## list these targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 	@echo
 	@echo "  PKGS=./topology/...    test only these packages"
+	@echo "  RUN=TestName           run only this test"
 	@echo "  WEIR_KAFKA=host:port   tests, crash and bench use this Kafka instead of starting one"
 	@echo "  CI=true                fail if a test is skipped because a program is missing"
 
 # Without cgo, as in the packages and the container. With it, weir can't set its timer slack: see cmd/weir/cores.go.
+export CGO_ENABLED ?= 0
+
+# These targets share one set of compiled packages. With cmd/weir/default.pgo, they would compile everything twice, and
+# without -trimpath once more for each clone. Debug information takes a sixth of the compile time.
+SHARING := build test slow race browser integration quality check fuzz exact crash life scenarios rewrite
+$(SHARING): export GOFLAGS += -pgo=off -trimpath -gcflags=all=-dwarf=false
+
+# With fewer garbage collections, the compiler and the linker take a tenth less CPU.
 .PHONY: build
-build: ## build bin/weir
-	CGO_ENABLED=$${CGO_ENABLED:-0} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
+build: ## build bin/weir quickly, without the CPU profile and debug information
+	@[ -e bin/weir ] || echo "Compiling weir's 1,000 packages. The first time, this takes a few minutes on two cores."
+	GOGC=400 $(GO) build -ldflags '-s -w $(LDFLAGS)' -o bin/weir ./cmd/weir
+
+.PHONY: optimized
+optimized: ## build bin/weir with the CPU profile and debug information, as install, dist, bench and soak do
+	@echo "Compiling weir with its CPU profile. The first time, this takes several minutes on two cores."
+	GOGC=400 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
 
 .PHONY: up
 up: build ## run everything in one process; then open http://127.0.0.1:8080
 	./bin/weir up $(ARGS)
 
 .PHONY: install
-install: $(if $(BINARY),,build) ## install weir, manual pages, completions and a systemd unit under PREFIX (/usr/local)
+install: $(if $(BINARY),,optimized) ## install weir, manual pages, completions and a systemd unit under PREFIX (/usr/local)
 	@to='$(DESTDIR)$(PREFIX)'; weir=$$(realpath '$(or $(BINARY),bin/weir)'); \
 	install -d "$$to"/{bin,share/{bash-completion/completions,fish/vendor_completions.d}} \
 		"$$to"/share/{doc/weir,zsh/site-functions}; \
@@ -65,7 +81,7 @@ install: $(if $(BINARY),,build) ## install weir, manual pages, completions and a
 .PHONY: dist
 dist: export CGO_ENABLED = 0
 dist: LDFLAGS = -s -w -X main.version=$(VERSION)
-dist: $(if $(BINARY),,build) ## build an archive and a Debian package, into DIST (bin/dist)
+dist: $(if $(BINARY),,optimized) ## build an archive and a Debian package, into DIST (bin/dist)
 	@umask 022; name=weir-$(VERSION)-$$($(GO) env GOOS)-$$($(GO) env GOARCH); \
 	rm -rf '$(DIST)'; mkdir -p '$(DIST)'; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
 	export BINARY='$(or $(BINARY),bin/weir)'; \
@@ -82,14 +98,41 @@ dist: $(if $(BINARY),,build) ## build an archive and a Debian package, into DIST
 	else echo "no .deb: dpkg-deb is missing; on Debian or Ubuntu it is part of dpkg"; fi; \
 	ls -sh '$(DIST)'
 
-# These targets share one set of compiled packages. With cmd/weir/default.pgo, tests would compile everything twice, and
-# without -trimpath once more for each clone. Debug information takes a sixth of the compile time, and tests don't use it.
-test check fuzz exact crash life scenarios rewrite: export GOFLAGS += -pgo=off -trimpath -gcflags=all=-dwarf=false
+# The tiers of tests. Beside each other they would starve, so even `make -j` runs one at a time.
+.NOTPARALLEL:
+RUN_TIER = RUN='$(RUN)' .ci/test $@ $(PKGS)
 
-# Without npm, the browser tests are skipped and say so.
 .PHONY: test
-test: $(if $(shell command -v npm),$(NODE_MODULES)) ## run vet and all tests, those of concurrent code under the race detector
-	@.ci/test $(PKGS)
+test: ## test every feature, and the binary on its embedded broker; needs only Go
+	@$(RUN_TIER)
+
+.PHONY: slow
+slow: ## run the long simulations and statistical tests; needs only Go
+	@$(RUN_TIER)
+
+.PHONY: race
+race: ## test concurrent code under the race detector
+	@$(RUN_TIER)
+
+.PHONY: browser
+browser: $(NODE_MODULES) ## test the dashboard in Chromium (WEIR_BROWSER_BENCH=10m: measure it for that long)
+ifdef WEIR_BROWSER_BENCH
+	$(MAKE) build
+	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent bench
+else
+	@$(RUN_TIER)
+endif
+
+.PHONY: integration
+integration: ## test with Apache Kafka, PostgreSQL, kcat and Schemathesis, and run the manual's commands
+	@$(RUN_TIER)
+
+.PHONY: quality
+quality: export WEIR_FRAUD_DATA ?= $(realpath ../shared/data/fraud)
+quality: export WEIR_HOT_EVENTS ?= 100000
+quality: export WEIR_TEST_SEEDS ?= 11,12
+quality: ## on a quiet machine, check limits on time, hot keys, and detection on public data (WEIR_FRAUD_DATA)
+	@WEIR_MODEL_PUBLIC=1 WEIR_SUGGEST_PUBLIC=1 WEIR_MEASURE=1 WEIR_EXACT_EVENTS=1 $(RUN_TIER)
 
 .PHONY: check
 check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the Helm chart and Prometheus rules; run vet and staticcheck
@@ -101,17 +144,13 @@ check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the 
 	if [ $$status -ne 0 ] && grep -q 'fetching vulnerabilities' <<< "$$out"; then \
 		echo "NOT CHECKED: the vulnerability database (vuln.go.dev) cannot be reached from here"; \
 	else exit $$status; fi
-	$(GO) test -count=1 -run 'TestImportsGoOneWay|TestLibrariesStayWhereTheyBelong' ./topology
+	$(GO) test -count=1 -vet=off -run 'TestImportsGoOneWay|TestLibrariesStayWhereTheyBelong' ./topology
 	npm --prefix dashboard/e2e run --silent check
 	.ci/deploy
 
 $(NODE_MODULES): dashboard/e2e/package-lock.json
 	npm ci --prefix dashboard/e2e --ignore-scripts --no-audit --no-fund
 	touch $@
-
-.PHONY: browser
-browser: build $(NODE_MODULES) ## test the dashboard in Chromium (WEIR_BROWSER_BENCH=10m: measure it for that long)
-	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent $(if $(WEIR_BROWSER_BENCH),bench,test)
 
 .PHONY: shots
 shots: build $(NODE_MODULES) ## save screenshots of every dashboard page in bin/shots
@@ -122,14 +161,14 @@ storybook: build $(NODE_MODULES) ## record the data of /storybook again, after a
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent record
 
 .PHONY: bench
-bench: build ## measure throughput, CPU and latency on Kafka against their goals; CPU profiles and a plot go to bin/bench
+bench: optimized ## measure throughput, CPU and latency on Kafka against their goals; CPU profiles and a plot go to bin/bench
 	.ci/peer/run
 	.ci/flink/run
 	.ci/kafka exec bash -c 'kafka=$$WEIR_KAFKA; unset WEIR_KAFKA; exec ./bin/weir bench --brokers "$$kafka" \
 		--config all --peer .ci/peer/run --flink .ci/flink/run --profiles bin/bench $(ARGS)'
 
 .PHONY: soak
-soak: build ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg
+soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg
 	$(GO) run ./cmd/weir/internal/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
 
 .PHONY: crash

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"weir/topology/testkit/tier"
 )
 
 // patience bounds how long a browser may take on a machine that does much else.
@@ -33,6 +35,7 @@ type answer struct{ result, err json.RawMessage }
 // startBrowser skips the test, loudly, where there is no Chromium; in CI that is a failure.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
+	tier.Browser(t)
 	if testing.Short() {
 		t.Skip("browser tests don't run with -short")
 	}

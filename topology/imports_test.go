@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 // layers is the import rule of docs/architecture.md: cmd → configs → {views, dashboard} → processors → topology.
@@ -55,6 +57,9 @@ type listed struct {
 
 func ownPackages(t *testing.T) []listed {
 	t.Helper()
+	if err := tier.WatchSources(".."); err != nil {
+		t.Fatal(err)
+	}
 	// With the CPU profile, go list names packages a second time.
 	cmd := exec.Command("go", "list", "-pgo=off", "-json=ImportPath,Dir,GoFiles,Imports,Module", "weir/...")
 	var stderr bytes.Buffer

@@ -16,10 +16,12 @@ import (
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
 func TestSearchAmongAMillionOrders(t *testing.T) {
+	tier.Quality(t)
 	if os.Getenv("WEIR_MEASURE") == "" {
 		t.Skip("takes a minute; set WEIR_MEASURE=1")
 	}

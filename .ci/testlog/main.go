@@ -1,16 +1,21 @@
 // Command testlog reads `go test -json` and prints what a person wants to see: one line for each package, everything of
 // a test that failed, and at the end the slowest tests, what was skipped and why, and data races. Its exit status is 1
-// where anything failed.
+// where anything failed, or if a test was left to a tier that wouldn't run it.
+//
+//	testlog TIER         summarize a run of that tier
+//	testlog -list TIER   print the package and name of each test that is marked for it
 package main
 
 import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -29,11 +34,15 @@ type event struct {
 // stillRunning is in the line that datadriven logs every 10 s. Those lines would bury the reason for a timeout.
 const stillRunning = ": still running after "
 
+// leftTo matches the message with which package tier skips a test.
+var leftTo = regexp.MustCompile("left to `make (\\w+)`")
+
 const (
 	maxLine  = 16 << 20
 	maxSlow  = 10 // tests in the list of the slowest
 	slowFrom = 2  // seconds
 	maxRaces = 3  // reports; one race is often seen many times
+	excerpt  = 6  // lines from each end of a failure that the summary repeats
 
 	raceBegins = "WARNING: DATA RACE"
 	raceEnds   = "=================="
@@ -41,6 +50,9 @@ const (
 
 type log struct {
 	out            io.Writer
+	tier           string
+	callers        callers
+	failures       map[string][]string // output, by the command that repeats the failure
 	began          time.Time
 	pending        map[string][]string // output of a test that is still running, or of a package
 	running        map[string]bool     // packages
@@ -56,9 +68,28 @@ type log struct {
 	racing map[string]*strings.Builder // the report that a package is in the middle of
 }
 
+func newLog(out io.Writer, tier string, c callers) *log {
+	return &log{out: out, tier: tier, callers: c, began: time.Now(), failures: map[string][]string{},
+		pending: map[string][]string{}, running: map[string]bool{}, racing: map[string]*strings.Builder{},
+		skips: skips{}}
+}
+
 func main() {
-	l := &log{out: os.Stdout, began: time.Now(), pending: map[string][]string{}, running: map[string]bool{},
-		racing: map[string]*strings.Builder{}, skips: skips{reasons: map[string]string{}, ran: map[string]bool{}}}
+	list := flag.Bool("list", false, "list the tier's tests")
+	flag.Parse()
+	tier := cmp.Or(flag.Arg(0), "test")
+	c, err := readCallers(os.DirFS("."))
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "testlog:", err)
+		os.Exit(1)
+	}
+	if *list {
+		for _, test := range c.testsOf(tier) {
+			fmt.Println(test.pkg, test.name)
+		}
+		return
+	}
+	l := newLog(os.Stdout, tier, c)
 	lines := bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
@@ -121,18 +152,30 @@ func (l *log) test(e event, output []string) {
 	if e.Elapsed >= slowFrom && !strings.Contains(e.Test, "/") {
 		l.slow = append(l.slow, e)
 	}
-	if e.Action != "skip" {
-		l.skips.ran[e.Package+" "+e.Test] = true
+	parent, _, _ := strings.Cut(e.Test, "/")
+	if e.Action == "skip" {
+		m := leftTo.FindStringSubmatch(strings.Join(output, ""))
+		if m != nil && !slices.Contains(l.callers.testsOf(m[1]), symbol{e.Package, parent}) {
+			e.Action = "fail"
+			output = []string{"`make " + m[1] + "` doesn't find this test; call the mark in " + parent + " itself\n"}
+		}
 	}
 	switch e.Action {
 	case "pass":
 		l.passed++
 	case "fail":
 		l.failed++
+		command := l.repeat(e.Package) + " RUN=" + parent
+		l.failures[command] = append(l.failures[command], output...)
 		fmt.Fprintf(l.out, "FAIL  %s %s\n%s", e.Package, e.Test, strings.Join(output, ""))
 	case "skip":
-		l.skips.skipped(e.Package+" "+e.Test, output)
+		l.skips.add(output)
 	}
+}
+
+// repeat returns the command that runs one package of this tier.
+func (l *log) repeat(pkg string) string {
+	return "make " + l.tier + " PKGS=./" + strings.TrimPrefix(pkg, module)
 }
 
 func (l *log) pkg(e event, output []string) {
@@ -141,15 +184,25 @@ func (l *log) pkg(e event, output []string) {
 	switch e.Action {
 	case "fail":
 		l.failedPackages = append(l.failedPackages, e.Package)
-		fmt.Fprintf(l.out, "FAIL  %s (%.1f s)\n%s", e.Package, e.Elapsed, strings.Join(output, ""))
 		for _, key := range slices.Sorted(maps.Keys(l.pending)) { // tests that the process died in have no end
 			if strings.HasPrefix(key, e.Package+" ") {
-				fmt.Fprint(l.out, strings.Join(l.pending[key], ""))
+				output = append(output, l.pending[key]...)
 				delete(l.pending, key)
 			}
 		}
+		fmt.Fprintf(l.out, "FAIL  %s (%.1f s)\n%s", e.Package, e.Elapsed, strings.Join(output, ""))
+		for command := range l.failures {
+			if strings.HasPrefix(command, l.repeat(e.Package)+" ") {
+				return // a test explains the failure
+			}
+		}
+		l.failures[l.repeat(e.Package)] = output
 	case "pass":
-		fmt.Fprintf(l.out, "ok    %s (%.1f s)\n", e.Package, e.Elapsed)
+		took := fmt.Sprintf("%.1f s", e.Elapsed)
+		if len(output) > 0 && strings.Contains(output[len(output)-1], "(cached)") {
+			took = "cached"
+		}
+		fmt.Fprintf(l.out, "ok    %s (%s)\n", e.Package, took)
 	}
 }
 
@@ -167,6 +220,13 @@ func (l *log) summary() int {
 	skipped := l.skips.print(l.out)
 	for _, report := range l.races[:min(len(l.races), maxRaces)] {
 		fmt.Fprintf(l.out, "\n%s", report)
+	}
+	for _, command := range slices.Sorted(maps.Keys(l.failures)) {
+		lines := slices.DeleteFunc(l.failures[command], func(s string) bool { return strings.HasPrefix(s, "=== ") })
+		if len(lines) > 2*excerpt {
+			lines = slices.Replace(lines, excerpt, len(lines)-excerpt, "    … (complete output above)\n")
+		}
+		fmt.Fprintf(l.out, "\n%srepeat with: %s\n", strings.Join(lines, ""), command)
 	}
 	fmt.Fprintf(l.out, "\n%d tests passed, %d failed, %d skipped, in %d packages and %.0f s\n",
 		l.passed, l.failed, skipped, l.packages, time.Since(l.began).Seconds())

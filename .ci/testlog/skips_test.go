@@ -6,12 +6,9 @@ import (
 )
 
 func TestSkipsAreSummedByReason(t *testing.T) {
-	s := skips{reasons: map[string]string{}, ran: map[string]bool{"p TestLong": true}}
-	s.skipped("p TestLong", []string{"    a_test.go:3: short run\n"})
-	for _, test := range []string{"p TestKill", "q TestKill"} {
-		s.skipped(test, []string{"=== RUN   TestKill\n", "    b_test.go:9: SKIP: run `make crash`\n",
-			"    c.go:1: stopped\n"})
-		s.skipped(test, []string{"    b_test.go:7: short run\n"})
+	s := skips{}
+	for range 2 {
+		s.add([]string{"=== RUN   TestKill\n", "    b_test.go:9: SKIP: run `make crash`\n", "    c.go:1: stopped\n"})
 	}
 	var out strings.Builder
 	want := "\ntests that didn't run here:\n    2  run `make crash`\n"

@@ -33,6 +33,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/topology/testkit/atonce"
+	"weir/topology/testkit/tier"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/help.golden anew")
@@ -41,6 +42,12 @@ var binaryDir string // empty until a test needs the binary
 
 // binary builds weir once for all tests of this package; under the race detector, with it: a process that races says so and ends.
 var binary = sync.OnceValues(func() (string, error) {
+	if err := tier.WatchSources("../.."); err != nil {
+		return "", err
+	}
+	if name := os.Getenv("WEIR_TEST_BINARY"); name != "" { // .ci/test has just built it
+		return name, nil
+	}
 	dir, err := os.MkdirTemp("", "weir-test-")
 	if err != nil {
 		return "", err
@@ -74,7 +81,7 @@ func TestMain(m *testing.M) {
 func longForm(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("too slow for -short; run `make test`")
+		t.Skip("too slow for -short; runs without the race detector")
 	}
 }
 

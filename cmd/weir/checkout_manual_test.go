@@ -15,6 +15,7 @@ import (
 	esbuild "github.com/evanw/esbuild/pkg/api"
 
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 )
 
 // runCheckoutExample runs a program from docs/checkout.md, and returns what it prints and what it logs.
@@ -47,6 +48,7 @@ func runCheckoutExample(t *testing.T, language, program, url, token string) (out
 }
 
 func TestCheckoutExamplesRun(t *testing.T) {
+	tier.Integration(t)
 	longForm(t)
 	t.Parallel()
 	admin, token := strings.Repeat("a", 64), strings.Repeat("c", 64)

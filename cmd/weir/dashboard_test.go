@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 )
 
 const (
@@ -22,8 +23,9 @@ const (
 )
 
 // TestDashboardInABrowser runs dashboard/e2e: the dashboard of the real binary over a seeded replay, in Chromium. `make exact` and
-// `make browser` look at every page in both themes and at every story; otherwise one theme and some stories must do.
+// WEIR_E2E=full check every page in both themes, and every story; otherwise one theme and some stories must do.
 func TestDashboardInABrowser(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("browser tests don't run with -short")
@@ -45,7 +47,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	cmd := exec.CommandContext(ctx, "node", "--test", "--test-reporter=spec", "all.test.mjs")
 	cmd.Dir = browserSuite
 	cmd.Env = append(os.Environ(), "WEIR_BINARY="+name)
-	if !exact.Asked() {
+	if !exact.Asked() && os.Getenv("WEIR_E2E") == "" && os.Getenv("WEIR_STORY") == "" {
 		cmd.Env = append(cmd.Env, "WEIR_E2E=quick")
 	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it ends its weir and its browser

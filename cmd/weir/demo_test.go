@@ -12,6 +12,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/demo"
 )
@@ -57,6 +58,7 @@ func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
 }
 
 func TestUpGeneratesHistoryOnlyOnFirstStart(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")

@@ -15,10 +15,12 @@ import (
 
 	"weir/topology"
 	"weir/topology/testkit/burst"
+	"weir/topology/testkit/tier"
 )
 
 // hotEvents returns the number of events to send, from WEIR_HOT_EVENTS. It skips the test if that isn't set.
 func hotEvents(t *testing.T) int {
+	tier.Quality(t)
 	n, err := strconv.Atoi(os.Getenv("WEIR_HOT_EVENTS"))
 	if err != nil {
 		t.Skip("a measurement for a quiet machine; see docs/performance.md")

@@ -9,10 +9,12 @@ import (
 
 	"weir/cmd/weir/internal/testkit/lifetest"
 	"weir/topology/broker"
+	"weir/topology/testkit/tier"
 )
 
 // `make life` chooses a longer scenario, and the setup.
 func TestLife(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	scenario, setup := cmp.Or(os.Getenv("WEIR_LIFE"), "night"), cmp.Or(os.Getenv("WEIR_LIFE_SETUP"), "stripe")

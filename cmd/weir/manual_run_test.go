@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 // reader acts like a person who pastes the manual's commands into a shell, block by block. Every block must succeed.
@@ -52,6 +54,7 @@ var elsewhere = map[string]string{
 }
 
 func TestTheManualRuns(t *testing.T) {
+	tier.Integration(t)
 	longForm(t)
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "stripe-secret")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/topology/testkit/tier"
 	"weir/views/suggest"
 	"weir/views/train"
 )
@@ -55,6 +56,7 @@ func TestAModelIsTrainedBacktestedReplacedAndRolledBack(t *testing.T) {
 
 // The public sets take minutes, and their licences don't allow a copy here.
 func TestModelsOnPublicSets(t *testing.T) {
+	tier.Quality(t)
 	folder := os.Getenv("WEIR_FRAUD_DATA")
 	if folder == "" || os.Getenv("WEIR_MODEL_PUBLIC") == "" {
 		t.Skip("set WEIR_FRAUD_DATA to the folder of the public sets, and WEIR_MODEL_PUBLIC=1")

@@ -16,11 +16,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
 // The manual's requests work when pasted unchanged, and repeating them has no effect.
 func TestRequestsInTheManualAreCountedOnce(t *testing.T) {
+	tier.Integration(t)
 	longForm(t)
 	t.Parallel()
 	for page, route := range map[string]string{"docs/sending.md": "/v1/events", "docs/providers.md": "/v1/intake/"} {

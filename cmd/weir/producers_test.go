@@ -25,6 +25,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/sim/shop"
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -81,6 +82,7 @@ func byKcat(t *testing.T, kafka, topic string, values [][]byte, options ...strin
 
 func needKcat(t *testing.T) {
 	t.Helper()
+	tier.Integration(t)
 	if _, err := exec.LookPath("kcat"); err != nil {
 		kafkatest.SkipLoudly(t, "needs kcat; install it with `apt-get install kcat`")
 	}
@@ -150,9 +152,10 @@ func TestOrdersOfKcatAreFound(t *testing.T) {
 }
 
 func TestOrdersOfJavaAreFound(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	if testing.Short() {
-		t.Skip("too slow for -short; run `make test`")
+		t.Skip("too slow for -short; runs without the race detector")
 	}
 	up := startUp(t, still)
 	lines, byTopic := orderEvents(t, 12)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/topology/access"
+	"weir/topology/testkit/tier"
 	"weir/views/accuracy"
 	"weir/views/api"
 	"weir/views/suggest"
@@ -141,6 +142,7 @@ func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
 
 // The public sets take minutes, and their licences don't allow a copy here.
 func TestSuggestedRulesOnPublicSets(t *testing.T) {
+	tier.Quality(t)
 	folder := os.Getenv("WEIR_FRAUD_DATA")
 	if folder == "" || os.Getenv("WEIR_SUGGEST_PUBLIC") == "" {
 		t.Skip("set WEIR_FRAUD_DATA to the folder of the public sets, and WEIR_SUGGEST_PUBLIC=1")

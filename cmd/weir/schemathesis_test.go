@@ -10,6 +10,7 @@ import (
 
 	"weir/topology/testkit/exact"
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -17,6 +18,7 @@ import (
 // each answer with it: statuses, headers, shapes, what is refused. Same seed, same questions, so far as the answers are the same.
 // `make exact` also asks the examples of the description, follows links, and makes up more requests.
 func TestTheAPIIsAsDescribed(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	longForm(t)
 	program, err := exec.LookPath("schemathesis")

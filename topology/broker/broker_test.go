@@ -20,6 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"weir/topology/testkit/tier"
 )
 
 const childEnv = "WEIR_TEST_BROKER_CHILD" // JSON of childConfig: the test binary is a broker of its own process
@@ -265,6 +267,7 @@ func TestFailedStartFreesPortAndFolder(t *testing.T) {
 
 // kcat is librdkafka: the other implementation of the protocol that shops use most beside Java.
 func TestKcatCanProduceAndConsume(t *testing.T) {
+	tier.Integration(t)
 	kcat, err := exec.LookPath("kcat")
 	if err != nil {
 		skipLoudly(t, "kcat is not installed, so the broker was not tried with librdkafka; get it: apt-get install kcat")

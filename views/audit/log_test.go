@@ -20,6 +20,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/client"
 	"weir/topology/erasure"
+	"weir/topology/testkit/tier"
 )
 
 var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC)
@@ -140,9 +141,12 @@ func TestWithoutKafkaRecordsGoToTheProcessLog(t *testing.T) {
 		l.Note(access.Deed{Time: noon, Actor: "ann", Action: access.ActionExport, About: "customer:c-7"})
 		longest = max(longest, time.Since(began))
 	}
-	if longest > storedWithin/2 { // a blocked call would return only once the first records time out
-		t.Errorf("a request waited %v", longest)
-	}
+	t.Run("time limit", func(t *testing.T) {
+		tier.Quality(t)
+		if longest > storedWithin/2 { // a blocked call would return only once the first records time out
+			t.Errorf("a request waited %v", longest)
+		}
+	})
 	l.giveUp()
 	l.Close()
 	if n := value(t, l.missed); n != maxWaiting+1 || strings.Count(log.String(), "customer:c-7") != maxWaiting+1 {

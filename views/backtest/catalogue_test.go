@@ -14,6 +14,7 @@ import (
 	"weir/topology"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
+	"weir/topology/testkit/tier"
 )
 
 // shippedRules are the rules that weir comes with.
@@ -95,6 +96,7 @@ func TestShippedRulesFindPlantedFraud(t *testing.T) {
 
 // TestQualityOfShippedRules measures over whole months: WEIR_TEST_SEEDS=11,12 go test -run Quality -v.
 func TestQualityOfShippedRules(t *testing.T) {
+	tier.Quality(t)
 	if os.Getenv("WEIR_TEST_SEEDS") == "" {
 		t.Skip("measures the built-in rules on whole months; set WEIR_TEST_SEEDS=11,12 to run it")
 	}

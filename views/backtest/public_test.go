@@ -12,6 +12,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/sim"
+	"weir/topology/testkit/tier"
 )
 
 // publicEvents reads files of a public data set, and sorts their events by time.
@@ -37,6 +38,7 @@ func publicEvents(t *testing.T, names ...string) (records []sim.Record) {
 }
 
 func openPublic(t *testing.T, name string) io.Reader {
+	tier.Quality(t)
 	dir := os.Getenv("WEIR_FRAUD_DATA")
 	if dir == "" {
 		t.Skip("WEIR_FRAUD_DATA doesn't name the folder of the public data sets")

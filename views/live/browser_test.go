@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 // browserClient is the client for browsers, which lives with the dashboard.
@@ -17,6 +19,7 @@ const browserClient = "../../dashboard/web/live.js"
 // nodeArgs run a program of testdata under Node. Without Node the tests of live.js are left out, but not where all must run.
 func nodeArgs(t *testing.T, program string, args ...string) *exec.Cmd {
 	t.Helper()
+	tier.Browser(t)
 	node, err := exec.LookPath("node")
 	if err != nil {
 		if os.Getenv("CI") == "true" {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 
@@ -45,6 +46,7 @@ func (s *shop) want(incidents int) {
 }
 
 func TestFaultIsOneIncidentAtItsPlace(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		fault  string
 		labels []string

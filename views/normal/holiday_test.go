@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 
@@ -20,6 +21,7 @@ func newHolidayShop(t *testing.T, demand func(hours float64) float64) *shop {
 }
 
 func TestOutageOnAHolidayIsAnIncident(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		fault  string
 		demand float64
@@ -47,6 +49,7 @@ func TestOutageOnAHolidayIsAnIncident(t *testing.T) {
 }
 
 func TestQuietHolidayIsNoIncident(t *testing.T) {
+	tier.Slow(t)
 	change := func(before, at, after float64) func(float64) float64 {
 		return func(hours float64) float64 {
 			if hours < at {
@@ -71,6 +74,7 @@ func TestQuietHolidayIsNoIncident(t *testing.T) {
 }
 
 func TestSilenceThatOutlastsTheHolidaysIsAnIncident(t *testing.T) {
+	tier.Slow(t)
 	s := newHolidayShop(t, func(float64) float64 { return 0 })
 	s.plant(streamsStop, 3*day)
 	s.watch(2*day, time.Hour)

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 
 var (
 	firstSeed  = flag.Uint64("seed", 1001, "first seed of TestPlantedIncidents; the method was tuned on seeds below 100")
-	quietEvery = flag.Duration("every", time.Minute, "time between checks, except as -closely says")
+	quietEvery = flag.Duration("every", 10*time.Minute, "time between checks, except as -closely says")
 	closely    = flag.Duration("closely", time.Hour, "how long a fault that isn't reported yet gets a check every minute")
 	seeds      = flag.Uint64("seeds", 4, "number of shops in TestPlantedIncidents")
 	pastDays   = flag.Int("days", 57, "days of history of each shop in TestPlantedIncidents")
@@ -121,6 +122,7 @@ func runPlanted(t *testing.T, seed uint64) *shop {
 // TestPlantedIncidents produces the table in docs/normal.md. Every incident beyond the first for a planted fault counts
 // as another one, even if it is about the same fault. If WEIR_BINARY is set, the events go to that binary.
 func TestPlantedIncidents(t *testing.T) {
+	tier.Quality(t)
 	if !exact.Asked() {
 		t.Skip("takes minutes; set WEIR_EXACT_EVENTS=1")
 	}
@@ -177,6 +179,7 @@ func TestPlantedIncidents(t *testing.T) {
 }
 
 func TestSmallShopsNightsAreNoSilence(t *testing.T) {
+	tier.Quality(t)
 	if !exact.Asked() {
 		t.Skip("takes a minute; set WEIR_EXACT_EVENTS=1")
 	}

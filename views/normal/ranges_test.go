@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/normal"
 	"weir/views/query"
 )
@@ -29,6 +30,7 @@ func (s *shop) ask(r *normal.Ranges, name, text string) *query.Answer {
 }
 
 func TestAboutEightValuesInTenAreInTheRange(t *testing.T) {
+	tier.Slow(t)
 	s := newShop(t, 12, 1500)
 	s.skip(42 * day)
 	ranges := normal.NewRanges(s.catalogue())

@@ -17,10 +17,12 @@ import (
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 )
 
 // readFacts returns what a file of canonical events counts, oldest first. All its currencies have two decimal places.
 func readFacts(t *testing.T, name string) []metric.Facts {
+	tier.Quality(t)
 	if !exact.Asked() {
 		t.Skip("takes minutes; set WEIR_EXACT_EVENTS=1")
 	}

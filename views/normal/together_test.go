@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 
@@ -27,6 +28,7 @@ func (s *shop) wantPlaces(places ...map[string]string) {
 }
 
 func TestPlacesThatFailTogetherAreAllNamed(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		fault, label string
 		values, also []string
@@ -83,6 +85,7 @@ func TestAnOutageDuringAMildDropIsANewIncident(t *testing.T) {
 }
 
 func TestOpenIncidentDoesNotHideANewOne(t *testing.T) {
+	tier.Slow(t)
 	frenchCards := []string{methodFails, "country", "FR", "method", "card"}
 	germanCards := []string{methodFails, "country", "DE", "method", "card"}
 	germany, fashion := []string{countrySilent, "country", "DE"}, []string{soldOut, "category", "fashion"}
@@ -122,6 +125,7 @@ func TestOpenIncidentDoesNotHideANewOne(t *testing.T) {
 }
 
 func TestSecondOutageAfterAPartialRecoveryIsANewIncident(t *testing.T) {
+	tier.Slow(t)
 	for _, dismissed := range []bool{false, true} {
 		s := newEstablishedShop(t, 18)
 		s.plant(ordersStop, 2*time.Hour)

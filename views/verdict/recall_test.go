@@ -10,11 +10,13 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/sim"
+	"weir/topology/testkit/tier"
 )
 
 // TestHoldingEarlierOrdersRaisesRecall measures the built-in rules on labelled orders that ship after four hours.
 // WEIR_LABELLED names a folder with events.ndjson, sorted by time, and labels.csv, with lines such as "o1,true".
 func TestHoldingEarlierOrdersRaisesRecall(t *testing.T) {
+	tier.Quality(t)
 	dir := os.Getenv("WEIR_LABELLED")
 	if dir == "" {
 		t.Skip("WEIR_LABELLED isn't set")

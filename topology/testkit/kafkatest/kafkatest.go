@@ -7,9 +7,11 @@
 //	}
 //
 // Where the environment names a cluster (WEIR_KAFKA=host:port), that one is used; tests share it, so they must name
-// their topics, groups and transactional ids after themselves (Unique). `make test` starts one for all packages and
+// their topics, groups and transactional ids after themselves (Unique). .ci/test starts one for all packages and
 // passes its address in WEIR_TEST_KAFKA. Without either, .ci/kafka runs one broker on a free port of loopback, once for
 // each test process, and it ends with that process, however that ends: it reads a pipe that the kernel closes.
+//
+// Starting a server puts the test in the tier of `make integration`.
 //
 // Without Java, and without Maven or jars fetched earlier, the test is skipped and says what to install. With CI=true a
 // skip is a failure. A Kafka that is there and does not work is a failure everywhere.
@@ -35,12 +37,13 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/retry"
+	"weir/topology/testkit/tier"
 )
 
 // Env names a cluster to use instead of starting one, also instead of the embedded brokers of some tests.
 const Env = "WEIR_KAFKA"
 
-// SharedEnv names the broker that `make test` has started. It replaces only those that Start would start, so tests on
+// SharedEnv names the broker that .ci/test has started. It replaces only those that Start would start, so tests on
 // embedded brokers stay there.
 const SharedEnv = "WEIR_TEST_KAFKA"
 
@@ -58,6 +61,7 @@ var held []io.Closer
 // Start returns the bootstrap address of a Kafka that answers.
 func Start(t testing.TB) string {
 	t.Helper()
+	tier.Integration(t)
 	addr, source := named()
 	if addr == "" {
 		var err error
@@ -70,7 +74,7 @@ func Start(t testing.TB) string {
 		}
 	}
 	err := answers(t.Context(), addr)
-	if err == nil { // the broker of `make test` may have opened its port only now
+	if err == nil { // the broker of .ci/test may have opened its port only now
 		ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
 		defer cancel()
 		err = ready(ctx, addr)
@@ -121,6 +125,7 @@ func Tool(t testing.TB, class string, args ...string) *exec.Cmd {
 // Command is .ci/kafka with arguments, ready to be run by the test.
 func Command(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
+	tier.Integration(t)
 	script, err := runnable()
 	if errors.Is(err, errMissing) {
 		SkipLoudly(t, err.Error())

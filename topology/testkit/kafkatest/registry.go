@@ -4,6 +4,8 @@ import (
 	"context"
 	"os/exec"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 // Registry starts a schema registry and returns its address. Like Start, it skips the test if Java is missing, or if
@@ -25,6 +27,7 @@ func Debezium(t testing.TB, kafka, sql string) string {
 // PostgreSQL isn't installed.
 func Postgres(t testing.TB) string {
 	t.Helper()
+	tier.Integration(t)
 	if _, err := exec.LookPath("psql"); err != nil {
 		SkipLoudly(t, "PostgreSQL is missing; install it: apt-get install postgresql")
 	}
@@ -42,6 +45,7 @@ func Keycloak(t testing.TB) string {
 // home argument names the environment variable that holds Maven's download directory.
 func startJavaServer(t testing.TB, name, home string, needs []string, env ...string) string {
 	t.Helper()
+	tier.Integration(t)
 	for _, program := range append(needs, "java") {
 		if _, err := exec.LookPath(program); err != nil {
 			SkipLoudly(t, program+" is missing (needed by .ci/"+name+"); "+

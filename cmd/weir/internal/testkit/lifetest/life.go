@@ -45,14 +45,14 @@ func (p period) contains(t time.Time) bool { return !t.Before(p.from) && !t.Afte
 
 // Play runs the scenario in a file, for a shop with the given setup.
 func Play(t *testing.T, file, setup string, command Command) {
+	text, err := os.ReadFile(file) // in both processes, so that Go's cache of results notices changes
+	must(t, err)
 	if os.Getenv(isolatedEnv) == "" {
 		isolate(t)
 		return
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	synctest.Test(t, func(t *testing.T) {
-		text, err := os.ReadFile(file)
-		must(t, err)
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup)}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()

@@ -20,6 +20,7 @@ import (
 	"weir/topology/testkit/eventtest"
 	"weir/topology/testkit/exact"
 	"weir/topology/testkit/ruletest"
+	"weir/topology/testkit/tier"
 	"weir/views/backtest"
 	"weir/views/coverage"
 	"weir/views/query"
@@ -51,6 +52,7 @@ var withoutSignals = map[string][]string{
 // each pattern unless coverage says that they can't, and raise at most one high or critical alert per 10,000 honest
 // orders. The full-size run prints the figures in docs/built-in-rules.md.
 func TestRulesFindFraudInWebhooks(t *testing.T) {
+	tier.Slow(t)
 	eventtest.Declare(t) // loading a configuration replaces the scenarios' custom fields
 	const seed = 21      // the rules weren't tuned on it
 	setups, orders := []string{"adyen", "woocommerce,stripe"}, int64(1000)

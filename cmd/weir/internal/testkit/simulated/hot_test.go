@@ -16,6 +16,7 @@ import (
 	"weir/topology/sim"
 	"weir/topology/table"
 	"weir/topology/testkit/burst"
+	"weir/topology/testkit/tier"
 )
 
 func cpuTime(t *testing.T) time.Duration {
@@ -53,6 +54,7 @@ func playBurst(t *testing.T, cfg sim.Config, events []burst.Event) (*sim.Cluster
 // Without Kafka and LevelDB, evenly spread events are much cheaper than in the real binary, so the limit is generous.
 // Work that grows with the size of the burst would still exceed it many times over.
 func TestHotKeysCostAboutAsMuchAsOthers(t *testing.T) {
+	tier.Slow(t)
 	if testing.Short() {
 		t.Skip("the race detector distorts CPU time")
 	}

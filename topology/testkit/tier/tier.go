@@ -1,0 +1,57 @@
+// Package tier marks the tests that `make test` leaves to another target. A test or subtest calls a mark, either
+// directly or through a helper such as kafkatest.Start. Each target finds its tests by following those calls in the
+// source: see .ci/testlog. Plain `go test` ignores the marks.
+package tier
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// env names the target that is running. .ci/test sets it.
+const env = "WEIR_TIER"
+
+// Integration marks a test that needs other programs, such as Apache Kafka, PostgreSQL, kcat or curl.
+func Integration(t testing.TB) { leaveTo(t, "integration") }
+
+// Browser marks a test that runs the dashboard's code in Chromium or Node.
+func Browser(t testing.TB) { leaveTo(t, "browser") }
+
+// Slow marks a test that needs only Go, but takes long. A quicker test should cover the same feature.
+func Slow(t testing.TB) { leaveTo(t, "slow") }
+
+// Quality marks a measurement that needs a quiet machine or the public fraud data. All other tiers skip it.
+func Quality(t testing.TB) {
+	if running := os.Getenv(env); running != "" && running != "quality" {
+		skip(t, "quality")
+	}
+}
+
+// leaveTo skips only in `make test`. Otherwise, a test with two marks would run nowhere.
+func leaveTo(t testing.TB, target string) {
+	if os.Getenv(env) == "test" {
+		skip(t, target)
+	}
+}
+
+// skip skips with a message that .ci/testlog recognizes.
+func skip(t testing.TB, target string) { t.Skipf("left to `make %s`", target) }
+
+// WatchSources makes Go discard the package's cached result when a source file of the repository at root changes. Go
+// tracks the files and folders that a test reads, but not those that its child processes read.
+func WatchSources(root string) error {
+	for _, name := range []string{"go.mod", "Makefile", "LICENSE",
+		"cmd", "configs", "dashboard", "processors", "topology", "views"} {
+		if err := filepath.WalkDir(filepath.Join(root, name), func(_ string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Name() == "e2e" { // not part of weir, and npm writes there
+				return fs.SkipDir
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
