@@ -11,7 +11,7 @@
 //
 // As soon as an event's order is known, the event is forwarded to that order's partition of weir-forwarded. If the
 // order is still unknown after Settings.Wait, the event becomes a dead letter. A payment that brings its own order
-// waits for at most an hour, and then creates or joins that order.
+// waits for at most 45 minutes, and then creates or joins that order.
 //
 // Invariant: this group's watermark, which the orders group follows, passes an event only after all sources have been
 // read up to the event's time. By then every earlier payment has reported its order, so the event arrives in time for

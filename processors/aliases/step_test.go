@@ -100,13 +100,13 @@ func TestAliasesOfOneEventShareTheirOrder(t *testing.T) {
 	}
 }
 
-// A payment that no shop claims within an hour becomes its own order. Whichever comes first is final.
+// A payment that no shop claims within 45 minutes becomes its own order. Whichever comes first is final.
 func TestPaymentIsItsOwnOrderOrAShops(t *testing.T) {
 	payment := &table.Stray{Value: []byte(`{"payment_id":"pi_1","own_order":{"type":"order.created","order_id":"pi_1"}}`)}
 	row := new(table.Alias)
 	Step(&standard, row, &Input{Reference: &table.Reference{AtMs: int64(noon), Stray: payment}}, new(Output))
-	if at := deadline(&standard, row); at != noon.Add(time.Hour) {
-		t.Errorf("deadline is %s, want an hour after the payment", at.Time())
+	if at := deadline(&standard, row); at != noon.Add(45*time.Minute) {
+		t.Errorf("deadline is %s, want 45 minutes after the payment", at.Time())
 	}
 	_, own := overdue(row.Waiting[0], []string{"payment_id:pi_1"})
 	shop := &table.Reference{OrderId: "o-1", AtMs: int64(noon.Add(day)), Indirect: true}

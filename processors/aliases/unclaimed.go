@@ -10,8 +10,8 @@ import (
 )
 
 // claimWait is how long a payment that can be its own order waits for a shop to claim it. Shops report an order within
-// minutes, and the payments of other sales shouldn't be missing from the metrics for days.
-const claimWait = time.Hour
+// minutes. Rules see the payment only afterwards, so the wait must end well within their default grace of an hour.
+const claimWait = 45 * time.Minute
 
 // waitsUntil returns the time at which an event stops waiting for its order.
 func (s *Settings) waitsUntil(stray *table.Stray) event.UnixMilli {

@@ -98,6 +98,22 @@ func TestWebhooksGiveTheSameSumsInAnyOrder(t *testing.T) {
 	}
 }
 
+// produceWebhook writes the events of a webhook, as read with the given shop system connected.
+func produceWebhook(t *testing.T, w *Weir, hook webhook, shop string) {
+	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: []string{shop}}
+	values, err := provider.ByName(hook.sender).Events([]byte(hook.body), settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, value := range values {
+		e, err := event.Canonical().ByReference().Parse(value, 0)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, value)
+		}
+		w.cluster.Produce(sim.Record{Topic: e.Type.Stream(), Key: e.Key(), Value: value, Timestamp: e.At})
+	}
+}
+
 // sumsAfter delivers webhooks, lets five days pass, and describes the orders.
 func sumsAfter(t *testing.T, webhooks []webhook, shop string, seed uint64, backlog bool) map[string]string {
 	w, err := New(scenario.Setup{Config: map[string]string{"disorder": "1d", "aliases": "3d"},
@@ -105,19 +121,8 @@ func sumsAfter(t *testing.T, webhooks []webhook, shop string, seed uint64, backl
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: []string{shop}}
 	for _, hook := range webhooks {
-		values, err := provider.ByName(hook.sender).Events([]byte(hook.body), settings)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, value := range values {
-			e, err := event.Canonical().ByReference().Parse(value, 0)
-			if err != nil {
-				t.Fatalf("%v\n%s", err, value)
-			}
-			w.cluster.Produce(sim.Record{Topic: e.Type.Stream(), Key: e.Key(), Value: value, Timestamp: e.At})
-		}
+		produceWebhook(t, w, hook, shop)
 		if backlog {
 			continue
 		}
