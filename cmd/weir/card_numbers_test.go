@@ -83,6 +83,57 @@ func TestCardNumbersAreNeverStored(t *testing.T) {
 	}
 }
 
+func TestCardNumbersInWebhooksAreNeverStored(t *testing.T) {
+	t.Parallel()
+	const secret, grouped = "a secret of the shop", "4111 1111 1111 1111"
+	up := startUp(t, "preset: stripe\nproviders: {woocommerce_secret_file: "+writeFile(t, "secret", secret)+"}\n")
+	cl, now := dial(t, up.kafka), time.Now().UTC()
+	fill := strings.NewReplacer("PAN", cardNumber, "GROUPED", grouped).Replace
+	for i, total := range []string{"5.00", "pay with PAN"} { // the second order becomes a dead letter
+		postFromWooCommerce(t, up.api, secret, []byte(fill(fmt.Sprintf(`{"id":%d,"order_key":"k","status":"pending",
+			"currency":"EUR","total":%q,"date_created_gmt":%q,"date_modified_gmt":%[3]q,"created_via":"phone PAN",
+			"customer_note":"charge GROUPED","customer_user_agent":"app PAN","payment_method_title":"Visa PAN",
+			"billing":{"address_1":"PAN"},"meta_data":[{"key":"card","value":"PAN"}]}`,
+			7001+i, total, now.Format("2006-01-02T15:04:05")))))
+	}
+	charge := func(id, currency, metadata string) string {
+		return fill(fmt.Sprintf(`{"type":"charge.succeeded","created":%d,"data":{"object":{"id":%q,"currency":%q,
+			"amount":500,"captured":true,"description":"Paid with GROUPED","metadata":{"note":"PAN",%s},
+			"billing_details":{"name":"PAN"},"payment_method_details":{"type":"card","card":{"fingerprint":"PAN"}}}}}`,
+			now.Unix(), id, currency, metadata))
+	}
+	for _, body := range []string{
+		charge("ch_waiting", "eur", `"card":"PAN"`),
+		charge("ch_paid", "eur", `"order_id":"7001"`),
+		charge("ch_invalid", "PAN", `"order_id":"7003"`),
+		strings.TrimRight(charge("ch_cut", "eur", `"card":"PAN"`), `"}`),
+	} {
+		if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "stripe", Value: []byte(body)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	up.awaitAnswer("", "/v1/orders/7001", `"captured":\{"amount":"500"`)
+	up.awaitAnswer("", "/v1/status", `"awaiting_order":[1-9]`)
+	for _, letter := range []string{`"order_id":"7002"`, "ch_invalid", "ch_cut"} {
+		up.awaitAnswer("", "/v1/dead-letters", letter)
+	}
+	up.keptUp()
+
+	for _, number := range []string{cardNumber, grouped} {
+		if places := findInTopics(t, cl, number); len(places) > 0 {
+			t.Errorf("the number is in %s", strings.Join(places, "\n"))
+		}
+		for _, topic := range []string{topology.Orders, topology.Payments, topology.DeadLetters} {
+			for _, r := range readCommitted(t, cl, topic) {
+				if all := fmt.Sprintf("%s %s %s", r.Key, r.Value, r.Headers); strings.Contains(all, number) {
+					t.Errorf("topic %s has %s", topic, all)
+				}
+			}
+		}
+	}
+	up.neverFailed()
+}
+
 func TestCardNumbersAreNotLogged(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
 		var out bytes.Buffer

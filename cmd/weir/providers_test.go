@@ -44,20 +44,7 @@ func TestWebhooksReachKafka(t *testing.T) {
 			}
 			continue
 		}
-		r, err := http.NewRequest(http.MethodPost, serve.api+"/v1/intake/woocommerce", bytes.NewReader(webhook.Value))
-		if err != nil {
-			t.Fatal(err)
-		}
-		mac := hmac.New(sha256.New, []byte("a secret of the shop"))
-		mac.Write(webhook.Value)
-		r.Header.Set("X-WC-Webhook-Signature", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-		res, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if res.Body.Close(); res.StatusCode != http.StatusOK {
-			t.Errorf("%s", res.Status)
-		}
+		postFromWooCommerce(t, serve.api, "a secret of the shop", webhook.Value)
 	}
 	serve.eventually("the order isn't paid", func() string {
 		var order struct{ Status string }
@@ -67,6 +54,24 @@ func TestWebhooksReachKafka(t *testing.T) {
 		}
 		return fmt.Sprint(status, " ", order.Status, " ", body)
 	})
+}
+
+func postFromWooCommerce(t *testing.T, api, secret string, body []byte) {
+	t.Helper()
+	r, err := http.NewRequest(http.MethodPost, api+"/v1/intake/woocommerce", bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mac := hmac.New(sha256.New, []byte(secret))
+	mac.Write(body)
+	r.Header.Set("X-WC-Webhook-Signature", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	res, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res.Body.Close(); res.StatusCode != http.StatusOK {
+		t.Errorf("%s", res.Status)
+	}
 }
 
 // shopSales collects a simulated shop's webhooks and the expected totals. Amounts are in cents.
