@@ -79,29 +79,3 @@ func (e *Entities) List(kind, prefix, after string, limit int) ([]string, error)
 	}
 	return e.keysBetween(start, end, limit, len(kind)+1)
 }
-
-// Skips returns each partition's summary of the events that rules couldn't judge.
-func (e *Entities) Skips() (all []entities.Skips) {
-	_ = e.eachPartition(entities.SkipsKey, func(row []byte) error { // readiness reports unreadable partitions
-		all = append(all, entities.ParseSkips(row))
-		return nil
-	})
-	return all
-}
-
-// HasSkipped reports whether rules have skipped an event of an order that began at the given time.
-func (e *Entities) HasSkipped(orderID string, began event.UnixMilli) (bool, error) {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	states, _ := e.Partitions()
-	if e.goka == nil || e.deps.Copies == nil {
-		return false, e.notReady()
-	}
-	for p := range int32(len(states)) {
-		get := func(key string) ([]byte, error) { return e.rowAt(p, key) }
-		if found, err := entities.HasSkipped(get, orderID, began); found || err != nil {
-			return found, err
-		}
-	}
-	return false, nil
-}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/topology"
 	"weir/topology/assessment"
 	"weir/views/doctor"
@@ -151,6 +153,27 @@ func TestUnjudgedLateEventsAreReportedButHistoryIsNot(t *testing.T) {
 	s.wantAnswer("wrong-zone", assessment.Review, false)
 	s.wantAnswer("delayed", assessment.Approve, true)
 	s.wantWarning("late", "was order.created", "")
+}
+
+func TestUnjudgedDeadLetterHoldsItsOrderUntilItIsResent(t *testing.T) {
+	t.Parallel()
+	for name, config := range map[string]string{"forwarded": "", "through intake": "aliases: {use: always}\n"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startBlindShop(t, config)
+			defer s.stop()
+			s.send(datedOrder("o-1", 0), datedOrder("o-2", 0))
+			invalid := &kgo.Record{Topic: topology.Payments, Key: []byte("any"),
+				Value: datedEvent("payment.captured", "o-1", 0, `"amount":"nine"`)}
+			if err := dial(t, s.kafka).ProduceSync(t.Context(), invalid).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+			s.wantAnswer("o-1", assessment.Review, false)
+			s.wantAnswer("o-2", assessment.Approve, true)
+			s.send(datedEvent("payment.captured", "o-1", 0, `"amount":"9.00"`))
+			s.wantAnswer("o-1", assessment.Approve, true)
+		})
+	}
 }
 
 func TestUnjudgedWarningsEndWithTheirCause(t *testing.T) {

@@ -162,6 +162,11 @@ func (s *step) dropAlert() {
 func (s *step) dropOldestPending() {
 	if p := s.row.Pending[0]; p.Clause < table.InputsClause || !s.settled(p.AtMs) { // inputs always stay until then
 		s.out.count(CounterPending, 1)
+		// Most partial matches never complete, so it is normal to drop one that has had time to.
+		if s.fresh[hitID{p.Rule, p.Hit}] != nil && p.Clause < table.InputsClause && !s.settled(p.AtMs) &&
+			s.in.Rule(p.Rule).FindsFraud() {
+			s.out.skipped = append(s.out.skipped, p.Parts...)
+		}
 	}
 	s.row.Pending = slices.Delete(s.row.Pending, 0, 1)
 	s.dirty = true

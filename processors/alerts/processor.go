@@ -142,6 +142,16 @@ func (s *processor) update(p logic.Input, key string, in *Input, rules ruleSet, 
 		p.Refuse(err)
 		return nil
 	}
+	for _, f := range out.skipped {
+		cause, at := logic.SkipHot, event.UnixMilli(f.AtMs)
+		if p.Now().Sub(at.Time()) > rules.grace { // findings don't say whether they come from a replay
+			cause = logic.SkipQuiet
+		}
+		t, _ := event.ParseType(f.Event.GetType())
+		if err := logic.RecordSkip(p, cause, rule.EntityID(f.OrderId), t, at); err != nil {
+			return err
+		}
+	}
 	return s.apply(p, key, &row, &out, failed)
 }
 

@@ -39,6 +39,8 @@ type Output struct {
 	Rows      []Row  // beside the entity's, to be written
 	Tell      []Told // what changed and is not secret, in the order of the row's alerts
 	Counts    []Count
+
+	skipped []*table.Finding // new parts that found no room to wait for the rest of their clause
 }
 
 // Row is a row beside the entity's; no value deletes it.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/topology/logic"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -207,14 +208,17 @@ func (s *scratch) ask(j judge, q *question, m *moment, was standing, in *Input, 
 	}
 	if !s.readings(p, m) {
 		out.Counts.Unjudged++
-		s.noteHot(p, r)
+		s.noteSkip(p, r, logic.SkipHot)
 		return cmp.Or(s.keep(q, r), was), nil
 	}
 	s.evidence.Of(s.operands, s.values, s.currency)
 	if p.HasInputs() && !anyWarming(p, s.memo) {
-		return s.sendInputs(q, m, b, in.Key, out)
+		now, err := s.sendInputs(q, m, b, in.Key, out)
+		s.noteBroken(p, r)
+		return now, err
 	}
 	if p.HasInputs() || j.holds(p, &s.evidence) != rule.True {
+		s.noteBroken(p, r)
 		if was == 0 {
 			return 0, nil
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/logic"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -40,7 +41,8 @@ func TestSkippedEventsAreNoted(t *testing.T) {
 		if err := e.send(f); err != nil {
 			t.Fatal(err)
 		}
-		if got := e.out.scratch.skipped; (len(got) > 0) != c.isSkipped || c.isSkipped && got[0].isHot != c.isHot {
+		if got := e.out.scratch.skipped; (len(got) > 0) != c.isSkipped ||
+			c.isSkipped && (got[0].cause == logic.SkipHot) != c.isHot {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

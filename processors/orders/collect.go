@@ -8,6 +8,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/metric"
+	"weir/topology/rule"
 	"weir/topology/table"
 )
 
@@ -19,6 +20,11 @@ func (s *shard) collect(p logic.Partition, key string) error {
 	for i := range s.out.Observed {
 		for _, o := range s.out.Observed[i].Observations {
 			s.observed.add(o.Key, o.Body)
+		}
+		if o := &s.out.Observed[i]; o.BrokenOn != 0 {
+			if err := logic.RecordSkip(p, logic.SkipBroken, rule.EntityID(key), o.BrokenOn, o.BrokenAt); err != nil {
+				return err
+			}
 		}
 	}
 	for _, f := range s.out.Findings {

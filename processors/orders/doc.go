@@ -20,6 +20,7 @@
 //	summaries.go events that say how much was captured, refunded or disputed so far
 //	provisional.go events that count until a better report of the same fact arrives
 //	history.go   marks events that are late on purpose
+//	unjudged.go  records refused events for verdicts
 //	imports.go   which imported events may have been counted before, and why they raise nothing
 //	attempts.go  payment attempts that are implied by their outcome
 //	retract.go   takes back what was counted, before it changes

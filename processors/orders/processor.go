@@ -154,6 +154,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	}
 	in := s.open.next()
 	ev := in.Event
+	ev.Type = 0 // the record may be refused before the parser overwrites the previous event
 	switch err := g.parse(ev, r, p, p.Now()); {
 	case errors.Is(err, event.ErrIgnored):
 		p.Count(CounterIgnored, 1)
@@ -161,8 +162,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	case err != nil && !event.IsMalformed(err):
 		return err
 	case err != nil:
-		p.Refuse(err)
-		return nil
+		return g.refuse(p, r, ev, err)
 	}
 	if event.IsEncoded(r.Key) && !g.SendEach { // only in the simulator; the engine decodes keys earlier
 		r.Key = strings.Clone(ev.OrderID)
@@ -205,13 +205,11 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	in.Attributes = s.readsAttributes(in.Rules)
 	s.out.Reset()
 	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {
-		p.Refuse(err)
-		return s.open.undo(p, &g.Settings)
+		return errors.Join(g.refuse(p, r, ev, err), s.open.undo(p, &g.Settings))
 	}
 	g.count(p, r, ev, &s.out)
 	if s.out.Outcome == Expired || s.out.Outcome == Refused {
-		p.Refuse(s.out.refusal())
-		return s.open.undo(p, &g.Settings)
+		return errors.Join(g.refuse(p, r, ev, s.out.refusal()), s.open.undo(p, &g.Settings))
 	}
 	s.open.keep()
 	s.flagHistory(p, in)

@@ -113,7 +113,7 @@ func (p *Parser) Parse(record []byte, seenAt UnixMilli) (*Event, error) {
 
 // ParseInto is Parse into an event that is overwritten, its Items' memory included. The event's strings are new each
 // time and share one buffer of their own size: keeping one keeps them all, so clone what outlives the event by far.
-// After an error the event holds no defined value.
+// After an error the event has only the fields that were read before it, beginning with the type.
 func (p *Parser) ParseInto(e *Event, record []byte, seenAt UnixMilli) error {
 	*e = Event{Items: e.Items[:0], Attributes: e.Attributes[:0]}
 	if len(record) > p.limits.RecordBytes {

@@ -86,3 +86,17 @@ func FuzzRules(f *testing.F) {
 		}
 	})
 }
+
+func TestPanicInAConditionIsReportedForItsEventOnly(t *testing.T) {
+	s := load(t, "rules: [{id: a, title: t, entity: order, on: payment.attempted, when: known(order)}]")
+	facts, out := paymentFacts(), new(Observed)
+	clause := s.types[facts.Type].clauses[0]
+	clause.gate = func(*frame) Tri { panic("defect") }
+	if s.Observe(facts, out); out.BrokenOn != facts.Type || out.BrokenAt != facts.At {
+		t.Errorf("got %v at %d", out.BrokenOn, out.BrokenAt)
+	}
+	clause.rule.State = Shadow
+	if s.Observe(facts, out); out.BrokenOn != 0 {
+		t.Errorf("a shadow rule gives %v", out.BrokenOn)
+	}
+}

@@ -32,6 +32,7 @@ type gateFor struct {
 
 func (s *Set) observe(f *Facts, out *Observed) {
 	out.Observations, out.Findings, out.gates, out.operands = out.Observations[:0], out.Findings[:0], out.gates[:0], out.operands[:0]
+	out.BrokenOn = 0
 	o := &out.state
 	// An outcome may also stand for its attempt. A rule or feature on both types sees it only once: as the attempt only
 	// if its conditions don't hold for the outcome. An undone capture still was an attempt.
@@ -128,6 +129,9 @@ func (o *observing) clause(cl *clausePlan) {
 		if p := recover(); p != nil {
 			o.out.gates = o.out.gates[:gates]
 			r.stats.Broken.Add(1)
+			if r.FindsFraud() {
+				o.out.BrokenOn, o.out.BrokenAt = o.own.Type, o.own.At
+			}
 		}
 	}()
 	if cl.gate != nil && cl.gate(&o.fr) != True {

@@ -269,12 +269,15 @@ type Part struct {
 
 // Evidence is what a part is asked with: readings in the order of p.Readings, operands as the gate carried them, and the currency of
 // the observation. It is used again from one question to the next.
-type Evidence struct{ frame frame }
+type Evidence struct {
+	Broken bool // Holds or Inputs has panicked since the last Of
+	frame  frame
+}
 
 // Of sets the evidence, which keeps the slices until the next Of.
 func (e *Evidence) Of(operands []table.Operand, readings []Value, currency string) *Evidence {
 	f := &e.frame
-	f.operands, f.readings = operands, readings
+	f.operands, f.readings, e.Broken = operands, readings, false
 	if currency != f.currency {
 		f.currency = currency
 		f.digits, _ = event.Exponent(currency)
@@ -293,7 +296,7 @@ func (e *Evidence) Currency() string { return e.frame.currency }
 
 // Holds decides the part. After a defect it is unknown.
 func (p *Part) Holds(e *Evidence) (holds Tri) {
-	defer p.Rule.contain()
+	defer p.Rule.containFor(e)
 	return p.cond(&e.frame)
 }
 
@@ -327,6 +330,8 @@ type Facts struct {
 type Observed struct {
 	Observations []EntityObservation
 	Findings     []*table.Finding // of rules without features
+	BrokenOn     event.Type       // the event's type if a live fraud rule panicked on it, or else 0
+	BrokenAt     event.UnixMilli  // that event's time
 
 	obs      table.Observation
 	gates    []gateFor

@@ -39,7 +39,7 @@ type Status struct {
 
 // Unjudged is one reason why fraud rules don't judge fresh events.
 type Unjudged struct {
-	Cause   string `json:"cause" enum:"time_ahead,behind,no_rules,late,hot_entity"`
+	Cause   string `json:"cause" enum:"time_ahead,behind,no_rules,late,hot_entity,broken_rule"`
 	Message string `json:"message"`
 	Fix     string `json:"fix"`
 }

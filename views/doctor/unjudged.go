@@ -10,16 +10,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/processors/entities"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/engine"
+	"weir/topology/logic"
 	"weir/topology/table"
 	"weir/views/internal/unjudged"
 )
 
 const (
-	// newestChanges is how much of each partition of the entities table is read. A partition that keeps skipping events
+	// newestChanges is how much of each partition of a table is read. A partition that keeps skipping events
 	// says so in each of those transactions.
 	newestChanges = 10_000
 	readWithin    = 20 * time.Second
@@ -36,7 +36,7 @@ func (c *Config) judging(ctx context.Context, adm *kadm.Client, lags kadm.Descri
 	defer cancel()
 	facts, err := c.readFacts(ctx, adm)
 	if err != nil {
-		return []Check{{name, Unknown, "cannot read the rules or the entities table: " + err.Error(),
+		return []Check{{name, Unknown, "cannot read the rules or the tables: " + err.Error(),
 			"fix the other problems first, or see unjudged in /v1/status"}}
 	}
 	for _, g := range topology.GroupNamed(topology.GroupAlerts).Path() {
@@ -64,24 +64,35 @@ func (c *Config) judging(ctx context.Context, adm *kadm.Client, lags kadm.Descri
 }
 
 func (c *Config) readFacts(ctx context.Context, adm *kadm.Client) (facts unjudged.Facts, err error) {
-	topic := c.Names.In(topology.TableEntities)
-	starts, ends, err := client.Bounds(ctx, adm, topic)
-	if err != nil {
-		return facts, err
-	}
-	spans, err := client.NewestSpans(topic, starts, ends, newestChanges)
-	if err != nil {
-		return facts, err
-	}
 	if facts.Rules, err = c.Rules(ctx); err != nil {
 		return facts, err
 	}
-	watermarks, skips := map[int32]int64{}, map[int32]entities.Skips{}
+	for _, name := range []string{topology.TableOrders, topology.TableEntities, topology.TableAlerts} {
+		if err := c.readSkips(ctx, adm, name, &facts); err != nil {
+			return facts, err
+		}
+	}
+	facts.Now = time.Now()
+	return facts, nil
+}
+
+// readSkips adds a table's skips to the facts, and its watermark if it is the entities table.
+func (c *Config) readSkips(ctx context.Context, adm *kadm.Client, name string, facts *unjudged.Facts) error {
+	topic := c.Names.In(name)
+	starts, ends, err := client.Bounds(ctx, adm, topic)
+	if err != nil {
+		return err
+	}
+	spans, err := client.NewestSpans(topic, starts, ends, newestChanges)
+	if err != nil {
+		return err
+	}
+	watermarks, skips := map[int32]int64{}, map[int32]logic.Skips{}
 	err = client.ReadSpans(ctx, c.Kafka, topic, spans, func(records []*kgo.Record) error {
 		for _, r := range records {
 			switch string(r.Key) {
-			case entities.SkipsKey:
-				skips[r.Partition] = entities.ParseSkips(r.Value)
+			case logic.SkipsKey:
+				skips[r.Partition] = logic.ParseSkips(r.Value)
 			case engine.MarksKey:
 				var marks table.Marks
 				if err := marks.UnmarshalVT(r.Value); err != nil {
@@ -92,11 +103,11 @@ func (c *Config) readFacts(ctx context.Context, adm *kadm.Client) (facts unjudge
 		}
 		return nil
 	}, func(int32, int64) {})
-	if len(watermarks) > 0 {
+	if len(watermarks) > 0 && name == topology.TableEntities {
 		facts.Watermark = time.UnixMilli(slices.Max(slices.Collect(maps.Values(watermarks))))
 	}
-	facts.Now, facts.Skips = time.Now(), slices.Collect(maps.Values(skips))
-	return facts, err
+	facts.Skips = slices.AppendSeq(facts.Skips, maps.Values(skips))
+	return err
 }
 
 // deadLetters warns if records were refused recently. No rule has seen them.

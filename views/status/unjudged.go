@@ -57,7 +57,7 @@ func (s *Source) findUnjudged(st *api.Status, err error) (all []api.Unjudged) {
 	if s.Rules == nil {
 		return nil
 	}
-	facts := unjudged.Facts{Now: s.Now(), Rules: s.Rules.Load(), Skips: s.Views.Entities.Skips(),
+	facts := unjudged.Facts{Now: s.Now(), Rules: s.Rules.Load(), Skips: s.Views.Skips(),
 		Watermark: s.Views.Entities.Progress().Watermark.Time()}
 	facts.Behind = s.delays.note(st, err, s.Views.Alerts.Progress().CaughtUpAt, facts.Now)
 	for _, w := range facts.Warnings() {

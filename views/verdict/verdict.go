@@ -68,6 +68,8 @@ type Judge struct {
 	MayLackAlerts func(at event.UnixMilli) bool
 	// Skipped reports whether rules have skipped an event of an order that began at the given time. It may be nil.
 	Skipped func(orderID string, began event.UnixMilli) (bool, error)
+	// LacksRefused reports whether an order's entries lack an event that became a dead letter. It is set with Skipped.
+	LacksRefused func(orderID string, entries []*table.Entry) (bool, error)
 
 	large largeCases
 }

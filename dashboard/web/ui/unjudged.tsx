@@ -9,7 +9,7 @@ export interface Status {
   unjudged?: { cause: string; message: string; fix: string }[]
 }
 
-const PARTIAL_CAUSES = ['late', 'hot_entity']
+const PARTIAL_CAUSES = ['late', 'hot_entity', 'broken_rule']
 
 export const useStatus = (): Status | null => useAsk(catalogue.value ? '/v1/status' : null, { every: 15_000 }).data
 

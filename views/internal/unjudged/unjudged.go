@@ -8,21 +8,22 @@ import (
 	"strings"
 	"time"
 
-	"weir/processors/entities"
+	"weir/topology/logic"
 	"weir/topology/rule"
 )
 
-// The causes. Late and HotEntity affect single events, and the others affect all.
+// The causes. Late, HotEntity and BrokenRule affect single events, and the others affect all.
 const (
-	TimeAhead = "time_ahead"
-	Behind    = "behind"
-	NoRules   = "no_rules"
-	Late      = "late"
-	HotEntity = "hot_entity"
+	TimeAhead  = "time_ahead"
+	Behind     = "behind"
+	NoRules    = "no_rules"
+	Late       = "late"
+	HotEntity  = "hot_entity"
+	BrokenRule = "broken_rule"
 )
 
 // Causes lists all causes.
-var Causes = []string{TimeAhead, Behind, NoRules, Late, HotEntity}
+var Causes = []string{TimeAhead, Behind, NoRules, Late, HotEntity, BrokenRule}
 
 const (
 	// Recent is how long a skipped event is reported.
@@ -35,9 +36,9 @@ const (
 type Facts struct {
 	Now       time.Time
 	Rules     *rule.Set
-	Watermark time.Time        // of the entities group
-	Skips     []entities.Skips // of its partitions
-	Behind    string           // why events wait, if they have waited too long
+	Watermark time.Time     // of the entities group
+	Skips     []logic.Skips // of all partitions
+	Behind    string        // why events wait, if they have waited too long
 }
 
 // Warning is one reason why events aren't judged.
@@ -66,9 +67,9 @@ func (f *Facts) Warnings() (all []Warning) {
 		all = append(all, Warning{NoRules, "No rule is live, so only lists can stop an order.",
 			"Enable rules on the Rules page or with weir rules enable, or set rules.file to off."})
 	}
-	var late, hot entities.Skip
+	var late, hot, broken logic.Skip
 	for _, s := range f.Skips {
-		late, hot = newer(late, s.Late), newer(hot, s.Hot)
+		late, hot, broken = newer(late, s.Late), newer(hot, s.Hot), newer(broken, s.Broken)
 	}
 	if ago := f.Now.Sub(late.SeenAt.Time()); ago < Recent {
 		all = append(all, Warning{Late,
@@ -78,14 +79,20 @@ func (f *Facts) Warnings() (all []Warning) {
 	}
 	if ago := f.Now.Sub(hot.SeenAt.Time()); ago < Recent {
 		all = append(all, Warning{HotEntity,
-			fmt.Sprintf("Rules skipped delayed events of a very busy card, address or other entity. The last one, "+
+			fmt.Sprintf("Rules skipped events of a very busy card, address or other entity. The last one, "+
 				"%s ago, was %s.", short(ago), hot.Type),
 			"Send events sooner or raise the features' cap, and check whether many shoppers share one id."})
+	}
+	if ago := f.Now.Sub(broken.SeenAt.Time()); ago < Recent {
+		all = append(all, Warning{BrokenRule,
+			fmt.Sprintf("A rule failed internally and skipped events. The last one, %s ago, was %s.", short(ago),
+				broken.Type),
+			"The metric weir_rule_broken_total names the rule. Disable it with weir rules disable, and report the bug."})
 	}
 	return all
 }
 
-func newer(a, b entities.Skip) entities.Skip {
+func newer(a, b logic.Skip) logic.Skip {
 	if b.SeenAt > a.SeenAt {
 		return b
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/processors/entities"
 	"weir/topology/event"
+	"weir/topology/logic"
 	"weir/topology/rule"
 )
 
@@ -16,10 +16,11 @@ func TestSkipsAreReportedOnlyWhileRecent(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	skip := entities.Skip{SeenAt: event.UnixMilli(now.UnixMilli()), Behind: 2 * time.Hour, Type: event.PaymentFailed}
-	f := Facts{Now: now.Add(10 * time.Minute), Rules: none, Skips: []entities.Skips{{Late: skip}, {Hot: skip}, {}}}
+	skip := logic.Skip{SeenAt: event.UnixMilli(now.UnixMilli()), Behind: 2 * time.Hour, Type: event.PaymentFailed}
+	f := Facts{Now: now.Add(10 * time.Minute), Rules: none,
+		Skips: []logic.Skips{{Late: skip}, {Hot: skip}, {Broken: skip}, {}}}
 	got := f.Warnings()
-	if len(got) != 3 || got[2].Cause != HotEntity ||
+	if len(got) != 4 || got[2].Cause != HotEntity || got[3].Cause != BrokenRule ||
 		!strings.Contains(got[1].Message, "10m ago, was payment.failed, 2h late (grace: 1h)") {
 		t.Errorf("got %+v", got)
 	}

@@ -15,5 +15,5 @@ func newJudge(cfg *configs.Config, deps Deps, tables *views.Views) *verdict.Judg
 	return &verdict.Judge{Rows: views.VerdictRows{Views: tables}, Rules: deps.Rules, Observe: cfg.Decide.Observing(),
 		Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: cfg.Decide.HoldEarlier,
 		MayLackAlerts: tables.Alerts.MayLack,
-		Listed:        deps.Lists.Lookup, Skipped: tables.Entities.HasSkipped}
+		Listed:        deps.Lists.Lookup, Skipped: tables.HasSkipped, LacksRefused: tables.LacksRefused}
 }
