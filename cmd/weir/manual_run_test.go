@@ -67,11 +67,11 @@ func TestTheManualRuns(t *testing.T) {
 	r.prepare(secret)
 
 	pages, ran := manual(t), 0
-	// Run the README first, then the other pages in the order of its table. Later pages depend on topics and files that
-	// earlier ones create.
+	// Run the README first, then the other pages in the order of docs/README.md. Later pages depend on topics and files
+	// that earlier ones create.
 	order := sortedKeys(pages)
 	slices.SortStableFunc(order, func(a, b string) int {
-		return cmp.Compare(strings.LastIndex(pages["README.md"], "("+a+")"), strings.LastIndex(pages["README.md"], "("+b+")"))
+		return cmp.Compare(placeInContents(pages, a), placeInContents(pages, b))
 	})
 	for _, page := range order {
 		for _, block := range codeBlock.FindAllStringSubmatch(pages[page], -1) {
@@ -126,7 +126,7 @@ func (r *reader) prepare(secret string) {
 		"shop.yaml":       {"docs/mappings.md", `["Created at"]`},
 		"first-rule.yaml": {"docs/first-rule.md", "- id: staff_coupon\n"},
 		"rules.yaml":      {"docs/rules.md", "- id: card_testing\n"},
-		"monitors.yaml":   {"docs/monitors.md", "- id: french_cards\n"},
+		"monitors.yaml":   {"docs/incidents.md", "- id: french_cards\n"},
 		"books.yaml":      {"docs/metrics.md", "- name: book_revenue\n"},
 	} {
 		for _, block := range codeBlock.FindAllStringSubmatch(pages[example.page], -1) {

@@ -38,11 +38,11 @@ var procedures = map[string]string{
 	"operations: Stuck partitions":            "TestPartitionsThatDoNotGetOnAreNamed",
 
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
-	"remote-tables: Set up":                      "TestRemoteViewServerAnswersLikeACopy",
-	"remote-tables: Security":                    "TestSecretsRotateWithoutAGap",
+	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
+	"deployment: Protect remote tables":          "TestSecretsRotateWithoutAGap",
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
-	"single-sign-on: Set it up":                  "TestSignInAtTheProvider",
-	"single-sign-on: When somebody leaves":       "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
+	"access: Single sign-on":                     "TestSignInAtTheProvider",
+	"access: When somebody leaves":               "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
 	"suggestions: What you get":                  "TestSuggestedRulesAreBacktestedAndStartInShadow",
 
 	"runbook: WeirDown":                 "TestRunbookForDamagedFolders",
@@ -78,7 +78,7 @@ var procedures = map[string]string{
 }
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"actions: Precedence", "architecture: Erasing a customer", "explore: Breakdown",
+var explanations = []string{"architecture: Erasing a customer", "dashboard: Breakdown", "decide: Precedence",
 	"normal: The method", "settings: Settings and commands"}
 
 func TestEveryProcedureHasATest(t *testing.T) {

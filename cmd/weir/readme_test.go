@@ -207,10 +207,18 @@ func TestLinksInTheManualResolve(t *testing.T) {
 		}
 	}
 	for page := range pages {
-		if page != "README.md" && !strings.Contains(pages["README.md"], "]("+page+")") {
-			t.Errorf("README.md does not link to %s", page)
+		if filepath.Base(page) != "README.md" && placeInContents(pages, page) < 0 {
+			t.Errorf("docs/README.md does not list %s", page)
 		}
 	}
+	if !strings.Contains(pages["README.md"], "](docs/README.md)") {
+		t.Error("README.md does not link to docs/README.md")
+	}
+}
+
+// placeInContents returns the offset of a page's row in docs/README.md, or -1 if it has none.
+func placeInContents(pages map[string]string, page string) int {
+	return strings.LastIndex(pages["docs/README.md"], "]("+filepath.Base(page)+") |")
 }
 
 // anchorsOf returns the anchors that GitHub gives to the headings of a page.

@@ -1,6 +1,6 @@
 // Package preset recognizes the files that Shopify, WooCommerce, Stripe, PayPal, Amazon and Etsy export, and returns
 // the mappings that read them. Package detect calls it before it guesses. Each export is described in a YAML file under
-// exports/; docs/exports.md is the manual.
+// exports/; docs/import.md is the manual.
 //
 //	preset.go     recognizing an export, its mappings and its notes
 //	export.go     the format of the files under exports/

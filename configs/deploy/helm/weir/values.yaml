@@ -69,7 +69,7 @@ serve:
     limits: {memory: 2Gi}
   autoscaling: {enabled: false, minReplicas: 2, maxReplicas: 6, cpuPercent: 70}
 
-# Let weir serve ask weir process for orders and entities, instead of copying them. See docs/remote-tables.md.
+# Let weir serve ask weir process for orders and entities, instead of copying them. See docs/deployment.md.
 remoteTables:
   # Secret whose key "secret" has at least 32 random characters. Setting it makes weir process answer view servers.
   secret: ""
