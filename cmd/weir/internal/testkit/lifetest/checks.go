@@ -4,8 +4,12 @@ import (
 	"encoding/json"
 	"maps"
 	"net/url"
+	"os"
+	"path/filepath"
 	"runtime"
+	"runtime/pprof"
 	"slices"
+	"testing/synctest"
 	"time"
 
 	"weir/views/api"
@@ -53,7 +57,11 @@ func (l *life) checkStatus() {
 // checkBooks verifies that each day's figures equal the shop's books.
 func (l *life) checkBooks() {
 	missing := maps.Clone(l.shop.books)
-	for _, metric := range bookOf {
+	metrics := slices.Collect(maps.Values(bookOf))
+	if l.setup == OwnEvents { // providers differ in what they call an order
+		metrics = append(metrics, "orders")
+	}
+	for _, metric := range metrics {
 		var answer struct {
 			Meta   struct{ Partial bool }
 			Series []struct {
@@ -141,9 +149,9 @@ func (l *life) checkBlockList() {
 	type listed struct{ Value string }
 	var answer struct{ Entries []listed }
 	l.weir.get("/v1/lists/block/entries", &answer)
-	for _, card := range l.blocked {
-		if !slices.Contains(answer.Entries, listed{card}) {
-			l.Errorf("card %s is no longer blocked", card)
+	for card, want := range l.blocked {
+		if got := slices.Contains(answer.Entries, listed{card}); got != want {
+			l.Errorf("card %s is blocked: %t, want %t", card, got, want)
 		}
 	}
 }
@@ -156,6 +164,7 @@ type usage struct{ goroutines, heapMiB int }
 var allowance = usage{goroutines: 250, heapMiB: 32}
 
 func (l *life) checkUsage() {
+	synctest.Wait() // for requests that started at this instant
 	runtime.GC()
 	runtime.GC() // empties the pools
 	var m runtime.MemStats
@@ -165,7 +174,16 @@ func (l *life) checkUsage() {
 		l.baseline = now
 	}
 	l.Logf("  %s: %d goroutines, %d MiB", time.Now().In(l.zone).Format("Mon 15:04"), now.goroutines, now.heapMiB)
+	l.saveHeapProfile()
 	if now.goroutines > l.baseline.goroutines+allowance.goroutines || now.heapMiB > l.baseline.heapMiB+allowance.heapMiB {
-		l.Errorf("usage has grown from %+v to %+v", l.baseline, now)
+		l.Errorf("usage has grown from %+v to %+v; `go test -artifacts` keeps a heap profile of each step",
+			l.baseline, now)
 	}
+}
+
+func (l *life) saveHeapProfile() {
+	f, err := os.Create(filepath.Join(l.artifacts, time.Now().In(l.zone).Format("heap-0102-1504.pprof")))
+	must(l.T, err)
+	must(l.T, pprof.WriteHeapProfile(f))
+	must(l.T, f.Close())
 }

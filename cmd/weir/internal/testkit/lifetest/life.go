@@ -21,7 +21,7 @@ type Command func(ctx context.Context, network broker.Network, log io.Writer, en
 // OwnEvents is the setup of a shop that sends weir's own events. webhooks.Setups lists the others.
 const OwnEvents = "events"
 
-// isolatedEnv is set in the process that plays a scenario.
+// isolatedEnv is set in the process that plays a scenario. It names the test's folder for artifacts.
 const isolatedEnv = "WEIR_LIFE_ISOLATED"
 
 // life is the state of a scenario.
@@ -32,9 +32,11 @@ type life struct {
 	setup string
 	zone  *time.Location
 
+	artifacts string // the folder for profiles
+
 	attacks  []attack
-	outages  []period // in which the shop sold nothing, though it was open
-	blocked  []string // cards on the block list
+	outages  []period        // in which the shop sold nothing, though it was open
+	blocked  map[string]bool // false for a card that was taken off the block list
 	saved    backup
 	baseline usage // at the first check
 }
@@ -53,7 +55,8 @@ func Play(t *testing.T, file, setup string, command Command) {
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	synctest.Test(t, func(t *testing.T) {
-		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup)}
+		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
+			artifacts: os.Getenv(isolatedEnv)}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
 		for i, line := range strings.Split(string(text), "\n") {
@@ -81,7 +84,7 @@ func isolate(t *testing.T) {
 		cmd.Args = append(cmd.Args, "-test.timeout="+(time.Until(deadline)*9/10).String())
 	}
 	// Almost all work is handing over between goroutines, which is cheapest on one thread.
-	cmd.Env = append(os.Environ(), isolatedEnv+"=1", "GOMAXPROCS=1", "GOGC=200")
+	cmd.Env = append(os.Environ(), isolatedEnv+"="+t.ArtifactDir(), "GOMAXPROCS=1", "GOGC=200")
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	must(t, cmd.Run())
 }

@@ -115,7 +115,7 @@ func (s *shop) testCards(n int, at time.Time) (last string) {
 			`"type":"order.created", "total":"9.00", "country":"DE", "shipping_country":"DE", "billing_country":"DE",
 			 "items":[{"product_id":"sticker", "quantity":1, "price":"9.00"}]`,
 			fmt.Sprintf(`"type":"payment.failed", "amount":"9.00", "payment_id":%q, "method":"card",
-			 "error_code":"do_not_honor", "card":{"fingerprint":%[1]q, "bin":"424242", "country":"DE"}`, id),
+			 "decline_code":"do_not_honor", "card":{"fingerprint":%[1]q, "bin":"424242", "country":"DE"}`, id),
 		} {
 			at = at.Add(10 * time.Second)
 			e, err := event.Canonical().Parse(fmt.Appendf(nil, `{%s, "id":"%s-%d", "order_id":%[2]q, "time":%[4]d,
@@ -148,6 +148,7 @@ func (s *shop) report(events []event.Event) order {
 		return o
 	}
 	o.ids = []string{events[0].OrderID}
+	o.books[entry{"orders", day, events[0].Currency}] = 1
 	for _, e := range events {
 		body := event.AppendJSON(nil, &e)
 		o.deliveries = append(o.deliveries, webhooks.Webhook{Due: e.At.Time(), From: OwnEvents, Body: body})

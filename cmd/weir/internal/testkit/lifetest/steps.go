@@ -2,8 +2,9 @@ package lifetest
 
 import (
 	"fmt"
+	"maps"
+	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ var steps = map[string]func(l *life, rest string){
 	"the checkout fails until": (*life).failUntil,
 	"a card tester attacks":    (*life).attack,
 	"an analyst blocks card":   (*life).block,
+	"an analyst unblocks card": (*life).unblock,
 	"weir starts":              (*life).start,
 	"weir stops":               func(l *life, _ string) { l.weir.stop() },
 	"weir restarts":            (*life).start,
@@ -108,7 +110,13 @@ func (l *life) attack(string) {
 
 func (l *life) block(card string) {
 	l.weir.post("/v1/lists/block/entries", fmt.Appendf(nil, `{"kind":"card", "values":[%q], "reason":"fraud"}`, card))
-	l.blocked = append(l.blocked, card)
+	l.blocked[card] = true
+}
+
+func (l *life) unblock(card string) {
+	_, err := l.weir.request(http.MethodDelete, "/v1/lists/block/entries/card/"+card, nil, nil)
+	must(l.T, err)
+	l.blocked[card] = false
 }
 
 // start starts or restarts weir. The shop notices after two minutes, and sends what weir has missed.
@@ -122,12 +130,12 @@ func (l *life) start(string) {
 // backup is a backup file, and what the shop needs to continue from it.
 type backup struct {
 	file      string
-	blocked   []string
+	blocked   map[string]bool
 	sentSince []webhooks.Webhook
 }
 
 func (l *life) backUp(string) {
-	l.saved = backup{file: filepath.Join(l.TempDir(), "shop.tar.zst"), blocked: slices.Clone(l.blocked)}
+	l.saved = backup{file: filepath.Join(l.TempDir(), "shop.tar.zst"), blocked: maps.Clone(l.blocked)}
 	must(l.T, l.weir.run(l.Context(), nil, "backup", l.saved.file))
 }
 
