@@ -126,6 +126,15 @@ func TestRedactHandlesEveryTruncationAndLostByte(t *testing.T) {
 	}
 }
 
+func TestRedactFindsNumbersWithEscapedSeparators(t *testing.T) {
+	for _, separator := range []string{`\u00a0`, `\u00A0`, `\u002B`, `\u0020`} {
+		record := `{"note":"use 4111` + strings.Repeat(separator+"1111", 3) + `"}`
+		if got := Canonical().Redact([]byte(record)); string(got) != `{"note":"use [card number]"}` {
+			t.Errorf("%s became %s", record, got)
+		}
+	}
+}
+
 func BenchmarkRedact(b *testing.B) {
 	for name, record := range map[string][]byte{"usual": canonicalRecord,
 		"id like a card": append([]byte(withNumbers(`{"payment_id":"ID",`, "")), canonicalRecord[1:]...)} {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"weir/topology/event/jsonscan"
@@ -107,11 +108,18 @@ func (p *Parser) Redact(record []byte) []byte {
 	switch {
 	case IsEncoded(record):
 		return p.redactEncoded(record)
-	case !mayHaveCardNumber(record):
+	case !mayHaveCardNumberInJSON(record):
 		return record
 	}
 	return p.redactJSON(record, "", nil)
 }
+
+// mayHaveCardNumberInJSON also allows for escaped separators. PHP and Python escape a no-break space, and .NET a plus.
+func mayHaveCardNumberInJSON(data []byte) bool {
+	return mayHaveCardNumber(data) || escapedSeparator.Match(data)
+}
+
+var escapedSeparator = regexp.MustCompile(`\\u00(?i:a0|2[0bde])\d{4}`)
 
 // RedactKey is like Redact, for a record's key. It keeps a number that the redacted value has too, since that is an id.
 func (p *Parser) RedactKey(key string, value []byte) string {
@@ -155,7 +163,7 @@ func (p *Parser) redactJSON(data []byte, member string, found *[]string) []byte 
 		default:
 			token = p.redactToken(token, at, found)
 			if token[0] == '"' && next < len(data) && strings.IndexByte(",]}", data[next]) < 0 {
-				at = memberName{} // a quote is missing, so names can no longer be told from values
+				at = memberName{} // a quote is missing, so names and values look alike from here on
 			}
 		}
 		out = append(out, token...)
@@ -190,7 +198,7 @@ func unquoted(token []byte) []byte {
 }
 
 func (p *Parser) redactToken(token []byte, at memberName, found *[]string) []byte {
-	if !mayHaveCardNumber(token) {
+	if !mayHaveCardNumberInJSON(token) {
 		return token
 	}
 	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
