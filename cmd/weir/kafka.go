@@ -23,6 +23,11 @@ import (
 // probe tells whether the cluster answers, before anything is opened. The error names cause and remedy, and where the
 // address was given.
 func (a *app) probe(ctx context.Context) (client.ClusterInfo, error) {
+	if a.Kafka.Dial == nil && a.isGiven("up.kafka_listen") && !a.isGiven("kafka.brokers") &&
+		!areLocal(a.Kafka.Brokers, a.Up.KafkaListen) {
+		a.log.Warn("using the default brokers; to reach weir up instead, set kafka.brokers or --brokers to its address",
+			"brokers", a.Kafka.Brokers, "up.kafka_listen", a.Up.KafkaListen)
+	}
 	info, err := client.Probe(ctx, a.Kafka)
 	if err != nil {
 		return info, fmt.Errorf("%w\nkafka.brokers is %s (%s)", err, strings.Join(a.Kafka.Brokers, ","), a.Origin("kafka.brokers"))
