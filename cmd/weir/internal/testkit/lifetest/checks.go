@@ -114,16 +114,16 @@ func (l *life) checkAlerts() {
 	}
 }
 
-// recoveryTime is how long an incident may stay open after its outage.
-const recoveryTime = 2 * time.Hour
+// recoveryHours is how many opening hours an incident may stay open after its cause has ended.
+const recoveryHours = 2
 
-// checkIncidents verifies that every outage has an incident that ends after it, and that nothing else has one.
+// checkIncidents verifies that every outage has an incident that ends after it, and that normal trade has none.
 func (l *life) checkIncidents() {
 	var answer struct {
 		State     string
 		Incidents []struct {
-			Title, Status string
-			OpenedAt      time.Time `json:"opened_at"`
+			Kind, Title, Status string
+			OpenedAt            time.Time `json:"opened_at"`
 		}
 	}
 	if l.weir.get("/v1/incidents?status=all", &answer); answer.State == "behind" && len(l.shop.books) > 0 {
@@ -131,10 +131,16 @@ func (l *life) checkIncidents() {
 	}
 	found := map[int]bool{}
 	for _, in := range answer.Incidents {
-		i := slices.IndexFunc(l.outages, func(p period) bool { return p.contains(in.OpenedAt) })
+		causes := slices.Clone(l.outages)
+		if in.Kind == "failing" { // during a lull in a small shop, a card tester's declines look like an outage
+			for _, a := range l.attacks {
+				causes = append(causes, period{a.from, a.to.Add(settleTime)})
+			}
+		}
+		i := slices.IndexFunc(causes, func(p period) bool { return p.contains(in.OpenedAt) })
 		if found[i] = true; i < 0 {
 			l.Errorf("false incident at %s: %s", in.OpenedAt.In(l.zone), in.Title)
-		} else if in.Status == "open" && time.Since(l.outages[i].to) > recoveryTime {
+		} else if in.Status == "open" && openHours(causes[i].to.In(l.zone)) > recoveryHours {
 			l.Errorf("an incident is still open: %s", in.Title)
 		}
 	}

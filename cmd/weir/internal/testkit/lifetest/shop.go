@@ -19,6 +19,18 @@ const (
 	orderEvery = 6 * time.Minute // on average
 )
 
+func isOpen(t time.Time) bool { return t.Hour() >= opensAt && t.Hour() < closesAt }
+
+// openHours returns how long the shop has been open since a time in its zone.
+func openHours(since time.Time) (hours float64) {
+	for t := since; t.Before(time.Now()); t = t.Add(time.Minute) {
+		if isOpen(t) {
+			hours += time.Minute.Hours()
+		}
+	}
+	return hours
+}
+
 // lifeScale makes parcels and refunds take minutes, so that the books are settled at the end of each step.
 const lifeScale = 0.0002
 
@@ -70,7 +82,7 @@ func newShop(t *testing.T, setup string, zone *time.Location) *shop {
 func (s *shop) sell(p period) {
 	pause := func() time.Duration { return time.Duration(s.random.ExpFloat64() * float64(orderEvery)) }
 	for at := p.from.Add(pause()); at.Before(p.to); at = at.Add(pause()) {
-		if hour := at.In(s.zone).Hour(); hour < opensAt || hour >= closesAt {
+		if !isOpen(at.In(s.zone)) {
 			continue
 		}
 		o := s.report(s.nextOrder(at))
