@@ -11,7 +11,7 @@ import (
 )
 
 // env names the target that is running. .ci/test sets it.
-const env = "WEIR_TIER"
+const env = "WEIR_TEST_TIER"
 
 // Integration marks a test that needs other programs, such as Apache Kafka, PostgreSQL, kcat or curl.
 func Integration(t testing.TB) { leaveTo(t, "integration") }
