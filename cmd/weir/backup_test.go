@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -213,6 +214,7 @@ func TestBackupOfUpUnderLoadResumesExactly(t *testing.T) {
 
 // The backup is taken while both the source topics and the topics between groups have unprocessed records.
 func TestBackupOfClusterResumesExactly(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	kafka := embeddedBroker(t)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/caseevents"
 )
 
@@ -30,6 +31,7 @@ func newAccountsWithOneCard(t *testing.T, name string) string {
 }
 
 func TestARingIsAnnouncedOnceAlthoughItsPublisherIsKilled(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	var mu sync.Mutex

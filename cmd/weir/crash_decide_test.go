@@ -18,6 +18,7 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/broker"
 	"weir/topology/retry"
+	"weir/topology/testkit/tier"
 )
 
 // checkoutLoad asks two view servers about honest orders, and keeps the answers.
@@ -129,6 +130,7 @@ func (l *checkoutLoad) await(watched *running, fallback string) {
 }
 
 func TestCheckoutsSurviveKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	away, every, inTime := time.Duration(0), 40*time.Millisecond, 5*time.Second // other tests share the machine
 	if os.Getenv("WEIR_CRASH") != "" {

@@ -21,6 +21,7 @@ import (
 	"weir/cmd/weir/internal/forget"
 	"weir/topology"
 	"weir/topology/event/provider"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -218,6 +219,7 @@ func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
 
 // The test also uses a customer id so long that the entities group shortens it.
 func TestValueInAMetricFilterIsErasedOnceTheFilterChanges(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const settings, note = "attributes: [{name: note}]\n", "ann-private-1"
 	customer, dir := strings.Repeat("x1", 300), t.TempDir()
@@ -274,6 +276,7 @@ func TestValueInAMetricFilterIsErasedOnceTheFilterChanges(t *testing.T) {
 }
 
 func TestPayerWithoutAnIDIsErasedByEmail(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const address = "Ann+shop@example.com"
 	hashes := provider.EmailHashes(address)

@@ -9,6 +9,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/broker"
+	"weir/topology/testkit/tier"
 )
 
 // ruleFile is a file of one rule.
@@ -121,6 +122,7 @@ func poison() string {
 
 // TestPoisonedRulesLeaveTheOthersAlone plays the same events with and without rules that are in the way.
 func TestPoisonedRulesLeaveTheOthersAlone(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0", DataDir: t.TempDir()})

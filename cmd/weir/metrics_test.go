@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -77,6 +78,7 @@ metrics:
 
 // Two instances pick up new metrics while orders keep arriving. In the end, the new metrics must include every order.
 func TestNewMetricsCountAllOrdersOnTwoInstances(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	up := startUp(t, "")
 	other := start(t, "process", "", "process", "--brokers", up.kafka, "--instance", "other", "--data", t.TempDir())

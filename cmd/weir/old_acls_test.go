@@ -13,10 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 )
 
 // TestWeirRunsWithACLsThatPredateDecisions denies the topics of lists, answers and holds.
 func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	shop := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/testkit/tier"
 )
 
 // On a cluster, webhooks can arrive in two ways: directly in a Kafka topic, or over HTTP at the view server.
@@ -146,6 +148,7 @@ func wooCommerceSells(s *shopSales, order int, at time.Time, random *rand.Rand) 
 // Webhooks that another service writes to Kafka add up to the shop's sales, although most facts are reported more than
 // once.
 func TestWebhooksInTopicsAddUp(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	const orders = 10_000

@@ -19,6 +19,7 @@ import (
 	"weir/topology/event/sampletest"
 	"weir/topology/table"
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -354,6 +355,7 @@ const still = "watermark: {idle: 1h}\n"
 // DataCo's orders live for longer than orders.retention. It is set longer here, so that nothing of the file has expired
 // at its end. TestRealEventsOnKafka runs with what is shipped.
 func TestRealEventsAreCountedToTheMinorUnit(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	for _, c := range []struct{ name, file, config string }{
 		{"Olist", olistFile, still},
@@ -433,6 +435,7 @@ func onlyDuplicatesGrew(t *testing.T, before, after tables, s *sheet) {
 // first months are gone by then, and with them the ids that tell a duplicate. Such an event might have been counted, so it is not
 // counted again: it goes to the dead letters with the reason "expired", and no metric changes.
 func TestEventsOfExpiredOrdersAreRefused(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	lines := linesOf(t, sampletest.SharedPath(t, datacoFile))[:60_000]

@@ -14,6 +14,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/alert"
+	"weir/topology/testkit/tier"
 )
 
 const rebuildSection = "operations: Rebuild a table"
@@ -155,6 +156,7 @@ func TestRecountEqualsTheOriginal(t *testing.T) {
 }
 
 func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	o.order("ann", 1, 20)
 	o.serve.awaitCount("orders", 20)
@@ -195,6 +197,7 @@ func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 }
 
 func TestRebuildFraudTables(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	o.orderThroughKafka("ann", 3)
 	o.order("bob", 1, 2)
@@ -224,6 +227,7 @@ func TestRebuildFraudTables(t *testing.T) {
 }
 
 func TestRebuildOrdersAndAliases(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "aliases: {use: always}\n")
 	pay := func(id, kind, more string) {
 		r := &kgo.Record{Topic: topology.Payments, Value: fmt.Appendf(nil,

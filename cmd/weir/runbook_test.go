@@ -17,9 +17,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 )
 
 func TestRunbookForInstances(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	o.order("ann", 1, 4)
 	o.serve.awaitCount("orders", 4)
@@ -74,6 +76,7 @@ func TestRunbookForDamagedFolders(t *testing.T) {
 }
 
 func TestRunbookForADeletedTable(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	o.order("ann", 1, 5)
 	o.serve.awaitCount("orders", 5)

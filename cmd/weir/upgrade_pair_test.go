@@ -23,6 +23,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/tokens"
 )
@@ -59,6 +60,7 @@ var teamWork = []struct{ method, path, format, body, want string }{
 // A new installation runs alongside the old one, produces the same results, and takes over. Each alert event must be
 // delivered exactly once.
 func TestASecondInstallationReplacesTheFirst(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	kafka, d := embeddedBroker(t), &listener{counts: map[string]int{}}

@@ -6,10 +6,13 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"weir/topology/testkit/tier"
 )
 
 // If topics are deleted and recreated while the groups run, the groups read the new topics from the start.
 func TestRecreatedTopicsAreRead(t *testing.T) {
+	tier.Slow(t)
 	if testing.Short() {
 		t.Skip("short: brokers and clients take seconds to notice a recreated topic")
 	}

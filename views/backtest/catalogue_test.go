@@ -76,6 +76,7 @@ func quality(t testing.TB, o shop.Options) *Report {
 
 // The seed is none that the rules were tuned on. A month of 20,000 orders has about 30 episodes.
 func TestShippedRulesFindPlantedFraud(t *testing.T) {
+	tier.Slow(t)
 	l := quality(t, aMonth(20_000, 31)).All.Labels
 	t.Logf("%d of %d episodes, %d of %d alerts", l.Caught, l.Episodes, l.Touching, l.Alerts)
 	if l.Episodes < 20 || len(l.Patterns) != len(shop.PatternNames()) {

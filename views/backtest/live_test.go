@@ -22,11 +22,13 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // A backtest over a recorded day finds, alert for alert, what ran live. Live is a simulated cluster of four partitions and three
 // instances of each group, which crash, lose commits and move partitions.
 func TestABacktestFindsWhatRanLive(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			o := shopOf(1200)

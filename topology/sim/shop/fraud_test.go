@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 func defaultMix(t testing.TB) Mix {
@@ -192,6 +193,7 @@ func TestSameSeedTellsTheSameTruth(t *testing.T) {
 }
 
 func TestPlantedSharesAreKept(t *testing.T) {
+	tier.Slow(t)
 	for name, mix := range map[string]string{
 		"default":     "default",
 		"one pattern": "promo_ring=0.03",

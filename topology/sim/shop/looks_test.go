@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 func TestLookalikesAreWhatTheirNamesSay(t *testing.T) {
+	tier.Slow(t)
 	r := runOf(t, month(t, 8, 40_000))
 	most := map[string]int{} // of customers
 	for _, p := range r.looks {

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 // TestEachPatternIsWhatItsNameSays asks of every episode, over several seeds, what makes it that fraud.
 func TestEachPatternIsWhatItsNameSays(t *testing.T) {
+	tier.Slow(t)
 	checks := map[string]func(r *run, p Truth) string{
 		"card_testing_bot": isCardTesting, "account_takeover": isTakeover, "promo_ring": isPromoRing, "reshipping_cluster": isReshipping,
 		"refund_abuser": isRefundAbuse, "bust_out": isBustOut, "stolen_card_spree": isSpree,

@@ -10,6 +10,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // processW runs n orders of W through the floor with all duties, committing every perTransaction events.
@@ -90,6 +91,7 @@ func TestFloorWithDutiesStoresTheSameRowsAsWeir(t *testing.T) {
 }
 
 func TestTheFloorWithDutiesRaisesTheAlertsOfW(t *testing.T) {
+	tier.Slow(t)
 	if testing.Short() {
 		t.Skip("slow, and runs in one goroutine, so it has no races to find")
 	}

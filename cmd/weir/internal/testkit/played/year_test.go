@@ -17,11 +17,13 @@ import (
 	"weir/topology/table"
 	"weir/topology/testkit/kafkatest"
 	"weir/topology/testkit/scenario"
+	"weir/topology/testkit/tier"
 )
 
 // TestAYearOfPastOrdersLeavesTheSameRows processes a backlog so long that most metric rows expire before it ends. On
 // Kafka, the orders group skips those rows. The remaining rows must match the simulator, which skips none.
 func TestAYearOfPastOrdersLeavesTheSameRows(t *testing.T) {
+	tier.Slow(t)
 	if testing.Short() {
 		t.Skip("long: counts 25,000 events twice")
 	}

@@ -7,11 +7,22 @@ import (
 
 	"weir/configs"
 	"weir/topology/testkit/scenario"
+	"weir/topology/testkit/tier"
 )
 
-// TestScenarios plays every scenario file under every schedule. Run it with -rewrite after a change that is meant to change what
-// scenarios print, and read the differences.
-func TestScenarios(t *testing.T) {
+// TestScenarios plays every scenario file under each kind of schedule. Run it with -rewrite after a change that is
+// meant to change what scenarios print, and read the differences.
+func TestScenarios(t *testing.T) { playScenarios(t, isQuickSchedule) }
+
+func TestScenariosWithMoreSeeds(t *testing.T) {
+	tier.Slow(t)
+	playScenarios(t, func(s scenario.Schedule) bool { return !isQuickSchedule(s) })
+}
+
+// isQuickSchedule selects the plain schedule, and those with two instances.
+func isQuickSchedule(s scenario.Schedule) bool { return s.Seed == 1 || s.Instances == 2 }
+
+func playScenarios(t *testing.T, selected func(scenario.Schedule) bool) {
 	// Earlier tests load configurations, which replaces the custom fields of the whole process.
 	if _, err := configs.Load(configs.Sourced{Flags: map[string]string{"attributes": scenario.Attributes}}); err != nil {
 		t.Fatal(err)
@@ -26,6 +37,9 @@ func TestScenarios(t *testing.T) {
 	for _, path := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
 			for _, s := range scenario.Schedules(3) {
+				if !selected(s) {
+					continue
+				}
 				t.Run(s.String(), func(t *testing.T) {
 					scenario.Run(t, path, s, func(t testing.TB, setup scenario.Setup) scenario.Runner {
 						w, err := New(setup)
