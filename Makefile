@@ -187,7 +187,8 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 
 .PHONY: life
 life: ## run a small shop for 48 hours of virtual time; SETUP is events, stripe, woocommerce, shopify,adyen and so on
-	WEIR_LIFE=weekend WEIR_LIFE_SETUP=$(or $(SETUP),events) $(GO) test -count=1 -timeout 90m -v -run '^TestLife$$' ./cmd/weir
+	WEIR_LIFE=weekend WEIR_LIFE_SETUP=$(or $(SETUP),events) \
+		$(GO) test -count=1 -timeout 90m -v -run '^TestLife$$' ./cmd/weir
 
 .PHONY: kafka
 kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 17 and Maven)

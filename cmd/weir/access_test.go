@@ -124,7 +124,8 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 		t.Helper()
 		var stdout, stderr bytes.Buffer
 		environ := []string{"WEIR_KAFKA_BROKERS=" + strings.Join(brokers, ","), "USER=ops"}
-		if code := run(append([]string{"tokens"}, args...), system{in: strings.NewReader(""), out: &stdout, err: &stderr, environ: environ}); code != 0 {
+		if code := run(append([]string{"tokens"}, args...),
+			system{in: strings.NewReader(""), out: &stdout, err: &stderr, environ: environ}); code != 0 {
 			t.Fatalf("%v: exit %d\n%s", args, code, stderr.String())
 		}
 		return strings.TrimSpace(stdout.String())

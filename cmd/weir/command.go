@@ -175,7 +175,7 @@ func newLogger(w io.Writer, c configs.Log) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// withoutCardNumbers masks the card numbers in a log field. The field's name tells the detector if the value is an id.
+// withoutCardNumbers masks the card numbers in a log field. The field's name shows whether the value is an id.
 func withoutCardNumbers(_ []string, a slog.Attr) slog.Attr {
 	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
 		field := a.String()

@@ -44,7 +44,8 @@ func serveWithin(t *testing.T, within time.Duration, h http.Handler, connections
 	srv.ReadHeaderTimeout, srv.ReadTimeout, srv.WriteTimeout = within, within, within
 	ended := make(chan error, 1)
 	go func() {
-		ended <- runHTTP(t.Context(), srv, &boundedListener{Listener: ln, limit: int64(connections), files: files, log: slog.New(slog.DiscardHandler)})
+		ended <- runHTTP(t.Context(), srv, &boundedListener{Listener: ln, limit: int64(connections), files: files,
+			log: slog.New(slog.DiscardHandler)})
 	}()
 	t.Cleanup(func() {
 		if err := <-ended; err != nil {

@@ -68,7 +68,8 @@ func (d *desk) file(name, text string) string {
 // run runs weir in this process, as user ann; where the book is empty, no rules are in force.
 func (d *desk) run(stdin string, args ...string) (out string, code int) {
 	var both strings.Builder
-	sys := system{in: strings.NewReader(stdin), out: &both, err: &both, environ: []string{"USER=ann", "WEIR_KAFKA_BROKERS=" + d.kafka, "WEIR_RULES_FILE=" + filepath.Join(d.dir, "none.yaml")}}
+	sys := system{in: strings.NewReader(stdin), out: &both, err: &both, environ: []string{"USER=ann",
+		"WEIR_KAFKA_BROKERS=" + d.kafka, "WEIR_RULES_FILE=" + filepath.Join(d.dir, "none.yaml")}}
 	code = run(args, sys)
 	return both.String(), code
 }

@@ -18,7 +18,8 @@ func webhooks(t *testing.T, settings string, args ...string) (code int, out, err
 		t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer
-	code = run(append([]string{"webhooks", "--config", file}, args...), system{in: strings.NewReader(""), out: &stdout, err: &stderr})
+	code = run(append([]string{"webhooks", "--config", file}, args...),
+		system{in: strings.NewReader(""), out: &stdout, err: &stderr})
 	return code, stdout.String(), stderr.String()
 }
 
