@@ -3,6 +3,7 @@ package normal
 import (
 	"cmp"
 	"slices"
+	"sort"
 )
 
 // leastRise is the smallest rise in the share of failed payments that is worth reporting.
@@ -48,7 +49,7 @@ func (s *slice) failingSurprise(w span, explained float64) float64 {
 		return 0
 	}
 	excess := all
-	if !s.isOutage(w) {
+	if !s.isOutage(w) || s.paysAgain(w) {
 		widespread, severalCountries := s.widespreadFailures(w)
 		if severalCountries {
 			excess = min(excess, widespread)
@@ -84,6 +85,15 @@ func (s *slice) isOutage(w span) bool {
 	}
 	return slices.ContainsFunc(s.family.troubled, failsToo) ||
 		countSurprise(captured, expected, s.varianceIn(w)) >= 4 && failed <= retries*s.usual(w)*s.family.model.rush(w)+5
+}
+
+// paysAgain reports whether most of the latest payments in w succeeded. Without this check, a card tester and the slow
+// hours after the attack would add up to an outage.
+func (s *slice) paysAgain(w span) bool {
+	const enough = 3
+	last := func(minutes int) span { return s.window(w.to, minute(minutes)) }
+	latest := last(1 + sort.Search(int(w.length())-1, func(i int) bool { return s.events.in(last(1+i)) >= enough }))
+	return s.amounts.in(latest) < s.events.in(latest)/2
 }
 
 func (s *slice) nearlyAllFail(w span) bool {
