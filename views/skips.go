@@ -22,7 +22,11 @@ func (v *Views) Skips() (all []logic.Skips) {
 }
 
 // HasSkipped reports whether rules have skipped an event of an order that began at the given time.
+// That is assumed for orders from before a rebuild of the entities table, which held the record of their skips.
 func (v *Views) HasSkipped(orderID string, began event.UnixMilli) (bool, error) {
+	if rebuiltAt, _ := v.Entities.origin(); rebuiltAt > 0 && began < rebuiltAt {
+		return true, nil
+	}
 	has := func(get rowReader) (bool, error) { return logic.HasSkipped(get, rule.EntityID(orderID), began) }
 	for _, t := range v.judging() {
 		if found, err := t.inAnyPartition(has); found || err != nil {

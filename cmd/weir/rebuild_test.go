@@ -94,6 +94,16 @@ func (o *operator) checkPaged(want ...string) {
 	}
 }
 
+// checkOnlyNewOrdersAreJudged checks the verdicts after a rebuild of entities, before any features are warmed.
+func (o *operator) checkOnlyNewOrdersAreJudged(earlierOrder string) {
+	o.t.Helper()
+	o.order("eve", 1, 3)
+	o.order("fay", 1, 1)
+	o.awaitAlert("eve")
+	o.serve.awaitAnswer("", "/v1/orders/fay-1/verdict", `"action":"approve"`)
+	o.serve.awaitAnswer("", "/v1/orders/"+earlierOrder+"/verdict", `"action":"review".*Not judged`)
+}
+
 func TestRebuildMetrics(t *testing.T) {
 	o := newOperator(t, "")
 	o.orderThroughKafka("ann", 3)
@@ -218,12 +228,12 @@ func TestRebuildFraudTables(t *testing.T) {
 	o.deleteTables(topology.GroupEntities)
 	o.start()
 	o.awaitRebuilt(topology.GroupEntities, "weir rules warm --all")
-	o.serve.awaitAnswer("", "/v1/entities/customer/ann", `"warming":true`)
+	o.checkOnlyNewOrdersAreJudged("dan-1")
 	o.run(rebuildSection, "weir rules warm --all")
 	o.order("bob", 3, 3)
 	o.order("dan", 2, 2) // would raise an alert if the first order counted twice
 	o.awaitAlert("bob")
-	o.checkPaged("ann", "bob", "cat")
+	o.checkPaged("ann", "bob", "cat", "eve")
 }
 
 func TestRebuildOrdersAndAliases(t *testing.T) {
@@ -250,6 +260,13 @@ func TestRebuildOrdersAndAliases(t *testing.T) {
 	o.serve.awaitAnswer("", "/v1/orders/ann-1", "payment.disputed")
 	o.serve.awaitCount("refunds", 1)
 
+	o.order("bob", 1, 1)
+	o.order("cat", 1, 1)
+	o.serve.awaitCount("orders", 5)
+	o.run(rebuildSection, "weir forget", "customer", "cat") // trims everyone's payments from weir-forwarded
+	pay("e-4", "payment.refunded", `,"refund_id":"r-2"`)    // the rebuild gets this one twice
+	o.serve.awaitCount("refunds", 2)
+
 	o.deleteTables(topology.GroupOrders)
 	o.start()
 	o.process.says("would count events twice")
@@ -257,9 +274,11 @@ func TestRebuildOrdersAndAliases(t *testing.T) {
 	o.start()
 	o.awaitRebuilt(topology.GroupOrders, "are missing")
 	o.awaitRebuilt(topology.GroupMetrics, "counted_since")
-	if meta := o.serve.awaitCount("orders", 3); meta.Since == nil || !meta.Since.Equal(*meta.RebuiltAt) {
+	if meta := o.serve.awaitCount("orders", 5); meta.Since == nil || !meta.Since.Equal(*meta.RebuiltAt) {
 		t.Errorf("counted_since is %v, want the time of the rebuild", meta.Since)
 	}
-	o.serve.awaitCount("refunds", 1)
-	o.checkPaged("ann")
+	o.serve.awaitCount("revenue", 1)
+	o.serve.awaitCount("refunds", 2)
+	o.checkOnlyNewOrdersAreJudged("bob-1")
+	o.checkPaged("ann", "eve")
 }

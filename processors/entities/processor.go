@@ -155,11 +155,8 @@ func (g *processor) syncSeries(p logic.Input, s *shard) error {
 		return err
 	}
 	s.began.clock = p.Now().UnixMilli()
-	since := p.Watermark()
-	if at := g.rebuilds.Of(topology.GroupEntities); row == nil && at > 0 { // the input topic has only part of the past
-		row, since = []byte{seriesVersion}, at
-	}
-	changed, err := s.began.update(g.rules, row, int64(since))
+	// A rebuilt table starts like a new one. If its features were warming, rules would be blind for a whole window.
+	changed, err := s.began.update(g.rules, row, int64(p.Watermark()))
 	if err != nil { // the start times are lost, so treat all series as starting now
 		if err := p.Corrupt(seriesKey, row, err); err != nil {
 			return err

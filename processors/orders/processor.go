@@ -170,6 +170,11 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if ev.Type.IsLabel() {
 		return g.applyLabel(p, r, s, in)
 	}
+	// Without an order, duplicates are recognized for only a day. Older imported ones are refused instead.
+	if r.Superseded && !ev.Type.HasOrder() && ev.ImportedAt == 0 {
+		p.Count(CounterIgnored, 1)
+		return nil
+	}
 	if p.Observe(ev.At) {
 		return nil
 	}

@@ -98,7 +98,8 @@ func (l *Logic) read(ctx goka.Context, topic string, value []byte) *atRecord {
 	at := &in.p.record
 	at.Partition, at.l, at.ctx = in.p, l, ctx
 	at.r = logic.Record{Topic: topic, Key: in.key, Value: value, Partition: in.r.Partition, Offset: in.r.Offset,
-		Timestamp: event.UnixMilli(in.r.Timestamp.UnixMilli()), Placed: in.placed, More: in.more}
+		Timestamp: event.UnixMilli(in.r.Timestamp.UnixMilli()), Placed: in.placed, More: in.more,
+		Superseded: in.superseded}
 	return at
 }
 

@@ -56,6 +56,7 @@ const (
 	offsetSetBack  cause = "committed offset was rewound; ignoring it because these records are already processed"
 	offsetSetAhead cause = "committed offset was moved forward; skipping records"
 	topicRecreated cause = "topic was recreated; reading it from the start"
+	readerRebuilt  cause = "the next group's table is being rebuilt; reading the topic from the start"
 	logTruncated   cause = "Kafka lost the end of the log; resuming from the new end"
 	recordsDeleted cause = "Kafka deleted records before they were read; " +
 		"increase the topic's retention, or find out why weir fell behind"
@@ -149,8 +150,11 @@ func (p *Partition) resume(c *claim, log inputLog) resumption {
 	if kept == nil && log.committed < 0 && log.end > log.start && len(p.committedMarks.Sources) > 0 && c.topic != p.rt.spec.Forwarded {
 		r.cause = positionsGone
 	}
+	if kept != nil && p.mustReread() {
+		r = resumption{next: max(log.start, 0), cause: readerRebuilt}
+	}
 	c.topicID, c.position, c.settled, c.end = log.id, r.next, r.next, log.end
-	if r.next > 0 && r.next != log.committed {
+	if (r.next > 0 || r.cause == readerRebuilt) && r.next != log.committed {
 		c.owed, p.dirty = r.next, true
 	}
 	if r.next > 0 && (kept == nil || kept.NextOffset != r.next || !bytes.Equal(kept.TopicId, log.id)) {
@@ -159,6 +163,12 @@ func (p *Partition) resume(c *claim, log inputLog) resumption {
 	c.missedBefore = r.missed
 	p.countMissed(c, r.missed)
 	return r
+}
+
+// mustReread reports whether the stored positions predate a rebuild; see Config.Rereads. Earlier versions drop
+// RebuiltMs from the row, so its age counts too.
+func (p *Partition) mustReread() bool {
+	return p.rt.cfg.Rereads && max(p.committedMarks.RebuiltMs, p.committedMarks.WrittenMs) < int64(p.rt.rebuiltAt)
 }
 
 // kept returns an input's position from the committed marks row, or nil.

@@ -94,6 +94,9 @@ type Record struct {
 	// More guarantees that the partition's next call is Process with the same key, unless the transaction is aborted.
 	// Writing the row can be deferred until then.
 	More bool
+
+	// Superseded is set if the record was forwarded before the group's table was rebuilt. It will arrive again.
+	Superseded bool
 }
 
 // Partition gives access to one partition of the group while a record or timer is handled. All changes are part of the

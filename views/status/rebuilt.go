@@ -15,7 +15,7 @@ const warnsOfRebuild = 7 * 24 * time.Hour
 var lostInRebuild = map[string]string{
 	topology.GroupOrders:   "orders and labels that the topics no longer had are missing",
 	topology.GroupMetrics:  "values before a metric's counted_since are missing or too low",
-	topology.GroupEntities: "features are unknown for one window, or until you run `weir rules warm --all`",
+	topology.GroupEntities: "earlier orders count as not judged; features lack them until `weir rules warm --all`",
 	topology.GroupAlerts:   "earlier alerts and decisions may be missing, so verdicts don't approve earlier orders",
 	topology.GroupAliases:  "events may not find their order by an earlier payment or shipment id",
 }

@@ -52,5 +52,5 @@ func (j *Judge) whySkipped(orderID string) (string, error) {
 		return "", err
 	}
 	return "Some rules skipped this order, because its events came too late, its card or address was too busy, " +
-		"or a rule failed. Check it by hand.", nil
+		"or a rule failed. Or their results were lost when a table was rebuilt. Check it by hand.", nil
 }
