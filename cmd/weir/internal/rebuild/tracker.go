@@ -186,7 +186,15 @@ func (t *Tracker) write(ctx context.Context, cl *kgo.Client, notes []note) error
 			return err
 		}
 		last = &kgo.Record{Topic: t.topic(), Key: []byte(n.key()), Value: value}
-		if err := cl.ProduceSync(ctx, last).FirstErr(); err != nil {
+		// ProduceSync can wait forever once the client's own context has ended.
+		done := make(chan error, 1)
+		cl.Produce(ctx, last, func(_ *kgo.Record, err error) { done <- err })
+		select {
+		case err = <-done:
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+		if err != nil {
 			return fmt.Errorf("writing to %s: %w", t.topic(), err)
 		}
 		if n.Kind == rebuilt {
