@@ -129,15 +129,17 @@ func TestCardTestersAreNoIncident(t *testing.T) {
 }
 
 func TestCardTesterBeforeASlowEveningIsNoOutage(t *testing.T) {
-	s := newShop(t, 4, 200)
-	s.skip(22*day + 18*time.Hour)
-	s.plant(cardTester, 7*time.Minute, "country", "DE").size = 6
-	s.watch(10*time.Minute, time.Minute)
-	s.scale = func(time.Time) float64 { return 0.3 }
-	s.watch(8*time.Hour, 5*time.Minute)
-	for _, in := range s.incidents {
-		if in.Kind == normal.Failing {
-			t.Errorf("got %s", describe(in))
+	for _, demand := range []float64{0.3, 0} {
+		s := newShop(t, 4, 200)
+		s.skip(22*day + 18*time.Hour)
+		s.plant(cardTester, 7*time.Minute, "country", "DE").size = 6
+		s.watch(7*time.Minute, time.Minute)
+		s.scale = func(time.Time) float64 { return demand }
+		s.watch(8*time.Hour, 5*time.Minute)
+		for _, in := range s.incidents {
+			if in.Kind == normal.Failing {
+				t.Errorf("at %v of the usual demand: got %s", demand, describe(in))
+			}
 		}
 	}
 }

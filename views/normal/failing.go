@@ -48,6 +48,9 @@ func (s *slice) failingSurprise(w span, explained float64) float64 {
 	if s.amounts.in(w) < 3 || all < leastRise*n || shareSurprise(s.amounts.in(w), n, s.mean, s.dispersion) < lowestLimit {
 		return 0
 	}
+	if s.amounts.in(s.window(w.to, min(hour, max(10, w.length()/4).ceil(1)))) < 1 {
+		return 0 // old failures say nothing about the quiet hours since
+	}
 	excess := all
 	if !s.isOutage(w) || s.paysAgain(w) {
 		widespread, severalCountries := s.widespreadFailures(w)
