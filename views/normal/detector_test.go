@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/event"
+	"weir/topology/table"
 	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
@@ -142,6 +144,21 @@ func TestCardTesterBeforeASlowEveningIsNoOutage(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestPlaceWithOnlyDeclinesHasNoIncident(t *testing.T) {
+	s := newShop(t, 4, 200)
+	decline := func(n int, every time.Duration) {
+		for i := range n {
+			s.send(event.PaymentFailed, s.now.Add(time.Duration(i)*every), newOrder("", ""),
+				&table.Entry{Source: "card", Reason: "do_not_honor"})
+		}
+	}
+	decline(22*6, 4*time.Hour)
+	s.skip(22*day + 12*time.Hour)
+	decline(20, 20*time.Second)
+	s.watch(time.Hour, time.Minute)
+	s.want(0)
 }
 
 func TestChecksWithinAMinuteSeeItsEvents(t *testing.T) {

@@ -24,12 +24,14 @@ func (s *slice) learnFailures() {
 	s.learnMean(mean, 100)
 	s.mean = max(0.005, min(s.mean, 0.9))
 	const priorWeight = 2000
-	var excess, pairs float64
+	var excess, pairs, payments, failed float64
 	s.eachHour(func(h span) {
 		n, off := s.events.in(h), s.excessFailures(h)
 		excess += min(off*off/(s.mean*(1-s.mean)), 9*n) - n // an outage is no example, so each hour is capped
-		pairs += n * (n - 1)
+		pairs, payments, failed = pairs+n*(n-1), payments+n, failed+s.amounts.in(h)
 	})
+	// If declined checkouts have no order, "no country" has only failures. An incident there could never end.
+	s.watched = s.watched && (s.isWhole() || failed <= 0.9*payments)
 	s.dispersion = (max(0, excess) + correlation*priorWeight) / (pairs + priorWeight)
 }
 
