@@ -75,10 +75,16 @@ func (m *Monitor) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-due:
+			if m.latest().findings != nil {
+				started := time.Now()
+				m.updateProviders(ctx)
+				pause = max(minPause, pauseFactor*time.Since(started))
+				continue
+			}
 		case <-m.wanted:
 		}
 		started := time.Now()
-		p := m.read(ctx)
+		p := m.read(ctx, m.ruleSet())
 		took := time.Since(started)
 		p.freshUntil, pause = time.Now().Add(max(minFresh, freshFactor*took)), max(minPause, pauseFactor*took)
 		m.mu.Lock()
@@ -92,7 +98,22 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-func (m *Monitor) read(ctx context.Context) pass {
+// updateProviders renews only the part of the findings that Collect exports. In a small shop, the rules' coverage
+// costs far more than reading the table.
+func (m *Monitor) updateProviders(ctx context.Context) {
+	p := m.read(ctx, nil)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p.findings == nil {
+		m.last = p
+		return
+	}
+	findings := *m.last.findings
+	findings.Providers = p.findings.Providers
+	m.last.findings = &findings
+}
+
+func (m *Monitor) read(ctx context.Context, set *rule.Set) pass {
 	ctx, cancel := context.WithTimeout(ctx, passWithin)
 	defer cancel()
 	s, now, caughtUp := newSurvey(m.providers), time.Now(), m.orders.Progress().CaughtUpAt
@@ -101,7 +122,6 @@ func (m *Monitor) read(ctx context.Context) pass {
 	if err != nil && !isPartial {
 		return pass{err: err}
 	}
-	set := m.ruleSet()
 	s.warmAt, err = warmAt(set, m.Features, now)
 	// Keep the findings despite an error, so that silent providers are still exported.
 	return pass{findings: s.findings(set, now, caughtUp, isPartial), err: err, rules: set}
