@@ -114,8 +114,18 @@ func (l *life) checkAlerts() {
 	}
 }
 
-// recoveryHours is how many opening hours an incident may stay open after its cause has ended.
-const recoveryHours = 2
+// recoveryTime is how long the shop may sell as usual before an incident ends.
+const recoveryTime = 2 * time.Hour
+
+// soldFor returns how long the shop has sold since a time. Nights and outages show nothing of a recovery.
+func (l *life) soldFor(since time.Time) (sum time.Duration) {
+	for t := since.In(l.zone); t.Before(time.Now()); t = t.Add(time.Minute) {
+		if isOpen(t) && !slices.ContainsFunc(l.outages, func(p period) bool { return p.contains(t) }) {
+			sum += time.Minute
+		}
+	}
+	return sum
+}
 
 // checkIncidents verifies that every outage has an incident that ends after it, and that normal trade has none.
 func (l *life) checkIncidents() {
@@ -140,7 +150,7 @@ func (l *life) checkIncidents() {
 		i := slices.IndexFunc(causes, func(p period) bool { return p.contains(in.OpenedAt) })
 		if found[i] = true; i < 0 {
 			l.Errorf("false incident at %s: %s", in.OpenedAt.In(l.zone), in.Title)
-		} else if in.Status == "open" && openHours(causes[i].to.In(l.zone)) > recoveryHours {
+		} else if in.Status == "open" && l.soldFor(causes[i].to) > recoveryTime {
 			l.Errorf("an incident is still open: %s", in.Title)
 		}
 	}

@@ -21,16 +21,6 @@ const (
 
 func isOpen(t time.Time) bool { return t.Hour() >= opensAt && t.Hour() < closesAt }
 
-// openHours returns how long the shop has been open since a time in its zone.
-func openHours(since time.Time) (hours float64) {
-	for t := since; t.Before(time.Now()); t = t.Add(time.Minute) {
-		if isOpen(t) {
-			hours += time.Minute.Hours()
-		}
-	}
-	return hours
-}
-
 // lifeScale makes parcels and refunds take minutes, so that the books are settled at the end of each step.
 const lifeScale = 0.0002
 
