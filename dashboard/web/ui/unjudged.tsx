@@ -21,8 +21,7 @@ export const UnjudgedBanner = ({ status }: { status: Status | null }) => (
         <div key={cause} class={'strip unjudged ' + (isPartial ? 'warn' : 'bad')} role="alert">
           <Icon name="warn" size="14" />
           <span>
-            <b>{isPartial ? 'Some events weren’t checked for fraud.' : 'Fraud detection isn’t working.'}</b>{' '}
-            {message}{' '}
+            <b>{isPartial ? 'Some events weren’t checked for fraud.' : 'Fraud detection isn’t working.'}</b> {message}{' '}
             {fix}
           </span>
         </div>
