@@ -146,6 +146,18 @@ func TestCardTesterBeforeASlowEveningIsNoOutage(t *testing.T) {
 	}
 }
 
+func TestCardTesterWhoKeepsComingBackIsNoIncident(t *testing.T) {
+	s := newShop(t, 4, 200)
+	s.skip(22*day + 10*time.Hour)
+	for range 4 {
+		s.skip(day - 20*time.Minute)
+		s.plant(cardTester, 7*time.Minute, "country", "DE").size = 5
+		s.skip(20 * time.Minute)
+	}
+	s.watch(20*time.Minute, time.Minute)
+	s.want(0)
+}
+
 func TestPlaceWithOnlyDeclinesHasNoIncident(t *testing.T) {
 	s := newShop(t, 4, 200)
 	decline := func(n int, every time.Duration) {

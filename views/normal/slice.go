@@ -216,7 +216,20 @@ func (s *slice) steadyGap(w span) float64 {
 	least, quarter := math.Inf(1), w.length()/4
 	for i := range 4 {
 		part := span{w.from + minute(i)*quarter, w.from + minute(i+1)*quarter}
-		least = min(least, divide(s.gap(part), s.events.in(part)))
+		burst := s.worstHour(part)
+		least = min(least, divide(s.gap(part)-s.gap(burst), s.events.in(part)-s.events.in(burst)))
 	}
 	return least * min(s.events.in(w), 1.5*s.usual(w))
+}
+
+// worstHour returns the hour of w with the largest gap, or an empty span if w is short. Over days, a card tester who
+// keeps coming back can touch every quarter of a window.
+func (s *slice) worstHour(w span) span {
+	worst := span{w.from, w.from}
+	for from := w.from.ceil(hour); w.length() >= 4*hour && from < w.to; from += hour {
+		if h := (span{from, min(from+hour, w.to)}); s.gap(h) > s.gap(worst) {
+			worst = h
+		}
+	}
+	return worst
 }
