@@ -1,8 +1,9 @@
-// Package panics recovers from panics while serving a client. Otherwise a bug in one request would crash the whole
-// process, which may also be running the groups and the embedded broker.
+// Package panics recovers from panics in requests and background tasks. Otherwise a bug in one of them would crash the
+// whole process, which may also be running the groups and the embedded broker.
 package panics
 
 import (
+	"fmt"
 	"log/slog"
 	"net/http"
 	"runtime/debug"
@@ -12,7 +13,7 @@ import (
 
 // Counter counts the panics recovered in this process. The view server registers it.
 var Counter = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "weir_serve_panics_total",
-	Help: "Panics recovered while serving a client. Each panic aborts a single request, connection or backtest."},
+	Help: "Panics recovered in the view server. Each aborts one request, connection or backtest, or restarts a task."},
 	[]string{"in"})
 
 // Values of the counter's "in" label.
@@ -22,11 +23,12 @@ const (
 	Backtest = "backtest"
 	Cases    = "cases"
 	Learning = "learning"
+	task     = "task"
 )
 
 func init() {
 	// Start at 0, or Prometheus would miss the first increase.
-	for _, in := range []string{HTTP, Live, Backtest, Cases, Learning} {
+	for _, in := range []string{HTTP, Live, Backtest, Cases, Learning, task} {
 		Counter.WithLabelValues(in)
 	}
 }
@@ -45,4 +47,15 @@ func Contain(log *slog.Logger, in string, do func()) (panicked bool) {
 	}()
 	do()
 	return false
+}
+
+// AsError runs a background task. If it panics, AsError counts the panic and returns it as an error, with the stack.
+func AsError(run func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			Counter.WithLabelValues(task).Inc()
+			err = fmt.Errorf("panic; please report it: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	return run()
 }
