@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -13,16 +12,15 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/client"
-	"weir/topology/compacted"
 	"weir/topology/retry"
 	"weir/views/election"
+	"weir/views/internal/leader"
 )
 
 const (
 	defaultSettle   = 15 * time.Second
 	defaultSession  = 10 * time.Second
 	checksPerSettle = 5
-	loadTimeout     = time.Minute
 	casesPerCommit  = 1000
 	// warnAfter is how long the cases may be unavailable, as after a start, before it is logged.
 	warnAfter = 5 * time.Minute
@@ -42,38 +40,26 @@ type Config struct {
 // Run takes part in the election until ctx ends, and publishes events while this server is elected.
 func Run(ctx context.Context, cfg Config) error {
 	cfg.Settle = cmp.Or(cfg.Settle, defaultSettle)
-	e := &election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "cases",
-		Session: cmp.Or(cfg.Session, defaultSession), Logger: cfg.Logger}
-	for pauses := (retry.Growing{First: time.Second, Longest: time.Minute}); ; {
-		err := e.Prepare(ctx, cfg.Topic, cfg.Events)
-		if err == nil {
-			return e.Run(ctx, func(ctx context.Context) error { return cfg.publish(ctx, e) })
-		}
-		if ctx.Err() == nil && !client.IsOutage(err) {
-			cfg.Logger.Warn("cases aren't sent to webhooks; grant the ACLs from `weir topics acls`",
-				"error", client.Diagnose(cfg.Kafka, err))
-		}
-		if !retry.Pause(ctx, pauses.Next()) {
-			return nil
-		}
-	}
+	loop := leader.Loop[*ledger]{
+		Election: election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "cases",
+			Session: cmp.Or(cfg.Session, defaultSession), Logger: cfg.Logger},
+		Topics: []client.TopicSpec{cfg.Topic, cfg.Events}, Disabled: "cases aren't sent to webhooks",
+		New: cfg.newLedger, Apply: (*ledger).load, Lead: cfg.publish}
+	return loop.Run(ctx)
 }
 
-// publish fences earlier publishers, reads what they have committed, and continues from there until a write fails.
-func (cfg *Config) publish(ctx context.Context, e *election.Election) error {
-	w, err := e.Fence(ctx)
-	if err != nil {
-		return err
-	}
-	defer w.Close()
-	l, err := cfg.load(ctx)
-	if err != nil {
-		return fmt.Errorf("read topic %s: %w", cfg.Topic.Name, err)
-	}
+func (cfg *Config) newLedger() *ledger {
+	l := &ledger{source: "weir/" + cfg.Events.Name, settle: cfg.Settle}
+	l.reset()
+	return l
+}
+
+// publish announces changed cases until ctx ends or a write fails.
+func (cfg *Config) publish(ctx context.Context, term leader.Term[*ledger]) error {
 	for quietSince, started := time.Now(), false; ; {
 		if s, err := cfg.Snapshot(ctx); err == nil {
-			for updates := range slices.Chunk(l.advance(s, time.Now()), casesPerCommit) {
-				if err := cfg.commit(ctx, w, updates); err != nil {
+			for updates := range slices.Chunk(term.State.advance(s, time.Now()), casesPerCommit) {
+				if err := cfg.commit(ctx, term.Writer, updates); err != nil {
 					return err
 				}
 			}
@@ -89,20 +75,6 @@ func (cfg *Config) publish(ctx context.Context, e *election.Election) error {
 			return nil
 		}
 	}
-}
-
-// load reads the ledger from its topic.
-func (cfg *Config) load(ctx context.Context) (*ledger, error) {
-	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
-	defer cancel()
-	l := &ledger{source: "weir/" + cfg.Events.Name, settle: cfg.Settle}
-	follower := compacted.Follower{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "cases", Logger: cfg.Logger,
-		Reset: l.reset, Take: func(r *kgo.Record) {
-			if err := l.load(string(r.Key), r.Value); err != nil {
-				cfg.Logger.Warn("invalid record skipped", "topic", r.Topic, "offset", r.Offset, "error", err)
-			}
-		}}
-	return l, follower.Load(ctx)
 }
 
 // commit writes updates in one transaction.

@@ -18,6 +18,7 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/retry"
+	"weir/views/panics"
 )
 
 const (
@@ -64,7 +65,8 @@ func (e *Election) Prepare(ctx context.Context, topics ...client.TopicSpec) erro
 	return nil
 }
 
-// Run takes part in the election until ctx ends, and runs publish while this server is the leader.
+// Run takes part in the election until ctx ends, and runs publish while this server is the leader. If publish fails or
+// panics, Run logs that and calls it again.
 func (e *Election) Run(ctx context.Context, publish func(context.Context) error) error {
 	var mu sync.Mutex
 	resign := func() {}
@@ -125,7 +127,7 @@ func (e *Election) lead(ctx context.Context, publish func(context.Context) error
 	pauses := retry.Growing{First: 2 * e.heartbeat(), Longest: time.Minute}
 	for {
 		started := time.Now()
-		err := publish(ctx)
+		err := panics.AsError(func() error { return publish(ctx) })
 		if ctx.Err() != nil {
 			return
 		}

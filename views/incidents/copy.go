@@ -38,7 +38,7 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 		return 0, 0, fmt.Errorf("topic %s: %w", to.Name, err)
 	}
 	// A running publisher doesn't expect others to write incidents. Once it is fenced, it reads the topic again.
-	w, err := s.cfg.election().Fence(ctx)
+	w, err := s.loop().Election.Fence(ctx)
 	if err != nil {
 		return 0, 0, err
 	}

@@ -3,4 +3,4 @@ package incidents
 import "context"
 
 // Publish publishes without being elected, until a write fails.
-func (s *Service) Publish(ctx context.Context) error { return s.publish(ctx) }
+func (s *Service) Publish(ctx context.Context) error { return s.loop().RunTerm(ctx) }

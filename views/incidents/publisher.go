@@ -3,16 +3,17 @@ package incidents
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/alert"
-	"weir/topology/compacted"
+	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/election"
+	"weir/views/internal/leader"
+	"weir/views/internal/tasks"
 )
 
 const (
@@ -21,50 +22,32 @@ const (
 	kafkaTimeout   = 15 * time.Second
 )
 
-// election returns the election of the publisher.
-func (cfg *Config) election() *election.Election {
-	return &election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "incidents", Session: cfg.Session,
-		Logger: cfg.Logger}
+// loop returns the loop that elects and runs the publisher.
+func (s *Service) loop() *leader.Loop[*book] {
+	return &leader.Loop[*book]{
+		Election: election.Election{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "incidents",
+			Session: s.cfg.Session, Logger: s.cfg.Logger},
+		Topics: []client.TopicSpec{s.cfg.Topic, s.cfg.Events}, Disabled: "incidents are shown, but not stored or sent",
+		New: newBook, Apply: (*book).apply, Lead: s.publish}
 }
 
-// publish fences earlier publishers, reads what they have committed, and continues from there until a write fails.
-func (s *Service) publish(ctx context.Context) error {
-	w, err := s.cfg.election().Fence(ctx)
-	if err != nil {
-		return err
-	}
-	defer w.Close()
-	starting, cancel := context.WithTimeout(ctx, kafkaTimeout)
-	defer cancel()
-	own := newBook()
-	follower := s.follower(own)
-	if err := follower.Load(starting); err != nil {
-		return fmt.Errorf("read topic %s: %w", s.cfg.Topic.Name, err)
-	}
+// publish continues from what earlier publishers have committed, until ctx ends or a write fails.
+func (s *Service) publish(ctx context.Context, term leader.Term[*book]) error {
 	// From here on the publisher applies its own writes. Reading them back later would undo newer ones.
-	take := follower.Take
-	follower.Reset, follower.Take = nil, func(r *kgo.Record) {
+	take := term.Follower.Take
+	term.Follower.Take = func(r *kgo.Record) {
 		if key := string(r.Key); strings.HasPrefix(key, decisionKey) || strings.HasPrefix(key, markKey) {
 			take(r)
 		}
 	}
-	defer election.Background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
 	s.cfg.Logger.Info("this view server publishes incidents")
 	s.publishing.Store(true)
 	defer s.publishing.Store(false)
-	return s.checkRepeatedly(ctx, own, func(changes []change, events []*Event) error {
-		return s.commit(ctx, w, changes, events)
+	return tasks.Together(ctx, term.Follower.Run, func(ctx context.Context) error {
+		return s.checkRepeatedly(ctx, term.State, func(changes []change, events []*Event) error {
+			return s.commit(ctx, term.Writer, changes, events)
+		})
 	})
-}
-
-// follower returns a Follower that copies the topic of incidents into b.
-func (s *Service) follower(b *book) *compacted.Follower {
-	return &compacted.Follower{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "incidents", Logger: s.cfg.Logger,
-		Reset: b.reset, Take: func(r *kgo.Record) {
-			if err := b.apply(string(r.Key), r.Value); err != nil {
-				s.cfg.Logger.Warn("invalid record skipped", "topic", r.Topic, "offset", r.Offset, "error", err)
-			}
-		}}
 }
 
 // checkRepeatedly checks the shop and keeps b up to date, until ctx ends or a write fails.

@@ -15,7 +15,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
-	"weir/views/election"
+	"weir/views/internal/tasks"
 	"weir/views/normal"
 	"weir/views/query"
 )
@@ -55,62 +55,59 @@ func New(cfg Config) *Service {
 
 // Run follows the incidents and takes part in the election until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
-	defer election.Background(ctx, s.excludeFromNormal)()
-	shared := newBook()
-	follower := s.follower(shared)
-	if !s.await(ctx, follower) {
+	loop, shared := s.loop(), newBook()
+	follower := loop.Follower(shared)
+	follower.Reset = shared.reset
+	loaded, setLoaded := context.WithCancel(context.WithoutCancel(ctx)) // done once the topic has been read
+	defer setLoaded()
+	local := make(chan *book, 1)
+	loop.OnRefused = func(err error) {
+		s.unshared.Store(&err)
+		b := newBook()
+		s.book.Store(b)
+		local <- b
+	}
+	loop.OnPrepared = func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
+		defer cancel()
+		if err := follower.Load(ctx); err != nil {
+			return err
+		}
+		s.book.Store(shared)
+		s.unshared.Store(nil)
+		setLoaded()
 		return nil
 	}
-	s.book.Store(shared)
-	s.unshared.Store(nil)
-	defer election.Background(ctx, func(ctx context.Context) { _ = follower.Run(ctx) })() // Run logs its errors
-	return s.cfg.election().Run(ctx, s.publish)
+	return tasks.Together(ctx, loop.Run, s.excludeFromNormal, func(ctx context.Context) error {
+		waiting, cancel := context.WithCancel(ctx)
+		defer cancel()
+		context.AfterFunc(loaded, cancel)
+		if err := s.checkAlone(waiting, local); err != nil || ctx.Err() != nil {
+			return err
+		}
+		return follower.Run(ctx)
+	})
 }
 
-// await loads the topic as soon as Kafka allows it. If Kafka refuses, as with ACLs from before incidents existed, this
-// server checks the shop on its own in the meantime. It returns false if ctx ends first.
-func (s *Service) await(ctx context.Context, follower *compacted.Follower) bool {
-	stopAlone := func() {}
-	defer func() { stopAlone() }()
-	for pauses := (retry.Growing{First: time.Second, Longest: time.Minute}); ; {
-		err := s.connect(ctx, follower)
-		if err == nil || ctx.Err() != nil {
-			return err == nil
-		}
-		if !client.IsOutage(err) && s.unshared.Swap(&err) == nil {
-			s.cfg.Logger.Warn("incidents are shown, but not stored or sent; grant the ACLs from `weir topics acls`",
-				"error", client.Diagnose(s.cfg.Kafka, err))
-			local := newBook()
-			s.book.Store(local)
-			stopAlone = election.Background(ctx, func(ctx context.Context) {
-				if err := s.checkRepeatedly(ctx, local, func([]change, []*Event) error { return nil }); err != nil {
-					s.cfg.Logger.Error("cannot check for incidents", "error", err)
-				}
-			})
-		}
-		if !retry.Pause(ctx, pauses.Next()) {
-			return false
-		}
+// checkAlone waits for a local book, and keeps it up to date until ctx ends. It gets one if Kafka refuses access, as
+// with ACLs from before incidents existed.
+func (s *Service) checkAlone(ctx context.Context, local <-chan *book) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case b := <-local:
+		return s.checkRepeatedly(ctx, b, func([]change, []*Event) error { return nil })
 	}
-}
-
-// connect creates the topics if they are missing, checks this user's permissions, and loads the incidents.
-func (s *Service) connect(ctx context.Context, follower *compacted.Follower) error {
-	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
-	defer cancel()
-	if err := s.cfg.election().Prepare(ctx, s.cfg.Topic, s.cfg.Events); err != nil {
-		return err
-	}
-	return follower.Load(ctx)
 }
 
 // excludeFromNormal keeps this server's normal ranges informed of the incidents, until ctx ends.
-func (s *Service) excludeFromNormal(ctx context.Context) {
+func (s *Service) excludeFromNormal(ctx context.Context) error {
 	for retry.Pause(ctx, s.cfg.Every) {
 		if c, err := s.contents(); err == nil && s.cfg.Ranges != nil {
 			s.cfg.Ranges.Exclude(c.known())
 		}
 	}
+	return nil
 }
 
 func (s *Service) contents() (*contents, error) {

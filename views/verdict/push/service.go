@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/errgroup"
 
 	"weir/topology/assessment"
 	"weir/topology/client"
-	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/election"
+	"weir/views/internal/leader"
+	"weir/views/internal/tasks"
 	"weir/views/verdict"
 )
 
@@ -56,17 +56,14 @@ type Config struct {
 
 // Service pushes verdicts while its view server is elected.
 type Service struct {
-	cfg      Config
-	election *election.Election
-	stats    *stats
-	started  time.Time
+	cfg     Config
+	stats   *stats
+	started time.Time
 }
 
 // New returns a Service. It doesn't connect to anything until Run is called.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, stats: newStats(cfg.Registry, cfg.Targets), started: time.Now(),
-		election: &election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "holds", Session: cfg.Session,
-			Logger: cfg.Logger}}
+	return &Service{cfg: cfg, stats: newStats(cfg.Registry, cfg.Targets), started: time.Now()}
 }
 
 // Run takes part in the election until ctx ends. If Kafka's ACLs forbid that, it warns and keeps trying.
@@ -74,39 +71,25 @@ func (s *Service) Run(ctx context.Context) error {
 	for _, t := range s.cfg.Targets {
 		defer t.Close()
 	}
-	for pauses := (retry.Growing{First: time.Second, Longest: time.Minute}); ; {
-		err := s.election.Prepare(ctx, s.cfg.Topic)
-		if err == nil {
-			return s.election.Run(ctx, s.lead)
-		}
-		if ctx.Err() == nil && !client.IsOutage(err) {
-			s.cfg.Logger.Warn("no orders are held; grant the ACLs from `weir topics acls`",
-				"error", client.Diagnose(s.cfg.Kafka, err))
-		}
-		if !retry.Pause(ctx, pauses.Next()) {
-			return nil
-		}
-	}
+	loop := leader.Loop[map[string][]byte]{
+		Election: election.Election{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "holds", Session: s.cfg.Session,
+			Logger: s.cfg.Logger},
+		Topics: []client.TopicSpec{s.cfg.Topic}, Disabled: "no orders are held",
+		New:   func() map[string][]byte { return map[string][]byte{} },
+		Apply: func(values map[string][]byte, key string, value []byte) error { values[key] = value; return nil },
+		Lead:  s.lead}
+	return loop.Run(ctx)
 }
 
-// lead fences earlier leaders, reads what they have sent, and continues from there until a write fails.
-func (s *Service) lead(ctx context.Context) error {
-	w, err := s.election.Fence(ctx)
-	if err != nil {
-		return err
-	}
-	defer w.Close()
-	values, err := readTopic(ctx, s.cfg.Kafka, s.cfg.Topic.Name)
-	if err != nil {
-		return err
-	}
+// lead continues from what earlier leaders have sent, until ctx ends or a write fails.
+func (s *Service) lead(ctx context.Context, term leader.Term[map[string][]byte]) (err error) {
 	write := func(ctx context.Context, values map[string][]byte) error {
-		return writeTopic(ctx, w, s.cfg.Topic.Name, values)
+		return writeTopic(ctx, term.Writer, s.cfg.Topic.Name, values)
 	}
-	var active []*reconciler
+	var active []func(context.Context) error
 	for _, name := range targetNames {
 		l := &ledger{target: name, write: write}
-		if invalid := l.load(values); invalid > 0 {
+		if invalid := l.load(term.State); invalid > 0 {
 			s.cfg.Logger.Warn("invalid records skipped", "topic", s.cfg.Topic.Name, "records", invalid)
 		}
 		i := slices.IndexFunc(s.cfg.Targets, func(t Target) bool { return t.Name() == name })
@@ -114,7 +97,7 @@ func (s *Service) lead(ctx context.Context) error {
 			err = l.switchOff(ctx, time.Now())
 		} else {
 			err = l.switchOn(ctx, s.started)
-			active = append(active, newReconciler(&s.cfg, s.cfg.Targets[i], l, s.stats))
+			active = append(active, newReconciler(&s.cfg, s.cfg.Targets[i], l, s.stats).run)
 		}
 		if err != nil {
 			return err
@@ -128,9 +111,5 @@ func (s *Service) lead(ctx context.Context) error {
 		return nil
 	}
 	s.cfg.Logger.Info("this view server holds and releases orders")
-	g, ctx := errgroup.WithContext(ctx)
-	for _, r := range active {
-		g.Go(func() error { return r.run(ctx) })
-	}
-	return g.Wait()
+	return tasks.Together(ctx, active...)
 }
