@@ -173,6 +173,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	nameTopics(h)
 	refuseAppendTime(h)
 	answerNewGroups(h)
+	announceTopics(h)
 	hideAborted(h)
 	watchRebalances(h)
 	ln.open() // no client is served before the watch is on

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/topology/internal/created"
 )
 
 // handler intercepts a request before kfake sees it. If it returns a response, kfake never gets the request. If it
@@ -93,4 +95,12 @@ func (h *handlers) stop(ln *gatedListener) {
 	_ = conn.SetDeadline(time.Now().Add(pauseTimeout))
 	_, _ = conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 0))
 	_, _ = conn.Read(make([]byte, 1))
+}
+
+// announceTopics notifies the followers in this process that are waiting for a topic.
+func announceTopics(h *handlers) {
+	h.add(kmsg.CreateTopics, func(kmsg.Request) (kmsg.Response, error) {
+		created.Topics.Add(1)
+		return nil, nil
+	})
 }

@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math"
+	"maps"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/internal/created"
 	"weir/topology/retry"
 )
 
@@ -28,7 +29,7 @@ type Follower struct {
 	// old records stay until newer ones replace them.
 	Reset func()
 
-	next map[int32]kgo.Offset // offsets at which Run resumes, by partition
+	next map[int32]int64 // offsets at which Run resumes, by partition; nil until a load is complete
 }
 
 // Load reads the topic's current contents.
@@ -41,74 +42,112 @@ func (f *Follower) Load(ctx context.Context) error {
 	return f.load(ctx, cl)
 }
 
+// load reads on to the new end if the start of the log moves meanwhile. The embedded broker compacts by copying live
+// records to the end of the log, so the first pass may have missed them.
 func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
-	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), f.Topic)
+	adm := kadm.NewClient(cl)
+	starts, ends, err := client.Bounds(ctx, adm, f.Topic)
 	if err != nil {
 		return err
 	}
-	f.next = map[int32]kgo.Offset{}
-	for partition, end := range ends[f.Topic] {
-		f.next[partition] = kgo.NewOffset().At(end.Offset)
-	}
-	if f.Reset != nil {
+	if f.next = nil; f.Reset != nil {
 		f.Reset()
 	}
-	todo, err := client.NewestSpans(f.Topic, starts, ends, math.MaxInt64)
-	if err != nil || len(todo) == 0 {
-		return err
-	}
-	return client.ReadSpans(ctx, f.Kafka, f.Topic, todo, func(records []*kgo.Record) error {
-		for _, r := range records {
-			f.Take(r)
+	next := map[int32]int64{}
+	for moved := true; moved; {
+		todo := map[int32]client.Span{}
+		for p, end := range ends[f.Topic] {
+			if from := max(starts[f.Topic][p].Offset, next[p]); from < end.Offset {
+				todo[p] = client.Span{From: from, To: end.Offset}
+			}
+			next[p] = end.Offset
 		}
-		return nil
-	}, func(int32, int64) {})
+		if len(todo) == 0 {
+			break
+		}
+		if err := client.ReadSpans(ctx, f.Kafka, f.Topic, todo, f.takeAll, func(int32, int64) {}); err != nil {
+			return err
+		}
+		before := starts[f.Topic]
+		if starts, ends, err = client.Bounds(ctx, adm, f.Topic); err != nil {
+			return err
+		}
+		moved = !maps.Equal(before, starts[f.Topic])
+	}
+	f.next = next
+	return nil
 }
 
-// Run follows the topic from where Load stopped, until ctx ends.
-func (f *Follower) Run(ctx context.Context) error {
-	pauses := retry.Growing{First: time.Second, Longest: 30 * time.Second}
-	for ctx.Err() == nil {
-		started := time.Now()
-		err := f.follow(ctx)
-		if ctx.Err() != nil {
-			return nil
-		}
-		f.Logger.Warn("cannot follow "+f.Of+"; keeping the current data and retrying", "topic", f.Topic,
-			"error", client.Diagnose(f.Kafka, err))
-		if !retry.Pause(ctx, pauses.NextAfter(started)) {
-			return nil
-		}
-		if client.TopicGone(err) || errors.Is(err, kerr.OffsetOutOfRange) {
-			if err := f.Load(ctx); err != nil {
-				f.Logger.Warn("cannot reload "+f.Of, "topic", f.Topic, "error", client.Diagnose(f.Kafka, err))
-			}
-		}
+func (f *Follower) takeAll(records []*kgo.Record) error {
+	for _, r := range records {
+		f.Take(r)
 	}
 	return nil
 }
 
-// follow consumes records until it hits an error that the client doesn't retry.
-func (f *Follower) follow(ctx context.Context) error {
-	cl, err := f.Kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.Topic: f.next}),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	for {
-		fetches := cl.PollFetches(ctx)
-		for r := range fetches.RecordsAll() {
-			f.Take(r)
-			f.next[r.Partition] = kgo.NewOffset().At(r.Offset + 1)
+// Await looks for the topic at the given interval, and loads it within the timeout once it exists. That may never
+// happen, so it reuses one client. After any other error, it continues if retryable returns true.
+func (f *Follower) Await(ctx context.Context, every, timeout time.Duration, retryable func(error) bool) error {
+	var cl *kgo.Client
+	defer func() {
+		if cl != nil {
+			cl.Close()
 		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		for _, e := range fetches.Errors() {
-			if !kerr.IsRetriable(e.Err) || client.TopicGone(e.Err) {
-				return e.Err
+	}()
+	load := func() (err error) {
+		if cl == nil {
+			if cl, err = f.Kafka.Client(); err != nil { // a secret file may be missing for now
+				return err
 			}
 		}
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return f.load(ctx, cl)
 	}
+	var checkedAt time.Time
+	for seen := int64(0); retry.Pause(ctx, every); {
+		// A broker in this process announces new topics, which spares an idle `weir up` most checks.
+		count := created.Topics.Load()
+		if f.Kafka.Dial != nil && count == seen && time.Since(checkedAt) < checkEvery {
+			continue
+		}
+		seen, checkedAt = count, time.Now()
+		err := load()
+		if err == nil || ctx.Err() != nil || !errors.Is(err, kerr.UnknownTopicOrPartition) && !retryable(err) {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// Run follows the topic from where Load stopped, until ctx ends. It logs errors and retries.
+func (f *Follower) Run(ctx context.Context) error {
+	pauses := retry.Growing{First: time.Second, Longest: 30 * time.Second}
+	follow := func(ctx context.Context) error { return f.Follow(ctx) }
+	retry.Restart(ctx, pauses, follow, func(err error, _ time.Duration) {
+		f.Logger.Warn("cannot follow "+f.Of+"; keeping the current data and retrying", "topic", f.Topic,
+			"error", client.Diagnose(f.Kafka, err))
+	})
+	return nil
+}
+
+// Follow is like Run, but returns the first error that the client doesn't retry. It starts by loading the topic, if the
+// last load was incomplete or the topic has been replaced since.
+func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
+	if f.next == nil {
+		if err := f.Load(ctx); err != nil {
+			return err
+		}
+	}
+	err := Consume(ctx, f.Kafka, f.Topic, f.next, func(records []*kgo.Record) (time.Duration, error) {
+		for _, r := range records {
+			f.Take(r)
+			f.next[r.Partition] = r.Offset + 1
+		}
+		return time.Hour, nil
+	}, opts...)
+	if client.TopicGone(err) || errors.Is(err, kerr.OffsetOutOfRange) {
+		f.next = nil
+	}
+	return err
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
-	"weir/topology/retry"
 )
 
 // Optional follows a topic that doesn't exist until the first write. Callers must set Follower and Spec.
@@ -21,8 +20,6 @@ type Optional struct {
 	Spec client.TopicSpec
 	// LoadTimeout limits reading the whole topic. The default suits small topics.
 	LoadTimeout time.Duration
-
-	loaded bool // the topic exists and has been loaded
 }
 
 const (
@@ -32,13 +29,12 @@ const (
 )
 
 // Load reads the topic's current contents. A missing topic counts as empty.
-func (o *Optional) Load(ctx context.Context) error { return o.tryLoad(ctx, o.Follower.Load) }
-
-func (o *Optional) tryLoad(ctx context.Context, load func(context.Context) error) error {
+func (o *Optional) Load(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(o.LoadTimeout, readTimeout))
 	defer cancel()
-	err := load(ctx)
-	if o.loaded = err == nil; o.loaded || errors.Is(err, kerr.UnknownTopicOrPartition) {
+	o.next = nil
+	err := o.Follower.Load(ctx)
+	if err == nil || errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return nil
 	}
 	return fmt.Errorf("read %s from topic %s: %w", o.Of, o.Topic, client.Diagnose(o.Kafka, err))
@@ -46,31 +42,18 @@ func (o *Optional) tryLoad(ctx context.Context, load func(context.Context) error
 
 // Run follows the topic until ctx ends.
 func (o *Optional) Run(ctx context.Context) error {
-	o.await(ctx)
-	return o.Follower.Run(ctx)
-}
-
-// await waits for the topic to exist and loads it. That may never happen, so it reuses one client instead of connecting
-// and logging in for every check.
-func (o *Optional) await(ctx context.Context) {
-	var cl *kgo.Client
-	load := func(ctx context.Context) (err error) {
-		if cl == nil {
-			if cl, err = o.Kafka.Client(); err != nil { // retried later; a secret file may be missing for now
-				return err
-			}
-		}
-		return o.load(ctx, cl)
-	}
-	for warned := false; !o.loaded && retry.Pause(ctx, checkEvery); {
-		if err := o.tryLoad(ctx, load); err != nil && ctx.Err() == nil && !warned {
+	warned := false
+	warnOnce := func(err error) bool {
+		if !warned {
 			warned = true
-			o.Logger.Warn("cannot read "+o.Of+"; retrying", "error", err)
+			o.Logger.Warn("cannot read "+o.Of+"; retrying", "topic", o.Topic, "error", client.Diagnose(o.Kafka, err))
 		}
+		return true
 	}
-	if cl != nil {
-		cl.Close()
+	if o.next == nil {
+		_ = o.Await(ctx, checkEvery, cmp.Or(o.LoadTimeout, readTimeout), warnOnce) // fails only when ctx ends
 	}
+	return o.Follower.Run(ctx)
 }
 
 // Write stores value under key, or deletes the key if value is nil. It creates the topic if necessary.

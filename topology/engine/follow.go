@@ -183,7 +183,12 @@ func (g *generation) activate(ctx context.Context, hosts []*host) error {
 // reportWaiting updates the group's health after an assignment change. A group that is restoring any table is reported
 // as not working, even though its other partitions keep running.
 func (g *generation) reportWaiting(joined, waits bool) {
-	g.restores.Store(joined && waits)
+	if was := g.restores.Swap(joined && waits); !was && joined && waits {
+		select {
+		case g.restoreBegan <- struct{}{}:
+		default:
+		}
+	}
 	switch {
 	case waits:
 		why := restoring

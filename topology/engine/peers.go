@@ -27,9 +27,14 @@ func (g *generation) watchPeers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-t.C:
+		case <-g.restoreBegan:
+			t.Reset(peersEvery / 2) // a short restore needs no check
+			continue
 		}
+		t.Reset(peersEvery)
 		isDue := time.Since(checkedAt) >= layoutEvery
 		if !isDue && !g.restores.Load() {
+			t.Reset(max(time.Until(checkedAt.Add(layoutEvery)), time.Millisecond))
 			continue
 		}
 		group, err := g.describe(ctx)

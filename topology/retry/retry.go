@@ -1,5 +1,4 @@
-// Package retry provides the waits for retry loops: a sleep that a context can cancel, and exponential backoff. The
-// loops themselves stay with the callers, because each one logs and gives up differently.
+// Package retry provides a sleep that a context can cancel, exponential backoff, and a loop that restarts work.
 package retry
 
 import (
@@ -42,4 +41,19 @@ func (g *Growing) NextAfter(began time.Time) time.Duration {
 		g.Reset()
 	}
 	return g.Next()
+}
+
+// Restart keeps run running until ctx ends. Whenever run returns early, Restart reports that to failed, and pauses for
+// as long as Growing.NextAfter says.
+func Restart(ctx context.Context, pauses Growing, run func(context.Context) error,
+	failed func(err error, pause time.Duration),
+) {
+	for ctx.Err() == nil {
+		began := time.Now()
+		if err := run(ctx); ctx.Err() == nil {
+			pause := pauses.NextAfter(began)
+			failed(err, pause)
+			Pause(ctx, pause)
+		}
+	}
 }

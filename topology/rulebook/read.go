@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/compacted"
 )
 
 // contents are the newest records of the topic.
@@ -23,18 +24,16 @@ type contents struct {
 
 // contents reads the topic to its end: the names of all keys, and the values of those that keep tells.
 func (s *Store) contents(ctx context.Context, keep func(key string) bool) (*contents, error) {
-	ctx, cancel := context.WithTimeout(ctx, readWithin)
-	defer cancel()
 	c := &contents{keys: map[string]bool{}, raw: map[string][]byte{}}
-	_, err := s.scan(ctx, func(r *kgo.Record) { c.take(string(r.Key), r.Value, keep) })
+	err := s.load(ctx, s.follower(func(r *kgo.Record) { c.take(string(r.Key), r.Value, keep) }))
 	if err != nil || c.bad == 0 {
 		return c, err
 	}
 	if c.raw[bookKey] == nil && len(c.keys) > 1 { // all that is left of the newest is unreadable: fall back to the one before
 		revisions := &contents{keys: map[string]bool{}, raw: map[string][]byte{}}
-		_, err = s.scan(ctx, func(r *kgo.Record) {
+		err = s.load(ctx, s.follower(func(r *kgo.Record) {
 			revisions.take(string(r.Key), r.Value, func(key string) bool { return key != bookKey })
-		})
+		}))
 		if err != nil {
 			return nil, err
 		}
@@ -63,41 +62,27 @@ func (c *contents) books() (books []readBook) {
 	return books
 }
 
-// scan calls each for every committed record in the topic, and returns the offset at which it stopped. It starts over
-// if the start of the log moves meanwhile: the embedded broker compacts by copying live records to the end of the log,
-// so the first pass may have missed them.
-func (s *Store) scan(ctx context.Context, each func(*kgo.Record)) (end int64, err error) {
-	cl, err := s.Kafka.Client()
-	if err != nil {
-		return 0, err
-	}
-	defer cl.Close()
-	read := client.Span{From: -1}
-	for {
-		span, err := s.span(ctx, cl)
-		switch {
-		case err != nil:
-			return 0, err
-		case span.From == read.From:
-			return read.To, nil
-		case span.From >= span.To:
-			return span.To, nil
+// follower returns a Follower that passes the records of the book's partition to each.
+func (s *Store) follower(each func(*kgo.Record)) *compacted.Follower {
+	return &compacted.Follower{Kafka: s.Kafka, Topic: s.Topic, Take: func(r *kgo.Record) {
+		if r.Partition == bookPartition {
+			each(r)
 		}
-		todo := map[int32]client.Span{bookPartition: span}
-		err = client.ReadSpans(ctx, s.Kafka, s.Topic, todo, func(records []*kgo.Record) error {
-			for _, r := range records {
-				each(r)
-			}
-			return nil
-		}, func(int32, int64) {})
-		if err != nil {
-			if ctx.Err() != nil {
-				err = fmt.Errorf("reading the %s did not finish within %v: %w", s.Of, readWithin, err)
-			}
-			return 0, s.diagnose(err)
-		}
-		read = span
+	}}
+}
+
+// load has f read every committed record in the topic.
+func (s *Store) load(ctx context.Context, f *compacted.Follower) error {
+	ctx, cancel := context.WithTimeout(ctx, readWithin)
+	defer cancel()
+	err := f.Load(ctx)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return ErrMissing
 	}
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("reading the %s did not finish within %v: %w", s.Of, readWithin, err)
+	}
+	return s.diagnose(err)
 }
 
 func (c *contents) take(key string, value []byte, keep func(string) bool) {

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
@@ -24,43 +23,17 @@ const (
 // number of processes may follow the topic.
 func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book)) error {
 	t := &tail{Store: s, log: log, each: each}
+	denied := false
 	pauses := retry.Growing{First: tailPause, Longest: tailPauseMax}
-	for denied := false; ctx.Err() == nil; {
-		started := time.Now()
-		err := t.follow(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case errors.Is(err, ErrMissing):
-			t.tell(Book{}) // serve may be started before the topics are made
-			pauses.Reset()
-			if s.awaitTopic(ctx) == nil {
-				continue
-			}
-		case denied && client.IsDenied(err): // one warning is enough, since old ACLs may stay for long
-		default:
-			denied = s.Of >= Monitors && client.IsDenied(err)
-			log.Warn("cannot read "+s.Of.One()+" definitions; keeping the current ones and retrying",
-				"topic", s.Topic, "error", err)
+	retry.Restart(ctx, pauses, t.follow, func(err error, _ time.Duration) {
+		if denied && client.IsDenied(err) { // one warning is enough, since old ACLs may stay for long
+			return
 		}
-		retry.Pause(ctx, pauses.NextAfter(started))
-	}
+		denied = s.Of >= Monitors && client.IsDenied(err)
+		log.Warn("cannot read "+s.Of.One()+" definitions; keeping the current ones and retrying",
+			"topic", s.Topic, "error", s.diagnose(err))
+	})
 	return nil
-}
-
-// awaitTopic waits until the topic exists. That may never happen, so it uses one client for all checks.
-func (s *Store) awaitTopic(ctx context.Context) error {
-	cl, err := s.Kafka.Client()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	for err = ErrMissing; errors.Is(err, ErrMissing) && retry.Pause(ctx, tailPause); {
-		within, cancel := context.WithTimeout(ctx, readWithin)
-		_, err = s.span(within, cl)
-		cancel()
-	}
-	return err
 }
 
 type tail struct {
@@ -84,45 +57,24 @@ func (t *tail) tell(b Book) {
 
 // follow reads until ctx ends, or until it has to begin anew.
 func (t *tail) follow(ctx context.Context) error {
-	within, cancel := context.WithTimeout(ctx, readWithin)
-	defer cancel()
 	var newest Book
-	end, err := t.scan(within, func(r *kgo.Record) {
+	take := func(b Book) { newest = b } // older revisions must not take effect while loading
+	f := t.follower(func(r *kgo.Record) {
 		if b, ok := t.book(r); ok {
-			newest = b
+			take(b)
 		}
 	})
+	err := t.load(ctx, f)
+	if errors.Is(err, ErrMissing) {
+		t.tell(Book{}) // serve may be started before the topics are made
+		err = f.Await(ctx, tailPause, readWithin, func(error) bool { return false })
+	}
 	if err != nil {
 		return err
 	}
-	from := map[string]map[int32]kgo.Offset{t.Topic: {bookPartition: kgo.NewOffset().At(end)}}
-	cl, err := t.Kafka.Client(kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(max(fetchWait, t.Kafka.FetchWait())))
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
 	t.tell(newest)
-	for ctx.Err() == nil {
-		fetches := cl.PollFetches(ctx)
-		for r := range fetches.RecordsAll() {
-			if b, ok := t.book(r); ok {
-				t.tell(b)
-			}
-		}
-		for _, e := range fetches.Errors() {
-			switch {
-			case ctx.Err() != nil:
-			case client.TopicGone(e.Err):
-				return e.Err
-			case kerr.IsRetriable(e.Err): // the client tries again by itself
-			default:
-				t.log.Warn("fetching "+t.Of.One()+" definitions failed; retrying",
-					"topic", t.Topic, "error", t.diagnose(e.Err))
-			}
-		}
-	}
-	return nil
+	take = t.tell
+	return f.Follow(ctx, kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(max(fetchWait, t.Kafka.FetchWait())))
 }
 
 func (t *tail) book(r *kgo.Record) (Book, bool) {

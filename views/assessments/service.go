@@ -8,12 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/assessment"
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/retry"
+	"weir/views/internal/tasks"
 )
 
 // Hooks connect a Service to the parts that answer and judge. Each may be nil.
@@ -67,55 +68,50 @@ func New(cfg Config) (*Service, error) {
 
 // Run creates and follows the topic until ctx ends, and then flushes the buffered records. Failures are logged and
 // retried, because answers don't depend on being recorded.
+// After a panic it returns an error, keeps accepting records, and may be called again.
 func (s *Service) Run(ctx context.Context) error {
-	var parts sync.WaitGroup
 	exists := make(chan struct{})
 	found := sync.OnceFunc(func() { close(exists) })
-	parts.Go(func() {
-		s.repeat(ctx, "cannot record or read assessments", func() error {
+	follow := func(ctx context.Context) error {
+		defer s.closeStore(nil)
+		s.repeat(ctx, "cannot record or read assessments", func(ctx context.Context) error {
+			defer s.following.Store(false)
 			err := s.follow(ctx, found)
 			s.denied.Store(client.IsDenied(err))
-			s.following.Store(false)
 			return err
 		})
-		s.closeStore(nil)
-	})
-	parts.Go(func() {
+		return nil
+	}
+	share := func(ctx context.Context) error {
 		select {
 		case <-exists:
-			s.repeat(ctx, "cannot count other servers' requests", func() error { return s.share(ctx) })
+			s.repeat(ctx, "cannot count other servers' requests", s.share)
 		case <-ctx.Done():
 		}
-	})
-	parts.Go(func() { s.compare(ctx) })
-	parts.Wait()
-	s.flush(ctx)
-	return nil
+		return nil
+	}
+	err := tasks.Together(ctx, follow, share, func(ctx context.Context) error { s.compare(ctx); return nil })
+	if ctx.Err() != nil {
+		s.flush(ctx)
+	}
+	return err
 }
 
 // IsCurrent reports whether the local copy is complete and follows the topic.
 func (s *Service) IsCurrent() bool { return s.following.Load() && s.complete.Load() }
 
 // repeat runs fn until ctx ends. It logs a lasting failure only once.
-func (s *Service) repeat(ctx context.Context, problem string, fn func() error) {
+func (s *Service) repeat(ctx context.Context, problem string, fn func(context.Context) error) {
 	pauses := retry.Growing{First: 250 * time.Millisecond, Longest: 10 * time.Second}
-	for warned := false; ; warned = true {
-		began := time.Now()
-		err := fn()
-		if ctx.Err() != nil {
-			return
-		}
-		if !warned || time.Since(began) > time.Minute {
+	retry.Restart(ctx, pauses, fn, func(err error, pause time.Duration) {
+		if pause == pauses.First {
 			attrs := []any{"topic", s.cfg.Topic.Name, "error", client.Diagnose(s.cfg.Kafka, err)}
 			if client.IsDenied(err) {
 				attrs = append(attrs, "fix", "add the ACLs that `weir topics acls serve` prints")
 			}
 			s.cfg.Logger.Warn(problem+"; retrying", attrs...)
 		}
-		if !retry.Pause(ctx, pauses.NextAfter(began)) {
-			return
-		}
-	}
+	})
 }
 
 const (
@@ -130,32 +126,6 @@ type taker func([]*kgo.Record) (idle time.Duration, err error)
 
 // consume passes the topic's records to take, from the given offsets on, until it or the client fails.
 func (s *Service) consume(ctx context.Context, from map[int32]int64, take taker) error {
-	offsets := map[int32]kgo.Offset{}
-	for partition, at := range from {
-		offsets[partition] = kgo.NewOffset().At(at)
-	}
-	cl, err := s.cfg.Kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.cfg.Topic.Name: offsets}),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxWait(fetchWait),
-		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	for idle, err := take(nil); ; {
-		if err != nil {
-			return err
-		}
-		poll, cancel := context.WithTimeout(ctx, idle)
-		fetches := cl.PollFetches(poll)
-		cancel()
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		idle, err = take(fetches.Records())
-		for _, e := range fetches.Errors() {
-			if e.Topic != "" && (!kerr.IsRetriable(e.Err) || client.TopicGone(e.Err)) {
-				return e.Err
-			}
-		}
-	}
+	return compacted.Consume(ctx, s.cfg.Kafka, s.cfg.Topic.Name, from, take, kgo.KeepControlRecords(),
+		kgo.FetchMaxWait(fetchWait), kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))
 }

@@ -125,17 +125,10 @@ func Background(ctx context.Context, fn func(context.Context)) (stop func()) {
 // The pause is longer than a heartbeat, so a fenced publisher learns that it was replaced before it fences the new one.
 func (e *Election) lead(ctx context.Context, publish func(context.Context) error) {
 	pauses := retry.Growing{First: 2 * e.heartbeat(), Longest: time.Minute}
-	for {
-		started := time.Now()
-		err := panics.AsError(func() error { return publish(ctx) })
-		if ctx.Err() != nil {
-			return
-		}
+	term := func(ctx context.Context) error { return panics.AsError(func() error { return publish(ctx) }) }
+	retry.Restart(ctx, pauses, term, func(err error, _ time.Duration) {
 		e.Logger.Warn("cannot publish "+e.Of+"; retrying", "error", client.Diagnose(e.Kafka, err))
-		if !retry.Pause(ctx, pauses.NextAfter(started)) {
-			return
-		}
-	}
+	})
 }
 
 // Writer writes for the leader. It is safe for concurrent use.
