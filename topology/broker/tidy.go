@@ -163,6 +163,8 @@ func (t *tidier) expireRows(ctx context.Context, topic string, configs map[strin
 func (t *tidier) trimTopic(ctx context.Context, topic string, configs map[string]*string, unread kadm.Offsets) error {
 	keep := time.Duration(bound(configs["retention.ms"], t.cfg.Retention.Milliseconds())) * time.Millisecond
 	keepBytes := bound(configs["retention.bytes"], t.cfg.RetentionBytes)
+	// If nothing is young, kadm returns the ends from a second request. They may include records that have just arrived.
+	before := t.cluster.PartitionInfos(topic)
 	var young kadm.ListedOffsets
 	if keep > 0 {
 		var err error
@@ -171,13 +173,13 @@ func (t *tidier) trimTopic(ctx context.Context, topic string, configs map[string
 		}
 	}
 	cut := kadm.Offsets{}
-	for _, p := range t.cluster.PartitionInfos(topic) {
+	for _, p := range before {
 		if p.HighWatermark == p.LogStartOffset {
 			continue
 		}
 		to := p.LogStartOffset
 		if o, ok := young.Lookup(topic, p.Partition); ok && o.Err == nil {
-			if to = max(to, o.Offset); o.Offset < 0 {
+			if to = max(to, o.Offset); o.Offset < 0 || to > p.HighWatermark {
 				to = p.HighWatermark // nothing is young enough
 			}
 		}

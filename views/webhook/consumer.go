@@ -204,7 +204,7 @@ func (c *consumer) begin(ctx context.Context, all map[string]map[int32]kgo.Offse
 	}
 	first := starts
 	if isNew := !slices.ContainsFunc(committed.Offsets().Sorted(), func(o kadm.Offset) bool { return o.At >= 0 }); isNew {
-		if first, err = c.adm.ListOffsetsAfterMilli(ctx, c.startedAt.UnixMilli(), c.topic); err != nil {
+		if first, err = offsetsSince(ctx, c.adm, c.topic, c.startedAt); err != nil {
 			return nil, err
 		}
 		if err := c.commitFirst(ctx, first); err != nil {
@@ -241,6 +241,21 @@ func (c *consumer) begin(ctx context.Context, all map[string]map[int32]kgo.Offse
 		}
 	}
 	return all, nil
+}
+
+// offsetsSince returns offsets from which a reader gets every record written since a time. For a partition without
+// such a record, kadm returns the end from a second request, which skips a record that arrived between the two.
+func offsetsSince(ctx context.Context, adm *kadm.Client, topic string, since time.Time) (kadm.ListedOffsets, error) {
+	ends, err := adm.ListEndOffsets(ctx, topic)
+	if err = cmp.Or(err, ends.Error()); err != nil {
+		return nil, err
+	}
+	first, err := adm.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
+	for partition, o := range first[topic] {
+		o.Offset = min(o.Offset, ends[topic][partition].Offset)
+		first[topic][partition] = o
+	}
+	return first, err
 }
 
 // commitFirst commits where a new receiver begins, in all partitions: an instance that gets others later would take

@@ -43,6 +43,11 @@ func TestIncidentsOpenAndResolveAtEveryKindOfReceiver(t *testing.T) {
 		defer mu.Unlock()
 		return slices.Clone(bodies[name])
 	}
+	defer func() {
+		for _, name := range []string{"desk", "chat", "am", "refusing"} {
+			t.Logf("%s got %.300q", name, got(name))
+		}
+	}()
 	receivers := []Receiver{{Name: "desk", Secret: Secrets{"a sufficiently long secret"}}, {Name: "chat", Format: Slack},
 		{Name: "am", Format: Alertmanager}, {Name: "refusing"}, {Name: "pager", MinSeverity: "critical"}, {Name: "old"}}
 	for i := range receivers {
