@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"weir/cmd/weir/internal/testkit/lifetest"
-	"weir/topology/broker"
 	"weir/topology/testkit/tier"
 )
 
@@ -18,10 +17,17 @@ func TestLife(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	scenario, setup := cmp.Or(os.Getenv("WEIR_LIFE"), "night"), cmp.Or(os.Getenv("WEIR_LIFE_SETUP"), "stripe")
-	lifetest.Play(t, "testdata/life/"+scenario, setup,
-		func(ctx context.Context, network broker.Network, log io.Writer, environ, args []string) error {
-			root := newRoot(system{out: io.Discard, err: log, environ: environ, virtual: network})
-			root.SetArgs(args)
-			return root.ExecuteContext(ctx)
-		})
+	lifetest.Play(t, "testdata/life/"+scenario, setup, runInLife)
+}
+
+func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/panics", lifetest.OwnEvents, runInLife)
+}
+
+func runInLife(ctx context.Context, in lifetest.Surroundings, args []string) error {
+	root := newRoot(system{out: io.Discard, err: in.Log, environ: in.Environ, virtual: in.Network, wrapTask: in.WrapTask})
+	root.SetArgs(args)
+	return root.ExecuteContext(ctx)
 }

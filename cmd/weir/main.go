@@ -32,6 +32,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/supervisor"
 	"weir/topology/broker"
 )
 
@@ -52,7 +53,8 @@ type system struct {
 	in       io.Reader
 	out, err io.Writer
 	environ  []string
-	virtual  broker.Network // set by tests that run weir in virtual time
+	virtual  broker.Network     // set by tests that run weir in virtual time
+	wrapTask supervisor.Wrapper // set by tests that inject faults
 }
 
 func (s system) network() broker.Network { return cmp.Or(s.virtual, broker.Sockets) }

@@ -24,7 +24,7 @@ import (
 
 func (a *app) deps() pipeline.Deps {
 	deps := pipeline.Deps{Version: buildVersion(), Tracer: a.tracer, Products: a.products, Logger: a.log, Registry: a.registry, Groups: a.groups, Warnings: a.warnings, Demo: a.runsDemo(),
-		DemoShop: a.demo, UpFolder: a.upFolder,
+		DemoShop: a.demo, UpFolder: a.upFolder, WrapTask: a.wrapTask,
 		Address: a.advertised, Remote: a.remote,
 		Lent: a.lent, Hurry: a.hurry, Tokens: a.tokens, Audit: a.audit, Profiles: a.localProfiles()}
 	if a.Muted {
@@ -156,13 +156,6 @@ func runServer(ctx context.Context, a *app, ln net.Listener) error {
 	deps := a.deps()
 	if err := pipeline.ReadTeamBooks(ctx, &a.Config, &deps); err != nil {
 		return firstOf(err, ln.Close())
-	}
-	following, stop := context.WithCancel(ctx)
-	var followers sync.WaitGroup
-	defer followers.Wait()
-	defer stop()
-	for _, f := range []*books.Follower{deps.MonitorBook, deps.PanelBook} {
-		followers.Go(func() { _ = f.Run(following) }) // Run logs its errors
 	}
 	s, err := pipeline.NewServer(&a.Config, deps, buildVersion())
 	if err != nil {

@@ -70,6 +70,7 @@ var procedures = map[string]string{
 	"runbook: WeirAnswersUnrecorded":    "TestRecordDropsAndCountsWhenTheBufferIsFull",
 	"runbook: WeirRulesBlind":           "TestUnjudgedWarningsEndWithTheirCause",
 	"runbook: WeirEventsUnjudged":       "TestUnjudgedLateEventsAreReportedButHistoryIsNot",
+	"runbook: WeirTaskFails":            "TestAPanicInEachTaskEndsNothingElse",
 	"runbook: WeirRuleBroken":           "TestRunbookForRulesAndWebhooks TestPoisonedRulesLeaveTheOthersAlone",
 	"runbook: WeirRulesDiffer":          "TestARuleIsInForceOnEveryInstance",
 	"runbook: WeirOrdersNotHeld":        "TestOrdersAreHeldAndReleasedAcrossAKill",

@@ -121,6 +121,7 @@ tests:
       - {series: 'weir_sink_skipped_rows_total{instance="db"}', values: '0x10 2x50'}
       - {series: 'weir_audit_unstored_records_total{instance="s"}', values: '0x10 7x50'}
       - {series: 'weir_audit_unstored_records_total{instance="t"}', values: '0x60'}
+      - {series: 'weir_task_failures_total{instance="s", task="holds"}', values: '0x10 4x50'}
       - {series: 'weir_rule_broken_total{rule="velocity"}', values: '0x10 4x50'}
       - {series: 'weir_rules_revision{instance="a"}', values: '4x60'}
       - {series: 'weir_rules_revision{instance="b"}', values: '4x5 3x55'}
@@ -139,6 +140,7 @@ tests:
           - {labels: '{alertname="WeirRulesDiffer"}', value: 1}
           - {labels: '{alertname="WeirSeriesOverLimit"}', value: 1}
           - {labels: '{alertname="WeirSinkSkipsRows"}', value: 1}
+          - {labels: '{alertname="WeirTaskFails"}', value: 1}
           - {labels: '{alertname="WeirWebhooksBehind"}', value: 1}
           - {labels: '{alertname="WeirWebhooksFail"}', value: 1}
 

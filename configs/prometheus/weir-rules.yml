@@ -217,6 +217,14 @@ groups:
           description: 'weir doctor and /v1/status have the cause and the fix.'
           runbook: 'docs/runbook.md#weireventsunjudged'
 
+      - alert: WeirTaskFails
+        expr: sum by (instance, task) (increase(weir_task_failures_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The task "{{ $labels.task }}" failed on {{ $labels.instance }}'
+          description: 'weir restarts it. The log has the cause.'
+          runbook: 'docs/runbook.md#weirtaskfails'
+
       - alert: WeirRuleBroken
         expr: sum by (rule) (increase(weir_rule_broken_total[15m])) > 0
         labels: {severity: ticket}

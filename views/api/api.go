@@ -54,6 +54,7 @@ type Deps struct {
 	Ready     func() (ready bool, missing string)
 	KafkaAway func() bool
 	Status    StatusSource        // nil: only tables are told
+	Tasks     func() []TaskStatus // may be nil
 	RuleBook  RuleBook            // nil: no rules
 	Book      Book                // of metrics; nil: they can't be changed here
 	Backtests Backtests           // nil: none are run here

@@ -30,12 +30,24 @@ type Status struct {
 	Live       *LiveStatus      `json:"live,omitempty" doc:"WebSocket statistics of this view server"`
 	Webhooks   []WebhookStatus  `json:"webhooks" doc:"webhook receivers and their lag"`
 	Measured   Measured         `json:"measured"`
-	Warnings   []string         `json:"warnings,omitempty" doc:"risky cluster settings, and what rebuilt tables lack"`
+	Warnings   []string         `json:"warnings,omitempty" doc:"risky settings, failed tasks, and what rebuilt tables lack"`
 	Unjudged   []Unjudged       `json:"unjudged,omitempty" doc:"why fraud rules don't judge fresh events"`
 	Rules      *RulesStatus     `json:"rules,omitempty" doc:"the rule revision that this server uses; absent if rules are off"`
+	Tasks      []TaskStatus     `json:"tasks,omitempty" doc:"the background tasks of this view server"`
 	Version    string           `json:"version"`
 	Time       time.Time        `json:"time"`
 }
+
+// TaskStatus is one background task of the view server.
+type TaskStatus struct {
+	Name     string     `json:"name"`
+	State    string     `json:"state" enum:"running,restarting,finished"`
+	Failures int        `json:"failures" doc:"errors and panics since the server started; its log has the causes"`
+	FailedAt *time.Time `json:"failed_at,omitempty" doc:"when the task last failed"`
+}
+
+// taskWarningLasts is how long the status warns after a task has failed.
+const taskWarningLasts = 5 * time.Minute
 
 // Unjudged is one reason why fraud rules don't judge fresh events.
 type Unjudged struct {
@@ -186,6 +198,14 @@ func (s *server) status(ctx context.Context, _ *struct{}) (*statusOutput, error)
 		st.Rules = &RulesStatus{Revision: book.Revision, At: query.Known(book.At), Problem: problem}
 	}
 	st.Version, st.Time = s.Version, s.Now().UTC()
+	if s.Tasks != nil {
+		st.Tasks = s.Tasks()
+	}
+	for _, task := range st.Tasks {
+		if task.FailedAt != nil && st.Time.Sub(*task.FailedAt) < taskWarningLasts {
+			st.Warnings = append(slices.Clip(st.Warnings), `the task "`+task.Name+`" failed; this server's log says why`)
+		}
+	}
 	return &statusOutput{st}, nil
 }
 

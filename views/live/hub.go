@@ -16,6 +16,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/cores"
 	"weir/topology/tracing"
+	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 
@@ -118,13 +119,17 @@ func (h *Hub) Orders() query.Listener { return (*orderChanges)(h.pending) }
 
 // Run spreads changes, sends ticks and ends what stands still, until ctx ends. Then it closes all connections with 1012.
 func (h *Hub) Run(ctx context.Context) error {
-	var ticking sync.WaitGroup
-	defer ticking.Wait()
-	ticking.Go(func() { h.ticking(ctx) })
+	err := tasks.Together(ctx, h.ticking, h.spreadChanges)
+	if ctx.Err() != nil { // after a panic, the connections stay open for the next run
+		h.drain()
+	}
+	return err
+}
+
+func (h *Hub) spreadChanges(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			h.drain()
 			return nil
 		case <-h.pending.wake:
 			h.spread(h.pending.take())

@@ -18,13 +18,13 @@ const (
 	tickSpread = 800 * time.Millisecond
 )
 
-func (h *Hub) ticking(ctx context.Context) {
+func (h *Hub) ticking(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			return
+			return nil
 		case now := <-tick.C:
 			h.pending.secondPassed()
 			panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })

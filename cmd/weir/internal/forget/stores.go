@@ -52,7 +52,7 @@ var stores = []store{
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/webhook.Sender
 		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
-		topology/statefile cmd/weir/internal/rebuild.Tracker`},
+		topology/statefile cmd/weir/internal/rebuild.Tracker cmd/weir/internal/supervisor`},
 	{fate: impersonal, // generated shops
 		files: `cmd/weir/bench.go cmd/weir/bench_goals.go cmd/weir/generate.go cmd/weir/internal/bench
 		cmd/weir/internal/soak views/demo`,

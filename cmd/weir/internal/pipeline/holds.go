@@ -34,12 +34,12 @@ func HoldTargets(cfg *configs.Config, deps Deps) (targets []push.Target, err err
 	return targets, err
 }
 
-// newHolds returns the function that pushes verdicts. It does nothing without targets, or while weir is muted.
+// newHolds returns the function that pushes verdicts. It returns nil without targets, or while weir is muted.
 func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdict.Judge,
 ) (run func(context.Context) error, err error) {
 	targets, err := HoldTargets(cfg, deps)
 	if err != nil || len(targets) == 0 || cfg.Muted {
-		return func(context.Context) error { return nil }, err
+		return nil, err
 	}
 	if judge == nil {
 		return nil, errors.New("verdicts: holding orders requires fraud rules, but rules.file is off")

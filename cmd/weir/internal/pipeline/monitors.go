@@ -30,7 +30,7 @@ func OpenMonitors(cfg *configs.Config) (*books.Book, error) {
 	return book, nil
 }
 
-// ReadTeamBooks adds the current monitors and panels to deps. The caller must run both followers.
+// ReadTeamBooks adds the current monitors and panels to deps. The view server runs both followers.
 func ReadTeamBooks(ctx context.Context, cfg *configs.Config, deps *Deps) error {
 	book, err := OpenMonitors(cfg)
 	if err != nil {

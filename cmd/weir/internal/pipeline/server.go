@@ -3,7 +3,6 @@ package pipeline
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"weir/cmd/weir/internal/ingest"
 	"weir/cmd/weir/internal/rules"
+	"weir/cmd/weir/internal/supervisor"
 	"weir/configs"
 	"weir/dashboard"
 	"weir/topology"
@@ -24,21 +24,17 @@ import (
 	"weir/topology/engine"
 	"weir/views"
 	"weir/views/api"
-	"weir/views/assessments"
 	"weir/views/checkout"
 	"weir/views/coverage"
 	"weir/views/dataset"
 	"weir/views/decide"
 	"weir/views/holdout"
 	"weir/views/imports"
-	"weir/views/incidents"
 	"weir/views/learning"
 	"weir/views/live"
 	"weir/views/panics"
 	"weir/views/prom"
 	"weir/views/query"
-	"weir/views/queue"
-	"weir/views/signin"
 	"weir/views/status"
 )
 
@@ -47,161 +43,213 @@ type Server struct {
 	Handler http.Handler
 	// Checkout answers POST /v1/decide.
 	Checkout *checkout.Service
-	tables   *views.Views
-	hub      *live.Hub
-	kafka    *kgo.Client
-	signIn   *signin.Service // nil: nobody has to sign in
-	log      *slog.Logger
-	status   *status.Source
-	monitor  *coverage.Monitor
-	uploads  *imports.Uploads
-	// incidents finds and publishes incidents.
-	incidents *incidents.Service
-	// fillLists applies the rules' `add_to`.
-	fillLists func(context.Context) error
-	// labelOrders labels the orders of decided alerts.
-	labelOrders func(context.Context) error
-	// pushVerdicts holds and releases orders in the shop.
-	pushVerdicts func(context.Context) error
-	// assessments records the answers to checkouts.
-	assessments *assessments.Service
-	// cases joins alerts into cases.
-	cases *queue.Service
-	// announceCases publishes the events of cases for webhooks.
-	announceCases func(context.Context) error
-	// keepLedger reads the tables for the ledger, and watches the rules' shares of matches.
-	keepLedger func(context.Context) error
-	// Both are nil where there is no rule book.
-	backtests *rules.Backtests
-	learning  *learning.Service
+	parts    *wiring
+}
+
+// wiring is what the parts of a view server share while NewServer connects them.
+type wiring struct {
+	cfg    *configs.Config
+	deps   Deps
+	kafka  *kgo.Client
+	adm    *kadm.Client
+	tasks  *supervisor.Supervisor
+	served *api.Deps
+
+	// Earlier parts set these for later ones.
+	events  *ingest.Ingest
+	tables  *views.Views
+	hub     *live.Hub
+	status  *status.Source
+	endJobs []func()
 }
 
 // NewServer wires a view server. Run fills it.
 func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) {
-	current, err := deps.metrics(cfg)
-	if err != nil {
-		return nil, err
-	}
-	inputs, err := cfg.Inputs()
-	if err != nil {
-		return nil, err
-	}
-	tokens := api.TokenFile(cfg.Serve.EventsTokenFile)
-	if _, err := tokens.Tokens(); err != nil {
-		return nil, fmt.Errorf("serve.events_token_file: %w", err)
-	}
 	cl, err := cfg.Kafka.Client(producing()...)
 	if err != nil {
 		return nil, err
 	}
-	events, err := ingest.New(cfg, inputs, cl, deps.Registry, deps.Logger)
-	if err != nil {
-		cl.Close()
-		return nil, err
-	}
-	adm := kadm.NewClient(cl)
-	graph := cfg.Graph(inputs)
-	catalogue := query.Follow(current)
-	catalogue.ProductName = deps.Products.Name
-	catalogue.Shop = cfg.Shop.Settings()
-	copies := new(engine.Copies)
-	hubStats := prometheus.NewRegistry() // apart, so that the status need not gather everything for it
-	if deps.Registry != nil {
-		deps.Registry.MustRegister(hubStats, panics.Counter)
-	}
-	tables := openTables(cfg, deps, adm, copies)
-	auditor := newAuditor(deps)
-	signIn, err := newSignIn(cfg, deps, auditor)
-	if err != nil {
-		return nil, err
-	}
-	rows := api.LiveRows{Deps: new(api.Deps)}
-	privacy, err := newPrivacy(cfg, deps)
-	if err != nil {
-		return nil, err
-	}
-	hub := newHub(cfg, deps, signIn, auditor, privacy, hubStats, version, rows, tables, live.MetricTopics{Catalogue: catalogue, Source: tables.Metrics})
-	letters, err := DeadLetters(cfg, adm, deps.Logger)
-	if err != nil {
-		return nil, err
-	}
-	state := status.New(status.Config{Admin: adm, Ping: cl.Ping, Names: cfg.Names(), Graph: graph, Views: tables, Rows: copies,
-		Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings, Hurry: deps.Hurry, Rules: deps.Rules})
-	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
-	monitor.Features = tables.Entities
+	tasks := &supervisor.Supervisor{Logger: deps.Logger, Wrap: deps.WrapTask}
 	base, origins := reachedAt(&cfg.Serve)
-	served := api.Deps{
-		Letters: letters, KafkaAway: func() bool { return state.KafkaAway() || deps.Groups.Blocked() },
-		Events: events, EventTokens: tokens,
-		Catalogue: catalogue, Metrics: tables.Metrics, Orders: tables.Orders, Ready: func() (bool, string) { return state.Ready(deps.Groups) },
-		Alerts: tables.Alerts, Entities: tables.Entities,
-		Finder: tables, OrderList: tables.List, OrderRetention: cfg.Orders.Retention,
-		Commands: &commands{cfg.Kafka, cl, cfg.Names().In(topology.Commands), commandsWithin},
-		Status:   state, Coverage: monitor, ProductName: deps.Products.Name,
-		Topology: graph,
-		Gatherer: deps.Registry, Live: hub, Version: version, Logger: deps.Logger,
+	w := &wiring{cfg: cfg, deps: deps, kafka: cl, adm: kadm.NewClient(cl), tasks: tasks, served: &api.Deps{
+		Tasks: tasks.Status, Gatherer: deps.Registry, Profiles: deps.Profiles, Version: version, Logger: deps.Logger,
 		Demo: deps.DemoShop != nil, DemoShop: deps.DemoShop, UpFolder: deps.UpFolder,
-		Dashboard: dashboard.Handler(base), IsFile: dashboard.IsFile, Profiles: deps.Profiles, Base: base, Origins: origins,
-		SignIn: signIn, Audit: auditor, Privacy: privacy, Exposed: cfg.IsExposed(),
-		QueriesPerClient: cfg.Serve.QueriesPerClient,
+		Dashboard: dashboard.Handler(base), IsFile: dashboard.IsFile, Base: base, Origins: origins,
+		Exposed: cfg.IsExposed(), QueriesPerClient: cfg.Serve.QueriesPerClient,
+	}}
+	w.register(tasks, panics.Counter)
+	for _, serve := range []func() error{w.serveInput, w.serveAccess, w.serveTables, w.serveCheckout} {
+		if err := serve(); err != nil {
+			cl.Close()
+			return nil, err
+		}
 	}
-	served.Cases = newQueue(deps, tables, catalogue, hub.AlertsChanged)
-	served.Verdicts, served.Stream = newJudge(cfg, deps, tables), state
-	if deps.Registry != nil {
-		deps.Registry.MustRegister(&status.Tables{Views: tables}, status.Lags{Source: state}, monitor)
+	w.serveBooks()
+	w.serveFindings()
+	return &Server{Handler: api.New(*w.served), Checkout: w.served.Checkout, parts: w}, nil
+}
+
+// Run runs the server's tasks, and answers requests by listen, until ctx ends. Live push ends first, because a stream
+// is a request that wouldn't end by itself. The tables close after the last request.
+func (s *Server) Run(ctx context.Context, listen func(context.Context) error) error {
+	defer s.parts.kafka.Close()
+	return s.parts.tasks.Run(ctx, func(ctx context.Context) error {
+		err := listen(ctx)
+		for _, end := range s.parts.endJobs {
+			end()
+		}
+		return err
+	})
+}
+
+func (w *wiring) register(collectors ...prometheus.Collector) {
+	if w.deps.Registry != nil {
+		w.deps.Registry.MustRegister(collectors...)
 	}
-	served.Prom = prom.New(prom.Config{Catalogue: catalogue, Metrics: tables.Metrics, Alerts: tables.Alerts,
-		Version: version, Logger: deps.Logger, Registry: deps.Registry})
-	var backtests *rules.Backtests
+}
+
+// serveInput adds the ways in which events arrive, and their dead letters.
+func (w *wiring) serveInput() error {
+	cfg, deps, served := w.cfg, w.deps, w.served
+	inputs, err := cfg.Inputs()
+	if err != nil {
+		return err
+	}
+	tokens := api.TokenFile(cfg.Serve.EventsTokenFile)
+	if _, err := tokens.Tokens(); err != nil {
+		return fmt.Errorf("serve.events_token_file: %w", err)
+	}
+	if w.events, err = ingest.New(cfg, inputs, w.kafka, deps.Registry, deps.Logger); err != nil {
+		return err
+	}
+	served.Events, served.EventTokens, served.Topology = w.events, tokens, cfg.Graph(inputs)
+	served.Connector = connector(cfg, deps, w.adm)
 	served.Uploads = imports.NewUploads(filepath.Join(cfg.DataDir, "uploads"), deps.Logger)
 	served.Uploads.Tables = cfg.Tables
-	served.Connector = connector(cfg, deps, adm)
-	if deps.Book != nil {
-		served.RuleBook = deps.Book
-		backtests = rules.NewBacktests(cfg, deps.Book, deps.Logger)
-		served.Backtests, backtests.Order = backtests, views.VerdictRows{Views: tables}.Order
-		served.Learning = learning.New(dataset.Stored(tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
-	}
+	w.tasks.Add("uploads", served.Uploads.Run)
+	served.Letters, err = DeadLetters(cfg, w.adm, deps.Logger)
+	return err
+}
+
+// serveAccess adds sign-in, the audit log and masks.
+func (w *wiring) serveAccess() (err error) {
+	cfg, deps, served := w.cfg, w.deps, w.served
 	if deps.Tokens != nil {
 		served.Tokens, served.People = deps.Tokens, &deps.Tokens.People
 	}
-	if deps.MonitorBook != nil {
-		served.MonitorBook, served.PanelBook = deps.MonitorBook, deps.PanelBook
-		served.NotifiesIncidents = cfg.NotifiesIncidents()
+	served.Audit = newAuditor(deps)
+	if served.SignIn, err = newSignIn(cfg, deps, served.Audit); err != nil {
+		return err
 	}
-	if deps.MetricBook != nil {
-		served.Book = deps.MetricBook
+	if served.SignIn != nil && served.SignIn.Provider != nil {
+		w.tasks.Add("sign-in check", func(ctx context.Context) error {
+			if err := served.SignIn.Provider.Check(ctx); err != nil && ctx.Err() == nil {
+				deps.Logger.Warn("sign-in provider unavailable; retrying at the next sign-in", "error", err)
+			}
+			return nil
+		})
 	}
+	served.Privacy, err = newPrivacy(cfg, deps)
+	return err
+}
+
+// serveTables adds the groups' tables, with their queries, live push and status.
+func (w *wiring) serveTables() error {
+	cfg, deps, served := w.cfg, w.deps, w.served
+	current, err := deps.metrics(cfg)
+	if err != nil {
+		return err
+	}
+	catalogue := query.Follow(current)
+	catalogue.ProductName, catalogue.Shop = deps.Products.Name, cfg.Shop.Settings()
+	copies := new(engine.Copies)
+	tables := openTables(cfg, deps, w.adm, copies)
+	served.Catalogue, served.Metrics, served.ProductName = catalogue, tables.Metrics, deps.Products.Name
+	served.Orders, served.OrderList, served.OrderRetention = tables.Orders, tables.List, cfg.Orders.Retention
+	served.Alerts, served.Entities, served.Finder = tables.Alerts, tables.Entities, tables
+	served.Prom = prom.New(prom.Config{Catalogue: catalogue, Metrics: tables.Metrics, Alerts: tables.Alerts,
+		Version: served.Version, Logger: deps.Logger, Registry: deps.Registry})
+
+	hubStats := prometheus.NewRegistry() // apart, so that the status need not gather everything for it
+	w.tables, w.hub = tables, newHub(cfg, served, tables, hubStats)
+	w.status = status.New(status.Config{Admin: w.adm, Ping: w.kafka.Ping, Names: cfg.Names(), Graph: served.Topology,
+		Views: tables, Rows: copies, Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings,
+		Hurry: deps.Hurry, Rules: deps.Rules})
+	served.Live, served.Status, served.Stream = w.hub, w.status, w.status
+	served.Ready = func() (bool, string) { return w.status.Ready(deps.Groups) }
+	served.KafkaAway = func() bool { return w.status.KafkaAway() || deps.Groups.Blocked() }
+	w.register(hubStats, &status.Tables{Views: tables}, status.Lags{Source: w.status})
+	w.tasks.AddFoundation("tables", tables.Run)
+	w.tasks.Add("live push", w.hub.Run)
+	w.tasks.Add("status", w.status.Follow)
+	return nil
+}
+
+// serveCheckout adds answers to checkouts, verdicts and holds, and the ledger that accounts for them.
+func (w *wiring) serveCheckout() error {
+	cfg, deps, served, tables := w.cfg, w.deps, w.served, w.tables
+	served.Verdicts = newJudge(cfg, deps, tables)
 	recent := decide.NewRecent(cfg.Decide.Remember, decide.DefaultRecentBytes)
 	sampler := holdout.New(decide.Thresholds(cfg.Decide.Thresholds), cfg.Decide.Retention)
 	hooks := assessmentHooks(deps, tables, recent, served.Verdicts)
 	hooks.Stopped = sampler.Note
 	records, err := newAssessments(cfg, deps, hooks)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	sampler.Ready = records.IsCurrent
 	if served.Verdicts != nil {
 		served.Verdicts.Answers = records.OfOrder
 	}
 	served.Assessments = records
-	served.Checkout = newCheckout(cfg, deps, tables, events, recent, records, sampler, state.IsBlind)
-	keepLedger := serveLedger(cfg, deps, tables, records, &served)
-	watcher := newIncidents(cfg, deps, &served)
-	served.Incidents = watcher
-	fillLists := serveLists(deps, tables.Alerts, &served)
-	labelOrders := serveLabels(cfg, deps, tables, &served)
-	served.Triage = newTriage(cfg, deps, tables.Alerts, state)
-	pushVerdicts, err := newHolds(cfg, deps, tables, served.Verdicts)
-	if err != nil {
-		return nil, err
+	served.Checkout = newCheckout(cfg, deps, tables, w.events, recent, records, sampler, w.status.IsBlind)
+	w.tasks.AddFoundation("assessments", records.Run)
+	w.serveLedger(records)
+	holds, err := newHolds(cfg, deps, tables, served.Verdicts)
+	w.tasks.Add("holds", holds)
+	return err
+}
+
+// serveBooks adds the rules, metrics, monitors and panels that people edit, and the jobs that try and learn rules.
+func (w *wiring) serveBooks() {
+	cfg, deps, served := w.cfg, w.deps, w.served
+	if deps.Book != nil {
+		backtests := rules.NewBacktests(cfg, deps.Book, deps.Logger)
+		backtests.Order = views.VerdictRows{Views: w.tables}.Order
+		served.RuleBook, served.Backtests = deps.Book, backtests
+		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
+		w.endJobs = append(w.endJobs, backtests.Close, served.Learning.Close)
 	}
-	*rows.Deps = served
-	return &Server{Handler: api.New(served), tables: tables, hub: hub, kafka: cl, signIn: signIn, log: deps.Logger,
-		status: state, monitor: monitor, uploads: served.Uploads, incidents: watcher, backtests: backtests,
-		assessments: records, cases: served.Cases, pushVerdicts: pushVerdicts, labelOrders: labelOrders,
-		keepLedger: keepLedger, learning: served.Learning,
-		Checkout: served.Checkout, fillLists: fillLists, announceCases: newCaseEvents(cfg, deps, served.Cases)}, nil
+	if deps.MonitorBook != nil {
+		served.MonitorBook, served.PanelBook = deps.MonitorBook, deps.PanelBook
+		served.NotifiesIncidents = cfg.NotifiesIncidents()
+		w.tasks.Add("monitors", deps.MonitorBook.Run)
+		w.tasks.Add("panels", deps.PanelBook.Run)
+	}
+	if deps.MetricBook != nil {
+		served.Book = deps.MetricBook
+	}
+}
+
+// serveFindings adds cases, incidents and coverage, and what follows from analysts' decisions.
+func (w *wiring) serveFindings() {
+	cfg, deps, served, tables := w.cfg, w.deps, w.served, w.tables
+	served.Cases = newQueue(deps, tables, served.Catalogue, w.hub.AlertsChanged)
+	served.Triage = newTriage(cfg, deps, tables.Alerts, w.status)
+	served.Commands = &commands{cfg.Kafka, w.kafka, cfg.Names().In(topology.Commands), commandsWithin}
+	w.tasks.AddFoundation("cases", served.Cases.Run)
+	w.tasks.Add("case events", newCaseEvents(cfg, deps, served.Cases))
+	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
+	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
+
+	incidents := newIncidents(cfg, deps, served)
+	served.Incidents = incidents
+	w.tasks.Add("incidents", incidents.Run)
+
+	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
+	monitor.Features, served.Coverage = tables.Entities, monitor
+	w.register(monitor)
+	w.tasks.Add("coverage", monitor.Run)
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages
@@ -238,79 +286,30 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 }
 
 // newHub is live push of all topics, told of what changes in tables.
-func newHub(cfg *configs.Config, deps Deps, signIn *signin.Service, auditor *api.Auditor, privacy *api.Privacy, stats prometheus.Registerer, version string,
-	rows api.LiveRows, tables *views.Views, metrics live.MetricTopics) *live.Hub {
+func newHub(cfg *configs.Config, served *api.Deps, tables *views.Views, stats prometheus.Registerer) *live.Hub {
 	var authorize func(*http.Request) access.Check
-	if signIn != nil {
-		authorize = signIn.Authorize
+	if served.SignIn != nil {
+		authorize = served.SignIn.Authorize
 	}
 	var subscribed func(access.Identity, string, string, map[string][]string)
-	if auditor != nil {
-		subscribed = auditor.Subscribed
+	if served.Audit != nil {
+		subscribed = served.Audit.Subscribed
 	}
 	limits := live.DefaultLimits()
-	_, origins := reachedAt(&cfg.Serve)
 	limits.Connections, limits.PerAddress = cfg.Serve.Connections, cfg.Serve.ConnectionsPerAddress
 	limits.PerClient = cfg.Serve.SubscriptionsPerClient
-	topics, private := privacy.Live(rows, tables.Alerts, metrics)
+	topics, private := served.Privacy.Live(api.LiveRows{Deps: served}, tables.Alerts,
+		live.MetricTopics{Catalogue: served.Catalogue, Source: tables.Metrics})
 	hub := live.New(live.Config{
 		Topics: topics, Private: private,
 		Limits:         limits,
 		Freshness:      func() live.Freshness { return live.FreshnessOf(tables.Metrics.Progress()) },
 		Authorize:      authorize,
 		Subscribed:     subscribed,
-		AllowedOrigins: origins, Build: version, Logger: deps.Logger, Registry: stats,
+		AllowedOrigins: served.Origins, Build: served.Version, Logger: served.Logger, Registry: stats,
 	})
 	tables.Metrics.Subscribe(hub)
 	tables.Orders.Subscribe(hub.Orders())
 	tables.Alerts.Subscribe(hub.AlertsChanged)
 	return hub
-}
-
-// checkProvider warns where people can't sign in. The provider is asked again when somebody tries.
-func (s *Server) checkProvider(ctx context.Context) error {
-	if s.signIn == nil || s.signIn.Provider == nil {
-		return nil
-	}
-	if err := s.signIn.Provider.Check(ctx); err != nil && ctx.Err() == nil {
-		s.log.Warn("sign-in provider unavailable; retrying at the next sign-in", "error", err)
-	}
-	return nil
-}
-
-// Run follows the tables and answers requests by listen until ctx ends. It ends in this order: pushes, requests, the tables under
-// them.
-func (s *Server) Run(ctx context.Context, listen func(context.Context) error) error {
-	defer s.kafka.Close()
-	tables, stopTables := context.WithCancel(context.WithoutCancel(ctx))
-	hub, stopHub := context.WithCancel(ctx) // pushes end first: a stream is a request that would not end by itself
-	defer stopHub()
-	ended := make(chan error, 2)
-	go func() { ended <- s.tables.Run(tables) }()
-	go func() { ended <- s.hub.Run(hub) }()
-	go func() { ended <- s.status.Follow(hub) }()
-	go func() { ended <- s.checkProvider(hub) }()
-	go func() { ended <- s.monitor.Run(hub) }()
-	go func() { ended <- s.incidents.Run(hub) }()
-	go func() { ended <- s.uploads.Run(hub) }()
-	go func() { ended <- s.fillLists(hub) }()
-	go func() { ended <- s.labelOrders(hub) }()
-	go func() { ended <- s.keepLedger(hub) }()
-	go func() { ended <- s.pushVerdicts(hub) }()
-	go func() { ended <- s.announceCases(hub) }()
-	go func() { ended <- s.assessments.Run(tables) }() // until the last request is answered
-	go func() { ended <- s.cases.Run(tables) }()
-	err := listen(ctx)
-	if s.backtests != nil {
-		s.backtests.Close()
-		s.learning.Close()
-	}
-	stopHub()
-	stopTables()
-	for range 14 {
-		if e := <-ended; err == nil {
-			err = e
-		}
-	}
-	return err
 }

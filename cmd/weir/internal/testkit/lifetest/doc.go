@@ -5,6 +5,7 @@
 //	life.go     plays a scenario, in a process of its own
 //	steps.go    the steps that scenarios can take
 //	checks.go   what must hold after each step
+//	faults.go   panics in the view server's tasks
 //	shop.go     the shop's orders, attackers and books
 //	weir.go     starts weir and calls its API
 //	network.go  connections without sockets

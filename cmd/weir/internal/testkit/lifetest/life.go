@@ -11,12 +11,21 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/cmd/weir/internal/supervisor"
 	"weir/topology/broker"
 	"weir/topology/statefile"
 )
 
 // Command runs one of weir's commands in this process, until it is done or ctx ends.
-type Command func(ctx context.Context, network broker.Network, log io.Writer, environ, args []string) error
+type Command func(ctx context.Context, in Surroundings, args []string) error
+
+// Surroundings replaces what a command would get from its process.
+type Surroundings struct {
+	Network  broker.Network
+	Log      io.Writer
+	Environ  []string
+	WrapTask supervisor.Wrapper
+}
 
 // OwnEvents is the setup of a shop that sends weir's own events. webhooks.Setups lists the others.
 const OwnEvents = "events"

@@ -26,6 +26,7 @@ var steps = map[string]func(l *life, rest string){
 	"weir is backed up":        (*life).backUp,
 	"the backup is restored":   (*life).restore,
 	"event time gets ahead by": (*life).getAhead,
+	"each task panics":         (*life).panicEachTask,
 }
 
 func (l *life) take(line string) {
@@ -119,10 +120,11 @@ func (l *life) unblock(card string) {
 	l.blocked[card] = false
 }
 
-// start starts or restarts weir. The shop notices after two minutes, and sends what weir has missed.
-func (l *life) start(string) {
+// start starts or restarts weir, optionally "with" environment variables. The shop notices after two minutes, and
+// sends what weir has missed.
+func (l *life) start(settings string) {
 	l.weir.stop()
-	l.weir.start()
+	l.weir.start(strings.Fields(strings.TrimPrefix(settings, "with"))...)
 	time.Sleep(2 * time.Minute)
 	l.deliver()
 }

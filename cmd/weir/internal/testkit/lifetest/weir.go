@@ -25,6 +25,7 @@ type weir struct {
 	t       *testing.T
 	command Command
 	network network
+	faults  faults
 	client  http.Client
 	environ []string
 	data    string
@@ -53,8 +54,8 @@ func (w *weir) setFile(setting, content string) {
 
 // run runs a command on the data folder, with additional settings.
 func (w *weir) run(ctx context.Context, environ []string, args ...string) error {
-	return w.command(ctx, &w.network, w.t.Output(), slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn"}),
-		append(args, "--data", w.data))
+	environ = slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn"})
+	return w.command(ctx, Surroundings{&w.network, w.t.Output(), environ, w.faults.wrap}, append(args, "--data", w.data))
 }
 
 func (w *weir) isRunning() bool { return w.halt != nil }

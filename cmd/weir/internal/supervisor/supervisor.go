@@ -1,0 +1,147 @@
+// Package supervisor runs the view server's background tasks. It restarts a task that fails or panics, so that a bug
+// in one feature stops neither the others nor the process.
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/topology/retry"
+	"weir/views/api"
+	"weir/views/panics"
+)
+
+// Task runs until its context ends, or returns nil when it has nothing more to do. It must be safe to call again.
+type Task func(context.Context) error
+
+// Wrapper replaces a task. Tests use it to inject faults.
+type Wrapper func(name string, task Task) Task
+
+// Supervisor is a list of named tasks. Add all of them before calling Run.
+type Supervisor struct {
+	Logger *slog.Logger
+	Wrap   Wrapper // may be nil
+
+	mu    sync.Mutex // guards the list, and each task's status
+	tasks []*supervised
+}
+
+type supervised struct {
+	run          Task
+	isFoundation bool
+	status       api.TaskStatus
+}
+
+// Add adds a task that stops as soon as the shutdown begins. It ignores nil, the task of a feature that is off.
+func (s *Supervisor) Add(name string, task Task) { s.add(name, task, false) }
+
+// AddFoundation adds a task that requests and other tasks depend on. These stop last, in reverse order.
+func (s *Supervisor) AddFoundation(name string, task Task) { s.add(name, task, true) }
+
+func (s *Supervisor) add(name string, task Task, isFoundation bool) {
+	if task == nil {
+		return
+	}
+	if s.Wrap != nil {
+		task = s.Wrap(name, task)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tasks = append(s.tasks, &supervised{task, isFoundation, api.TaskStatus{Name: name, State: "running"}})
+}
+
+// Run runs the tasks until serve returns. It returns the errors of serve, and of tasks that failed while stopping.
+func (s *Supervisor) Run(ctx context.Context, serve Task) error {
+	serving, stopServing := context.WithCancel(ctx)
+	var stops []func() error
+	for _, t := range s.tasks {
+		if t.isFoundation {
+			stops = append(stops, s.start(context.WithoutCancel(ctx), t))
+		}
+	}
+	for _, t := range s.tasks {
+		if !t.isFoundation {
+			stops = append(stops, s.start(serving, t))
+		}
+	}
+	errs := []error{serve(ctx)}
+	stopServing() // all at once, because each may wait for Kafka
+	for _, stop := range slices.Backward(stops) {
+		errs = append(errs, stop())
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Supervisor) start(ctx context.Context, t *supervised) (stop func() error) {
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan error, 1)
+	go func() { ended <- s.supervise(ctx, t) }()
+	return func() error {
+		cancel()
+		return <-ended
+	}
+}
+
+// supervise runs a task until it finishes or ctx ends.
+func (s *Supervisor) supervise(ctx context.Context, t *supervised) error {
+	defer s.setState(t, "finished")
+	for backoff := (retry.Growing{First: time.Second, Longest: time.Minute}); ; s.setState(t, "running") {
+		began := time.Now()
+		err := panics.AsError(func() error { return t.run(ctx) })
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() != nil {
+			return fmt.Errorf("%s: %w", t.status.Name, err)
+		}
+		s.noteFailure(t)
+		pause := backoff.NextAfter(began)
+		s.Logger.Error("task failed; restarting it", "task", t.status.Name, "in", pause, "error", err)
+		if !retry.Pause(ctx, pause) {
+			return nil
+		}
+	}
+}
+
+func (s *Supervisor) setState(t *supervised, state string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t.status.State = state
+}
+
+func (s *Supervisor) noteFailure(t *supervised) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t.status.State, t.status.FailedAt = "restarting", new(time.Now().UTC())
+	t.status.Failures++
+}
+
+// Status returns each task's status. It leaves errors to the log, because they may quote a customer's data.
+func (s *Supervisor) Status() (all []api.TaskStatus) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.tasks {
+		all = append(all, t.status)
+	}
+	return all
+}
+
+var failures = prometheus.NewDesc("weir_task_failures_total",
+	"Errors and panics that restarted a background task of the view server.", []string{"task"}, nil)
+
+// Describe implements prometheus.Collector.
+func (s *Supervisor) Describe(ch chan<- *prometheus.Desc) { ch <- failures }
+
+// Collect implements prometheus.Collector.
+func (s *Supervisor) Collect(ch chan<- prometheus.Metric) {
+	for _, t := range s.Status() {
+		ch <- prometheus.MustNewConstMetric(failures, prometheus.CounterValue, float64(t.Failures), t.Name)
+	}
+}
