@@ -19,13 +19,14 @@ const (
 
 // column is a path in the sample records that holds scalar values.
 type column struct {
-	list        string         // path of the enclosing array of objects, or ""
-	path        string         // in mapping syntax; inside an array, relative to the element
-	last        string         // last path segment, as spelled in the record
-	names       []string       // folded suffixes of the path: customerid and id for customer.id
-	in          []int          // indexes of the records that have a value
-	values      map[string]int // count of each value; empty if always null
-	hasNegative bool           // whether any value looks like a negative amount
+	list         string         // path of the enclosing array of objects, or ""
+	path         string         // in mapping syntax; inside an array, relative to the element
+	last         string         // last path segment, as spelled in the record
+	names        []string       // folded suffixes of the path: customerid and id for customer.id
+	translations []*column      // the same path in English; only for scoring names
+	in           []int          // indexes of the records that have a value
+	values       map[string]int // count of each value; empty if always null
+	hasNegative  bool           // whether any value looks like a negative amount
 }
 
 // table holds the columns of all samples, in order of first appearance.
@@ -140,6 +141,7 @@ func (t *table) add(list string, steps []string, value string) {
 		for i := range steps {
 			c.names = append(c.names, spelling.Fold(strings.Join(steps[i:], "")))
 		}
+		c.translations = translations(path, steps)
 		t.byPath[list+"\x00"+path] = c
 		t.columns = append(t.columns, c)
 	}

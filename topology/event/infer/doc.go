@@ -4,17 +4,19 @@
 // values through a real event.Parser to check the candidates and to detect how amounts and times are written. That way,
 // inference and ingestion always agree on which values are valid.
 //
-//	columns.go  collects the paths in the samples and their values
-//	names.go    common field names, and how they are scored
-//	german.go   German equivalents of those names
-//	headers.go  the same names and statuses, for the columns of tables
-//	types.go    common names of event types
-//	states.go   status columns such as paymentOrderStatus
-//	notation.go detects amount and time formats
-//	known.go    recognizes records that match a preset
-//	infer.go    picks a path for each field
-//	values.go   matches fields by value when the names don't help
-//	rows.go     derives events from database rows
-//	streams.go  products, inventory and line items
-//	nested.go   payments and shipments nested in arrays
+//	columns.go    collects the paths in the samples and their values
+//	names.go      common field names, and how they are scored
+//	german.go     German compounds and statuses
+//	vocabulary.go words in other languages, for records and tables alike
+//	translated.go applies that vocabulary to records
+//	headers.go    the same names and statuses, for the columns of tables
+//	types.go      common names of event types
+//	states.go     status columns such as paymentOrderStatus
+//	notation.go   detects amount and time formats
+//	known.go      recognizes records that match a preset
+//	infer.go      picks a path for each field
+//	values.go     matches fields by value when the names don't help
+//	rows.go       derives events from database rows
+//	streams.go    products, inventory and line items
+//	nested.go     payments and shipments nested in arrays
 package infer

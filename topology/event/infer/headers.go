@@ -61,7 +61,7 @@ func hasAny(words []string, list string) bool {
 
 // isLaterTime reports whether the column's name rules it out as the time of an order. A payment's time is close enough.
 func (c *column) isLaterTime() bool {
-	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, TimeField(wordsOf(c.last)))
+	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, TimeField(Translate(c.last)))
 }
 
 // Words in a status that say that nothing has happened yet, and that it is over.

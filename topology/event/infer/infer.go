@@ -98,6 +98,7 @@ func From(samples [][]byte, name, currency string) (*Shape, error) {
 	if g.records == 0 {
 		return &g.shape, ErrForeign
 	}
+	g.isTranslated = g.lacksCommonNames()
 	g.stream = g.detectStream(name)
 	g.shape.Stream = streamNames[g.stream]
 	switch {
@@ -145,15 +146,19 @@ type guess struct {
 	isShop   bool               // the topic name or event types confirm that these are shop records
 	fields   map[string]bool    // fields that the detected event types can have
 	currency string
+
+	isTranslated bool // the names of the topic, arrays and later times are translated too
 }
 
 // detectStream returns the singular noun of the records' stream, based on the topic name or else the columns.
 func (g *guess) detectStream(name string) string {
-	for _, streams := range []string{"order payment shipment", "account inventory product"} {
-		for _, word := range wordsOf(name) {
-			if of := streamOf(word); of != "" && slices.Contains(strings.Fields(streams), of) {
-				g.isShop = true
-				return of
+	for _, words := range [][]string{wordsOf(name), g.nounsOf(name)} {
+		for _, streams := range []string{"order payment shipment", "account inventory product"} {
+			for _, word := range words {
+				if of := streamOf(word); of != "" && slices.Contains(strings.Fields(streams), of) {
+					g.isShop = true
+					return of
+				}
 			}
 		}
 	}
@@ -161,6 +166,9 @@ func (g *guess) detectStream(name string) string {
 		{"payment_id", "payment"}, {"decline_code", "payment"}, {"shipment_id", "shipment"}, {"carrier", "shipment"},
 	} {
 		c, sure := g.find(of.field, "")
+		if !g.isTranslated {
+			c, sure = g.bestBy((*column).nameScore, of.field, "")
+		}
 		if _, cancelled := g.find("cancel_reason", ""); c != nil && (of.field != "decline_code" || sure > cancelled) {
 			return of.stream
 		}
@@ -170,25 +178,30 @@ func (g *guess) detectStream(name string) string {
 
 // find returns the best column for a field, and its score. It searches the array with the given path. If the path is
 // "", it searches the columns outside all arrays.
-func (g *guess) find(field, list string) (best *column, sure float64) {
+func (g *guess) find(field, list string) (*column, float64) {
+	if c, sure := g.byName(field, list); c != nil {
+		return c, sure
+	}
+	return g.byValue(field, list)
+}
+
+// bestBy returns the column with the best name for a field among those whose values fit, and its score.
+func (g *guess) bestBy(score func(*column, string) float64, field, list string) (best *column, sure float64) {
 	for _, c := range g.columns {
 		if _, isID := entities[field]; isID && field != "order_id" && c == g.chosen["order_id"] {
 			continue
 		}
-		if c.list == list && c.nameScore(field) > max(sure, minScore) {
+		if c.list == list && score(c, field) > max(sure, minScore) {
 			if (field == "total" || field == "amount") && g.isUnitPrice(c) {
 				continue
 			}
 			if field == "time" && g.needsOrderTime() && c.isLaterTime() {
 				continue
 			}
-			if s := c.nameScore(field) * g.fits(field, c); s > max(sure, minScore) {
+			if s := score(c, field) * g.fits(field, c); s > max(sure, minScore) {
 				best, sure = c, s
 			}
 		}
-	}
-	if best == nil {
-		return g.byValue(field, list)
 	}
 	return best, sure
 }
@@ -267,7 +280,8 @@ func (g *guess) types() {
 		if c.list != "" || len(c.values) == 0 {
 			continue
 		}
-		if s := c.nameScore("type") * g.knownTypes(c); s > sure {
+		// Translated values don't count: if the one for a new order were unknown, no order would be counted.
+		if s := c.nameScore("type") * g.knownTypes(c, typeOf); s > sure {
 			best, sure = c, s
 		}
 	}
@@ -292,7 +306,7 @@ func (g *guess) types() {
 	canonical := true
 	for value := range best.values {
 		text := textOf(value)
-		t := typeOf(text, g.stream)
+		t := typeOfStatus(text, g.stream)
 		if g.isCancelledPayment(best, text) {
 			t = 0
 		}
@@ -437,7 +451,7 @@ func (g *guess) money() {
 		}
 		s := sample{c, field, cmp.Or(currency, g.currency)}
 		notation, _ := s.best(notations.amounts)
-		if strings.Contains(c.names[0], "cents") || strings.Contains(c.names[0], "minor") {
+		if NamesCents(c.path) {
 			notation = event.Mapping{Money: "minor"}
 		} else if example := s.inThousands(); example != "" && g.shape.Mapping.DecimalMark+notation.DecimalMark == "" {
 			notation.DecimalMark = ","
@@ -468,13 +482,14 @@ func (g *guess) doubt(field string) {
 // line items.
 func (g *guess) isUnitPrice(c *column) bool {
 	says := func(c *column, words ...string) bool {
-		name := wordsOf(c.path)
+		name := Translate(c.path)
 		return c.list == "" && !slices.Contains(name, "total") && !slices.Contains(name, "sum") &&
 			slices.ContainsFunc(name, func(word string) bool { return slices.Contains(words, word) })
 	}
-	isQuantity := func(other *column) bool { return other != c && says(other, "quantity", "qty", "pieces") }
-	return c.nameScore("items.price") > minScore && says(c, "price", "unitprice", "unit", "each") &&
-		slices.ContainsFunc(g.columns, isQuantity) && !slices.ContainsFunc(g.lists(), isOfLines) &&
+	isQuantity := func(other *column) bool { return other != c && says(other, "quantity") }
+	isPrice := max(c.nameScore("items.price"), c.translatedScore("items.price")) > minScore
+	return isPrice && says(c, "price", "unit", "each") &&
+		slices.ContainsFunc(g.columns, isQuantity) && !slices.ContainsFunc(g.lists(), g.isOfLines) &&
 		g.fits("items.price", c) > minScore
 }
 
@@ -516,7 +531,7 @@ func (g *guess) lines() {
 	lists := g.lists()
 	slices.SortStableFunc(lists, func(a, b string) int { return strings.Count(a, every) - strings.Count(b, every) })
 	for _, list := range lists {
-		if g.shape.Mapping.Fields["items"] != "" || !isOfLines(list) {
+		if g.shape.Mapping.Fields["items"] != "" || !g.isOfLines(list) {
 			continue
 		}
 		g.shape.Mapping.Fields["items"] = list
@@ -547,7 +562,10 @@ func (g *guess) findInLine(field, list string) (*column, float64) {
 }
 
 // isOfLines reports whether an array's name suggests line items.
-func isOfLines(list string) bool {
+func (g *guess) isOfLines(list string) bool {
+	if words := g.nounsOf(list); len(words) == 1 && hasAny(words, "item product") {
+		return true
+	}
 	name := spelling.Fold(list)
 	return slices.ContainsFunc(slices.Concat(lineLists, german["items"]), func(usual string) bool {
 		return strings.HasSuffix(name, usual)

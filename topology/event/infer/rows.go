@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"weir/topology/event"
-	"weir/topology/spelling"
 )
 
 // A database row is updated in place as its order is paid, shipped or cancelled. One record therefore implies several
@@ -56,6 +55,15 @@ func (g *guess) named(names []string) *column {
 	return nil
 }
 
+// timeNamed is like named, for the time of a step such as the payment, whose name may need translating.
+func (g *guess) timeNamed(names []string) *column {
+	i := slices.IndexFunc(g.columns, func(c *column) bool { return c.list == "" && c.translatesTo(names) })
+	if c := g.named(names); c != nil || i < 0 || !g.isTranslated || g.stream != "order" {
+		return c
+	}
+	return g.columns[i]
+}
+
 // operation is the column that package envelope adds for Debezium's operation code.
 const operation = "__op"
 
@@ -77,7 +85,7 @@ func (g *guess) isRow() bool {
 	}
 	return g.named(changedNames) != nil && g.stateColumn() != nil || g.isOrderList() ||
 		slices.ContainsFunc(slices.Collect(maps.Values(timeColumns)),
-			func(names []string) bool { return g.named(names) != nil })
+			func(names []string) bool { return g.timeNamed(names) != nil })
 }
 
 // eventTimes are folded names of time columns that are typical of events but not of database rows.
@@ -98,7 +106,7 @@ func (g *guess) isOrderList() bool {
 		}
 	}
 	for value := range state.values {
-		if t := typeOf(textOf(value), g.stream); t > event.OrderUpdated {
+		if t := typeOfStatus(textOf(value), g.stream); t > event.OrderUpdated {
 			return true
 		}
 	}
@@ -196,15 +204,15 @@ func germanStates(stream string) (states []string) {
 
 func (r *rows) meaningOf(state string) event.Type {
 	over := []string{"complete", "completed", "closed", "done"}
-	if r.stream == "order" && slices.Contains(over, inEnglish(spelling.Fold(state))) {
+	if r.stream == "order" && slices.Contains(over, strings.Join(Translate(state), "")) {
 		return event.ShipmentDispatched
 	}
-	return typeOf(state, r.stream)
+	return typeOfStatus(state, r.stream)
 }
 
 // mapEvent maps event type t from its timestamp column if there is one, and otherwise from the status.
 func (r *rows) mapEvent(t event.Type) {
-	if c := r.named(timeColumns[t]); c != nil && (len(c.values) == 0 || r.fits("time", c) > minScore) {
+	if c := r.timeNamed(timeColumns[t]); c != nil && (len(c.values) == 0 || r.fits("time", c) > minScore) {
 		r.add(t, c.path)
 		r.shape.Matches = append(r.shape.Matches, Match{t.String(), c.path, 1})
 		return

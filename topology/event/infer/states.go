@@ -26,8 +26,9 @@ func (g *guess) otherState() (best *column) {
 		if !g.isState(c) {
 			continue
 		}
-		score := g.knownTypes(c)
-		if score < 0.5 {
+		score := g.knownTypes(c, typeOfStatus)
+		isPlain := g.stream == "order" && c.translatesTo(stateNames) // most orders may still be pending
+		if score == 0 || score < 0.5 && !isPlain {
 			continue
 		}
 		if streamOf(wordsOf(c.last)[0]) == g.stream {
@@ -40,19 +41,19 @@ func (g *guess) otherState() (best *column) {
 	return best
 }
 
-// isState reports whether the column's name ends in status or state, and nearly all records have it.
+// isState reports whether the column's name is that of a status, and nearly all records have it.
 func (g *guess) isState(c *column) bool {
 	name := spelling.Fold(c.last)
-	return (strings.HasSuffix(name, "status") || strings.HasSuffix(name, "state")) && len(wordsOf(c.last)) > 0 &&
-		c.list == "" && c.foreignParents(len(c.names)-1) == 0 && g.inMost(c)
+	isNamed := strings.HasSuffix(name, "status") || strings.HasSuffix(name, "state") || c.translatesTo(stateNames)
+	return isNamed && len(wordsOf(c.last)) > 0 && c.list == "" && c.foreignParents(len(c.names)-1) == 0 && g.inMost(c)
 }
 
 // knownTypes returns the fraction of the column's values that map to an event type.
-func (g *guess) knownTypes(c *column) float64 {
+func (g *guess) knownTypes(c *column, read func(value, stream string) event.Type) float64 {
 	known, all := 0, 0
 	for value, n := range c.values {
 		all += n
-		if typeOf(textOf(value), g.stream) != 0 {
+		if read(textOf(value), g.stream) != 0 {
 			known += n
 		}
 	}
@@ -66,6 +67,9 @@ func (g *guess) stateAsType() *column {
 	if c == nil || g.stream != "order" {
 		return c
 	}
+	if g.knownTypes(c, typeOf) < 0.5 {
+		return nil
+	}
 	for value := range c.values {
 		if typeOf(textOf(value), g.stream) == event.OrderCreated {
 			return c
@@ -77,11 +81,11 @@ func (g *guess) stateAsType() *column {
 // isCancelledPayment reports whether value is the status of a cancelled payment. The order may still be paid another
 // way, so the value must not map to order.cancelled.
 func (g *guess) isCancelledPayment(c *column, value string) bool {
-	if g.stream != "payment" || !g.isState(c) || typeOf(value, g.stream) != event.OrderCancelled {
+	if g.stream != "payment" || !g.isState(c) || typeOfStatus(value, g.stream) != event.OrderCancelled {
 		return false
 	}
 	name := wordsOf(c.last)
-	return (g.isShop || len(name) > 1) && name[0] != "order" && !slices.Contains(wordsOf(value), "order")
+	return (g.isShop || len(name) > 1) && name[0] != "order" && !slices.Contains(Translate(value), "order")
 }
 
 // missingTypeReason explains to the user why all records get the same type.

@@ -22,14 +22,15 @@ func (g *guess) hasOnlyLines(name string) bool {
 	}
 	last := strings.TrimSuffix(words[len(words)-1], "s")
 	c, _ := g.find("items.product_id", "")
-	return c != nil && slices.Contains([]string{"item", "line", "position"}, last)
+	return c != nil && hasAny(append(g.nounsOf(name), last), "item line position")
 }
 
 // ownLine maps a top-level product id, with its quantity and price, as the only line item of an order or inventory
 // event.
 func (g *guess) ownLine() {
 	product, sure := g.find("items.product_id", "")
-	if product == nil || g.stream != "inventory" && !isIDOf("items.product_id", product.names[0]) {
+	isID := func(c *column) bool { return isIDOf("items.product_id", c.names[0]) }
+	if product == nil || g.stream != "inventory" && !isID(product) && !slices.ContainsFunc(product.translations, isID) {
 		return
 	}
 	g.shape.Mapping.Fields["items"] = "[]"

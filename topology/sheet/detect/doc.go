@@ -7,7 +7,7 @@
 //	detect.go   the steps from tables to a proposal
 //	survey.go   reads a table in bounded memory: facts about each column, and a sample of whole orders
 //	values.go   reads cells as times and numbers, in both notations of each
-//	words.go    splits and translates the names of columns
+//	words.go    matches the words in the names of columns
 //	columns.go  finds the columns of ids, times and other fields
 //	grouping.go finds the order id by how a column groups the rows
 //	kinds.go    decides what each table holds, and how the tables refer to each other

@@ -414,7 +414,7 @@ func (t *table) unit(money []*column, answers Answers) string {
 	possible, likely := infer.InCents(slices.Sorted(maps.Keys(c.values)), currency)
 	unit := answers.Money
 	switch {
-	case c.words.has("cents cent minor pence paise"):
+	case infer.NamesCents(c.name):
 		unit = "minor"
 	case !isWhole:
 		return ""

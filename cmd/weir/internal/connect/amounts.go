@@ -10,6 +10,7 @@ import (
 	"weir/cmd/weir/internal/ingest"
 	"weir/configs"
 	"weir/topology/event"
+	"weir/topology/event/infer"
 	"weir/topology/spelling"
 )
 
@@ -161,11 +162,12 @@ var totalWords = strings.Fields("subtotal net netto gross brutto")
 // point or its name.
 func (a *amounts) takeField(path, text string, total money) {
 	value, err := strconv.ParseFloat(text, 64)
-	name := spelling.Fold(path[strings.LastIndexByte(path, '.')+1:])
+	last := path[strings.LastIndexByte(path, '.')+1:]
+	name := spelling.Fold(last)
 	switch {
 	case err != nil || value <= 0:
 		return
-	case isInCents(name):
+	case infer.NamesCents(last):
 		value /= total.minors
 	case !strings.Contains(text, "."):
 		return
@@ -180,12 +182,6 @@ func (a *amounts) takeField(path, text string, total money) {
 	case isTax && value > total.value/total.minors: // the tax would exceed a total in minor units
 		a.fields[0]++
 	}
-}
-
-// isInCents reports whether a normalized field name indicates minor units.
-func isInCents(name string) bool {
-	return strings.Contains(name, "cents") || strings.Contains(name, "minor") || strings.Contains(name, "pence") ||
-		strings.HasPrefix(name, "centamount") || strings.HasSuffix(name, "cent") && !strings.HasSuffix(name, "percent")
 }
 
 // flagUncertain marks the unit as uncertain in two cases that package infer doesn't check: whole amounts in a preset's
@@ -207,7 +203,7 @@ func (a *amounts) inferFromRecords() {
 	if !a.uncertain {
 		return
 	}
-	if isInCents(spelling.Fold(flat(&a.look.Shape.Mapping).Fields["items.price"])) {
+	if infer.NamesCents(flat(&a.look.Shape.Mapping).Fields["items.price"]) {
 		a.prices = inMinor
 	}
 	scale, ok := a.fields.majority()

@@ -1,0 +1,15 @@
+package infer
+
+import "testing"
+
+func TestNamesCents(t *testing.T) {
+	for name, want := range map[string]bool{
+		"total_cents": true, "TOTALCENTS": true, "totalPrice.centAmount": true, "amountMinorUnits": true,
+		"Amount (pence)": true, "amount_paise": true, "betragcent": true,
+		"total": false, "percent": false, "tax_percents": false, "Recent Sales": false, "Minority share": false,
+	} {
+		if NamesCents(name) != want {
+			t.Errorf("NamesCents(%q) = %t", name, !want)
+		}
+	}
+}
