@@ -580,11 +580,11 @@ func TestTwoProcessesDoNotShareAFolder(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
-	lock, err := lockFolder(filepath.Join(dir, "groups"))
+	release, err := claimFolder(filepath.Join(dir, "groups"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer lock.release()
+	defer release()
 	r := weir(t, invocation{args: []string{"process", "--data", dir}})
 	if r.code != 1 || !strings.Contains(r.err, "another weir") || !strings.Contains(r.err, "--instance") {
 		t.Errorf("%d %s", r.code, r.err)

@@ -16,6 +16,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 	"weir/views/books"
 )
 
@@ -46,7 +47,7 @@ func refused(of rulebook.Subject, err error) error {
 	case errors.As(err, &already):
 	case errors.As(err, &problems):
 		return &refusedError{fmt.Errorf("nothing was changed; found %s in the %s:\n%w",
-			counts(len(problems), "error"), of, problems)}
+			spelling.Count(len(problems), "error"), of, problems)}
 	case errors.As(err, &limit):
 		return &refusedError{fmt.Errorf("nothing was changed; the %s exceed a limit:\n%w", of, limit)}
 	}

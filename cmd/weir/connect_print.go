@@ -11,6 +11,7 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/metric"
 	"weir/topology/rule"
+	"weir/topology/spelling"
 )
 
 // minConfidence is the confidence below which a matched field is marked with a question mark.
@@ -110,7 +111,7 @@ func (c *connection) printMissing(problem, noun string, blind map[string][]strin
 	fmt.Fprintf(w, "%d of %d %s:\n", len(blind), total, problem)
 	var list []string
 	for _, name := range sortedNames(missing) {
-		list = append(list, name+" ("+counts(missing[name], noun)+")")
+		list = append(list, name+" ("+spelling.Count(missing[name], noun)+")")
 	}
 	printRow(w, "missing", strings.SplitAfter(strings.Join(list, ", "), ", "))
 	fmt.Fprintln(w)

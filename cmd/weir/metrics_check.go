@@ -12,6 +12,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 	"weir/topology/window"
 )
 
@@ -101,13 +102,6 @@ func printMetricSummary(out io.Writer, d *metric.Document, set *metric.Set) erro
 	own := set.Only(func(m *metric.Metric) bool { return names[m.Name] })
 	_, err := fmt.Fprintf(out, "%s in %s. An event updates each group of metrics that counts it. "+
 		"A series is one combination of label values.\n",
-		counts(len(d.Metrics), "metric"), counts(own.Groups(), "group"))
+		spelling.Count(len(d.Metrics), "metric"), spelling.Count(own.Groups(), "group"))
 	return err
-}
-
-func counts(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprint(n, " ", noun, "s")
 }

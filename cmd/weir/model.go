@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/topology/spelling"
 	"weir/views/api"
 	"weir/views/train"
 	"weir/views/train/foreign"
@@ -126,7 +127,7 @@ func newModelList(sys system) *cobra.Command {
 			fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", m.Name, m.Version, m.Trees, len(m.Inputs),
 				cmp.Or(m.Trained["average_precision"], "-"), cmp.Or(strings.Join(m.Rules, ", "), "-"), by, when)
 		}
-		fmt.Fprintf(w, "revision %d, %s\n", list.Revision, counts(len(list.Models), "model"))
+		fmt.Fprintf(w, "revision %d, %s\n", list.Revision, spelling.Count(len(list.Models), "model"))
 		return w.Flush()
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"weir/cmd/weir/internal/metricbook"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 	"weir/views/api"
 	"weir/views/monitors"
 	"weir/views/query"
@@ -49,7 +50,7 @@ func checkMonitors(_ context.Context, a *app, files []string) error {
 	if err != nil {
 		return mistakes(rulebook.Monitors, err)
 	}
-	_, err = fmt.Fprintf(a.out, "%s, no errors\n", counts(len(d.Entries), "monitor"))
+	_, err = fmt.Fprintf(a.out, "%s, no errors\n", spelling.Count(len(d.Entries), "monitor"))
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/access"
+	"weir/topology/statefile"
 	"weir/views/api"
 	"weir/views/signin"
 )
@@ -35,11 +36,11 @@ tables on disk.`),
 func process(ctx context.Context, a *app, _ []string) error {
 	a.limitMemory()
 	tuneGC(processPercent)
-	lock, err := lockFolder(a.GroupsDir())
+	release, err := claimFolder(a.GroupsDir())
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer release()
 	var ln net.Listener
 	if a.Process.Listen != "" {
 		if ln, err = listen(a.Process.Listen, "--listen"); err != nil {
@@ -126,4 +127,12 @@ func firstOf(cause, other error) error {
 		return cause
 	}
 	return other
+}
+
+// claimFolder creates a data folder if needed, and locks it.
+func claimFolder(dir string) (release func(), err error) {
+	if err := statefile.MakeFolder(dir); err != nil {
+		return nil, fmt.Errorf("cannot create the data folder: %w; choose another with --data", err)
+	}
+	return statefile.LockFolder(dir, "weir.lock")
 }

@@ -69,7 +69,7 @@ func (p *progressLines) events(n int64) {
 	p.told = now
 	share := ""
 	if p.total > 0 {
-		share = fmt.Sprintf(", %d %% of the input", min(100, p.read.Load()*100/p.total))
+		share = fmt.Sprintf(", %d%% of the input", min(100, p.read.Load()*100/p.total))
 	}
 	fmt.Fprintf(p.w, "replaying: %d events in %v%s\n", n, now.Sub(p.began).Round(time.Second), share)
 }

@@ -12,6 +12,7 @@ import (
 
 	"weir/cmd/weir/internal/ingest"
 	"weir/configs"
+	"weir/topology/spelling"
 )
 
 func newReplay(sys system) *cobra.Command {
@@ -166,19 +167,19 @@ func (r *replaying) tell(w io.Writer) error {
 		b.WriteString(r.tables.Text())
 	}
 	if r.to == nil {
-		fmt.Fprintf(&b, "would send %s (--dry-run)\n", counts(int(r.all()), "event"))
+		fmt.Fprintf(&b, "would send %s (--dry-run)\n", spelling.Count(r.all(), "event"))
 	} else {
-		fmt.Fprintf(&b, "sent %s in %v (%d per second)\n", counts(int(r.all()), "event"), took.Round(time.Millisecond),
+		fmt.Fprintf(&b, "sent %s in %v (%d per second)\n", spelling.Count(r.all(), "event"), took.Round(time.Millisecond),
 			int64(float64(r.all())/took.Seconds()))
 	}
 	for _, t := range sortedNames(r.sent) {
 		fmt.Fprintf(&b, "  %-20s %d\n", t, r.sent[t])
 	}
 	if r.ignored > 0 {
-		fmt.Fprintf(&b, "skipped %s whose type the mapping ignores\n", counts(int(r.ignored), "line"))
+		fmt.Fprintf(&b, "skipped %s whose type the mapping ignores\n", spelling.Count(r.ignored, "line"))
 	}
 	if r.refused > 0 {
-		fmt.Fprintf(&b, "refused %s\n", counts(int(r.refused), "line"))
+		fmt.Fprintf(&b, "refused %s\n", spelling.Count(r.refused, "line"))
 		for _, line := range r.shown {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
@@ -192,7 +193,7 @@ func (r *replaying) tell(w io.Writer) error {
 	if r.old > 0 {
 		fmt.Fprintf(&b, "warning: found %s older than %d days (orders.retention); "+
 			"if weir already has newer events, it will refuse older ones as expired\n",
-			counts(int(r.old), "event"), r.retention/(24*time.Hour))
+			spelling.Count(r.old, "event"), r.retention/(24*time.Hour))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -11,6 +11,7 @@ import (
 	"weir/cmd/weir/internal/rules"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 )
 
 func newRulesCheck(sys system) *cobra.Command {
@@ -46,7 +47,7 @@ func mistakes(of rulebook.Subject, err error) error {
 	if !errors.As(err, &problems) {
 		return err
 	}
-	return &refusedError{fmt.Errorf("found %s in the %s:\n%s", counts(len(problems), "error"), of, problems)}
+	return &refusedError{fmt.Errorf("found %s in the %s:\n%s", spelling.Count(len(problems), "error"), of, problems)}
 }
 
 func printSummary(a *app, d *rule.Document, set *rule.Set) error {
@@ -62,7 +63,7 @@ func printSummary(a *app, d *rule.Document, set *rule.Set) error {
 	fmt.Fprintf(w, "\t\t%s\n", counted(kinds))
 	fmt.Fprintf(w, "tests\t%d\t%s\n", tests, "run them with weir rules test")
 	fmt.Fprintf(w, "features\t%d\tdefined by name; all rules together use %d series for %s\n", len(d.Features),
-		len(cost.Series), counts(len(cost.Kinds), "entity kind"))
+		len(cost.Series), spelling.Count(len(cost.Kinds), "entity kind"))
 	fmt.Fprintf(w, "lists\t%d\n", len(d.Lists))
 	if len(d.Models) > 0 {
 		fmt.Fprintf(w, "models\t%d\n", len(d.Models))

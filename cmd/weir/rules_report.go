@@ -241,7 +241,7 @@ func share(part float64, of int64) string {
 	if of == 0 {
 		return "-"
 	}
-	return strconv.FormatFloat(100*part, 'f', 1, 64) + " %"
+	return strconv.FormatFloat(100*part, 'f', 1, 64) + "%"
 }
 
 func moneyText(all []backtest.Money) string {

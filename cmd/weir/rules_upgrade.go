@@ -12,6 +12,7 @@ import (
 
 	"weir/cmd/weir/internal/rules"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 )
 
 func newRulesUpgrade(sys system) *cobra.Command {
@@ -75,7 +76,7 @@ func printUpgrade(out io.Writer, u *rulebook.Upgrade) error {
 		return err
 	}
 	_, err := fmt.Fprintf(out, "nothing was changed; `weir rules upgrade --yes` applies %s to revision %d\n",
-		counts(u.Pending(), "change"), u.Revision)
+		spelling.Count(u.Pending(), "change"), u.Revision)
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 	"weir/topology/table"
 )
 
@@ -88,13 +89,13 @@ func Accepts(a *table.Alert, d *table.Decision) bool { return refusal(a, d) == "
 // refusal tells why a decision cannot be taken; "" if it can.
 func refusal(a *table.Alert, d *table.Decision) string {
 	if a == nil {
-		return fmt.Sprintf("alert %q not found for %s; it may have expired", cut(d.Alert, maxName), d.Entity)
+		return fmt.Sprintf("alert %q not found for %s; it may have expired", spelling.Shorten(d.Alert, maxName), d.Entity)
 	}
 	switch {
 	case !alert.Known(d.Action):
 		return fmt.Sprintf("unknown action %q; "+
 			"use acknowledge, confirm, false_positive, snooze, close, reopen, assign or comment",
-			cut(d.Action, maxName))
+			spelling.Shorten(d.Action, maxName))
 	case d.ExpectedRevision != 0 && d.ExpectedRevision != a.Revision:
 		return fmt.Sprintf("the alert has changed (now at revision %d, you had %d); review it again",
 			a.Revision, d.ExpectedRevision)
@@ -124,7 +125,5 @@ func refusal(a *table.Alert, d *table.Decision) string {
 
 // words shows a name of the vocabulary to a person.
 func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
-
-func cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
 
 func newestOf[T any](all []T, n int) []T { return all[max(len(all)-n, 0):] }

@@ -9,6 +9,7 @@ import (
 	"weir/topology"
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/spelling"
 	"weir/topology/table"
 )
 
@@ -59,7 +60,8 @@ func parseDecision(key string, value []byte) (*table.Decision, error) {
 
 func mismatch(entity, key string) error {
 	return &event.Malformed{Reason: event.ReasonKeyMismatch, Field: "entity",
-		Detail: "is " + strconv.Quote(cut(entity, maxName)) + " but the record's key is " + strconv.Quote(cut(key, maxName))}
+		Detail: "is " + strconv.Quote(spelling.Shorten(entity, maxName)) + " but the record's key is " +
+			strconv.Quote(spelling.Shorten(key, maxName))}
 }
 
 // dueField is the number of Case.due_ms in rows.proto.

@@ -1,6 +1,9 @@
 package orders
 
-import "weir/topology/event"
+import (
+	"weir/topology/event"
+	"weir/topology/spelling"
+)
 
 const (
 	maxOmitted      = 8 // per event
@@ -14,11 +17,7 @@ func omitted(ev *event.Event) []string {
 	}
 	var all []string
 	for _, m := range ev.Omitted[:min(len(ev.Omitted), maxOmitted)] {
-		text := m.Field + ": " + m.Detail
-		if len(text) > maxOmittedBytes {
-			text = text[:maxOmittedBytes-len("…")] + "…"
-		}
-		all = append(all, text)
+		all = append(all, spelling.Shorten(m.Field+": "+m.Detail, maxOmittedBytes))
 	}
 	return all
 }

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"weir/topology/event"
+	"weir/topology/spelling"
 )
 
 // Deed is one audit record: who viewed or changed what, and with what outcome.
@@ -71,14 +71,7 @@ func sanitize(text string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(text, "�"))
-	if len(text) <= maxFieldBytes {
-		return text
-	}
-	end := maxFieldBytes - len("…")
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + "…"
+	return spelling.Shorten(text, maxFieldBytes)
 }
 
 // ParseDeed decodes a stored audit record.

@@ -90,7 +90,7 @@ type Broker struct {
 	addr    string
 	ln      *gatedListener
 	log     *logger
-	lock    *folderLock
+	unlock  func()
 	journal *journal // nil: writes aren't synced
 	intent  *intent
 	room    *room // nil: without a folder
@@ -191,7 +191,7 @@ func (b *Broker) openFolder() error {
 		return fmt.Errorf("broker: cannot create data folder %s: %w; choose another with --data", dir, err)
 	}
 	var err error
-	if b.lock, err = lockFolder(dir); err != nil {
+	if b.unlock, err = statefile.LockFolder(dir, lockFile); err != nil {
 		return err
 	}
 	journaled, err := isJournaled(dir)
@@ -260,8 +260,8 @@ func (b *Broker) release() {
 	if b.journal != nil {
 		b.journal.file.Close() // each write was synced, so the error doesn't matter
 	}
-	if b.lock != nil {
-		b.lock.release()
+	if b.unlock != nil {
+		b.unlock()
 	}
 }
 

@@ -67,13 +67,16 @@ func (b *Broker) Snapshot(ctx context.Context, each CopyFile) error {
 	return s.copy(each)
 }
 
+// lockFile is locked by the process that uses the data folder.
+const lockFile = "lock"
+
 // SnapshotFolder is like Snapshot, for a data folder that no broker is using.
 func SnapshotFolder(dir string, each CopyFile) error {
-	lock, err := lockFolder(dir)
+	release, err := statefile.LockFolder(dir, lockFile)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer release()
 	if _, err := replayJournal(dir); err != nil { // the broker may have lost power
 		return fmt.Errorf("broker: snapshot: %w", err)
 	}
@@ -105,7 +108,7 @@ func (s *snapshot) open(dir string) error {
 			return fs.SkipDir
 		case err != nil:
 			return err
-		case !entry.Type().IsRegular() || name == "lock" || name == reserveFile || strings.HasSuffix(name, ".tmp"):
+		case !entry.Type().IsRegular() || name == lockFile || name == reserveFile || strings.HasSuffix(name, ".tmp"):
 			return nil
 		case name == journalFile: // the other files have all of its writes
 			return nil

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"weir/topology/event/jsonscan"
+	"weir/topology/spelling"
 )
 
 // attributeSource pairs an attribute with its location in the record.
@@ -112,11 +112,8 @@ func (a *Attribute) canonical(raw []byte, mark byte) ([]byte, *Malformed) {
 	if len(raw) <= maxAttributeBytes {
 		return raw, nil
 	}
-	cut := maxAttributeBytes
-	for cut > 0 && !utf8.RuneStart(raw[cut]) {
-		cut--
-	}
-	return raw[:cut], &Malformed{ReasonTooLarge, a.Name, "value is " + overLimit(len(raw), maxAttributeBytes)}
+	return spelling.Cut(raw, maxAttributeBytes),
+		&Malformed{ReasonTooLarge, a.Name, "value is " + overLimit(len(raw), maxAttributeBytes)}
 }
 
 // placeholders returns the strings that mean "no value" for the attribute. It returns none if a declared value looks

@@ -3,10 +3,10 @@ package event
 import (
 	"strconv"
 	"time"
-	"unicode/utf8"
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"
+	"weir/topology/spelling"
 )
 
 // Limits bound what one record may hold.
@@ -512,11 +512,7 @@ func (p *Parser) readText(s *source, raw []byte, kind jsonscan.Kind) ([]byte, *M
 	if s.form != formText {
 		return nil, m
 	}
-	cut := p.limits.TextBytes
-	for cut > 0 && !utf8.RuneStart(raw[cut]) {
-		cut--
-	}
-	return raw[:cut], m
+	return spelling.Cut(raw, p.limits.TextBytes), m
 }
 
 func (p *Parser) readMoney(s *source, raw []byte, kind jsonscan.Kind, money *iso) (int64, *Malformed) {

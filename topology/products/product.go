@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"unicode/utf8"
 
 	"weir/topology/event"
 	"weir/topology/event/envelope"
+	"weir/topology/spelling"
 )
 
 // Product is one entry in the shop's catalog.
@@ -47,7 +47,8 @@ func parse(key, value []byte) (id string, p *Product, err error) {
 	if id = cmp.Or(textOf(raw.ProductID), idIn(key), textOf(raw.ID)); id == "" {
 		return "", nil, errors.New("the record has neither a product_id nor a key")
 	}
-	p = &Product{Name: cut(cmp.Or(raw.Name, raw.Title)), Category: cut(raw.Category)}
+	p = &Product{Name: spelling.Cut(cmp.Or(raw.Name, raw.Title), maxNameBytes),
+		Category: spelling.Cut(raw.Category, maxNameBytes)}
 	if cost := textOf(raw.Cost); cost != "" {
 		minor, currency, ok := event.ParseAmount(cost, raw.Currency)
 		if !ok || minor < 0 {
@@ -86,15 +87,4 @@ func textOf(raw json.RawMessage) string {
 		return ""
 	}
 	return text
-}
-
-func cut(text string) string {
-	if len(text) <= maxNameBytes {
-		return text
-	}
-	end := maxNameBytes
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end]
 }

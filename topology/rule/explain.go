@@ -193,12 +193,12 @@ func predicates(atoms []atom, f *frame, texts func(i int) string) (out []*table.
 }
 
 func (p *Part) explain(e *Evidence) (explained []*table.Predicate, feature []int) {
-	defer p.Rule.contain()
+	defer p.Rule.contain(nil)
 	return predicates(p.atoms, &e.frame, func(i int) string { return p.texts[i] })
 }
 
 func (p *Part) score(e *Evidence, gate uint8) (score int64, reason string) {
-	defer p.Rule.contain()
+	defer p.Rule.contain(nil)
 	score, reason = p.Rule.Score, p.Rule.Reason
 	if g := int64(gate); g > score {
 		score, reason = g, p.Rule.bandReason(g)

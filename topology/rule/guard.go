@@ -1,17 +1,13 @@
 package rule
 
-// contain ends a panic in the evaluation of a rule: it is deferred around whatever one rule alone is asked, so that a defect costs that
-// rule one answer and nobody else anything.
-func (r *Rule) contain() {
-	if recover() != nil {
-		r.stats.Broken.Add(1)
+// contain recovers from a panic in a rule, so that a defect costs that rule one answer and affects no other rule. It
+// marks the evidence as broken, unless that is nil.
+func (r *Rule) contain(e *Evidence) {
+	if recover() == nil {
+		return
 	}
-}
-
-// containFor is like contain, and also marks the evidence.
-func (r *Rule) containFor(e *Evidence) {
-	if recover() != nil {
-		r.stats.Broken.Add(1)
+	r.stats.Broken.Add(1)
+	if e != nil {
 		e.Broken = true
 	}
 }

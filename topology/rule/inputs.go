@@ -109,7 +109,7 @@ func (p *Part) HasInputs() bool { return p.inputs != nil }
 
 // Inputs evaluates the model's inputs that an entity has. It returns nil after a defect.
 func (p *Part) Inputs(e *Evidence) []float64 {
-	defer p.Rule.containFor(e)
+	defer p.Rule.contain(e)
 	return appendInputs(make([]float64, 0, len(p.inputs)), p.inputs, &e.frame)
 }
 

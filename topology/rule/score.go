@@ -13,7 +13,7 @@ import (
 // finding or withdrawal that follows, or nil. The result doesn't depend on the order in which the senders' findings
 // arrive.
 func (r *Rule) AddInputs(hit *table.Pending, f *table.Finding) *table.Finding {
-	defer r.contain()
+	defer r.contain(nil)
 	s := r.scorers[f.Clause]
 	if s == nil || f.RuleHash != r.Hash {
 		return nil

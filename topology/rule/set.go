@@ -296,7 +296,7 @@ func (e *Evidence) Currency() string { return e.frame.currency }
 
 // Holds decides the part. After a defect it is unknown.
 func (p *Part) Holds(e *Evidence) (holds Tri) {
-	defer p.Rule.containFor(e)
+	defer p.Rule.contain(e)
 	return p.cond(&e.frame)
 }
 

@@ -1,5 +1,5 @@
 // Package spelling matches names loosely, so that errors can suggest a fix for a typo and input can use any naming
-// style.
+// style. It also formats counts, shares and long strings, so that all messages write them the same way.
 package spelling
 
 import (

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -48,19 +49,35 @@ func ReplaceUnsynced(path string, data []byte) error {
 }
 
 func replace(path string, data []byte, synced bool) error {
-	tmp := path + ".tmp"
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	tmp, err := os.OpenFile(path+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write(data); err == nil && synced {
-		err = Sync(f)
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
+	return replaceVia(tmp, path, synced, func(w io.Writer) error {
+		_, err := w.Write(data)
 		return err
+	})
+}
+
+// ReplaceVia is like Replace, for content that is streamed. The caller creates tmp in the same folder, and so chooses
+// its name and permissions. ReplaceVia closes it, and then either renames or removes it.
+func ReplaceVia(tmp *os.File, path string, write func(io.Writer) error) error {
+	return replaceVia(tmp, path, true, write)
+}
+
+func replaceVia(tmp *os.File, path string, synced bool, write func(io.Writer) error) error {
+	err := write(tmp)
+	if err == nil && synced {
+		err = Sync(tmp)
 	}
-	if err := os.Rename(tmp, path); err != nil || !synced {
-		return err
+	if err = errors.Join(err, tmp.Close()); err == nil {
+		err = os.Rename(tmp.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(tmp.Name()))
+	}
+	if !synced {
+		return nil
 	}
 	return SyncFolder(filepath.Dir(path))
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/spelling"
 )
 
 // Columns has the headings for Figures.Row, separated by tabs.
@@ -28,10 +28,7 @@ func (f *Figures) Summary() string {
 
 // String formats the totals, as in "3 orders, 120.00 EUR".
 func (t OrderTotals) String() string {
-	text := strconv.FormatInt(t.Orders, 10) + " orders"
-	if t.Orders == 1 {
-		text = "1 order"
-	}
+	text := spelling.Count(t.Orders, "order")
 	if len(t.Money) > 0 {
 		text += ", " + MoneyText(t.Money)
 	}
@@ -41,7 +38,7 @@ func (t OrderTotals) String() string {
 	return text
 }
 
-// String formats the share and its interval, as in "27.8 % (22.4–33.8)". It returns "-" if there are no orders.
+// String formats the share and its interval, as in "27.8% (22.4–33.8)". It returns "-" if there are no orders.
 func (p Proportion) String() string {
 	if p.Of == 0 {
 		return "-"
@@ -50,7 +47,7 @@ func (p Proportion) String() string {
 	if p.High < 0.01 { // the share of good orders hit is often this small
 		digits = 3
 	}
-	return fmt.Sprintf("%.*f %% (%.*f–%.*f)", digits, 100*p.Value, digits, 100*p.Low, digits, 100*p.High)
+	return fmt.Sprintf("%.*f%% (%.*f–%.*f)", digits, 100*p.Value, digits, 100*p.Low, digits, 100*p.High)
 }
 
 // MoneyText formats up to three sums, the greatest number first, as in "1234.50 EUR, 70.00 USD".

@@ -145,7 +145,7 @@ func (r *run) outcomeWarnings(s *survey, f *accuracy.Figures, buyers map[string]
 	}
 	if pending := f.PendingHit.Orders; pending*10 > decided && decided > 0 {
 		all = append(all, fmt.Sprintf("%d matched orders have no outcome yet, and fraud becomes known sooner than "+
-			"good orders do; if all are good, the precision of all rules together is only %.1f %%", pending,
+			"good orders do; if all are good, the precision of all rules together is only %.1f%%", pending,
 			100*float64(f.Caught.Orders)/float64(decided+pending)))
 	}
 	delete(buyers, "")

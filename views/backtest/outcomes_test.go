@@ -79,7 +79,7 @@ func TestADisputeDoesNotCatchItsOwnOrder(t *testing.T) {
 			"1 order, 200.00 EUR; 1 order, 5.00 EUR; 2 orders, 420.00 EUR" {
 			t.Errorf("money: %s", got)
 		}
-		if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.HasSuffix(w, "only 40.0 %") }) {
+		if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.HasSuffix(w, "only 40.0%") }) {
 			t.Errorf("no warning about the pending order: %q", r.Warnings)
 		}
 		if l := r.All.Labels; truth != nil && (l.Episodes != 2 || l.Caught != 1 || l.Touching != 1 || l.Alerts != 4) {

@@ -1,12 +1,11 @@
 package cases
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 )
 
 // sentence says what a case is about: what its members share, or else its strongest rule with the case's numbers.
@@ -55,14 +54,16 @@ func people(c *Case, test func(Member) bool) string {
 func against(c *Case, visits []visit, bystanders int) (facts []string) {
 	if bystanders > 0 {
 		facts = append(facts, "Members who share only one thing with the others, and may be strangers: "+
-			number(bystanders)+" of "+number(len(c.Members))+". A block leaves out their own cards and devices.")
+			spelling.Number(bystanders)+" of "+spelling.Number(len(c.Members))+
+			". A block leaves out their own cards and devices.")
 	}
 	paid := countIf(visits, func(v visit) bool { return v.paid })
 	complete := !slices.ContainsFunc(visits, func(v visit) bool { return v.State == StateUnknown })
 	if n := countIf(c.Members, func(m Member) bool { return m.Established }); n == 1 && len(c.Members) == 1 {
 		facts = append(facts, "The customer is established and has had no disputes.")
 	} else if n > 0 {
-		facts = append(facts, "Established customers without disputes: "+number(n)+" of "+number(len(c.Members))+".")
+		facts = append(facts, "Established customers without disputes: "+
+			spelling.Number(n)+" of "+spelling.Number(len(c.Members))+".")
 	}
 	if n := countIf(c.Alerts, func(a *Alert) bool { return a.Status == alert.FalsePositive }); n > 0 && n < len(c.Alerts) {
 		facts = append(facts, "An analyst marked "+counted(n, "earlier alert")+" as not fraud.")
@@ -99,23 +100,7 @@ func countIf[T any](list []T, test func(T) bool) (n int) {
 }
 
 // counted formats a number with a noun: "1 address", "1,200 addresses".
-func counted(n int, noun string) string {
-	switch {
-	case n == 1:
-	case strings.HasSuffix(noun, "s") || strings.HasSuffix(noun, "ch"):
-		noun += "es"
-	default:
-		noun += "s"
-	}
-	return number(n) + " " + noun
-}
-
-func number(n int) string {
-	if n < 1000 {
-		return strconv.Itoa(n)
-	}
-	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
-}
+func counted(n int, noun string) string { return spelling.Number(n) + " " + spelling.Plural(n, noun) }
 
 // joinWords joins a list as in "a, b and c".
 func joinWords(words []string) string {

@@ -18,6 +18,7 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/lists"
+	"weir/topology/spelling"
 )
 
 // InvalidError is returned for a request that can't be answered as it is.
@@ -115,7 +116,7 @@ func (p *part) refuseCardNumber() error {
 	}
 	for path, value := range values {
 		if lists.IsCardNumber(strings.Trim(string(value), `"`)) {
-			return &InvalidError{"body." + p.name + "." + shorten(path),
+			return &InvalidError{"body." + p.name + "." + spelling.Shorten(path, maxName),
 				"looks like a card number, which weir must never get; send your payment provider's fingerprint"}
 		}
 	}

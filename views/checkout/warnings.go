@@ -28,14 +28,6 @@ func (q *question) warn(format string, args ...any) {
 	}
 }
 
-// shorten cuts a field's name to maxName.
-func shorten(name string) string {
-	if len(name) > maxName {
-		return strings.ToValidUTF8(name[:maxName], "") + "…"
-	}
-	return name
-}
-
 // warnOfOthers reports the fields that a body has besides its order and payment.
 func (q *question) warnOfOthers(others members) {
 	for _, name := range slices.Sorted(maps.Keys(others)) {
@@ -48,7 +40,7 @@ func (q *question) warnUnread(prefix, name string, known func() []string) {
 	if len(q.warnings) >= maxWarnings {
 		return
 	}
-	name = shorten(name)
+	name = spelling.Shorten(name, maxName)
 	names := known()
 	nested := slices.IndexFunc(names, func(k string) bool { return strings.HasSuffix(k, "."+name) })
 	switch {

@@ -15,6 +15,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/schema/frame"
+	"weir/topology/spelling"
 )
 
 // Headers beside those of package event.
@@ -171,9 +172,9 @@ func decode(r *kgo.Record, valueLimit int) (*Letter, *note) {
 			l.schemaIDs = append(l.schemaIDs, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: slices.Clone(h.Value)})
 		}
 		if isOwn(h.Key) {
-			own[h.Key] = cut(string(h.Value), maxDetail)
+			own[h.Key] = spelling.Shorten(string(h.Value), maxDetail)
 		} else if len(l.Headers) < maxHeaders {
-			l.Headers = append(l.Headers, LetterHeader{cut(h.Key, shownHeader), shown(h.Value, shownHeader)})
+			l.Headers = append(l.Headers, LetterHeader{spelling.Shorten(h.Key, shownHeader), shown(h.Value, shownHeader)})
 		}
 	}
 	slices.SortFunc(l.Headers, func(a, b LetterHeader) int { return strings.Compare(a.Name, b.Name) })
@@ -202,11 +203,4 @@ func number(text string) int64 {
 		return 0
 	}
 	return n
-}
-
-func cut(text string, limit int) string {
-	if len(text) <= limit {
-		return strings.ToValidUTF8(text, "\uFFFD")
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"weir/topology/event"
+	"weir/topology/spelling"
 )
 
 // advice is what a person does about a reason.
@@ -99,7 +100,7 @@ func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict
 			Why: "its order has reached the maximum number of events, so it would be rejected again"}
 	}
 	if err := check.run(l.framed(key, value)); err != nil {
-		return ReplayVerdict{Force: true, Why: "it would be refused again: " + cut(err.Error(), maxDetail)}
+		return ReplayVerdict{Force: true, Why: "it would be refused again: " + spelling.Shorten(err.Error(), maxDetail)}
 	}
 	return ReplayVerdict{Can: true}
 }

@@ -12,10 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/topology/client"
+	"weir/topology/spelling"
 )
 
 func brokers(info client.ClusterInfo) Check {
-	found := fmt.Sprintf("%s, Kafka %s", count(len(info.Brokers), "broker"), strings.Join(info.Versions, " and "))
+	found := fmt.Sprintf("%s, Kafka %s", spelling.Count(len(info.Brokers), "broker"),
+		strings.Join(info.Versions, " and "))
 	switch {
 	case len(info.Away) > 0:
 		away := failed("brokers", info.Away[0])
@@ -108,11 +110,4 @@ func controllerClock(ctx context.Context, cl *kgo.Client) (time.Time, error) {
 		return time.Time{}, errors.New("needs Kafka 3.3 or later with KRaft")
 	}
 	return time.UnixMilli(newest), nil
-}
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/retry"
+	"weir/topology/spelling"
 	"weir/views/flow"
 	"weir/views/internal/unjudged"
 	"weir/views/status"
@@ -139,7 +140,7 @@ func lag(h *flow.History, group string, l kadm.DescribedGroupLag) Check {
 			worst, where = worse, fmt.Sprint("partition ", p)
 		}
 	}
-	records := fmt.Sprintf("%s unread", count(int(l.Lag.Total()), "record"))
+	records := fmt.Sprintf("%s unread", spelling.Count(l.Lag.Total(), "record"))
 	switch worst.Verdict {
 	case flow.KeepsUp:
 		return Check{name, OK, records, ""}

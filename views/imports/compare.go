@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/sheet/join"
+	"weir/topology/spelling"
 )
 
 // figures are a number of orders, and amounts by currency.
@@ -264,13 +265,13 @@ func (r *Report) compareMetrics(before, after *census) {
 		}
 	}
 	if others := after.metrics.orders - after.rows.orders; others > 0 && r.Orders > 0 {
-		r.Notes = append(r.Notes, "on the same days, weir also has "+plural(others, "order")+" from elsewhere")
+		r.Notes = append(r.Notes, "on the same days, weir also has "+spelling.Count(others, "order")+" from elsewhere")
 	}
 	if after.waiting > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("weir has stored payments or refunds for %s that it doesn't know. It "+
 			"waits about a minute for such an order, and then adds them to the metrics without it. So revenue and "+
 			"refunds were checked in the stored orders only, and the dashboard shows less until then",
-			plural(after.waiting, "order")))
+			spelling.Count(after.waiting, "order")))
 	}
 	for _, name := range after.lacking {
 		r.Notes = append(r.Notes, "the metric "+name+" isn't defined, so it wasn't checked")

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"weir/topology/event"
+	"weir/topology/spelling"
 )
 
 func printTables(w io.Writer, tables []Table) {
@@ -67,7 +68,7 @@ func (u *Understanding) Print(out io.Writer) error {
 			details = append(details, amount.String()+" "+e.Currency)
 		}
 		if len(e.Items) > 0 {
-			details = append(details, plural(int64(len(e.Items)), "line"))
+			details = append(details, spelling.Count(len(e.Items), "line"))
 		}
 		fmt.Fprintln(w, strings.TrimRight("  "+e.Time+"\t"+e.Type+"\t"+strings.Join(details, ", "), "\t"))
 	}
@@ -80,7 +81,7 @@ func (u *Understanding) Print(out io.Writer) error {
 // Text returns the report for a terminal. It has weir's side only if the files were sent.
 func (r *Report) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s read, %d used\n", plural(r.Read, "row"), r.Used)
+	fmt.Fprintf(&b, "%s read, %d used\n", spelling.Count(r.Read, "row"), r.Used)
 	printReasons(&b, "skipped", r.Skipped)
 	printReasons(&b, "refused", r.Refused)
 	printReasons(&b, "in doubt", r.Doubts)
@@ -105,7 +106,7 @@ func (r *Report) Text() string {
 	}
 	w.Flush() // a strings.Builder doesn't fail
 	if r.Events > 0 {
-		fmt.Fprintf(&b, "\n%s from %s to %s (UTC)\n", plural(r.Events, "event"), r.First.Format(time.DateOnly),
+		fmt.Fprintf(&b, "\n%s from %s to %s (UTC)\n", spelling.Count(r.Events, "event"), r.First.Format(time.DateOnly),
 			r.Last.Format(time.DateOnly))
 	}
 	printReasons(&b, "difference", r.Differences)

@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/sheet/join"
+	"weir/topology/spelling"
 )
 
 // Stage is a step of an import.
@@ -130,7 +131,7 @@ func reportOf(t *join.Tally) *Report {
 		if list := lists[from.Outcome]; list != nil {
 			*list = append(*list, reason)
 		} else {
-			r.Notes = append(r.Notes, fmt.Sprintf("%s: %s (%s)", from.Table, reason.Text, plural(from.Rows, "row")))
+			r.Notes = append(r.Notes, fmt.Sprintf("%s: %s (%s)", from.Table, reason.Text, spelling.Count(from.Rows, "row")))
 		}
 	}
 	for _, m := range t.Money {
@@ -189,11 +190,4 @@ func (r *Report) clone() *Report {
 	c := *r
 	c.Refused, c.Money, c.Notes = slices.Clone(r.Refused), slices.Clone(r.Money), slices.Clone(r.Notes)
 	return &c
-}
-
-func plural(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -115,7 +115,7 @@ func TestYoungDisputesDontFlatterAPrecision(t *testing.T) {
 		s.order(fmt.Sprint("new", i), "bob", "100 EUR", 35*days+time.Duration(i)*time.Hour, steps)
 	}
 	r := s.rule("large")
-	expect(t, "precision", r.Precision.text(), "25.0 % (4.6–69.9)")
+	expect(t, "precision", r.Precision.text(), "25.0% (4.6–69.9)")
 	expect(t, "fraud", r.Fraud, 3)
 	expect(t, "good customers", r.GoodCustomers, 1)
 	expect(t, "the last week's precision", s.ledger("now-7d", "", "").All.Precision, nil)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"weir/topology/spelling"
 	"weir/views/accuracy"
 	"weir/views/dataset"
 )
@@ -124,12 +125,12 @@ func (e examiner) objection(rule, accepted matcher, cost float64) string {
 func weakness(t tally, fraudRate, cost float64) string {
 	switch precision := t.precision(); {
 	case t.fraudsters < minFraudsters:
-		return fmt.Sprintf("it caught %s, and needs %d", plural(t.fraudsters, "fraudster"), minFraudsters)
+		return fmt.Sprintf("it caught %s, and needs %d", spelling.Count(t.fraudsters, "fraudster"), minFraudsters)
 	case precision.Low < minLift*fraudRate:
-		return fmt.Sprintf("its precision may be as low as %s, too near the fraud rate of %s", percent(precision.Low),
-			percent(fraudRate))
+		return fmt.Sprintf("its precision may be as low as %s, too near the fraud rate of %s",
+			spelling.Percent(precision.Low), spelling.Percent(fraudRate))
 	case precision.High < breakEven(cost):
-		return fmt.Sprintf("its precision fell below %s", percent(breakEven(cost)))
+		return fmt.Sprintf("its precision fell below %s", spelling.Percent(breakEven(cost)))
 	}
 	return ""
 }
@@ -161,8 +162,8 @@ func (e examiner) shift(rule matcher) string {
 		default:
 			continue
 		}
-		return fmt.Sprintf("its share of orders %s from %s to %s in %s", verb, percent(e.training.share(rule)),
-			percent(later.period.share(rule)), later.name)
+		return fmt.Sprintf("its share of orders %s from %s to %s in %s", verb, spelling.Percent(e.training.share(rule)),
+			spelling.Percent(later.period.share(rule)), later.name)
 	}
 	return ""
 }
@@ -171,13 +172,4 @@ func (e examiner) shift(rule matcher) string {
 func (p *period) share(matches matcher) float64 {
 	f := p.figures(matches)
 	return float64(f.Caught.Orders+f.GoodHit.Orders) / float64(len(p.rows))
-}
-
-func percent(share float64) string { return number(twoDigits(100*share)) + " %" }
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/topology/rule"
+	"weir/topology/spelling"
 	"weir/topology/yamlfile"
 	"weir/views/backtest"
 )
@@ -64,8 +65,8 @@ func (s *search) source(r *SuggestedRule) string {
 	}
 	p := s.result.Split
 	return fmt.Sprintf("Suggested from the orders of %s. From %s, it caught %s and hit %s.",
-		span(p.TrainFrom, p.TrainTo), span(p.TestFrom, p.TestTo), plural(int(r.Test.Caught.Orders), "fraud"),
-		plural(int(r.Test.GoodHit.Orders), "good order"))
+		span(p.TrainFrom, p.TrainTo), span(p.TestFrom, p.TestTo), spelling.Count(r.Test.Caught.Orders, "fraud"),
+		spelling.Count(r.Test.GoodHit.Orders, "good order"))
 }
 
 // addTests adds an example that matches, and one that just misses. The engine checks each one first.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"weir/topology/spelling"
 	"weir/views/dataset"
 )
 
@@ -112,7 +113,7 @@ func (m *miner) mine(ctx context.Context, cost float64) ([]conditions, error) {
 	left := m.allOrders()
 	price := m.weight(left.frauds) * max(priceShare, minPrice/float64(m.fraudsters(left.frauds)))
 	var rules []conditions
-	m.step = "searching for rules with a precision above " + percent(breakEven(cost))
+	m.step = "searching for rules with a precision above " + spelling.Percent(breakEven(cost))
 	for m.found = 0; m.found < maxMined; m.found++ {
 		best := m.bestRule(ctx, left, cost, price)
 		if best == nil || ctx.Err() != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"weir/topology/rule"
+	"weir/topology/spelling"
 	"weir/views/accuracy"
 	"weir/views/dataset"
 )
@@ -72,7 +73,7 @@ func (n LabelledOrders) reaches(least LabelledOrders) bool {
 }
 
 func (n LabelledOrders) frauds() string {
-	return plural(n.Frauds, "fraud") + " by " + plural(n.Fraudsters, "fraudster")
+	return spelling.Count(n.Frauds, "fraud") + " by " + spelling.Count(n.Fraudsters, "fraudster")
 }
 
 // lackOfLabels says which labels are missing, or returns "" if there are enough.
@@ -180,7 +181,7 @@ func (s *search) conclude() error {
 	case len(s.accepted) > 0:
 		r.Verdict, r.Summary = NothingNew, "Nothing new: you already have every rule that holds on the test period."
 	case len(r.Dropped) > 0:
-		r.Verdict, r.Summary = NothingHolds, "Nothing holds: "+plural(len(r.Dropped), "rule")+
+		r.Verdict, r.Summary = NothingHolds, "Nothing holds: "+spelling.Count(len(r.Dropped), "rule")+
 			" fit the training period, but failed on the later test period."+advice
 	default:
 		r.Verdict, r.Summary = NothingHolds, "Nothing holds: no short rule tells fraud from good orders in the "+
@@ -197,8 +198,9 @@ func (s *search) measureTogether() {
 	if len(r.Rules) == 1 {
 		verb = " holds on the test period. It"
 	}
-	r.Summary = fmt.Sprintf("%s%s caught %d of %d frauds, and hit %d of %d good orders.", plural(len(r.Rules), "rule"),
-		verb, r.Together.Caught.Orders, r.Test.Frauds, r.Together.GoodHit.Orders, r.Test.Orders-r.Test.Frauds)
+	r.Summary = fmt.Sprintf("%s%s caught %d of %d frauds, and hit %d of %d good orders.",
+		spelling.Count(len(r.Rules), "rule"), verb,
+		r.Together.Caught.Orders, r.Test.Frauds, r.Together.GoodHit.Orders, r.Test.Orders-r.Test.Frauds)
 	if len(s.Current.Rules) == 0 {
 		return
 	}
@@ -206,6 +208,6 @@ func (s *search) measureTogether() {
 	r.Current = measure(current)
 	r.WithCurrent = measure(func(row int) bool { return current(row) || suggested(row) })
 	r.Summary += fmt.Sprintf(" That adds %s and %s to what the live rules match.",
-		plural(int(r.WithCurrent.Caught.Orders-r.Current.Caught.Orders), "fraud"),
-		plural(int(r.WithCurrent.GoodHit.Orders-r.Current.GoodHit.Orders), "good order"))
+		spelling.Count(r.WithCurrent.Caught.Orders-r.Current.Caught.Orders, "fraud"),
+		spelling.Count(r.WithCurrent.GoodHit.Orders-r.Current.GoodHit.Orders, "good order"))
 }

@@ -145,13 +145,13 @@ func TestShuffledLabelsGiveNoRules(t *testing.T) {
 
 func TestRulesThatFailLaterAreDroppedWithTheReason(t *testing.T) {
 	for why, later := range map[string]func(i int, o *order){
-		"fell from 5 % to 0 % in the test period": func(_ int, o *order) { o.cardPayments = 1 },
+		"fell from 5% to 0% in the test period": func(_ int, o *order) { o.cardPayments = 1 },
 		"in the second half of the test period": func(i int, o *order) {
 			if i >= (testStart+shopOrders)/2 {
 				o.cardPayments = 1
 			}
 		},
-		"jumped from 5 % to 100 %":         func(_ int, o *order) { o.cardPayments = 3 },
+		"jumped from 5% to 100%":           func(_ int, o *order) { o.cardPayments = 3 },
 		"too near the fraud rate":          func(i int, o *order) { o.fraud = i%20 == 1 || i%200 == 0 },
 		"caught 2 fraudsters, and needs 3": func(i int, o *order) { o.fraud, o.person = i%20 <= 1, i%40+i%2*i },
 	} {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/spelling"
 	"weir/views/accuracy"
 )
 
@@ -15,7 +16,7 @@ func (s *Suggestions) Text() string {
 		s.Test.During(s.Split.TestFrom, s.Split.TestTo))
 	for _, r := range s.Rules {
 		fmt.Fprintf(&b, "\n%s: %s\n  when\t%s\n  reason\t%s\n  training\t%s\n  test\t%s by %s\n", r.ID, r.Title, r.When,
-			r.Reason, matchesText(&r.Training), matchesText(&r.Test), plural(r.Fraudsters, "fraudster"))
+			r.Reason, matchesText(&r.Training), matchesText(&r.Test), spelling.Count(r.Fraudsters, "fraudster"))
 	}
 	for _, r := range s.Dropped {
 		fmt.Fprintf(&b, "\ndropped: %s\n  when\t%s\n  training\t%s\n  test\t%s\n  why\t%s\n", r.Title, r.When,
@@ -42,9 +43,9 @@ func (s *Suggestions) Text() string {
 func (n LabelledOrders) During(from, to time.Time) string {
 	const layout = "2006-01-02 15:04"
 	return fmt.Sprintf("%s to %s UTC: %s, %s", from.UTC().Format(layout), to.UTC().Format(layout),
-		plural(n.Orders, "order"), n.frauds())
+		spelling.Count(n.Orders, "order"), n.frauds())
 }
 
 func matchesText(f *accuracy.Figures) string {
-	return plural(int(f.GoodHit.Orders), "good order") + " and " + plural(int(f.Caught.Orders), "fraud")
+	return spelling.Count(f.GoodHit.Orders, "good order") + " and " + spelling.Count(f.Caught.Orders, "fraud")
 }

@@ -30,7 +30,7 @@ func (r *Training) Text() string {
 		if r.Verdict == Offered || r.Verdict == NotBetter {
 			fmt.Fprintf(&b, "\nIMPORTANCE\tINPUT (%d of %d)\n", min(shownInputs, len(m.Inputs)), len(m.Inputs))
 			for _, in := range m.Inputs[:min(shownInputs, len(m.Inputs))] {
-				fmt.Fprintf(&b, "%.1f %%\t%s\n", 100*in.Importance, in.Words)
+				fmt.Fprintf(&b, "%.1f%%\t%s\n", 100*in.Importance, in.Words)
 			}
 		}
 	}

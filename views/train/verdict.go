@@ -65,8 +65,8 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	case guessing:
 		return NothingHolds, "Nothing holds. " + result + " That isn't clearly better than guessing."
 	case early.Low > maxFall*late.High:
-		return NothingHolds, fmt.Sprintf("Nothing holds. %s But its recall fell from %.0f %% in the first half to "+
-			"%.0f %% in the second, so the pattern has ended.", result, 100*early.Value, 100*late.Value)
+		return NothingHolds, fmt.Sprintf("Nothing holds. %s But its recall fell from %.0f%% in the first half to "+
+			"%.0f%% in the second, so the pattern has ended.", result, 100*early.Value, 100*late.Value)
 	}
 	caught := m.AtSameCost
 	comparison := fmt.Sprintf("The rules in force caught %d and hit %d; at no more good orders hit, the model "+

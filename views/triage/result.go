@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"weir/topology/alert"
 	"weir/topology/lists"
+	"weir/topology/spelling"
 	"weir/topology/window"
 )
 
@@ -130,11 +130,7 @@ func count(n int, one, many string) string {
 	case 1:
 		return "1 " + one
 	}
-	digits := strconv.Itoa(n)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits + " " + many
+	return spelling.Number(n) + " " + many
 }
 
 func countKinds(byKind map[string]int) string {

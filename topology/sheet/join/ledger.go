@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"weir/topology/spelling"
 )
 
 const (
@@ -91,10 +93,7 @@ func HideEmails(text string) string {
 
 // shorten prepares a cell for a message.
 func shorten(text string) string {
-	if text = HideEmails(text); len(text) > maxExample {
-		return strings.ToValidUTF8(text[:maxExample], "") + "…"
-	}
-	return strings.Clone(text)
+	return strings.Clone(spelling.Shorten(HideEmails(text), maxExample))
 }
 
 // settle records a mapping's verdict on a row; nil means that it used the row. A refusal outweighs a use, and a use

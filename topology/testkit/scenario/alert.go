@@ -18,6 +18,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
+	"weir/topology/spelling"
 	"weir/topology/table"
 )
 
@@ -99,19 +100,12 @@ func explanation(parts []*table.Finding) string {
 			numbers := strings.Join(slices.DeleteFunc([]string{p.Observed, p.Operator, p.Threshold}, func(s string) bool { return s == "" }), " ")
 			b.WriteString("  " + numbers + "  " + p.Text)
 			if p.EventsTotal > 0 {
-				b.WriteString("  (" + plural(p.EventsTotal, "event") + ")")
+				b.WriteString("  (" + spelling.Count(p.EventsTotal, "event") + ")")
 			}
 			b.WriteByte('\n')
 		}
 	}
 	return b.String()
-}
-
-func plural(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprint(n, " ", noun, "s")
 }
 
 // printCase prints all that is known of one entity's alerts.

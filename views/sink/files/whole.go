@@ -17,20 +17,7 @@ func Whole(name string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	err = write(f)
-	if err == nil {
-		err = f.Sync()
-	}
-	if closing := f.Close(); err == nil {
-		err = closing
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), name)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return statefile.SyncFolder(filepath.Dir(name))
+	return statefile.ReplaceVia(f, name, write)
 }
 
 // Folder is a Store backed by a local folder.

@@ -76,21 +76,17 @@ func Create(file string, fill func(io.Writer) error) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.Remove(f.Name())
-	if err = fill(f); err == nil {
-		err = f.Sync()
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return nil, err
-	}
-	m, err := Verify(f.Name())
-	if err != nil {
-		return nil, fmt.Errorf("backup interrupted (see the `weir up` log for the cause): %w", err)
-	}
-	if err := os.Rename(f.Name(), file); err != nil {
-		return nil, err
-	}
-	return m, statefile.SyncFolder(filepath.Dir(file))
+	var m *Manifest
+	err = statefile.ReplaceVia(f, file, func(w io.Writer) (err error) {
+		if err := fill(w); err != nil {
+			return err
+		}
+		if m, err = Verify(f.Name()); err != nil {
+			return fmt.Errorf("backup interrupted (see the `weir up` log for the cause): %w", err)
+		}
+		return nil
+	})
+	return m, err
 }
 
 // Verify reads an entire archive, and returns its manifest if it is intact.

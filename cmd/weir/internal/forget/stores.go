@@ -44,7 +44,7 @@ var stores = []store{
 		views.feeds views.changedCases views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
 		views/deadletter.writing views/labels.Service views/lists.Filler views/live.cork views/live.pushes`},
 	{fate: impersonal,
-		files: `topology/statefile cmd/weir/connect.go cmd/weir/lock_unix.go cmd/weir/tokens.go
+		files: `topology/statefile cmd/weir/connect.go cmd/weir/tokens.go
 		cmd/weir/internal/pipeline/signin.go views/doctor/folder.go views/imports/folder.go`,
 		memory: `cmd/weir.app cmd/weir.certificate cmd/weir/internal/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/api.clientLimiter views/api.overview

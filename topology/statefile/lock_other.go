@@ -1,0 +1,6 @@
+//go:build !unix
+
+package statefile
+
+// LockFolder does nothing on this system. LevelDB's own lock and the broker's port keep a second process out.
+func LockFolder(dir, name string) (release func(), err error) { return func() {}, nil }
