@@ -317,7 +317,7 @@ func (g *guess) types() {
 			g.shape.Unknown = append(g.shape.Unknown, text)
 		}
 	}
-	g.isShop = true
+	g.isShop = g.isShop || g.knownTypes(best, typeOf) > 0 // a translated status is too little to start guessing ids
 	if canonical {
 		g.shape.Mapping.Types = nil
 		return

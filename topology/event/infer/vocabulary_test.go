@@ -1,6 +1,9 @@
 package infer
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 func TestNamesCents(t *testing.T) {
 	for name, want := range map[string]bool{
@@ -10,6 +13,18 @@ func TestNamesCents(t *testing.T) {
 	} {
 		if NamesCents(name) != want {
 			t.Errorf("NamesCents(%q) = %t", name, !want)
+		}
+	}
+}
+
+func TestTranslatedRecordsWithoutOrdersAreRejected(t *testing.T) {
+	for topic, record := range map[string]string{
+		"export":    `{"data":"2026-01-31","hora":"10:15:00","status":"Concluído","id_transacao":"T1"}`,
+		"productos": `{"id":1,"fecha":"2026-01-31","precio":5.50}`,
+		"log":       `{"nombre":"Ana","fecha":"2026-01-31"}`,
+	} {
+		if shape, err := From([][]byte{[]byte(record), []byte(record)}, topic, ""); !errors.Is(err, ErrForeign) {
+			t.Errorf("%s: %+v, %v", topic, shape, err)
 		}
 	}
 }
