@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"weir/topology/metric"
+	"weir/topology/spelling"
 	"weir/views/normal"
 )
 
@@ -79,10 +80,10 @@ func summary(d *normal.Incident, at time.Time, zone *time.Location) string {
 		return fmt.Sprintf("%s per order line %s. Normally %s.", actual.Text(), when, usual.Text())
 	case d.Kind == normal.Failing && d.Labels[declineCode] != "":
 		return fmt.Sprintf("%s of %s failed with this code %s. Normally %s do.", count(d.Failed), count(d.Of), when,
-			percent(1-d.Expected))
+			spelling.Percent(1-d.Expected))
 	case d.Kind == normal.Failing:
 		return fmt.Sprintf("%s of %s succeeded %s. Normally %s do.", count(d.Of-d.Failed), count(d.Of), when,
-			percent(d.Expected))
+			spelling.Percent(d.Expected))
 	case d.Actual == 0:
 		return fmt.Sprintf("None %s. Normally about %s.", when, count(int64(math.Round(d.Expected))))
 	}
@@ -108,15 +109,6 @@ func count(n int64) string {
 		return strconv.FormatInt(n, 10)
 	}
 	return fmt.Sprintf("%s,%03d", count(n/1000), max(n%1000, -n%1000))
-}
-
-// percent formats a share. It adds a decimal near 0% and 100%, where rounding would hide the difference.
-func percent(share float64) string {
-	scale := 1.0
-	if share < 0.1 || share > 0.99 {
-		scale = 10
-	}
-	return strconv.FormatFloat(math.Round(share*100*scale)/scale, 'f', -1, 64) + "%"
 }
 
 // capitalized capitalizes a sentence, unless it begins with a name such as iDEAL.

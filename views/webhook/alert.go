@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 )
 
 const (
@@ -39,7 +40,8 @@ func parse(value []byte) (*alert.Event, error) {
 	case !isHeaderValue(e.ID):
 		return nil, errors.New("invalid alert event: id is not a valid HTTP header value")
 	case !strings.HasPrefix(e.Type, typePrefix):
-		return nil, fmt.Errorf("invalid alert event: type %q does not start with %s", cut(e.Type, maxIDBytes), typePrefix)
+		return nil, fmt.Errorf("invalid alert event: type %q does not start with %s",
+			spelling.Shorten(e.Type, maxIDBytes), typePrefix)
 	case e.Data == nil || e.Data.Alert == nil:
 		return nil, errors.New("invalid alert event: data is missing")
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 )
 
 const alertsPath = "/api/v2/alerts"
@@ -47,11 +48,13 @@ func sampleBody(e *alert.Event, link string, now time.Time) ([]byte, error) {
 func prometheusOf(a *alert.Alert, link string) prometheusAlert {
 	return prometheusAlert{
 		Labels: map[string]string{
-			"alertname": cut(cmp.Or(a.Rule, "weir"), maxLabel), "severity": cut(a.Severity, maxLabel),
-			"entity": cut(a.Entity, maxLabel), "weir_alert_id": cut(a.ID, maxLabel),
+			"alertname": spelling.Shorten(cmp.Or(a.Rule, "weir"), maxLabel),
+			"severity":  spelling.Shorten(a.Severity, maxLabel),
+			"entity":    spelling.Shorten(a.Entity, maxLabel), "weir_alert_id": spelling.Shorten(a.ID, maxLabel),
 		},
-		Annotations: map[string]string{"title": cut(a.Title, maxAnnotation), "reason": cut(a.Reason, maxAnnotation)},
-		StartsAt:    timeOf(a.Started), GeneratorURL: link,
+		Annotations: map[string]string{"title": spelling.Shorten(a.Title, maxAnnotation),
+			"reason": spelling.Shorten(a.Reason, maxAnnotation)},
+		StartsAt: timeOf(a.Started), GeneratorURL: link,
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 	"weir/views/caseevents"
 )
 
@@ -111,7 +112,7 @@ func slackCase(raw []byte, link string) ([]byte, error) {
 	if link != "" && e.Type != caseevents.TypeWithdrawn {
 		foot = "<" + link + "|open in weir> | " + foot
 	}
-	header := plainText(cut(title, slackHeader))
+	header := plainText(spelling.Shorten(title, slackHeader))
 	return json.Marshal(slackMessage{Text: slackSafe(title, slackSection), Blocks: []slackBlock{
 		{Type: "header", Text: &header}, {Type: "section", Fields: fields},
 		{Type: "context", Elements: []slackText{markdown(foot)}},

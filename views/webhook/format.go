@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"weir/topology/alert"
 )
@@ -46,17 +45,4 @@ func linkTo(publicURL string, a *alert.Alert) string {
 		return ""
 	}
 	return strings.TrimRight(publicURL, "/") + "/fraud/" + url.PathEscape(a.ID)
-}
-
-// cut shortens a text to n bytes, at a character's edge.
-func cut(text string, n int) string {
-	if len(text) <= n {
-		return text
-	}
-	const more = "…"
-	n -= len(more)
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
-	}
-	return text[:n] + more
 }

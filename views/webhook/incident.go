@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 	"weir/views/incidents"
 )
 
@@ -101,7 +102,7 @@ func slackIncident(raw []byte, link string) ([]byte, error) {
 	if link != "" {
 		foot = "<" + link + "|open in weir> | " + foot
 	}
-	header, summary := plainText(cut(title, slackHeader)), markdown(slackSafe(in.Summary, slackSection))
+	header, summary := plainText(spelling.Shorten(title, slackHeader)), markdown(slackSafe(in.Summary, slackSection))
 	return json.Marshal(slackMessage{Text: slackSafe(title, slackSection), Blocks: []slackBlock{
 		{Type: "header", Text: &header}, {Type: "section", Text: &summary}, {Type: "section", Fields: fields},
 		{Type: "context", Elements: []slackText{markdown(foot)}},
@@ -116,10 +117,11 @@ func prometheusIncident(in *incidents.Incident, link string) prometheusAlert {
 		slice = append(slice, name+"="+in.Labels[name])
 	}
 	return prometheusAlert{
-		Labels: map[string]string{"alertname": cut(cmp.Or(in.Monitor, "weir_incident"), maxLabel),
-			"severity": cut(in.Severity, maxLabel), "weir_incident_id": cut(in.ID, maxLabel)},
-		Annotations: map[string]string{"title": cut(in.Title, maxAnnotation), "reason": cut(in.Summary, maxAnnotation),
-			"kind": in.Kind, "metric": in.Metric, "slice": cut(strings.Join(slice, ", "), maxAnnotation)},
+		Labels: map[string]string{"alertname": spelling.Shorten(cmp.Or(in.Monitor, "weir_incident"), maxLabel),
+			"severity": spelling.Shorten(in.Severity, maxLabel), "weir_incident_id": spelling.Shorten(in.ID, maxLabel)},
+		Annotations: map[string]string{"title": spelling.Shorten(in.Title, maxAnnotation),
+			"reason": spelling.Shorten(in.Summary, maxAnnotation),
+			"kind":   in.Kind, "metric": in.Metric, "slice": spelling.Shorten(strings.Join(slice, ", "), maxAnnotation)},
 		StartsAt: in.Since, GeneratorURL: link,
 	}
 }

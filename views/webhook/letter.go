@@ -10,6 +10,7 @@ import (
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/retry"
+	"weir/topology/spelling"
 )
 
 // Headers of dead letters beside those of package event.
@@ -25,7 +26,8 @@ const (
 
 // bury writes a dead letter and returns when Kafka has it, or when ctx has ended.
 func (c *consumer) bury(ctx context.Context, l letter) error {
-	cause := &event.Malformed{Reason: event.ReasonWebhook, Detail: c.receiver.Name + ": " + cut(l.why, maxDetail)}
+	cause := &event.Malformed{Reason: event.ReasonWebhook,
+		Detail: c.receiver.Name + ": " + spelling.Shorten(l.why, maxDetail)}
 	refused := event.Refused{Topic: c.topic, Partition: l.partition, Offset: l.offset, Key: l.key, Value: l.value}
 	key, value, headers := refused.DeadLetter(cause)
 	headers[event.HeaderReceiver] = []byte(c.receiver.Name)

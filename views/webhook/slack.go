@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 )
 
 // Limits of Slack: texts in characters, of which these bytes are never more.
@@ -49,7 +50,7 @@ func slackBody(e *alert.Event, link string) ([]byte, error) {
 		body := markdown(text)
 		return slackBlock{Type: "section", Text: &body}
 	}
-	header := plainText(cut(title, slackHeader))
+	header := plainText(spelling.Shorten(title, slackHeader))
 	blocks := []slackBlock{
 		{Type: "header", Text: &header},
 		{Type: "section", Fields: slackFields(e)},
@@ -130,5 +131,5 @@ func slackSafe(text string, n int) string {
 	if len(safe) <= n {
 		return safe
 	}
-	return slackEscape.Replace(cut(text, n/longest))
+	return slackEscape.Replace(spelling.Shorten(text, n/longest))
 }
