@@ -106,7 +106,8 @@ func prepare(ctx context.Context, t testing.TB, in invocation) *exec.Cmd {
 	}
 	cmd := exec.CommandContext(ctx, name, in.args...)
 	cmd.Dir = t.TempDir()
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "GORACE=halt_on_error=1"}, in.env...)
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "GORACE=halt_on_error=1",
+		"GOCOVERDIR=" + os.Getenv("GOCOVERDIR")}, in.env...)
 	cmd.Stdin = strings.NewReader(in.stdin)
 	return cmd
 }

@@ -195,6 +195,7 @@ func (r *reader) bash(page, script string) {
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir = r.dir
 	cmd.Env = []string{"PATH=" + r.dir + ":" + os.Getenv("PATH"), "HOME=" + r.dir,
+		"GOCOVERDIR=" + os.Getenv("GOCOVERDIR"),
 		"WEIR_KAFKA_BROKERS=" + r.local.kafka, "WEIR_INSPECT_SERVER=" + r.local.api}
 	for _, e := range untilStopped {
 		if strings.HasPrefix(script, e.command) && !strings.Contains(script, "--output") { // that ends by itself
