@@ -65,9 +65,11 @@ func (e *Election) Prepare(ctx context.Context, topics ...client.TopicSpec) erro
 	return nil
 }
 
-// Run takes part in the election until ctx ends, and runs publish while this server is the leader. If publish fails or
-// panics, Run logs that and calls it again.
+// Run takes part in the election until ctx ends, and runs publish while this server is the leader. If publish fails,
+// Run logs that and calls it again. If it panics, Run leaves the election and returns the panic, for the supervisor.
 func (e *Election) Run(ctx context.Context, publish func(context.Context) error) error {
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
 	var mu sync.Mutex
 	resign := func() {}
 	onChange := func(elected bool) func(context.Context, *kgo.Client, map[string][]int32) {
@@ -78,7 +80,7 @@ func (e *Election) Run(ctx context.Context, publish func(context.Context) error)
 			mu.Lock()
 			defer mu.Unlock()
 			if resign(); elected {
-				resign = Background(ctx, func(ctx context.Context) { e.lead(ctx, publish) })
+				resign = Background(ctx, func(ctx context.Context) { e.lead(ctx, publish, abort) })
 			}
 		}
 	}
@@ -107,6 +109,9 @@ func (e *Election) Run(ctx context.Context, publish func(context.Context) error)
 	mu.Lock()
 	defer mu.Unlock()
 	resign()
+	if cause := context.Cause(ctx); errors.Is(cause, panics.ErrPanicked) {
+		return cause
+	}
 	return nil
 }
 
@@ -123,10 +128,14 @@ func Background(ctx context.Context, fn func(context.Context)) (stop func()) {
 
 // lead publishes until ctx ends. After an error it isn't known what was committed, so it starts over from the topic.
 // The pause is longer than a heartbeat, so a fenced publisher learns that it was replaced before it fences the new one.
-func (e *Election) lead(ctx context.Context, publish func(context.Context) error) {
+func (e *Election) lead(ctx context.Context, publish func(context.Context) error, abort func(error)) {
 	pauses := retry.Growing{First: 2 * e.heartbeat(), Longest: time.Minute}
 	term := func(ctx context.Context) error { return panics.AsError(func() error { return publish(ctx) }) }
 	retry.Restart(ctx, pauses, term, func(err error, _ time.Duration) {
+		if errors.Is(err, panics.ErrPanicked) {
+			abort(err)
+			return
+		}
 		e.Logger.Warn("cannot publish "+e.Of+"; retrying", "error", client.Diagnose(e.Kafka, err))
 	})
 }

@@ -3,6 +3,7 @@
 package panics
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -49,12 +50,15 @@ func Contain(log *slog.Logger, in string, do func()) (panicked bool) {
 	return false
 }
 
+// ErrPanicked is wrapped by the errors that AsError makes of panics.
+var ErrPanicked = errors.New("panic; please report it")
+
 // AsError runs a background task. If it panics, AsError counts the panic and returns it as an error, with the stack.
 func AsError(run func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			Counter.WithLabelValues(task).Inc()
-			err = fmt.Errorf("panic; please report it: %v\n%s", cause, debug.Stack())
+			err = fmt.Errorf("%w: %v\n%s", ErrPanicked, cause, debug.Stack())
 		}
 	}()
 	return run()

@@ -32,7 +32,7 @@ type Loop[S any] struct {
 	// New returns an empty state, and Apply adds a record to it. A nil value deletes its key.
 	New   func() S
 	Apply func(state S, key string, value []byte) error
-	// Lead does the work until ctx ends. After an error or a panic, it is called again with a new term.
+	// Lead does the work until ctx ends. After an error, it is called again with a new term. A panic ends Run.
 	Lead func(context.Context, Term[S]) error
 }
 

@@ -13,6 +13,7 @@ import (
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/views/election"
+	"weir/views/panics"
 )
 
 func TestALeaderOutlivesARefusalAndAPanic(t *testing.T) {
@@ -45,6 +46,9 @@ func TestALeaderOutlivesARefusalAndAPanic(t *testing.T) {
 			}
 			panic("a bug")
 		},
+	}
+	if err := l.Run(ctx); !errors.Is(err, panics.ErrPanicked) {
+		t.Fatalf("got %v, want the panic", err)
 	}
 	if err := l.Run(ctx); err != nil || refusal != nil || !slices.Equal(loaded, []string{"committed"}) {
 		t.Errorf("error: %v, unreported refusal: %v, the next term's state: %q", err, refusal, loaded)
