@@ -11,6 +11,7 @@ import (
 
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // burstOf generates n random events for the plan that everything returns. Many share a timestamp, and there is an
@@ -54,6 +55,7 @@ func nearlyEqual(a, b rule.Value) bool {
 }
 
 func TestSlidingWindowsEqualWindowsReadInFull(t *testing.T) {
+	tier.Sequential(t)
 	plan, facts := everything(), burstOf(rand.New(rand.NewPCG(1, 1)), 500)
 	e := newEntity(&testJudge{}, plan, time.Hour)
 	if err := e.send(facts...); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // crowded is a plan whose series keep little exactly. Readings: count, sum, max, distinct and mean of each series over a minute.
@@ -178,6 +179,7 @@ func TestBucketsTakeAnEventOnce(t *testing.T) {
 // Orders send an event again when more is known of it. The entity may have folded it by then, and forgotten its id. What it
 // had counts once, and so does what it lacked.
 func TestAnUpdatedEventCountsOnce(t *testing.T) {
+	tier.Sequential(t)
 	for name, method := range map[string]rule.Method{"exact": rule.Exact, "buckets": rule.Buckets, "hll": rule.HLL} {
 		t.Run(name, func(t *testing.T) {
 			plan := &rule.Plan{Kind: "ip", Series: []rule.Series{{ID: 1, Type: rule.Number, Cap: 8},

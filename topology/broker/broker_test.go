@@ -55,7 +55,7 @@ func start(t *testing.T, cfg Config) *Broker {
 	if cfg.Listen == "" {
 		cfg.Listen = "127.0.0.1:0"
 	}
-	cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
+	cfg.Logger, cfg.Network = slog.New(slog.NewTextHandler(t.Output(), nil)), tier.Net(t)
 	b, err := Start(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +70,8 @@ func start(t *testing.T, cfg Config) *Broker {
 
 func client(t testing.TB, addr string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(addr), kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond })}, opts...)...)
+	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(addr), kgo.Dialer(tier.Dial(t)),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond })}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +103,9 @@ func readAll(t *testing.T, addr, topic string) map[int32][]*kgo.Record {
 	adm := kadm.NewClient(client(t, addr))
 	ends := must(adm.ListCommittedOffsets(ctx, topic))(t)
 	starts := must(adm.ListStartOffsets(ctx, topic))(t)
-	cl := client(t, addr, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
+	cl := client(t, addr, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.FetchMaxWait(100*time.Millisecond))
+	defer cl.Close()
 	out := map[int32][]*kgo.Record{}
 	left := map[int32]int64{}
 	ends.Each(func(o kadm.ListedOffset) {

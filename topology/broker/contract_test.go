@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 )
 
 // contract is the fixture of a test that must pass on both the embedded broker and Apache Kafka.
@@ -34,7 +35,7 @@ const (
 
 func onBothBrokers(t *testing.T, test func(*contract)) {
 	t.Parallel()
-	t.Run("embedded", func(t *testing.T) { test(onEmbedded(t)) })
+	t.Run("embedded", func(t *testing.T) { tier.Virtual(t, func(t *testing.T) { test(onEmbedded(t)) }) })
 	t.Run("kafka", func(t *testing.T) {
 		addr, _, _ := strings.Cut(kafkatest.Start(t), ",")
 		test(newContract(t, addr))

@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/topology/testkit/tier"
 )
 
 // rawProducer sends single requests and returns their error codes, without a client's own recovery.
@@ -179,16 +181,18 @@ func TestLastEpoch(t *testing.T) {
 		{"timeout and crash", time.Millisecond, func(c *contract) { c.awaitMarkers(c.name); c.crash() }},
 	} {
 		t.Run(abort.name, func(t *testing.T) {
-			c, p := atLastEpoch(t, abort.timeout)
-			c.expect("write", p.write(0, "first half"), nil)
-			abort.cause(c)
-			if p.write(0, "second half") == 0 || p.end(true) == 0 {
-				t.Error("the producer continued its aborted transaction")
-			}
-			c.producer(tooLong).commit("next")
-			c.expectCommitted("next")
-			c.crash()
-			c.expectCommitted("next")
+			tier.Virtual(t, func(t *testing.T) {
+				c, p := atLastEpoch(t, abort.timeout)
+				c.expect("write", p.write(0, "first half"), nil)
+				abort.cause(c)
+				if p.write(0, "second half") == 0 || p.end(true) == 0 {
+					t.Error("the producer continued its aborted transaction")
+				}
+				c.producer(tooLong).commit("next")
+				c.expectCommitted("next")
+				c.crash()
+				c.expectCommitted("next")
+			})
 		})
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/testkit/tier"
 )
 
 // What the engine asks of a broker, one test each.
@@ -26,7 +28,7 @@ func (c *contract) session(name string, opts ...kgo.Opt) *kgo.GroupTransactSessi
 		kgo.ConsumeTopics(c.name), kgo.DefaultProduceTopic(c.output()),
 		kgo.InstanceID(name), kgo.SessionTimeout(5 * time.Minute), kgo.HeartbeatInterval(200 * time.Millisecond),
 		kgo.TransactionTimeout(5 * time.Minute), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Dialer(tier.Dial(t)),
 	}, opts...)...)
 	if err != nil {
 		t.Fatal(err)

@@ -26,6 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"weir/topology/testkit/atonce"
+	"weir/topology/testkit/tier"
 )
 
 func TestClustersThatTakeLateCommitsAreKnown(t *testing.T) {
@@ -55,7 +56,7 @@ func TestTheOldestKafkaSuffices(t *testing.T) {
 
 func cluster(t *testing.T, opts ...kfake.Opt) *kfake.Cluster {
 	t.Helper()
-	c, err := kfake.NewCluster(append([]kfake.Opt{kfake.NumBrokers(1)}, opts...)...)
+	c, err := kfake.NewCluster(append([]kfake.Opt{kfake.NumBrokers(1), kfake.ListenFn(tier.Net(t).Listen)}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

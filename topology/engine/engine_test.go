@@ -19,16 +19,17 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/logic"
+	"weir/topology/testkit/tier"
 	"weir/topology/watermark"
 )
 
-// cluster is a broker for one test: WEIR_KAFKA, or an embedded one.
+// cluster is a broker for one test: WEIR_KAFKA, or an embedded one. In virtual time it is always embedded.
 func cluster(t *testing.T) []string {
 	t.Helper()
-	if addr := os.Getenv("WEIR_KAFKA"); addr != "" {
+	if addr := os.Getenv("WEIR_KAFKA"); addr != "" && tier.Dial(t) == nil {
 		return []string{addr}
 	}
-	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.DefaultNumPartitions(4))
+	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.DefaultNumPartitions(4), kfake.ListenFn(tier.Net(t).Listen))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +39,9 @@ func cluster(t *testing.T) []string {
 
 func newClient(t *testing.T, brokers []string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(brokers...))...)
+	// A partition that misses the first fetch waits for that fetch to end, by default for 5 s.
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(brokers...), kgo.FetchMaxWait(100*time.Millisecond),
+		kgo.Dialer(tier.Dial(t)))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,6 +207,7 @@ func (c *counting) readTable(t *testing.T, group string, fn func(*kgo.Record)) {
 	t.Helper()
 	topic := group + "-table"
 	cl := newClient(t, c.brokers, kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeTopics(topic), kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	defer cl.Close()
 	ends, err := kadm.NewClient(cl).ListCommittedOffsets(t.Context(), topic)
 	if err != nil {
 		t.Fatal(err)

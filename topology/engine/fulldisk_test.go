@@ -12,6 +12,8 @@ import (
 	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"weir/topology/testkit/tier"
 )
 
 // smallStorage is a LevelDB storage that fails with ENOSPC while its full flag is set.
@@ -92,7 +94,7 @@ func mustReturn(t *testing.T, what string, fn func()) {
 	}()
 	select {
 	case <-done:
-	case <-time.After(30 * time.Second):
+	case <-time.After(tier.Patience):
 		t.Fatalf("%s hangs", what)
 	}
 }

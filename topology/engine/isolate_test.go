@@ -21,6 +21,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // faulty is a deliberately buggy logic.Processor. It counts records per key and adds the total to the row "sum" at each
@@ -155,7 +156,8 @@ func (g *faultyGroup) topic(name string) string {
 // start runs the group. The returned function stops it, and fails the test if the processor was ever restarted.
 func (g *faultyGroup) start() (stop func()) {
 	g.registry = prometheus.NewRegistry()
-	cfg := Config{Kafka: client.Config{Brokers: g.brokers}, Instance: "a", DataDir: g.dir, Guarantee: g.guarantee,
+	cfg := Config{Kafka: client.Config{Brokers: g.brokers, Dial: tier.Dial(g.t)},
+		Instance: "a", DataDir: g.dir, Guarantee: g.guarantee,
 		CommitInterval: 5 * time.Millisecond, SessionTimeout: endless, Idle: time.Hour, Registry: g.registry}
 	rt, err := New(cfg, g.first(), func(rt *Runtime) Spec {
 		l := &Logic{Processor: &g.logic, Topic: g.topic}
@@ -286,36 +288,38 @@ func TestAFailingPartOfABundleIsReplayedOnce(t *testing.T) {
 
 func TestAFailingTimerKeepsItsRowAndRunsAfterTheFix(t *testing.T) {
 	t.Parallel()
-	g := newFaultyGroup(t, ExactlyOnce)
-	g.logic.scans = true
-	now := time.Now()
-	later := func(key string) { // advances the watermark far enough to retry failed timers
-		now = now.Add(2 * timerRetry)
-		r := g.record(key, "ok")
-		r.Timestamp = now
-		g.send(r)
-	}
-	g.send(g.record("due-deadline", "ok"), g.record("due-fine", "ok"), g.record("due-timer", "ok"), g.record("scan", "ok"))
-	stop := g.start()
-	g.await(atLeast(4, 3))
-	later("due-later")
-	rows, letters := g.await(func(rows map[string]uint64, _ []*kgo.Record) bool {
-		return rows["sum"] == 5 && rows["due-later"]+rows["due-fine"] == 0
-	})
-	stop()
-	check(t, rows, map[string]uint64{"due-deadline": 1, "due-timer": 1, "scan": 1, "sum": 5})
-	if len(letters) != 3 {
-		t.Errorf("%d dead letters, want one for each failing row", len(letters))
-	}
+	tier.Virtual(t, func(t *testing.T) {
+		g := newFaultyGroup(t, ExactlyOnce)
+		g.logic.scans = true
+		now := time.Now()
+		later := func(key string) { // advances the watermark far enough to retry failed timers
+			now = now.Add(2 * timerRetry)
+			r := g.record(key, "ok")
+			r.Timestamp = now
+			g.send(r)
+		}
+		g.send(g.record("due-deadline", "ok"), g.record("due-fine", "ok"), g.record("due-timer", "ok"), g.record("scan", "ok"))
+		stop := g.start()
+		g.await(atLeast(4, 3))
+		later("due-later")
+		rows, letters := g.await(func(rows map[string]uint64, _ []*kgo.Record) bool {
+			return rows["sum"] == 5 && rows["due-later"]+rows["due-fine"] == 0
+		})
+		stop()
+		check(t, rows, map[string]uint64{"due-deadline": 1, "due-timer": 1, "scan": 1, "sum": 5})
+		if len(letters) != 3 {
+			t.Errorf("%d dead letters, want one for each failing row", len(letters))
+		}
 
-	g.logic.fixed.Store(true)
-	g.logic.scans = false
-	defer g.start()()
-	later("a")
-	rows, _ = g.await(func(rows map[string]uint64, _ []*kgo.Record) bool {
-		return rows["due-deadline"]+rows["due-timer"] == 0
+		g.logic.fixed.Store(true)
+		g.logic.scans = false
+		defer g.start()()
+		later("a")
+		rows, _ = g.await(func(rows map[string]uint64, _ []*kgo.Record) bool {
+			return rows["due-deadline"]+rows["due-timer"] == 0
+		})
+		check(t, rows, map[string]uint64{"a": 1, "scan": 1, "sum": 6})
 	})
-	check(t, rows, map[string]uint64{"a": 1, "scan": 1, "sum": 6})
 }
 
 func TestFailureNotCausedByRecordStopsGroup(t *testing.T) {

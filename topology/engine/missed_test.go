@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // After a disconnect, an open copy resumes only if it can't have missed a delete. Otherwise reading stops so that the
@@ -93,7 +94,7 @@ func TestOpenCopyStopsAfterMissedDeletes(t *testing.T) {
 						t.Error("the copy resumed although it may have missed deletes")
 					}
 					return
-				case <-time.After(20 * time.Second):
+				case <-time.After(tier.Patience):
 					t.Fatal("timed out: reading neither resumed nor stopped")
 				}
 			}

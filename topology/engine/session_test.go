@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // joinAndFreeze makes a member of the group that takes its assignment and is not heard of any more. Whoever joins after it waits for
@@ -105,69 +106,75 @@ func TestAStopDoesNotWaitForPeersToJoin(t *testing.T) {
 
 // A flush that forgets records must be asked again, and one that never ends must not hold the commit up.
 func TestFlushAsksAgainUntilItsDeadline(t *testing.T) {
-	asked := 0
-	err := flushed(t.Context(), func(ctx context.Context) error {
-		if asked++; asked == 2 {
-			return nil
+	tier.Virtual(t, func(t *testing.T) {
+		asked := 0
+		err := flushed(t.Context(), func(ctx context.Context) error {
+			if asked++; asked == 2 {
+				return nil
+			}
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		if err != nil || asked != 2 {
+			t.Errorf("%v after %d flushes, want none after 2", err, asked)
 		}
-		<-ctx.Done()
-		return ctx.Err()
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+		defer cancel()
+		if err := flushed(ctx, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a flush without end: %v, want the deadline's error", err)
+		}
 	})
-	if err != nil || asked != 2 {
-		t.Errorf("%v after %d flushes, want none after 2", err, asked)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
-	defer cancel()
-	if err := flushed(ctx, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a flush without end: %v, want the deadline's error", err)
-	}
 }
 
 // A broker that acknowledges no output must not keep a transaction open forever: the commit fails in time, and the
 // transaction can be aborted.
 func TestUnacknowledgedTransactionsAreAborted(t *testing.T) {
-	k, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "deltas"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer k.Close()
-	answers := make(chan struct{})
-	k.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
-		k.KeepControl()
-		k.SleepControl(func() { <-answers })
-		return nil, nil, false
-	})
-	cfg := Config{Kafka: client.Config{Brokers: k.ListenAddrs()}, Instance: "t", DataDir: t.TempDir()}
-	rt, err := New(cfg, "g", func(*Runtime) Spec { return Spec{} })
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := rt.newSession(t.Context(), newAssignment([]string{"orders"}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.close()
-	if err := s.begin(); err != nil {
-		t.Fatal(err)
-	}
-	s.produce(&kgo.Record{Topic: "deltas", Value: []byte("x")}, nil)
-	ended := make(chan error, 1)
-	go func() {
-		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		defer cancel()
-		_, err := s.commit(ctx)
-		ended <- err
-	}()
-	select {
-	case err := <-ended:
-		if _, open := errors.AsType[stillOpen](err); !open {
-			t.Errorf("the commit ended with %v, which does not say that the transaction is open", err)
+	tier.Virtual(t, func(t *testing.T) {
+		k, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "deltas"),
+			kfake.ListenFn(tier.Net(t).Listen))
+		if err != nil {
+			t.Fatal(err)
 		}
-	case <-time.After(20 * time.Second):
-		t.Error("the commit waits without end")
-	}
-	close(answers)
-	if err := s.abort(t.Context()); err != nil {
-		t.Errorf("aborting: %v", err)
-	}
+		defer k.Close()
+		answers := make(chan struct{})
+		k.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+			k.KeepControl()
+			k.SleepControl(func() { <-answers })
+			return nil, nil, false
+		})
+		cfg := Config{Kafka: client.Config{Brokers: k.ListenAddrs(), Dial: tier.Dial(t)},
+			Instance: "t", DataDir: t.TempDir()}
+		rt, err := New(cfg, "g", func(*Runtime) Spec { return Spec{} })
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := rt.newSession(t.Context(), newAssignment([]string{"orders"}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.close()
+		if err := s.begin(); err != nil {
+			t.Fatal(err)
+		}
+		s.produce(&kgo.Record{Topic: "deltas", Value: []byte("x")}, nil)
+		ended := make(chan error, 1)
+		go func() {
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+			defer cancel()
+			_, err := s.commit(ctx)
+			ended <- err
+		}()
+		select {
+		case err := <-ended:
+			if _, open := errors.AsType[stillOpen](err); !open {
+				t.Errorf("the commit ended with %v, which does not say that the transaction is open", err)
+			}
+		case <-time.After(20 * time.Second):
+			t.Error("the commit waits without end")
+		}
+		close(answers)
+		if err := s.abort(t.Context()); err != nil {
+			t.Errorf("aborting: %v", err)
+		}
+	})
 }

@@ -18,6 +18,7 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 // promised is a session whose produces succeed at once, with rising offsets.
@@ -310,52 +311,56 @@ func TestARowThatChangesOftenLeavesRoomForOthers(t *testing.T) {
 
 // Rows of a quiet key are deleted once every source partition has passed their deadline, on this and on the next instance.
 func TestTimersDeleteRowsByWatermark(t *testing.T) {
-	c := newCounting(t, cluster(t), 2)
-	start := func(instance string) (stop func()) {
-		rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: instance, DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true, Heartbeat: 300 * time.Millisecond}, c.first(), func(rt *Runtime) Spec {
-			cb := func(ctx goka.Context, msg []byte) {
-				at := event.UnixMilli(binary.BigEndian.Uint64(msg))
-				rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), at)
-				ctx.SetValue(msg)
+	tier.Virtual(t, func(t *testing.T) {
+		c := newCounting(t, cluster(t), 2)
+		start := func(instance string) (stop func()) {
+			rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers, Dial: tier.Dial(t)},
+				Instance: instance, DataDir: t.TempDir(), SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true,
+				Heartbeat: 300 * time.Millisecond}, c.first(), func(rt *Runtime) Spec {
+				cb := func(ctx goka.Context, msg []byte) {
+					at := event.UnixMilli(binary.BigEndian.Uint64(msg))
+					rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), at)
+					ctx.SetValue(msg)
+				}
+				return Spec{Sources: []string{c.in()},
+					Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), cb), goka.Persist(new(codec.Bytes))),
+					Hooks: Hooks{
+						Deadline: func(_ string, row []byte) (event.UnixMilli, bool) {
+							return event.UnixMilli(binary.BigEndian.Uint64(row)) + 1000, true
+						},
+						Timer: func(_ *Tx, p *Partition, key string, _ []byte) error { return p.Delete(key) },
+					}}
+			})
+			if err != nil {
+				t.Fatal(err)
 			}
-			return Spec{Sources: []string{c.in()},
-				Graph: goka.DefineGroup(goka.Group(c.first()), rt.Input(c.in(), cb), goka.Persist(new(codec.Bytes))),
-				Hooks: Hooks{
-					Deadline: func(_ string, row []byte) (event.UnixMilli, bool) {
-						return event.UnixMilli(binary.BigEndian.Uint64(row)) + 1000, true
-					},
-					Timer: func(_ *Tx, p *Partition, key string, _ []byte) error { return p.Delete(key) },
-				}}
-		})
-		if err != nil {
-			t.Fatal(err)
+			return run(t, rt)
 		}
-		return run(t, rt)
-	}
-	cl := newClient(t, c.brokers, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	put := func(p int32, key string, at uint64) {
-		t.Helper()
-		if err := cl.ProduceSync(context.Background(), &kgo.Record{Topic: c.in(), Partition: p, Key: []byte(key), Value: bytesOf(at)}).FirstErr(); err != nil {
-			t.Fatal(err)
+		cl := newClient(t, c.brokers, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		put := func(p int32, key string, at uint64) {
+			t.Helper()
+			if err := cl.ProduceSync(context.Background(), &kgo.Record{Topic: c.in(), Partition: p, Key: []byte(key), Value: bytesOf(at)}).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	waitKeys := func(want ...string) {
-		t.Helper()
-		for !slices.Equal(slices.Sorted(maps.Keys(c.rows(t, c.first()))), want) {
-			time.Sleep(20 * time.Millisecond)
+		waitKeys := func(want ...string) {
+			t.Helper()
+			for !slices.Equal(slices.Sorted(maps.Keys(c.rows(t, c.first()))), want) {
+				time.Sleep(time.Second)
+			}
 		}
-	}
-	stop := start("a")
-	put(0, "quiet", 10_000)
-	put(1, "busy", 10_000)
-	waitKeys("busy", "quiet")
-	put(0, "other", 20_000)
-	put(1, "busy", 20_000)
-	waitKeys("busy", "other")
-	stop()
-	defer start("b")()
-	put(0, "last", 40_000)
-	waitKeys("busy", "last") // other's deadline was known to b from the changelog
+		stop := start("a")
+		put(0, "quiet", 10_000)
+		put(1, "busy", 10_000)
+		waitKeys("busy", "quiet")
+		put(0, "other", 20_000)
+		put(1, "busy", 20_000)
+		waitKeys("busy", "other")
+		stop()
+		defer start("b")()
+		put(0, "last", 40_000)
+		waitKeys("busy", "last") // other's deadline was known to b from the changelog
+	})
 }
 
 // An order whose payment came first waits for a minute of event time only. Written each time, it would be written twice as often.

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 // Rows with shared deadlines are randomly written, rescheduled, deleted and fired, across aborts and restarts. Whenever
 // the watermark moves, the timers that fire must match a brute-force scan of all rows.
 func TestTimersMatchFullScan(t *testing.T) {
+	tier.Sequential(t)
 	for seed := range int64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r, dir := rand.New(rand.NewSource(seed)), t.TempDir()

@@ -14,13 +14,15 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/topology/watermark"
 )
 
 // reminders is a group whose rows want a timer a day after their event; the timer sends that time to the next group.
 func reminders(t *testing.T, c *counting, thrifty bool) {
 	t.Helper()
-	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "a", DataDir: t.TempDir(),
+	rt, err := New(Config{Kafka: client.Config{Brokers: c.brokers, Dial: tier.Dial(t)},
+		Instance: "a", DataDir: t.TempDir(),
 		SessionTimeout: endless, Idle: time.Hour, LeaveOnStop: true, Thrifty: thrifty}, c.first(), func(rt *Runtime) Spec {
 		cb := func(ctx goka.Context, msg []byte) {
 			rt.Partition(ctx.Partition()).Observe(string(ctx.Topic()), event.UnixMilli(number(msg)))

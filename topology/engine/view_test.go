@@ -8,17 +8,21 @@ import (
 	"go.uber.org/goleak"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // Callers retry until a table exists, so a failed attempt must not leak goroutines.
 func TestFailedViewDoesNotLeak(t *testing.T) {
-	brokers := cluster(t)
-	before := goleak.IgnoreCurrent()
-	options, end := ViewOptions(ViewConfig{Kafka: client.Config{Brokers: brokers}, DataDir: t.TempDir()}, "missing")
-	_, err := goka.NewView(brokers, "missing", new(codec.Bytes), options...)
-	if err == nil {
-		t.Error("a view of a missing table was opened")
-	}
-	end()
-	goleak.VerifyNone(t, before)
+	tier.Virtual(t, func(t *testing.T) {
+		brokers := cluster(t)
+		before := goleak.IgnoreCurrent()
+		options, end := ViewOptions(ViewConfig{Kafka: client.Config{Brokers: brokers, Dial: tier.Dial(t)},
+			DataDir: t.TempDir()}, "missing")
+		_, err := goka.NewView(brokers, "missing", new(codec.Bytes), options...)
+		if err == nil {
+			t.Error("a view of a missing table was opened")
+		}
+		end()
+		goleak.VerifyNone(t, before)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
@@ -22,7 +23,7 @@ func openTestView(t interface{ Fatal(...any) }, disk storage.Storage) *viewStore
 }
 
 func openTestViewThat(t interface{ Fatal(...any) }, disk storage.Storage, thrifty bool) *viewStore {
-	db, err := leveldb.Open(disk, nil)
+	db, err := leveldb.Open(disk, &opt.Options{WriteBuffer: 64 << 10}) // allocating the default 4 MiB is slow
 	if err != nil {
 		t.Fatal(err)
 	}

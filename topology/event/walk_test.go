@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 // parseWith parses a record using the given walk, and therefore its name cache.
@@ -19,6 +21,7 @@ func parseWith(w *walk, record string) (e Event, err error) {
 // TestNameCacheDoesNotChangeResults parses records with shuffled members. A walk that has cached the names of earlier
 // records must give the same result as a fresh one.
 func TestNameCacheDoesNotChangeResults(t *testing.T) {
+	tier.Sequential(t)
 	members := []string{`"id":"e-1"`, `"type":"order.created"`, `"type":"payment.captured"`, `"time" : 1767268800`,
 		`"order_id": "o-1"`, `"order\u005fid":"o-2"`, `"order_id":"o-3"`, `"currency":"EUR"`, `"total":"5.00"`,
 		`"amount":"5.00"`, `"client":{"ip":"10.0.0.1","device_id":"d-1"}`, `"client":{"device_id":"d-2"}`, `"x":{"id":1}`,
@@ -43,6 +46,7 @@ func TestNameCacheDoesNotChangeResults(t *testing.T) {
 // TestFastPathMatchesSlowPath corrupts or truncates records at every byte. A walk with a warm name cache must give the
 // same result as a fresh one, which can't use the fast path.
 func TestFastPathMatchesSlowPath(t *testing.T) {
+	tier.Sequential(t)
 	spaced := strings.NewReplacer(`":`, `": `, `,"`, `, "`).Replace(fullPayment)
 	for _, whole := range []string{fullOrder, fullPayment, fullShipment, spaced, with("time", "1700000000.123")} {
 		warm := new(walk)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // flakyDecoder simulates a schema registry whose first request fails. It decodes a zero byte followed by JSON.
@@ -26,48 +27,46 @@ func (s *flakyDecoder) Append(dst, data []byte) ([]byte, error) {
 func (*flakyDecoder) Ready([]byte) error { return nil }
 
 func TestTheTableFollowsItsTopic(t *testing.T) {
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, "products"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cluster.Close)
-	cl, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cl.Close)
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-	defer cancel()
-	produce := func(id, value string) {
-		r := &kgo.Record{Topic: "products", Key: []byte(id), Value: []byte(value)}
-		if err := cl.ProduceSync(ctx, r).FirstErr(); err != nil {
+	tier.Virtual(t, func(t *testing.T) {
+		cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, "products"),
+			kfake.ListenFn(tier.Net(t).Listen))
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	produce("p-1", `{"name":"Mug"}`)
-	produce("p-2", `{"name":"Pen"}`)
-	produce("p-1", `{"name":"Blue mug"}`)
-	table, err := Open(ctx, client.Config{Brokers: cluster.ListenAddrs()}, "products", &flakyDecoder{},
-		slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if table.Name("p-1") != "Blue mug" || table.Name("p-2") != "Pen" || table.Name("p-3") != "" {
-		t.Errorf("products %v", table.byID)
-	}
-	ended := make(chan error)
-	following, stop := context.WithCancel(ctx)
-	go func() { ended <- table.Run(following) }()
-	produce("p-2", "")
-	produce("\x00\"p-3\"", "\x00"+`{"after":{"name":"Ink"},"op":"c","before":null,"source":{}}`)
-	for table.Name("p-2") != "" || table.Name("p-3") != "Ink" {
-		if ctx.Err() != nil {
-			t.Fatal("timed out waiting for the updates")
+		t.Cleanup(cluster.Close)
+		cl, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(tier.Dial(t)))
+		if err != nil {
+			t.Fatal(err)
 		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	stop()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
+		t.Cleanup(cl.Close)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		produce := func(id, value string) {
+			r := &kgo.Record{Topic: "products", Key: []byte(id), Value: []byte(value)}
+			if err := cl.ProduceSync(ctx, r).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		produce("p-1", `{"name":"Mug"}`)
+		produce("p-2", `{"name":"Pen"}`)
+		produce("p-1", `{"name":"Blue mug"}`)
+		table, err := Open(ctx, client.Config{Brokers: cluster.ListenAddrs(), Dial: tier.Dial(t)},
+			"products", &flakyDecoder{}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if table.Name("p-1") != "Blue mug" || table.Name("p-2") != "Pen" || table.Name("p-3") != "" {
+			t.Errorf("products %v", table.byID)
+		}
+		ended := make(chan error)
+		following, stop := context.WithCancel(ctx)
+		go func() { ended <- table.Run(following) }()
+		produce("p-2", "")
+		produce("\x00\"p-3\"", "\x00"+`{"after":{"name":"Ink"},"op":"c","before":null,"source":{}}`)
+		tier.Until(t, "the updates", func() bool { return table.Name("p-2") == "" && table.Name("p-3") == "Ink" })
+		stop()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
 }

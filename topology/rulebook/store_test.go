@@ -20,6 +20,7 @@ import (
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 )
 
 func embedded(t *testing.T, cfg broker.Config) *broker.Broker {
@@ -27,7 +28,7 @@ func embedded(t *testing.T, cfg broker.Config) *broker.Broker {
 	if cfg.Listen == "" {
 		cfg.Listen = "127.0.0.1:0"
 	}
-	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.Logger, cfg.Network = slog.New(slog.DiscardHandler), tier.Net(t)
 	b, err := broker.Start(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +45,7 @@ func book(t *testing.T) *Store {
 			t.Error(err)
 		}
 	})
-	s := &Store{Kafka: client.Config{Brokers: []string{b.Addr()}}, Topic: "weir-rules"}
+	s := &Store{Kafka: client.Config{Brokers: []string{b.Addr()}, Dial: tier.Dial(t)}, Topic: "weir-rules"}
 	s.create(t)
 	return s
 }
@@ -189,7 +190,9 @@ func writeAtOnce(t *testing.T, s *Store, writers, each int) {
 	t.Logf("%d writes, %d refused", total, refused)
 }
 
-func TestWritersAtOnceLoseNothing(t *testing.T) { writeAtOnce(t, book(t), 10, 2) }
+func TestWritersAtOnceLoseNothing(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) { writeAtOnce(t, book(t), 10, 2) })
+}
 
 func TestWritersAtOnceLoseNothingOnApacheKafka(t *testing.T) {
 	s := &Store{Kafka: client.Config{Brokers: []string{kafkatest.Start(t)}}, Topic: kafkatest.Unique("weir-rules")}
@@ -348,9 +351,7 @@ func TestAWriterThatDiedLeavesNothing(t *testing.T) {
 }
 
 func TestTheNewestHundredEarlierRevisionsAreKept(t *testing.T) {
-	if testing.Short() {
-		t.Skip("long, and in one goroutine: no races to find")
-	}
+	tier.Sequential(t)
 	s := book(t)
 	var b Book
 	for n := range int64(Kept + 4) {

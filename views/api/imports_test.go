@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/imports"
 )
@@ -45,31 +46,35 @@ func TestUploadsAreRefusedWithTheWayOut(t *testing.T) {
 }
 
 func TestUploadOutlastsTheServersTimeouts(t *testing.T) {
-	const timeout = 300 * time.Millisecond
-	server := httptest.NewUnstartedServer(api.New(uploadDeps(t)))
-	server.Config.ReadTimeout, server.Config.WriteTimeout = timeout, timeout
-	server.Config.ReadHeaderTimeout = time.Minute
-	server.Start()
-	defer server.Close()
-	body, pipe := io.Pipe()
-	form := multipart.NewWriter(pipe)
-	go func() {
-		file, err := form.CreateFormFile("file", "orders.csv")
-		if err == nil {
-			time.Sleep(2 * timeout) // the slow client is the subject of the test
-			_, err = io.WriteString(file, "order,total\n")
+	tier.Virtual(t, func(t *testing.T) {
+		const timeout = 300 * time.Millisecond
+		routes := api.New(uploadDeps(t))
+		local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r.RemoteAddr = "127.0.0.1:1234" // a pipe has no address
+			routes.ServeHTTP(w, r)
+		})
+		server := tier.Serve(t, &http.Server{Handler: local, ReadTimeout: timeout, WriteTimeout: timeout})
+		defer server.Close()
+		body, pipe := io.Pipe()
+		form := multipart.NewWriter(pipe)
+		go func() {
+			file, err := form.CreateFormFile("file", "orders.csv")
+			if err == nil {
+				time.Sleep(2 * timeout) // the slow client is the subject of the test
+				_, err = io.WriteString(file, "order,total\n")
+			}
+			if err == nil {
+				err = form.Close()
+			}
+			pipe.CloseWithError(err)
+		}()
+		res, err := server.Client().Post(server.URL+"/v1/imports", form.FormDataContentType(), body)
+		if err != nil {
+			t.Fatal(err)
 		}
-		if err == nil {
-			err = form.Close()
+		defer res.Body.Close()
+		if got, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusAccepted {
+			t.Errorf("got %d %s", res.StatusCode, got)
 		}
-		pipe.CloseWithError(err)
-	}()
-	res, err := http.Post(server.URL+"/v1/imports", form.FormDataContentType(), body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if got, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusAccepted {
-		t.Errorf("got %d %s", res.StatusCode, got)
-	}
+	})
 }

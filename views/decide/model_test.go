@@ -19,6 +19,7 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/dataset"
 )
 
@@ -126,6 +127,7 @@ func (w *world) streamExplanation(orderID string) string {
 }
 
 func TestTheStreamTheAnswerAndTheExportAgreeOnScores(t *testing.T) {
+	tier.Sequential(t)
 	records := generatedShop(t)
 	data := export(t, records)
 	d, ensemble := randomModel(t, data)

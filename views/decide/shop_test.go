@@ -13,6 +13,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
+	"weir/topology/testkit/tier"
 )
 
 // answered is a request about one event of a generated shop.
@@ -50,6 +51,7 @@ func askShop(w *world, s *shop.Shop, otherIDs bool) (answers []answered) {
 
 // The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/decide.md has the figures for 30,000.
 func TestAnswersAgreeWithTheStream(t *testing.T) {
+	tier.Sequential(t)
 	size, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_DECIDE_ORDERS"), "1500"))
 	check(t, err)
 	mix, err := shop.ParseMix("default")
@@ -93,6 +95,7 @@ func TestAnswersAgreeWithTheStream(t *testing.T) {
 }
 
 func TestCardTestsAreBlockedFromTheCardThatReachesTheLimit(t *testing.T) {
+	tier.Sequential(t)
 	const limit = 10
 	sent := map[string]func(w *world, order, card string, isBlocked bool){
 		"no events": func(*world, string, string, bool) {},

@@ -23,6 +23,7 @@ import (
 	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 	"weir/views/incidents"
 	"weir/views/incidents/incidentstest"
 )
@@ -50,12 +51,12 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T) *cluster {
-	t.Parallel()
-	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
+	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0", Network: tier.Net(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t, client.Config{Brokers: []string{b.Addr()}}, incidentstest.Outage(filepath.Join(t.TempDir(), "out"))}
+	c := &cluster{t, client.Config{Brokers: []string{b.Addr()}, Dial: tier.Dial(t)},
+		incidentstest.Outage(filepath.Join(t.TempDir(), "out"))}
 	t.Cleanup(func() { c.must(b.Close()) })
 	return c
 }
@@ -64,15 +65,6 @@ func (c *cluster) must(err error) {
 	c.Helper()
 	if err != nil {
 		c.Fatal(err)
-	}
-}
-
-func (c *cluster) until(what string, holds func() bool) {
-	c.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			c.Fatalf("timed out waiting until %s", what)
-		}
 	}
 }
 
@@ -104,7 +96,7 @@ func (c *cluster) server() *incidents.Service {
 func (c *cluster) shows(s *incidents.Service, status string) incidents.Incident {
 	c.Helper()
 	var list *incidents.IncidentList
-	c.until("one incident is "+status, func() bool {
+	tier.Until(c.T, "one incident is "+status, func() bool {
 		list, _ = s.List(incidents.Filter{Limit: 10})
 		return list != nil && len(list.Incidents) == 1 && list.Incidents[0].Status == status
 	})
@@ -135,7 +127,7 @@ func (c *cluster) events() (all []string) {
 
 func (c *cluster) published(want ...string) {
 	c.Helper()
-	c.until("the events are published", func() bool { return len(c.events()) >= len(want) })
+	tier.Until(c.T, "the events are published", func() bool { return len(c.events()) >= len(want) })
 	if got := c.events(); !slices.Equal(got, want) {
 		c.Fatalf("events: got %q, want %q", got, want)
 	}
@@ -162,15 +154,16 @@ func (c *cluster) publishes(s *incidents.Service) bool {
 }
 
 func TestAnIncidentOutlivesAKilledPublisher(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	c.must(c.outage.Begin())
 	first := c.process()
-	c.until("the incident is opened", func() bool { return len(c.events()) > 0 })
+	tier.Until(c.T, "the incident is opened", func() bool { return len(c.events()) > 0 })
 	second := c.server()
 	id := c.shows(second, incidents.StatusOpen).ID
 
 	c.must(first.Kill())
-	c.until("the other server takes over", func() bool { return c.publishes(second) })
+	tier.Until(c.T, "the other server takes over", func() bool { return c.publishes(second) })
 	if open := c.gauge(second, "weir_incidents_open"); open != 1 {
 		t.Errorf("weir_incidents_open: got %v, want 1", open)
 	}
@@ -181,52 +174,56 @@ func TestAnIncidentOutlivesAKilledPublisher(t *testing.T) {
 
 // A publisher may not know yet that it was replaced, for example after a long pause.
 func TestAReplacedPublisherIsFenced(t *testing.T) {
-	c := newCluster(t)
-	cfg := c.outage.Config(c.kafka, topology.Names{})
-	cl, err := c.kafka.Client()
-	c.must(err)
-	defer cl.Close()
-	c.must(client.EnsureTopics(t.Context(), kadm.NewClient(cl), []client.TopicSpec{cfg.Topic, cfg.Events}))
-	c.must(c.outage.Begin())
-	stopped := make(chan error, 1)
-	go func() { stopped <- incidents.New(cfg).Publish(t.Context()) }()
-	c.until("the incident is opened", func() bool { return len(c.events()) > 0 })
-	second := c.server()
-	c.until("the other server takes over", func() bool { return c.publishes(second) })
+	tier.Virtual(t, func(t *testing.T) {
+		c := newCluster(t)
+		cfg := c.outage.Config(c.kafka, topology.Names{})
+		cl, err := c.kafka.Client()
+		c.must(err)
+		defer cl.Close()
+		c.must(client.EnsureTopics(t.Context(), kadm.NewClient(cl), []client.TopicSpec{cfg.Topic, cfg.Events}))
+		c.must(c.outage.Begin())
+		stopped := make(chan error, 1)
+		go func() { stopped <- incidents.New(cfg).Publish(t.Context()) }()
+		tier.Until(c.T, "the incident is opened", func() bool { return len(c.events()) > 0 })
+		second := c.server()
+		tier.Until(c.T, "the other server takes over", func() bool { return c.publishes(second) })
 
-	c.must(c.outage.End()) // both publishers try to resolve it
-	id := c.shows(second, incidents.StatusResolved).ID
-	c.until("the first publisher has stopped", func() bool { return len(stopped) > 0 })
-	if err := <-stopped; !errors.Is(err, kerr.ProducerFenced) && !errors.Is(err, kerr.InvalidProducerEpoch) {
-		t.Errorf("got %v, want the first publisher to be fenced", err)
-	}
-	c.published("opened "+id+"/1", "resolved "+id+"/2")
+		c.must(c.outage.End()) // both publishers try to resolve it
+		id := c.shows(second, incidents.StatusResolved).ID
+		tier.Until(c.T, "the first publisher has stopped", func() bool { return len(stopped) > 0 })
+		if err := <-stopped; !errors.Is(err, kerr.ProducerFenced) && !errors.Is(err, kerr.InvalidProducerEpoch) {
+			t.Errorf("got %v, want the first publisher to be fenced", err)
+		}
+		c.published("opened "+id+"/1", "resolved "+id+"/2")
+	})
 }
 
 func TestDecisionsAndMarksReachEveryServer(t *testing.T) {
-	c := newCluster(t)
-	publisher := c.server()
-	c.until("the first server publishes", func() bool { return c.publishes(publisher) })
-	other := c.server()
-	c.must(c.outage.Begin())
-	in := c.shows(other, incidents.StatusOpen)
-	for _, age := range []time.Duration{2 * time.Minute, 2 * time.Minute, 2 * time.Hour} {
-		c.must(other.AddMark(t.Context(), &incidents.Mark{Time: in.Since.Add(-age), Text: age.String()}))
-	}
+	tier.Virtual(t, func(t *testing.T) {
+		c := newCluster(t)
+		publisher := c.server()
+		tier.Until(c.T, "the first server publishes", func() bool { return c.publishes(publisher) })
+		other := c.server()
+		c.must(c.outage.Begin())
+		in := c.shows(other, incidents.StatusOpen)
+		for _, age := range []time.Duration{2 * time.Minute, 2 * time.Minute, 2 * time.Hour} {
+			c.must(other.AddMark(t.Context(), &incidents.Mark{Time: in.Since.Add(-age), Text: age.String()}))
+		}
 
-	c.must(other.Decide(t.Context(), in.ID, &incidents.IncidentDecision{Reason: "planned", Time: time.Now()}))
-	got := c.shows(publisher, incidents.StatusResolved)
-	if got.Decision.Reason != "planned" || got.EndedAt == nil || len(got.Marks) != 1 || got.Marks[0].Text != "2m0s" {
-		t.Errorf("got %+v, want the decision, an end, and the recent mark once", got)
-	}
-	c.published("opened "+in.ID+"/1", "resolved "+in.ID+"/2")
+		c.must(other.Decide(t.Context(), in.ID, &incidents.IncidentDecision{Reason: "planned", Time: time.Now()}))
+		got := c.shows(publisher, incidents.StatusResolved)
+		if got.Decision.Reason != "planned" || got.EndedAt == nil || len(got.Marks) != 1 || got.Marks[0].Text != "2m0s" {
+			t.Errorf("got %+v, want the decision, an end, and the recent mark once", got)
+		}
+		c.published("opened "+in.ID+"/1", "resolved "+in.ID+"/2")
 
-	c.must(other.Decide(t.Context(), in.ID, nil))
-	c.shows(publisher, incidents.StatusOpen)
-	c.published("opened "+in.ID+"/1", "resolved "+in.ID+"/2", "reopened "+in.ID+"/3")
-	if c.publishes(publisher) == c.publishes(other) {
-		t.Error("exactly one server must publish")
-	}
+		c.must(other.Decide(t.Context(), in.ID, nil))
+		c.shows(publisher, incidents.StatusOpen)
+		c.published("opened "+in.ID+"/1", "resolved "+in.ID+"/2", "reopened "+in.ID+"/3")
+		if c.publishes(publisher) == c.publishes(other) {
+			t.Error("exactly one server must publish")
+		}
+	})
 }
 
 func TestIncidentsAreShownWithoutACLs(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net/http/httptest"
+	"net/http"
 	"net/url"
 	"slices"
 	"testing"
@@ -14,6 +14,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query"
 	"weir/views/query/querytest"
@@ -69,7 +70,7 @@ func startDesk(t *testing.T) *desk {
 			t.Error(err)
 		}
 	}()
-	server := httptest.NewServer(d.hub)
+	server := tier.Serve(t, &http.Server{Handler: d.hub})
 	d.url = server.URL
 	t.Cleanup(func() { cancel(); <-done; server.Close() })
 	return d

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 )
 
@@ -39,7 +40,8 @@ type state struct {
 
 func dial(t *testing.T, url string, header http.Header) *client {
 	t.Helper()
-	d := websocket.Dialer{Subprotocols: []string{live.Subprotocol}, EnableCompression: true}
+	d := websocket.Dialer{Subprotocols: []string{live.Subprotocol}, EnableCompression: true,
+		NetDialContext: tier.Dial(t)}
 	ws, _, err := d.Dial("ws"+strings.TrimPrefix(url, "http"), header)
 	if err != nil {
 		t.Fatal(err)

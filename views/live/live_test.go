@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query"
 	"weir/views/query/querytest"
@@ -77,24 +78,26 @@ func (w *world) answer(t *testing.T, metric string, filter map[string]any) map[s
 }
 
 func TestSnapshotThenDeltas(t *testing.T) {
-	w := start(t, live.Limits{})
-	key := querytest.Key("orders", "1m", noon, "eu", "DE", "web", "EUR")
-	w.Add(key, 3, 0)
-	c := dial(t, w.url, nil).hello()
-	c.sub("a", "metrics/orders", 20, map[string]any{"by": "region"})
-	c.until("snapshot", func() bool { return c.subs["a"].whole })
-	if row := c.rows("a")["2026-01-01T12:00:00Z/eu"]; !strings.Contains(row, `"value":3,`) {
-		t.Fatalf("snapshot row = %s", row)
-	}
-	w.Add(key, 1, 0)
-	c.until("delta", func() bool { return strings.Contains(c.subs["a"].rows["2026-01-01T12:00:00Z/eu"], `"value":4,`) })
-	w.Set(key, nil)
-	c.until("deletion", func() bool { return len(c.subs["a"].rows) == 0 })
-	c.until("tick", func() bool { return c.frames["tick"] > 0 })
+	tier.Virtual(t, func(t *testing.T) {
+		w := start(t, live.Limits{})
+		key := querytest.Key("orders", "1m", noon, "eu", "DE", "web", "EUR")
+		w.Add(key, 3, 0)
+		c := dial(t, w.url, nil).hello()
+		c.sub("a", "metrics/orders", 20, map[string]any{"by": "region"})
+		c.until("snapshot", func() bool { return c.subs["a"].whole })
+		if row := c.rows("a")["2026-01-01T12:00:00Z/eu"]; !strings.Contains(row, `"value":3,`) {
+			t.Fatalf("snapshot row = %s", row)
+		}
+		w.Add(key, 1, 0)
+		c.until("delta", func() bool { return strings.Contains(c.subs["a"].rows["2026-01-01T12:00:00Z/eu"], `"value":4,`) })
+		w.Set(key, nil)
+		c.until("deletion", func() bool { return len(c.subs["a"].rows) == 0 })
+		c.until("tick", func() bool { return c.frames["tick"] > 0 })
 
-	c.send(map[string]any{"type": "unsub", "id": "a"})
-	c.send(map[string]any{"type": "ping", "n": 7})
-	c.until("pong", func() bool { return strings.Contains(string(c.last["pong"]), `"n":7`) })
+		c.send(map[string]any{"type": "unsub", "id": "a"})
+		c.send(map[string]any{"type": "ping", "n": 7})
+		c.until("pong", func() bool { return strings.Contains(string(c.last["pong"]), `"n":7`) })
+	})
 }
 
 func TestClientStateEqualsTheAnswerUnderRandomChanges(t *testing.T) {
@@ -208,33 +211,35 @@ func TestSlowReaderGetsMergedDeltasOrAGap(t *testing.T) {
 }
 
 func TestClientThatNeverReadsIsClosedAndOthersGoOn(t *testing.T) {
-	l := live.DefaultLimits()
-	l.QueueFrames, l.BehindFor, l.WriteWithin = 2, 50*time.Millisecond, 500*time.Millisecond
-	w := start(t, l)
-	good, stuck := dial(t, w.url, nil).hello(), clientOn(t, w.pipe(t))
-	stuck.send(map[string]any{"type": "hello"})
-	stuck.sub("a", "metrics/orders", 20, byRegion)
-	good.sub("a", "metrics/orders", 20, byRegion)
-	good.until("snapshot", func() bool { return good.subs["a"].whole })
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for { // a probe fails once the server has closed the socket
-			if stuck.ws.WriteControl(websocket.PingMessage, nil, time.Now().Add(time.Second)) != nil {
-				return
+	tier.Virtual(t, func(t *testing.T) {
+		l := live.DefaultLimits()
+		l.QueueFrames, l.BehindFor, l.WriteWithin = 2, 50*time.Millisecond, 500*time.Millisecond
+		w := start(t, l)
+		good, stuck := dial(t, w.url, nil).hello(), clientOn(t, w.pipe(t))
+		stuck.send(map[string]any{"type": "hello"})
+		stuck.sub("a", "metrics/orders", 20, byRegion)
+		good.sub("a", "metrics/orders", 20, byRegion)
+		good.until("snapshot", func() bool { return good.subs["a"].whole })
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			for { // a probe fails once the server has closed the socket
+				if stuck.ws.WriteControl(websocket.PingMessage, nil, time.Now().Add(time.Second)) != nil {
+					return
+				}
+				time.Sleep(20 * time.Millisecond)
 			}
-			time.Sleep(20 * time.Millisecond)
+		}()
+		for i := 0; ; i++ {
+			w.Add(eu, 1, 0)
+			good.until("the good client to follow", func() bool { return good.subs["a"].seq == uint64(i+2) })
+			select {
+			case <-ended:
+				return
+			default:
+			}
 		}
-	}()
-	for i := 0; ; i++ {
-		w.Add(eu, 1, 0)
-		good.until("the good client to follow", func() bool { return good.subs["a"].seq == uint64(i+2) })
-		select {
-		case <-ended:
-			return
-		default:
-		}
-	}
+	})
 }
 
 func TestPauseAndResume(t *testing.T) {
@@ -410,10 +415,12 @@ func TestCloseCodes(t *testing.T) {
 			if tc.code == live.CloseHelloTimeout {
 				l.HelloWithin = 200 * time.Millisecond
 			}
-			w := start(t, l)
-			c := dial(t, w.url, nil)
-			tc.do(c)
-			closes(t, c, tc.code)
+			tier.Virtual(t, func(t *testing.T) {
+				w := start(t, l)
+				c := dial(t, w.url, nil)
+				tc.do(c)
+				closes(t, c, tc.code)
+			})
 		})
 	}
 	t.Run("server full", func(t *testing.T) {
@@ -581,7 +588,7 @@ func FuzzClientFrames(f *testing.F) {
 				break
 			}
 		}
-		if err := ws.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		if err := ws.SetReadDeadline(time.Now().Add(tier.Patience)); err != nil {
 			t.Fatal(err)
 		}
 		for {

@@ -15,6 +15,7 @@ import (
 	"github.com/gorilla/websocket"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query/querytest"
 )
@@ -34,11 +35,12 @@ func (w *world) get(t *testing.T, params url.Values, header http.Header) *http.R
 		t.Fatal(err)
 	}
 	maps.Copy(req.Header, header)
-	resp, err := http.DefaultClient.Do(req)
+	browser := http.Client{Transport: &http.Transport{DialContext: tier.Dial(t)}}
+	resp, err := browser.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { resp.Body.Close(); http.DefaultClient.CloseIdleConnections() })
+	t.Cleanup(func() { resp.Body.Close(); browser.CloseIdleConnections() })
 	return resp
 }
 
@@ -91,32 +93,34 @@ func (w *world) stream(t *testing.T, params url.Values, header http.Header, held
 }
 
 func TestStreamHasTheFramesOfASocket(t *testing.T) {
-	w := start(t, live.Limits{})
-	w.Add(eu, 3, 0)
-	subs := url.Values{"sub": {`{"id":"a b","topic":"metrics/orders","filter":{"by":"region"},"interval_ms":20}`, `{"id":"c","topic":"metrics/orders","interval_ms":20}`,
-		`{"id":"no","topic":"weather"}`}}
-	s := w.stream(t, subs, nil, map[string]*state{"a b": {rows: map[string]string{}}, "c": {rows: map[string]string{}}})
-	s.until("the snapshots", func() bool { return s.subs["a b"].whole && s.subs["c"].whole && len(s.errors) == 1 })
-	w.Add(us, 1, 0)
-	want := w.answer(t, "orders", byRegion)
-	s.until("the change", func() bool { return maps.Equal(s.subs["a b"].rows, want) && s.subs["c"].seq == 2 })
-	s.until("a tick", func() bool { return s.frames["tick"] > 0 })
-	s.body.Close()
-	<-s.end
+	tier.Virtual(t, func(t *testing.T) {
+		w := start(t, live.Limits{})
+		w.Add(eu, 3, 0)
+		subs := url.Values{"sub": {`{"id":"a b","topic":"metrics/orders","filter":{"by":"region"},"interval_ms":20}`, `{"id":"c","topic":"metrics/orders","interval_ms":20}`,
+			`{"id":"no","topic":"weather"}`}}
+		s := w.stream(t, subs, nil, map[string]*state{"a b": {rows: map[string]string{}}, "c": {rows: map[string]string{}}})
+		s.until("the snapshots", func() bool { return s.subs["a b"].whole && s.subs["c"].whole && len(s.errors) == 1 })
+		w.Add(us, 1, 0)
+		want := w.answer(t, "orders", byRegion)
+		s.until("the change", func() bool { return maps.Equal(s.subs["a b"].rows, want) && s.subs["c"].seq == 2 })
+		s.until("a tick", func() bool { return s.frames["tick"] > 0 })
+		s.body.Close()
+		<-s.end
 
-	w.Add(asia, 1, 0)
-	again := w.stream(t, subs, http.Header{"Last-Event-ID": {s.id}}, s.subs)
-	want = w.answer(t, "orders", byRegion)
-	again.until("what was missed", func() bool { return maps.Equal(again.subs["a b"].rows, want) })
-	again.until("the other", func() bool { return again.subs["c"].seq == 3 })
-	if n := again.got("snap"); n > 0 {
-		t.Errorf("%d snapshots for a stream that could resume from %s", n, s.id)
-	}
-	w.stop()
-	again.until("the goodbye", func() bool {
-		return again.frames["goaway"] == 1 && strings.Contains(string(again.last["close"]), "1012")
+		w.Add(asia, 1, 0)
+		again := w.stream(t, subs, http.Header{"Last-Event-ID": {s.id}}, s.subs)
+		want = w.answer(t, "orders", byRegion)
+		again.until("what was missed", func() bool { return maps.Equal(again.subs["a b"].rows, want) })
+		again.until("the other", func() bool { return again.subs["c"].seq == 3 })
+		if n := again.got("snap"); n > 0 {
+			t.Errorf("%d snapshots for a stream that could resume from %s", n, s.id)
+		}
+		w.stop()
+		again.until("the goodbye", func() bool {
+			return again.frames["goaway"] == 1 && strings.Contains(string(again.last["close"]), "1012")
+		})
+		<-again.end
 	})
-	<-again.end
 }
 
 func TestStreamOfOneTopicByItsFilter(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query"
 )
@@ -172,47 +173,51 @@ func TestStatusIsAskedForOncePerSecondForAll(t *testing.T) {
 
 // An outage of the cluster ends no subscription to the status. Once the subscribers have gone, nobody asks for it.
 func TestStatusIsAskedForWhileSomebodyFollowsIt(t *testing.T) {
-	o, w := startOffice(t)
-	clients := []*client{dial(t, w.url, nil).hello(), dial(t, w.url, nil).hello()}
-	for i, c := range clients {
-		c.sub("s", "status", 20+i, nil) // two cohorts
-		c.until("the snapshot", func() bool { return c.subs["s"].whole })
-	}
-	o.fail(errors.New("the cluster is away"))
-	o.set(o.status, "group/orders", `{"lag_records":9}`)
-	asked := o.timesAsked()
-	clients[0].until("a tick", func() bool { return o.timesAsked() > asked })
-	o.fail(nil)
-	for _, c := range clients {
-		c.until("the change, once the cluster is back", func() bool { return c.subs["s"].rows["group/orders"] == `{"lag_records":9}` })
-		c.send(map[string]any{"type": "unsub", "id": "s"})
-		c.send(map[string]any{"type": "ping", "n": 5})
-		c.until("the pong", func() bool { return c.frames["pong"] == 1 })
-	}
-	asked = o.timesAsked()
-	ticks := clients[0].got("tick")
-	clients[0].until("two more ticks", func() bool { return clients[0].frames["tick"] >= ticks+2 })
-	if n := o.timesAsked(); n != asked {
-		t.Errorf("asked %d times while nobody subscribes", n-asked)
-	}
+	tier.Virtual(t, func(t *testing.T) {
+		o, w := startOffice(t)
+		clients := []*client{dial(t, w.url, nil).hello(), dial(t, w.url, nil).hello()}
+		for i, c := range clients {
+			c.sub("s", "status", 20+i, nil) // two cohorts
+			c.until("the snapshot", func() bool { return c.subs["s"].whole })
+		}
+		o.fail(errors.New("the cluster is away"))
+		o.set(o.status, "group/orders", `{"lag_records":9}`)
+		asked := o.timesAsked()
+		clients[0].until("a tick", func() bool { return o.timesAsked() > asked })
+		o.fail(nil)
+		for _, c := range clients {
+			c.until("the change, once the cluster is back", func() bool { return c.subs["s"].rows["group/orders"] == `{"lag_records":9}` })
+			c.send(map[string]any{"type": "unsub", "id": "s"})
+			c.send(map[string]any{"type": "ping", "n": 5})
+			c.until("the pong", func() bool { return c.frames["pong"] == 1 })
+		}
+		asked = o.timesAsked()
+		ticks := clients[0].got("tick")
+		clients[0].until("two more ticks", func() bool { return clients[0].frames["tick"] >= ticks+2 })
+		if n := o.timesAsked(); n != asked {
+			t.Errorf("asked %d times while nobody subscribes", n-asked)
+		}
+	})
 }
 
 // How current the metrics are is told each second, also to a client that is told of other things all the time.
 func TestOtherTopicsKeepNoTickBack(t *testing.T) {
-	o, w := startOffice(t)
-	o.set(o.orders, "o-1", `{"n":-1}`)
-	c := dial(t, w.url, nil).hello()
-	c.sub("order", "orders/o-1", 20, nil)
-	c.until("the order", func() bool { return c.subs["order"].whole })
-	ticks := c.got("tick")
-	for n := 0; c.got("tick") < ticks+3; n++ {
-		if n == 2000 {
-			t.Fatalf("%d ticks beside %d deltas", c.got("tick")-ticks, n)
+	tier.Virtual(t, func(t *testing.T) {
+		o, w := startOffice(t)
+		o.set(o.orders, "o-1", `{"n":-1}`)
+		c := dial(t, w.url, nil).hello()
+		c.sub("order", "orders/o-1", 20, nil)
+		c.until("the order", func() bool { return c.subs["order"].whole })
+		ticks := c.got("tick")
+		for n := 0; c.got("tick") < ticks+3; n++ {
+			if n == 2000 {
+				t.Fatalf("%d ticks beside %d deltas", c.got("tick")-ticks, n)
+			}
+			row := fmt.Sprintf(`{"n":%d}`, n)
+			o.change(w, "o-1", row)
+			c.until("the change", func() bool { return c.subs["order"].rows["o-1"] == row })
 		}
-		row := fmt.Sprintf(`{"n":%d}`, n)
-		o.change(w, "o-1", row)
-		c.until("the change", func() bool { return c.subs["order"].rows["o-1"] == row })
-	}
+	})
 }
 
 func topicsTranscript(r *transcript) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/testkit/tier"
 	"weir/topology/tracing"
 	"weir/views/live"
 	"weir/views/query/querytest"
@@ -55,7 +56,7 @@ func TestTracesEndWithTheFrameThatHasTheChange(t *testing.T) {
 			}
 			select {
 			case <-ended:
-			case <-time.After(10 * time.Second):
+			case <-time.After(tier.Patience):
 				t.Error("no span was exported for the push")
 			}
 			if err := tracer.Close(t.Context()); err != nil {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query/querytest"
 )
@@ -77,7 +77,8 @@ func (r *transcript) open(url string) {
 
 func (r *transcript) openWith(url string, header http.Header, protocols ...string) {
 	r.t.Helper()
-	ws, _, err := (&websocket.Dialer{Subprotocols: protocols}).Dial("ws"+strings.TrimPrefix(url, "http"), header)
+	d := websocket.Dialer{Subprotocols: protocols, NetDialContext: tier.Dial(r.t)}
+	ws, _, err := d.Dial("ws"+strings.TrimPrefix(url, "http"), header)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -453,8 +454,11 @@ func alertsTranscript(r *transcript) {
 func TestTranscripts(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(transcripts)) {
 		t.Run(name, func(t *testing.T) {
-			r := &transcript{t: t, epochs: map[string]string{}}
-			transcripts[name](r)
+			r := &transcript{epochs: map[string]string{}}
+			tier.Virtual(t, func(t *testing.T) {
+				r.t = t
+				transcripts[name](r)
+			})
 			path := filepath.Join("testdata", "transcripts", name+".ndjson")
 			if *rewrite {
 				if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -497,7 +501,7 @@ func startWith(t *testing.T, limits live.Limits, change func(*live.Config)) *wor
 			t.Error(err)
 		}
 	}()
-	server := httptest.NewServer(hub)
+	server := tier.Serve(t, &http.Server{Handler: hub})
 	w.url = server.URL
 	t.Cleanup(func() { cancel(); <-w.done; server.Close() })
 	return w

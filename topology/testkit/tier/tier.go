@@ -1,6 +1,8 @@
 // Package tier marks the tests that `make test` leaves to another target. A test or subtest calls a mark, either
 // directly or through a helper such as kafkatest.Start. Each target finds its tests by following those calls in the
 // source: see .ci/testlog. Plain `go test` ignores the marks.
+//
+// The package also helps tests to stay independent of the machine's speed: see Until and Virtual.
 package tier
 
 import (
@@ -26,6 +28,14 @@ func Slow(t testing.TB) { leaveTo(t, "slow") }
 func Quality(t testing.TB) {
 	if running := os.Getenv(env); running != "" && running != "quality" {
 		skip(t, "quality")
+	}
+}
+
+// Sequential marks a test that computes for long in one goroutine. It is skipped with -short, and so in `make race`,
+// where it would take many times longer and could find no race.
+func Sequential(t testing.TB) {
+	if testing.Short() {
+		t.Skip("long, and in one goroutine: no races to find")
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/erasure"
+	"weir/topology/testkit/tier"
 )
 
 // inspectSources visits the syntax of all Go files that are part of the product.
@@ -45,6 +46,7 @@ func inspectSources(t *testing.T, visit func(file string, n ast.Node)) {
 }
 
 func TestEveryTopicDeclaresItsErasure(t *testing.T) {
+	tier.Sequential(t)
 	j, declared := &job{request: &erasure.Request{Customer: "c-7"}}, map[string]bool{}
 	for _, d := range topology.TopicErasures() {
 		if declared[d.Topic] || j.stepFor(d) == nil {
@@ -78,6 +80,7 @@ var (
 )
 
 func TestEveryStoreDeclaresItsErasure(t *testing.T) {
+	tier.Sequential(t)
 	isUsed := map[string]bool{}
 	for _, s := range stores {
 		if isListed := s.receipt.Where != "" && s.receipt.Why != ""; s.fate == 0 || isListed != (s.fate >= expires) {

@@ -26,6 +26,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/erasure"
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 	"weir/views/deadletter"
 )
 
@@ -97,9 +98,9 @@ func TestUnrelatedSearchesStayInTheAuditLog(t *testing.T) {
 // start returns an eraser and a new, empty topic. It uses the broker in WEIR_KAFKA, or else an embedded one.
 func start(t *testing.T, name string, partitions int32) (e *eraser, topic string) {
 	t.Helper()
-	addr := os.Getenv("WEIR_KAFKA")
-	if addr == "" {
-		b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
+	kafka := client.Config{Brokers: []string{os.Getenv("WEIR_KAFKA")}}
+	if kafka.Brokers[0] == "" {
+		b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0", Network: tier.Net(t)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,9 +109,9 @@ func start(t *testing.T, name string, partitions int32) (e *eraser, topic string
 				t.Error(err)
 			}
 		})
-		addr = b.Addr()
+		kafka = client.Config{Brokers: []string{b.Addr()}, Dial: tier.Dial(t)}
 	}
-	e = &eraser{cfg: &configs.Config{Kafka: client.Config{Brokers: []string{addr}}}}
+	e = &eraser{cfg: &configs.Config{Kafka: kafka}}
 	e.cfg.Topics.Prefix = strings.ToLower(rand.Text()) + "-"
 	cl, err := e.cfg.Kafka.Client()
 	if err != nil {
@@ -266,35 +267,38 @@ func TestSecondRunFencesTheFirst(t *testing.T) {
 }
 
 func TestSecondRunWaitsForTheLock(t *testing.T) {
-	e, _ := start(t, topology.Audit, 1)
-	var logged bytes.Buffer
-	log := slog.New(slog.NewTextHandler(&logged, nil))
-	first, err := e.lock(t.Context(), log)
-	if err != nil || logged.Len() > 0 {
-		t.Fatalf("%v; log: %s", err, &logged)
-	}
-	short, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	if _, err := e.lock(short, slog.New(slog.DiscardHandler)); !errors.Is(err, errBusy) || logged.Len() > 0 {
-		t.Fatalf("second run didn't wait: %v; log of the first: %s", err, &logged)
-	}
-	ended := make(chan struct{})
-	waits := handler(func(message string) {
-		if strings.Contains(message, "waiting") {
-			close(ended)
-			go first()
+	t.Setenv("WEIR_KAFKA", "") // a real cluster has no virtual time
+	tier.Virtual(t, func(t *testing.T) {
+		e, _ := start(t, topology.Audit, 1)
+		var logged bytes.Buffer
+		log := slog.New(slog.NewTextHandler(&logged, nil))
+		first, err := e.lock(t.Context(), log)
+		if err != nil || logged.Len() > 0 {
+			t.Fatalf("%v; log: %s", err, &logged)
+		}
+		short, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		if _, err := e.lock(short, slog.New(slog.DiscardHandler)); !errors.Is(err, errBusy) || logged.Len() > 0 {
+			t.Fatalf("second run didn't wait: %v; log of the first: %s", err, &logged)
+		}
+		ended := make(chan struct{})
+		waits := handler(func(message string) {
+			if strings.Contains(message, "waiting") {
+				close(ended)
+				go first()
+			}
+		})
+		second, err := e.lock(t.Context(), slog.New(waits))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer second()
+		select {
+		case <-ended:
+		default:
+			t.Error("the second run didn't wait for the first")
 		}
 	})
-	second, err := e.lock(t.Context(), slog.New(waits))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second()
-	select {
-	case <-ended:
-	default:
-		t.Error("the second run didn't wait for the first")
-	}
 }
 
 // Users may still have the ACLs that an earlier version printed, which don't cover the lock's consumer group.

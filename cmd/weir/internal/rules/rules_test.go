@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -21,6 +20,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/books"
 	"weir/views/webhook"
@@ -46,7 +46,7 @@ type office struct {
 
 func newOffice(t *testing.T) *office {
 	t.Helper()
-	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0", DataDir: t.TempDir()})
+	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0", DataDir: t.TempDir(), Network: tier.Net(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,6 +59,7 @@ func newOffice(t *testing.T) *office {
 	if err != nil {
 		t.Fatal(err)
 	}
+	loaded.Kafka.Dial = tier.Dial(t)
 	return &office{cfg: &loaded.Config, reg: prometheus.NewRegistry()}
 }
 
@@ -68,7 +69,7 @@ func (o *office) topics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cl, err := kgo.NewClient(kgo.SeedBrokers(o.cfg.Kafka.Brokers...))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(o.cfg.Kafka.Brokers...), kgo.Dialer(o.cfg.Kafka.Dial))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,15 +98,6 @@ func (o *office) follow(t *testing.T) *Follower {
 	return f
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s did not come about", what)
-		}
-	}
-}
-
 // put lays a document over the newest rules.
 func put(t *testing.T, f *Follower, c api.RuleChange, yaml string) error {
 	t.Helper()
@@ -131,40 +123,42 @@ func move(t *testing.T, f *Follower, c api.RuleChange, id string, state rule.Sta
 }
 
 func TestARuleIsInForceOnEveryInstance(t *testing.T) {
-	o := newOffice(t)
-	early := o.follow(t) // before there are topics, as a view server may be
-	if set := early.Current().Load(); set.Revision != 0 || len(set.Rules()) != 2 || set.Rule("big").Version != 1 {
-		t.Errorf("the file's rules: %+v", set)
-	}
-	o.topics(t)
-	second := o.follow(t)
-	very := "rules:\n  - id: big\n    title: A very big order\n    reason: it is big\n    when: total > 500.00\n"
-	if err := put(t, second, api.RuleChange{Author: "ann", On: 0}, very); err != nil {
-		t.Fatal(err)
-	}
-	book, set := second.InForce()
-	rules := api.DescribeRules(book, set, "")
-	if r := rules.Rules[0]; rules.Revision != 1 || r.ID != "big" || r.Version != 2 || r.Author != "ann" || r.State != "live" || r.Title != "A very big order" {
-		t.Errorf("%+v", rules)
-	}
-	if rules.Rules[1].ChangedAt != nil || rules.Rules[1].State != "shadow" {
-		t.Errorf("the other rule came with the file: %+v", rules.Rules[1])
-	}
-	late := o.follow(t)
-	if set := late.Current().Load(); set.Revision != 1 || set.Rule("big").Version != 2 {
-		t.Errorf("an instance starts with the rules in force: %+v", set)
-	}
-	eventually(t, "revision 1 on an instance that was there before its topic", func() bool {
-		set := early.Current().Load()
-		return set.Revision == 1 && set.Rule("big").Version == 2 && set.Rule("big").Title == "A very big order"
+	tier.Virtual(t, func(t *testing.T) {
+		o := newOffice(t)
+		early := o.follow(t) // before there are topics, as a view server may be
+		if set := early.Current().Load(); set.Revision != 0 || len(set.Rules()) != 2 || set.Rule("big").Version != 1 {
+			t.Errorf("the file's rules: %+v", set)
+		}
+		o.topics(t)
+		second := o.follow(t)
+		very := "rules:\n  - id: big\n    title: A very big order\n    reason: it is big\n    when: total > 500.00\n"
+		if err := put(t, second, api.RuleChange{Author: "ann", On: 0}, very); err != nil {
+			t.Fatal(err)
+		}
+		book, set := second.InForce()
+		rules := api.DescribeRules(book, set, "")
+		if r := rules.Rules[0]; rules.Revision != 1 || r.ID != "big" || r.Version != 2 || r.Author != "ann" || r.State != "live" || r.Title != "A very big order" {
+			t.Errorf("%+v", rules)
+		}
+		if rules.Rules[1].ChangedAt != nil || rules.Rules[1].State != "shadow" {
+			t.Errorf("the other rule came with the file: %+v", rules.Rules[1])
+		}
+		late := o.follow(t)
+		if set := late.Current().Load(); set.Revision != 1 || set.Rule("big").Version != 2 {
+			t.Errorf("an instance starts with the rules in force: %+v", set)
+		}
+		tier.Until(t, "revision 1 on an instance that was there before its topic", func() bool {
+			set := early.Current().Load()
+			return set.Revision == 1 && set.Rule("big").Version == 2 && set.Rule("big").Title == "A very big order"
+		})
+		families, err := o.reg.Gather()
+		if err != nil || len(families) != 4 {
+			t.Fatalf("%v %v", err, families)
+		}
+		if f := families[3]; f.GetName() != "weir_rules_revision" || f.Metric[0].Gauge.GetValue() != 1 {
+			t.Errorf("%v", f)
+		}
 	})
-	families, err := o.reg.Gather()
-	if err != nil || len(families) != 4 {
-		t.Fatalf("%v %v", err, families)
-	}
-	if f := families[3]; f.GetName() != "weir_rules_revision" || f.Metric[0].Gauge.GetValue() != 1 {
-		t.Errorf("%v", f)
-	}
 }
 
 func TestAReceiverOfARuleThatDoesNotExistIsReported(t *testing.T) {
@@ -181,44 +175,46 @@ func TestAReceiverOfARuleThatDoesNotExistIsReported(t *testing.T) {
 
 // An older version of weir may not understand the newest rules: it goes on with those that it has, and says so.
 func TestRulesThatDoNotCompileHereLeaveTheOthersInForce(t *testing.T) {
-	o := newOffice(t)
-	o.topics(t)
-	f := o.follow(t)
-	if err := move(t, f, api.RuleChange{Author: "ann", On: -1}, "unpaid", rule.Live); err != nil {
-		t.Fatal(err)
-	}
-	book, err := f.Book.Newest(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	next := book.Document
-	next.Rules = append(next.Rules, rulebook.Rule{ID: "future", YAML: "id: future\nforesee: tomorrow\n", State: "live"})
-	if _, err := f.Write(t.Context(), book, next, "a newer weir", ""); err != nil {
-		t.Fatal(err)
-	}
-	status := func(f *Follower) (revision int64, problem string) {
-		inForce, _ := f.InForce()
-		_, problem = f.Newest()
-		return inForce.Revision, problem
-	}
-	eventually(t, "a problem", func() bool { _, problem := status(f); return problem != "" })
-	if revision, problem := status(f); revision != 1 || !strings.Contains(problem, "revision 2: ") ||
-		!strings.Contains(problem, "foresee") {
-		t.Errorf("revision %d: %s", revision, problem)
-	}
-	if newest, _ := f.Newest(); newest.Revision != 2 || len(newest.Document.Rules) != 3 ||
-		f.Current().Load().Revision != 1 {
-		t.Errorf("%+v", newest)
-	}
-	late := o.follow(t) // knows no earlier revision
-	set := late.Current().Load()
-	if revision, problem := status(late); revision != 2 || problem == "" || set.Rule("unpaid") == nil || set.Rule("future") != nil {
-		t.Errorf("an instance that starts now uses revision %d, %q, with %v", revision, problem, set.Rules())
-	}
-	if _, err := f.Write(t.Context(), rulebook.Book{Revision: 2}, book.Document, "ann", "back"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "revision 3", func() bool { revision, problem := status(f); return revision == 3 && problem == "" })
+	tier.Virtual(t, func(t *testing.T) {
+		o := newOffice(t)
+		o.topics(t)
+		f := o.follow(t)
+		if err := move(t, f, api.RuleChange{Author: "ann", On: -1}, "unpaid", rule.Live); err != nil {
+			t.Fatal(err)
+		}
+		book, err := f.Book.Newest(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := book.Document
+		next.Rules = append(next.Rules, rulebook.Rule{ID: "future", YAML: "id: future\nforesee: tomorrow\n", State: "live"})
+		if _, err := f.Write(t.Context(), book, next, "a newer weir", ""); err != nil {
+			t.Fatal(err)
+		}
+		status := func(f *Follower) (revision int64, problem string) {
+			inForce, _ := f.InForce()
+			_, problem = f.Newest()
+			return inForce.Revision, problem
+		}
+		tier.Until(t, "a problem", func() bool { _, problem := status(f); return problem != "" })
+		if revision, problem := status(f); revision != 1 || !strings.Contains(problem, "revision 2: ") ||
+			!strings.Contains(problem, "foresee") {
+			t.Errorf("revision %d: %s", revision, problem)
+		}
+		if newest, _ := f.Newest(); newest.Revision != 2 || len(newest.Document.Rules) != 3 ||
+			f.Current().Load().Revision != 1 {
+			t.Errorf("%+v", newest)
+		}
+		late := o.follow(t) // knows no earlier revision
+		set := late.Current().Load()
+		if revision, problem := status(late); revision != 2 || problem == "" || set.Rule("unpaid") == nil || set.Rule("future") != nil {
+			t.Errorf("an instance that starts now uses revision %d, %q, with %v", revision, problem, set.Rules())
+		}
+		if _, err := f.Write(t.Context(), rulebook.Book{Revision: 2}, book.Document, "ann", "back"); err != nil {
+			t.Fatal(err)
+		}
+		tier.Until(t, "revision 3", func() bool { revision, problem := status(f); return revision == 3 && problem == "" })
+	})
 }
 
 func TestChangesAtOnce(t *testing.T) {
@@ -244,7 +240,7 @@ func TestChangesAtOnce(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	eventually(t, "the same rules on both", func() bool { return revision(0) == revision(1) })
+	tier.Until(t, "the same rules on both", func() bool { return revision(0) == revision(1) })
 	have := map[string]bool{}
 	newest, _ := servers[0].Newest()
 	for _, r := range newest.Document.Rules {

@@ -8,5 +8,4 @@
 //	faults.go   panics in the view server's tasks
 //	shop.go     the shop's orders, attackers and books
 //	weir.go     starts weir and calls its API
-//	network.go  connections without sockets
 package lifetest

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"weir/topology/sim/webhooks"
+	"weir/topology/testkit/tier"
 )
 
 // secret is both the admin's token and the key that signs webhooks.
@@ -24,7 +25,7 @@ const secret = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
 type weir struct {
 	t       *testing.T
 	command Command
-	network network
+	network tier.Pipes
 	faults  faults
 	client  http.Client
 	environ []string
