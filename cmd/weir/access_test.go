@@ -26,6 +26,7 @@ import (
 	"weir/configs"
 	"weir/topology/access"
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 	"weir/views/tokens"
 )
 
@@ -139,16 +140,8 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 	}
 	ended := make(chan error)
 	go func() { ended <- server.Run(ctx) }()
-	until := func(what string, done func() bool) {
-		t.Helper()
-		for end := time.Now().Add(patience); !done(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal(what + " didn't reach the server")
-			}
-		}
-	}
 	secret := weir("create", "checkout", "--role", "analyst", "--expires", "12h")
-	until("the token", func() bool {
+	tier.Until(t, "the token", func() bool {
 		who, err := server.Identify(secret, time.Now())
 		return err == nil && who.Name == "checkout" && who.Role == access.Analyst
 	})
@@ -161,7 +154,7 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 	}
 	id, _, _ := strings.Cut(strings.Split(list, "\n")[1], " ")
 	weir("revoke", id)
-	until("the revocation", func() bool { _, err := server.Identify(secret, time.Now()); return err != nil })
+	tier.Until(t, "the revocation", func() bool { _, err := server.Identify(secret, time.Now()); return err != nil })
 	file := filepath.Join(t.TempDir(), "token")
 	for range 2 { // the second run reuses the token in the file
 		weir("create", "prometheus", "--role", "viewer", "--file", file)
@@ -170,7 +163,7 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	until("the token in the file", func() bool {
+	tier.Until(t, "the token in the file", func() bool {
 		who, err := server.Identify(strings.TrimSpace(string(kept)), time.Now())
 		return err == nil && who.Name == "prometheus"
 	})
@@ -182,7 +175,7 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 		other.People.End(ctx, access.Ending{Of: "p-1", At: time.Now(), By: "ops"})); err != nil {
 		t.Fatal(err)
 	}
-	until("the removal", func() bool { return errors.Is(server.People.Check("p-1", "s", began), access.ErrRemoved) })
+	tier.Until(t, "the removal", func() bool { return errors.Is(server.People.Check("p-1", "s", began), access.ErrRemoved) })
 	if _, removed, err := server.People.Person("p-1"); err != nil || removed.By != "ops" {
 		t.Errorf("%+v %v", removed, err)
 	}
@@ -193,7 +186,7 @@ func TestTokensReachAllServersOfACluster(t *testing.T) {
 		SignedIn: began}); err != nil {
 		t.Fatal(err)
 	}
-	until("the cancelled removal", func() bool { return server.People.Check("p-1", "s", began) == nil })
+	tier.Until(t, "the cancelled removal", func() bool { return server.People.Check("p-1", "s", began) == nil })
 	if list := weir("list"); strings.Contains(list, "ann") {
 		t.Errorf("people are listed as tokens: %s", list)
 	}

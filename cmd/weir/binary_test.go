@@ -106,8 +106,9 @@ func prepare(ctx context.Context, t testing.TB, in invocation) *exec.Cmd {
 	}
 	cmd := exec.CommandContext(ctx, name, in.args...)
 	cmd.Dir = t.TempDir()
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "GORACE=halt_on_error=1",
-		"GOCOVERDIR=" + os.Getenv("GOCOVERDIR")}, in.env...)
+	// By default, the race detector makes every command sleep for a second before it exits.
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir,
+		"GORACE=halt_on_error=1 atexit_sleep_ms=0", "GOCOVERDIR=" + os.Getenv("GOCOVERDIR")}, in.env...)
 	cmd.Stdin = strings.NewReader(in.stdin)
 	return cmd
 }

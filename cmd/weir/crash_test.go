@@ -412,7 +412,8 @@ func eachCommitted(t *testing.T, cl *kgo.Client, topic string, fn func(*kgo.Reco
 		}
 	})
 	rd, err := kgo.NewClient(kgo.SeedBrokers(cl.OptValue(kgo.SeedBrokers).([]string)...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+		kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.FetchMaxWait(100*time.Millisecond)) // a partition that misses the first fetch waits for its end
 	if err != nil {
 		t.Fatal(err)
 	}

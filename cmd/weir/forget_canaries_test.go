@@ -97,11 +97,13 @@ func fieldsFoundIn(found map[string][]string, text string) (fields []string) {
 func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	t.Parallel()
 	settings, folder := canarySettings(t), filepath.Join(t.TempDir(), "shop")
-	up := startUp(t, settings, "--data", folder)
+	// An erasure rewrites every partition of every table, so more partitions only multiply the work.
+	args := []string{"--data", folder, "--partitions", "2"}
+	up := startUp(t, settings, args...)
 	up.plantCanaries("")
 	up.keptUp()
 	up.stop() // flushes the rows to LevelDB
-	up = startUp(t, settings, "--data", folder)
+	up = startUp(t, settings, args...)
 	up.ready()
 	config, blocked := filepath.Join(t.TempDir(), "weir.yaml"), filepath.Join(t.TempDir(), "blocked.yaml")
 	for path, text := range map[string]string{config: settings, blocked: withCanaries(`lists:
@@ -188,7 +190,7 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	up.neverFailed()
 
 	up.kill() // weir must be able to recover from the purged files
-	up = startUp(t, settings, "--data", folder)
+	up = startUp(t, settings, args...)
 	up.ready()
 	if after := totals(); after != before {
 		t.Errorf("totals changed from %s to %s after a restart", before, after)

@@ -183,6 +183,9 @@ func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
 		}()
 	}
 	receipt, second := <-receipts, <-receipts
+	if len(receipt.Changed) == 0 { // the command that had the lock first may exit last
+		receipt, second = second, receipt
+	}
 	if len(second.Changed) > 0 {
 		t.Errorf("the second run still found records to erase: %+v", second.Changed)
 	}
@@ -339,7 +342,7 @@ func TestErasureReachesCheckoutValuesListedAddressesAndMarks(t *testing.T) {
 	const address, block = "Ann@example.com", "/v1/lists/block/entries"
 	hashes := provider.PossibleEmailHashes(address)
 	ofShop := hashes[len(hashes)-1]
-	up := startUp(t, "decide: {timeout: 2s}\n")
+	up := startUp(t, "", "--partitions", "2")
 	up.accepted("POST", "/v1/events", fmt.Sprintf(`{"id":"e-1","type":"order.created","time":%d,"order_id":"o-1",`+
 		`"customer_id":%q,"email_hash":%q}`, time.Now().UnixMilli(), forgettable, ofShop))
 	up.awaitAnswer("", "/v1/entities/email/"+ofShop+"/links", `"o-1"`)

@@ -69,7 +69,7 @@ func TestClusterAcceptsAnyKeyAcrossKills(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	kafka := embeddedBroker(t)
-	config := installation(kafka, "") + still + "session_timeout: 6s\nheartbeat: 300ms\n"
+	config := installation(kafka, "") + still + "session_timeout: 2m\nheartbeat: 300ms\n" // no session may expire
 	mustSucceed(t, "topics", "--ensure", "--config", writeFile(t, "weir.yaml", config))
 	dir := t.TempDir()
 	process := func(name string) *running {

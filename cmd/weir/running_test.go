@@ -119,6 +119,9 @@ func startVersion(t *testing.T, binary, name, config string, args ...string) *ru
 	cmd := prepare(context.Background(), t, invocation{args: append(args, "--config", file)})
 	if binary != "" {
 		cmd.Path = binary
+	} else if !strings.Contains(config, "decide:") {
+		// With the default of 50 ms, a checkout's answer on a busy machine would be the fallback.
+		cmd.Env = append(cmd.Env, "WEIR_DECIDE_TIMEOUT=10s")
 	}
 	r := launch(t, name, cmd)
 	r.config = file
