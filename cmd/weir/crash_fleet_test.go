@@ -247,6 +247,10 @@ func (f *fleet) disturb(r *rand.Rand, d disturbance, action string) {
 	case "starve":
 		f.starve(victim)
 	case "damage":
+		f.running[victim].wait("the data folder", func() bool { // it may have only just started
+			_, err := os.Stat(filepath.Join(f.dir, victim))
+			return err == nil
+		})
 		f.kill(victim)
 		f.damage(r, victim)
 		f.start(victim)
