@@ -1,5 +1,6 @@
 // The "Alert me" dialog: a monitor as a short form, with its preview.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { h } from '../html.js'
 import { written } from '../model.js'
@@ -17,12 +18,6 @@ export interface Watched {
   quantile?: number
 }
 
-interface Metric {
-  name: string
-  kind: string
-  unit: string
-}
-
 type Props = Watched & { onClose: () => void }
 
 const PERIODS = ['5m', '15m', '30m', '1h', '4h', '24h']
@@ -32,7 +27,7 @@ const MAX_TITLE = 120
 
 export function AlertDialog(props: Props) {
   const metrics = useAsk('/v1/metrics')
-  const info = metrics.data?.metrics.find((m: Metric) => m.name === props.metric)
+  const info = metrics.data?.metrics.find((m: api.MetricInfo) => m.name === props.metric)
   return (
     <Dialog title="Alert me" onClose={props.onClose} wide>
       <Asked of={metrics} height={300}>
@@ -59,7 +54,7 @@ function freeId(m: Monitor, taken: { id: string }[]) {
   return id
 }
 
-function Form({ metric, where, quantile, info, onClose }: Props & { info: Metric }) {
+function Form({ metric, where, quantile, info, onClose }: Props & { info: api.MetricInfo }) {
   const book = useAsk('/v1/monitors')
   const [when, setWhen] = useState(WORSE_IF_HIGH.test(metric) ? 'above_normal' : 'below_normal')
   const [limit, setLimit] = useState('')
@@ -100,7 +95,7 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: Metric
       onClose()
       tell('The monitor is on. You can change it under Monitors.')
     } catch (error) {
-      const { message, problem } = error as Error & { problem?: { problems?: { message: string }[] } }
+      const { message, problem } = error as Error & { problem?: Partial<api.Refusal> }
       setFailure(problem?.problems?.[0]?.message ?? message)
       setSaving(false)
     }

@@ -1,4 +1,5 @@
 // weir's answers to a checkout, and the reasons behind an answer or a verdict.
+import type * as api from 'weir/api'
 import { query } from '../api.js'
 import { exact, exponentOf, number } from '../format.js'
 import { h } from '../html.js'
@@ -7,55 +8,10 @@ import { to } from '../router.js'
 import { amountOf, sentence, value } from '../say.js'
 import { Drivers, ofModel } from './drivers.js'
 
-export type Action = 'approve' | 'review' | 'challenge' | 'block'
+export type Action = api.CheckoutAnswer['action']
 
-export interface Observed {
-  condition: string
-  observed: string
-  threshold?: string
-  /** Set if this is an input that raised this model's score. */
-  model?: string
-}
-
-export interface Reason {
-  source: string
-  rule?: string
-  list?: string
-  title: string
-  text: string
-  action?: Action
-  score: number
-  entity?: string
-  alert?: string
-  observed?: Observed[]
-}
-
-/** The response of POST /v1/decide. */
-export interface Assessment {
-  id: string
-  order_id: string
-  payment_id?: string
-  at: string
-  action: Action
-  /** Set only in observing mode, where `action` is always approve. */
-  would?: Action
-  score: number
-  reasons: Reason[]
-  shadow?: Reason[]
-  /** A model has no score while its features warm up. */
-  models?: { name: string; score?: number; drivers?: Observed[] }[]
-  fallback?: string
-  known: { rules_revision: number; stale_ms: number; recent_requests: number }
-  took_us: number
-}
-
-/** An answer as it was recorded. */
-export interface Recorded extends Assessment {
-  asked: { by?: string; amount?: string; currency?: string; entities?: string[] }
-  /** The id of the rule whose hold-out let the order through. */
-  held_out?: string
-  later?: { action: Action; differs: boolean; missed?: string[]; extra?: string[]; mismatched?: string[] }
-}
+/** An answer to the checkout, as it was sent or as it is stored. */
+export type Assessment = api.CheckoutAnswer | api.AssessmentRecord
 
 /** Each action's colour, word and icon, from weakest to strongest. */
 export const ANSWERS: Record<Action, string[]> = {
@@ -97,15 +53,15 @@ export function why({ reasons, fallback }: Assessment) {
 }
 
 /** Shows an action. What weir only would have done never looks like something that it did. */
-export function Answer({ of: { action, would } }: { of: { action: Action; would?: Action } }) {
-  return <Pill of={would && would !== action ? ['', 'Would ' + would, ANSWERS[would][2]] : ANSWERS[action]} />
+export function Answer({ of: { action, would } }: { of: Pick<Assessment, 'action' | 'would'> }) {
+  return <Pill of={would && would !== action ? ['', 'Would ' + would, ANSWERS[would as Action][2]] : ANSWERS[action]} />
 }
 
 /** Reports whether a value was compared with a limit. The others only say to whom the rule applies. */
 const isLimit = (v: { threshold?: string }) => amountOf(v.threshold) != null
 
 /** Lists reasons, with links to their rules, lists and alerts. */
-export function Reasons({ of }: { of: Reason[] }) {
+export function Reasons({ of }: { of: api.AssessmentReason[] }) {
   return (
     <ul class="reasons">
       {of.map(r => (

@@ -1,27 +1,18 @@
 // A metric's line on its normal range. During an incident the line is red, and what is missing is hatched.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { parts, times, useHatch, useSize, windowWord } from '../chart.js'
 import { clock, stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
 import { nice } from '../model.js'
 import { fresh } from '../store.js'
 
-export interface Normal {
-  low: number
-  mid: number
-  high: number
-}
-
-/** A point of GET /v1/metrics/{name}. */
-export interface Point {
-  start: string
-  end: string
-  value: string | number | null
+/** A point to draw: one of a metric, or one computed from those. */
+export interface Point extends Pick<api.Point, 'start' | 'end' | 'value' | 'normal'> {
   count?: number
   /** For a rolling value: the start of the period that it covers, in milliseconds. It is drawn at its end. */
   covers?: number
-  normal?: Normal
-  previous?: { value: string | number | null }
+  previous?: Pick<api.Previous, 'value'>
 }
 
 export interface BandProps {
@@ -57,7 +48,7 @@ interface Slot {
   end: number
   value: number | null
   before: number | null
-  normal?: Normal
+  normal?: api.NormalRange
 }
 
 type XY = [x: number, y: number]

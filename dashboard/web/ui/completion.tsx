@@ -1,15 +1,8 @@
 // Completes names in the rule editor: fields, functions, features, lists, entities and event types.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../api.js'
 import { h } from '../html.js'
-
-interface Term {
-  kind: string
-  name: string
-  type?: string
-  meaning?: string
-  windows?: string[]
-}
 
 interface Offer {
   /** Where the word under the caret starts. */
@@ -17,7 +10,7 @@ interface Offer {
   word: string
   line: number
   column: number
-  terms: Term[]
+  terms: api.RuleTerm[]
 }
 
 const EXPRESSION = ['field', 'aggregate', 'function', 'feature', 'entity', 'operator', 'list']
@@ -35,7 +28,7 @@ const VISIBLE = 8
 const LINE_PX = 20
 
 /** Returns the text that choosing a term inserts. */
-function spelling({ kind, name, windows = [] }: Term) {
+function spelling({ kind, name, windows = [] }: api.RuleTerm) {
   if (kind === 'list') return '@' + name
   if (kind === 'aggregate' || kind === 'function') return name + '('
   return windows.length > 1 ? `${name}[${windows[0]}]` : name
@@ -51,14 +44,18 @@ function keyOf(lines: string[]) {
 }
 
 /** Finds the terms that fit at the caret. Without a started word, it offers some only if asked. */
-function offerAt(before: string, all: Term[], asked: boolean): Offer | null {
+function offerAt(before: string, all: api.RuleTerm[], asked: boolean): Offer | null {
   const lines = before.split('\n')
   const last = lines.at(-1)!
   const word = /@?[\w.]*$/.exec(last)![0]
   const inStringOrComment = /(#.*|(=|\[|,|With|contains|matches)\s*["'][^"']*)$/.test(last)
   if (inStringOrComment || /^\d/.test(word) || (!word && !asked)) return null
   const kinds = KINDS[keyOf(lines)] ?? []
-  const rank = (t: Term) => [t.name === word, spelling(t).startsWith(word), word.length > 2 && t.name.includes(word)]
+  const rank = (t: api.RuleTerm) => [
+    t.name === word,
+    spelling(t).startsWith(word),
+    word.length > 2 && t.name.includes(word),
+  ]
   const terms = all
     .filter(t => kinds.includes(t.kind) && rank(t).includes(true))
     .filter((t, i, list) => list.findIndex(other => spelling(other) === spelling(t)) === i)
@@ -70,7 +67,7 @@ function offerAt(before: string, all: Term[], asked: boolean): Offer | null {
 /** Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. */
 export function useCompletion(enabled: boolean, setText: (text: string) => void) {
   const [field, setField] = useState<HTMLTextAreaElement | null>(null) // known from its first focus on
-  const all: Term[] = useAsk(enabled && field ? '/v1/rules/vocabulary' : null).data?.terms ?? []
+  const all: api.RuleTerm[] = useAsk(enabled && field ? '/v1/rules/vocabulary' : null).data?.terms ?? []
   const [typed, setTyped] = useState<{ before: string; asked: boolean } | null>(null)
   const [active, setActive] = useState(0)
   if (!enabled) return {}
@@ -82,7 +79,7 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void)
     setActive(0)
   }
 
-  function choose(term: Term) {
+  function choose(term: api.RuleTerm) {
     const rest = /^[\w.]*/.exec(field!.value.slice(field!.selectionStart))![0]
     field!.setSelectionRange(offer!.from, field!.selectionStart + rest.length)
     document.execCommand('insertText', false, spelling(term)) // unlike setting the value, this can be undone

@@ -2,6 +2,7 @@
 // saving, and lists earlier versions.
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../api.js'
 import { Editor, asDocument, differences } from '../editor.js'
 import { moment } from '../format.js'
@@ -25,7 +26,7 @@ export interface Subject {
   /** Returns the notification to show after a change. */
   changed: (now: Definition) => string
   /** Describes the effect that a valid edit would have. */
-  effect: (effect: Effect) => string
+  effect: (effect: api.RuleEffect) => string
 }
 
 export interface Definition {
@@ -33,27 +34,6 @@ export interface Definition {
   version: number
   state?: string
   [key: string]: unknown
-}
-
-export interface Effect {
-  kind: string
-  id: string
-  change: 'added' | 'changed' | 'state' | 'removed'
-  recounts?: boolean
-}
-
-interface Problem {
-  line: number
-  column: number
-  message: string
-}
-
-export interface Version extends Definition {
-  revision: number
-  at: string | null
-  author: string
-  comment: string
-  change: Effect['change']
 }
 
 interface Base extends Definition {
@@ -66,16 +46,8 @@ interface Draft {
 }
 
 interface Answer {
-  body: Record<string, Definition | null> & { history: Version[] }
+  body: Record<string, Definition | null> & { history: api.RuleRevision[] }
   etag: string
-}
-
-interface TestResult {
-  name: string
-  ok: boolean
-  mistake?: string
-  missing?: string[]
-  extra?: string[]
 }
 
 type Send = (author: string, etag: string) => Promise<{ body: Record<string, Definition[]> }>
@@ -142,7 +114,7 @@ export function useDefinition(of: Subject, id: string, first: string, origin = '
       if (fresh) go(to(of.page, target), true)
       else answer.reload()
     } catch (e) {
-      const { status, message, problem } = e as Error & { status: number; problem?: { problems?: Problem[] } }
+      const { status, message, problem } = e as Error & { status: number; problem?: { problems?: api.RuleProblem[] } }
       setApplying(false)
       if (status !== 412 && status !== 409) {
         if (problem?.problems) check.refuse(problem.problems)
@@ -179,13 +151,13 @@ export function useDefinition(of: Subject, id: string, first: string, origin = '
   }
 
   /** Loads an earlier version into the editor and shows the differences. */
-  function restore(version: Version) {
+  function restore(version: api.RuleRevision) {
     // An existing rule keeps its state. A removed rule has none and would default to live, so restore its state too.
     setText(now || !version.state ? version.text : `${version.text}state: ${version.state}\n`)
     setCompare(true)
   }
 
-  const history: Version[] = answer.data?.history ?? []
+  const history: api.RuleRevision[] = answer.data?.history ?? []
   const seen = { of, id, fresh, answer, now, history, text: text ?? '', base, edited, target, check, conflict }
   return { ...seen, applying, compare, setText, setApplying, setCompare, settle, restore, write, put, remove }
 }
@@ -208,7 +180,7 @@ function useCheck(of: Subject, text: string, target: string, edited: boolean) {
         const { document, lines, columns } = asDocument(text, target, of)
         const request = { method: 'POST', body: { yaml: document }, signal: stop.signal }
         const { body } = await ask(of.list + '/check', request)
-        const problems = body.problems.map((p: Problem) =>
+        const problems = body.problems.map((p: api.RuleProblem) =>
           p.line ? { ...p, line: Math.max(1, p.line - lines), column: Math.max(1, p.column - columns) } : p,
         )
         const tests = body.valid && of.one === 'rule' ? await runTests(request) : []
@@ -218,7 +190,7 @@ function useCheck(of: Subject, text: string, target: string, edited: boolean) {
         if (name !== 'AbortError')
           say({
             of: text,
-            problems: [{ line: 0, column: 0, message: 'Couldn’t check the definition: ' + message }],
+            problems: [{ line: 0, column: 0, rule: '', message: 'Couldn’t check the definition: ' + message }],
             effects: [],
           })
       }
@@ -233,27 +205,27 @@ function useCheck(of: Subject, text: string, target: string, edited: boolean) {
     tests: said.tests ?? [],
     effect: said.effects.find(e => e.kind === of.one && e.id === target),
     pending: said.of !== text,
-    refuse: (problems: Problem[]) => say({ of: text, problems, effects: [] }),
+    refuse: (problems: api.RuleProblem[]) => say({ of: text, problems, effects: [] }),
   }
 }
 
 interface Checked {
   of: string | null
-  problems: Problem[]
-  effects: Effect[]
-  tests?: TestResult[]
+  problems: api.RuleProblem[]
+  effects: api.RuleEffect[]
+  tests?: api.TestResult[]
 }
 const UNCHECKED: Checked = { of: null, problems: [], effects: [] }
 
 /** Runs a rule's tests. If they can't be run, that is reported as a failed test, which doesn't block the change. */
-const runTests = (request: Parameters<typeof ask>[1]): Promise<TestResult[]> =>
+const runTests = (request: Parameters<typeof ask>[1]): Promise<api.TestResult[]> =>
   ask('/v1/rules/test', request).then(
     ({ body }) => body.results,
     (e: Error) => [{ name: 'Couldn’t run the tests', ok: false, mistake: e.message }],
   )
 
 /** Explains why a test failed. */
-const failure = ({ mistake, missing = [], extra = [] }: TestResult) =>
+const failure = ({ mistake, missing = [], extra = [] }: api.TestResult) =>
   mistake ??
   [...missing.map(alert => `expected the alert ${alert}`), ...extra.map(alert => `got the alert ${alert}`)].join('; ')
 
@@ -440,10 +412,15 @@ function Differences({ a, b }: { a: string; b: string }) {
   )
 }
 
-const CHANGES = { added: 'Added', changed: 'Changed', state: 'State changed', removed: 'Removed' }
+const CHANGES: Record<string, string> = {
+  added: 'Added',
+  changed: 'Changed',
+  state: 'State changed',
+  removed: 'Removed',
+}
 
 /** Lists all versions, newest first. mark renders the badge for the current one. */
-export function Versions({ d, mark }: { d: Edited; mark: (version: Version) => ComponentChildren }) {
+export function Versions({ d, mark }: { d: Edited; mark: (version: api.RuleRevision) => ComponentChildren }) {
   return (
     <Panel id="p-vers" title="Versions" what="newest first">
       {d.history.length === 0 && (

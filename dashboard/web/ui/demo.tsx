@@ -1,15 +1,10 @@
 // A banner that marks the data as a demo, and stages an outage, an attack or a ring.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { Fragment, h } from '../html.js'
 import { catalogue } from '../store.js'
 import { hasRole } from './session.js'
-
-interface Demo {
-  running: boolean
-  can_stage: boolean
-  staged: { scenario: string; from: string; until: string }[]
-}
 
 // The button's words before the name (a phone hides them), what happens, and where it shows.
 const SCENARIOS: Record<string, string[]> = {
@@ -24,7 +19,7 @@ const LINGER_MS = 60_000
 export function DemoBanner() {
   const answer = useAsk(catalogue.value?.overview.demo ? '/v1/demo' : null, { every: 5000 })
   const [problem, setProblem] = useState('')
-  const demo: Demo | null = answer.data
+  const demo: api.Demo | null = answer.data
   if (!demo) return null
   // The server starts and ends a scenario with its next second.
   const current = demo.staged.filter(

@@ -1,4 +1,5 @@
 // Lists the inputs that raised a model's score most.
+import type * as api from 'weir/api'
 import { h } from '../html.js'
 import { sentence, value } from '../say.js'
 
@@ -10,7 +11,7 @@ interface Driver {
 const FLAGS: Record<string, string> = { true: 'yes', false: 'no' }
 
 /** Picks the drivers from the values that a decision observed. */
-export const ofModel = (values: { condition: string; observed: string; model?: string }[] = []): Driver[] =>
+export const ofModel = (values: api.AssessmentValue[] = []): Driver[] =>
   values.filter(v => v.model).map(v => ({ text: v.condition, observed: v.observed }))
 
 export const Drivers = ({ of }: { of: Driver[] }) =>

@@ -1,36 +1,16 @@
 // Shows the events behind a condition, with their cards, amounts and decline codes.
+import type * as api from 'weir/api'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { EntityLink } from '../parts.js'
 import { to } from '../router.js'
 import { eventWord, short } from '../say.js'
 
-export interface Card {
-  fingerprint?: string
-  last4?: string
-  country?: string
-}
-
-export interface EvidenceEvent {
-  topic: string
-  partition: number
-  offset: number
-  time: string
-  type: string
-  order_id?: string
-  customer_id?: string
-  amount?: { amount: string; currency: string; exponent: number }
-  card?: Card
-  method?: string
-  decline_code?: string
-  decline_reason?: string
-}
-
 /** Returns a card's name. Roles that see masks get a mask for its last digits too, which isn't worth showing. */
-export const cardName = ({ last4, fingerprint }: Card) =>
+export const cardName = ({ last4, fingerprint }: api.Card) =>
   /^\d+$/.test(last4 ?? '') ? '•••• ' + last4 : short(fingerprint ?? '', 10) || 'card'
 
-export const CardLink = ({ card }: { card: Card }) =>
+export const CardLink = ({ card }: { card: api.Card }) =>
   card.fingerprint ? (
     <a class="link nw" href={to('entities', 'card', card.fingerprint)} title={'Card ' + card.fingerprint}>
       {cardName(card)}
@@ -40,7 +20,7 @@ export const CardLink = ({ card }: { card: Card }) =>
   )
 
 /** Lists events in the given order. A date is shown above each event whose day differs from the previous or `since`. */
-export const EvidenceRows = ({ events, since }: { events: EvidenceEvent[]; since?: string }) => (
+export const EvidenceRows = ({ events, since }: { events: api.EvidenceEvent[]; since?: string }) => (
   <>
     {events.map((e, i) => {
       const above = events[i - 1]?.time ?? since
@@ -55,7 +35,7 @@ export const EvidenceRows = ({ events, since }: { events: EvidenceEvent[]; since
   </>
 )
 
-function Row({ e }: { e: EvidenceEvent }) {
+function Row({ e }: { e: api.EvidenceEvent }) {
   const at = Date.parse(e.time)
   const place = `${e.topic}/${e.partition}@${e.offset}`
   const decline = e.decline_code || e.decline_reason

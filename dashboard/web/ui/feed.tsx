@@ -1,34 +1,11 @@
 // The newest orders, live, and what every list of orders shares.
 import { useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
-
-export interface Order {
-  id: string
-  created_at: string | null
-  state: string
-  total: { amount: string; currency: string; exponent: number; unknown?: boolean } | null
-  customer_id?: string
-  country?: string
-  method?: string
-  decline_code?: string
-  failed?: boolean
-  refunded?: boolean
-  disputed?: boolean
-}
-
-export interface OrderList {
-  orders: Order[]
-  next_cursor: string
-  total: number
-  from?: string
-  to?: string
-  kept_since?: string
-  meta: { partial: boolean; watermark: string | null }
-}
 
 /** The tone, word and icon of each status. */
 export const ORDER_STATUS: Record<string, string[]> = {
@@ -42,7 +19,7 @@ export const ORDER_STATUS: Record<string, string[]> = {
 }
 
 /** Shows what matters most about an order's progress. */
-export function OrderStatus({ of }: { of: Order }) {
+export function OrderStatus({ of }: { of: api.ListedOrder }) {
   if (of.disputed) return <Pill of={['bad', 'Disputed', 'flag']} />
   if (of.refunded && of.state !== 'cancelled') return <Pill of={['warn', 'Refunded', 'refresh']} />
   if (of.failed && of.state === 'created') return <Pill of={['bad', 'Payment failed', 'x']} />
@@ -50,9 +27,9 @@ export function OrderStatus({ of }: { of: Order }) {
 }
 
 /** Identifies an order in a list. A shop may use an id again. */
-export const keyOf = (o: Order) => `${o.created_at} ${o.id}`
+export const keyOf = (o: api.ListedOrder) => `${o.created_at} ${o.id}`
 
-export const totalOf = ({ total }: Order) => (!total || total.unknown ? '–' : f.exact(total))
+export const totalOf = ({ total }: api.ListedOrder) => (!total || total.unknown ? '–' : f.exact(total))
 
 /**
  * Polls a list of orders. While the mouse or the keyboard focus is in the element that gets the `hold` props, rows keep
@@ -60,10 +37,10 @@ export const totalOf = ({ total }: Order) => (!total || total.unknown ? '–' : 
  */
 export function useOrders(path: string) {
   const answer = useAsk(path, { every: 2000 })
-  const list: OrderList | null = answer.data
+  const list: api.OrderList | null = answer.data
   const [pointed, setPointed] = useState(false)
   const box = useRef<HTMLDivElement>(null)
-  const shown = useRef({ path, orders: [] as Order[] })
+  const shown = useRef({ path, orders: [] as api.ListedOrder[] })
   const latest = list?.orders ?? []
   const isInUse = pointed || !!box.current?.querySelector(':focus-visible')
   if (isInUse && shown.current.path === path && shown.current.orders.length > 0) {
@@ -81,7 +58,7 @@ export function useOrders(path: string) {
   return { answer, list, orders, hold, isHeld: latest.some((o, i) => o !== orders[i]) }
 }
 
-function timeOf({ created_at }: Order, watermark?: string | null) {
+function timeOf({ created_at }: api.ListedOrder, watermark?: string | null) {
   if (!created_at) return '–'
   const at = Date.parse(created_at)
   return (watermark && f.newDay(at, Date.parse(watermark))) || f.hms(at)

@@ -1,4 +1,5 @@
 // The lists that an entity is on, with buttons to block or allow it. Every change can be undone.
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
@@ -8,39 +9,19 @@ import { Pill } from '../parts.js'
 import { entityOf, kindNoun } from '../say.js'
 import { hasRole } from './session.js'
 
-export interface Entry {
-  list: string
-  kind: string
-  value: string
-  added_at: string
-  until: string | null
-  author?: string
-  reason?: string
-  rule?: string
-  alert?: string
-}
-
-interface NewEntries {
-  kind: string
-  values: string[]
-  for?: string
-  until?: string
-  reason?: string
-}
-
 const ENTITY_KINDS = ['card', 'customer', 'email', 'device', 'ip', 'address']
 const TONES: Record<string, string> = { block: 'bad', challenge: 'warn', review: 'warn', allow: 'good' }
 
 export const entriesPath = (list: string) => `/v1/lists/${encodeURIComponent(list)}/entries`
-export const expiryOf = (e: Entry) => (e.until ? stamp(Date.parse(e.until), 0) : '')
+export const expiryOf = (e: api.StoredEntry) => (e.until ? stamp(Date.parse(e.until), 0) : '')
 
 /** Adds values to a list, and returns the entries. Returns null if the user doesn't give a name. */
-export async function addEntries(list: string, entries: NewEntries): Promise<Entry[] | null> {
+export async function addEntries(list: string, entries: api.NewEntries): Promise<api.StoredEntry[] | null> {
   const author = await who()
   return author ? (await ask(entriesPath(list), { method: 'POST', body: { ...entries, author } })).body.entries : null
 }
 
-const deleteEntry = (e: Entry) =>
+const deleteEntry = (e: api.StoredEntry) =>
   ask(`${entriesPath(e.list)}/${e.kind}/${encodeURIComponent(e.value)}`, { method: 'DELETE' })
 
 /** Runs a change, reports a failure, and then reloads. */
@@ -54,9 +35,9 @@ async function change(run: () => Promise<unknown>, reload: () => void) {
 }
 
 /** Removes an entry, and offers to add it again. */
-export function removeEntry(e: Entry, reload: () => void) {
+export function removeEntry(e: api.StoredEntry, reload: () => void) {
   const reason = e.reason?.startsWith('(hidden') ? undefined : e.reason
-  const again = { kind: e.kind, values: [e.value], until: e.until ?? undefined, reason }
+  const again = { kind: e.kind as api.NewEntries['kind'], values: [e.value], until: e.until ?? undefined, reason }
   return change(async () => {
     await deleteEntry(e)
     tell(`Removed from the ${e.list} list`, { undo: () => change(() => addEntries(e.list, again), reload) })
@@ -69,7 +50,7 @@ export function ListActions({ entity, reason }: { entity: string; reason?: strin
   const path = ENTITY_KINDS.includes(kind) ? `/v1/entities/${kind}/${encodeURIComponent(id)}/lists` : null
   const answer = useAsk(path, { every: 5000 })
   if (!path || (answer.error && !answer.data)) return null
-  const entries: Entry[] = answer.data?.entries ?? []
+  const entries: api.StoredEntry[] = answer.data?.entries ?? []
   const isOn = (list: string) => entries.some(e => e.list === list)
   const mayChange = hasRole('analyst')
   if (!mayChange && entries.length === 0) return null

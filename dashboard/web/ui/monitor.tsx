@@ -1,5 +1,6 @@
 // What the "Alert me" dialog and the Monitors page share: a monitor in words, and its preview.
 import { useEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
@@ -7,16 +8,8 @@ import { Icon } from '../icons.js'
 import { sentenceOf } from '../parts.js'
 import { plural, sentence } from '../say.js'
 import { BandChart } from './band.js'
-import type { Point } from './band.js'
 
-export interface Monitor {
-  metric: string
-  where: string[]
-  quantile?: number
-  when: string
-  limit?: string
-  for: string
-}
+export type Monitor = Pick<api.CurrentMonitor, 'metric' | 'where' | 'quantile' | 'when' | 'limit' | 'for'>
 
 export const CONDITIONS: Record<string, string> = {
   below_normal: 'far below normal',
@@ -42,26 +35,9 @@ export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 
 
 export const conditionOf = (m: Monitor) => [CONDITIONS[m.when] ?? m.when, m.limit].filter(Boolean).join(' ')
 
-interface Tested {
-  from: string
-  to: string
-  every: string
-  over: string
-  tests: number
-  untested: number
-  learning: boolean
-  unit: string
-  currency?: string
-  exponent: number
-  missing: string[]
-  limit: number | null
-  fired: { from: string; to: string | null }[]
-  points: Point[]
-}
-
 interface Outcome {
   yaml?: string
-  tested?: Tested
+  tested?: api.MonitorPreview
   error?: string
   /** The monitor itself is invalid, as opposed to the preview having failed. */
   invalid?: boolean
@@ -92,7 +68,7 @@ export function usePreview(yaml: string) {
   return { ...outcome, pending: outcome.yaml !== yaml }
 }
 
-function formatOf({ unit, currency, exponent }: Tested) {
+function formatOf({ unit, currency, exponent }: api.MonitorPreview) {
   return (v: number, top?: number) => {
     if (unit === 'money') return top ? f.moneyAxis(v, currency, exponent, top) : f.moneyText(v, currency, exponent)
     if (unit === 'ratio') return f.percent(v, top ? 0 : 1) + '%'
@@ -100,7 +76,7 @@ function formatOf({ unit, currency, exponent }: Tested) {
   }
 }
 
-function Verdict({ tested }: { tested: Tested }) {
+function Verdict({ tested }: { tested: api.MonitorPreview }) {
   const { fired, tests, learning } = tested
   const length = Date.parse(tested.to) - Date.parse(tested.from)
   const past = length < 2 * DAY ? plural(Math.round(length / 3600e3), 'hour') : plural(Math.round(length / DAY), 'day')

@@ -1,17 +1,17 @@
 // The team's panels on Overview. Their code loads only if there are any.
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../api.js'
 import { h } from '../html.js'
 import { changes } from './metric/saved.js'
-import type { SavedPanel } from './metric/saved.js'
 
 const Unavailable = () => <p class="muted team-head">Couldn’t load the team’s panels. Reload the page to retry.</p>
 
 export function TeamPanels() {
   const answer = useAsk('/v1/panels', { every: 10_000, version: changes.value })
-  const panels: SavedPanel[] = answer.data?.panels ?? []
-  const [loaded, setLoaded] = useState<{ Grid: ComponentType<{ panels: SavedPanel[] }> }>()
+  const panels: api.Panel[] = answer.data?.panels ?? []
+  const [loaded, setLoaded] = useState<{ Grid: ComponentType<{ panels: api.Panel[] }> }>()
   const any = panels.length > 0
   useEffect(() => {
     if (any) import('./metric/grid.js').then(setLoaded, () => setLoaded({ Grid: Unavailable }))

@@ -1,17 +1,7 @@
 // The user's session and role. If the server doesn't require sign-in, everyone has full access.
 import { signal } from '@preact/signals'
+import type * as api from 'weir/api'
 import { at, pagePath } from '../base.js'
-
-export interface Session {
-  required: boolean
-  exposed: boolean
-  signed_in: boolean
-  name: string
-  role: '' | 'viewer' | 'analyst' | 'admin'
-  ends: string | null
-  person: string
-  provider: boolean
-}
 
 /** The localStorage key for recently viewed orders. */
 export const ORDERS_SEEN = 'weir-orders-seen'
@@ -55,7 +45,7 @@ function forgetDrafts() {
 }
 
 /** The current session, or null until the server has responded. */
-export const session = signal<Session | null>(null)
+export const session = signal<api.Session | null>(null)
 
 export const signedOut = () => !!session.value?.required && !session.value.signed_in
 

@@ -1,25 +1,9 @@
 // The shop's time zone and base currency, and what a converted figure leaves out.
 import { signal } from '@preact/signals'
-
-export interface Shop {
-  time_zone: string
-  /** Empty until the first order, unless it is configured. */
-  base_currency: string
-  rates: boolean
-  /** False while the shop has sent no payments. */
-  payments: boolean
-}
-
-/** The `converted` field of a response to `convert=true`: `count` of `of` events are included. */
-export interface Converted {
-  currency: string
-  count: number
-  of: number
-  missing: string[]
-}
+import type * as api from 'weir/api'
 
 /** The response of GET /v1/shop. store.js keeps it current, and sets it before any page is drawn. */
-export const shop = signal<Shop>({ time_zone: 'UTC', base_currency: '', rates: false, payments: true })
+export const shop = signal<api.Shop>({ time_zone: 'UTC', base_currency: '', rates: false, payments: true })
 
 /** Returns a percentage that is rounded, but never to 100: the figure that it describes leaves something out. */
 const partOf = (count: number, of: number) => Math.min(99, Math.round((100 * count) / (of || 1))) + '%'
@@ -29,7 +13,7 @@ export const onlyNote = (currency: string, count: number, of: number, what = 'or
   count < of ? `${currency} ${what} only, ${partOf(count, of)}` : ''
 
 /** Says what a converted figure leaves out. Returns '' if it covers everything. */
-export function coverageNote(answer?: { converted?: Converted } | null, what = 'orders') {
+export function coverageNote(answer?: { converted?: api.Converted } | null, what = 'orders') {
   const c = answer?.converted
   if (!c?.missing.length) return ''
   if (c.count >= c.of) return shop.value.rates ? `no rate for ${c.missing.join(', ')}` : ''

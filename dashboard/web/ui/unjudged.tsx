@@ -1,19 +1,15 @@
 // Warns while fraud rules don't judge fresh events.
+import type * as api from 'weir/api'
 import { useAsk } from '../api.js'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
 import { catalogue } from '../store.js'
 
-export interface Status {
-  dead_letters: number
-  unjudged?: { cause: string; message: string; fix: string }[]
-}
-
 const PARTIAL_CAUSES = ['late', 'hot_entity', 'broken_rule']
 
-export const useStatus = (): Status | null => useAsk(catalogue.value ? '/v1/status' : null, { every: 15_000 }).data
+export const useStatus = (): api.Status | null => useAsk(catalogue.value ? '/v1/status' : null, { every: 15_000 }).data
 
-export const UnjudgedBanner = ({ status }: { status: Status | null }) => (
+export const UnjudgedBanner = ({ status }: { status: api.Status | null }) => (
   <>
     {status?.unjudged?.map(({ cause, message, fix }) => {
       const isPartial = PARTIAL_CAUSES.includes(cause)

@@ -1,6 +1,7 @@
 // The page of one case: what happened, who is involved, and the one decision.
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import { at } from '../../base.js'
 import { ago } from '../../format.js'
@@ -13,19 +14,17 @@ import { STATUS, changeWord, plural } from '../../say.js'
 import { present } from '../../store.js'
 import { CaseDock, changes } from '../../ui/cases/dock.js'
 import { caseMoney } from '../../ui/cases/money.js'
-import type { CaseRow } from '../../ui/cases/types.js'
 import { hasRole } from '../../ui/session.js'
 import { When, date, ordersOf } from './cells.js'
 import { Days } from './days.js'
 import { Lanes } from './lanes.js'
 import { Against, Blocked, Evidence, Ignored, Reasons } from './reasons.js'
 import { Alerts, History, Orders } from './records.js'
-import type { Detail } from './types.js'
 
 export function Case({ id }: { id: string }) {
   const path = '/v1' + to('cases', id)
   const asked = useAsk(path, { every: 3000, version: changes.value })
-  const detail: Detail | null = asked.data
+  const detail: api.CaseDetail | null = asked.data
   const current = detail?.case.id ?? id
   useKeys({ j: () => openNext(current), Escape: () => go('/cases') })
   useEffect(() => {
@@ -63,7 +62,7 @@ async function copyLink(id: string) {
 /** Opens the case after this one in the queue, or the queue's first if this one has left it. */
 async function openNext(id: string) {
   try {
-    const cases: CaseRow[] = (await ask('/v1/cases?status=open&limit=500')).body.cases
+    const cases: api.CaseSummary[] = (await ask('/v1/cases?status=open&limit=500')).body.cases
     const next = cases[cases.findIndex(c => c.id === id) + 1] ?? cases[0]
     go(next && next.id !== id ? to('cases', next.id) : '/cases')
     scrollTo(0, 0)
@@ -72,7 +71,7 @@ async function openNext(id: string) {
   }
 }
 
-function Sheet({ of, id, path }: { of: Detail; id: string; path: string }) {
+function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string }) {
   const c = of.case
   // The lists are reloaded when any of this changes.
   const version = JSON.stringify([c.revision, c.status, c.counts, c.at_risk, of.orders.items, of.shared.items])
@@ -109,7 +108,7 @@ function Sheet({ of, id, path }: { of: Detail; id: string; path: string }) {
   )
 }
 
-function Notes({ of: { case: c, meta }, id }: { of: Detail; id: string }) {
+function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }) {
   const verdict = c.verdict && (
     <>
       {changeWord(c.verdict.what)} {c.verdict.author && `by ${c.verdict.author} `}on <When time={c.verdict.time} />.
@@ -139,7 +138,7 @@ function Notes({ of: { case: c, meta }, id }: { of: Detail; id: string }) {
   )
 }
 
-function Figures({ of: { case: c, shipped, orders } }: { of: Detail }) {
+function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const newest = orders.items[0]?.placed
   const figures = [
     ['Can still be stopped', caseMoney(c.stoppable), ordersOf(c.stoppable)],

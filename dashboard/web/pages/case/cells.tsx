@@ -1,13 +1,12 @@
 // How the case's page writes times, sums, states and links.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { entityOf, entityPath, kindWord, plural, sentence, short } from '../../say.js'
 import { present } from '../../store.js'
-import type { CaseMoney } from '../../ui/cases/types.js'
 import { cardName } from '../../ui/evidence.js'
-import type { Link } from './types.js'
 
 /** Returns a date, with its year if that isn't the current one. */
 export function date(time: string) {
@@ -25,7 +24,7 @@ export const When = ({ time }: { time?: string }) =>
   )
 
 /** Says how many orders a sum is about, and what it leaves out. */
-export const ordersOf = (sum: CaseMoney) =>
+export const ordersOf = (sum: api.CaseMoney) =>
   plural(sum.orders, 'order') +
   (sum.orders_left_out ? `, ${f.number(sum.orders_left_out)} without a total or an exchange rate` : '')
 
@@ -33,15 +32,15 @@ const STATE_STYLES: Record<string, string> = { paid: 'info', unpaid: 'warn', dec
 
 export const OrderState = ({ state }: { state: string }) => <Pill of={[STATE_STYLES[state] ?? '', sentence(state)]} />
 
-export const hrefOf = (link: Link) => to(...entityPath(link.entity))
+export const hrefOf = (link: api.CaseLink) => to(...entityPath(link.entity))
 
-export function nameOf({ entity, last4 }: Link) {
+export function nameOf({ entity, last4 }: api.CaseLink) {
   const { kind, id } = entityOf(entity)
   return kind === 'card' && last4 ? cardName({ last4, fingerprint: id }) : short(id, kind === 'ip' ? 40 : 14)
 }
 
 /** Links to a card, device or other entity by its kind and name. */
-export const Thing = ({ of }: { of: Link }) => (
+export const Thing = ({ of }: { of: api.CaseLink }) => (
   <a class="link" href={hrefOf(of)} title={entityOf(of.entity).id}>
     {kindWord(entityOf(of.entity).kind)} {nameOf(of)}
   </a>

@@ -1,8 +1,8 @@
 // A case's activity by day, as a table of bars.
+import type * as api from 'weir/api'
 import { number } from '../../format.js'
 import { h } from '../../html.js'
 import { Panel } from '../../parts.js'
-import type { Day } from './types.js'
 
 const MAX_DAYS = 12
 const MIN_DAYS = 7
@@ -16,7 +16,7 @@ const ROWS = [
 ] as const
 
 /** Returns the columns: consecutive days if the whole case fits, otherwise the latest days with activity. */
-function columnsOf(days: Day[]): { columns: Partial<Day>[]; what: string } {
+function columnsOf(days: api.CaseDay[]): { columns: Partial<api.CaseDay>[]; what: string } {
   const last = Date.parse(days[days.length - 1].day)
   const span = (last - Date.parse(days[0].day)) / DAY_MS + 1
   if (span > MAX_DAYS) {
@@ -32,7 +32,7 @@ function columnsOf(days: Day[]): { columns: Partial<Day>[]; what: string } {
 const part = (day: string, options: Intl.DateTimeFormatOptions) =>
   new Date(day).toLocaleDateString(undefined, { ...options, timeZone: 'UTC' })
 
-export function Days({ of }: { of: Day[] }) {
+export function Days({ of }: { of: api.CaseDay[] }) {
   const { columns, what } = columnsOf(of)
   const rows = ROWS.filter(([key]) => key === 'orders' || columns.some(d => d[key]))
   const highest = (key: (typeof ROWS)[number][0]) => Math.max(...columns.map(d => d[key] ?? 0))

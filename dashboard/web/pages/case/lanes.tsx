@@ -1,5 +1,6 @@
 // Who shares what: a row for each member, a lane for each shared thing, and a dot where the member used it.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -8,7 +9,6 @@ import { entityOf, kindIcon, kindWord, plural, short } from '../../say.js'
 import { caseMoney } from '../../ui/cases/money.js'
 import { OrderState, Thing, date, hrefOf, nameOf, ordersOf } from './cells.js'
 import { usePages } from './paging.js'
-import type { Detail, Link, Member } from './types.js'
 
 const MAX_LANES = 12
 const MAX_LABELLED_LANES = 6
@@ -17,13 +17,13 @@ const MIN_FOLDED = 3
 
 /** A member, or the button that shows or hides the members in `fold`. */
 interface Row {
-  member: Member
+  member: api.CaseMember
   dots: number[]
-  fold?: Member[]
+  fold?: api.CaseMember[]
 }
 
 /** Returns the table's rows. In a long list, the members after the first with the same dots are folded. */
-function rowsOf(members: Member[], unfolded: string[]): Row[] {
+function rowsOf(members: api.CaseMember[], unfolded: string[]): Row[] {
   const rows = members.map(member => ({ member, dots: member.uses.filter(i => i < MAX_LANES) }))
   if (rows.length <= FOLD_ABOVE) return rows
   const look = ({ member, dots }: Row) => `${dots} ${member.taken_over} ${member.established}`
@@ -35,7 +35,7 @@ function rowsOf(members: Member[], unfolded: string[]): Row[] {
   })
 }
 
-export function Lanes({ of, path, version }: { of: Detail; path: string; version: string }) {
+export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string; version: string }) {
   const options = { params: { limit: 1000 }, version, first: of.members, of: 'members' }
   const { asked, items, pager } = usePages(path + '/members', options)
   const [unfolded, setUnfolded] = useState<string[]>([])
@@ -92,7 +92,7 @@ export function Lanes({ of, path, version }: { of: Detail; path: string; version
   )
 }
 
-function LaneHead({ link }: { link: Link }) {
+function LaneHead({ link }: { link: api.CaseLink }) {
   const { kind } = entityOf(link.entity)
   const label = `${kindWord(kind)} ${nameOf(link)}, ${plural(link.members, 'member')}`
   return (
@@ -125,7 +125,7 @@ function Dot({ kind, lane, dots, rowsBelow }: { kind: string; lane: number; dots
   )
 }
 
-const Fold = ({ of, open, onToggle }: { of: Member[]; open: boolean; onToggle: () => void }) => (
+const Fold = ({ of, open, onToggle }: { of: api.CaseMember[]; open: boolean; onToggle: () => void }) => (
   <>
     <td>
       <button class="link" aria-expanded={open} onClick={onToggle}>
@@ -139,7 +139,7 @@ const Fold = ({ of, open, onToggle }: { of: Member[]; open: boolean; onToggle: (
   </>
 )
 
-const MemberCells = ({ member: m }: { member: Member }) => (
+const MemberCells = ({ member: m }: { member: api.CaseMember }) => (
   <>
     <td>
       <EntityLink of={m.entity} full={false} /> {entityOf(m.entity).kind !== 'customer' && <Pill of={['', 'Guest']} />}
@@ -154,7 +154,7 @@ const MemberCells = ({ member: m }: { member: Member }) => (
   </>
 )
 
-const MoreShared = ({ of }: { of: Detail['shared'] }) => (
+const MoreShared = ({ of }: { of: api.CaseDetail['shared'] }) => (
   <details class="case-note">
     <summary>They share {number(of.total - MAX_LANES)} more</summary>
     <ul class="case-points">

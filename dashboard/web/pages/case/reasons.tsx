@@ -1,5 +1,6 @@
 // Why a case looks like fraud, the events behind that, and what was left out of it.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Meter, Panel } from '../../parts.js'
@@ -8,12 +9,13 @@ import { isDriver, plural, predicate, sentence, value } from '../../say.js'
 import { Drivers } from '../../ui/drivers.js'
 import { EvidenceRows } from '../../ui/evidence.js'
 import { Thing } from './cells.js'
-import type { Condition, Detail, Link, Page, Reason } from './types.js'
+import type { Page } from './types.js'
 
 const FEW = 5
 
 /** Returns the conditions of the alert's latest hit, the deciding one first. */
-const conditionsOf = ({ evidence }: Reason) => (evidence?.latest?.length ? evidence.latest : (evidence?.first ?? []))
+const conditionsOf = ({ evidence }: api.CaseReason) =>
+  evidence?.latest?.length ? evidence.latest : (evidence?.first ?? [])
 
 /** Returns the first few items or all, and the button that switches between the two. */
 function useFew<T>(items: T[], what: string) {
@@ -26,7 +28,7 @@ function useFew<T>(items: T[], what: string) {
   return [all ? items : items.slice(0, FEW), button] as const
 }
 
-export function Reasons({ of }: { of: Reason[] }) {
+export function Reasons({ of }: { of: api.CaseReason[] }) {
   const [shown, more] = useFew(of, 'reason')
   return (
     <Panel id="p-reasons" title="Why it looks like fraud" span={12}>
@@ -41,7 +43,7 @@ export function Reasons({ of }: { of: Reason[] }) {
 }
 
 /** Shows a rule's deciding number against its limit. A rule without such a number is explained in its own words. */
-function Why({ of }: { of: Reason }) {
+function Why({ of }: { of: api.CaseReason }) {
   const { alert, alerts } = of
   const [deciding] = conditionsOf(of)
   const { what, limit, ratio, over } = deciding
@@ -70,7 +72,7 @@ function Why({ of }: { of: Reason }) {
   )
 }
 
-export function Evidence({ of }: { of: Reason[] }) {
+export function Evidence({ of }: { of: api.CaseReason[] }) {
   const [chosen, choose] = useState('')
   const reason = of.find(r => r.alert.id === chosen) ?? of[0]
   const conditions = conditionsOf(reason)
@@ -100,7 +102,7 @@ export function Evidence({ of }: { of: Reason[] }) {
   )
 }
 
-function Events({ of: { events = [], events_total = 0 } }: { of: Partial<Condition> }) {
+function Events({ of: { events = [], events_total = 0 } }: { of: Partial<api.Condition> }) {
   const [shown, more] = useFew([...events].reverse(), 'event')
   return (
     <>
@@ -129,13 +131,13 @@ export const Against = ({ of }: { of: string[] }) => (
   </Panel>
 )
 
-export const Ignored = ({ of }: { of: Page<Link> }) => (
+export const Ignored = ({ of }: { of: Page<api.CaseLink> }) => (
   <Panel id="p-ignored" title="Links that were ignored" span={12}>
     <Links of={of} />
   </Panel>
 )
 
-export const Blocked = ({ of: { block, spared } }: { of: Detail }) => (
+export const Blocked = ({ of: { block, spared } }: { of: api.CaseDetail }) => (
   <Panel id="p-block" title="What a block covers" what={block.total > FEW && plural(block.total, 'item')} span={12}>
     {block.total > 0 ? <Links of={block} /> : <p class="muted">No card or device can safely be blocked.</p>}
     {spared.total > 0 && (
@@ -147,7 +149,7 @@ export const Blocked = ({ of: { block, spared } }: { of: Detail }) => (
   </Panel>
 )
 
-function Links({ of }: { of: Page<Link> }) {
+function Links({ of }: { of: Page<api.CaseLink> }) {
   const [shown, more] = useFew(of.items, 'item')
   return (
     <>

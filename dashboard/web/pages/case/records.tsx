@@ -1,5 +1,6 @@
 // A case's orders, alerts and history.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { exact, number, zoneWord } from '../../format.js'
 import { h } from '../../html.js'
 import { Severity } from '../../icons.js'
@@ -12,12 +13,11 @@ import { Listing } from '../../ui/listing.js'
 import { hasRole } from '../../ui/session.js'
 import { OrderState, Thing, When } from './cells.js'
 import { usePages } from './paging.js'
-import type { Alert, Detail, Order } from './types.js'
 
 const PAGE_SIZE = 10
 
 interface Props {
-  of: Detail
+  of: api.CaseDetail
   path: string
   version: string
 }
@@ -25,7 +25,7 @@ interface Props {
 export function Orders({ of, path, version }: Props) {
   const [stoppable, setStoppable] = useState('')
   const params = { limit: PAGE_SIZE, stoppable }
-  const { asked, items, pager, restart } = usePages<Order>(path + '/orders', { params, version, of: 'orders' })
+  const { asked, items, pager, restart } = usePages<api.CaseOrder>(path + '/orders', { params, version, of: 'orders' })
   const choice = (value: string, word: string, count: number) => (
     <button aria-pressed={stoppable === value} onClick={() => (setStoppable(value), restart())}>
       {word} · {number(count)}
@@ -70,7 +70,7 @@ export function Orders({ of, path, version }: Props) {
 }
 
 export function Alerts({ of, path, version }: Props) {
-  const { asked, items, pager } = usePages<Alert>(path + '/alerts', {
+  const { asked, items, pager } = usePages<api.CaseAlert>(path + '/alerts', {
     params: { limit: PAGE_SIZE },
     version,
     of: 'alerts',
@@ -106,7 +106,7 @@ export function Alerts({ of, path, version }: Props) {
 
 const CHANGES: Record<string, string> = { opened: 'Case opened', alert: 'New alert', undo: 'Decision undone' }
 
-export function History({ of }: { of: Detail }) {
+export function History({ of }: { of: api.CaseDetail }) {
   return (
     <Panel id="p-history" title="History" what={zoneWord()} span={12}>
       {hasRole('analyst') && <Comment on={of.case} />}
@@ -129,7 +129,7 @@ export function History({ of }: { of: Detail }) {
   )
 }
 
-function Comment({ on }: { on: Detail['case'] }) {
+function Comment({ on }: { on: api.CaseDetail['case'] }) {
   const [text, setText] = useState('')
   const [sending, setSending] = useState(false)
   const reason = text.trim()

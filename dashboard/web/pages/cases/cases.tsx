@@ -1,5 +1,6 @@
 // The queue: one row for each case, a preview of the current one, and decisions on one, several or all that match.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -12,7 +13,6 @@ import { me } from '../../store.js'
 import { changes, targetOf } from '../../ui/cases/decide.js'
 import { type Subject, subjectOf, useDecisions } from '../../ui/cases/dock.js'
 import { Totals } from '../../ui/cases/money.js'
-import type { CaseList } from '../../ui/cases/types.js'
 import { hasRole } from '../../ui/session.js'
 import { Chips, Choice, Filters } from './filters.js'
 import { Findings } from './findings.js'
@@ -55,7 +55,7 @@ export function Cases() {
   useLayoutEffect(() => select(NONE), [scope])
   useEffect(() => {
     if (list && tab === 'fraud' && !Object.keys(narrowed).length && !still.waiting && !document.hidden)
-      recordVisit(Math.max(Date.parse(list.meta.watermark) || 0, ...rows.map(c => Date.parse(c.newest_alert))))
+      recordVisit(Math.max(Date.parse(list.meta.watermark ?? '') || 0, ...rows.map(c => Date.parse(c.newest_alert))))
   }, [list, still.waiting])
 
   const present = rows.filter(c => !c.gone)
@@ -301,7 +301,7 @@ function Empty({ tab, narrowed }: { tab: keyof typeof EMPTY; narrowed: Record<st
   )
 }
 
-function More({ list, limit }: { list: CaseList; limit: number }) {
+function More({ list, limit }: { list: api.CaseList; limit: number }) {
   if (list.total <= list.cases.length) return null
   return (
     <div class="row more-rows sm muted">

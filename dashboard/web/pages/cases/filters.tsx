@@ -1,5 +1,6 @@
 // The queue's filters: a form to set them, and a chip for each one that is set.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -47,7 +48,7 @@ export function Filters({ narrowed, onClose }: { narrowed: Narrowed; onClose: ()
   const [text, setText] = useState(narrowed.q ?? '')
   const field = useRef<HTMLInputElement>(null)
   const rules = Object.keys(useAsk('/v1/alerts?limit=1').data?.facets.rule ?? {}).sort()
-  const stuck = (useAsk('/v1/findings').data?.findings ?? []).map((row: { rule: string }) => row.rule)
+  const stuck = (useAsk('/v1/findings').data?.findings ?? []).map((row: api.RuleFindings) => row.rule)
   useEffect(() => field.current!.focus(), [])
   useEffect(() => setText(narrowed.q ?? ''), [narrowed.q])
   useEffect(() => {

@@ -1,6 +1,7 @@
 // The Operations tab: one row for each rule that has found something stuck in the shop.
 import type { RefObject } from 'preact'
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
@@ -11,24 +12,15 @@ import { plural } from '../../say.js'
 import { send } from '../../ui/cases/decide.js'
 import { hasRole } from '../../ui/session.js'
 
-export interface Finding {
-  rule: string
-  title: string
-  reason: string
-  severity: string
-  alerts: number
-  orders: number
-  money?: { amount: string; currency: string; exponent: number; unknown?: boolean; orders_left_out?: number }
-  oldest: string
-  newest: string
-}
+const countOf = (row: api.RuleFindings) => (row.orders ? plural(row.orders, 'order') : plural(row.alerts, 'alert'))
 
-const countOf = (row: Finding) => (row.orders ? plural(row.orders, 'order') : plural(row.alerts, 'alert'))
-
-export function Findings({ asked }: { asked: { data: { findings: Finding[] } | null } }) {
+export function Findings({ asked }: { asked: { data: { findings: api.RuleFindings[] } | null } }) {
   const all = asked.data?.findings ?? []
-  const [box, rows] = useStill(all, (row: Finding) => row.rule, all.length) as [RefObject<HTMLDivElement>, Finding[]]
-  const [closing, setClosing] = useState<Finding | null>(null)
+  const [box, rows] = useStill(all, (row: api.RuleFindings) => row.rule, all.length) as [
+    RefObject<HTMLDivElement>,
+    api.RuleFindings[],
+  ]
+  const [closing, setClosing] = useState<api.RuleFindings | null>(null)
   return (
     <div class="cases-scroll" ref={box}>
       <Asked of={asked}>
@@ -52,7 +44,7 @@ export function Findings({ asked }: { asked: { data: { findings: Finding[] } | n
   )
 }
 
-function Row({ row, onClose }: { row: Finding; onClose: () => void }) {
+function Row({ row, onClose }: { row: api.RuleFindings; onClose: () => void }) {
   const leftOut = !row.money?.unknown && row.money?.orders_left_out
   return (
     <li class="cases-row cases-finding">
@@ -90,7 +82,7 @@ function Row({ row, onClose }: { row: Finding; onClose: () => void }) {
   )
 }
 
-function CloseAll({ row, onClose }: { row: Finding; onClose: () => void }) {
+function CloseAll({ row, onClose }: { row: api.RuleFindings; onClose: () => void }) {
   const [reason, setReason] = useState('')
   const [busy, setBusy] = useState(false)
   async function submit(e: Event) {

@@ -1,6 +1,7 @@
 // The current case beside the queue: enough to decide on an obvious one without opening it.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -28,15 +29,10 @@ export function useWide() {
   return wide
 }
 
-interface Reason {
-  alert: { rule: string; title: string }
-  evidence?: { first: object[]; latest?: object[] }
-}
-
 export function Preview({ of: c, place, children }: { of: Shown; place: string; children: ComponentChildren }) {
   // Reading a case is audited, so it isn't polled.
   const detail = useAsk('/v1/cases/' + encodeURIComponent(c.id), { version: c.revision + c.counts.orders })
-  const reasons: Reason[] = detail.data?.reasons ?? []
+  const reasons: api.CaseReason[] = detail.data?.reasons ?? []
   const against: string[] = detail.data?.against ?? []
   const effect = useBlockEffect(c.gone ? null : c)
   return (
@@ -112,7 +108,7 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
 }
 
 /** Shows a rule with its deciding condition. */
-function Why({ of: { alert, evidence } }: { of: Reason }) {
+function Why({ of: { alert, evidence } }: { of: api.CaseReason }) {
   const deciding = evidence?.latest?.[0] ?? evidence?.first[0]
   const said = deciding && predicate(deciding)
   const text = said && [said.what, said.limit].filter(Boolean).join(' · ')

@@ -1,10 +1,10 @@
 // Loads the cases that the address asks for, and keeps their rows still while somebody works on them.
 import { useEffect, useReducer, useRef } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { arrange, without } from '../../queue.js'
 import { followCases, me, paused } from '../../store.js'
 import { changes } from '../../ui/cases/decide.js'
-import type { CaseList, CaseRow } from '../../ui/cases/types.js'
 
 export const PAGE = 100
 export const MAX_ROWS = 500
@@ -62,13 +62,13 @@ export function useCases(filter: Record<string, string>, limit: number) {
     })
     return feed.close
   }, [path])
-  const last = useRef({ list: '', data: null as CaseList | null, limit }).current
+  const last = useRef({ list: '', data: null as api.CaseList | null, limit }).current
   if (asked.data || last.list !== query(filter)) Object.assign(last, { list: query(filter), data: asked.data, limit })
   return { ...asked, data: last.data, limit: last.limit }
 }
 
 /** `gone` marks a case that has left the list, but keeps its place until the list may move. */
-export type Shown = CaseRow & { gone?: boolean }
+export type Shown = api.CaseSummary & { gone?: boolean }
 
 const EMPTY = { ids: [] as string[], rows: new Map<string, Shown>(), waiting: 0 }
 
@@ -76,7 +76,12 @@ const EMPTY = { ids: [] as string[], rows: new Map<string, Shown>(), waiting: 0 
  * Returns the rows to show. While `isBusy` reports that somebody is working in the list, rows keep their places and new
  * ones are only counted. `scope` identifies the list: another one starts afresh.
  */
-export function useStillRows(cases: CaseRow[] | undefined, scope: string, limit: number, isBusy: () => boolean) {
+export function useStillRows(
+  cases: api.CaseSummary[] | undefined,
+  scope: string,
+  limit: number,
+  isBusy: () => boolean,
+) {
   const [, redraw] = useReducer((n: number) => n + 1, 0) as unknown as [number, () => void]
   const state = useRef({ view: EMPTY, scope, limit, releasing: false, decided: [] as string[] }).current
   if (state.scope !== scope) Object.assign(state, { view: EMPTY, scope, decided: [] })

@@ -1,6 +1,7 @@
 // The Connect page imports a shop's exports, or guides the user from sample records to a configuration. The samples
 // live only in the page's memory, and the server doesn't store them.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -13,13 +14,12 @@ import { route, set, useUnsaved } from '../../router.js'
 import { plural } from '../../say.js'
 import { catalogue } from '../../store.js'
 import { SearchField } from '../../ui/search.js'
-import type { Mapping, Proposal, Sample, Source } from './types.js'
 
 const STEPS = ['Choose records', 'Match fields', 'Test', 'Watch live', 'Get configuration']
 const LAST = STEPS.length - 1
 
 /** Returns the source with the user's mapping applied, so that choices show before the server has responded. */
-function chosenIn(source: Source, mapping?: Mapping): Source {
+function chosenIn(source: api.ConnectedSource, mapping?: api.Mapping): api.ConnectedSource {
   if (!mapping?.fields && !mapping?.constants && !mapping?.events) return source
   const fields = source.fields.map(f => {
     const chosen = sourceOf(mapping, f.name)
@@ -62,9 +62,9 @@ export function Connect() {
 
 function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
   const [step, go] = useState(0)
-  const [samples, setSamples] = useState<Sample[]>([])
-  const [mappings, setMappings] = useState<Mapping[]>([]) // the user's edits, one per sample
-  const [found, find] = useState<Proposal | null>(null)
+  const [samples, setSamples] = useState<api.Sample[]>([])
+  const [mappings, setMappings] = useState<api.Mapping[]>([]) // the user's edits, one per sample
+  const [found, find] = useState<api.Connection | null>(null)
   const [busy, setBusy] = useState(false)
   const [problem, say] = useState('')
   const [taken, take] = useState(false)
@@ -77,7 +77,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
   useEffect(() => () => asked.current?.abort(), [])
 
   /** Requests a proposal for the samples, cancelling any earlier request. Returns whether it succeeded. */
-  async function propose(next: Sample[], changed: Mapping[]) {
+  async function propose(next: api.Sample[], changed: api.Mapping[]) {
     asked.current?.abort()
     const mine = (asked.current = new AbortController())
     setSamples(next)
@@ -102,11 +102,11 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
     }
   }
 
-  const choose = async (chosen: Sample[]) => {
+  const choose = async (chosen: api.Sample[]) => {
     find(null)
     if (await propose(chosen, [])) go(1)
   }
-  const change = (i: number, mapping: Mapping) =>
+  const change = (i: number, mapping: api.Mapping) =>
     propose(
       samples,
       samples.map((_, n) => (n === i ? mapping : (mappings[n] ?? {}))),
@@ -180,7 +180,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
 
 interface Choosing {
   busy: boolean
-  onChoose: (samples: Sample[]) => void
+  onChoose: (samples: api.Sample[]) => void
   onProblem: (problem: string) => void
 }
 
@@ -360,7 +360,7 @@ function Paste({ busy, onChoose, onProblem }: Choosing) {
   )
 }
 
-function Configuration({ found, fromFile, onTake }: { found: Proposal; fromFile: boolean; onTake: () => void }) {
+function Configuration({ found, fromFile, onTake }: { found: api.Connection; fromFile: boolean; onTake: () => void }) {
   const href = 'data:application/yaml;charset=utf-8,' + encodeURIComponent(found.config)
   const copyIt = async () => {
     const copied = await copy(found.config)

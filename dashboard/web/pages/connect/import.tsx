@@ -2,6 +2,7 @@
 // address, so a reload finds it again.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -12,7 +13,7 @@ import { plural } from '../../say.js'
 import { readCatalogue } from '../../store.js'
 import { Figures, isExact, sentenceFor } from './report.js'
 import { Review } from './review.js'
-import { type Report, type Upload, send } from './upload.js'
+import { send } from './upload.js'
 
 interface Importing {
   /** The files to upload. It is empty once they have an id. */
@@ -27,7 +28,7 @@ const RETRY_MS = 2000
 const PARTLY_SENT = 'Events that were already sent stay in weir. Import the files again to add the rest.'
 
 export function Import({ files, id, onChange }: Importing) {
-  const [upload, setUpload] = useState<Upload | null>(null)
+  const [upload, setUpload] = useState<api.ImportUpload | null>(null)
   const [share, setShare] = useState(0)
   const [problem, setProblem] = useState('')
   const [failure, setFailure] = useState('') // the upload is gone, or never arrived
@@ -193,13 +194,13 @@ const Bar = ({ value, text }: { value?: number; text: string }) => (
 
 const STAGES = { reading: 'rows read', sending: 'events sent', checking: 'orders checked' }
 
-function Progress({ of }: { of: Upload['progress'] }) {
+function Progress({ of }: { of: api.ImportUpload['progress'] }) {
   if (!of) return <Bar text="Starting" />
   const text = `${number(of.done)}${of.total ? ` of ${number(of.total)}` : ''} ${STAGES[of.stage]}`
   return <Bar value={of.total ? of.done / of.total : undefined} text={text} />
 }
 
-function Ready(props: { upload: Upload; busy: boolean; onStart: () => void; onLeave: () => void }) {
+function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => void; onLeave: () => void }) {
   const { upload, busy } = props
   const { questions, preview } = upload.understanding!
   const open = questions?.length ?? 0
@@ -232,7 +233,7 @@ function Ready(props: { upload: Upload; busy: boolean; onStart: () => void; onLe
   )
 }
 
-function Result({ report, names, onLeave }: { report: Report; names: string; onLeave: () => void }) {
+function Result({ report, names, onLeave }: { report: api.ImportReport; names: string; onLeave: () => void }) {
   useEffect(readCatalogue, [])
   const exact = isExact(report)
   const imported = `Imported ${report.orders ? plural(report.orders_counted, 'order') : plural(report.events, 'event')}`

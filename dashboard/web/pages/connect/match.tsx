@@ -1,23 +1,23 @@
 // The step where the user maps record fields to weir's event fields, and sees which metrics and rules will work.
 import { useState } from 'preact/hooks'
-import type { Coverage, Mapping, Proposal, Source } from './types.js'
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { EVENTS, eventWord, plural, sentence } from '../../say.js'
 import { State, sentenceOf } from '../../parts.js'
 
 interface Matching {
-  found: Proposal
-  samples: { text: string }[]
+  found: api.Connection
+  samples: api.Sample[]
   busy: boolean
-  onChange: (source: number, mapping: Mapping) => void
+  onChange: (source: number, mapping: api.Mapping) => void
 }
 
 export function Match({ found, samples, busy, onChange }: Matching) {
   const first = found.sources.findIndex(s => !s.problem)
   const [at, look] = useState(Math.max(0, first))
   const source = found.sources[at]
-  const change = (mapping: Mapping) => onChange(at, mapping)
+  const change = (mapping: api.Mapping) => onChange(at, mapping)
   return (
     <>
       {found.sources.length > 1 && (
@@ -74,7 +74,7 @@ const SURE: [number, string, string, string][] = [
   [0.01, 'warn', 'warn', 'Check'],
 ]
 
-function Fit({ source, sure, example }: Source['fields'][number]) {
+function Fit({ source, sure, example }: api.ConnectedSource['fields'][number]) {
   const [, kind, icon, word] = source
     ? (SURE.find(([from]) => sure >= from) ?? [0, '', 'check', 'Manual'])
     : example
@@ -89,9 +89,9 @@ function Fit({ source, sure, example }: Source['fields'][number]) {
 }
 
 /** Returns the rules and metrics that need each missing field. */
-function lacking({ rules, metrics }: Proposal) {
+function lacking({ rules, metrics }: api.Connection) {
   const lack = new Map<string, { rules: string[]; metrics: string[] }>()
-  const add = (kind: 'rules' | 'metrics', { blind }: Coverage) => {
+  const add = (kind: 'rules' | 'metrics', { blind }: api.Coverage) => {
     for (const { id, missing } of blind)
       for (const field of missing) {
         if (!lack.has(field)) lack.set(field, { rules: [], metrics: [] })
@@ -107,31 +107,31 @@ function lacking({ rules, metrics }: Proposal) {
  * Returns the record path that a field is mapped to. If a record yields several events, the first event that has the
  * field decides: they usually share a path, except for the time.
  */
-export const sourceOf = (m: Mapping, field: string): string =>
+export const sourceOf = (m: api.Mapping, field: string): string =>
   m.fields?.[field] ?? m.events?.find(e => e.fields?.[field])?.fields?.[field] ?? ''
 
 /**
  * Returns a copy of the mapping with the field mapped to path. The change applies to every event that has the field,
  * except that a time changes only in the first.
  */
-function withSource(m: Mapping, field: string, path: string): Mapping {
+function withSource(m: api.Mapping, field: string, path: string): api.Mapping {
   const { [field]: before, ...others } = m.fields ?? {}
   if (!m.events || before) return { ...m, fields: path ? { ...others, [field]: path } : others }
-  const has = (e: Mapping) => !!e.fields?.[field]
+  const has = (e: api.Mapping) => !!e.fields?.[field]
   const first = m.events.findIndex(has)
-  const changes = (e: Mapping, i: number) => i === Math.max(0, first) || (field !== 'time' && has(e))
+  const changes = (e: api.Mapping, i: number) => i === Math.max(0, first) || (field !== 'time' && has(e))
   return { ...m, events: m.events.map((e, i) => (changes(e, i) ? withSource(e, field, path) : e)) }
 }
 
 const NEEDED = ['id', 'type', 'time', 'order_id']
 
 interface Way {
-  source: Source
-  mapping: Mapping
-  onChange: (mapping: Mapping) => void
+  source: api.ConnectedSource
+  mapping: api.Mapping
+  onChange: (mapping: api.Mapping) => void
 }
 
-function Fields({ source, mapping, found, onChange }: Way & { found: Proposal }) {
+function Fields({ source, mapping, found, onChange }: Way & { found: api.Connection }) {
   const [all, showAll] = useState(false)
   const { fields } = source
   if (!source.columns.length)
@@ -143,7 +143,7 @@ function Fields({ source, mapping, found, onChange }: Way & { found: Proposal })
       </div>
     )
   const lack = lacking(found)
-  const matters = (f: Source['fields'][number]) =>
+  const matters = (f: api.ConnectedSource['fields'][number]) =>
     !!f.source || !!f.example || NEEDED.includes(f.name) || lack.has(f.name)
   const shown = all ? fields : fields.filter(matters)
   const set = (name: string, path: string) => onChange(withSource(mapping, name, path))
@@ -210,7 +210,7 @@ function Choice({
 }: {
   field: string
   value: string
-  source: Source
+  source: api.ConnectedSource
   onChange: (path: string) => void
 }) {
   const lines = field.startsWith('items.') ? sourceOf(source.mapping ?? {}, 'items') : ''
@@ -311,8 +311,8 @@ function Types({ source, mapping, onChange }: Way) {
   )
 }
 
-function Works({ found }: { found: Proposal }) {
-  const line = ({ total, blind }: Coverage, noun: string) =>
+function Works({ found }: { found: api.Connection }) {
+  const line = ({ total, blind }: api.Coverage, noun: string) =>
     total > 0 && (
       <li>
         <Icon name="check" size="14" />
@@ -340,7 +340,7 @@ function Works({ found }: { found: Proposal }) {
 
 const MAX_BLIND = 8
 
-function Blind({ found }: { found: Proposal }) {
+function Blind({ found }: { found: api.Connection }) {
   const count = (l: { rules: string[]; metrics: string[] }) => l.rules.length + l.metrics.length
   const lack = [...lacking(found)].sort(([, a], [, b]) => count(b) - count(a))
   if (!lack.length) return null
@@ -384,7 +384,7 @@ const flat = (value: Record<string, unknown>, above = ''): [string, string][] =>
 
 const MAX_EVENTS = 4
 
-function Events({ source }: { source: Source }) {
+function Events({ source }: { source: api.ConnectedSource }) {
   const { events, refusals, taken, ignored, refused } = source.trial
   const counts = [plural(taken, 'event'), ignored && `${ignored} ignored`, refused && `${refused} rejected`]
   return (
@@ -406,7 +406,7 @@ function Events({ source }: { source: Source }) {
           </State>
         )}
         <div class="results">
-          {events.slice(0, MAX_EVENTS).map(e => (
+          {(events as Record<string, unknown>[]).slice(0, MAX_EVENTS).map(e => (
             <div>
               <h3>{eventWord(String(e.type))}</h3>
               <dl class="dl">
@@ -443,7 +443,7 @@ function firstOf(text: string) {
   }
 }
 
-function ARecord({ source, text }: { source: Source; text: string }) {
+function ARecord({ source, text }: { source: api.ConnectedSource; text: string }) {
   return (
     <section class="panel c4" aria-labelledby="p-record">
       <header>

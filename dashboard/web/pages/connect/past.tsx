@@ -1,41 +1,24 @@
 // The steps that test the mappings on real topics: first on the past 24 hours, then on live records.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { TimeBars } from '../../chart.js'
-import type { Mapping } from './types.js'
 import { hms, moneyOf, number, percent } from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Skeleton, State, sentenceOf } from '../../parts.js'
 import { eventWord, plural } from '../../say.js'
 
-interface Trial {
-  read: number
-  understood: number
-  ignored: number
-  refused: number
-  whole: boolean
-  milliseconds: number
-  types: Record<string, number>
-  orders: number
-  totals: { currency: string; amount: string }[]
-  payments: number
-  matched: number
-  refusals: { reason: string; detail: string; what_to_do: string; record: string; count: number }[]
-  minutes: { start: number; orders: number }[]
-  latest: { arrived: string; type: string; order_id: string; amount: string }[]
-}
-
 export interface Trying {
-  samples: { name: string; topic?: string; text: string }[]
-  mappings: Mapping[]
+  samples: api.Sample[]
+  mappings: api.Mapping[]
 }
 
 const MINUTE = 60_000
 const DAY = 24 * 60 * MINUTE
 
 /** Has the server apply the mappings to the records that arrived since the given time, and returns its report. */
-const tryOn = async ({ samples, mappings }: Trying, since: number, signal: AbortSignal): Promise<Trial> => {
+const tryOn = async ({ samples, mappings }: Trying, since: number, signal: AbortSignal): Promise<api.PastTrial> => {
   const body = { samples, mappings, since: new Date(since).toISOString() }
   return (await ask('/v1/connect/past', { method: 'POST', body, signal })).body
 }
@@ -50,7 +33,7 @@ const Figure = ({ name, value, more }: { name: string; value: string; more: stri
 )
 
 export function Past(props: Trying) {
-  const [trial, show] = useState<Trial | null>(null)
+  const [trial, show] = useState<api.PastTrial | null>(null)
   const [problem, say] = useState('')
   const [again, retry] = useState(0)
   useEffect(() => {
@@ -131,7 +114,7 @@ export function Past(props: Trying) {
   )
 }
 
-const totalsOf = ({ totals }: Trial) => totals.map(t => moneyOf(t.amount, t.currency)).join(', ')
+const totalsOf = ({ totals }: api.PastTrial) => totals.map(t => moneyOf(t.amount, t.currency)).join(', ')
 
 const SHOWN_MINUTES = 60
 const EVERY = 3_000
@@ -139,7 +122,7 @@ const EVERY = 3_000
 /** Charts orders as they arrive. It loads the last hour once, then polls only the minutes that can still change. */
 export function Watch(props: Trying) {
   const minutes = useRef(new Map<number, number>()).current
-  const [trial, show] = useState<Trial | null>(null)
+  const [trial, show] = useState<api.PastTrial | null>(null)
   const [problem, say] = useState('')
   useEffect(() => {
     const asked = new AbortController()

@@ -1,13 +1,14 @@
 // The figures of an import: its rows by reason, and its orders and money in the files and as weir counted them.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Panel, sentenceOf } from '../../parts.js'
 import { plural } from '../../say.js'
-import type { Reason, Report } from './upload.js'
 
 /** Reports whether every row is accepted, and weir's figures equal those of the files. */
-export const isExact = (r: Report) => !r.rows_refused?.length && !r.rows_doubted?.length && !r.differences?.length
+export const isExact = (r: api.ImportReport) =>
+  !r.rows_refused?.length && !r.rows_doubted?.length && !r.differences?.length
 
 /**
  * Turns a message that is shared with the command line into a sentence. It drops hints at flags, such as
@@ -24,7 +25,7 @@ export function sentenceFor(message = '') {
 const KINDS: Record<string, string> = { ordered: 'Order value', captured: 'Paid', refunded: 'Refunded' }
 
 /** Without `isCounted`, the report is a preview, which has only the files' side. */
-export function Figures({ report, isCounted }: { report: Report; isCounted?: boolean }) {
+export function Figures({ report, isCounted }: { report: api.ImportReport; isCounted?: boolean }) {
   const [first, last] = [report.first, report.last].map(t => t && f.day(Date.parse(t), true))
   const lines = [
     ['Orders', f.number(report.orders), f.number(report.orders_counted)],
@@ -87,7 +88,7 @@ export function Figures({ report, isCounted }: { report: Report; isCounted?: boo
   )
 }
 
-const total = (reasons: Reason[] | null) => (reasons ?? []).reduce((sum, reason) => sum + reason.count, 0)
+const total = (reasons: api.ImportReason[] | null) => (reasons ?? []).reduce((sum, reason) => sum + reason.count, 0)
 
 const Count = ({ name, n }: { name: string; n: number }) => (
   <div>
@@ -96,7 +97,7 @@ const Count = ({ name, n }: { name: string; n: number }) => (
   </div>
 )
 
-function Reasons({ title, tone, of }: { title: string; tone: string; of: Reason[] | null }) {
+function Reasons({ title, tone, of }: { title: string; tone: string; of: api.ImportReason[] | null }) {
   if (!of?.length) return null
   return (
     <div class="connect-reasons">

@@ -1,19 +1,20 @@
 // Shows how the files will be read, asks the open questions, and lets the user correct a column.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Panel } from '../../parts.js'
 import { plural, sentence } from '../../say.js'
 import { Figures, sentenceFor } from './report.js'
-import type { Answers, Question, Setting, Table, Understanding } from './upload.js'
+import type { Setting } from './upload.js'
 
 interface Answering {
-  answers: Answers
+  answers: api.ImportAnswers
   busy: boolean
-  onAnswer: (answers: Answers) => void
+  onAnswer: (answers: api.ImportAnswers) => void
 }
 
-export function Review({ found, ...answering }: Answering & { found: Understanding }) {
+export function Review({ found, ...answering }: Answering & { found: api.ImportUnderstanding }) {
   const tables = found.tables ?? []
   return (
     <>
@@ -44,7 +45,7 @@ const SETTINGS: Record<Setting, [name: string, choices?: Record<string, string>]
   time_zone: ['Time zone'],
 }
 
-const settingOf = ({ flag }: Question) => flag.replace(/^-+/, '').replaceAll('-', '_') as Setting
+const settingOf = ({ flag }: api.ImportQuestion) => flag.replace(/^-+/, '').replaceAll('-', '_') as Setting
 
 /** Splits a choice of a question about a column, such as "items.total=Sales". */
 const assignment = (choice: string) => [choice.split('=', 1)[0], choice.slice(choice.indexOf('=') + 1)]
@@ -65,7 +66,7 @@ const submitTo =
   }
 
 /** No choice is preselected: a guess that the user clicks past would give wrong figures that look right. */
-function Questions({ questions, ...answering }: Answering & { questions: Question[] }) {
+function Questions({ questions, ...answering }: Answering & { questions: api.ImportQuestion[] }) {
   return (
     <Panel id="p-questions" title="Questions" span={12}>
       <form class="col form" onSubmit={submitTo(answering)}>
@@ -143,7 +144,7 @@ function Notation(answering: Answering) {
                   ))}
                 </select>
               ) : (
-                <TextSetting name={name} id={'all-' + name} value={answers[name]} />
+                <TextSetting name={name} id={'all-' + name} value={answers[name] ?? undefined} />
               )}
             </label>
           )
@@ -195,7 +196,12 @@ function describe(choice: string) {
   return `${wordsFor(key.slice(key.lastIndexOf(':') + 1))}: ${column || 'no column'}`
 }
 
-function Columns({ id, table, isAlone, ...answering }: Answering & { id: string; table: Table; isAlone: boolean }) {
+function Columns({
+  id,
+  table,
+  isAlone,
+  ...answering
+}: Answering & { id: string; table: api.ImportTable; isAlone: boolean }) {
   const { answers, busy, onAnswer } = answering
   const [showsAll, showAll] = useState(false)
   const [changing, setChanging] = useState(['', '']) // shown until the server has read the files again

@@ -1,14 +1,14 @@
 // The Decisions page shows what weir answers while the customer waits at the checkout.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel } from '../../parts.js'
 import { route, set } from '../../router.js'
-import type { Recorded } from '../../ui/assessment.js'
 import { Detail } from './detail.js'
 import { Differing, Latest } from './latest.js'
-import { Answers, Figures, Latency, type Summary } from './summary.js'
+import { Answers, Figures, Latency } from './summary.js'
 import { EXAMPLE, Try, command, requestOf } from './try.js'
 
 const WINDOWS: Record<string, string> = { '1h': '1 hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' }
@@ -17,7 +17,7 @@ export function Decisions({ id }: { id?: string }) {
   const asked = route.value.params.get('window') ?? ''
   const window = Object.hasOwn(WINDOWS, asked) ? asked : '1h'
   const first = useAsk('/v1/assessments?limit=1', { every: 3000 })
-  const newest: Recorded | undefined = first.data?.assessments[0]
+  const newest: api.AssessmentRecord | undefined = first.data?.assessments[0]
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
@@ -62,7 +62,7 @@ const Note = ({ icon, children }: { icon: string; children: ComponentChildren })
 
 function Overview({ window }: { window: string }) {
   const answer = useAsk('/v1/assessments/summary?window=' + window, { every: 3000 })
-  const summary: Summary | null = answer.data
+  const summary: api.AssessmentSummary | null = answer.data
   return (
     <Asked of={answer} height={400}>
       {summary && (

@@ -1,19 +1,12 @@
 // One answer in full: its reasons, what weir knew, and what the stream found later.
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { age, moment, number, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Dialog, EntityLink } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { entityOf, kindWord } from '../../say.js'
-import {
-  Answer,
-  Reasons,
-  amountText,
-  fallbackText,
-  millis,
-  type Assessment,
-  type Recorded,
-} from '../../ui/assessment.js'
+import { Answer, Reasons, amountText, fallbackText, millis, type Assessment } from '../../ui/assessment.js'
 import { Drivers, ofModel } from '../../ui/drivers.js'
 import { difference, hasOrder } from './latest.js'
 
@@ -50,13 +43,13 @@ export const Explained = ({ of }: { of: Assessment }) => (
   </div>
 )
 
-function hindsight({ later }: Recorded) {
+function hindsight({ later }: api.AssessmentRecord) {
   if (!later) return 'Not compared. That needs the order’s events, which a blocked attempt may never send.'
   const result = later.differs ? `the answer would have been ${later.action}` : 'the answer was the same'
   return `Once the events had arrived, ${result}. ${difference(later)}`
 }
 
-function Facts({ of }: { of: Recorded }) {
+function Facts({ of }: { of: api.AssessmentRecord }) {
   const { asked, known } = of
   const entities = (asked.entities ?? []).filter(e => !e.startsWith('order:'))
   const order = hasOrder(of) && (
@@ -93,7 +86,7 @@ function Facts({ of }: { of: Recorded }) {
 
 export function Detail({ id }: { id: string }) {
   const answer = useAsk('/v1/assessments/' + encodeURIComponent(id), { every: 5000 })
-  const found: Recorded | null = answer.data
+  const found: api.AssessmentRecord | null = answer.data
   return (
     <Dialog title="Answer" wide onClose={() => go('/decisions' + location.search)}>
       <Asked of={answer} missing="Answer not found">

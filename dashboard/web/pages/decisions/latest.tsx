@@ -1,14 +1,15 @@
 // Lists of answers: the newest, and those that the stream disagreed with.
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { hms, newDay, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { sentence, short } from '../../say.js'
-import { Answer, amountText, millis, why, type Recorded } from '../../ui/assessment.js'
-import { share, type Summary } from './summary.js'
+import { Answer, amountText, millis, why } from '../../ui/assessment.js'
+import { share } from './summary.js'
 
 const PAGE_SIZE = 15
 const FILTERS: Record<string, [title: string, params: object]> = {
@@ -19,14 +20,14 @@ const FILTERS: Record<string, [title: string, params: object]> = {
 }
 
 /** Links to an answer's details, which open above the page as it is. */
-const DetailLink = ({ of, children }: { of: Recorded; children: ComponentChildren }) => (
+const DetailLink = ({ of, children }: { of: api.AssessmentRecord; children: ComponentChildren }) => (
   <a class="link" href={to('decisions', of.id) + location.search} data-stay>
     {children}
   </a>
 )
 
 /** Reports whether the checkout named its order. Otherwise, weir made up the id. */
-export const hasOrder = (a: Recorded) => a.order_id !== 'unplaced-' + a.id
+export const hasOrder = (a: api.AssessmentRecord) => a.order_id !== 'unplaced-' + a.id
 
 export function Latest() {
   const { params } = route.value
@@ -41,7 +42,7 @@ export function Latest() {
   const shown = useRef({ path, data: answer.data })
   const isHeld = (isPointed || !!box.current?.querySelector(':focus-visible')) && shown.current.path === path
   if (!isHeld || !shown.current.data?.assessments.length) shown.current = { path, data: answer.data }
-  const list: Recorded[] = shown.current.data?.assessments ?? []
+  const list: api.AssessmentRecord[] = shown.current.data?.assessments ?? []
   const next: string = shown.current.data?.next ?? ''
 
   const filters = (
@@ -85,7 +86,7 @@ export function Latest() {
   )
 }
 
-const Rows = ({ list }: { list: Recorded[] }) => (
+const Rows = ({ list }: { list: api.AssessmentRecord[] }) => (
   <table class="tbl flush">
     <thead>
       <tr>
@@ -138,7 +139,7 @@ const Rows = ({ list }: { list: Recorded[] }) => (
 )
 
 /** Says which rules made the stream's action differ from the answer. */
-export function difference({ missed = [], extra = [], mismatched = [] }: NonNullable<Recorded['later']>) {
+export function difference({ missed = [], extra = [], mismatched = [] }: NonNullable<api.AssessmentRecord['later']>) {
   const named = (what: string, rules: string[]) => rules.length && `${what}: ${rules.join(', ')}.`
   return [
     named('Matched only later', missed),
@@ -149,9 +150,9 @@ export function difference({ missed = [], extra = [], mismatched = [] }: NonNull
     .join(' ')
 }
 
-export function Differing({ of: { from, compared, differing, missed } }: { of: Summary }) {
+export function Differing({ of: { from, compared, differing, missed } }: { of: api.AssessmentSummary }) {
   const answer = useAsk('/v1/assessments?differs=true&limit=3', { every: 5000 })
-  const all: Recorded[] = answer.data?.assessments ?? []
+  const all: api.AssessmentRecord[] = answer.data?.assessments ?? []
   const list = all.filter(a => a.later?.differs && Date.parse(a.at) >= Date.parse(from))
   const kinds = `${number(missed)} too lenient, ${number(differing - missed)} too strict`
   const footer = `${share(differing, compared)}: ${kinds}`

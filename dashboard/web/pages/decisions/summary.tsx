@@ -1,5 +1,6 @@
 // Figures and charts about the answers of a period.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { TimeBars } from '../../chart.js'
 import { durationText, number, percent, span } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -7,33 +8,7 @@ import { Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { ANSWERS, amountText, millis, type Action } from '../../ui/assessment.js'
 
-interface Counts {
-  total: number
-  actions: Record<Action, number>
-  would: Record<Action, number>
-  fallbacks: number
-  differing: number
-}
-
-interface Blocked {
-  currency: string
-  amount: string
-  orders: number
-}
-
-/** The response of GET /v1/assessments/summary. */
-export interface Summary extends Counts {
-  from: string
-  to: string
-  step_seconds: number
-  compared: number
-  missed: number
-  blocked_orders: number
-  blocked: Blocked[]
-  would_block: Blocked[]
-  latency?: { p50_us: number; p99_us: number }
-  series: (Counts & { at: string; p50_us: number; p99_us: number })[]
-}
+type Counts = api.AssessmentSummary | api.AssessmentPoint
 
 const ACTIONS = Object.keys(ANSWERS) as Action[]
 const sum = (list: number[]) => list.reduce((a, b) => a + b, 0)
@@ -62,7 +37,7 @@ const Figure = ({ title, value, children }: { title: string; value: string; chil
 )
 
 /** Shows the blocked amount in the most frequent currency, and the others below it. */
-function BlockedFigure({ of }: { of: Summary }) {
+function BlockedFigure({ of }: { of: api.AssessmentSummary }) {
   const isObserved = of.blocked_orders === 0 && of.would_block.length > 0
   const list = [...(isObserved ? of.would_block : of.blocked)].sort((a, b) => b.orders - a.orders)
   const orders = isObserved ? sum(list.map(b => b.orders)) : of.blocked_orders
@@ -74,7 +49,7 @@ function BlockedFigure({ of }: { of: Summary }) {
   )
 }
 
-export function Figures({ of }: { of: Summary }) {
+export function Figures({ of }: { of: api.AssessmentSummary }) {
   const { total, latency, fallbacks, compared, differing } = of
   return (
     <section class="panel facts-panel" aria-label="Key figures">
@@ -98,7 +73,7 @@ export function Figures({ of }: { of: Summary }) {
 }
 
 /** Returns the time axis of the series, as TimeBars takes it. */
-function lineOf({ series, step_seconds }: Summary) {
+function lineOf({ series, step_seconds }: api.AssessmentSummary) {
   const first = Date.parse(series[0].at)
   const step = step_seconds * 1000
   return { first, step, last: first + (series.length - 1) * step, count: series.length, closed: series.length }
@@ -106,7 +81,7 @@ function lineOf({ series, step_seconds }: Summary) {
 
 const None = () => <State icon="inbox" title="No answers in this period" />
 
-export function Answers({ of, range }: { of: Summary; range: string }) {
+export function Answers({ of, range }: { of: api.AssessmentSummary; range: string }) {
   const layers = ACTIONS.slice(1)
     .reverse()
     .map(a => ({ word: ANSWERS[a][1], class: 'decisions-' + a, values: of.series.map(p => count(p, a)) }))
@@ -152,7 +127,7 @@ export function Answers({ of, range }: { of: Summary; range: string }) {
   )
 }
 
-export function Latency({ of, range }: { of: Summary; range: string }) {
+export function Latency({ of, range }: { of: api.AssessmentSummary; range: string }) {
   const write = (us: number | null) => (us == null ? '–' : millis(us))
   return (
     <Panel

@@ -1,4 +1,5 @@
 // Lists the cases in which an entity occurs.
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { number } from '../../format.js'
 import { h } from '../../html.js'
@@ -7,20 +8,11 @@ import { Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { STATUS, plural } from '../../say.js'
 
-interface Case {
-  id: string
-  sentence: string
-  severity: string
-  status: keyof typeof STATUS
-  reopened?: boolean
-  counts: { alerts: number; orders: number }
-}
-
 const LIMIT = 10
 
 export function Cases({ entity }: { entity: string }) {
   const { data } = useAsk('/v1/cases?' + query({ entity, sort: 'recent', limit: LIMIT }), { every: 5000 })
-  const cases: Case[] = data?.cases ?? []
+  const cases: api.CaseSummary[] = data?.cases ?? []
   if (!cases.length) return null
   return (
     <Panel id="p-cases" title="Cases" what={data.total > LIMIT ? `the newest ${LIMIT} of ${number(data.total)}` : ''}>

@@ -1,5 +1,6 @@
 // The panels of an entity's page that show what it is connected to: its orders, its people and what else they use.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -7,44 +8,8 @@ import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Panel, Pill, Skeleton, State } from '../../parts.js'
 import { to } from '../../router.js'
 import { entityOf, entityPath, kindIcon, kindNoun, kindWord, plural, sentence } from '../../say.js'
-import { CardLink, cardName, type Card } from '../../ui/evidence.js'
+import { CardLink, cardName } from '../../ui/evidence.js'
 import { ordersLink } from '../../ui/links.js'
-
-type Money = { amount: string; currency: string; exponent: number } | null
-
-interface LinkedOrder {
-  order_id: string
-  status: string
-  created_at: string | null
-  total: Money
-  captured: Money
-  refunded: Money
-  entity?: string
-  card?: Card
-  decline_code?: string
-}
-
-interface LinkedEntity {
-  entity: string
-  last4?: string
-  orders: number
-  all_orders: number
-  via?: { entity: string }[]
-  alerts: number
-  open_alerts: number
-}
-
-export interface Links {
-  orders: LinkedOrder[]
-  next: string
-  orders_total: number
-  people: LinkedEntity[]
-  people_total: number
-  uses: LinkedEntity[]
-  uses_total: number
-  truncated: boolean
-  meta: { partial: boolean }
-}
 
 const LINKED_KINDS = ['customer', 'card', 'device', 'address', 'email', 'ip']
 
@@ -61,14 +26,14 @@ const STATUS_TONES: Record<string, string> = {
   cancelled: 'bad',
 }
 
-const refundOf = (o: LinkedOrder) => (o.refunded && BigInt(o.refunded.amount) ? f.exact(o.refunded) : '')
+const refundOf = (o: api.LinkedOrder) => (o.refunded && BigInt(o.refunded.amount) ? f.exact(o.refunded) : '')
 
 /** Lists an entity's orders. `newest` has their first page. Pass a copy: `useAsk` changes its answer in place. */
 export function Orders({ kind, id, newest }: { kind: string; id: string; newest: ReturnType<typeof useAsk> }) {
   const [cursors, setCursors] = useState<string[]>([])
   const older = useAsk(cursors.length ? `${linksPath(kind, id)}?${query({ cursor: cursors.at(-1) })}` : null)
   const answer = cursors.length ? older : newest
-  const page: Links | null = answer.data
+  const page: api.EntityLinks | null = answer.data
   return (
     <section class="panel" aria-labelledby="p-orders">
       <header>
@@ -111,7 +76,7 @@ export function Orders({ kind, id, newest }: { kind: string; id: string; newest:
   )
 }
 
-function OrderTable({ orders, kind }: { orders: LinkedOrder[]; kind: string }) {
+function OrderTable({ orders, kind }: { orders: api.LinkedOrder[]; kind: string }) {
   const hasBuyers = kind !== 'customer' && orders.some(o => o.entity)
   const hasPayments = orders.some(o => o.card || o.decline_code)
   const titles = [hasBuyers && 'Buyer', hasPayments && 'Payment', `Created (${f.zoneWord()})`].filter(Boolean)
@@ -169,7 +134,7 @@ function OrderTable({ orders, kind }: { orders: LinkedOrder[]; kind: string }) {
 }
 
 /** Shows the people who used an entity, and the other things in its orders. */
-export const Neighbors = ({ kind, links }: { kind: string; links: Links }) => (
+export const Neighbors = ({ kind, links }: { kind: string; links: api.EntityLinks }) => (
   <>
     <NeighborPanel
       id="p-people"
@@ -190,7 +155,13 @@ export const Neighbors = ({ kind, links }: { kind: string; links: Links }) => (
 
 const FIRST_NEIGHBORS = 8
 
-function NeighborPanel(props: { id: string; title: string; list: LinkedEntity[]; total: number; truncated: boolean }) {
+function NeighborPanel(props: {
+  id: string
+  title: string
+  list: api.LinkedEntity[]
+  total: number
+  truncated: boolean
+}) {
   const { id, title, list, total, truncated } = props
   const [isOpen, setOpen] = useState(false)
   if (!list.length) return null
@@ -213,7 +184,7 @@ function NeighborPanel(props: { id: string; title: string; list: LinkedEntity[];
   )
 }
 
-function Neighbor({ n }: { n: LinkedEntity }) {
+function Neighbor({ n }: { n: api.LinkedEntity }) {
   const { kind, id } = entityOf(n.entity)
   const shared = [...new Set(n.via?.map(v => kindNoun(entityOf(v.entity).kind)))]
   const orders =

@@ -1,5 +1,6 @@
 // The button and dialog that add the current view to the team's panels.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
@@ -39,7 +40,7 @@ function Form({ view, onClose }: { view: View; onClose: () => void }) {
     const query = { metric: metric.name, where: whereParam(where), by: withRows ? view.by : [], compare, worse }
     const quantile = metric.kind === 'quantiles' ? view.quantile : ''
     try {
-      if (!(await save({ id, title: title.trim(), quantile, ...query }))) return
+      if (!(await save({ id, title: title.trim(), quantile, ...query } as api.Panel))) return
     } catch (error) {
       return setProblem(reasonOf(error as Error))
     }

@@ -1,6 +1,7 @@
 // The controls of Explore. Each of them changes the address, and nothing else.
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { Between } from '../../controls.js'
 import { Fragment, h } from '../../html.js'
@@ -11,7 +12,6 @@ import { go, route, to } from '../../router.js'
 import { sentence } from '../../say.js'
 import { spanWord } from '../../ui/metric/chart.js'
 import { iso, onlyCurrency, watermarkOf } from '../../ui/metric/load.js'
-import type { Catalogue } from '../../ui/metric/load.js'
 import { overlaps } from '../../ui/metric/period.js'
 import type { Period } from '../../ui/metric/period.js'
 import { COMPARISONS, QUANTILES, filterWord, hasNormal, mayHaveMoney, whereParam } from '../../ui/metric/view.js'
@@ -64,7 +64,7 @@ const Pick = ({ label, value, options, onPick, children }: PickProps) => (
 interface Props {
   view: View
   period: Period | null
-  catalogue: Catalogue
+  catalogue: api.MetricsOutputBody
 }
 
 function Range({ view, period, catalogue }: Props) {
@@ -158,7 +158,7 @@ function AddFilter({ view: { metric, where }, onClose }: { view: View; onClose: 
   const [value, setValue] = useState('')
   const window = overlaps(metric) ? { from: 'now-1h' } : { window: 'all' }
   const known = useAsk(`/v1/metrics/${metric.name}?` + query({ ...window, by: label }))
-  const series: { labels: Record<string, string> }[] = known.data?.series ?? []
+  const series: api.Series[] = known.data?.series ?? []
   const values = [...new Set(series.map(s => s.labels[label]))].sort()
   const submit = (e: Event) => {
     e.preventDefault()

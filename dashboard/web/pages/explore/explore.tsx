@@ -1,4 +1,5 @@
 // Explore shows any metric over time and by its labels. Without a metric, it offers a choice of them.
+import type * as api from 'weir/api'
 import { at } from '../../base.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -10,12 +11,11 @@ import { Breakdown } from '../../ui/metric/breakdown.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Entries } from '../../ui/metric/entries.js'
 import { chartPath, figuresPath, iso, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
-import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
 import type { Period } from '../../ui/metric/period.js'
 import { byLabel, titleOf, viewIn, whereParam } from '../../ui/metric/view.js'
-import type { Metric, View } from '../../ui/metric/view.js'
+import type { View } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
 import { hasRole, session } from '../../ui/session.js'
 import { AddPanel } from './addpanel.js'
@@ -24,7 +24,7 @@ import { curl } from '../../ui/curl.js'
 
 export function Explore({ id }: { id?: string }) {
   const answer = useCatalogue()
-  const catalogue: Catalogue | null = answer.data
+  const catalogue: api.MetricsOutputBody | null = answer.data
   const metric = catalogue?.metrics.find(m => m.name === id)
   return (
     <main class="main explore" id="main" tabIndex={-1}>
@@ -41,11 +41,11 @@ export function Explore({ id }: { id?: string }) {
   )
 }
 
-function Choice({ metrics, missing }: { metrics: Metric[]; missing?: string }) {
+function Choice({ metrics, missing }: { metrics: api.MetricInfo[]; missing?: string }) {
   const q = route.value.params.get('q') ?? ''
   const words = q.toLowerCase().split(/[\s_]+/)
-  const textOf = (m: Metric) => [m.name, m.description, ...m.labels].join(' ').toLowerCase()
-  const inName = (m: Metric) => Number(words.every(word => m.name.includes(word)))
+  const textOf = (m: api.MetricInfo) => [m.name, m.description, ...m.labels].join(' ').toLowerCase()
+  const inName = (m: api.MetricInfo) => Number(words.every(word => m.name.includes(word)))
   const shown = metrics.filter(m => words.every(word => textOf(m).includes(word))).sort((a, b) => inName(b) - inName(a))
   return (
     <>
@@ -108,7 +108,7 @@ function Share({ view, period }: { view: View; period: Period }) {
   )
 }
 
-function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
+function One({ view, catalogue }: { view: View; catalogue: api.MetricsOutputBody }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
   const unknown = view.where.find(([label]) => !metric.labels.includes(label))

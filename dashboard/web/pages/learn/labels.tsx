@@ -1,5 +1,6 @@
 // Uploads a file of labels. A dry run first shows what weir understood.
 import { useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -25,12 +26,13 @@ const COUNTS = {
   without_time: 'Without a date, so known 7 days after the payment at the latest',
 }
 
-type Receipt = Record<keyof typeof COUNTS | 'sent', number> &
-  Partial<Record<'unknown_examples' | 'unclear_examples' | 'ignored_columns', string[]>>
-
 export function Upload({ onClose }: { onClose: () => void }) {
   const file = useRef<File>(null)
-  const [{ receipt, problem, isBusy }, show] = useState<{ receipt?: Receipt; problem?: string; isBusy?: boolean }>({})
+  const [{ receipt, problem, isBusy }, show] = useState<{
+    receipt?: api.LabelReport
+    problem?: string
+    isBusy?: boolean
+  }>({})
 
   async function send(isDryRun: boolean) {
     show({ isBusy: true })

@@ -1,5 +1,6 @@
 // Learns rules and a model from the shop's outcomes: starts the jobs, and shows their progress and results.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { clock, fromWall, percent, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -11,7 +12,6 @@ import { JOBS, startJob, type Kind } from '../../ui/learning.js'
 import { hasRole } from '../../ui/session.js'
 import { Upload } from './labels.js'
 import { Suggested, Trained } from './results.js'
-import type { Job } from './types.js'
 
 const ABOUT = {
   suggest: ['Suggested rules', 'Finds up to five short rules in your past fraud, and measures them on a later period.'],
@@ -32,13 +32,13 @@ const PERIODS = {
   test_to: 'Test until before',
 }
 
-const jobPath = (job: Job) => '/v1/learning/' + encodeURIComponent(job.id)
+const jobPath = (job: api.LearningJob) => '/v1/learning/' + encodeURIComponent(job.id)
 
 export function Learn() {
   const { params } = route.value
   const [fast, setFast] = useState(false)
   const answer = useAsk('/v1/learning', { every: fast ? 1000 : 15_000, version: fast })
-  const jobs: Job[] = answer.data?.jobs ?? []
+  const jobs: api.LearningJob[] = answer.data?.jobs ?? []
   const isBusy = jobs.some(job => job.state === 'running')
   if (isBusy !== fast) setFast(isBusy)
   const periods = Object.fromEntries(
@@ -109,7 +109,17 @@ function Periods() {
 }
 
 /** Shows the newest job of one kind. `start` is missing while any job runs. */
-function Task({ kind, job, start, reload }: { kind: Kind; job?: Job; start?: () => unknown; reload: () => void }) {
+function Task({
+  kind,
+  job,
+  start,
+  reload,
+}: {
+  kind: Kind
+  job?: api.LearningJob
+  start?: () => unknown
+  reload: () => void
+}) {
   const [problem, setProblem] = useState('')
   const [title, about] = ABOUT[kind]
   const run = (action?: () => unknown) => async () => {
@@ -156,7 +166,7 @@ function Task({ kind, job, start, reload }: { kind: Kind; job?: Job; start?: () 
   )
 }
 
-function Progress({ of: { step, done, total } }: { of: Job }) {
+function Progress({ of: { step, done, total } }: { of: api.LearningJob }) {
   const share = total ? Math.min(1, done / total) : 0
   return (
     <>
@@ -183,7 +193,7 @@ function Progress({ of: { step, done, total } }: { of: Job }) {
 /** Loads a finished job once, because it doesn't change and a model's file is large. */
 function Finished({ path }: { path: string }) {
   const answer = useAsk(path)
-  const job: Job | null = answer.data
+  const job: api.LearningJob | null = answer.data
   return (
     <Asked of={answer} missing="This result has expired" height={120}>
       {job?.suggestions && <Suggested of={job.suggestions} path={path} />}

@@ -1,5 +1,6 @@
 // What a search for rules or a training found on the test period, and the button that starts it in shadow.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -11,7 +12,8 @@ import { download } from '../../table.js'
 import { Row, Table } from '../../ui/ledger/accuracy.js'
 import { percentOf } from '../../ui/ledger/figures.js'
 import { hasRole } from '../../ui/session.js'
-import type { Period, Result, Suggestions, Training } from './types.js'
+
+type Result = api.Suggestions | api.Training
 
 const VERDICTS: Record<string, string> = {
   found: 'These rules held on a later period',
@@ -24,7 +26,7 @@ const VERDICTS: Record<string, string> = {
 
 const MAX_INPUTS = 8
 
-const periodText = (from: string, until: string, { orders, frauds, fraudsters }: Period) =>
+const periodText = (from: string, until: string, { orders, frauds, fraudsters }: api.LabelledOrders) =>
   `${f.day(Date.parse(from), true)} to ${f.day(Date.parse(until) - 1, true)}, with ${plural(orders, 'order')}, ` +
   `${plural(frauds, 'fraud')} and ${plural(fraudsters, 'fraudster')}`
 
@@ -47,8 +49,8 @@ const Verdict = ({ of: { verdict, summary, split, training, test, warnings } }: 
 /** Loads the state of each existing rule, so that a result can say which of its rules were started already. */
 function useStates() {
   const { data, reload } = useAsk('/v1/rules')
-  const states = new Map<string, string>(data?.rules.map((r: { id: string; state: string }) => [r.id, r.state]))
-  const models: { name: string; changed_at: string }[] = data?.models ?? []
+  const states = new Map<string, string>(data?.rules.map((r: api.Rule) => [r.id, r.state]))
+  const models: api.Model[] = data?.models ?? []
   return { states, models, reload }
 }
 
@@ -96,7 +98,7 @@ function Actions({ of, path, rules, reload }: { of: Result; path: string; rules:
   )
 }
 
-export function Suggested({ of, path }: { of: Suggestions; path: string }) {
+export function Suggested({ of, path }: { of: api.Suggestions; path: string }) {
   const { states, reload } = useStates()
   const [unwanted, setUnwanted] = useState<string[]>([])
   const rules = of.rules ?? []
@@ -147,11 +149,11 @@ export function Suggested({ of, path }: { of: Suggestions; path: string }) {
   )
 }
 
-export function Trained({ of, path, started }: { of: Training; path: string; started: string }) {
+export function Trained({ of, path, started }: { of: api.Training; path: string; started: string }) {
   const { states, models, reload } = useStates()
   const { measured: m, rule = '' } = of
   // A new training replaces the earlier model and its rule, so their names alone don't mean that this one runs.
-  const isStarted = models.some(x => x.name === of.name && Date.parse(x.changed_at) > Date.parse(started))
+  const isStarted = models.some(x => x.name === of.name && Date.parse(x.changed_at ?? '') > Date.parse(started))
   const title = `The model, from a score of ${f.number(m?.threshold, 3)}`
   const quality = (name: string, { value, low, high }: NonNullable<typeof m>['auc'], guess: number) => (
     <div>

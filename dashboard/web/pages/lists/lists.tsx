@@ -1,5 +1,6 @@
 // The Lists page searches and changes the block, allow and other lists.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { number, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -8,18 +9,10 @@ import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { entityPath, kindWord, plural, sentence } from '../../say.js'
-import { addEntries, entriesPath, expiryOf, removeEntry, type Entry } from '../../ui/listed.js'
+import { addEntries, entriesPath, expiryOf, removeEntry } from '../../ui/listed.js'
 import { Listing } from '../../ui/listing.js'
 import { SearchField } from '../../ui/search.js'
 import { hasRole } from '../../ui/session.js'
-
-interface List {
-  name: string
-  action?: string
-  entries: number
-  filled_by: string[]
-  unused?: boolean
-}
 
 const EFFECTS: Record<string, string> = {
   block: 'Payments with these values are blocked, unless they’re also on the allow list.',
@@ -50,14 +43,14 @@ const MAX_VALUES = 10_000
 
 const kindTitle = (kind: string) => (kind === 'bin' ? 'BIN' : kindWord(kind))
 
-function effectOf(list: List) {
+function effectOf(list: api.StoredList) {
   if (list.unused) return 'The rules no longer declare this list, so its entries have no effect.'
   return EFFECTS[list.action ?? ''] ?? `Rules use this list as @${list.name}. Entries in the rules file aren’t shown.`
 }
 
 export function Lists() {
   const answer = useAsk('/v1/lists', { every: REFRESH_MS })
-  const lists: List[] = answer.data?.lists ?? []
+  const lists: api.StoredList[] = answer.data?.lists ?? []
   const shown = lists.find(l => l.name === route.value.params.get('list')) ?? lists[0]
   return (
     <main class="main" id="main" tabIndex={-1}>
@@ -83,14 +76,14 @@ export function Lists() {
   )
 }
 
-function Entries({ list, changed }: { list: List; changed: () => void }) {
+function Entries({ list, changed }: { list: api.StoredList; changed: () => void }) {
   const q = route.value.params.get('q') ?? ''
   const [cursors, setCursors] = useState<string[]>([])
   const [adding, add] = useState(false)
   const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, {
     every: REFRESH_MS,
   })
-  const entries: Entry[] = answer.data?.entries ?? []
+  const entries: api.StoredEntry[] = answer.data?.entries ?? []
   const reload = () => {
     answer.reload()
     changed()
@@ -150,7 +143,7 @@ function Entries({ list, changed }: { list: List; changed: () => void }) {
   )
 }
 
-function Row({ entry: e, reload }: { entry: Entry; reload: () => void }) {
+function Row({ entry: e, reload }: { entry: api.StoredEntry; reload: () => void }) {
   const hasPage = e.kind !== 'bin' && e.kind !== 'text' && !/\/(?!64$)\d+$/.test(e.value)
   return (
     <tr>
@@ -189,7 +182,7 @@ function Row({ entry: e, reload }: { entry: Entry; reload: () => void }) {
   )
 }
 
-function Add({ list, close, added }: { list: List; close: () => void; added: () => void }) {
+function Add({ list, close, added }: { list: api.StoredList; close: () => void; added: () => void }) {
   const [kind, setKind] = useState('card')
   const [duration, setDuration] = useState('30d')
   const [problem, say] = useState('')
@@ -206,7 +199,7 @@ function Add({ list, close, added }: { list: List; close: () => void; added: () 
     setBusy(true)
     try {
       const entries = await addEntries(list.name, {
-        kind,
+        kind: kind as api.NewEntries['kind'],
         values,
         for: duration || undefined,
         reason: String(form.get('reason')),

@@ -1,8 +1,9 @@
 // The Metrics page lists all metrics, and shows the chart, definition and versions of a single one.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
-import type { Definition, Edited, Effect, Subject } from '../../ui/definition.js'
+import type { Edited, Subject } from '../../ui/definition.js'
 import { EXAMPLES, blank } from './examples.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -14,20 +15,6 @@ import { titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
 import { Values } from './values.js'
 import { labelsIn, partOf, withLabels } from './metrictext.js'
-
-export interface Metric extends Definition {
-  name: string
-  description: string
-  kind: string
-  unit: string
-  on: string
-  labels: string[]
-  windows: string[]
-  author: string
-  changed_at: string | null
-  filling?: boolean
-  counted_since?: string
-}
 
 const METRICS: Subject = {
   one: 'metric',
@@ -49,12 +36,12 @@ export function Metrics() {
 }
 
 /** Summarizes what a metric counts, such as "Order created, each item". */
-function countedWord({ on }: Metric) {
+function countedWord({ on }: api.Definition) {
   const [event, ...each] = on.split(', ')
   return event ? [sentence(eventWord(event).replace('.', ' ')), ...each].join(', ') : 'Ratio'
 }
 
-function Since({ m }: { m: Metric }) {
+function Since({ m }: { m: api.Definition }) {
   if (m.filling) return <Pill of={['info', 'Backfilling', 'refresh']} />
   if (!m.counted_since) return <span class="muted">Complete</span>
   return <span>Since {f.stamp(Date.parse(m.counted_since), 0)}</span>
@@ -63,8 +50,8 @@ function Since({ m }: { m: Metric }) {
 function List() {
   const answer = useAsk(METRICS.list, { every: 5000 })
   const q = route.value.params.get('q') ?? ''
-  const all: Metric[] = answer.data?.metrics ?? []
-  const searched = (m: Metric) =>
+  const all: api.Definition[] = answer.data?.metrics ?? []
+  const searched = (m: api.Definition) =>
     [m.name, titleOf(m.name), m.description, countedWord(m), ...m.labels].join(' ').toLowerCase()
   const shown = all.filter(m => searched(m).includes(q.toLowerCase()))
   const filling = all.filter(m => m.filling).length
@@ -110,7 +97,7 @@ function List() {
   )
 }
 
-const Table = ({ metrics }: { metrics: Metric[] }) => (
+const Table = ({ metrics }: { metrics: api.Definition[] }) => (
   <div class="scroll">
     <table class="tbl rules">
       <thead>
@@ -152,21 +139,13 @@ const Table = ({ metrics }: { metrics: Metric[] }) => (
   </div>
 )
 
-interface Revision {
-  revision: number
-  at: string | null
-  author: string
-  comment: string
-  effects: Effect[]
-}
-
 const CHANGES = 8
-const DONE = { added: 'added', changed: 'changed', state: 'changed', removed: 'removed' }
+const DONE: Record<string, string> = { added: 'added', changed: 'changed', state: 'changed', removed: 'removed' }
 
 /** Lists recent changes to metrics. This is also how users reach a removed metric. */
 function Changes({ revision }: { revision: number }) {
   const answer = useAsk('/v1/metric-revisions?' + query({ limit: CHANGES }), { version: revision })
-  const changes: Revision[] = (answer.data?.revisions ?? []).filter((r: Revision) => r.effects.length > 0)
+  const changes: api.Revision[] = (answer.data?.revisions ?? []).filter((r: api.Revision) => r.effects.length > 0)
   if (!changes.length) return null
   return (
     <section class="panel changes" aria-labelledby="p-changes">
@@ -204,7 +183,7 @@ function Changes({ revision }: { revision: number }) {
 function One({ name }: { name: string }) {
   const d = useDefinition(METRICS, name, blank)
   const [removing, ask] = useState(false)
-  const m = d.now as Metric | null
+  const m = d.now as api.Definition | null
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
@@ -266,7 +245,7 @@ const How = () => (
 function Examples({ d }: { d: Edited }) {
   const book = useAsk(METRICS.list)
   const same = (book.data?.metrics ?? []).find(
-    (m: Metric) =>
+    (m: api.Definition) =>
       m.on !== '' &&
       ['on', 'each', 'where', 'value'].every(key => partOf(m.text, key) === partOf(d.text, key)) &&
       labelsIn(d.text)?.every(l => m.labels.includes(l)),
@@ -300,19 +279,13 @@ function Examples({ d }: { d: Edited }) {
   )
 }
 
-interface Source {
-  on: string
-  each: string
-  labels: string[]
-}
-
 /** Renders a toggle for each available label. Toggling one edits the labels in the YAML. */
 function Split({ d }: { d: Edited }) {
   const sources = useAsk('/v1/metric-sources')
   const chosen = labelsIn(d.text)
   const on = partOf(d.text, 'on')
-  const source: Source | undefined = sources.data?.sources.find(
-    (s: Source) => s.on === on && s.each === partOf(d.text, 'each'),
+  const source: api.MetricSource | undefined = sources.data?.sources.find(
+    (s: api.MetricSource) => s.on === on && s.each === partOf(d.text, 'each'),
   )
   if (!source || !chosen) return null
   // Money must be split by currency, so don't offer to remove that label.

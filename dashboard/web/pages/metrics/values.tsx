@@ -1,14 +1,14 @@
 // Shows a metric's chart above its definition, with a link to Explore.
+import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { to } from '../../router.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Entries } from '../../ui/metric/entries.js'
 import { useCatalogue } from '../../ui/metric/load.js'
-import type { Catalogue } from '../../ui/metric/load.js'
 import { viewIn } from '../../ui/metric/view.js'
 
 export function Values({ name, version }: { name: string; version: number }) {
-  const catalogue: Catalogue | null = useCatalogue(version).data
+  const catalogue: api.MetricsOutputBody | null = useCatalogue(version).data
   const metric = catalogue?.metrics.find(m => m.name === name)
   if (!catalogue || !metric) return null
   const explore = (

@@ -1,5 +1,6 @@
 // The Monitors page lists monitors and past incidents, and shows the definition, preview and versions of one monitor.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -12,27 +13,7 @@ import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } 
 import type { Subject } from '../../ui/definition.js'
 import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
-import type { Monitor } from '../../ui/monitor.js'
 import { hasRole } from '../../ui/session.js'
-
-interface Saved extends Monitor {
-  id: string
-  title: string
-  problem: string
-  version: number
-  author: string
-  changed_at: string | null
-}
-
-interface Incident {
-  id: string
-  title: string
-  summary: string
-  monitor?: string
-  since: string
-  ended_at: string | null
-  decision: object | null
-}
 
 const MONITORS: Subject = {
   one: 'monitor',
@@ -61,7 +42,7 @@ export function Monitors() {
 }
 
 /** Shows whether a monitor is firing. It shows nothing until the open incidents are known. */
-function Status({ m, open }: { m: Saved; open?: { state: string; incidents: Incident[] } }) {
+function Status({ m, open }: { m: api.CurrentMonitor; open?: { state: string; incidents: api.Incident[] } }) {
   if (m.problem) return <Pill of={['warn', 'Broken', 'warn']} />
   if (!open) return null
   if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Firing', 'bell']} />
@@ -72,7 +53,7 @@ function Status({ m, open }: { m: Saved; open?: { state: string; incidents: Inci
 function List() {
   const answer = useAsk(MONITORS.list, { every: POLL_MS })
   const open = useAsk('/v1/incidents', { every: POLL_MS })
-  const all: Saved[] = answer.data?.monitors ?? []
+  const all: api.CurrentMonitor[] = answer.data?.monitors ?? []
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
@@ -122,7 +103,7 @@ function List() {
 
 /** Renders the ways to add a monitor: the dialog for a chosen metric, or YAML. */
 function New() {
-  const metrics: { name: string; kind: string }[] = useAsk('/v1/metrics').data?.metrics ?? []
+  const metrics: api.MetricInfo[] = useAsk('/v1/metrics').data?.metrics ?? []
   const names = metrics.filter(m => m.kind !== 'top').map(m => m.name)
   const [chosen, choose] = useState('orders')
   const metric = names.includes(chosen) ? chosen : names[0]
@@ -148,7 +129,7 @@ function New() {
 /** Lists the incidents of one monitor, or all of them. */
 function Incidents({ monitor }: { monitor?: string }) {
   const answer = useAsk('/v1/incidents?' + query({ status: 'all', monitor, limit: MAX_INCIDENTS }), { every: POLL_MS })
-  const all: Incident[] = answer.data?.incidents ?? []
+  const all: api.Incident[] = answer.data?.incidents ?? []
   const what = all.length === MAX_INCIDENTS ? `the latest ${MAX_INCIDENTS}` : 'past 90 days'
   return (
     <Panel id="p-incidents" title="Incidents" what={what} span={12}>
@@ -195,7 +176,7 @@ function Incidents({ monitor }: { monitor?: string }) {
 
 function One({ id }: { id: string }) {
   const d = useDefinition(MONITORS, id, FIRST)
-  const m = d.now as unknown as Saved | null
+  const m = d.now as unknown as api.CurrentMonitor | null
   const open = useAsk('/v1/incidents', { every: POLL_MS })
   const previewed = hasRole('analyst') ? d.text : ''
   const preview = usePreview(previewed)

@@ -1,4 +1,5 @@
 // The history of the lag, so that a backlog can still be seen after it has been worked off.
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { TimeBars } from '../../chart.js'
 import { records } from '../../flow.js'
@@ -6,17 +7,12 @@ import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
 import { plural } from '../../say.js'
 
-interface Point {
-  start: string
-  records: number
-}
-
 const MINUTE = 60_000
 const MIN_MINUTES = 30
 
 export function Lag() {
   const lag = useAsk('/v1/status/lag', { every: 5000 })
-  const peaks = new Map<number, number>(lag.data?.points.map((p: Point) => [Date.parse(p.start), p.records]))
+  const peaks = new Map<number, number>(lag.data?.points.map((p: api.LagPoint) => [Date.parse(p.start), p.records]))
   const last = peaks.size ? Math.max(...peaks.keys()) : Math.floor(Date.now() / MINUTE) * MINUTE
   const first = Math.min(last - (MIN_MINUTES - 1) * MINUTE, ...peaks.keys())
   const count = (last - first) / MINUTE + 1

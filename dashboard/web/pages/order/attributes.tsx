@@ -1,19 +1,14 @@
 // Shows the custom fields that the shop sends with an order.
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { sentence } from '../../say.js'
 
-interface Attribute {
-  name: string
-  value: string | number | boolean
-  help?: string
-}
-
-const valueText = ({ value }: Attribute) => (typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value))
+const valueText = ({ value }: api.Attribute) => (typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value))
 
 /** Formats a field for use in running text, such as "avs result mismatch". */
-export const attributeText = (a: Attribute) => `${a.name.replaceAll('_', ' ')} ${valueText(a)}`
+export const attributeText = (a: api.Attribute) => `${a.name.replaceAll('_', ' ')} ${valueText(a)}`
 
-export function Attributes({ of }: { of?: Attribute[] }) {
+export function Attributes({ of }: { of?: api.Attribute[] }) {
   if (!of?.length) return null
   return (
     <section class="panel" aria-labelledby="p-own">

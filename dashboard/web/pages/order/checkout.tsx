@@ -1,19 +1,11 @@
 // Shows the verdict on an order, and the answers that its checkout got.
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { moment } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
-import { Answer, Reasons, amountText, why, type Reason, type Recorded } from '../../ui/assessment.js'
-
-interface OrderVerdict {
-  action: string
-  would?: string
-  complete: boolean
-  score: number
-  reasons: Reason[]
-  shipped: boolean
-}
+import { Answer, Reasons, amountText, why } from '../../ui/assessment.js'
 
 const VERDICTS: Record<string, [pill: string[], advice: string]> = {
   approve: [['good', 'Approve', 'check'], 'No reason to hold this order.'],
@@ -25,14 +17,14 @@ const VERDICTS: Record<string, [pill: string[], advice: string]> = {
 const orderPath = (id: string) => '/v1/orders/' + encodeURIComponent(id)
 
 /** Loads the newest answers about an order, oldest first. `more` is set if it has older ones too. */
-export function useAnswers(id: string): { list: Recorded[]; more: boolean } {
+export function useAnswers(id: string): { list: api.AssessmentRecord[]; more: boolean } {
   const { data } = useAsk(orderPath(id) + '/assessments', { every: 5000 })
   return { list: [...(data?.assessments ?? [])].reverse(), more: !!data?.next }
 }
 
 export function Verdict({ id }: { id: string }) {
   const answer = useAsk(orderPath(id) + '/verdict', { every: 5000 })
-  const v: OrderVerdict | null = answer.data
+  const v: api.Verdict | null = answer.data
   const action = v?.would ?? v?.action ?? 'pending'
   const [pill, advice] = VERDICTS[action]
   const isHeld = action === 'review' || action === 'block'
@@ -49,7 +41,7 @@ export function Verdict({ id }: { id: string }) {
 }
 
 /** Renders an answer as an entry of the timeline. */
-export const AnswerEntry = ({ of }: { of: Recorded }) => (
+export const AnswerEntry = ({ of }: { of: api.AssessmentRecord }) => (
   <>
     <div class="row">
       <a class="ty ell link" href={to('decisions', of.id)}>
@@ -65,7 +57,7 @@ export const AnswerEntry = ({ of }: { of: Recorded }) => (
 )
 
 /** Lists the answers about an order that has no events. That is usual after a block. */
-export const AnswersAlone = ({ list, more }: { list: Recorded[]; more: boolean }) => (
+export const AnswersAlone = ({ list, more }: { list: api.AssessmentRecord[]; more: boolean }) => (
   <Panel id="p-answers" title="Answers to the checkout" what={more ? `the newest ${list.length}` : ''} span={12}>
     <p class="muted">The checkout asked about this order, but weir hasn’t processed any events for it.</p>
     <ul class="reasons">

@@ -1,22 +1,7 @@
 // Words for an order's terms, and for what providers say about a payment.
+import type * as api from 'weir/api'
 import { moment } from '../../format.js'
 import { sentence } from '../../say.js'
-
-interface Terms {
-  payment?: string
-  shipping?: string
-  ship_by?: string
-  origin?: string
-  buyer?: string
-}
-
-interface Payment {
-  presumed?: boolean
-  dispute_reason?: string
-  dispute_outcome?: string
-  risk?: { score?: number; level?: string }
-  checks?: Record<string, string>
-}
 
 const TERMS: Record<string, string> = {
   on_delivery: 'pays on delivery',
@@ -33,15 +18,15 @@ const TERMS: Record<string, string> = {
 const CHECKS: Record<string, string> = { postal_code: 'postal code', cvc: 'CVC', three_d_secure: '3-D Secure' }
 
 /** Lists the terms that differ from the defaults. */
-export function termWords({ payment, shipping, ship_by, origin, buyer }: Terms = {}) {
+export function termWords({ payment, shipping, ship_by, origin, buyer }: api.Terms = {}) {
   const words = [payment, shipping, origin, buyer].map(term => TERMS[term ?? ''])
   return [...words, ship_by && 'ships by ' + moment(Date.parse(ship_by))].filter(Boolean).map(sentence)
 }
 
 /** Reports whether an order may be dispatched before it is paid. */
-export const paysLater = ({ payment }: Terms = {}) => payment === 'on_delivery' || payment === 'on_invoice'
+export const paysLater = ({ payment }: api.Terms = {}) => payment === 'on_delivery' || payment === 'on_invoice'
 
-export function paymentDetails({ presumed, dispute_reason, dispute_outcome, risk }: Payment) {
+export function paymentDetails({ presumed, dispute_reason, dispute_outcome, risk }: api.Entry) {
   return [
     presumed && 'presumed from the authorization',
     dispute_reason && 'reason: ' + dispute_reason.replaceAll('_', ' '),
@@ -51,8 +36,8 @@ export function paymentDetails({ presumed, dispute_reason, dispute_outcome, risk
 }
 
 /** Lists the warning signs in a payment: a raised risk level, and failed checks. */
-export function paymentWarnings({ risk, checks = {} }: Payment) {
-  const failed = Object.keys(checks).filter(name => checks[name] === 'fail')
+export function paymentWarnings({ risk, checks = {} }: api.Entry) {
+  const failed = Object.keys(checks).filter(name => checks[name as keyof api.Checks] === 'fail')
   const level = risk?.level && risk.level !== 'normal' ? [`${risk.level} risk`] : []
   return [...level, ...failed.map(name => `${CHECKS[name] ?? name} check failed`)].map(sentence)
 }

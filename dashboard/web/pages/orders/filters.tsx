@@ -1,5 +1,6 @@
 // The search field, the time range and the filter chips.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import { Between } from '../../controls.js'
 import { Fragment, h } from '../../html.js'
@@ -8,7 +9,6 @@ import { Dialog } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { sentence } from '../../say.js'
 import { catalogue, present } from '../../store.js'
-import type { OrderList } from '../../ui/feed.js'
 import { SearchField } from '../../ui/search.js'
 import { STATES, type Selection, labelWord, metricWord, select } from './selection.js'
 
@@ -58,7 +58,7 @@ const RANGES = {
   'now-30d': 'Last 30 days',
 }
 
-export function Range({ of, list }: { of: Selection; list: OrderList | null }) {
+export function Range({ of, list }: { of: Selection; list: api.OrderList | null }) {
   const [asking, setAsking] = useState(false)
   const value = !of.to && of.from in RANGES ? of.from : 'chosen'
   const end = list?.to ? Date.parse(list.to) : present()
@@ -126,16 +126,16 @@ export function Chips({ of }: { of: Selection }) {
 
 /** Returns the values that a metric has seen for a label. */
 function useValues(label: string): string[] {
-  const metrics: { name: string; kind: string; labels: string[] }[] = catalogue.value?.metrics ?? []
+  const metrics: api.MetricInfo[] = catalogue.value?.metrics ?? []
   const metric = metrics.find(m => ['count', 'sum'].includes(m.kind) && m.labels.includes(label))
   const answer = useAsk(metric ? `/v1/metrics/${metric.name}?${query({ window: 'all', by: label })}` : null)
-  const series: { labels: Record<string, string> }[] = answer.data?.series ?? []
+  const series: api.Series[] = answer.data?.series ?? []
   return [...new Set(series.map(s => s.labels[label] ?? ''))].filter(v => v !== '(other)').sort()
 }
 
 function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => void }) {
   const [label, setLabel] = useState('') // empty for the state
-  const sources: { labels: string[] }[] = useAsk('/v1/metric-sources').data?.sources ?? []
+  const sources: api.MetricSource[] = useAsk('/v1/metric-sources').data?.sources ?? []
   const labels = [...new Set(sources.flatMap(s => s.labels))].sort()
   const values = useValues(label)
   function add(e: Event) {

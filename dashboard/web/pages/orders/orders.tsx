@@ -1,12 +1,13 @@
 // The Orders page lists the newest orders that match the address, live.
 import { useRef } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
-import { type Order, type OrderList, OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
+import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { Chips, Range, Search } from './filters.js'
 import { type Selection, describe, search, select, selection } from './selection.js'
 
@@ -59,7 +60,7 @@ export function Orders({ recent }: { recent: string[] }) {
   )
 }
 
-function Summary({ of, list, isHeld }: { of: Selection; list: OrderList; isHeld: boolean }) {
+function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isHeld: boolean }) {
   const notes = [
     list.meta.partial &&
       'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
@@ -100,7 +101,7 @@ function Exports({ of, total }: { of: Selection; total: number }) {
 
 /** Offers the customers whose id starts with the search text. */
 function Customers({ prefix }: { prefix: string }) {
-  const found: { id: string }[] = useAsk(`/v1/entities/customer?${query({ prefix, limit: 8 })}`).data?.entities ?? []
+  const found: api.EntityRef[] = useAsk(`/v1/entities/customer?${query({ prefix, limit: 8 })}`).data?.entities ?? []
   return <Links title="Customers" page="customers" ids={found.map(c => c.id)} />
 }
 
@@ -118,8 +119,8 @@ function Links({ title, page, ids }: { title: string; page: string; ids: string[
   )
 }
 
-function Table({ orders }: { orders: Order[] }) {
-  const created = (o: Order) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
+function Table({ orders }: { orders: api.ListedOrder[] }) {
+  const created = (o: api.ListedOrder) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
   return (
     <div class="scroll order-table">
       <table class="tbl">

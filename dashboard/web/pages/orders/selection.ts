@@ -1,10 +1,10 @@
 // Which orders the address asks for, and how to say that in words.
+import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { conditions, written } from '../../model.js'
 import { go, route } from '../../router.js'
 import { plural, sentence } from '../../say.js'
-import type { OrderList } from '../../ui/feed.js'
 
 export interface Selection {
   q: string
@@ -47,14 +47,14 @@ export const metricWord = (name: string) => (/^(gmv|aov)$/.test(name) ? name.toU
 
 const all = new Intl.ListFormat('en')
 
-function period({ from, to }: OrderList) {
+function period({ from, to }: api.OrderList) {
   const [start, end] = [from, to].map(t => t && f.stamp(Date.parse(t), 60e3))
   if (start && end) return `from ${start} to ${end}`
   return start ? `since ${start}` : end ? `before ${end}` : ''
 }
 
 /** Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country FR or DE". */
-export function describe(s: Selection, list: OrderList) {
+export function describe(s: Selection, list: api.OrderList) {
   const values = new Map<string, string[]>()
   for (const [label, value] of s.where) values.set(label, [...(values.get(label) ?? []), value])
   const details = [...values].map(([label, some]) => `${labelWord(label).toLowerCase()} ${some.join(' or ')}`)

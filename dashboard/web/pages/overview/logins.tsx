@@ -1,4 +1,5 @@
 // Charts of failed logins and new accounts. Each appears only if its metric is defined.
+import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { TimeBars } from '../../chart.js'
 import { Panel, Stateful } from '../../parts.js'
@@ -14,7 +15,7 @@ const METRICS: Record<string, [title: string, span: number]> = {
 
 /** Returns the names of the metrics that the overview must subscribe to for these charts. */
 export const loginMetrics = () => Object.keys(METRICS).filter(name => hasMetric(name))
-const hasMetric = (name: string) => catalogue.value.metrics.some((one: { name: string }) => one.name === name)
+const hasMetric = (name: string) => catalogue.value.metrics.some((one: api.MetricInfo) => one.name === name)
 
 interface Shared {
   v: { line: ReturnType<typeof m.timeline>; previous: boolean; r: { name: string; window: keyof typeof m.STEP_NAME } }

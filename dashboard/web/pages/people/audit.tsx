@@ -1,21 +1,11 @@
 // Shows the latest audit records: who viewed customer data, and who changed what.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { moment } from '../../format.js'
 import { h } from '../../html.js'
 import { Listing } from '../../ui/listing.js'
 import { Asked, Panel, State } from '../../parts.js'
-
-interface AuditRecord {
-  id: string
-  time: string
-  actor: string
-  action: string
-  about: string
-  detail: string
-  outcome: 'done' | 'refused' | 'failed'
-  origin: string
-}
 
 const FILTERS = [
   ['', 'Everything'],
@@ -30,7 +20,7 @@ const words = (action: string) => (action[0].toUpperCase() + action.slice(1)).re
 export function Audit() {
   const [action, choose] = useState('')
   const answer = useAsk('/v1/audit?limit=50' + (action && '&action=' + action), { every: 10000 })
-  const records: AuditRecord[] = answer.data?.records ?? []
+  const records: api.AuditRecord[] = answer.data?.records ?? []
   const filter = (
     <select
       class="field"

@@ -1,5 +1,6 @@
 // The Access page shows the current user, each role's permissions, API tokens, people and the audit log.
 import { useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { Audit } from './audit.js'
 import { day, moment } from '../../format.js'
@@ -8,25 +9,7 @@ import { Icon } from '../../icons.js'
 import { Listing } from '../../ui/listing.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, State, copy } from '../../parts.js'
-import { hasRole, session, signOut, signOutEverywhere, type Session } from '../../ui/session.js'
-
-interface Token {
-  id: string
-  name: string
-  role: string
-  created: string
-  by: string
-  expires: string | null
-}
-
-interface Person {
-  id: string
-  name: string
-  role: string
-  signed_in: string
-  removed: string | null
-  removed_by: string
-}
+import { hasRole, session, signOut, signOutEverywhere } from '../../ui/session.js'
 
 const ROLES = ['viewer', 'analyst', 'admin']
 const CAN: [string, string][] = [
@@ -92,7 +75,7 @@ function Open({ exposed }: { exposed: boolean }) {
   )
 }
 
-function You({ who }: { who: Session | null }) {
+function You({ who }: { who: api.Session | null }) {
   return (
     <Panel id="p-you" title="You" span={7}>
       {who && (
@@ -147,8 +130,8 @@ function Roles() {
 function Tokens() {
   const answer = useAsk('/v1/tokens', { every: 5000 })
   const [creating, create] = useState(false)
-  const [revoking, revoke] = useState<Token | null>(null)
-  const tokens: Token[] = answer.data?.tokens ?? []
+  const [revoking, revoke] = useState<api.TokenInfo | null>(null)
+  const tokens: api.TokenInfo[] = answer.data?.tokens ?? []
   const button = (
     <button class="btn s" onClick={() => create(true)}>
       <Icon name="plus" size="14" />
@@ -199,10 +182,10 @@ function Tokens() {
 /** Lists the people who have used single sign-on, with buttons to sign out, remove or restore them. */
 function Accounts({ own }: { own: string }) {
   const answer = useAsk('/v1/people', { every: 10000 })
-  const [removing, remove] = useState<Person | null>(null)
-  const people: Person[] = answer.data?.people ?? []
+  const [removing, remove] = useState<api.PersonInfo | null>(null)
+  const people: api.PersonInfo[] = answer.data?.people ?? []
 
-  async function change(person: Person, method: string, path: string, done: string) {
+  async function change(person: api.PersonInfo, method: string, path: string, done: string) {
     try {
       await ask('/v1/people/' + encodeURIComponent(person.id) + path, { method })
       tell(done)
@@ -285,7 +268,7 @@ function Until({ at }: { at: string | null }) {
 }
 
 function Create({ close, created }: { close: () => void; created: () => void }) {
-  const [made, setMade] = useState<(Token & { token: string }) | null>(null)
+  const [made, setMade] = useState<(api.TokenInfo & { token: string }) | null>(null)
   const [problem, say] = useState('')
   const form = useRef<HTMLFormElement>(null)
 
@@ -361,7 +344,7 @@ function Create({ close, created }: { close: () => void; created: () => void }) 
   )
 }
 
-function Revoke({ token, close, revoked }: { token: Token; close: () => void; revoked: () => void }) {
+function Revoke({ token, close, revoked }: { token: api.TokenInfo; close: () => void; revoked: () => void }) {
   async function submit() {
     try {
       await ask('/v1/tokens/' + encodeURIComponent(token.id), { method: 'DELETE' })

@@ -1,5 +1,6 @@
 // The weekly report: what the rules stopped and missed in one week, on one printed page.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -10,7 +11,6 @@ import { plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Blocked, Proportion, dateText, gotThrough } from '../../ui/ledger/figures.js'
 import { needsChange, percentOf, sumText } from '../../ui/ledger/figures.js'
-import type { Account, Ledger, Report, Sum } from '../../ui/ledger/types.js'
 
 /** As many rules as fit on a Letter page when all other texts are at their longest. */
 const MAX_RULES = 10
@@ -20,7 +20,7 @@ const sundayOf = (monday: string) => new Date(Date.parse(monday) + 6 * 86400e3).
 export function WeeklyReport() {
   const week = route.value.params.get('week')
   const answer = useAsk('/v1/report' + (week ? '?' + query({ week }) : ''), { every: 60_000 })
-  const report: Report | null = answer.data
+  const report: api.LedgerReport | null = answer.data
   const step = (label: string, icon: string, target?: string) => (
     <button class="btn s sq" aria-label={label} disabled={!target} onClick={() => set({ week: target }, false)}>
       <Icon name={icon} size="14" />
@@ -53,14 +53,14 @@ export function WeeklyReport() {
   )
 }
 
-function headline({ all, orders }: Ledger) {
+function headline({ all, orders }: api.Ledger) {
   if (!orders.total && !all.matched) return 'Rules judged no orders this week.'
   const customers = all.good_customers ? plural(all.good_customers, 'good customer') : 'no good customers'
   const soFar = all.pending.orders + all.blocked.orders > 0 ? 'As far as we know, we' : 'We'
   return `${soFar} stopped ${all.stopped.orders ? sumText(all.stopped) + ' of' : 'no'} fraud and bothered ${customers}.`
 }
 
-function lead({ ledger: { all, orders, unjudged }, before }: Report) {
+function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
   const through = gotThrough(all)
   const isClean = orders.total > 0 && !unjudged.orders
   return [
@@ -75,7 +75,7 @@ function lead({ ledger: { all, orders, unjudged }, before }: Report) {
     .join(' ')
 }
 
-function Sheet({ of }: { of: Report }) {
+function Sheet({ of }: { of: api.LedgerReport }) {
   const { ledger, highlights } = of
   return (
     <article class="panel report-sheet">
@@ -129,11 +129,11 @@ const Figure = ({ name, note, children }: { name: string; note: ComponentChildre
   </div>
 )
 
-function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }) {
+function Figures({ of: { ledger, before, complete, decisions } }: { of: api.LedgerReport }) {
   const { all, orders } = ledger
   // While disputes can still arrive, a week always looks better than the one before, so it gets no verdict.
   const isSettled = !ledger.notes.some(note => note.kind === 'young')
-  const change = (sum: (a: Account) => Sum, good: number) => {
+  const change = (sum: (a: api.LedgerAccount) => api.LedgerSum, good: number) => {
     const [now, was] = [sum(all), before && sum(before)]
     const isComparable = complete && was && Number(was.amount) > 0 && !now.orders_left_out && !was.orders_left_out
     const v = isComparable ? Number(now.amount) / Number(was.amount) - 1 : null
@@ -168,11 +168,11 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: Report }
 }
 
 /** Lists the rules that need a change, and as many of the others as fit, in the ledger's order. */
-function Rules({ of: { rules, all, from, to: until } }: { of: Ledger }) {
+function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
   const byNeed = [...rules.filter(needsChange), ...rules.filter(r => !needsChange(r))]
   const omitted = byNeed.slice(MAX_RULES)
   const changes = omitted.filter(needsChange).length
-  const cells = (a: Account) => (
+  const cells = (a: api.LedgerAccount) => (
     <>
       {[a.matched, a.fraud, a.good.orders, a.pending.orders + a.blocked.orders].map(n => (
         <td class="r hide-s">{n ? f.number(n) : '–'}</td>

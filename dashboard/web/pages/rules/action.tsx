@@ -1,16 +1,10 @@
 // Shows and edits what a rule's match means for a payment.
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Pill } from '../../parts.js'
 import { sentence } from '../../say.js'
 import { ANSWERS, type Action } from '../../ui/assessment.js'
 import type { Edited } from '../../ui/definition.js'
-
-interface Rule {
-  typology: string
-  action: string
-  band_actions?: string[]
-  before_payment: boolean
-}
 
 const CHOICES: Record<string, string> = {
   '': 'Add its score',
@@ -33,7 +27,7 @@ function withAction(text: string, action: string) {
 }
 
 /** Shows the actions that a rule and its bands name. Operations rules can't have any. */
-export function RuleAction({ of }: { of: Rule }) {
+export function RuleAction({ of }: { of: api.Rule }) {
   const actions = of.typology === 'operations' ? [] : [of.action, ...(of.band_actions ?? [])].filter(Boolean)
   return (
     <>
@@ -47,7 +41,7 @@ export function RuleAction({ of }: { of: Rule }) {
 
 /** Edits the key `action` in the editor's text, so that the change is checked and applied like any other. */
 export function ActionField({ d }: { d: Edited }) {
-  const rule = d.now as unknown as Rule | null
+  const rule = d.now as unknown as api.Rule | null
   if (rule?.typology === 'operations') return null
   const action = ACTION_LINE.exec(d.text)?.[1] ?? ''
   const notes = [

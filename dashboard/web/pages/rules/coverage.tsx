@@ -1,4 +1,5 @@
 // Which rules can fire on the events that arrive, what they lack, and which providers have gone silent.
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { age, number, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -7,53 +8,7 @@ import { Asked, Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 
-interface Missing {
-  name: string
-  kind: 'event' | 'field'
-  orders: number
-  fixes: string[]
-}
-
-interface RuleCoverage {
-  id: string
-  status: keyof typeof STATUS
-  on: string[]
-  relevant: number
-  seen: number
-  missing: Missing[]
-}
-
-interface FraudCoverage {
-  typology: string
-  status: keyof typeof STATUS
-  rules: string[]
-  can_fire: number
-  missing: string[]
-  blind_spot?: string
-}
-
-interface WarmingRule {
-  id: string
-  until: string | null
-}
-
-interface Provider {
-  name: string
-  status: keyof typeof PROVIDER_STATUS
-  last_event_at: string | null
-  usual_gap_seconds: number
-  fix: string
-}
-
-interface Findings {
-  sample: { orders: number; from: string | null; partial: boolean }
-  providers: Provider[]
-  rules: RuleCoverage[]
-  fraud: FraudCoverage[] | null
-  warming: WarmingRule[] | null
-}
-
-type Answer = Omit<ReturnType<typeof useAsk>, 'data'> & { data: Findings | null }
+type Answer = Omit<ReturnType<typeof useAsk>, 'data'> & { data: api.Findings | null }
 
 const STATUS = {
   sees: ['good', 'Detectable', 'check'],
@@ -74,13 +29,13 @@ const PROVIDER_STATUS = {
 
 export const useCoverage = (): Answer => useAsk('/v1/coverage', { every: 30_000 })
 
-const nameOf = (p: Provider) => (p.name === 'woocommerce' ? 'WooCommerce' : sentence(p.name))
+const nameOf = (p: api.ProviderHealth) => (p.name === 'woocommerce' ? 'WooCommerce' : sentence(p.name))
 const time = (text: string) => stamp(Date.parse(text), 0)
 const ruleOf = (of: Answer, id: string) => of.data?.rules.find(r => r.id === id)
-const countBlind = (rules: RuleCoverage[] = []) => rules.filter(r => r.status === 'blind').length
+const countBlind = (rules: api.RuleCoverage[] = []) => rules.filter(r => r.status === 'blind').length
 
 /** Says when the last of these rules will have complete features. */
-const untilText = (rules: WarmingRule[]) =>
+const untilText = (rules: api.WarmingRule[]) =>
   rules.some(r => !r.until)
     ? 'until backfilled'
     : 'until ' + stamp(Math.max(...rules.map(r => Date.parse(r.until ?? ''))), 0)
@@ -147,7 +102,7 @@ export function Warnings({ of }: { of: Answer }) {
   )
 }
 
-function Fixes({ of, note }: { of: Missing; note: string }) {
+function Fixes({ of, note }: { of: api.Missing; note: string }) {
   return (
     <>
       <p>
@@ -160,7 +115,7 @@ function Fixes({ of, note }: { of: Missing; note: string }) {
   )
 }
 
-function Sample({ of: { sample } }: { of: Findings }) {
+function Sample({ of: { sample } }: { of: api.Findings }) {
   return (
     <p class="muted sm">
       {sample.from
@@ -171,7 +126,7 @@ function Sample({ of: { sample } }: { of: Findings }) {
   )
 }
 
-function Fraud({ of }: { of: FraudCoverage[] }) {
+function Fraud({ of }: { of: api.FraudCoverage[] }) {
   return (
     <li>
       <h3>Kinds of fraud</h3>
@@ -194,14 +149,14 @@ function Fraud({ of }: { of: FraudCoverage[] }) {
   )
 }
 
-function needText(missing: Missing, rules: RuleCoverage[]) {
+function needText(missing: api.Missing, rules: api.RuleCoverage[]) {
   const blind = countBlind(rules)
   return `${missing.kind}, needed by ${plural(rules.length, 'rule')}${blind ? ` (${blind} blind)` : ''}`
 }
 
 /** Lists the providers, the kinds of fraud, and each missing field or event with the rules that need it. */
 export function Coverage({ of }: { of: Answer }) {
-  const needs = new Map<string, { missing: Missing; rules: RuleCoverage[] }>()
+  const needs = new Map<string, { missing: api.Missing; rules: api.RuleCoverage[] }>()
   for (const r of of.data?.rules.filter(r => r.status !== 'sees') ?? []) {
     for (const missing of r.missing) {
       needs.set(missing.name, { missing, rules: [...(needs.get(missing.name)?.rules ?? []), r] })
@@ -247,7 +202,7 @@ export function Coverage({ of }: { of: Answer }) {
   )
 }
 
-const summaryOf = (r: RuleCoverage) =>
+const summaryOf = (r: api.RuleCoverage) =>
   r.status === 'unchecked'
     ? 'It needs account or stock events, which aren’t stored with orders.'
     : r.seen > 0

@@ -1,5 +1,6 @@
 // The parts of the page for a new rule: the draft from a case, further conditions, and starting in shadow.
 import type { VNode } from 'preact'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -9,12 +10,7 @@ import { to } from '../../router.js'
 import { EditButtons, type Edited } from '../../ui/definition.js'
 import { hasRole } from '../../ui/session.js'
 
-interface Draft {
-  case: string
-  yaml: string
-  conditions: { when: string; words: string }[]
-  copy_of?: string
-}
+type Draft = api.RuleDraft & { case: string }
 
 /** Loads the draft for a case, and then renders the editor. */
 export function FromCase({ id, render }: { id: string; render: (draft: Draft) => VNode }) {

@@ -1,6 +1,7 @@
 // The ledger on the Rules page and on a rule's page: what rules stopped, what they let through, and whom they bothered.
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { day, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -10,7 +11,6 @@ import { route, set, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Blocked, Proportion, gotThrough, percentOf } from '../../ui/ledger/figures.js'
-import type { Account, Ledger, RuleAccount, Sum } from '../../ui/ledger/types.js'
 import { hasRole } from '../../ui/session.js'
 
 const PERIODS: Record<string, string> = {
@@ -21,13 +21,13 @@ const PERIODS: Record<string, string> = {
 const FEW = 6
 
 /** Loads the ledger for the period in the page's address, and frames what `render` makes of it. */
-function Frame({ rule, render }: { rule?: string; render: (ledger: Ledger) => ComponentChildren }) {
+function Frame({ rule, render }: { rule?: string; render: (ledger: api.Ledger) => ComponentChildren }) {
   const { params } = route.value
   const from = params.get('from') ?? ''
   const until = params.get('to') ?? ''
   const asked = query({ from, to: until, rule })
   const answer = useAsk('/v1/ledger' + (asked && '?' + asked), { every: 30_000 })
-  const ledger: Ledger | null = answer.data
+  const ledger: api.Ledger | null = answer.data
   if (answer.error?.status === 404) return null
   const isCustom = !!until || !(from in PERIODS)
   const dateOf = (t: number) => day(t, true, { timeZone: ledger?.time_zone })
@@ -83,7 +83,7 @@ const Figure = ({ name, note, children }: { name: string; note: string; children
 )
 
 /** Shows an account's four main figures. The second differs between one rule and all. */
-function Figures({ of, name, sum, note }: { of: Account; name: string; sum: Sum; note: string }) {
+function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string; sum: api.LedgerSum; note: string }) {
   const share = of.good_share ? `, ${percentOf(of.good_share.value)} % of good orders` : ''
   return (
     <dl class="kpis">
@@ -128,11 +128,11 @@ export const LedgerOfAll = ({ shown }: { shown: (id: string) => boolean }) => (
   />
 )
 
-function Lines({ rules }: { rules: RuleAccount[] }) {
+function Lines({ rules }: { rules: api.LedgerRule[] }) {
   const [all, setAll] = useState(false)
   if (!rules.length) return null
   const count = (n: number) => <td class="r hide-s">{n ? number(n) : '–'}</td>
-  const money = (s: Sum, hide = ' hide-s') => (
+  const money = (s: api.LedgerSum, hide = ' hide-s') => (
     <td class={'r' + hide}>
       <Amount of={s} /> {s.orders > 0 && <small class="muted hide-s">({number(s.orders)})</small>}
     </td>
@@ -200,8 +200,8 @@ export const LedgerOfRule = ({ id }: { id: string }) => (
   />
 )
 
-function Details({ r }: { r: RuleAccount }) {
-  const line = (text: string, s: Sum) =>
+function Details({ r }: { r: api.LedgerRule }) {
+  const line = (text: string, s: api.LedgerSum) =>
     s.orders > 0 && (
       <li>
         {text}: {plural(s.orders, 'order')}, <Amount of={s} />.
@@ -232,14 +232,8 @@ function Details({ r }: { r: RuleAccount }) {
   )
 }
 
-interface Jumping {
-  id: string
-  title: string
-  jump?: { text: string }
-}
-
 /** Warns of each rule whose share of matches has jumped. */
-export const Jumps = ({ rules }: { rules: Jumping[] }) => (
+export const Jumps = ({ rules }: { rules: api.Rule[] }) => (
   <>
     {rules.map(
       r =>

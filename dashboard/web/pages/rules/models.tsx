@@ -1,27 +1,15 @@
 // Lists the models that rules can read, with their versions.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { day, moment } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Dialog, Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
-import type { Version } from '../../ui/definition.js'
 import { Listing } from '../../ui/listing.js'
 
-interface Model {
-  name: string
-  version: number
-  help?: string
-  trees: number
-  inputs: { value: string; words?: string }[]
-  trained?: Record<string, string>
-  rules: string[] | null
-  author?: string
-  changed_at?: string
-}
-
-export function Models({ of }: { of?: Model[] }) {
+export function Models({ of }: { of?: api.Model[] }) {
   const [name, open] = useState('')
   if (!of?.length) return null
   const opened = of.find(m => m.name === name)
@@ -62,9 +50,9 @@ export function Models({ of }: { of?: Model[] }) {
   )
 }
 
-function Details({ of, onClose }: { of: Model; onClose: () => void }) {
+function Details({ of, onClose }: { of: api.Model; onClose: () => void }) {
   const answer = useAsk('/v1/models/' + encodeURIComponent(of.name), { version: of.version })
-  const history: Version[] = answer.data?.history ?? []
+  const history: api.RuleRevision[] = answer.data?.history ?? []
   return (
     <Dialog title={`Model ${of.name}`} wide onClose={onClose}>
       <div class="col form">

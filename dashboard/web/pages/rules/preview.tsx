@@ -1,4 +1,5 @@
 // Shows what the rule in the editor would have matched in the past 14 days, and the curve of its threshold.
+import type * as api from 'weir/api'
 import { day, exact, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -7,7 +8,7 @@ import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import type { Edited } from '../../ui/definition.js'
 import { hasRole } from '../../ui/session.js'
-import { useSweep, type Orders, type Result, type Step, type Sweep } from './sweep.js'
+import { useSweep, type Sweep } from './sweep.js'
 
 const DAYS = 14
 
@@ -47,10 +48,20 @@ export function Preview({ d, caseId }: { d: Edited; caseId?: string }) {
   )
 }
 
-function Results({ sweep, r, step, hasCase }: { sweep: Sweep; r: Result; step: Step; hasCase: boolean }) {
-  const money = (o: Orders) =>
+function Results({
+  sweep,
+  r,
+  step,
+  hasCase,
+}: {
+  sweep: Sweep
+  r: api.Preview
+  step: api.PreviewStep
+  hasCase: boolean
+}) {
+  const money = (o: api.PreviewOrders) =>
     o.orders > 0 && o.left_out === o.orders ? 'amount unknown' : exact({ ...r, amount: o.amount })
-  const worth = (o: Orders) =>
+  const worth = (o: api.PreviewOrders) =>
     money(o) + (o.left_out > 0 && o.left_out < o.orders ? ` and ${number(o.left_out)} of unknown value` : '')
   const date = (time: string) => day(Date.parse(time))
   const notes = [
@@ -113,7 +124,7 @@ function Results({ sweep, r, step, hasCase }: { sweep: Sweep; r: Result; step: S
   )
 }
 
-function Examples({ title, of }: { title: string; of: Orders }) {
+function Examples({ title, of }: { title: string; of: api.PreviewOrders }) {
   if (!of.examples) return null
   const more = of.orders - of.examples.length
   return (
@@ -132,7 +143,7 @@ function Examples({ title, of }: { title: string; of: Orders }) {
 }
 
 /** Draws one column for each value of the threshold. They are radio buttons, so arrow keys move between them. */
-function Curve({ sweep, r, step }: { sweep: Sweep; r: Result; step: Step }) {
+function Curve({ sweep, r, step }: { sweep: Sweep; r: api.Preview; step: api.PreviewStep }) {
   const most = Math.max(1, ...r.steps.map(s => s.fraud.orders + s.unknown.orders))
   const mostGood = Math.max(1, ...r.steps.map(s => s.good_customers))
   const bar = (kind: string, n: number, of: number) =>

@@ -1,61 +1,16 @@
 // Runs previews of the rule in the editor, and maps their threshold to its text.
 import { useEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { asDocument } from '../../editor.js'
 import type { Edited } from '../../ui/definition.js'
-
-export interface Orders {
-  orders: number
-  amount: string
-  left_out: number
-  examples?: string[]
-}
-
-export interface Step extends Record<'fraud' | 'good' | 'unknown' | 'missed' | 'case', Orders> {
-  value: string
-  good_customers: number
-  new_fraud: number
-  without_order: number
-  per_day: number
-}
-
-interface Threshold {
-  condition: string
-  value: string
-  line: number
-  column: number
-}
-
-export interface Result {
-  from: string
-  to: string
-  days: number
-  orders: number
-  warm_from?: string
-  currency: string
-  exponent: number
-  case_orders: number
-  thresholds: Threshold[]
-  threshold: number
-  steps: Step[]
-}
-
-interface Job {
-  id: string
-  state: string
-  events: number
-  total: number
-  problem: string
-  partial: string
-  preview?: Result
-}
 
 const START_AFTER_MS = 600
 const POLL_MS = 400
 const MAX_REFUSALS = 20
 
 /** Splits the text around a threshold's number. */
-function around(text: string, t: Threshold) {
+function around(text: string, t: api.Threshold) {
   const { lines, columns } = asDocument(text, '')
   const all = text.split('\n')
   const row = t.line - lines - 1
@@ -69,7 +24,7 @@ function around(text: string, t: Threshold) {
 const logicOf = (text: string) => text.replace(/^(id|title|reason|state|severity|score|action):.*/gm, '')
 
 /** Returns the step that the text corresponds to, if it differs from the previewed text only in the threshold. */
-function stepOf(text: string, previewed: string, r: Result) {
+function stepOf(text: string, previewed: string, r: api.Preview) {
   const t = r.thresholds[r.threshold]
   if (!t) return logicOf(text) === logicOf(previewed) ? r.steps[0] : undefined
   const { before, value, after } = around(text, t)
@@ -79,8 +34,8 @@ function stepOf(text: string, previewed: string, r: Result) {
 const pause = (ms: number) => new Promise(done => setTimeout(done, ms))
 
 /** Runs a preview and reports its progress. Once the signal is aborted, it cancels the job. */
-async function run(body: object, signal: AbortSignal, report: (job: Job) => void) {
-  let job: Job | undefined
+async function run(body: object, signal: AbortSignal, report: (job: api.Backtest) => void) {
+  let job: api.Backtest | undefined
   for (let refusals = 0; !job; refusals++) {
     await pause(START_AFTER_MS)
     if (signal.aborted) return
@@ -106,8 +61,8 @@ async function run(body: object, signal: AbortSignal, report: (job: Job) => void
 export function useSweep(d: Edited, caseId: string | undefined) {
   const [on, setOn] = useState(!!caseId)
   const [chosen, choose] = useState('') // the position of the threshold to vary next
-  const [last, setLast] = useState<{ text: string; job: Job } | null>(null)
-  const [running, setRunning] = useState<Job | null>(null)
+  const [last, setLast] = useState<{ text: string; job: api.Backtest } | null>(null)
+  const [running, setRunning] = useState<api.Backtest | null>(null)
   const [error, setError] = useState('')
   const result = last?.job.preview
   const step = result && stepOf(d.text, last.text, result)
@@ -143,7 +98,7 @@ export function useSweep(d: Edited, caseId: string | undefined) {
     d.setText(before + value + after)
   }
 
-  const vary = ({ line, column }: Threshold) => choose(`${line}:${column}`)
+  const vary = ({ line, column }: api.Threshold) => choose(`${line}:${column}`)
   const partial = last?.job.partial
   return { on, setOn, result, step, current, invalid, running, error, partial, setValue, vary }
 }

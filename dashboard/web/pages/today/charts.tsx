@@ -1,5 +1,6 @@
 // Today's charts: the day on its normal range, and the recent past of one metric.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { startOfDay } from '../../format.js'
 import { h } from '../../html.js'
@@ -11,7 +12,6 @@ import { coverageNote } from '../../ui/shop.js'
 import { type Day, HOUR, MINUTE, isAdditive, iso, sales, useMetric, watermark, weekdayOf, writer } from './figures.js'
 import type { Labels } from './figures.js'
 import { hourUpTo, normalUpTo, rolling } from './rolling.js'
-import type { Incident } from './types.js'
 
 const STEP = 5 // minutes between the points of the day's line
 
@@ -25,7 +25,7 @@ const hoursOf = (start: number, end: number) => ({
 })
 
 /** Draws the sales of the preceding hour for each moment of the day, with the normal range up to midnight. */
-export function DayChart({ day, incident }: { day: Day; incident?: Incident }) {
+export function DayChart({ day, incident }: { day: Day; incident?: api.Incident }) {
   const { metric, title } = sales()
   const over = day.now === day.end // its minutes may have expired
   const hours = useMetric(metric, { ...hoursOf(day.start, day.end), normal: true }, 60e3)
@@ -121,7 +121,7 @@ interface RecentProps {
   /** The start of the chart. Without it, the chart shows the past 3 hours, or 24 if it is hourly. */
   from?: number
   hourly: boolean
-  incident?: Incident
+  incident?: api.Incident
 }
 
 /** Each point of a chart of minutes covers this many. */

@@ -1,25 +1,18 @@
 // The figures that Today shows: which day they are about, how they are fetched, and how they are written.
 import { computed } from '@preact/signals'
+import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { written } from '../../model.js'
 import { sentence } from '../../say.js'
 import { catalogue, fresh } from '../../store.js'
-import type { Point } from '../../ui/band.js'
-import { type Converted, shop } from '../../ui/shop.js'
+import { shop } from '../../ui/shop.js'
 
 export const MINUTE = 60e3
 export const HOUR = 60 * MINUTE
 export const DAY = 24 * HOUR
 
 export type Labels = Record<string, string>
-
-export interface Answer {
-  unit: string
-  series: { labels: Labels; exponent?: number; points: (Point & { quantiles?: Record<string, number> })[] }[]
-  converted?: Converted
-  meta: { watermark: string | null }
-}
 
 /** The day that the page shows. It is today unless the shop's newest order is older. */
 export interface Day {
@@ -33,14 +26,14 @@ export interface Day {
 
 /** The watermark to the minute, or 0 until it is known. */
 export const watermark = computed(() => {
-  const mark = (fresh.value as Partial<Answer>).meta?.watermark ?? catalogue.value?.meta.watermark
+  const mark = (fresh.value as Partial<api.Answer>).meta?.watermark ?? catalogue.value?.meta.watermark
   return Math.floor((Date.parse(mark ?? '') || 0) / MINUTE) * MINUTE
 })
 
 export const iso = (t: number) => new Date(t).toISOString().replace('.000', '')
 
-export const definition = (name: string): { kind: string; labels: string[] } | undefined =>
-  catalogue.value.metrics.find((m: { name: string }) => m.name === name)
+export const definition = (name: string): api.MetricInfo | undefined =>
+  catalogue.value.metrics.find((m: api.MetricInfo) => m.name === name)
 
 export const isAdditive = (metric: string) => ['count', 'sum'].includes(definition(metric)?.kind ?? '')
 
@@ -53,7 +46,7 @@ export function useMetric(metric: string | null, params: object, every: number, 
   const where = Object.entries(labels).map(condition => written([condition]))
   const search = query({ ...params, where, convert: true })
   const asked = useAsk(metric && definition(metric) ? `/v1/metrics/${metric}?${search}` : null, { every })
-  const answer: Answer | null = asked.data
+  const answer: api.Answer | null = asked.data
   const points = answer?.series[0]?.points ?? []
   const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
   const zero = answer && isAdditive(metric!) ? 0 : null
@@ -89,7 +82,7 @@ export const useSoFar = (metric: string | null, day: Day) =>
 export type Totals = Record<string, ReturnType<typeof useSoFar>>
 
 /** Returns a function that writes the values of a response. With `top`, it writes a tick of an axis. */
-export function writer(answer: Answer | null) {
+export function writer(answer: api.Answer | null) {
   const currency = answer?.series[0]?.labels.currency ?? shop.value.base_currency
   const known = catalogue.value.overview.currencies.find((c: Labels) => c.currency === currency)
   const exponent = answer?.series[0]?.exponent ?? known?.exponent ?? 2

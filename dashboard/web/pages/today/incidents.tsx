@@ -1,5 +1,6 @@
 // "What's wrong": each incident with its place, its evidence, its cost and what can be done about it.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
@@ -11,7 +12,6 @@ import { exploreLink, ordersLink } from '../../ui/links.js'
 import { hasRole } from '../../ui/session.js'
 import { RecentChart } from './charts.js'
 import { DAY, type Day, HOUR, type Labels, definition, estimate, nameOf, timeOn, watermark } from './figures.js'
-import type { Incident, Loss } from './types.js'
 
 const REASONS = {
   sale: 'A sale or a campaign',
@@ -29,7 +29,7 @@ function sliceName({ country, ...rest }: Labels) {
 }
 
 interface Props {
-  incident: Incident
+  incident: api.Incident
   day: Day
   /** The address names this incident. */
   chosen: boolean
@@ -125,7 +125,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
   )
 }
 
-function Evidence({ incident, day }: { incident: Incident; day: Day }) {
+function Evidence({ incident, day }: { incident: api.Incident; day: Day }) {
   const { labels, errors, works, marks, since, ended_at: ended, decision } = incident
   const place = Object.entries(labels).map(([label, value]) => (
     <bdi class="today-hit" title={label}>
@@ -170,7 +170,7 @@ function Evidence({ incident, day }: { incident: Incident; day: Day }) {
   )
 }
 
-function Cost({ loss, open }: { loss: Loss; open: boolean }) {
+function Cost({ loss, open }: { loss: api.IncidentLoss; open: boolean }) {
   const perMinute = Number(loss.per_minute)
   return (
     <div class="today-cost">

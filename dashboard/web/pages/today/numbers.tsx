@@ -1,13 +1,13 @@
 // The day in numbers, beside its normal range and earlier days, and payment success by country and method.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../ui/links.js'
 import { coverageNote, shop } from '../../ui/shop.js'
-import { type Answer, type Day, definition, nameOf, sales, soFar, timeOn, useMetric } from './figures.js'
+import { type Day, definition, nameOf, sales, soFar, timeOn, useMetric } from './figures.js'
 import { type Totals, useSoFar, weekdayOf, writer } from './figures.js'
-import type { Incident } from './types.js'
 
 export const SUCCESS = 'payment_success_rate'
 const MAX_COUNTRIES = 6
@@ -94,7 +94,7 @@ function Earlier({ metric, range }: { metric: string; range: { from: string } })
 }
 
 /** Returns a label's values: those with an incident first, then those with the most payments. */
-function largest(series: Answer['series'], label: string, failing: Incident[], limit: number) {
+function largest(series: api.Answer['series'], label: string, failing: api.Incident[], limit: number) {
   const sizes = new Map<string, number>()
   for (const { labels, points } of series)
     sizes.set(labels[label], (sizes.get(labels[label]) ?? 0) + (points[0]?.count ?? 0))
@@ -103,7 +103,7 @@ function largest(series: Answer['series'], label: string, failing: Incident[], l
 }
 
 /** Shows payment success for the day, or since payments began to fail. Only an incident makes a cell red. */
-export function Matrix({ day, incidents }: { day: Day; incidents: Incident[] }) {
+export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[] }) {
   const failing = incidents.filter(i => i.kind === 'failing')
   const range = failing.length ? { from: failing[0].since } : soFar(day)
   const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: 'country,method' }, 5000)
@@ -112,7 +112,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: Incident[] }) 
   const cell = (where: { country: string; method: string }) => {
     const point = series.find(s => s.labels.country === where.country && s.labels.method === where.method)?.points[0]
     if (!point) return <td class="none">–</td>
-    const within = (i: Incident) => Object.entries(i.labels).every(([l, v]) => where[l as 'country'] === v)
+    const within = (i: api.Incident) => Object.entries(i.labels).every(([l, v]) => where[l as 'country'] === v)
     const bad = Number(point.value) < 1 && failing.some(within)
     return (
       <td class={bad ? 'failing' : undefined}>

@@ -1,5 +1,6 @@
 // Turns minutes into a line that can be read: each point covers the minutes that lead up to it.
-import type { Normal, Point } from '../../ui/band.js'
+import type * as api from 'weir/api'
+import type { Point } from '../../ui/band.js'
 
 const MINUTE = 60e3
 
@@ -58,7 +59,7 @@ export function hourUpTo(t: number, ofHour: (start: number) => number | undefine
 }
 
 /** Estimates the normal range of the hour that ends at t. */
-export function normalUpTo(t: number, hours: Map<number, Point>): Normal | undefined {
+export function normalUpTo(t: number, hours: Map<number, Point>): api.NormalRange | undefined {
   const [low, mid, high] = (['low', 'mid', 'high'] as const).map(k => hourUpTo(t, s => hours.get(s)?.normal?.[k]))
   return low == null || mid == null || high == null ? undefined : { low, mid, high }
 }

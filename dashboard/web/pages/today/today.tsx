@@ -1,6 +1,7 @@
 // The home page: are we selling normally, and if not, where, since when, and at what cost?
 import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -19,7 +20,6 @@ import { RecentChart, SPAN } from './charts.js'
 import { type Day, definition, sales, useDay, useMetric, useSoFar, weekdayOf, writer } from './figures.js'
 import { IncidentRow } from './incidents.js'
 import { Matrix, Numbers, SUCCESS } from './numbers.js'
-import type { Incident, IncidentList } from './types.js'
 import { UnjudgedBanner, useStatus } from '../../ui/unjudged.js'
 import { Verdict } from './verdict.js'
 
@@ -125,7 +125,7 @@ function Freshness() {
   )
 }
 
-function Report(props: { day: Day; list: IncidentList | null; reload: () => void; wall: boolean }) {
+function Report(props: { day: Day; list: api.IncidentList | null; reload: () => void; wall: boolean }) {
   const { day, list, wall } = props
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
@@ -135,7 +135,7 @@ function Report(props: { day: Day; list: IncidentList | null; reload: () => void
   const small = pace != null && pace < 24 * BUSY
   const totals = { [sales().metric]: useSoFar(sales().metric, day), orders: useSoFar('orders', day) }
   const changed = () => [props.reload(), linked.reload()]
-  const rows = (incidents: Incident[]) => (
+  const rows = (incidents: api.Incident[]) => (
     <ul class="panel">
       {incidents.map(i => (
         <IncidentRow key={i.id} incident={i} day={day} chosen={i.id === id} small={small} onChange={changed} />
@@ -186,7 +186,7 @@ function Report(props: { day: Day; list: IncidentList | null; reload: () => void
   )
 }
 
-function Live({ day, incidents, small }: { day: Day; incidents: Incident[]; small: boolean }) {
+function Live({ day, incidents, small }: { day: Day; incidents: api.Incident[]; small: boolean }) {
   const charts = [
     { metric: 'orders', title: 'Orders' },
     sales(),
@@ -227,7 +227,7 @@ function Live({ day, incidents, small }: { day: Day; incidents: Incident[]; smal
   )
 }
 
-function Small(props: { metric: string; title: string; hourly: boolean; incident?: Incident }) {
+function Small(props: { metric: string; title: string; hourly: boolean; incident?: api.Incident }) {
   const { metric, title, hourly } = props
   const minutes = hourly ? 60 : SPAN
   // A small shop's figure includes the current minute, so that its first orders show at once.

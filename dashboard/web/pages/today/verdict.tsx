@@ -1,5 +1,6 @@
 // The answer to "Are we selling normally?": a state, a sentence, its evidence and three facts.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -23,7 +24,6 @@ import {
   weekdayOf,
   writer,
 } from './figures.js'
-import type { Incident, IncidentList } from './types.js'
 
 interface Words {
   tone: 'good' | 'bad' | 'warn' | 'muted'
@@ -34,7 +34,7 @@ interface Words {
 }
 
 /** Puts today's state into words. */
-function judge(list: IncidentList | null, day: Day): Words {
+function judge(list: api.IncidentList | null, day: Day): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
     <a class="link" href="/operations">
@@ -127,7 +127,7 @@ function OnlyHistory({ day }: { day: Day }) {
 }
 
 /** Writes the sum of the incidents' losses. Returns '' if there are none, or if they are in several currencies. */
-function totalLoss(incidents: Incident[]) {
+function totalLoss(incidents: api.Incident[]) {
   const losses = incidents.flatMap(i => i.lost ?? [])
   if (new Set(losses.map(l => l.currency)).size !== 1) return ''
   const sum = losses.reduce((n, l) => n + Number(l.amount), 0)
@@ -148,7 +148,7 @@ function Fact({ name, href, bad, children }: { name: string; href: string; bad?:
 }
 
 /** `list` is null if the incidents couldn't be loaded. */
-export function Verdict({ day, list, totals }: { day: Day; list: IncidentList | null; totals: Totals }) {
+export function Verdict({ day, list, totals }: { day: Day; list: api.IncidentList | null; totals: Totals }) {
   const { metric, title } = sales()
   const range = soFar(day)
   const { [metric]: money, orders } = totals

@@ -1,33 +1,18 @@
 // Sends decisions on cases, reports what they did, and offers to undo them.
 import { signal } from '@preact/signals'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { idempotencyKey } from '../../decide.js'
 import { tell, who } from '../../notice.js'
 import { sentenceOf } from '../../parts.js'
 import { countOpen, me } from '../../store.js'
 
-export type Action = 'confirm' | 'false_positive' | 'snooze' | 'close' | 'reopen' | 'assign' | 'acknowledge' | 'comment'
+export type Action = api.CaseDecision['action']
 
-export interface Decision {
-  action: Action
-  reason?: string
-  until?: string
-  assignee?: string
-  block?: { kinds: string[]; for: string }
-  hold?: boolean
-}
+export type Decision = Omit<api.CaseDecision, 'author' | 'dry_run' | 'revision'>
 
 /** What a decision applies to: cases as the analyst saw them, or all that match a query of GET /v1/cases. */
-export type Target =
-  { cases: { id: string; revision?: string }[] } | { filter: string; expected: number; revision?: string }
-
-/** The response to a decision, a dry run or an undo. */
-export interface Decided {
-  decision?: string
-  taken: boolean
-  summary: string
-  revision?: string
-}
+export type Target = { cases: api.CaseTarget[] } | { filter: string; expected: number; revision?: string }
 
 /** What `ask` throws. */
 export type Failure = Error & { status: number }
@@ -45,7 +30,7 @@ export function changed() {
 }
 
 /** Asks what a decision would do. */
-export const dryRun = (target: Target, decision: Decision, signal: AbortSignal): Promise<Decided> =>
+export const dryRun = (target: Target, decision: Decision, signal: AbortSignal): Promise<api.CasesDecided> =>
   ask('/v1/cases/decisions', { method: 'POST', body: { ...target, ...decision, dry_run: true }, signal }).then(
     a => a.body,
   )
@@ -58,14 +43,14 @@ export async function send(path: string, body: object, { key = idempotencyKey(),
   const author = await who()
   if (!author) return null
   const answer = await ask(path, { method: 'POST', body: { ...body, author }, headers: { 'Idempotency-Key': key } })
-  const done: Decided = answer.body
+  const done: api.CasesDecided = answer.body
   tell(summaryOf(answer), { undo: done.decision && !isComment(body) ? () => undo(done.decision!, undone) : null })
   changed()
   return done
 }
 
 const isComment = (body: object) => (body as Decision).action === 'comment'
-const summaryOf = ({ body, status }: { body: Decided; status: number }) =>
+const summaryOf = ({ body, status }: { body: api.CasesDecided; status: number }) =>
   body.summary + (status === 202 ? ' The change is saved, and will show up shortly.' : '')
 
 async function undo(decision: string, undone: string) {

@@ -1,19 +1,10 @@
 // The dialog in which an analyst confirms a decision, after reading what it will do.
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { REASONS, SNOOZES, idempotencyKey } from '../../decide.js'
 import { h } from '../../html.js'
 import { Dialog, sentenceOf } from '../../parts.js'
-import {
-  type Action,
-  type Decided,
-  type Decision,
-  type Failure,
-  type Target,
-  changed,
-  dryRun,
-  mayRetry,
-  send,
-} from './decide.js'
+import { type Action, type Decision, type Failure, type Target, changed, dryRun, mayRetry, send } from './decide.js'
 
 export const VERBS: Partial<Record<Action, string>> = {
   confirm: 'Mark as fraud',
@@ -33,7 +24,7 @@ export const BLOCK = { action: 'confirm', block: { kinds: ['card', 'device'], fo
 /** Returns what a decision would do. Both fields are missing while the answer is pending. */
 export function useDryRun(target: Target | null, decision: object, version: unknown = '') {
   const key = JSON.stringify([target, decision, version])
-  const [got, setGot] = useState<{ key: string; effect?: Decided; error?: Failure }>({ key: '' })
+  const [got, setGot] = useState<{ key: string; effect?: api.CasesDecided; error?: Failure }>({ key: '' })
   useEffect(() => {
     if (!target) return
     const stop = new AbortController()

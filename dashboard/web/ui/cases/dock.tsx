@@ -1,12 +1,14 @@
 // The buttons and keys that decide on cases. A key only opens the dialog, so a stray one decides nothing.
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
 import { hasRole } from '../session.js'
 import { type Action, type Target, decideNow, targetOf } from './decide.js'
 import { BLOCK, DecisionDialog, type Question, useDryRun } from './dialog.js'
-import { type CaseRow, isDecided } from './types.js'
+
+const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
 
 export { changes, decideCase } from './decide.js'
 
@@ -19,7 +21,7 @@ export interface Subject {
   mine: boolean
 }
 
-export const subjectOf = (c: CaseRow): Subject => ({
+export const subjectOf = (c: api.CaseSummary): Subject => ({
   target: targetOf([c]),
   name: c.sentence,
   statuses: [c.status],
@@ -64,7 +66,7 @@ export function useDecisions(subject: Subject | null, onDone?: (action: Action) 
 }
 
 /** Returns a sentence that says what "Block" would do to a case that awaits a decision, or '' if that is unknown. */
-export function useBlockEffect(of: CaseRow | null) {
+export function useBlockEffect(of: api.CaseSummary | null) {
   const asks = of && hasRole('analyst') && !isDecided(of.status)
   const version = [of?.revision, of?.stoppable]
   return useDryRun(asks ? { cases: [{ id: of.id }] } : null, BLOCK, version).effect?.summary ?? ''
@@ -73,7 +75,7 @@ export function useBlockEffect(of: CaseRow | null) {
 export const VIEW_ONLY = 'Deciding on cases requires the analyst role.'
 
 /** The bar at the bottom of a case's page. Give the page's `main` the class `case-docked`, to leave room for it. */
-export function CaseDock({ of, onDone }: { of: CaseRow; onDone?: (action: Action) => void }) {
+export function CaseDock({ of, onDone }: { of: api.CaseSummary; onDone?: (action: Action) => void }) {
   const { buttons, dialog } = useDecisions(subjectOf(of), onDone)
   const effect = useBlockEffect(of)
   return (

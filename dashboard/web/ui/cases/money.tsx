@@ -1,23 +1,20 @@
 // Writes the money of cases. What couldn't be converted is named, never dropped.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { plural } from '../../say.js'
-import type { CaseMoney } from './types.js'
 
-interface Amounts {
-  at_risk: CaseMoney
-  stoppable: CaseMoney
-}
+type Amounts = Pick<api.CaseSummary, 'at_risk' | 'stoppable'>
 
 /** Returns the amount, followed by those in currencies without an exchange rate: "€120.00 + ¥5,000". */
-export function caseMoney(m: CaseMoney) {
+export function caseMoney(m: api.CaseMoney) {
   const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(f.exact)
   if (all.length > 2) return `${all[0]} + ${all.length - 1} currencies`
   return all.join(' + ') || 'Unknown amount'
 }
 
 /** Explains what an amount leaves out. Returns '' if it covers all orders. */
-export function moneyNote(m: CaseMoney) {
+export function moneyNote(m: api.CaseMoney) {
   if (!m.orders_left_out) return ''
   const others = m.unconverted?.length ? ` Not converted: ${m.unconverted.map(f.exact).join(', ')}.` : ''
   return `No total or no exchange rate for ${plural(m.orders_left_out, 'order')}.${others}`

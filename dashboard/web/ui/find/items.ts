@@ -1,33 +1,11 @@
 // What the search dialog lists: the server's results, pages, actions and recent items.
+import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { exact, stamp } from '../../format.js'
 import { to } from '../../router.js'
 import { STATUS, entityOf, entityPath, kindIcon, kindWord, plural, sentence } from '../../say.js'
 import { ORDER_STATUS } from '../feed.js'
 import { draftOf, hasRole, keepDraft } from '../session.js'
-
-/** One result of /v1/search. */
-export interface Result {
-  kind: string
-  id: string
-  exact: boolean
-  by_email?: boolean
-  title?: string
-  status?: string
-  severity?: string
-  entity?: string
-  total?: { amount: string; currency: string; exponent: number; unknown?: boolean }
-  at?: string
-  orders?: number
-  alerts?: number
-  case?: { id: string; title: string; severity: string; status: string }
-}
-
-export interface Answer {
-  groups: { kind: string; results: Result[]; more: boolean }[]
-  whole_ids_only: boolean
-  partial: boolean
-}
 
 export interface Item {
   group: string
@@ -39,7 +17,7 @@ export interface Item {
   words?: string
   href?: string
   run?: () => void
-  result?: Result
+  result?: api.SearchResult
 }
 
 const GROUPS: Record<string, string> = { ip: 'IP addresses', address: 'Addresses' }
@@ -47,27 +25,27 @@ const ICONS: Record<string, string> = { case: 'shield', alert: 'bell' }
 
 export const groupOf = (kind: string) => GROUPS[kind] ?? kindWord(kind) + 's'
 
-export function statusOf({ kind, status }: Pick<Result, 'kind' | 'status'>) {
+export function statusOf({ kind, status }: Pick<api.SearchResult, 'kind' | 'status'>) {
   const words: Record<string, string[]> = kind === 'order' ? ORDER_STATUS : STATUS
   return status && (words[status]?.[1] ?? sentence(status))
 }
 
-export const timeOf = ({ at }: Result) => at && stamp(Date.parse(at), 60e3)
+export const timeOf = ({ at }: api.SearchResult) => at && stamp(Date.parse(at), 60e3)
 
-function hrefOf({ kind, id }: Result) {
+function hrefOf({ kind, id }: api.SearchResult) {
   if (kind === 'case') return to('cases', id)
   return kind === 'alert' ? to('fraud', id) : to(...entityPath(`${kind}:${id}`))
 }
 
 const join = (...parts: unknown[]) => parts.filter(Boolean).join(', ')
 
-function detailOf(r: Result) {
+function detailOf(r: api.SearchResult) {
   if (r.kind !== 'order')
     return r.title ?? join(r.orders && plural(r.orders, 'order'), r.alerts && plural(r.alerts, 'alert'))
   return [r.total && exact(r.total), r.entity && `by ${entityOf(r.entity).id}`].filter(Boolean).join(' ')
 }
 
-export const itemOf = (r: Result): Item => ({
+export const itemOf = (r: api.SearchResult): Item => ({
   group: groupOf(r.kind),
   icon: ICONS[r.kind] ?? kindIcon(r.kind),
   name: r.id,
@@ -94,7 +72,7 @@ export const pageActions = () => [
 ]
 
 /** Returns the actions that follow from a text and its best result. */
-export function actionsFor(text: string, best?: Result) {
+export function actionsFor(text: string, best?: api.SearchResult) {
   const caseId = best?.kind === 'case' ? best.id : best?.case?.id
   const actions = []
   if (caseId && hasRole('analyst')) {
@@ -117,15 +95,15 @@ export function matching(commands: Item[], text: string) {
 
 const MAX_RECENT = 5
 const IMPERSONAL = ['order', 'case', 'alert']
-let opened: Result[] | undefined
+let opened: api.SearchResult[] | undefined
 
-const recentResults = (): Result[] => (opened ??= draftOf('find') ?? [])
+const recentResults = (): api.SearchResult[] => (opened ??= draftOf('find') ?? [])
 
 /** Returns the results that the user opened last, without figures, which may be outdated. */
 export const recent = () => recentResults().map(r => ({ ...itemOf(r), group: 'Recent', aside: kindWord(r.kind) }))
 
 /** Adds a result to the recent ones. Personal ids stay in memory; the others survive a reload of this tab. */
-export function remember({ kind, id, title }: Result) {
+export function remember({ kind, id, title }: api.SearchResult) {
   const others = recentResults().filter(r => r.kind !== kind || r.id !== id)
   opened = [{ kind, id, title, exact: true }, ...others].slice(0, MAX_RECENT)
   keepDraft(

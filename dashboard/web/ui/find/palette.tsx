@@ -1,5 +1,6 @@
 // The contents of the search dialog: a combobox, its grouped options, and a preview of the current one.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { exact, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -9,7 +10,7 @@ import { go, to } from '../../router.js'
 import { entityOf, kindWord, plural } from '../../say.js'
 import { PROMPT, type FindProps } from './props.js'
 import { actionsFor, groupOf, itemOf, matching, pageActions, recent, remember, statusOf, timeOf } from './items.js'
-import type { Answer, Item, Result } from './items.js'
+import type { Item } from './items.js'
 
 const TYPING_MS = 120
 const RETRY_MS = 2000
@@ -18,7 +19,7 @@ const ONE_KIND = 20 // results when a kind is chosen
 interface Reply {
   text: string
   kind: string
-  answer?: Answer
+  answer?: api.SearchResults
   error?: string
 }
 
@@ -31,7 +32,7 @@ function useSearch(text: string, kind = '') {
     let timer = setTimeout(async function search() {
       const body = { q: text, ...(kind && { kind, limit: ONE_KIND }) }
       const got = await ask('/v1/search', { method: 'POST', body, signal: stop.signal }).then(
-        ({ body }) => ({ answer: body as Answer, retry: body.partial }),
+        ({ body }) => ({ answer: body as api.SearchResults, retry: body.partial }),
         e => ({ error: String(e.message), retry: !e.status || e.status >= 429 }),
       )
       if (stop.signal.aborted) return
@@ -231,7 +232,7 @@ function Outcome(props: Pick<Reply, 'answer' | 'error'> & { commands: number; na
 }
 
 /** Shows what the search knows of a result. It makes no request, which the audit log would record as a view. */
-function Preview({ of: r, onCase }: { of?: Result; onCase: (id: string) => void }) {
+function Preview({ of: r, onCase }: { of?: api.SearchResult; onCase: (id: string) => void }) {
   if (!r) return <div class="find-preview" />
   const about = r.entity ? entityOf(r.entity) : null
   const facts = [

@@ -1,29 +1,12 @@
 // A table that compares what rules matched with the orders' outcomes, for backtests, suggested rules and models.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { plural } from '../../say.js'
-import type { Money } from '../cases/types.js'
 import { Proportion, percentOf } from './figures.js'
-import type { Share } from './types.js'
 
-interface Totals {
-  orders: number
-  money: Money[]
-  no_total?: number
-}
-
-export interface Figures {
-  fraud_caught: Totals
-  fraud_missed: Totals
-  good_hit: Totals
-  pending_hit: Totals
-  recall: Share
-  precision: Share
-  good_share: Share
-}
-
-function Orders({ of: { orders, money, no_total } }: { of: Totals }) {
+function Orders({ of: { orders, money, no_total } }: { of: api.OrderTotals }) {
   const all = [...money.map(f.exact), ...(no_total ? [`${f.number(no_total)} without a total`] : [])]
   return (
     <td class="r">
@@ -36,7 +19,7 @@ function Orders({ of: { orders, money, no_total } }: { of: Totals }) {
 }
 
 /** Renders nothing if there are no figures. */
-export const Row = ({ of, children }: { of?: Figures; children: ComponentChildren }) =>
+export const Row = ({ of, children }: { of?: api.Figures; children: ComponentChildren }) =>
   of ? (
     <tr>
       <td class="name">

@@ -1,12 +1,12 @@
 // Charts the money of each day: fraud that was stopped above the line, and fraud that went through below it.
+import type * as api from 'weir/api'
 import { moneyAxis } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { dateText, sumText } from './figures.js'
-import type { Day, Sum } from './types.js'
 
 interface Props {
-  days: Day[]
-  below: (day: Day) => Sum
+  days: api.LedgerDay[]
+  below: (day: api.LedgerDay) => api.LedgerSum
   belowWords: string
 }
 
@@ -14,12 +14,12 @@ const WEEK = 7
 const HEIGHT = 120 // of both bars together, in pixels
 
 export function Days({ days, below, belowWords }: Props) {
-  const highest = (of: (day: Day) => Sum) => Math.max(0, ...days.map(d => Number(of(d).amount)))
+  const highest = (of: (day: api.LedgerDay) => api.LedgerSum) => Math.max(0, ...days.map(d => Number(of(d).amount)))
   const up = highest(d => d.stopped)
   const down = highest(below)
   const scale = HEIGHT / (up + down || 1)
   const isWeek = days.length <= WEEK
-  const bar = (s: Sum, kind: string, room: number) => {
+  const bar = (s: api.LedgerSum, kind: string, room: number) => {
     const n = Number(s.amount)
     const hasLabel = n > 0 && (isWeek || n === room)
     return (
@@ -29,7 +29,8 @@ export function Days({ days, below, belowWords }: Props) {
       </div>
     )
   }
-  const says = (d: Day) => `${dateText(d.date)}: ${sumText(d.stopped)} stopped, ${sumText(below(d))} ${belowWords}`
+  const says = (d: api.LedgerDay) =>
+    `${dateText(d.date)}: ${sumText(d.stopped)} stopped, ${sumText(below(d))} ${belowWords}`
   const withFraud = days.filter(d => d.stopped.orders || below(d).orders)
   return (
     <>

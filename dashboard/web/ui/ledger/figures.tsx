@@ -1,16 +1,24 @@
 // Writes the ledger's sums, shares and advice.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { plural } from '../../say.js'
 import { caseMoney, moneyNote } from '../cases/money.js'
-import type { Money } from '../cases/types.js'
-import type { Account, RuleAccount, Share, Sum } from './types.js'
 
-const plus = <T extends Money>(a: T, b: Money): T => ({ ...a, amount: String(BigInt(a.amount) + BigInt(b.amount)) })
+const plus = <T extends api.Money>(a: T, b: api.Money): T => ({
+  ...a,
+  amount: String(BigInt(a.amount) + BigInt(b.amount)),
+})
 
 /** Returns all fraud that went through, whether or not a rule matched it. */
-export function gotThrough({ flagged: a, missed: b }: { flagged: Sum; missed: Sum }): Sum {
-  const byCurrency = new Map<string, Money>()
+export function gotThrough({
+  flagged: a,
+  missed: b,
+}: {
+  flagged: api.LedgerSum
+  missed: api.LedgerSum
+}): api.LedgerSum {
+  const byCurrency = new Map<string, api.Money>()
   for (const m of [...(a.unconverted ?? []), ...(b.unconverted ?? [])])
     byCurrency.set(m.currency, plus(m, byCurrency.get(m.currency) ?? { ...m, amount: '0' }))
   const orders = a.orders + b.orders
@@ -20,11 +28,13 @@ export function gotThrough({ flagged: a, missed: b }: { flagged: Sum; missed: Su
 }
 
 /** Names some orders by their value, or by their number if none has a total. */
-export const sumText = (s: Sum) =>
+export const sumText = (s: api.LedgerSum) =>
   (s.unknown && !s.unconverted?.length) || !s.currency ? plural(s.orders, 'order') : caseMoney(s)
 
 /** Shows the value of some orders, and says on hover what it leaves out. */
-export const Amount = ({ of }: { of: Sum }) => <span title={moneyNote(of)}>{of.orders ? caseMoney(of) : '–'}</span>
+export const Amount = ({ of }: { of: api.LedgerSum }) => (
+  <span title={moneyNote(of)}>{of.orders ? caseMoney(of) : '–'}</span>
+)
 
 /** Writes a share from 0 to 1 as a number of percent. Rounding never turns a few orders into none, or most into all. */
 export function percentOf(share: number) {
@@ -36,7 +46,7 @@ export function percentOf(share: number) {
 export const intervalText = ({ low, high }: { low: number; high: number }) => `${percentOf(low)}–${percentOf(high)}`
 
 /** Shows a share with its 95% interval, or `otherwise` if it rests on no orders. */
-export const Proportion = ({ of, otherwise = '–' }: { of?: Share; otherwise?: string }) =>
+export const Proportion = ({ of, otherwise = '–' }: { of?: api.Proportion; otherwise?: string }) =>
   of?.of ? (
     <span title={`Of ${plural(of.of, 'order')}. The 95% interval is ${intervalText(of)} %.`}>
       {percentOf(of.value)} % <small class="muted w4">({intervalText(of)})</small>
@@ -48,16 +58,16 @@ export const Proportion = ({ of, otherwise = '–' }: { of?: Share; otherwise?: 
 const ADVICE: Record<string, string> = { raise_limit: 'b warn', back_to_shadow: 'b bad', go_live: 'b good' }
 
 /** Reports whether the advice is to change something. */
-export const needsChange = (r: RuleAccount) => r.advice.action in ADVICE
+export const needsChange = (r: api.LedgerRule) => r.advice.action in ADVICE
 
-export const Advice = ({ of: { advice } }: { of: RuleAccount }) => (
+export const Advice = ({ of: { advice } }: { of: api.LedgerRule }) => (
   <span class={ADVICE[advice.action] ?? 'muted'} title={advice.why}>
     {advice.text}
   </span>
 )
 
 /** Says what was refused at checkout. Without a hold-out, nobody knows how much of that was fraud. */
-export function Blocked({ of: { blocked, estimate: e } }: { of: Account }) {
+export function Blocked({ of: { blocked, estimate: e } }: { of: api.LedgerAccount }) {
   if (!blocked.orders) return null
   return (
     <>

@@ -1,13 +1,13 @@
 // A metric by one or two labels, worst first. Each row filters, and links to its orders.
 import type { ComponentChildren, RefObject } from 'preact'
 import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State, useStill } from '../../parts.js'
 import { sentence } from '../../say.js'
 import { Change, comparisonWord, inFile } from './chart.js'
 import { loadFigures, useLoaded } from './load.js'
-import type { Catalogue } from './load.js'
 import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
 import { rank } from './ranking.js'
@@ -27,7 +27,7 @@ const filtersOf = (view: View, row: Row): Filter[] => [
 type Load = Parameters<typeof loadFigures>
 
 /** Finds each row's most common reason for an unsuccessful payment. Returns null for other metrics. */
-async function loadReasons(get: Load[0], view: View, period: Period, catalogue: Catalogue) {
+async function loadReasons(get: Load[0], view: View, period: Period, catalogue: api.MetricsOutputBody) {
   if (view.metric.name !== 'payment_success_rate') return null
   const reasons = new Map<string, { word: string; count: number }>()
   for (const metric of catalogue.metrics.filter(m => /^payments_(failed|unanswered)$/.test(m.name))) {
@@ -44,7 +44,7 @@ async function loadReasons(get: Load[0], view: View, period: Period, catalogue: 
 
 const keyOf = (view: View, labels: Row['labels']) => JSON.stringify(view.by.map(label => labels[label]))
 
-async function loadRows(get: Load[0], view: View, period: Period, catalogue: Catalogue) {
+async function loadRows(get: Load[0], view: View, period: Period, catalogue: api.MetricsOutputBody) {
   const [{ figures }, total, reasons] = await Promise.all([
     loadFigures(get, view, period, catalogue, view.by),
     isAverage(view) ? loadFigures(get, { ...view, compare: 'none' }, period, catalogue, []) : null,
@@ -166,7 +166,7 @@ function fileOf(view: View, rows: Row[]) {
 
 interface Props {
   view: View
-  catalogue: Catalogue
+  catalogue: api.MetricsOutputBody
   narrow: TableProps['narrow']
 }
 

@@ -1,5 +1,6 @@
 // A panel with a metric's total, its change and its chart. Explore, the team's panels and the Metrics page share it.
 import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -8,7 +9,7 @@ import { Asked, Delta, Panel, State, points, relative } from '../../parts.js'
 import { BandChart } from '../band.js'
 import { coverageNote } from '../shop.js'
 import { loadChart, useLoaded, watermarkOf } from './load.js'
-import type { Catalogue, Chart } from './load.js'
+import type { Chart } from './load.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
 import { judge } from './ranking.js'
@@ -102,7 +103,7 @@ interface Props {
   /** By default, the period. */
   what?: string
   view: View
-  catalogue: Catalogue
+  catalogue: api.MetricsOutputBody
   span?: number
   controls?: ComponentChildren
   footer?: ComponentChildren

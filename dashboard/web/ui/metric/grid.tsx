@@ -1,5 +1,6 @@
 // Draws the team's panels over the page's range and filters.
 import { useEffect, useRef } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -12,13 +13,11 @@ import { WorstRows } from './breakdown.js'
 import { MetricChart } from './chart.js'
 import { Entries } from './entries.js'
 import { iso, useCatalogue } from './load.js'
-import type { Catalogue } from './load.js'
 import { remove } from './saved.js'
-import type { SavedPanel } from './saved.js'
 import { filterWord, viewIn, whereParam } from './view.js'
 import type { Filter } from './view.js'
 
-export function Grid({ panels }: { panels: SavedPanel[] }) {
+export function Grid({ panels }: { panels: api.Panel[] }) {
   const answer = useCatalogue()
   const root = useRef<HTMLElement>(null)
   const ready = !!answer.data
@@ -37,7 +36,7 @@ export function Grid({ panels }: { panels: SavedPanel[] }) {
   )
 }
 
-function One({ panel, catalogue }: { panel: SavedPanel; catalogue: Catalogue }) {
+function One({ panel, catalogue }: { panel: api.Panel; catalogue: api.MetricsOutputBody }) {
   const metric = catalogue.metrics.find(m => m.name === panel.metric)
   const own = conditions(panel.where.join(',')) as Filter[]
   const lost = [...own.map(([label]) => label), ...panel.by].find(label => !metric?.labels.includes(label))

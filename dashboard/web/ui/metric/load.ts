@@ -1,34 +1,15 @@
 // Loads a view's chart and figures from the query API, and keeps them current.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import type { Point } from '../band.js'
 import { shop } from '../shop.js'
-import type { Converted } from '../shop.js'
 import { coverOf, cutAt, hasStepAt, overlaps, periodOf, shiftOf } from './period.js'
 import type { Period, Step } from './period.js'
 import type { Figure } from './ranking.js'
 import { isAdditive, isAverage, mayHaveMoney, whereParam } from './view.js'
-import type { Currency, Metric, View } from './view.js'
-
-/** The response of GET /v1/metrics. */
-export interface Catalogue {
-  metrics: Metric[]
-  overview: { since?: string; currencies: { currency: string }[] }
-  meta: { watermark: string | null }
-}
-
-interface Series {
-  labels: Record<string, string>
-  exponent?: number
-  points: (Point & Pick<Figure, 'count' | 'top'>)[]
-}
-
-export interface Answer {
-  series: Series[]
-  converted?: Converted
-  meta: { partial: boolean; counted_since?: string }
-}
+import type { Currency, View } from './view.js'
 
 const REFRESH_MS = 10_000
 const DEADLINE_MS = 30_000
@@ -38,7 +19,7 @@ const TOP_ENTRIES = 100
 export const useCatalogue = (version?: unknown) => useAsk('/v1/metrics', { every: REFRESH_MS, version })
 
 /** Returns the watermark. It is unknown just after an import, when the clock would make an old range look expired. */
-export const watermarkOf = (c: Catalogue, view: View) =>
+export const watermarkOf = (c: api.MetricsOutputBody, view: View) =>
   Date.parse(c.meta.watermark ?? '') || Math.min(Date.now(), view.to ?? Infinity)
 export const iso = (t: number) => new Date(t).toISOString().replace('.000', '')
 
@@ -88,16 +69,16 @@ export function figuresPath(view: View, period: Period, by: string[]) {
   return pathOf(view, { from: last, to: last + step.ms, window: step.name, by })
 }
 
-type Get = (path: string) => Promise<Answer>
+type Get = (path: string) => Promise<api.Answer>
 const numeric = (value: Point['value'] | undefined) => (value == null ? null : Number(value))
 
-function currencyOf(view: View, series?: Series): Currency {
+function currencyOf(view: View, series?: api.Series): Currency {
   const currency = series?.labels.currency ?? (onlyCurrency(view) || shop.value.base_currency)
   return { currency, exponent: series?.exponent ?? 2 }
 }
 
 /** Returns the earlier period up to the same point as the present one has reached, or null if there is none. */
-function earlierOf(view: View, period: Period, catalogue: Catalogue) {
+function earlierOf(view: View, period: Period, catalogue: api.MetricsOutputBody) {
   if (!['previous', 'week'].includes(view.compare) || overlaps(view.metric)) return null
   const shift = shiftOf(view.compare, period)
   const [from, to] = [shift(period.from), shift(Math.min(period.to, period.watermark))]
@@ -109,21 +90,27 @@ function earlierOf(view: View, period: Period, catalogue: Catalogue) {
 
 export interface Figures {
   figures: Figure[]
-  answer: Answer
+  answer: api.Answer
   /** The earlier period, if the figures are compared with one. `rough` means that its ends are prorated. */
   earlier?: { from: number; to: number; rough: boolean }
 }
 
 /** Loads a figure for each combination of the given labels, including those that only the comparison has. */
-export async function loadFigures(get: Get, view: View, period: Period, catalogue: Catalogue, by: string[]) {
+export async function loadFigures(
+  get: Get,
+  view: View,
+  period: Period,
+  catalogue: api.MetricsOutputBody,
+  by: string[],
+) {
   const earlier = earlierOf(view, period, catalogue)
   const excess = isAverage(view) ? [] : (earlier?.cover.excess ?? [])
   const [answer, before, ...ends] = await Promise.all([
     get(figuresPath(view, period, by)),
     ...(earlier ? [earlier.cover, ...excess] : []).map(({ from, to }) => get(pathOf(view, { from, to, by }))),
   ])
-  const keyOf = (s: Series) => JSON.stringify(by.map(label => s.labels[label]))
-  const index = (a?: Answer) => new Map(a?.series.map(s => [keyOf(s), s]))
+  const keyOf = (s: api.Series) => JSON.stringify(by.map(label => s.labels[label]))
+  const index = (a?: api.Answer) => new Map(a?.series.map(s => [keyOf(s), s]))
   const compared = earlier && !before.meta.counted_since
   const [now, past, edges] = [index(answer), index(compared ? before : undefined), ends.map(index)]
   const nothing = isAverage(view) ? null : 0
@@ -161,7 +148,12 @@ export interface Chart extends Figures {
 }
 
 /** Loads the chart and its total. */
-export async function loadChart(get: Get, view: View, period: Period, catalogue: Catalogue): Promise<Chart> {
+export async function loadChart(
+  get: Get,
+  view: View,
+  period: Period,
+  catalogue: api.MetricsOutputBody,
+): Promise<Chart> {
   const { bounds, step, watermark } = period
   const shift = earlierOf(view, period, catalogue)?.shift
   const drawn = shift && hasStepAt(view.metric, step, shift(bounds[0]), watermark) ? shift : undefined
@@ -170,7 +162,7 @@ export async function loadChart(get: Get, view: View, period: Period, catalogue:
     get(chartPath(view, period)),
     drawn && get(pathOf(view, { from: drawn(bounds[0]), to: drawn(bounds.at(-1)!), window: step.name, tz: step.tz })),
   ])
-  const index = (a?: Answer) => new Map(a?.series[0]?.points.map(p => [Date.parse(p.start), p]))
+  const index = (a?: api.Answer) => new Map(a?.series[0]?.points.map(p => [Date.parse(p.start), p]))
   const [present, past] = [index(now), index(before)]
   const since = Date.parse(now.meta.counted_since ?? '') || 0
   // A window without a row had no events, unless it is in the future or older than the metric.
@@ -198,8 +190,8 @@ export interface Loaded<T> {
  */
 export function useLoaded<T>(
   view: View,
-  catalogue: Catalogue,
-  load: (get: Get, view: View, period: Period, catalogue: Catalogue) => Promise<T>,
+  catalogue: api.MetricsOutputBody,
+  load: (get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) => Promise<T>,
 ): Loaded<T> {
   const key = JSON.stringify([view, f.zone()])
   const [state, setState] = useState<Loaded<T> & { key?: string }>({})

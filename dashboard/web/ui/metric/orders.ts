@@ -1,4 +1,5 @@
 // Links from a metric's figures to the orders behind them.
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { ordersLink } from '../links.js'
 import { shop } from '../shop.js'
@@ -7,14 +8,8 @@ import type { Period } from './period.js'
 import { byLabel } from './view.js'
 import type { Filter, View } from './view.js'
 
-interface Definition {
-  name: string
-  on: string
-  text: string
-}
-
 /** Reports whether a metric counts events of orders. Sessions and logins, for example, have no orders to list. */
-function countsOrders(definitions: Definition[], name: string): boolean {
+function countsOrders(definitions: api.Definition[], name: string): boolean {
   const d = definitions.find(d => d.name === name)
   if (!d) return false
   if (d.on) return /^(order|payment|shipment|funnel)/.test(d.on) && !/^\s*session:/m.test(d.text)
@@ -24,7 +19,7 @@ function countsOrders(definitions: Definition[], name: string): boolean {
 
 /** Returns a function that gives the address of a figure's orders, or '' if they can't be listed. */
 export function useOrdersLink({ metric }: View) {
-  const definitions: Definition[] = useAsk('/v1/metric-definitions').data?.metrics ?? []
+  const definitions: api.Definition[] = useAsk('/v1/metric-definitions').data?.metrics ?? []
   const possible = !overlaps(metric) && countsOrders(definitions, metric.name)
   // Without rates, an amount covers only the base currency.
   const covered = metric.unit === 'money' && !shop.value.rates ? { currency: shop.value.base_currency } : {}

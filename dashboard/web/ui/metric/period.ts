@@ -1,8 +1,9 @@
 // Resolves a view's range to the windows that the metric still keeps, in the zone that times are shown in. Pure.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { RANGES } from '../../model.js'
 import { isAverage } from './view.js'
-import type { Metric, View } from './view.js'
+import type { View } from './view.js'
 
 const MINUTE = 60e3
 const QUARTER = 15 * MINUTE
@@ -35,19 +36,19 @@ export interface Period {
 }
 
 const floor = (t: number, ms: number) => Math.floor(t / ms) * ms
-const tumbling = (m: Metric) => m.windows.filter(w => w.kind === 'tumbling')
+const tumbling = (m: api.MetricInfo) => m.windows.filter(w => w.kind === 'tumbling')
 
 /** Reports whether all of a metric's windows overlap, so that the API can't add them up. */
-export const overlaps = (m: Metric) => tumbling(m).length === 0
+export const overlaps = (m: api.MetricInfo) => tumbling(m).length === 0
 
 /** Returns the length of the finest window that is still kept at time t, or Infinity if there is none. */
-function grainAt(m: Metric, t: number, watermark: number) {
+function grainAt(m: api.MetricInfo, t: number, watermark: number) {
   const kept = tumbling(m).filter(w => t >= watermark - w.kept_seconds * 1000)
   return Math.min(...kept.map(w => w.length_seconds * 1000))
 }
 
 /** Returns the finest unit at which a range can start or end at time t. Counts and sums also keep quarter hours. */
-export function cutAt(m: Metric, t: number, watermark: number) {
+export function cutAt(m: api.MetricInfo, t: number, watermark: number) {
   const grain = grainAt(m, t, watermark)
   return grain === HOUR && ['count', 'sum', 'ratio'].includes(m.kind) ? QUARTER : grain
 }
@@ -63,7 +64,7 @@ export function startOf({ name, ms, tz }: Step, t: number, n = 0): number {
 }
 
 /** Lists the steps in which a metric can be shown from a given time, finest first. */
-function stepsOf(m: Metric, from: number, watermark: number): Step[] {
+function stepsOf(m: api.MetricInfo, from: number, watermark: number): Step[] {
   const stored = (overlaps(m) ? m.windows : tumbling(m))
     .filter(w => from >= watermark - w.kept_seconds * 1000)
     .map(w => ({
@@ -140,7 +141,7 @@ export function shiftOf(compare: string, { from, to, step, bounds }: Period): (t
  * Returns the stored windows that cover a range, or null if they have expired. Each excess is a window at one end, with
  * the share of it that lies outside the range.
  */
-export function coverOf(m: Metric, from: number, to: number, watermark: number) {
+export function coverOf(m: api.MetricInfo, from: number, to: number, watermark: number) {
   const [head, tail] = [cutAt(m, from, watermark), cutAt(m, to, watermark)]
   const cover = { from: floor(from, head), to: Math.ceil(to / tail) * tail }
   if (!(cover.from < cover.to) || cutAt(m, cover.from, watermark) > head) return null
@@ -152,5 +153,5 @@ export function coverOf(m: Metric, from: number, to: number, watermark: number) 
 }
 
 /** Reports whether a metric still has windows of the given step at time t. */
-export const hasStepAt = (m: Metric, step: Step, t: number, watermark: number) =>
+export const hasStepAt = (m: api.MetricInfo, step: Step, t: number, watermark: number) =>
   startOf(step, t) === t && stepsOf(m, t, watermark).some(s => s.name === step.name && s.tz === step.tz)

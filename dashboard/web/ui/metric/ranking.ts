@@ -1,5 +1,5 @@
 // Orders the rows of a breakdown, worst first. Pure.
-import type { Normal } from '../band.js'
+import type * as api from 'weir/api'
 import { isAverage } from './view.js'
 import type { Currency, View } from './view.js'
 
@@ -12,8 +12,8 @@ export interface Figure extends Currency {
   /** The value that it is compared with, and the number of events behind that, if it was measured. */
   base: number | null
   baseCount?: number
-  normal?: Normal
-  top?: { value: string; name?: string; count: number; error: number }[]
+  normal?: api.NormalRange
+  top?: api.TopEntry[]
 }
 
 export interface Row extends Figure {

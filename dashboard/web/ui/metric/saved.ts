@@ -1,28 +1,17 @@
 // Saves and removes the team's panels.
 import { signal } from '@preact/signals'
+import type * as api from 'weir/api'
 import { ask, query } from '../../api.js'
 import { tell, who } from '../../notice.js'
 import { sentenceOf } from '../../parts.js'
 
-/** An entry of GET /v1/panels. Apart from `id`, `title` and `metric`, its fields are parameters of Explore. */
-export interface SavedPanel {
-  id: string
-  title: string
-  metric: string
-  where: string[]
-  by: string[]
-  compare?: string
-  quantile?: string
-  worse?: string
-}
-
 /** Counts this tab's changes, so that the list of panels reloads at once. */
 export const changes = signal(0)
 
-const pathOf = (panel: SavedPanel) => '/v1/panels/' + encodeURIComponent(panel.id)
+const pathOf = (panel: api.Panel) => '/v1/panels/' + encodeURIComponent(panel.id)
 
 /** Saves a panel. Returns false if the user gives no name, and throws if the server refuses. */
-export async function save(panel: SavedPanel) {
+export async function save(panel: api.Panel) {
   const author = await who()
   if (!author) return false
   const fields = ['title', 'metric', 'where', 'by', 'compare', 'quantile', 'worse'] as const
@@ -34,11 +23,11 @@ export async function save(panel: SavedPanel) {
 }
 
 /** Explains why the server refused a change. */
-export const reasonOf = (error: Error & { problem?: { problems?: { message: string }[] } }): string =>
+export const reasonOf = (error: Error & { problem?: Partial<api.Refusal> }): string =>
   sentenceOf(error.problem?.problems?.[0]?.message ?? error.message)
 
 /** Removes a panel, and offers to undo that if `restorable` is set. */
-export async function remove(panel: SavedPanel, restorable: boolean) {
+export async function remove(panel: api.Panel, restorable: boolean) {
   const fail = (error: Error) => tell(reasonOf(error), { bad: true })
   const author = await who()
   if (!author) return

@@ -1,30 +1,13 @@
 // What Explore shows of a metric, as its address says, and how that metric's values read. Pure.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { RANGES, conditions, written } from '../../model.js'
 import { sentence } from '../../say.js'
 
-export interface StoredWindow {
-  name: string
-  kind: string
-  length_seconds: number
-  every_seconds: number
-  kept_seconds: number
-}
-
-/** An entry of GET /v1/metrics. */
-export interface Metric {
-  name: string
-  description: string
-  kind: string
-  unit: string
-  labels: string[]
-  windows: StoredWindow[]
-}
-
 export type Filter = [label: string, value: string]
 
 export interface View {
-  metric: Metric
+  metric: api.MetricInfo
   /** The name of one of RANGES. It applies unless `from` and `to` are set. */
   range: string
   from?: number
@@ -45,13 +28,13 @@ export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99':
 const BAD_WORD = /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|unanswered|declin|error|(late|returns?)(_|$))/
 
 /** Guesses the bad direction from the metric's name, its unit and the filters. Users can override it. */
-function worseOf({ name, unit }: Metric, where: Filter[]) {
+function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
   const late = where.some(([label, value]) => label === 'on_time' && value === 'false')
   return late || BAD_WORD.test(name) || (unit === 'seconds' && !name.includes('session')) ? 'up' : 'down'
 }
 
 /** Picks the labels that usually locate a problem, leaving out those that are filtered to one value. */
-function usualBreakdown({ labels }: Metric, where: Filter[]) {
+function usualBreakdown({ labels }: api.MetricInfo, where: Filter[]) {
   const free = labels.filter(l => l !== 'currency' && where.filter(([label]) => label === l).length !== 1)
   if (free.includes('country') && free.includes('method')) return ['country', 'method']
   const first = ['stage', 'carrier', 'decline_code', 'country'].find(l => free.includes(l)) ?? free[0]
@@ -62,12 +45,13 @@ function usualBreakdown({ labels }: Metric, where: Filter[]) {
 export const isAverage = ({ metric }: View) => metric.kind === 'ratio' || metric.kind === 'quantiles'
 
 /** Reports whether the values of adjacent windows add up. */
-export const isAdditive = (m: Metric) => ['count', 'sum', 'top'].includes(m.kind)
-export const hasNormal = (m: Metric) => ['count', 'sum', 'ratio'].includes(m.kind)
-export const mayHaveMoney = (m: Metric) => m.unit === 'money' || (m.kind === 'ratio' && m.labels.includes('currency'))
+export const isAdditive = (m: api.MetricInfo) => ['count', 'sum', 'top'].includes(m.kind)
+export const hasNormal = (m: api.MetricInfo) => ['count', 'sum', 'ratio'].includes(m.kind)
+export const mayHaveMoney = (m: api.MetricInfo) =>
+  m.unit === 'money' || (m.kind === 'ratio' && m.labels.includes('currency'))
 
 /** Reads a view from the parameters of an address. Invalid choices fall back to their defaults. */
-export function viewIn(metric: Metric, params: URLSearchParams): View {
+export function viewIn(metric: api.MetricInfo, params: URLSearchParams): View {
   const oneOf = (name: string, choices: string[]) => choices.find(c => c === params.get(name))
   const where = conditions(params.getAll('where').join(',')) as Filter[]
   const [from, to] = ['from', 'to'].map(name => Date.parse(params.get(name) ?? ''))
@@ -109,7 +93,7 @@ export interface Currency {
 }
 
 /** Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. */
-export function formatOf({ unit }: Metric, { currency, exponent }: Currency) {
+export function formatOf({ unit }: api.MetricInfo, { currency, exponent }: Currency) {
   return (value: number | null, top?: number): string => {
     if (value == null) return '–'
     if (unit === 'seconds') return f.durationText(value)
