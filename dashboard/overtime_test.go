@@ -313,6 +313,9 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 	p.until("what sells", `String(document.querySelectorAll('.bars.wide button').length)`, "7")
 	before := p.eval(names)
 	p.point(".bars.wide li:nth-child(2) button", false)
+	// A list also keeps its order for two seconds after a change. Move the page's clock past those.
+	const skipHold = `(now => { performance.now = () => now() + 2100 })(performance.now.bind(performance))`
+	p.eval(skipHold)
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("item_revenue", w.Name, head.Truncate(w.Length), "Bikes", "EUR"), 1, 1_000_000_00)
 	}
@@ -321,8 +324,7 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 		t.Errorf("under the pointer %s became %s", before, got)
 	}
 	p.point("h1", false)
-	s.Add(querytest.Key("item_revenue", "1m", head.Truncate(time.Minute), "Bikes", "EUR"), 1, 1)
-	time.Sleep(2100 * time.Millisecond) // the order is held for two seconds at most
+	p.eval(skipHold)
 	s.Add(querytest.Key("item_revenue", "1m", head.Truncate(time.Minute), "Bikes", "EUR"), 1, 1)
 	p.until("the best first", names+`.split(',')[0]`, "Bikes")
 }
