@@ -10,9 +10,20 @@ const PATIENCE_MS = 90_000 // it only ends a test that would never end
 /** WEIR_E2E=quick: axe looks at one theme, and at one story in ten. */
 export const QUICK = process.env.WEIR_E2E === 'quick'
 
+const DISABLED_FEATURES = [
+  // Even headless, Chromium renders the address bar's popups for each profile, which takes over a second of CPU time.
+  'WebUIOmniboxPopup', 'WebUIOmniboxAimPopup',
+  // Only the last --disable-features counts, so this repeats Playwright's own list.
+  'AimEnabled', 'AutoDeElevate', 'AvoidCorsURLLoaderRestartOnRedirect', 'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'BlockOriginHeaderModificationOnRedirect', 'DestroyProfileOnBrowserClose', 'DialMediaRouteProvider',
+  'GlobalMediaControls', 'HttpsUpgrades', 'LensOverlay', 'MediaRouter', 'NetworkTimeServiceQuerying',
+  'OptimizationHints', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'Translate',
+]
+
 export const launch = () => chromium.launch({
   executablePath: EXECUTABLE, headless: true,
-  args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
+    '--disable-component-update', '--disable-sync', '--disable-features=' + DISABLED_FEATURES.join()],
 })
 
 /** A profile, which pages may share: the second one opens in half the time. author: who sits there. */
