@@ -78,7 +78,7 @@ var packed = sync.OnceValue(func() bundle {
 	files, err := fs.Sub(web, "web")
 	var all bundle
 	if err == nil {
-		all, err = pack(files, "app.js", libraries)
+		all, err = pack(files, "app/app.js", libraries)
 	}
 	if err != nil {
 		panic(err) // the files are in the binary, and a test packs them

@@ -36,7 +36,7 @@ func get(path string, header ...string) *httptest.ResponseRecorder {
 
 func TestPagesAndFiles(t *testing.T) {
 	for path, kind := range map[string]string{
-		"/": "text/html", "/orders/o-1": "text/html", "/app.js": "text/javascript", "/vendor/preact.mjs": "text/javascript", "/weir.css": "text/css", "/icon.svg": "image/svg+xml",
+		"/": "text/html", "/orders/o-1": "text/html", "/app/app.js": "text/javascript", "/vendor/preact.mjs": "text/javascript", "/weir.css": "text/css", "/icon.svg": "image/svg+xml",
 	} {
 		if w := get(path); w.Code != 200 || !strings.HasPrefix(w.Header().Get("Content-Type"), kind) {
 			t.Errorf("%s: %d %s", path, w.Code, w.Header().Get("Content-Type"))
@@ -55,8 +55,8 @@ func TestPagesAndFiles(t *testing.T) {
 }
 
 func TestFilesAreAskedForOnceAndCompressed(t *testing.T) {
-	plain := get("/app.js")
-	packed := get("/app.js", "Accept-Encoding", "br, gzip")
+	plain := get("/app/app.js")
+	packed := get("/app/app.js", "Accept-Encoding", "br, gzip")
 	z, err := gzip.NewReader(packed.Body)
 	if err != nil {
 		t.Fatal(err)
@@ -73,12 +73,12 @@ func TestFilesAreAskedForOnceAndCompressed(t *testing.T) {
 		t.Errorf("both forms have the ETag %s", tag)
 	}
 	for seen, want := range map[string]int{tag: 304, "W/" + tag: 304, `"a", ` + tag: 304, "*": 304, other: 200, `"a"`: 200} {
-		if w := get("/app.js", "If-None-Match", seen); w.Code != want || want == 304 && w.Body.Len() > 0 {
+		if w := get("/app/app.js", "If-None-Match", seen); w.Code != want || want == 304 && w.Body.Len() > 0 {
 			t.Errorf("If-None-Match %s: %d, want %d", seen, w.Code, want)
 		}
 	}
 	for accept, want := range map[string]string{"gzip;q=0": "", "gzip; q=0.0, *": "", "*": "gzip", "*;q=0": "", "br": "", "GZIP;q=0.5": "gzip"} {
-		if got := get("/app.js", "Accept-Encoding", accept).Header().Get("Content-Encoding"); got != want {
+		if got := get("/app/app.js", "Accept-Encoding", accept).Header().Get("Content-Encoding"); got != want {
 			t.Errorf("Accept-Encoding %s: %q, want %q", accept, got, want)
 		}
 	}
@@ -179,7 +179,7 @@ func TestThePageUnderAPath(t *testing.T) {
 }
 
 func TestOnlyTheLibraryIsForPagesOfOtherOrigins(t *testing.T) {
-	for path, want := range map[string]string{"/live.js": "*", "/app.js": "", "/": ""} {
+	for path, want := range map[string]string{"/live.js": "*", "/app/app.js": "", "/": ""} {
 		if got := get(path).Header().Get("Access-Control-Allow-Origin"); got != want {
 			t.Errorf("%s is for %q, want %q", path, got, want)
 		}

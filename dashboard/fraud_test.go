@@ -454,12 +454,13 @@ func TestBrowserTellsTheLatestAlerts(t *testing.T) {
 
 // A page of the application is found whatever an id looks like; a file that is not there is not.
 func TestPagesOfIdsThatLookLikeFiles(t *testing.T) {
-	for path, want := range map[string]int{"/orders/o.1": 200, "/entities/ip/1.2.3.4": 200, "/rules/a.b.js": 200, "/nothing.js": 404, "/rules.js": 200} {
+	for path, want := range map[string]int{"/orders/o.1": 200, "/entities/ip/1.2.3.4": 200, "/rules/a.b.js": 200,
+		"/nothing.js": 404, "/rules.js": 404, "/app/rules.js": 200} {
 		if w := get(path); w.Code != want {
 			t.Errorf("%s: %d, want %d", path, w.Code, want)
 		}
 	}
-	if w := get("/rules.js"); !strings.HasPrefix(w.Header().Get("Content-Type"), "text/javascript") || w.Code != http.StatusOK {
+	if w := get("/app/rules.js"); !strings.HasPrefix(w.Header().Get("Content-Type"), "text/javascript") || w.Code != http.StatusOK {
 		t.Errorf("a module by its own name: %v", w.Header())
 	}
 }

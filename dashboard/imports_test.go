@@ -80,6 +80,25 @@ func (g importGraph) violations() []string {
 	return found
 }
 
+// folderCycles returns a chain of imports for each folder that depends on itself through other folders.
+func (g importGraph) folderCycles() []string {
+	folders := importGraph{}
+	for _, module := range slices.Sorted(maps.Keys(g)) {
+		for _, imported := range g[module] {
+			if from, to := path.Dir("web/"+module), path.Dir("web/"+imported); from != to {
+				folders[from] = append(folders[from], to)
+			}
+		}
+	}
+	var found []string
+	for _, folder := range slices.Sorted(maps.Keys(folders)) {
+		if chain := folders.chain(folder, func(f string) bool { return f == folder }); chain != nil {
+			found = append(found, strings.Join(chain, " → "))
+		}
+	}
+	return found
+}
+
 // pageName returns NAME for a module in pages/NAME/, and "" for any other.
 func pageName(module string) string {
 	rest, inPages := strings.CutPrefix(module, "pages/")
@@ -93,6 +112,20 @@ func pageName(module string) string {
 func TestImportsGoOneWay(t *testing.T) {
 	for _, violation := range readImports(t, web).violations() {
 		t.Error(violation)
+	}
+}
+
+func TestFoldersDontImportEachOther(t *testing.T) {
+	for _, cycle := range readImports(t, web).folderCycles() {
+		t.Errorf("import cycle between folders: %s (imports go from app to pages to ui to web)", cycle)
+	}
+}
+
+func TestFolderCyclesAreFound(t *testing.T) {
+	graph := importGraph{"app/app.js": {"a.js"}, "a.js": {"b.js", "ui/one.js"}, "ui/two.js": {"b.js"}}
+	want := []string{"web → web/ui → web", "web/ui → web → web/ui"}
+	if got := graph.folderCycles(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -126,7 +159,7 @@ func TestEveryModuleIsImported(t *testing.T) {
 		t.Fatalf("found only %d modules", len(graph))
 	}
 	for module := range graph {
-		if module != "app.js" && graph.chain("app.js", func(m string) bool { return m == module }) == nil {
+		if module != "app/app.js" && graph.chain("app/app.js", func(m string) bool { return m == module }) == nil {
 			t.Errorf("%s is unused: import it, or delete it", module)
 		}
 	}
@@ -135,7 +168,7 @@ func TestEveryModuleIsImported(t *testing.T) {
 // The type checker and the linters only look at TypeScript.
 func TestPagesAndUIAreTypeScript(t *testing.T) {
 	for module := range readImports(t, web) {
-		if _, err := fs.Stat(web, "web/"+module); err == nil && path.Dir(module) != "." {
+		if _, err := fs.Stat(web, "web/"+module); err == nil && path.Dir(module) != "." && path.Dir(module) != "app" {
 			t.Errorf("%s is JavaScript: use .ts or .tsx", module)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 // An entry in pages.js is all that a page needs to get a navigation link and a window title.
 func TestNavigationOpensEveryPage(t *testing.T) {
-	list, err := os.ReadFile("web/pages.js")
+	list, err := os.ReadFile("web/app/pages.js")
 	if err != nil {
 		t.Fatal(err)
 	}

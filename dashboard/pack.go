@@ -100,7 +100,7 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 				out.modules = append(out.modules, a.Path)
 				mu.Unlock()
 				text := string(source)
-				if path.Dir(a.Path) == "." {
+				if dir := path.Dir(a.Path); dir == "." || dir == "app" {
 					text = flush(text)
 				}
 				return api.OnLoadResult{Contents: &text, Loader: api.LoaderJS}, nil

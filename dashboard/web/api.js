@@ -1,8 +1,8 @@
 // Asking the query API: answers, problems (RFC 9457), and a hook that keeps an answer current.
 import { useEffect, useReducer, useRef } from 'preact/hooks'
 import { at } from './base.js'
-import { readSession } from './ui/session.js'
-import { paused } from './ui/paused.js'
+import { readSession } from './session.js'
+import { paused } from './paused.js'
 
 /**
  * ask(path) → {body, status, etag}. Throws an Error with status and problem; status 0: the server does not answer.

@@ -7,7 +7,7 @@ import { useAsk, query } from './api.js'
 import { RANGES } from './model.js'
 import { sentence } from './say.js'
 import { addFilter, catalogue, choose, dropFilter, filters, fresh, held, local, paused, range, retry, setLocal, setPaused, waiting } from './store.js'
-import { shop } from './ui/shop.js'
+import { shop } from './shop.js'
 import * as f from './format.js'
 
 export const rangeWord = r => r.label ?? f.span(r.from, r.to, 60e3)

@@ -1,7 +1,7 @@
 import { Fragment, h as create } from 'preact'
 import htm from 'htm'
 import { at } from './base.js'
-import { isolated } from './ui/bidi.js'
+import { isolated } from './bidi.js'
 
 /** What TSX files and html make elements with. Links name pages by their path on this server: /orders/o-1. */
 export const h = (type, props, ...children) =>

@@ -7,9 +7,9 @@ import { conditions, currencyIn, hasPrevious, minuteOf, rangeIn, written } from 
 import { startOfDay, zoneBy } from './format.js'
 import { waitingIn } from './flow.js'
 import { go, pageOf, route, set } from './router.js'
-import { readSession, session, signedOut, wanted as wantedPage } from './ui/session.js'
-import { paused } from './ui/paused.js'
-import { shop } from './ui/shop.js'
+import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
+import { paused } from './paused.js'
+import { shop } from './shop.js'
 import { at } from './base.js'
 import { ask, keepAsking, query } from './api.js'
 

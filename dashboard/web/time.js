@@ -7,8 +7,8 @@ import { tell, useKeys } from './notice.js'
 import {
   catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, openedAt, range
 } from './store.js'
-import { exploreLink, ordersLink } from './ui/links.js'
-import { coverageNote, onlyNote, shop } from './ui/shop.js'
+import { exploreLink, ordersLink } from './links.js'
+import { coverageNote, onlyNote, shop } from './shop.js'
 import * as m from './model.js'
 import * as f from './format.js'
 

@@ -6,10 +6,10 @@ import { h } from '../html.js'
 import { written } from '../model.js'
 import { tell, who } from '../notice.js'
 import { Asked, Dialog, sentenceOf } from '../parts.js'
-import type { Where } from './links.js'
+import type { Where } from '../links.js'
 import { CONDITIONS, NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from './monitor.js'
 import type { Monitor } from './monitor.js'
-import { shop } from './shop.js'
+import { shop } from '../shop.js'
 
 export interface Watched {
   metric: string

@@ -4,7 +4,7 @@ import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
 import { tell } from '../notice.js'
 import type { AlertDialog, Watched } from './alertdialog.js'
-import { hasRole } from './session.js'
+import { hasRole } from '../session.js'
 
 /** Renders a button that creates a monitor. The compact one shows only its icon. */
 export function AlertMe({ compact, ...watched }: Watched & { compact?: boolean }) {

@@ -13,7 +13,7 @@ import { Dialog, Panel, State, sentenceOf } from '../parts.js'
 import { askBeforeLeaving, go, to, useUnsaved } from '../router.js'
 import { plural } from '../say.js'
 import { useCompletion } from './completion.js'
-import { draftOf, keepDraft } from './session.js'
+import { draftOf, keepDraft } from '../session.js'
 
 /** The kind of definition being edited. */
 export interface Subject {

@@ -4,7 +4,7 @@ import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { Fragment, h } from '../html.js'
 import { catalogue } from '../store.js'
-import { hasRole } from './session.js'
+import { hasRole } from '../session.js'
 
 // The button's words before the name (a phone hides them), what happens, and where it shows.
 const SCENARIOS: Record<string, string[]> = {

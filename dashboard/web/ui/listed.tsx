@@ -7,7 +7,7 @@ import { Icon } from '../icons.js'
 import { tell, who } from '../notice.js'
 import { Pill } from '../parts.js'
 import { entityOf, kindNoun } from '../say.js'
-import { hasRole } from './session.js'
+import { hasRole } from '../session.js'
 
 const ENTITY_KINDS = ['card', 'customer', 'email', 'device', 'ip', 'address']
 const TONES: Record<string, string> = { block: 'bad', challenge: 'warn', review: 'warn', allow: 'good' }

@@ -6,7 +6,7 @@ import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { sentence } from '../../say.js'
 import { SearchField } from '../../ui/search.js'
-import { session } from '../../ui/session.js'
+import { session } from '../../session.js'
 
 interface Operation {
   method: string

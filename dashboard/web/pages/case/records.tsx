@@ -10,7 +10,7 @@ import { to, useUnsaved } from '../../router.js'
 import { STATUS, changeWord } from '../../say.js'
 import { decideCase } from '../../ui/cases/dock.js'
 import { Listing } from '../../ui/listing.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 import { OrderState, Thing, When } from './cells.js'
 import { usePages } from './paging.js'
 

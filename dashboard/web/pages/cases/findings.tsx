@@ -10,7 +10,7 @@ import { tell } from '../../notice.js'
 import { Asked, Dialog, State, sentenceOf, useStill } from '../../parts.js'
 import { plural } from '../../say.js'
 import { send } from '../../ui/cases/decide.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 const countOf = (row: api.RuleFindings) => (row.orders ? plural(row.orders, 'order') : plural(row.alerts, 'alert'))
 

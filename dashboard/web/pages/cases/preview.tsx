@@ -11,7 +11,7 @@ import { to } from '../../router.js'
 import { changeWord, plural, predicate } from '../../say.js'
 import { VIEW_ONLY, useBlockEffect } from '../../ui/cases/dock.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 import type { Shown } from './queue.js'
 import { Status } from './rows.js'
 

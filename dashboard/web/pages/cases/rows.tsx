@@ -8,7 +8,7 @@ import { go, to } from '../../router.js'
 import { STATUS, entityOf, kindIcon, kindNoun, plural, short } from '../../say.js'
 import { me, present } from '../../store.js'
 import { caseMoney, moneyNote, stoppableText } from '../../ui/cases/money.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 import type { Shown } from './queue.js'
 import type { Visit } from './visit.js'
 

@@ -9,7 +9,7 @@ import { Asked, EntityLink, Panel, Pill, Skeleton, State } from '../../parts.js'
 import { to } from '../../router.js'
 import { entityOf, entityPath, kindIcon, kindNoun, kindWord, plural, sentence } from '../../say.js'
 import { CardLink, cardName } from '../../ui/evidence.js'
-import { ordersLink } from '../../ui/links.js'
+import { ordersLink } from '../../links.js'
 
 const LINKED_KINDS = ['customer', 'card', 'device', 'address', 'email', 'ip']
 

@@ -16,7 +16,7 @@ import { overlaps } from '../../ui/metric/period.js'
 import type { Period } from '../../ui/metric/period.js'
 import { COMPARISONS, QUANTILES, filterWord, hasNormal, mayHaveMoney, whereParam } from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
-import { shop } from '../../ui/shop.js'
+import { shop } from '../../shop.js'
 
 type Changes = Record<string, string | string[]>
 

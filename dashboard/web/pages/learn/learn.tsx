@@ -9,7 +9,7 @@ import { Asked, Panel, Pill, State, sentenceOf } from '../../parts.js'
 import { route, set } from '../../router.js'
 import { sentence } from '../../say.js'
 import { JOBS, startJob, type Kind } from '../../ui/learning.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 import { Upload } from './labels.js'
 import { Suggested, Trained } from './results.js'
 

@@ -11,7 +11,7 @@ import { RULE_STATE, plural, sentence } from '../../say.js'
 import { download } from '../../table.js'
 import { Row, Table } from '../../ui/ledger/accuracy.js'
 import { percentOf } from '../../ui/ledger/figures.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 type Result = api.Suggestions | api.Training
 

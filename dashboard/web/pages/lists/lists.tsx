@@ -12,7 +12,7 @@ import { entityPath, kindWord, plural, sentence } from '../../say.js'
 import { addEntries, entriesPath, expiryOf, removeEntry } from '../../ui/listed.js'
 import { Listing } from '../../ui/listing.js'
 import { SearchField } from '../../ui/search.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 const EFFECTS: Record<string, string> = {
   block: 'Payments with these values are blocked, unless they’re also on the allow list.',

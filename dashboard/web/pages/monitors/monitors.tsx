@@ -13,7 +13,7 @@ import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } 
 import type { Subject } from '../../ui/definition.js'
 import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 const MONITORS: Subject = {
   one: 'monitor',

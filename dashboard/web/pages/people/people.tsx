@@ -9,7 +9,7 @@ import { Icon } from '../../icons.js'
 import { Listing } from '../../ui/listing.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, State, copy } from '../../parts.js'
-import { hasRole, session, signOut, signOutEverywhere } from '../../ui/session.js'
+import { hasRole, session, signOut, signOutEverywhere } from '../../session.js'
 
 const ROLES = ['viewer', 'analyst', 'admin']
 const CAN: [string, string][] = [

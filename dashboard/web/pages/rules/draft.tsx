@@ -8,7 +8,7 @@ import { tell } from '../../notice.js'
 import { Asked, copy } from '../../parts.js'
 import { to } from '../../router.js'
 import { EditButtons, type Edited } from '../../ui/definition.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 type Draft = api.RuleDraft & { case: string }
 

@@ -3,7 +3,7 @@ import { Fragment, h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { go } from '../../router.js'
 import { JOBS, startJob, type Kind } from '../../ui/learning.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 async function start(kind: Kind) {
   try {

@@ -11,7 +11,7 @@ import { route, set, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Blocked, Proportion, gotThrough, percentOf } from '../../ui/ledger/figures.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 
 const PERIODS: Record<string, string> = {
   '': 'Up to 90 days',

@@ -7,7 +7,7 @@ import { Panel, Pill, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import type { Edited } from '../../ui/definition.js'
-import { hasRole } from '../../ui/session.js'
+import { hasRole } from '../../session.js'
 import { useSweep, type Sweep } from './sweep.js'
 
 const DAYS = 14

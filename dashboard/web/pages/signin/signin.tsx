@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Mark, sentenceOf } from '../../parts.js'
-import { forgetOrders, session, signIn, wanted } from '../../ui/session.js'
+import { forgetOrders, session, signIn, wanted } from '../../session.js'
 
 /** Messages for a failed single sign-on, by the code in the URL's problem parameter. The server logs the details. */
 const PROBLEMS: Record<string, string> = {

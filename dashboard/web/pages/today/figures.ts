@@ -6,7 +6,7 @@ import * as f from '../../format.js'
 import { written } from '../../model.js'
 import { sentence } from '../../say.js'
 import { catalogue, fresh } from '../../store.js'
-import { shop } from '../../ui/shop.js'
+import { shop } from '../../shop.js'
 
 export const MINUTE = 60e3
 export const HOUR = 60 * MINUTE

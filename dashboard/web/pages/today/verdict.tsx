@@ -7,9 +7,9 @@ import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { plural } from '../../say.js'
 import { openedAt } from '../../store.js'
-import { exploreLink, ordersLink } from '../../ui/links.js'
-import { hasRole } from '../../ui/session.js'
-import { coverageNote } from '../../ui/shop.js'
+import { exploreLink, ordersLink } from '../../links.js'
+import { hasRole } from '../../session.js'
+import { coverageNote } from '../../shop.js'
 import { DayChart } from './charts.js'
 import {
   type Day,

@@ -4,13 +4,13 @@ import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
-import { hasRole } from '../session.js'
+import { hasRole } from '../../session.js'
 import { type Action, type Target, decideNow, targetOf } from './decide.js'
 import { BLOCK, DecisionDialog, type Question, useDryRun } from './dialog.js'
 
-const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
-
 export { changes, decideCase } from './decide.js'
+
+const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
 
 /** The cases that a decision would apply to. */
 export interface Subject {

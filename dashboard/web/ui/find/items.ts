@@ -5,7 +5,7 @@ import { exact, stamp } from '../../format.js'
 import { to } from '../../router.js'
 import { STATUS, entityOf, entityPath, kindIcon, kindWord, plural, sentence } from '../../say.js'
 import { ORDER_STATUS } from '../feed.js'
-import { draftOf, hasRole, keepDraft } from '../session.js'
+import { draftOf, hasRole, keepDraft } from '../../session.js'
 
 export interface Item {
   group: string

@@ -1,8 +1,8 @@
 // Links from a metric's figures to the orders behind them.
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
-import { ordersLink } from '../links.js'
-import { shop } from '../shop.js'
+import { ordersLink } from '../../links.js'
+import { shop } from '../../shop.js'
 import { overlaps } from './period.js'
 import type { Period } from './period.js'
 import { byLabel } from './view.js'

@@ -1,21 +1,21 @@
 // The funnel: from the order to the door. How many come to each stage, what they are worth, how long it takes, and which are stuck on the way.
 import { useEffect, useRef } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Panel, Stateful, State, points, sentenceOf, useStill } from './parts.js'
-import { TimeBars } from './chart.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Panel, Stateful, State, points, sentenceOf, useStill } from '../parts.js'
+import { TimeBars } from '../chart.js'
 import {
   Count, PageHead, Empty, legend, chartTable, feedList, inMoney, leftOut, ordersOf, rowsBefore, rowsOf, seriesOf, strip,
   useZoom, viewOf
-} from './time.js'
-import { aged, again, feeds, filters, follow, followAlerts, frames, fresh, overTime, present, unfollow } from './store.js'
-import { comparing } from './queue.js'
-import { route, set, to } from './router.js'
-import { entityOf } from './say.js'
+} from '../time.js'
+import { aged, again, feeds, filters, follow, followAlerts, frames, fresh, overTime, present, unfollow } from '../store.js'
+import { comparing } from '../queue.js'
+import { route, set, to } from '../router.js'
+import { entityOf } from '../say.js'
 import { useMarks } from './marks.js'
-import { shop } from './ui/shop.js'
-import * as m from './model.js'
-import * as f from './format.js'
+import { shop } from '../shop.js'
+import * as m from '../model.js'
+import * as f from '../format.js'
 
 const one = rows => rows?.values().next().value
 const signed = (v, text) => v != null && Math.abs(v) >= 0.0005 ? (v > 0 ? '+' : '−') + text : ''

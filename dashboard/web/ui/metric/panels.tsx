@@ -2,9 +2,9 @@
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../api.js'
-import { h } from '../html.js'
-import { changes } from './metric/saved.js'
+import { useAsk } from '../../api.js'
+import { h } from '../../html.js'
+import { changes } from './saved.js'
 
 const Unavailable = () => <p class="muted team-head">Couldn’t load the team’s panels. Reload the page to retry.</p>
 
@@ -14,7 +14,7 @@ export function TeamPanels() {
   const [loaded, setLoaded] = useState<{ Grid: ComponentType<{ panels: api.Panel[] }> }>()
   const any = panels.length > 0
   useEffect(() => {
-    if (any) import('./metric/grid.js').then(setLoaded, () => setLoaded({ Grid: Unavailable }))
+    if (any) import('./grid.js').then(setLoaded, () => setLoaded({ Grid: Unavailable }))
   }, [any])
   // 503 means that this installation has no topic for panels.
   if (!answer.data && answer.error && answer.error.status !== 503) return <Unavailable />

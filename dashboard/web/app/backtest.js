@@ -1,15 +1,15 @@
 // A rule over the past: how far it has come, what it would have found, what that changes against the rules in force, and, where it is
 // known what was fraud, how well it does at each threshold.
 import { useEffect, useReducer, useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon } from './icons.js'
-import { EntityLink, Pill, State, sentenceOf } from './parts.js'
-import { ask, useAsk } from './api.js'
-import { asDocument } from './editor.js'
-import { route, set } from './router.js'
-import { Row, Table } from './ui/ledger/accuracy.js'
-import * as f from './format.js'
-import { plural, predicate } from './say.js'
+import { html } from '../html.js'
+import { Icon } from '../icons.js'
+import { EntityLink, Pill, State, sentenceOf } from '../parts.js'
+import { ask, useAsk } from '../api.js'
+import { asDocument } from '../editor.js'
+import { route, set } from '../router.js'
+import { Row, Table } from '../ui/ledger/accuracy.js'
+import * as f from '../format.js'
+import { plural, predicate } from '../say.js'
 
 const SPANS = [['1', 'last hour'], ['24', 'last 24 h'], ['168', 'last 7 days'], ['720', 'last 30 days'], ['', 'all stored events']]
 const STATES = { running: ['info', 'Running', 'refresh'], done: ['good', 'Done', 'check'], cancelled: ['warn', 'Stopped', 'x'], failed: ['bad', 'Failed', 'warn'] }

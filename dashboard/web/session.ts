@@ -1,7 +1,7 @@
 // The user's session and role. If the server doesn't require sign-in, everyone has full access.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
-import { at, pagePath } from '../base.js'
+import { at, pagePath } from './base.js'
 
 /** The localStorage key for recently viewed orders. */
 export const ORDERS_SEEN = 'weir-orders-seen'

@@ -1,10 +1,10 @@
 // What an alert's orders are connected to, as a small picture: the alert's entity in the middle, cards and customers to the right, where
 // they came from to the left, orders below. Everything in it is a link, and a list beside it says the same in words.
-import { html } from './html.js'
-import { Icon, PATH } from './icons.js'
-import { entityOf, entityPath, kindIcon, kindWord, plural } from './say.js'
-import { to } from './router.js'
-import { fitted } from './ui/fit.js'
+import { html } from '../html.js'
+import { Icon, PATH } from '../icons.js'
+import { entityOf, entityPath, kindIcon, kindWord, plural } from '../say.js'
+import { to } from '../router.js'
+import { fitted } from '../ui/fit.js'
 
 const W = 268, H = 236, X = 116, Y = 100
 const MOST = { left: 4, right: 5, below: 2 }

@@ -1,11 +1,11 @@
 // The six tiles of the overview: a value, its change against the earlier period, and how it went.
-import { html } from './html.js'
-import { Spark, Tile, points, relative, unfiltered } from './parts.js'
-import { query, useAsk } from './api.js'
-import { feeds, open, aged, state } from './store.js'
-import { currencyOf, exploreOf, filtersOf, ordersOf, rowsBefore } from './time.js'
-import * as m from './model.js'
-import * as f from './format.js'
+import { html } from '../html.js'
+import { Spark, Tile, points, relative, unfiltered } from '../parts.js'
+import { query, useAsk } from '../api.js'
+import { feeds, open, aged, state } from '../store.js'
+import { currencyOf, exploreOf, filtersOf, ordersOf, rowsBefore } from '../time.js'
+import * as m from '../model.js'
+import * as f from '../format.js'
 
 const minutes = s => Math.abs(s) < 120 ? Math.round(Math.abs(s)) + ' s' : Math.abs(s) < 7200 ? Math.round(Math.abs(s) / 60) + ' min' : f.durationText(Math.abs(s))
 const one = rows => rows?.values().next().value

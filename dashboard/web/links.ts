@@ -1,6 +1,6 @@
 // Addresses of the pages that a figure leads to: its orders, and its metric.
-import { query } from '../api.js'
-import { written } from '../model.js'
+import { query } from './api.js'
+import { written } from './model.js'
 
 /** Values by label. An event must have one of the values of each label. */
 export type Where = Record<string, string | string[] | null | undefined>

@@ -1,29 +1,29 @@
 // The overview: six tiles, revenue and orders over time, the funnel, what sells and when, and the newest alerts.
 import { useEffect, useRef } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Panel, Delta, Stateful, State, relative, sentenceOf, useStill } from './parts.js'
-import { TimeBars } from './chart.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Panel, Delta, Stateful, State, relative, sentenceOf, useStill } from '../parts.js'
+import { TimeBars } from '../chart.js'
 import { Heat, Scale } from './heat.js'
 import { Tiles } from './tiles.js'
 import {
   PageHead, Empty, legend, chartTable, currencyOf, feedList, inMoney, leftOut, ordersOf, rowsBefore, rowsOf, seriesOf,
   strip, useZoom, viewOf
-} from './time.js'
+} from '../time.js'
 import { FunnelPanel, followFunnel } from './funnel.js'
-import { Logins, loginMetrics } from './pages/overview/logins.js'
+import { Logins, loginMetrics } from '../pages/overview/logins.js'
 import {
   addFilter, aged, again, converts, dropFilter, feeds, filters, follow, followAlerts, frames, fresh, hasFilter, open,
   present, state, unfollow
-} from './store.js'
-import { comparing } from './queue.js'
-import { route, set, to } from './router.js'
-import { SEVERITY, entityOf, isOver, sentence, short } from './say.js'
+} from '../store.js'
+import { comparing } from '../queue.js'
+import { route, set, to } from '../router.js'
+import { SEVERITY, entityOf, isOver, sentence, short } from '../say.js'
 import { useMarks } from './marks.js'
-import { TeamPanels } from './ui/panels.js'
-import { shop } from './ui/shop.js'
-import * as m from './model.js'
-import * as f from './format.js'
+import { TeamPanels } from '../ui/metric/panels.js'
+import { shop } from '../shop.js'
+import * as m from '../model.js'
+import * as f from '../format.js'
 
 // What sells, by what: the metric that knows the label and is money.
 const TOPS = { category: ['item_revenue', 'categories'], region: ['revenue', 'regions'], country: ['revenue', 'countries'], channel: ['gmv', 'channels'], method: ['revenue', 'methods'] }

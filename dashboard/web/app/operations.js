@@ -1,16 +1,16 @@
 // Operations: what flows, what waits, what recovers, and what could not be taken.
 import { useRef } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon } from './icons.js'
-import { Asked, Panel, Spark, State } from './parts.js'
-import { useAsk } from './api.js'
-import { route, set } from './router.js'
-import { plural, sentence } from './say.js'
-import { STATES, partitionsOf, perSecond, plain, records, verdictOf } from './flow.js'
+import { html } from '../html.js'
+import { Icon } from '../icons.js'
+import { Asked, Panel, Spark, State } from '../parts.js'
+import { useAsk } from '../api.js'
+import { route, set } from '../router.js'
+import { plural, sentence } from '../say.js'
+import { STATES, partitionsOf, perSecond, plain, records, verdictOf } from '../flow.js'
 import { Topology } from './topology.js'
 import { DeadLetters } from './letters.js'
-import { Lag } from './pages/operations/lag.js'
-import * as f from './format.js'
+import { Lag } from '../pages/operations/lag.js'
+import * as f from '../format.js'
 
 export function Operations() {
   const of = useAsk('/v1/status', { every: 1000 }), graph = useAsk('/v1/topology'), s = of.data, past = useRef({ at: '', list: [] }).current

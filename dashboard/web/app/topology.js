@@ -1,10 +1,10 @@
 // The topology drawn: topics, groups and tables from left to right, each way as wide as it is busy.
-import { html } from './html.js'
-import { PATH } from './icons.js'
-import { useSize } from './chart.js'
-import { set } from './router.js'
-import { STATES, WORST, partitionsOf, perSecond, plain } from './flow.js'
-import { age, number } from './format.js'
+import { html } from '../html.js'
+import { PATH } from '../icons.js'
+import { useSize } from '../chart.js'
+import { set } from '../router.js'
+import { STATES, WORST, partitionsOf, perSecond, plain } from '../flow.js'
+import { age, number } from '../format.js'
 
 const WIDE = 960, WIDTHS = [120, 132, 124, 132, 120], HEIGHT = 364
 const GROUPS = { orders: [1, 94, 100], metrics: [2, 24, 68], entities: [2, 110, 76], alerts: [2, 214, 84] }

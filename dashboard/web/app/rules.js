@@ -1,23 +1,23 @@
 // The rules: how each does, and a page for one with its definition, what checking it says, its state, its versions and its past.
 import { useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Asked, Dialog, Panel, Pill, Spark, State } from './parts.js'
-import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from './ui/definition.js'
-import { SearchField } from './ui/search.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Asked, Dialog, Panel, Pill, Spark, State } from '../parts.js'
+import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../ui/definition.js'
+import { SearchField } from '../ui/search.js'
 import { Backtest } from './backtest.js'
-import { ActionField, RuleAction } from './pages/rules/action.js'
-import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from './pages/rules/coverage.js'
-import { FromCase, Shadow, Traits } from './pages/rules/draft.js'
-import { LearnButtons } from './pages/rules/learn.js'
-import { Jumps, LedgerOfAll, LedgerOfRule } from './pages/rules/ledger.js'
-import { Models } from './pages/rules/models.js'
-import { Preview } from './pages/rules/preview.js'
-import { ask, query, useAsk } from './api.js'
-import { route, set, to } from './router.js'
-import { present } from './store.js'
-import * as f from './format.js'
-import { RULE_STATE, STATUS, plural, sentence } from './say.js'
+import { ActionField, RuleAction } from '../pages/rules/action.js'
+import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from '../pages/rules/coverage.js'
+import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
+import { LearnButtons } from '../pages/rules/learn.js'
+import { Jumps, LedgerOfAll, LedgerOfRule } from '../pages/rules/ledger.js'
+import { Models } from '../pages/rules/models.js'
+import { Preview } from '../pages/rules/preview.js'
+import { ask, query, useAsk } from '../api.js'
+import { route, set, to } from '../router.js'
+import { present } from '../store.js'
+import * as f from '../format.js'
+import { RULE_STATE, STATUS, plural, sentence } from '../say.js'
 
 export function Rules() {
   const [, id] = route.value.path, from = route.value.params.get('case')
@@ -90,7 +90,7 @@ score: 50
 reason: Many orders in an hour
 `
 
-/** @type {import('./ui/definition.js').Subject} */
+/** @type {import('../ui/definition.js').Subject} */
 const RULE = {
   one: 'rule', key: 'id', list: '/v1/rules', page: 'rules',
   changed: r => `${r.title || r.id}: ${RULE_STATE[r.state][1].toLowerCase()}, version ${r.version}, takes effect within 2 s`,

@@ -1,9 +1,9 @@
 // A heat map: names down, hours across, seven steps of one colour; the open hour is hatched. Walked with the arrow keys.
 import { useRef, useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Hatch, useHatch, useSize, windowWord } from './chart.js'
-import { clock } from './format.js'
-import { fitted, textWidth } from './ui/fit.js'
+import { html } from '../html.js'
+import { Hatch, useHatch, useSize, windowWord } from '../chart.js'
+import { clock } from '../format.js'
+import { fitted, textWidth } from '../ui/fit.js'
 
 const HOUR = 3600e3, BOTTOM = 20, GAP = 2, LEVELS = 7
 const level = (v, max) => v > 0 ? Math.min(LEVELS - 1, 1 + Math.floor(v / max * (LEVELS - 1) * 0.9999)) : 0

@@ -1,14 +1,14 @@
 // Dead letters: what could not be taken, by reason; each with what to do about it, and the way back to where it came from.
 import { useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon } from './icons.js'
-import { Asked, Dialog, Panel, State, sentenceOf } from './parts.js'
-import { ask, query, useAsk } from './api.js'
-import { route, set, to } from './router.js'
-import { plural } from './say.js'
-import { tell, who } from './notice.js'
-import { me } from './store.js'
-import * as f from './format.js'
+import { html } from '../html.js'
+import { Icon } from '../icons.js'
+import { Asked, Dialog, Panel, State, sentenceOf } from '../parts.js'
+import { ask, query, useAsk } from '../api.js'
+import { route, set, to } from '../router.js'
+import { plural } from '../say.js'
+import { tell, who } from '../notice.js'
+import { me } from '../store.js'
+import * as f from '../format.js'
 
 const REASONS = { json: 'Not a JSON object', missing_field: 'Missing field', unknown_type: 'Unknown event type', bad_time: 'Invalid timestamp', future: 'Timestamp in the future', bad_money: 'Invalid amount', bad_currency: 'Unknown currency', bad_country: 'Unknown country',
   bad_value: 'Invalid value', too_large: 'Too large', key_mismatch: 'Key doesn’t match the order id', schema: 'Unknown or mismatched schema', expired: 'Older than order retention', refused: 'Order size limit reached', panic: 'Internal error', webhook: 'Webhook delivery failed' }

@@ -1,16 +1,16 @@
 // A customer, a card, an address or the like: what rules read of it now, its orders, people, alerts and events.
 import { useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Asked, EntityLink, Panel, Person, Pill, Place, State } from './parts.js'
-import { useAsk } from './api.js'
-import { me, present } from './store.js'
-import { route, to } from './router.js'
-import { Cases } from './pages/entity/cases.js'
-import { Neighbors, Orders, linksPath } from './pages/entity/links.js'
-import { ListActions } from './ui/listed.js'
-import * as f from './format.js'
-import { STATUS, entityOf, eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence } from './say.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Asked, EntityLink, Panel, Person, Pill, Place, State } from '../parts.js'
+import { useAsk } from '../api.js'
+import { me, present } from '../store.js'
+import { route, to } from '../router.js'
+import { Cases } from '../pages/entity/cases.js'
+import { Neighbors, Orders, linksPath } from '../pages/entity/links.js'
+import { ListActions } from '../ui/listed.js'
+import * as f from '../format.js'
+import { STATUS, entityOf, eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence } from '../say.js'
 
 export function Entity() {
   const { path } = route.value, customer = path[0] === 'customers', kind = customer ? 'customer' : path[1], id = customer ? path[1] : path.slice(2).join('/')

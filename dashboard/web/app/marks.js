@@ -1,7 +1,7 @@
 // What people did, for the charts: changes of the rule book, at the time they were made.
-import { useAsk } from './api.js'
-import { open } from './store.js'
-import { ruleChange } from './say.js'
+import { useAsk } from '../api.js'
+import { open } from '../store.js'
+import { ruleChange } from '../say.js'
 
 /** [{at, word}]. Where there are no rules nothing is asked for. Revision 0 is the starting point, not a change. */
 export function useMarks() {

@@ -1,19 +1,19 @@
 // One alert: its facts, why it fired, what it is connected to, and what became of it.
 import { useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Asked, EntityLink, Meter, Person, Pill, copy } from './parts.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Asked, EntityLink, Meter, Person, Pill, copy } from '../parts.js'
 import { Graph } from './graph.js'
-import { useAsk, query } from './api.js'
-import { me, present } from './store.js'
-import { tell } from './notice.js'
-import { to } from './router.js'
-import { Drivers } from './ui/drivers.js'
-import { EvidenceRows } from './ui/evidence.js'
-import { ListActions } from './ui/listed.js'
-import * as f from './format.js'
+import { useAsk, query } from '../api.js'
+import { me, present } from '../store.js'
+import { tell } from '../notice.js'
+import { to } from '../router.js'
+import { Drivers } from '../ui/drivers.js'
+import { EvidenceRows } from '../ui/evidence.js'
+import { ListActions } from '../ui/listed.js'
+import * as f from '../format.js'
 import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate,
-  reading, sentence, short, value } from './say.js'
+  reading, sentence, short, value } from '../say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
   const left = risk?.orders_left_out

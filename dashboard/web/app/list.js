@@ -1,12 +1,12 @@
 // The queue of alerts: which list, which filters, and its rows. What may move when is decided in queue.js.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Person, State, sentenceOf } from './parts.js'
-import { set } from './router.js'
-import { fresh, me, paused, present } from './store.js'
-import * as f from './format.js'
-import { SEVERITY, STATUS, entityOf, isOver, kindWord, plural, sentence, short } from './say.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Person, State, sentenceOf } from '../parts.js'
+import { set } from '../router.js'
+import { fresh, me, paused, present } from '../store.js'
+import * as f from '../format.js'
+import { SEVERITY, STATUS, entityOf, isOver, kindWord, plural, sentence, short } from '../say.js'
 
 const WAITING = { status: ['open', 'acknowledged'], resolved: 'exclude' }
 export const TABS = {

@@ -1,20 +1,20 @@
 // The page Alerts, in three panes: the queue, why the alert fired, what it is connected to. What is open, how it is sorted and which alert is
 // looked at stand in the address.
 import { useEffect, useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Icon, Severity } from './icons.js'
-import { Asked, Dialog, State, sentenceOf } from './parts.js'
+import { html } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Asked, Dialog, State, sentenceOf } from '../parts.js'
 import { Head, Why, Context } from './alert.js'
 import { Queue, SORTS, TABS } from './list.js'
-import { query, useAsk } from './api.js'
-import { arrange, without } from './queue.js'
-import { REASONS, SNOOZES, decide, decideAll, may, undo } from './decide.js'
-import { hasRole } from './ui/session.js'
-import { go, route, to } from './router.js'
-import { offersUndo, tell, undoLast, useKeys, who } from './notice.js'
-import { countOpen, followAlerts, frames, me } from './store.js'
-import * as f from './format.js'
-import { STATUS, entityOf, kindNoun, plural, short } from './say.js'
+import { query, useAsk } from '../api.js'
+import { arrange, without } from '../queue.js'
+import { REASONS, SNOOZES, decide, decideAll, may, undo } from '../decide.js'
+import { hasRole } from '../session.js'
+import { go, route, to } from '../router.js'
+import { offersUndo, tell, undoLast, useKeys, who } from '../notice.js'
+import { countOpen, followAlerts, frames, me } from '../store.js'
+import * as f from '../format.js'
+import { STATUS, entityOf, kindNoun, plural, short } from '../say.js'
 
 const REORDER_MS = 2000
 const wide = matchMedia('(min-width: 640px)')
