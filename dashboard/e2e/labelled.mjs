@@ -14,10 +14,10 @@ reason: The order is large
 `
 
 /** Invents the orders. Most fraud is expensive, and little else is. */
-function invent() {
+function invent(end) {
   let seed = 7
   const random = () => (seed = (seed * 48271) % 2147483647) / 2147483647
-  const start = Math.floor(Date.now() / DAY - DAYS) * DAY
+  const start = Math.floor(end / DAY - DAYS) * DAY
   return Array.from({ length: ORDERS }, (_, i) => {
     const time = Math.round(start + (i / ORDERS) * DAYS * DAY)
     const isFraud = random() < 0.12 && time < start + (DAYS - 8) * DAY // newer fraud wouldn't be known yet
@@ -53,8 +53,8 @@ export async function learned(shop, path) {
 }
 
 /** Starts the shop. Disputes report some of its fraud, and `chargebacks` is a CSV file with the rest. */
-export async function labelledShop() {
-  const shop = await Shop.empty(), orders = invent()
+export async function labelledShop({ end = Date.now(), settings } = {}) {
+  const shop = await Shop.empty(settings), orders = invent(end)
   const { revision } = await shop.get('/v1/rules')
   await shop.ask('/v1/rules/large_order', { method: 'PUT', body: JSON.stringify({ yaml: RULE, author: 'ana' }),
     headers: { 'Content-Type': 'application/json', 'If-Match': `"${revision}"` } })

@@ -1,6 +1,11 @@
 // The pages there are, each with what makes it worth a look: chosen from what the shop knows.
 import { until } from './shop.mjs'
 
+const HONEST = 6, CARD_TESTS = 12
+
+/** The number of checkouts that `pages` asks about. */
+export const CHECKOUTS = 1 + HONEST + CARD_TESTS
+
 export async function pages(shop) {
   const { alerts } = await shop.get('/v1/alerts?status=open&limit=50')
   const alert = alerts.find(a => a.entity.startsWith('customer:')) ?? alerts[0], seen = await shop.get('/v1/alerts/' + alert.id)
@@ -50,8 +55,8 @@ async function checkouts(shop, order) {
   const answers = []
   for (const body of [
     { payment: { order_id: order, method: 'card', card: { fingerprint: 'f-second' } } },
-    ...Array.from({ length: 6 }, (_, i) => request('honest-' + i, `${20 + 13 * i}.90`, '198.51.100.' + (200 + i))),
-    ...Array.from({ length: 12 }, (_, i) => request('test-' + i, '1.50', '203.0.113.199')),
+    ...Array.from({ length: HONEST }, (_, i) => request('honest-' + i, `${20 + 13 * i}.90`, '198.51.100.' + (200 + i))),
+    ...Array.from({ length: CARD_TESTS }, (_, i) => request('test-' + i, '1.50', '203.0.113.199')),
   ]) answers.push(await shop.decide(body, body.order?.order_id ?? order))
   return answers
 }

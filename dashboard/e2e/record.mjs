@@ -1,39 +1,65 @@
-// Writes web/storybook/canned.json: what a real server told each page, for the storybook to tell again. Run it when a page asks for something new.
+// Writes web/storybook/canned.json: a real server's answers to each page, which the storybook replays. Run it when a
+// page makes a new request. The events are fixed, event time stands still, and every step waits for a condition.
+import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
-import { launch, open } from './browser.mjs'
+import { close, launch, open } from './browser.mjs'
 import { labelledShop, learned } from './labelled.mjs'
-import { drawn, pages } from './pages.mjs'
-import { Shop } from './shop.mjs'
+import { CHECKOUTS, drawn, pages } from './pages.mjs'
+import { Shop, until } from './shop.mjs'
+import { tap } from './tap.mjs'
 
 const MAX_ROWS = 600 // of a subscription: enough to draw from, small enough to be in the binary
-const shop = await Shop.open(), browser = await launch()
-const canned = { pages: await pages(shop), rest: {}, frames: {} }
-for (const { path } of canned.pages) {
-  const page = await open(browser, null, { author: 'ana' }), waits = []
-  page.on('response', res => {
-    const { pathname, search } = new URL(res.url())
-    if (pathname.startsWith('/v1/') && res.request().method() === 'GET' && res.status() === 200) waits.push(res.json().then(body => { canned.rest[pathname + search] ??= body }, () => {}))
-    // What a page posts while it loads changes nothing: checks, tests and dry runs. A job is recorded in its last state.
-    const key = res.request().method() === 'POST' ? 'POST ' + pathname : pathname.includes('/backtest/') && pathname + search
-    if (key && res.ok()) waits.push(res.json().then(body => { canned.rest[key] = body }, () => {}))
-  })
-  const asked = new Map(), whole = new Map()
-  page.on('websocket', ws => {
-    ws.on('framesent', ({ payload }) => { const f = JSON.parse(payload); if (f.type === 'sub') asked.set(f.id, f) })
-    ws.on('framereceived', ({ payload }) => {
-      const f = JSON.parse(payload), sub = asked.get(f.id)
-      if (f.type !== 'snap' || !sub) return
-      const rows = whole.get(f.id) ?? new Map() // a snapshot may come in pages
-      for (const [key, row] of f.rows) rows.set(key, row)
-      f.more ? whole.set(f.id, rows) : whole.delete(f.id)
-      if (!f.more) canned.frames[keyOf(sub)] = { ...f, rows: [...rows].slice(-MAX_ROWS), id: undefined }
-    })
-  })
-  await page.goto(shop.url + path)
-  await drawn(page)
-  await Promise.all(waits)
-  await page.context().close()
+const PATIENCE_MS = 300_000
+const SETTINGS = {
+  WEIR_WATERMARK_IDLE: '24h', // in an idle shop, event time follows the clock, and pages would ask for other ranges
+  WEIR_DECIDE_TIMEOUT: '10s', // a busy machine would answer checkouts with the fallback
 }
+
+/** Asks for a path until the answer meets the condition. */
+const waitFor = (shop, path, condition) => until(path, async () => {
+  const answer = await shop.get(path)
+  return [condition(answer), answer]
+}, PATIENCE_MS)
+
+/** Waits until event time has reached every table, and the views that are derived from them are complete. */
+async function settle(shop) {
+  const { tables } = await waitFor(shop, '/v1/status', ({ sources, groups, tables }) => {
+    const end = Math.min(...sources.map(s => Date.parse(s.watermark)))
+    return [...groups, ...tables].every(t => Date.parse(t.watermark) === end && !t.lag_records && !t.partial)
+  })
+  const [{ watermark }] = tables
+  await waitFor(shop, '/v1/incidents', a => Date.parse(watermark) - Date.parse(a.checked_at) < 60_000)
+  for (const path of ['/v1/orders', '/v1/cases', '/v1/findings'])
+    await waitFor(shop, path, ({ meta }) => !meta.partial && meta.watermark === watermark)
+  await waitFor(shop, '/v1/coverage', a => !a.sample.partial)
+  await waitFor(shop, '/v1/ledger', a => a.orders.total > 0)
+  await waitFor(shop, '/v1/status/lag', a => a.points.length > 0)
+  await until('the search is complete', async () => !(await shop.post('/v1/search', { q: 'c-' })).partial, PATIENCE_MS)
+  return watermark
+}
+
+/** Opens a page, and records what it asks for while it loads. A failed request fails the recording. */
+async function record(url, withheld) {
+  const page = await open(browser, null, { author: 'ana' })
+  await page.addInitScript(tap, withheld)
+  await page.goto(url)
+  await drawn(page)
+  await page.waitForFunction(() => window.tapped.pending.size === 0)
+  const { answers, snapshots } = await page.evaluate('window.tapped')
+  await close(page)
+  Object.assign(canned.rest, answers)
+  for (const { sub, snap } of snapshots) // the storybook has ids and epochs of its own
+    canned.frames[keyOf(sub)] = { ...snap, rows: snap.rows.slice(-MAX_ROWS), id: undefined, epoch: undefined }
+}
+
+const shop = await Shop.open(SETTINGS), browser = await launch()
+const watermark = await settle(shop)
+const canned = { pages: await pages(shop), rest: {}, frames: {} }
+await waitFor(shop, '/v1/assessments/summary', a => a.total === CHECKOUTS && !a.fallbacks)
+for (const { path } of canned.pages) await record(shop.url + path)
+// Overview follows shipments until it knows the number of alerts. Whether it gets that far is a race, so force it.
+await record(shop.url + '/overview?range=1h', '/v1/alerts?status=open&resolved=exclude&limit=1')
+assert.equal(await settle(shop), watermark, 'event time moved during the recording')
 // The shop has no answer that differs, so the story that shows some rewrites these.
 canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')
 canned.rest['POST /v1/search'] = await shop.post('/v1/search', { q: 'c-' })
@@ -49,8 +75,11 @@ canned.rest['/v1/audit?limit=50'] = { records: [audited('a-2', 'view', 'customer
 await browser.close()
 await shop.close()
 // That shop has no outcomes, so what rests on them comes from one that has.
-const { shop: labelled, chargebacks } = await labelledShop()
+const { shop: labelled, orders, chargebacks } =
+  await labelledShop({ end: Date.parse('2026-03-02'), settings: SETTINGS })
 await labelled.ask('/v1/labels', { method: 'POST', body: chargebacks })
+await waitFor(labelled, '/v1/ledger', a => a.orders.fraud === orders.filter(o => o.isFraud).length &&
+  a.rules.find(r => r.id === 'large_order').matched === orders.filter(o => o.isLarge).length)
 for (const path of ['/v1/models/train', '/v1/rules/suggest']) {
   const job = await learned(labelled, path), result = job.training ?? job.suggestions
   result.yaml &&= 'rules: []' // the stories only need to know that there is a file
@@ -58,11 +87,12 @@ for (const path of ['/v1/models/train', '/v1/rules/suggest']) {
 }
 const { jobs } = await labelled.get('/v1/learning')
 canned.rest['/v1/learning'] = { jobs: jobs.map(job => ({ ...job, training: undefined, suggestions: undefined })) }
-for (const path of ['/v1/ledger', '/v1/report']) canned.rest[path] = await labelled.get(path)
+canned.rest['/v1/ledger'] = await labelled.get('/v1/ledger')
+canned.rest['/v1/report'] = await labelled.get('/v1/report?week=2026-02-09') // a week whose outcomes are known
 const ofRule = Object.keys(canned.rest).find(path => path.startsWith('/v1/ledger?rule='))
 canned.rest[ofRule] = await labelled.get('/v1/ledger?rule=large_order')
 await labelled.post(`/v1/learning/${jobs[1].id}/apply`, { author: 'ana' })
-canned.rest['/v1/rules'].models = (await labelled.get('/v1/rules')).models
+canned.rest['/v1/rules'].models = (await waitFor(labelled, '/v1/rules', a => a.models?.length)).models
 canned.rest['/v1/models/fraud'] = await labelled.get('/v1/models/fraud')
 await labelled.close()
 const file = new URL('../web/storybook/canned.json', import.meta.url)

@@ -32,9 +32,10 @@ const vacant = () => new Promise(done => {
 })
 
 export class Shop {
-  /** Starts a shop without events. */
-  static async empty() {
+  /** Starts a shop without events. `settings` has environment variables for weir. */
+  static async empty(settings = {}) {
     const shop = new Shop()
+    shop.settings = settings
     shop.folder = mkdtempSync(join(tmpdir(), 'weir-e2e-'))
     shop.listen = `127.0.0.1:${await vacant()}`
     shop.url = 'http://' + shop.listen
@@ -47,8 +48,8 @@ export class Shop {
   }
 
   /** Opens the shop and waits until everything before NOON is counted and judged. */
-  static async open() {
-    const shop = await Shop.empty()
+  static async open(settings) {
+    const shop = await Shop.empty(settings)
     const all = join(shop.folder, 'all.ndjson')
     execFileSync(BINARY, ['generate', '--orders', '1500', '--rate', '0.011', '--life-scale', '0.05', '--seed', '7', '--start', START, '--fraud', 'default', '--output', all, '--log-level', 'error'], { env })
     const events = readFileSync(all, 'utf8').trim().split('\n').map(line => ({ line, time: Date.parse(/"time":"([^"]+)"/.exec(line)[1]) }))
@@ -61,7 +62,7 @@ export class Shop {
   /** generate: orders a second that come by themselves. */
   async start(generate = 0) {
     this.process = spawn(BINARY, ['up', '--instance', 'weir-0', '--generate', String(generate), '--seed', '7', '--rhythm=false', '--partitions', '4', '--data', join(this.folder, 'data'), '--listen', this.listen, '--kafka-listen', this.kafka],
-      { env, cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] })
+      { env: { ...env, ...this.settings }, cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] })
     this.log = ''
     this.process.stderr.on('data', d => { this.log = (this.log + d).slice(-20_000) })
     const process_ = this.process, said = new Promise((done, fail) => {
