@@ -62,6 +62,7 @@ await record(shop.url + '/overview?range=1h', '/v1/alerts?status=open&resolved=e
 assert.equal(await settle(shop), watermark, 'event time moved during the recording')
 // The shop has no answer that differs, so the story that shows some rewrites these.
 canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')
+canned.rest['/v1/alerts?limit=1'] = await shop.get('/v1/alerts?limit=1') // for the filters of Cases, once opened
 canned.rest['POST /v1/search'] = await shop.post('/v1/search', { q: 'c-' })
 const records = [{ type: 'OrderPlaced', buyer: { id: '84f21' }, ship_to: 'NL' }, { type: 'OrderPaid' }, { type: 'CartSaved' }]
   .map((r, i) => JSON.stringify({ ...r, order_no: 'A-100482', created: 1773325921 + i, total_cents: 41280, cur: 'EUR' })).join('\n')

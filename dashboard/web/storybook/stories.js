@@ -27,7 +27,7 @@ function empty(body, path) {
   return ONE.test(path) ? [NOT_FOUND, 404] : none(body)
 }
 
-const click = word => page => page.button(word).click()
+const click = word => page => page.click(word)
 /** name → [what it shows, how the server behaves, what is done on the page when it has drawn]. Of the words, those of the chip. */
 export const STATES = {
   live: { chip: /^Live/ },
@@ -57,7 +57,7 @@ function valid(path, body, canned) {
 }
 const searched = change => ({ post: (_, __, canned) => [{ ...canned.rest['POST /v1/search'], ...change }] })
 const search = text => async page => {
-  page.button('Find an order').click()
+  await page.click('Find an order')
   await page.waitFor('dialog [role=combobox]')
   page.type('dialog [role=combobox]', text)
   await page.waitFor(text ? '.find [role=status] p' : '.find [role=option]')

@@ -27,7 +27,11 @@ async function until(what, fact) {
 function driver(server, story) {
   const enter = (key, target) => target.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }))
   return {
-    button: word => [...document.querySelectorAll('button')].find(b => b.textContent.trim().startsWith(word)) ?? { click() { throw new Error('storybook: button not found: ' + word) } },
+    async click(word) {
+      const button = () => [...document.querySelectorAll('button')].find(b => b.textContent.trim().startsWith(word))
+      const found = await until('the button ' + word, button)
+      found.click()
+    },
     waitFor: selector => until(selector, () => document.querySelector(selector)),
     key: k => enter(k, document.body),
     focus: selector => { const e = document.querySelector(selector); e?.focus(); for (let i = 0; e && i < 3; i++) enter('ArrowLeft', e) },
