@@ -96,6 +96,8 @@ func Status(words []string, stream string) (t event.Type, known bool) {
 		return 0, true
 	case hasAny(words, "partial partially partly"): // the status doesn't say how much
 		return 0, !hasAny(words, "paid refunded refund")
+	case hasAny(words, "refund") && hasAny(words, over) && !hasAny(words, "closed"):
+		return event.PaymentRefunded, true
 	case stream == "order" && hasAny(words, over):
 		return event.OrderUpdated, true
 	case stream == "order" && hasAny(words, "failed declined rejected") && !hasAny(words, "delivery"):

@@ -81,6 +81,23 @@ func typeOf(name, stream string) event.Type {
 		return t
 	}
 	words := wordsOf(name)
+	t := typeOfWords(words, stream)
+	isCharge := slices.Contains([]event.Type{event.PaymentAttempted, event.PaymentAuthorized, event.PaymentCaptured,
+		event.PaymentFailed}, t)
+	switch {
+	case hasAny(words, "not nicht") && !strings.HasSuffix(t.String(), "failed"): // a failure may name its reason
+		return 0
+	case !isCharge || !hasAny(words, "refund refunds dispute chargeback"):
+		return t
+	case t == event.PaymentCaptured && hasAny(words, "refund refunds"):
+		return event.PaymentRefunded
+	case hasAny(words, "dispute chargeback") && hasAny(words, "created received"):
+		return event.PaymentDisputed
+	}
+	return 0 // such as refund_failed, which says nothing about the charge
+}
+
+func typeOfWords(words []string, stream string) event.Type {
 	for _, word := range words {
 		if of := streamOf(word); verbs[of] != nil {
 			stream = of
