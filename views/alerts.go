@@ -10,20 +10,23 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/retry"
 	rows "weir/topology/table"
+	"weir/views/internal/derived"
+	"weir/views/panics"
 	"weir/views/query"
 	"weir/views/search"
 )
 
 // Alerts is the copy of weir-alerts-table with an index for searching.
 //
-//	view callback ─► changedCases ─► follow ─► search.Index ─► watchers: a decision that waits, the live hub
+//	view callback ─► changed keys ─► follow ─► search.Index ─► watchers: a decision that waits, the live hub
 //	   never blocks    bounded         reads the rows that changed
 type Alerts struct {
 	*view
 	index     *search.Index
 	indexed   atomic.Bool // all rows have been put into the index once
-	changed   changedCases
+	changed   derived.Changed[string]
 	observers []func(entity string, c *rows.Case)
 
 	watchMu  sync.Mutex
@@ -32,14 +35,13 @@ type Alerts struct {
 }
 
 const (
-	changedBound = 65_536 // entities that may wait to be indexed; beyond it all rows are read again
-	retryEvery   = time.Second
-	applyAtOnce  = 1_024 // entities between two looks at who waits
+	retryEvery  = time.Second
+	applyAtOnce = 1_024 // entities between two looks at who waits
 )
 
 func newAlerts(v *view) *Alerts {
 	a := &Alerts{view: v, index: search.New(search.DefaultMax), watchers: map[string]map[chan struct{}]struct{}{}}
-	a.changed = changedCases{all: true, wake: make(chan struct{}, 1)}
+	a.changed.KeepAll()
 	a.view.Subscribe(a)
 	return a
 }
@@ -66,13 +68,13 @@ func (a *Alerts) put(entity string, c *rows.Case) {
 }
 
 // RowChanged, ProgressChanged and Resync are the view's: they note and return.
-func (a *Alerts) RowChanged(key string) { a.changed.note(key) }
+func (a *Alerts) RowChanged(key string) { a.changed.Note(key) }
 
 // ProgressChanged notes that the watermark moved or a partition is there.
-func (a *Alerts) ProgressChanged() { a.changed.signal() }
+func (a *Alerts) ProgressChanged() { a.changed.Signal() }
 
 // Resync notes that all rows have to be read again.
-func (a *Alerts) Resync() { a.changed.everything() }
+func (a *Alerts) Resync() { a.changed.NoteAll() }
 
 var _ query.Listener = (*Alerts)(nil)
 
@@ -178,13 +180,19 @@ func (a *Alerts) follow(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-a.changed.wake:
+		case <-a.changed.Wake():
 		case now := <-tick.C:
-			if !a.index.Wake(now) && !a.changed.waiting() {
+			if waiting, _ := a.changed.Waiting(); !a.index.Wake(now) && !waiting {
 				continue
 			}
 		}
-		if err := a.renew(ctx); err != nil {
+		var err error
+		if failure := panics.AsError(func() error { err = a.renew(ctx); return nil }); failure != nil {
+			a.log.Error("indexing alerts failed; reading them all again", "error", failure)
+			a.changed.KeepAll()
+			retry.Pause(ctx, 10*retryEvery)
+		}
+		if err != nil {
 			var starting *query.NotReadyError
 			if !errors.As(err, &starting) {
 				a.log.Warn("cannot index alerts; retrying", "error", err)
@@ -196,10 +204,10 @@ func (a *Alerts) follow(ctx context.Context) error {
 
 // renew indexes what has changed. What it could not read stays noted.
 func (a *Alerts) renew(ctx context.Context) error {
-	keys, all := a.changed.take()
+	keys, all := a.changed.Take()
 	if all {
 		if err := a.renewAll(ctx); err != nil {
-			a.changed.keepAll()
+			a.changed.KeepAll()
 			return err
 		}
 		return nil
@@ -213,7 +221,7 @@ func (a *Alerts) renew(ctx context.Context) error {
 				a.log.Error("cannot index some alerts; they won't appear in searches", "error", err)
 			} else if err != nil {
 				for _, left := range keys[start+i:] {
-					a.changed.keep(left)
+					a.changed.Keep(left)
 				}
 				a.tell(part[:i], false)
 				return err

@@ -9,6 +9,7 @@ import (
 	"weir/topology/logic"
 	"weir/topology/retry"
 	rows "weir/topology/table"
+	"weir/views/internal/derived"
 	"weir/views/query"
 )
 
@@ -17,57 +18,101 @@ const pageRows = 500
 
 // Each passes every order to the callback, which may keep it. Orders that change in the meantime may be of any version.
 func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) error {
-	if ok, _ := o.recovered(); !ok || o.deps.Copies == nil {
-		return o.incomplete()
-	}
-	if err := o.reachable(); err != nil { // don't read most of the table for nothing
-		return err
-	}
-	states, _ := o.Partitions()
-	for _, state := range states {
-		for start := ""; ; {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			keys, values, err := o.awaitPage(ctx, state.Partition, start)
-			if err != nil {
-				return &query.NotReadyError{Table: o.table, Why: err.Error()}
-			}
-			for i, key := range keys {
-				if logic.IsReserved(key) {
-					continue
-				}
-				if row, err := o.decode(key, values[i]); err != nil {
-					o.NoteDamaged(key, err)
-				} else if row != nil {
-					fn(key, row)
-				}
-			}
-			if len(keys) < pageRows {
-				break
-			}
-			start = keys[len(keys)-1] + "\x00"
+	for from := (derived.Key{}); ; {
+		next, err := decoded[rows.Order]{o.view, o.decode}.Page(ctx, from, func(key derived.Key, row *rows.Order) error {
+			fn(key.ID, row)
+			return nil
+		})
+		if from = next; err != nil || next == (derived.Key{}) {
+			return err
 		}
 	}
-	return nil
+}
+
+// decoded implements derived.Table.
+type decoded[R any] struct {
+	*view
+	decode func(key string, data []byte) (*R, error)
+}
+
+func (t decoded[R]) Available() error {
+	if ok, _ := t.recovered(); !ok {
+		return t.incomplete()
+	}
+	return t.reachable()
+}
+
+func (t decoded[R]) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *R) error,
+) (next derived.Key, err error) {
+	states, _ := t.Partitions()
+	if ok, _ := t.recovered(); !ok || len(states) == 0 || t.deps.Copies == nil {
+		return next, t.incomplete()
+	}
+	if err := t.reachable(); err != nil && from == (derived.Key{}) { // don't read most of the table for nothing
+		return next, err
+	}
+	if ctx.Err() != nil || int(from.Partition) >= len(states) { // a rebuilt table may have fewer partitions
+		return next, ctx.Err()
+	}
+	keys, values, err := t.awaitPage(ctx, from.Partition, from.ID)
+	if err != nil {
+		return next, &query.NotReadyError{Table: t.table, Why: err.Error()}
+	}
+	for i, key := range keys {
+		if row := t.intact(key, values[i]); row != nil {
+			if err := fn(derived.Key{Partition: from.Partition, ID: key}, row); err != nil {
+				return next, err
+			}
+		}
+	}
+	if len(keys) >= pageRows {
+		return derived.Key{Partition: from.Partition, ID: keys[len(keys)-1] + "\x00"}, nil
+	}
+	return derived.Key{Partition: (from.Partition + 1) % int32(len(states))}, nil
+}
+
+func (t decoded[R]) Row(key derived.Key) (*R, error) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	states, _ := t.Partitions()
+	if t.goka == nil || t.deps.Copies == nil || int(key.Partition) >= len(states) || !states[key.Partition].Recovered {
+		return nil, t.notReady()
+	}
+	data, err := t.rowAt(key.Partition, key.ID)
+	if err != nil {
+		return nil, err
+	}
+	return t.intact(key.ID, data), nil
+}
+
+// intact decodes a row. It returns nil for one that is missing, reserved or corrupt.
+func (t decoded[R]) intact(key string, data []byte) *R {
+	if data == nil || logic.IsReserved(key) {
+		return nil
+	}
+	row, err := t.decode(key, data)
+	if err != nil {
+		t.NoteDamaged(key, err)
+	}
+	return row
 }
 
 // pageWithin is how long a pass over a remote table waits for a restarting instance, rather than starting over.
 const pageWithin = 30 * time.Second
 
-func (o *Orders) awaitPage(ctx context.Context, partition int32, start string) ([]string, [][]byte, error) {
+func (v *view) awaitPage(ctx context.Context, partition int32, start string) ([]string, [][]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, pageWithin)
 	defer cancel()
 	for {
-		keys, values, err := o.page(partition, start)
+		keys, values, err := v.page(partition, start)
 		if !errors.Is(err, engine.ErrUnreachable) || !retry.Pause(ctx, lookEvery) {
 			return keys, values, err
 		}
 	}
 }
 
-func (o *Orders) page(partition int32, start string) (keys []string, values [][]byte, err error) {
-	o.mu.RLock()
-	defer o.mu.RUnlock()
-	return o.deps.Copies.Page(o.table, partition, start, pageRows)
+func (v *view) page(partition int32, start string) (keys []string, values [][]byte, err error) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.deps.Copies.Page(v.table, partition, start, pageRows)
 }

@@ -1,15 +1,19 @@
 package views
 
-import "sync"
+import (
+	"sync"
+
+	"weir/views/internal/derived"
+)
 
 // Feed collects the keys of a table's changed rows for a reader that polls. Its memory is bounded.
-type Feed struct{ changed changedCases }
+type Feed struct{ changed derived.Changed[string] }
 
 // Note adds a key.
-func (f *Feed) Note(key string) { f.changed.keep(key) }
+func (f *Feed) Note(key string) { f.changed.Keep(key) }
 
 // Take returns the keys that changed since the last call. If all is set, too many changed to list them.
-func (f *Feed) Take() (keys []string, all bool) { return f.changed.take() }
+func (f *Feed) Take() (keys []string, all bool) { return f.changed.Take() }
 
 // feeds is the set of a view's open feeds.
 type feeds struct{ open sync.Map }
@@ -24,6 +28,10 @@ func (v *view) Feed() (f *Feed, stop func()) {
 // note adds one transaction's keys to every feed. With many, the transaction had more rows than these.
 func (s *feeds) note(keys []string, many bool) {
 	for f := range s.open.Range {
-		f.(*Feed).changed.noteAll(keys, many)
+		if changed := &f.(*Feed).changed; many {
+			changed.KeepAll()
+		} else {
+			changed.Keep(keys...)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"weir/views/internal/derived"
 	"weir/views/links"
 )
 
@@ -28,26 +29,26 @@ type LinkChanges struct {
 
 // LinkFeed collects changes for one reader. Its memory is bounded.
 type LinkFeed struct {
-	orders   changedCases
+	orders   derived.Changed[string]
 	mu       sync.Mutex // makes an order and its entities one change
 	entities map[links.Key]struct{}
 }
 
 // Feed starts collecting changes, until stop is called. It doesn't start the index: Links does.
 func (l *OrderList) Feed() (f *LinkFeed, stop func()) {
-	f = &LinkFeed{orders: changedCases{wake: make(chan struct{}, 1)}, entities: map[links.Key]struct{}{}}
+	f = &LinkFeed{entities: map[links.Key]struct{}{}}
 	l.feeds.Store(f, nil)
 	return f, func() { l.feeds.Delete(f) }
 }
 
 // Wake returns a channel that receives when there may be something to take, or the index has become complete.
-func (f *LinkFeed) Wake() <-chan struct{} { return f.orders.wake }
+func (f *LinkFeed) Wake() <-chan struct{} { return f.orders.Wake() }
 
 // Take returns the changes since the last call.
 func (f *LinkFeed) Take() (c LinkChanges) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if c.Orders, c.All = f.orders.take(); !c.All {
+	if c.Orders, c.All = f.orders.Take(); !c.All {
 		c.Entities = slices.Collect(maps.Keys(f.entities))
 	}
 	f.entities = map[links.Key]struct{}{}
@@ -57,7 +58,7 @@ func (f *LinkFeed) Take() (c LinkChanges) {
 func (f *LinkFeed) note(order string, entities []links.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.orders.keep(order) {
+	if f.orders.Keep(order) {
 		for _, k := range entities {
 			f.entities[k] = struct{}{}
 		}

@@ -5,6 +5,7 @@
 //	labels.go   the statements in a row: disputes, fraud warnings and label events
 //	maturity.go when an order without a label becomes good, and how that is estimated
 //	clock.go    the time up to which the orders of a table have aged
+//	summary.go  the few times of an order that its outcome and the maturity depend on
 //	interval.go the confidence interval of a share
 //
 // Package labelfile reads files of labels. docs/outcomes.md has the rules.

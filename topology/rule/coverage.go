@@ -31,10 +31,17 @@ const fewOrders = 20
 
 // Coverage returns the coverage of every rule, by id. The sample is keyed by order id.
 func (s *Set) Coverage(sample map[string]*table.Order) map[string]Coverage {
-	c := &coverer{keys: s.keys, events: map[string][]*frame{}, feeds: map[*seriesSpec]gaps{}, known: map[string]bool{}}
-	for _, id := range slices.Sorted(maps.Keys(sample)) {
-		c.add(id, sample[id])
+	c := s.newCoverer()
+	for id, o := range sample {
+		order := c.addOrder(o.Created, 1)
+		eachFrame(id, o, func(t event.Type, f *frame) {
+			c.events[t.String()] = append(c.events[t.String()], sampledEvent{order, f})
+		})
 	}
+	return c.coverAll(s)
+}
+
+func (c *coverer) coverAll(s *Set) map[string]Coverage {
 	all := make(map[string]Coverage, len(s.rules))
 	for _, r := range s.rules {
 		if r.order != nil {
@@ -91,22 +98,43 @@ func union(all ...gaps) gaps {
 // nil frame, they return what no event in the sample has.
 type coverer struct {
 	keys    map[string]*expr
-	created []string             // ids of the orders that have an order.created
-	events  map[string][]*frame  // by type, as rules see them
-	feeds   map[*seriesSpec]gaps // caches feed()
-	known   map[string]bool      // caches whether any event has a field
+	weights []int                     // by order: how many alike it stands for
+	created []int                     // the orders that have an order.created
+	events  map[string][]sampledEvent // by type, as rules see them
+	feeds   map[*seriesSpec]gaps      // caches feed()
+	known   map[string]bool           // caches whether any event has a field
+
+	has     func(fieldUse, *field, *frame) bool
+	onField func(fieldUse, *field) // if set, it is called for each field that is looked for
 }
 
-func (c *coverer) add(id string, o *table.Order) {
-	if o.Created {
-		c.created = append(c.created, id)
+type sampledEvent struct {
+	order int
+	frame *frame
+}
+
+func (s *Set) newCoverer() *coverer {
+	return &coverer{keys: s.keys, events: map[string][]sampledEvent{}, feeds: map[*seriesSpec]gaps{},
+		known: map[string]bool{}, has: func(_ fieldUse, of *field, f *frame) bool { return of.isIn(f) }}
+}
+
+// addOrder returns the number of a new order in the sample.
+func (c *coverer) addOrder(isCreated bool, weight int) int {
+	if isCreated {
+		c.created = append(c.created, len(c.weights))
 	}
+	c.weights = append(c.weights, weight)
+	return len(c.weights) - 1
+}
+
+// eachFrame passes an order's events to the callback, as rules see them.
+func eachFrame(id string, o *table.Order, fn func(event.Type, *frame)) {
 	for _, e := range o.Entries {
 		as := func(t event.Type) {
 			f := &frame{facts: &Facts{Type: t, At: event.UnixMilli(e.AtMs), OrderID: id, Order: o, Entry: e}}
 			f.currency = currencyOf(f.facts)
 			f.digits, _ = event.Exponent(f.currency)
-			c.events[t.String()] = append(c.events[t.String()], f)
+			fn(t, f)
 		}
 		if e.Attempt {
 			as(event.PaymentAttempted)
@@ -120,14 +148,18 @@ func (c *coverer) add(id string, o *table.Order) {
 // cover counts the orders that have an event of the given types without gaps. Orders without such an event aren't
 // relevant, and nor are those that lack something occasional: a rule about coupons needn't see orders without one.
 func (c *coverer) cover(types []string, lacks func(*frame) gaps) Coverage {
-	best := map[string]gaps{}
+	best, ofFrame := make(map[int]gaps, len(c.weights)), map[*frame]gaps{}
 	for _, name := range types {
-		for _, f := range c.events[name] {
-			g := lacks(f)
-			if before, ok := best[f.facts.OrderID]; ok {
+		for _, e := range c.events[name] {
+			g, ok := ofFrame[e.frame]
+			if !ok {
+				g = lacks(e.frame)
+				ofFrame[e.frame] = g
+			}
+			if before, ok := best[e.order]; ok {
 				g = closer(before, g)
 			}
-			best[f.facts.OrderID] = g
+			best[e.order] = g
 		}
 	}
 	// Every order should have a payment attempt. A shop system's payments often have none.
@@ -140,15 +172,15 @@ func (c *coverer) cover(types []string, lacks func(*frame) gaps) Coverage {
 		}
 	}
 	out, orders := Coverage{On: types}, map[string]int{}
-	for _, g := range best {
+	for order, g := range best {
 		if slices.ContainsFunc(g, isOccasional) {
 			continue
 		}
-		if out.Relevant++; len(g) == 0 {
-			out.Seen++
+		if out.Relevant += c.weights[order]; len(g) == 0 {
+			out.Seen += c.weights[order]
 		}
 		for _, name := range g {
-			orders[name]++
+			orders[name] += c.weights[order]
 		}
 	}
 	if out.Relevant == 0 {
@@ -248,7 +280,7 @@ func (c *coverer) key(kind string, f *frame) gaps {
 	if key.text == nil {
 		return nil
 	}
-	return c.field(kind, &key, f)
+	return c.lookFor(fieldUse{kind, true}, &key, f)
 }
 
 // feed returns the gaps that keep a feature empty. A single event without gaps is enough to feed it.
@@ -278,20 +310,30 @@ func (c *coverer) feed(s *seriesSpec) gaps {
 }
 
 func (c *coverer) field(name string, of *field, f *frame) gaps {
-	has := func(f *frame) bool {
-		if of.text != nil {
-			return of.text(f.facts) != ""
-		}
-		_, known := of.num(f)
-		return known
+	return c.lookFor(fieldUse{name: name}, of, f)
+}
+
+// isIn reports whether an event has the field.
+func (d *field) isIn(f *frame) bool {
+	if d.text != nil {
+		return d.text(f.facts) != ""
 	}
-	if f == nil {
-		if _, ok := c.known[name]; !ok {
-			c.known[name] = slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(c.events))...), has)
-		}
-		has = func(*frame) bool { return c.known[name] }
+	_, known := d.num(f)
+	return known
+}
+
+func (c *coverer) lookFor(use fieldUse, of *field, f *frame) gaps {
+	if c.onField != nil {
+		c.onField(use, of)
 	}
-	if has(f) {
+	name := use.name
+	if _, ok := c.known[name]; !ok && f == nil {
+		has := func(e sampledEvent) bool { return c.has(use, of, e.frame) }
+		for _, events := range c.events {
+			c.known[name] = c.known[name] || slices.ContainsFunc(events, has)
+		}
+	}
+	if f == nil && c.known[name] || f != nil && c.has(use, of, f) {
 		return nil
 	}
 	return gaps{cmp.Or(derivedFields[name], eventFields[name], name)}

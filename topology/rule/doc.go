@@ -38,6 +38,7 @@
 //	exception.go  `unless` in order rules
 //	guard.go      contains a panic to the rule that caused it
 //	coverage.go   what rules can see of a sample of orders
+//	shapes.go     the same, from which fields each order has
 //	cost.go       what a rule costs in state and time
 //
 // Three values: an unknown operand (a missing field, a feature that is still warming, a division by zero) makes a comparison

@@ -1,13 +1,14 @@
 // Package coverage reports which rules can fire on the events that really arrive, and which providers have gone silent.
 // It serves GET /v1/coverage, `weir rules coverage` and the Prometheus gauges about providers.
 //
-// Everything is computed from the groups' tables, so all view servers agree and a restart loses nothing. Only the
-// result is cached. It has no personal data, so erasing a customer doesn't concern this package.
+// Everything is computed from the groups' tables, so all view servers agree and a restart loses nothing.
+// It keeps times, order ids and which fields are present, but no personal data.
 //
 //	report.go   the result, and the status of a rule
 //	fraud.go    which kinds of fraud the rules can find
 //	warming.go  which rules are waiting for new features to fill
 //	survey.go   collects the newest orders and each provider's activity in one pass over the table
+//	follow.go   finds the same from the table's changes; view servers use this
 //	silence.go  decides whether a provider is silent
 //	fixes.go    how to get an event or field from each provider
 //	monitor.go  runs the passes, caches the result and exports it to Prometheus

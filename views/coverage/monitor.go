@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -21,7 +22,7 @@ type Orders interface {
 	Progress() query.Progress
 }
 
-// A pass reads the whole table, so the pauses between passes grow with the time that one takes.
+// Without Follow, a pass reads the whole table, so the pauses between passes grow with the time that one takes.
 const (
 	passWithin = 2 * time.Minute
 	firstPause = 30 * time.Second
@@ -40,6 +41,7 @@ type Monitor struct {
 	Features Features
 
 	orders    Orders
+	follower  *follower     // nil without Follow
 	rules     *rule.Current // nil if there are no rules
 	providers []string
 	wanted    chan struct{} // asks Run for a pass
@@ -78,14 +80,14 @@ func (m *Monitor) Run(ctx context.Context) error {
 			if m.latest().findings != nil {
 				started := time.Now()
 				m.updateProviders(ctx)
-				pause = max(minPause, pauseFactor*time.Since(started))
+				pause = max(minPause, pauseFactor*m.scanTime(started))
 				continue
 			}
 		case <-m.wanted:
 		}
 		started := time.Now()
 		p := m.read(ctx, m.ruleSet())
-		took := time.Since(started)
+		took := m.scanTime(started)
 		p.freshUntil, pause = time.Now().Add(max(minFresh, freshFactor*took)), max(minPause, pauseFactor*took)
 		m.mu.Lock()
 		select {
@@ -96,6 +98,14 @@ func (m *Monitor) Run(ctx context.Context) error {
 		m.last, m.ended = p, make(chan struct{})
 		m.mu.Unlock()
 	}
+}
+
+// scanTime returns how long a pass has scanned the table. A follower's first pass says nothing about the next ones.
+func (m *Monitor) scanTime(started time.Time) time.Duration {
+	if m.follower != nil {
+		return 0
+	}
+	return time.Since(started)
 }
 
 // updateProviders renews only the part of the findings that Collect exports. In a small shop, the rules' coverage
@@ -116,7 +126,16 @@ func (m *Monitor) updateProviders(ctx context.Context) {
 func (m *Monitor) read(ctx context.Context, set *rule.Set) pass {
 	ctx, cancel := context.WithTimeout(ctx, passWithin)
 	defer cancel()
-	s, now, caughtUp := newSurvey(m.providers), time.Now(), m.orders.Progress().CaughtUpAt
+	now, caughtUp := time.Now(), m.orders.Progress().CaughtUpAt
+	if m.follower != nil {
+		warming, warmErr := warmAt(set, m.Features, now)
+		findings, err := m.follower.findings(ctx, set, warming, now, caughtUp)
+		if errors.Is(err, context.DeadlineExceeded) { // the scan goes on
+			err = ErrReading
+		}
+		return pass{findings: findings, err: cmp.Or(err, warmErr), rules: set}
+	}
+	s := newSurvey(m.providers)
 	err := m.orders.Each(ctx, s.add)
 	isPartial := errors.Is(err, context.DeadlineExceeded)
 	if err != nil && !isPartial {

@@ -75,15 +75,11 @@ func (s *survey) senders(sample map[string]*table.Order) []string {
 // findings evaluates the survey. The table had every event that was sent before caughtUp. A nil set has no rules.
 func (s *survey) findings(set *rule.Set, now, caughtUp time.Time, isPartial bool) *Findings {
 	orders, orderless := s.orders.trim(), s.orderless.trim()
-	out := &Findings{AsOf: now.UTC(), Providers: []ProviderHealth{}, Rules: []RuleCoverage{},
-		Fraud: []FraudCoverage{}, Warming: []WarmingRule{},
-		Sample: OrderSample{Orders: len(orders), Orderless: len(orderless), Partial: isPartial}}
+	size := OrderSample{Orders: len(orders), Orderless: len(orderless), Partial: isPartial}
 	if n := len(orders); n > 0 {
-		out.Sample.From = query.Known(event.UnixMilli(orders[n-1].row.LastAtMs).Time().UTC())
+		size.From = knownTime(orders[n-1].row.LastAtMs)
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.activity)) {
-		out.Providers = append(out.Providers, s.activity[name].health(name, now, caughtUp, isPartial))
-	}
+	out := newFindings(size, s.activity, now, caughtUp)
 	if set == nil {
 		return out
 	}
@@ -91,19 +87,35 @@ func (s *survey) findings(set *rule.Set, now, caughtUp time.Time, isPartial bool
 	for _, o := range slices.Concat(orderless, orders) {
 		sample[o.id] = o.row
 	}
-	coverage, senders := set.Coverage(sample), s.senders(sample)
+	out.addRules(set, set.Coverage(sample), s.senders(sample), s.warmAt)
+	return out
+}
+
+func knownTime(ms int64) *time.Time { return query.Known(event.UnixMilli(ms).Time().UTC()) }
+
+// newFindings returns findings without rules.
+func newFindings(sample OrderSample, providers map[string]*activity, now, caughtUp time.Time) *Findings {
+	out := &Findings{AsOf: now.UTC(), Providers: []ProviderHealth{}, Rules: []RuleCoverage{},
+		Fraud: []FraudCoverage{}, Warming: []WarmingRule{}, Sample: sample}
+	for _, name := range slices.Sorted(maps.Keys(providers)) {
+		out.Providers = append(out.Providers, providers[name].health(name, now, caughtUp, sample.Partial))
+	}
+	return out
+}
+
+func (f *Findings) addRules(set *rule.Set, coverage map[string]rule.Coverage, senders []string,
+	warmAt map[string]event.UnixMilli) {
 	for _, r := range set.Rules() {
 		c := coverage[r.ID]
-		if len(sample) == 0 {
+		if f.Sample.Orders+f.Sample.Orderless == 0 {
 			c.Gaps = nil // nothing has arrived, so nothing in particular is missing
 		}
 		if r.State != rule.Retired {
-			out.Rules = append(out.Rules, coverageOf(r.ID, c, senders))
+			f.Rules = append(f.Rules, coverageOf(r.ID, c, senders))
 		}
 	}
-	out.markWarming(s.warmAt)
-	out.Fraud = fraudCoverage(set, out.Rules, senders)
-	return out
+	f.markWarming(warmAt)
+	f.Fraud = fraudCoverage(set, f.Rules, senders)
 }
 
 // newest keeps the rows with the latest events.

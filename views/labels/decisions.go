@@ -13,6 +13,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/internal/derived"
 )
 
 // Alerts is the view of the alerts table.
@@ -24,11 +25,22 @@ type Alerts interface {
 type decided struct {
 	mu      sync.Mutex
 	seen    map[string]int64 // a checksum of the decisions, so that a busy entity costs nothing until they change
-	pending map[string]bool
+	pending derived.Changed[string]
+}
+
+// take returns the entities whose orders may lack labels.
+func (d *decided) take() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	entities, all := d.pending.Take()
+	if all {
+		return slices.Collect(maps.Keys(d.seen))
+	}
+	return slices.DeleteFunc(entities, func(entity string) bool { return d.seen[entity] == 0 })
 }
 
 const (
-	checkEvery = 200 * time.Millisecond
+	collectFor = 200 * time.Millisecond // between two batches
 	retryAfter = 5 * time.Second
 )
 
@@ -46,25 +58,31 @@ func (s *Service) Observe(entity string, c *table.Case) {
 	switch {
 	case sum == 0:
 		delete(d.seen, entity)
-		delete(d.pending, entity)
 	case sum != d.seen[entity]:
 		if d.seen == nil {
-			d.seen, d.pending = map[string]int64{}, map[string]bool{}
+			d.seen = map[string]int64{}
 		}
-		d.seen[entity], d.pending[entity] = sum, true
+		d.seen[entity] = sum
+		d.pending.Note(entity)
 	}
 }
 
 // Run sends the labels that follow from decisions on alerts, until ctx ends. Every view server does so. They need no
 // election, because they derive the same events, and an order stores each only once.
 func (s *Service) Run(ctx context.Context, alerts Alerts) error {
-	for pause, warned := checkEvery, false; retry.Pause(ctx, pause); {
+	s.decided.pending.KeepAll() // an earlier call may have ended in the middle of a batch
+	for pause, warned := collectFor, false; retry.Pause(ctx, pause); {
 		isReady, err := s.reconcile(ctx, alerts)
 		if err != nil && !warned && ctx.Err() == nil {
 			s.Logger.Warn("cannot label the orders of decided alerts; retrying", "error", err)
 		}
-		if pause, warned = checkEvery, err != nil || warned && !isReady; err != nil || !isReady {
+		if pause, warned = collectFor, err != nil || warned && !isReady; err != nil || !isReady {
 			pause = retryAfter
+			continue
+		}
+		select {
+		case <-s.decided.pending.Wake():
+		case <-ctx.Done():
 		}
 	}
 	return nil
@@ -73,34 +91,25 @@ func (s *Service) Run(ctx context.Context, alerts Alerts) error {
 // reconcile sends the missing labels of the pending entities. It reports false if a table can't be read yet. Entities
 // stay pending until their labels are sent.
 func (s *Service) reconcile(ctx context.Context, alerts Alerts) (isReady bool, err error) {
-	d := &s.decided
-	d.mu.Lock()
-	sums := map[string]int64{}
-	for entity := range d.pending {
-		sums[entity] = d.seen[entity]
-	}
-	d.mu.Unlock()
 	isReady = true
-	for entities := range slices.Chunk(slices.Collect(maps.Keys(sums)), 100) {
+	for left := s.decided.take(); len(left) > 0; {
 		var batch []Label
-		entities = slices.DeleteFunc(entities, func(entity string) bool {
+		n := min(len(left), 100)
+		for _, entity := range left[:n] {
 			missing, err := s.missingOf(alerts, entity)
-			batch, isReady = append(batch, missing...), isReady && err == nil
-			return err != nil
-		})
+			if batch = append(batch, missing...); err != nil {
+				isReady = false
+				s.decided.pending.Keep(entity)
+			}
+		}
 		if err = ctx.Err(); err == nil && len(batch) > 0 {
 			err = s.Send(ctx, batch)
 		}
 		if err != nil {
+			s.decided.pending.Keep(left...)
 			return isReady, err
 		}
-		d.mu.Lock()
-		for _, entity := range entities {
-			if d.seen[entity] == sums[entity] {
-				delete(d.pending, entity)
-			}
-		}
-		d.mu.Unlock()
+		left = left[n:]
 	}
 	return isReady, nil
 }

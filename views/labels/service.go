@@ -11,6 +11,8 @@ import (
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
+	"weir/views/internal/derived"
+	"weir/views/panics"
 )
 
 // Orders is the view of the orders table.
@@ -31,6 +33,8 @@ type Service struct {
 	Send     func(context.Context, []Label) error
 	Maturity time.Duration // the setting; 0 means that it is estimated
 	Logger   *slog.Logger
+	// Derived, if set, has the orders' facts, so that a survey needn't scan the table.
+	Derived *derived.Tables
 
 	uploading sync.Mutex
 	decided   decided
@@ -49,6 +53,7 @@ const (
 	// A survey reads the whole table, so the time until the next one grows with the orders. It doesn't depend on how
 	// long the survey took, which may have been spent waiting for an instance.
 	minFresh, freshPerOrder = time.Second, time.Millisecond
+	freshPerFact            = 10 * time.Microsecond
 )
 
 // Outcome returns an order's outcome. If that depends on the shop's maturity, and the last survey of the orders is old,
@@ -95,14 +100,12 @@ func (s *Service) survey() {
 	defer cancel()
 	var survey outcome.Survey
 	var fresh time.Duration
-	started, pacer := time.Now(), cores.NewPacer(unpacedSurvey)
-	err := s.Orders.Each(ctx, func(_ string, row *table.Order) {
-		for _, o := range append(slices.Clip(row.Earlier), row) {
-			survey.Add(o)
-		}
-		fresh += freshPerOrder
-		pacer.Rest(ctx.Done())
-	})
+	var err error
+	started := time.Now()
+	if failure := panics.AsError(func() error { fresh, err = s.addOrders(ctx, &survey); return nil }); failure != nil {
+		s.Logger.Error("cannot estimate the maturity of orders", "error", failure)
+		fresh, err = time.Minute, failure
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err == nil { // otherwise the table isn't ready, which requests report themselves
@@ -111,6 +114,28 @@ func (s *Service) survey() {
 	s.freshUntil = time.Now().Add(max(minFresh, fresh))
 	close(s.surveying)
 	s.surveying = nil
+}
+
+// addOrders adds all orders to a survey, and returns how long its result should be used.
+func (s *Service) addOrders(ctx context.Context, survey *outcome.Survey) (fresh time.Duration, err error) {
+	if s.Derived != nil {
+		err = s.Derived.Facts.Read(ctx, func(facts *derived.Facts) {
+			facts.Each(func(_ derived.Ref, f *derived.Fact) {
+				survey.AddSummary(&f.Summary)
+				fresh += freshPerFact
+			})
+		})
+		return fresh, err
+	}
+	pacer := cores.NewPacer(unpacedSurvey)
+	err = s.Orders.Each(ctx, func(_ string, row *table.Order) {
+		for _, o := range append(slices.Clip(row.Earlier), row) {
+			survey.Add(o)
+		}
+		fresh += freshPerOrder
+		pacer.Rest(ctx.Done())
+	})
+	return fresh, err
 }
 
 // lastLabel returns an order's latest label that has the given event id, or nil.

@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"time"
 
-	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/dataset"
+	"weir/views/internal/derived"
 	"weir/views/jobs"
 	"weir/views/panics"
 	"weir/views/query"
@@ -23,12 +23,7 @@ const (
 	Train   = "train"
 )
 
-const (
-	maxTime = 30 * time.Minute
-	// A job rests regularly, to leave the CPU to the live stream.
-	workFor = 30 * time.Millisecond
-	restFor = 10 * time.Millisecond
-)
+const maxTime = 30 * time.Minute
 
 var errTimeLimit = errors.New("stopped after 30 minutes; run `weir rules suggest` or `weir model train`, which have " +
 	"no time limit")
@@ -36,6 +31,9 @@ var errTimeLimit = errors.New("stopped after 30 minutes; run `weir rules suggest
 // Service runs one job at a time, because each needs the features of all orders in memory.
 type Service struct {
 	*jobs.Pool[Work]
+	// Budget is shared with the server's other background work. It is optional, and must be set before the first job.
+	Budget *derived.Budget
+
 	orders   dataset.Source
 	maturity time.Duration
 }
@@ -95,13 +93,10 @@ func (s *Service) Learn(r Request) (jobs.Job[Work], error) {
 }
 
 func (s *Service) run(ctx context.Context, r Request, base *rule.Document, update func(func(*Work))) error {
-	rested := time.Now()
+	pacer := s.Budget.Pacer()
 	progress := func(step string, done, total int64) {
 		update(func(w *Work) { w.Step, w.Done, w.Total = step, done, total })
-		if time.Since(rested) > workFor {
-			retry.Pause(ctx, restFor)
-			rested = time.Now()
-		}
+		pacer.Step(ctx)
 	}
 	table, err := dataset.Build(ctx, s.orders, dataset.Options{Current: base, Maturity: s.maturity,
 		Exchange: r.Exchange, Progress: progress})

@@ -31,6 +31,7 @@ type firstOrder struct {
 	line  *line
 	index int
 	at    event.UnixMilli
+	id    string // breaks ties
 }
 
 // represent notes whether a hold-out could have drawn the order that was stored last. It draws only an entity's first
@@ -52,8 +53,8 @@ func (r *reader) represent(answer *assessment.Record, total int64, currency stri
 	if reason.Entity == "" {
 		key += answer.OrderID
 	}
-	if first, ok := r.firsts[key]; !ok || at < first.at {
-		r.firsts[key] = firstOrder{l, index, at}
+	if first, ok := r.firsts[key]; !ok || at < first.at || at == first.at && answer.OrderID < first.id {
+		r.firsts[key] = firstOrder{l, index, at, answer.OrderID}
 	}
 }
 

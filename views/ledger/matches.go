@@ -10,6 +10,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // line is what a snapshot knows about a rule.
@@ -61,8 +62,8 @@ type gap struct {
 type evidence struct {
 	lines     map[string]*line
 	set       *rule.Set
-	traces    map[string]*trace // by order id
-	gaps      map[string][]gap  // by entity
+	traces    map[string]*trace   // by order id
+	gaps      map[links.Key][]gap // by entity
 	decisions []decision
 }
 
@@ -90,31 +91,71 @@ func (e *evidence) addMatch(orderID string, m match) {
 	}
 }
 
-func (e *evidence) addAlerts(entity string, row *table.Case) {
+// alertsRow is what the ledger needs of an entity's alerts, whatever the rules are now.
+type alertsRow struct {
+	alerts  []fraudAlert
+	dropped period // in which the row may have dropped whole alerts; zero if it hasn't
+}
+
+type fraudAlert struct {
+	rule, title string
+	live        bool
+	hits        []hit
+	trimmed     period // zero if it has all its hits
+	decision    decision
+}
+
+type hit struct {
+	orderID string
+	at      event.UnixMilli
+	version int64
+}
+
+func alertsRowOf(row *table.Case) (out alertsRow) {
 	oldest := never
 	for _, a := range row.Alerts {
 		oldest = min(oldest, event.UnixMilli(a.LastMs))
 		if a.Typology == rule.Operations || a.Status == alert.Withdrawn {
 			continue
 		}
-		l := e.lineOf(a.Rule, a.Title)
+		kept := fraudAlert{rule: a.Rule, title: a.Title, live: !a.Shadow, decision: decisionOf(a),
+			hits: make([]hit, len(a.HitsKept))}
+		for i, h := range a.HitsKept {
+			kept.hits[i] = hit{h.OrderId, event.UnixMilli(h.AtMs), int64(h.Version)}
+		}
+		kept.trimmed, _ = trimmed(a)
+		out.alerts = append(out.alerts, kept)
+	}
+	if alerts.MayHaveDropped(row, int64(oldest)-1) {
+		out.dropped = period{0, oldest}
+	}
+	return out
+}
+
+func (e *evidence) addAlerts(entity string, row alertsRow) {
+	addGap := func(l *line, p period) {
+		if p.to != 0 {
+			key := links.KeyOf(entity)
+			e.gaps[key] = append(e.gaps[key], gap{l, p})
+		}
+	}
+	for _, a := range row.alerts {
+		l := e.lineOf(a.rule, a.title)
 		if l == nil {
 			continue
 		}
-		for _, h := range a.HitsKept {
-			e.addMatch(h.OrderId, match{line: l, at: event.UnixMilli(h.AtMs), live: !a.Shadow,
-				current: l.rule != nil && h.Version == l.rule.Version})
+		if l.rule == nil { // a removed rule's title must not depend on the order of the rows
+			l.title = max(l.title, a.title)
 		}
-		if p, ok := trimmed(a); ok {
-			e.gaps[entity] = append(e.gaps[entity], gap{l, p})
+		for _, h := range a.hits {
+			e.addMatch(h.orderID, match{line: l, at: h.at, live: a.live,
+				current: l.rule != nil && h.version == int64(l.rule.Version)})
 		}
-		if !a.Shadow {
-			e.decisions = append(e.decisions, decisionOf(a))
+		if addGap(l, a.trimmed); a.live {
+			e.decisions = append(e.decisions, a.decision)
 		}
 	}
-	if alerts.MayHaveDropped(row, int64(oldest)-1) {
-		e.gaps[entity] = append(e.gaps[entity], gap{period: period{0, oldest}})
-	}
+	addGap(nil, row.dropped)
 }
 
 // trimmed returns the time in which an alert has only counted some of its matches.
@@ -169,23 +210,32 @@ func (e *evidence) addAnswer(r *assessment.Record, latest bool) {
 	}
 }
 
-// gapsOf returns the rules that may have matched an order without leaving a trace. A nil element stands for any rule.
-func (e *evidence) gapsOf(id string, row *table.Order) (lines []*line) {
-	if len(e.gaps) == 0 {
-		return nil
-	}
+// exposure says for which entities, and when, rules could have matched an order.
+type exposure struct {
+	entities []links.Key
+	times    []event.UnixMilli
+}
+
+func exposureOf(set *rule.Set, id string, row *table.Order) (x exposure) {
 	var entities []string
 	for _, entry := range row.Entries {
 		facts := rule.Facts{Type: event.Type(entry.Type), At: event.UnixMilli(entry.AtMs), OrderID: id, Order: row,
 			Entry: entry}
-		entities = e.set.Entities(entities, &facts)
+		if entities = set.Entities(entities, &facts); !entry.FollowsPayment() {
+			x.times = append(x.times, facts.At)
+		}
 	}
 	for _, entity := range entities {
+		x.entities = append(x.entities, links.KeyOf(entity))
+	}
+	return x
+}
+
+// gapsOf returns the rules that may have matched an order without leaving a trace. A nil element stands for any rule.
+func (e *evidence) gapsOf(x exposure) (lines []*line) {
+	for _, entity := range x.entities {
 		for _, g := range e.gaps[entity] {
-			isInside := func(entry *table.Entry) bool {
-				return !entry.FollowsPayment() && g.has(event.UnixMilli(entry.AtMs))
-			}
-			if slices.ContainsFunc(row.Entries, isInside) {
+			if slices.ContainsFunc(x.times, g.has) {
 				lines = append(lines, g.line)
 			}
 		}

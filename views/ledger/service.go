@@ -13,13 +13,16 @@ import (
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/table"
+	"weir/views/internal/derived"
 	"weir/views/query"
 )
 
 // Config holds the sources of a Service.
 type Config struct {
-	Orders func(ctx context.Context, fn func(id string, row *table.Order)) error
-	Alerts func(ctx context.Context, fn func(entity string, row *table.Case)) error
+	// Derived, if set, replaces Orders and Alerts: the service follows the tables instead of scanning them each time.
+	Derived *derived.Tables
+	Orders  func(ctx context.Context, fn func(id string, row *table.Order)) error
+	Alerts  func(ctx context.Context, fn func(entity string, row *table.Case)) error
 	// Answers is assessments.Service.EachNotable, or nil if no answers are recorded.
 	Answers  func(context.Context, func(r *assessment.Record, latest bool)) (since time.Time, complete bool, err error)
 	Progress func() query.Progress // of the orders table
@@ -49,6 +52,7 @@ var ErrReading = errors.New("still reading the orders for the ledger; retry in a
 // Service answers requests for the ledger. It reads nothing until the first one.
 type Service struct {
 	cfg    Config
+	read   func(context.Context, *Config, basis) (*snapshot, error)
 	wanted chan struct{} // asks Run for a pass
 
 	mu    sync.Mutex
@@ -65,7 +69,12 @@ type pass struct {
 
 // New returns a Service. Call Run to start it.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, wanted: make(chan struct{}, 1), last: pass{err: ErrReading}, ended: make(chan struct{})}
+	s := &Service{cfg: cfg, read: read, wanted: make(chan struct{}, 1), last: pass{err: ErrReading},
+		ended: make(chan struct{})}
+	if cfg.Derived != nil {
+		s.read = newFollower(cfg.Derived).read
+	}
+	return s
 }
 
 // Run reads the tables whenever a request needs that, until ctx ends. It frees a snapshot that nobody uses.
@@ -84,8 +93,14 @@ func (s *Service) Run(ctx context.Context) error {
 		}
 		started := time.Now()
 		reading, cancel := context.WithTimeout(ctx, passWithin)
-		snap, err := read(reading, &s.cfg, known)
+		snap, err := s.read(reading, &s.cfg, known)
 		cancel()
+		fresh := max(minFresh, freshFactor*time.Since(started))
+		if s.cfg.Derived != nil { // only the first pass is slow, and its scan goes on after the deadline
+			if fresh = minFresh; errors.Is(err, context.DeadlineExceeded) {
+				err = ErrReading
+			}
+		}
 		if err == nil {
 			known = snap.basis
 		} else if errors.Is(err, context.DeadlineExceeded) {
@@ -98,7 +113,7 @@ func (s *Service) Run(ctx context.Context) error {
 		default:
 		}
 		close(s.ended)
-		s.last = pass{snap, err, time.Now().Add(max(minFresh, freshFactor*time.Since(started)))}
+		s.last = pass{snap, err, time.Now().Add(fresh)}
 		s.ended = make(chan struct{})
 		s.mu.Unlock()
 	}
@@ -205,20 +220,4 @@ func (s *Service) Report(ctx context.Context, date string) (*Report, error) {
 	}
 	noon := time.Date(within.Year(), within.Month(), within.Day(), 12, 0, 0, 0, s.cfg.Zone)
 	return snap.report(snap.weekOf(event.UnixMilli(noon.UnixMilli())), s.Jumps()), nil
-}
-
-// pacer keeps a pass to half of one core, so that the stream isn't disturbed.
-type pacer struct {
-	rows    int
-	resumed time.Time
-}
-
-func (p *pacer) step() {
-	if p.rows++; p.rows%4096 != 0 {
-		return
-	}
-	if !p.resumed.IsZero() {
-		time.Sleep(min(time.Since(p.resumed), 100*time.Millisecond))
-	}
-	p.resumed = time.Now()
 }

@@ -16,6 +16,7 @@ import (
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/accuracy"
+	"weir/views/internal/derived"
 	"weir/views/links"
 	"weir/views/query"
 )
@@ -30,19 +31,59 @@ type period struct{ from, to event.UnixMilli }
 
 func (p period) has(at event.UnixMilli) bool { return p.from <= at && at < p.to }
 
-// times is a sorted list of the times at which orders were placed.
-type times []event.UnixMilli
+// times has the times at which orders were placed. Sorting them would cost more than all the rest of a snapshot, so
+// they are only grouped into spans of about three days.
+type times struct {
+	spans  map[event.UnixMilli]*timesSpan // by start
+	recent [64]*timesSpan                 // saves looking up most spans
+}
 
-func (t times) count(p period) int {
-	from, _ := slices.BinarySearch(t, p.from)
-	to, _ := slices.BinarySearch(t, p.to)
-	return max(to-from, 0)
+type timesSpan struct {
+	start   event.UnixMilli
+	offsets []uint32
+}
+
+const spanBits = 28
+
+func (t *times) add(at event.UnixMilli) {
+	start, span := at>>spanBits<<spanBits, &t.recent[uint64(at>>spanBits)%uint64(len(t.recent))]
+	if *span == nil || (*span).start != start {
+		if t.spans == nil {
+			t.spans = map[event.UnixMilli]*timesSpan{}
+		}
+		if t.spans[start] == nil {
+			t.spans[start] = &timesSpan{start: start}
+		}
+		*span = t.spans[start]
+	}
+	(*span).offsets = append((*span).offsets, uint32(at-start))
+}
+
+func (t *times) count(p period) (n int) {
+	for start, span := range t.spans {
+		if end := start + 1<<spanBits; p.from <= start && end <= p.to {
+			n += len(span.offsets)
+		} else if p.from < end && start < p.to {
+			for _, offset := range span.offsets {
+				if p.has(start + event.UnixMilli(offset)) {
+					n++
+				}
+			}
+		}
+	}
+	return n
 }
 
 // basis is what must be known about the whole shop before a single order can be judged.
 type basis struct {
 	maturity outcome.Maturity
 	ships    bool // it reports shipments
+}
+
+// judgesLike reports whether another basis gives every order the same outcome and fate.
+func (b *basis) judgesLike(other basis) bool {
+	other.maturity.Reports = b.maturity.Reports
+	return *b == other
 }
 
 // order is a fraudulent, matched or refused order.
@@ -83,14 +124,43 @@ type snapshot struct {
 	answersComplete bool
 }
 
-// read makes a snapshot. It reads the orders twice if the basis of the previous one no longer applies.
+// read makes a snapshot by scanning the tables. It reads the orders twice if the known basis no longer applies.
 func read(ctx context.Context, cfg *Config, known basis) (*snapshot, error) {
-	book, set := cfg.Rules()
-	exchange, err := cfg.Exchange()
+	s, e, err := newSnapshot(cfg, known)
 	if err != nil {
 		return nil, err
 	}
-	s := snapshot{basis: known, asOf: time.Now().UTC(), now: cfg.Progress().Watermark, zone: cfg.Zone, set: set,
+	pacer := new(derived.Budget).Pacer()
+	err = cfg.Alerts(ctx, func(entity string, row *table.Case) {
+		pacer.Step(ctx)
+		e.addAlerts(entity, alertsRowOf(row))
+	})
+	if err == nil {
+		err = s.readAnswers(ctx, cfg, e, pacer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := newReader(s, e)
+	if s.basis, err = r.readOrders(ctx, cfg, pacer); err == nil && !r.judgesLike(s.basis) {
+		r = newReader(s, e)
+		_, err = r.readOrders(ctx, cfg, pacer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.basis = s.basis
+	return r.finish(), nil
+}
+
+// newSnapshot returns a snapshot that has only the rules, and empty evidence for it.
+func newSnapshot(cfg *Config, known basis) (*snapshot, *evidence, error) {
+	book, set := cfg.Rules()
+	exchange, err := cfg.Exchange()
+	if err != nil {
+		return nil, nil, err
+	}
+	s := &snapshot{basis: known, asOf: time.Now().UTC(), now: cfg.Progress().Watermark, zone: cfg.Zone, set: set,
 		exchange: exchange, lines: map[string]*line{}, answersComplete: true}
 	if s.now != 0 {
 		s.kept = s.now.Add(-min(alerts.DefaultRetention, cmp.Or(cfg.OrderRetention, alerts.DefaultRetention)))
@@ -107,46 +177,23 @@ func read(ctx context.Context, cfg *Config, known basis) (*snapshot, error) {
 			s.lines[r.ID] = l
 		}
 	}
-	e, err := s.readMatches(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	r := reader{snapshot: s, evidence: e}
-	found, err := r.readOrders(ctx, cfg)
-	if known.maturity.Reports = found.maturity.Reports; err == nil && found != known {
-		r = reader{snapshot: s, evidence: e}
-		r.basis = found
-		_, err = r.readOrders(ctx, cfg)
-	}
-	if err != nil {
-		return nil, err
-	}
-	r.basis = found
-	r.finish()
-	s = r.snapshot // a copy, so that the evidence and its ids can be freed
-	return &s, nil
+	return s, &evidence{lines: s.lines, set: set, traces: map[string]*trace{}, gaps: map[links.Key][]gap{}}, nil
 }
 
-func (s *snapshot) readMatches(ctx context.Context, cfg *Config) (*evidence, error) {
-	e := &evidence{lines: s.lines, set: s.set, traces: map[string]*trace{}, gaps: map[string][]gap{}}
-	var pace pacer
-	err := cfg.Alerts(ctx, func(entity string, row *table.Case) {
-		pace.step()
-		e.addAlerts(entity, row)
-	})
-	if err != nil || cfg.Answers == nil {
-		return e, err
+func (s *snapshot) readAnswers(ctx context.Context, cfg *Config, e *evidence, pacer *derived.Pacer) error {
+	if cfg.Answers == nil {
+		return nil
 	}
 	asks := false
 	since, complete, err := cfg.Answers(ctx, func(r *assessment.Record, latest bool) {
-		pace.step()
+		pacer.Step(ctx)
 		e.addAnswer(r, latest)
 		asks = true
 	})
 	if s.answersComplete = complete; asks {
 		s.answersSince = since
 	}
-	return e, err
+	return err
 }
 
 // reader joins the orders with the evidence.
@@ -156,71 +203,71 @@ type reader struct {
 	seen     map[*trace]bool
 	heldOut  []order               // each with its rule as `blocker`
 	firsts   map[string]firstOrder // by rule and entity; see represent
+	arrivals []arrival             // one for each time at which a running rule was changed
+}
+
+// arrival has the earliest of the judged orders that have arrived since a time.
+type arrival struct{ since, placed event.UnixMilli }
+
+func newReader(s *snapshot, e *evidence) *reader {
+	r := &reader{snapshot: *s, evidence: e, seen: make(map[*trace]bool, len(e.traces)), firsts: map[string]firstOrder{}}
+	r.span = period{from: never}
+	for _, l := range r.lines {
+		if a := (arrival{l.changed, never}); l.isRunning() && !slices.Contains(r.arrivals, a) {
+			r.arrivals = append(r.arrivals, a)
+		}
+	}
+	return r
 }
 
 // readOrders adds all orders, and returns the basis that they show.
-func (r *reader) readOrders(ctx context.Context, cfg *Config) (found basis, err error) {
-	r.seen, r.firsts, r.span = map[*trace]bool{}, map[string]firstOrder{}, period{from: never}
+func (r *reader) readOrders(ctx context.Context, cfg *Config, pacer *derived.Pacer) (found basis, err error) {
 	var survey outcome.Survey
-	var pace pacer
 	err = cfg.Orders(ctx, func(id string, row *table.Order) {
-		pace.step()
-		own := period{to: never} // tells the matches of orders with the same id apart
-		for i := len(row.Earlier); i >= 0; i-- {
-			o := row
-			if i < len(row.Earlier) {
-				o = row.Earlier[i]
-			}
-			if survey.Add(o); len(o.Entries) == 0 {
-				continue
-			}
-			if i > 0 {
-				own.from = event.UnixMilli(o.Entries[0].AtMs)
-			}
-			found.ships = found.ships || hasShipped(o)
-			r.add(id, o, own)
-			own = period{to: own.from}
+		pacer.Step(ctx)
+		for _, o := range append(slices.Clip(row.Earlier), row) {
+			survey.Add(o)
 		}
+		eachOrder(row, func(o *table.Order, counts period) {
+			found.ships = found.ships || hasShipped(o)
+			r.add(id, o, counts)
+		})
 	})
 	found.maturity = survey.Current(cfg.Maturity, r.asOf)
 	return found, err
 }
 
+// eachOrder passes a row's orders that have events to the callback, each with the period in which it had the id.
+func eachOrder(row *table.Order, fn func(*table.Order, period)) {
+	own := period{to: never}
+	for i, o := range slices.Backward(append(slices.Clip(row.Earlier), row)) {
+		if len(o.Entries) == 0 {
+			continue
+		}
+		if i > 0 {
+			own.from = event.UnixMilli(o.Entries[0].AtMs)
+		}
+		fn(o, own)
+		own = period{to: own.from}
+	}
+}
+
 // add adds an order, with the matches that its id had in a period.
 func (r *reader) add(id string, row *table.Order, counts period) {
 	result := outcome.Current(row, r.maturity)
-	t, first := r.evidence.traces[id], cmp.Or(row.Creation(), row.Entries[0])
+	first := cmp.Or(row.Creation(), row.Entries[0])
 	o := order{at: event.UnixMilli(links.TimeOf(row))}
 	o.Fraud, o.Good = result.Kind == outcome.Fraud, result.Kind == outcome.Good
-	o.young, o.judged = o.at.Add(r.maturity.After) > r.maturity.NowFor(row), o.at >= r.kept && !first.Imported
 	for _, label := range row.Labels {
 		isDecision := outcome.SourceOf(label.EventId) == outcome.Analyst
 		o.decided, o.labelled = o.decided || isDecision, o.labelled || !isDecision
 	}
-	if first.Imported {
-		r.imported = append(r.imported, o.at)
-	}
-	if o.judged {
-		r.noteArrival(o.at, event.UnixMilli(first.ArrivedAtMs))
-		switch {
-		case o.young && o.labelled && o.Good:
-			r.goodSurplus++
-		case o.young && o.labelled && o.Fraud:
-			r.goodSurplus--
-		}
-	}
-	if t == nil && !o.Fraud {
+	r.judge(&o, r.maturity.NowFor(row), event.UnixMilli(first.ArrivedAtMs), first.Imported)
+	if r.evidence.traces[id] == nil && !o.Fraud {
 		r.count(&o)
 		return
 	}
-	switch {
-	case t == nil:
-		t = new(trace)
-	case counts.to != never: // answers are about the newest order with an id
-		t = &trace{matches: t.matches}
-	default:
-		r.seen[t] = true
-	}
+	t := r.claimTrace(id, counts)
 	var cancelledAt event.UnixMilli
 	if o.fate, cancelledAt = r.fateOf(row, t.refusal); o.fate == refused && result.Source == outcome.Age {
 		o.Good = false // the shop reports no approvals, so only the answer shows that it wasn't paid
@@ -228,10 +275,45 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 	o.Amount, o.Currency = accuracy.TotalOf(row, r.exchange)
 	o.person = personOf(id, row)
 	if o.Fraud {
-		counts.to, o.gaps = min(counts.to, result.KnownAt), r.evidence.gapsOf(id, row)
+		counts.to, o.gaps = min(counts.to, result.KnownAt), r.evidence.gapsOf(exposureOf(r.set, id, row))
 	}
 	o.addMatches(t, counts, cancelledAt)
 	r.keep(&o, t, row.TotalMinor, row.Currency)
+}
+
+// judge decides whether an order is young and whether rules saw it, given the time up to which it has aged.
+func (r *reader) judge(o *order, now, arrived event.UnixMilli, isImported bool) {
+	o.young, o.judged = o.at.Add(r.maturity.After) > now, o.at >= r.kept && !isImported
+	if isImported {
+		r.imported.add(o.at)
+	}
+	if !o.judged {
+		return
+	}
+	for i, a := range r.arrivals {
+		if o.at < a.placed && arrived >= a.since {
+			r.arrivals[i].placed = o.at
+		}
+	}
+	switch {
+	case o.labelled && o.young && o.Good:
+		r.goodSurplus++
+	case o.labelled && o.young && o.Fraud:
+		r.goodSurplus--
+	}
+}
+
+// claimTrace returns the trace of the order that had an id in a period, and notes that the order has events.
+func (r *reader) claimTrace(id string, counts period) *trace {
+	t := r.evidence.traces[id]
+	switch {
+	case t == nil:
+		return new(trace)
+	case counts.to != never: // answers are about the newest order with an id
+		return &trace{matches: t.matches}
+	}
+	r.seen[t] = true
+	return t
 }
 
 // personOf tells buyers apart as well as the order allows.
@@ -243,15 +325,6 @@ func personOf(id string, row *table.Order) links.Key {
 		}
 	}
 	return links.KeyOf("order:" + id)
-}
-
-// noteArrival notes that the running rules have judged an order, if it arrived after their last change.
-func (r *reader) noteArrival(placed, arrived event.UnixMilli) {
-	for _, compiled := range r.set.Rules() {
-		if l := r.lines[compiled.ID]; l != nil && placed < l.ran.from && l.isRunning() && arrived >= l.changed {
-			l.ran.from = placed
-		}
-	}
 }
 
 // addMatches merges each rule's matches of a period into one.
@@ -294,11 +367,11 @@ func (r *reader) count(o *order) {
 	switch {
 	case !o.judged:
 	case o.Fraud:
-		r.fraud = append(r.fraud, o.at)
+		r.fraud.add(o.at)
 	case o.Good:
-		r.good = append(r.good, o.at)
+		r.good.add(o.at)
 	default:
-		r.pending = append(r.pending, o.at)
+		r.pending.add(o.at)
 	}
 }
 
@@ -318,7 +391,7 @@ func (r *reader) addBlocked(t *trace) {
 	r.keep(&o, t, total, asked.Currency)
 }
 
-func (r *reader) finish() {
+func (r *reader) finish() *snapshot {
 	for _, t := range r.evidence.traces {
 		if !r.seen[t] && t.refusal != nil && t.refusal.Action == assessment.Block {
 			r.addBlocked(t)
@@ -331,9 +404,6 @@ func (r *reader) finish() {
 		r.heldOut[i].blocker.sample.add(&r.heldOut[i])
 	}
 	slices.SortFunc(r.orders, func(a, b order) int { return cmp.Compare(a.at, b.at) })
-	for _, t := range []times{r.fraud, r.good, r.pending, r.imported} {
-		slices.Sort(t)
-	}
 	r.decisions = r.evidence.decisions
 	for _, gaps := range r.evidence.gaps {
 		for _, g := range gaps {
@@ -341,11 +411,14 @@ func (r *reader) finish() {
 		}
 	}
 	for _, l := range r.lines {
-		if l.isRunning() {
-			l.ran.to = never
+		for _, a := range r.arrivals { // a rule has judged the orders that arrived after its last change
+			if l.isRunning() && a.since == l.changed {
+				l.ran = period{min(l.ran.from, a.placed), never}
+			}
 		}
 	}
 	r.advise()
+	return new(r.snapshot) // a copy, so that the evidence and its ids can be freed
 }
 
 // ordersIn returns the stored orders of a period.

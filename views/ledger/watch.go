@@ -16,6 +16,7 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/internal/derived"
 	"weir/views/query"
 	"weir/views/search"
 )
@@ -36,13 +37,13 @@ type Watcher struct {
 	Progress  func() query.Progress // of the orders table, which knows about imports
 	Rules     func() (rulebook.Book, *rule.Set)
 	Logger    *slog.Logger
+	Budget    *derived.Budget // optional
 
 	jumps atomic.Pointer[map[string]*Jump] // has a nil value for each running rule without a jump
 }
 
 const (
 	checkEvery  = 15 * time.Second
-	restFactor  = 200 // a check takes at most this fraction of one core
 	maxRowsRead = 200
 )
 
@@ -63,7 +64,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		if err != nil && !failing {
 			w.Logger.Warn("cannot check the rules' shares of matches; retrying", "error", err)
 		}
-		pause, failing = max(checkEvery, restFactor*time.Since(started)), err != nil
+		pause, failing = checkEvery+w.Budget.Spend(time.Since(started)), err != nil
 	}
 }
 
@@ -218,8 +219,8 @@ var jumpedDesc = prometheus.NewDesc("weir_rule_share_jumped",
 // Describe implements prometheus.Collector.
 func (w *Watcher) Describe(out chan<- *prometheus.Desc) { out <- jumpedDesc }
 
-// Collect implements prometheus.Collector. Each running rule has a series at once, because the next check can be
-// minutes away.
+// Collect implements prometheus.Collector. Each running rule has a series at once, without waiting for the next
+// check.
 func (w *Watcher) Collect(out chan<- prometheus.Metric) {
 	_, set := w.Rules()
 	jumps := w.Jumps()

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"weir/topology/alert"
@@ -15,6 +14,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/internal/derived"
 )
 
 // Alerts is the view of the alerts table.
@@ -29,14 +29,11 @@ type Alerts interface {
 // Filler applies the rules' `add_to`, and deletes expired entries. Every view server runs one. They need no election,
 // because they derive the same entries from the same alerts.
 type Filler struct {
-	store  *Store
-	alerts Alerts
-	rules  *rule.Current
-	wake   chan struct{}
-
-	mu       sync.Mutex
-	pending  map[string]bool // entities whose entries don't agree with their alerts
-	overflow bool            // pending was full, so some entities are missing
+	store   *Store
+	alerts  Alerts
+	rules   *rule.Current
+	pending derived.Changed[string] // entities whose entries don't agree with their alerts
+	hasRun  bool
 }
 
 const (
@@ -53,43 +50,29 @@ const (
 
 // NewFiller returns a filler that observes alerts. Call it before the view starts. rules may be nil.
 func NewFiller(store *Store, alerts Alerts, rules *rule.Current) *Filler {
-	f := &Filler{store: store, alerts: alerts, rules: rules, wake: make(chan struct{}, 1), pending: map[string]bool{}}
+	f := &Filler{store: store, alerts: alerts, rules: rules, pending: derived.Changed[string]{Limit: maxPending}}
 	if rules != nil {
 		alerts.Observe(func(entity string, c *table.Case) {
 			if reconcile(rules.Load(), entity, c, store.Table.Of(entity), time.Now()).Len() > 0 {
-				f.note(entity)
-				f.signal()
+				f.pending.Note(entity)
 			}
 		})
 	}
 	return f
 }
 
-func (f *Filler) note(entity string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if len(f.pending) < maxPending {
-		f.pending[entity] = true
-	} else {
-		f.overflow = true
-	}
-}
-
-func (f *Filler) signal() {
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
-}
-
 // Run works until ctx ends.
 func (f *Filler) Run(ctx context.Context) error {
+	if f.hasRun { // the last call may have ended in the middle of a batch
+		f.alerts.Resync()
+	}
+	f.hasRun = true
 	check, sweep := time.NewTicker(checkEvery), time.NewTicker(sweepEvery)
 	defer check.Stop()
 	defer sweep.Stop()
 	targets, failing := f.targets(), false
 	for retry.Pause(ctx, minPause) {
-		wake := f.wake
+		wake := f.pending.Wake()
 		if failing {
 			wake = nil
 		}
@@ -130,11 +113,7 @@ func (f *Filler) targets() map[string]rule.AddTo {
 }
 
 func (f *Filler) fill(ctx context.Context) error {
-	f.mu.Lock()
-	entities, overflow := slices.Collect(maps.Keys(f.pending)), f.overflow
-	clear(f.pending)
-	f.overflow = false
-	f.mu.Unlock()
+	entities, overflow := f.pending.TakeSome()
 	if len(entities) == 0 {
 		return nil
 	}
@@ -154,12 +133,9 @@ func (f *Filler) fill(ctx context.Context) error {
 		return all, nil
 	})
 	if err = cmp.Or(err, full); err != nil {
-		for _, entity := range entities {
-			f.note(entity)
+		if f.pending.Keep(entities...); overflow {
+			f.pending.KeepAll()
 		}
-		f.mu.Lock()
-		f.overflow = f.overflow || overflow
-		f.mu.Unlock()
 	} else if overflow {
 		f.alerts.Resync()
 	}

@@ -12,15 +12,15 @@ import (
 
 	"weir/topology/lists"
 	"weir/topology/rulebook"
+	"weir/views/internal/derived"
 	"weir/views/panics"
 	"weir/views/query"
 )
 
 const (
-	// After each update the service rests for minRest, or restFactor times as long as the update took, up to maxRest.
-	// So a burst of alerts takes at most a quarter of a core.
-	minRest, maxRest, restFactor = 100 * time.Millisecond, 5 * time.Second, 3
-	retryAfter                   = time.Second
+	// After each update the service rests for minRest, or as long as the budget requires.
+	minRest    = 100 * time.Millisecond
+	retryAfter = time.Second
 	// firstWait is how long a request waits for the first cases, before it is told to retry.
 	firstWait = 2 * time.Second
 	// syncWait limits how long Sync waits.
@@ -38,16 +38,18 @@ type Config struct {
 	// OnChange, if set, is called after cases have changed. It must not block.
 	OnChange func()
 	Logger   *slog.Logger
+	Budget   *derived.Budget  // optional
 	Now      func() time.Time // defaults to time.Now
 }
 
 // Service keeps all cases in memory. Its methods may be called concurrently.
 type Service struct {
-	cfg    Config
-	start  func()
-	wanted chan struct{}      // closed by the first request
-	tried  chan struct{}      // closed after the first update, unless that only waited for the index of orders
-	syncs  chan chan struct{} // each is closed after the next update
+	cfg     Config
+	start   func()
+	release func()             // closes tried
+	wanted  chan struct{}      // closed by the first request
+	tried   chan struct{}      // closed after the first update, unless that only waited for the index of orders
+	syncs   chan chan struct{} // each is closed after the next update
 
 	mu      sync.RWMutex
 	index   *index
@@ -77,6 +79,7 @@ func New(cfg Config) *Service {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{})}
 	s.start = sync.OnceFunc(func() { close(s.wanted) })
+	s.release = sync.OnceFunc(func() { close(s.tried) })
 	return s
 }
 
@@ -174,14 +177,13 @@ func (s *Service) Run(ctx context.Context) error {
 	defer stop()
 	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables},
 		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists)}
-	release := sync.OnceFunc(func() { close(s.tried) })
 	for waiting := []chan struct{}(nil); ctx.Err() == nil; {
 		began := time.Now()
 		var err error
 		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take) }) {
 			err, u.joiner = errPanicked, nil // its state can't be trusted
 		}
-		rest := min(max(restFactor*time.Since(began), minRest), maxRest)
+		rest := max(s.cfg.Budget.Spend(time.Since(began)), minRest)
 		if errors.Is(err, errIndexing) {
 			rest = minRest
 		}
@@ -189,7 +191,7 @@ func (s *Service) Run(ctx context.Context) error {
 			rest = max(rest, retryAfter)
 		}
 		if !errors.Is(err, errIndexing) {
-			release()
+			s.release()
 		}
 		for _, done := range waiting {
 			close(done)

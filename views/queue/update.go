@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"weir/topology/table"
 	"weir/views/cases"
@@ -123,22 +124,28 @@ func (u *updater) publish(changed []*cases.Case, removed []string, exchange quer
 		entries[i] = newEntry(c, u.histories.of(c), now)
 	}
 	if len(entries)+len(removed) > maxInPlace {
-		x = x.rebuilt(entries, removed)
-		u.mu.Lock()
-	} else {
-		u.mu.Lock()
-		x.apply(entries, removed)
+		x, entries, removed = x.rebuilt(entries, removed), nil, nil
 	}
+	if u.show(x, entries, removed, exchange, state, now) && u.cfg.OnChange != nil {
+		u.cfg.OnChange()
+	}
+}
+
+// show applies changes to an index, and makes it the current one. It reports whether readers will see a difference.
+func (u *updater) show(x *index, entries []*Entry, removed []string, exchange query.Exchange, state State,
+	now time.Time) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	isNew := x != u.index
+	u.index = nil // a panic must not leave a half-updated index
+	x.apply(entries, removed)
 	awake := x.awake(now)
 	x.apply(awake, nil)
 	x.exchange, state.Version = exchange, u.state.Version
-	hasChanged := u.replaceAll || len(entries)+len(removed)+len(awake) > 0 || state.Partial != u.state.Partial
+	hasChanged := isNew || len(entries)+len(removed)+len(awake) > 0 || state.Partial != u.state.Partial
 	if hasChanged {
 		state.Version++
 	}
 	u.index, u.state, u.problem, u.replaceAll = x, state, nil, false
-	u.mu.Unlock()
-	if hasChanged && u.cfg.OnChange != nil {
-		u.cfg.OnChange()
-	}
+	return hasChanged
 }

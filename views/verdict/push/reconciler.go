@@ -21,8 +21,6 @@ import (
 
 const (
 	tickEvery = 200 * time.Millisecond
-	// During an attack, each new alert affects hundreds of orders. Resting leaves the CPU to the checkout.
-	restFactor, maxRest = 4, 5 * time.Second
 	// sendFor limits the time spent on sending before new changes are judged.
 	sendFor = time.Second
 	// maxBehind is how old the tables may be. In a longer backlog, an order may have shipped without weir knowing.
@@ -84,7 +82,9 @@ func (r *reconciler) run(ctx context.Context) error {
 	changes, stop := r.cfg.Source.Watch()
 	defer stop()
 	defer r.stats.clear(r.target.Name())
-	for retry.Pause(ctx, min(max(tickEvery, restFactor*r.judgedFor), maxRest)) {
+	// During an attack, each new alert affects hundreds of orders. Resting leaves the CPU to the checkout.
+	for retry.Pause(ctx, max(tickEvery, r.cfg.Budget.Spend(r.judgedFor))) {
+		r.judgedFor = 0
 		if err := r.tick(ctx, changes); err != nil {
 			return err
 		}

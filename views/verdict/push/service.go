@@ -12,6 +12,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/table"
 	"weir/views/election"
+	"weir/views/internal/derived"
 	"weir/views/internal/leader"
 	"weir/views/internal/tasks"
 	"weir/views/verdict"
@@ -52,6 +53,7 @@ type Config struct {
 	PublicURL string
 	Logger    *slog.Logger
 	Registry  prometheus.Registerer // may be nil
+	Budget    *derived.Budget       // optional
 }
 
 // Service pushes verdicts while its view server is elected.

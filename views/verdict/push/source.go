@@ -70,7 +70,7 @@ func (t *tables) Watch() (take func() Changes, stop func()) {
 }
 
 func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Order)) error {
-	return t.views.Orders.Each(ctx, fn)
+	return t.views.Derived.Orders.Each(ctx, "orders to hold", fn)
 }
 
 func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }

@@ -32,7 +32,7 @@ var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
-		topology/erasure.Requests
+		topology/erasure.Requests views/internal/derived
 		views.view views.Alerts views.OrderList views/orderlist.Index views/links.Index views/search.Index
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store
@@ -41,8 +41,8 @@ var stores = []store{
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing
-		views.feeds views.changedCases views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
-		views/deadletter.writing views/labels.Service views/lists.Filler views/live.cork views/live.pushes`},
+		views.feeds views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
+		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile cmd/weir/connect.go cmd/weir/tokens.go
 		cmd/weir/internal/pipeline/signin.go views/doctor/folder.go views/imports/folder.go`,

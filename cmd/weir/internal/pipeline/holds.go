@@ -47,7 +47,7 @@ func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdic
 	settings := push.Config{Kafka: cfg.Kafka, Topic: cfg.HoldsTopic(), Session: cfg.SessionTimeout, Targets: targets,
 		Source: push.FromTables(tables, judge, deps.Lists), Hold: assessment.Action(cfg.Verdicts.Hold),
 		Within: cfg.Verdicts.Within, Observe: cfg.Decide.Observing(), PublicURL: cfg.Serve.PublicURL,
-		Logger: deps.Logger}
+		Logger: deps.Logger, Budget: tables.Derived.Budget}
 	if deps.Registry != nil {
 		settings.Registry = deps.Registry
 	}

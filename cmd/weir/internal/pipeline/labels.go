@@ -13,7 +13,7 @@ import (
 // serveLabels connects labels to the API, and returns the task that labels the orders of decided alerts.
 func serveLabels(cfg *configs.Config, deps Deps, tables *views.Views, served *api.Deps) func(context.Context) error {
 	s := &labels.Service{Orders: tables.Orders, Maturity: cfg.Outcomes.Maturity, Logger: deps.Logger,
-		Send: labels.Kafka{Config: cfg.Kafka, Topic: cfg.Names().In(topology.Forwarded)}.Send}
+		Derived: tables.Derived, Send: labels.Kafka{Config: cfg.Kafka, Topic: cfg.Names().In(topology.Forwarded)}.Send}
 	served.Labels = s
 	tables.Alerts.Observe(s.Observe)
 	return func(ctx context.Context) error { return s.Run(ctx, tables.Alerts) }

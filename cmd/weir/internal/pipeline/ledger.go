@@ -16,9 +16,9 @@ func (w *wiring) serveLedger(records *assessments.Service) {
 		return
 	}
 	watcher := &ledger.Watcher{Alerts: tables.Alerts, Catalogue: served.Catalogue, Metrics: tables.Metrics,
-		Progress: tables.Orders.Progress, Rules: deps.Book.InForce, Logger: deps.Logger}
+		Progress: tables.Orders.Progress, Rules: deps.Book.InForce, Logger: deps.Logger, Budget: tables.Derived.Budget}
 	w.register(watcher)
-	served.Ledger = ledger.New(ledger.Config{Orders: tables.Orders.Each, Alerts: tables.CaseTables().EachAlerts,
+	served.Ledger = ledger.New(ledger.Config{Derived: tables.Derived,
 		Answers: records.EachNotable, Progress: tables.Orders.Progress, Rules: deps.Book.InForce, Jumps: watcher.Jumps,
 		Exchange: func() (query.Exchange, error) { return served.Catalogue.Exchange(tables.Metrics, time.Now()) },
 		Zone:     served.Catalogue.Shop.Location(), Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,

@@ -218,6 +218,7 @@ func (w *wiring) serveBooks() {
 		backtests.Order = views.VerdictRows{Views: w.tables}.Order
 		served.RuleBook, served.Backtests = deps.Book, backtests
 		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
+		served.Learning.Budget = w.tables.Derived.Budget
 		w.endJobs = append(w.endJobs, backtests.Close, served.Learning.Close)
 	}
 	if deps.MonitorBook != nil {
@@ -247,6 +248,7 @@ func (w *wiring) serveFindings() {
 	w.tasks.Add("incidents", incidents.Run)
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
+	monitor.Follow(tables.Derived)
 	monitor.Features, served.Coverage = tables.Entities, monitor
 	w.register(monitor)
 	w.tasks.Add("coverage", monitor.Run)

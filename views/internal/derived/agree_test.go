@@ -1,0 +1,258 @@
+package derived_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/outcome"
+	"weir/topology/rule"
+	"weir/topology/rulebook"
+	"weir/topology/table"
+	"weir/topology/testkit/ruletest"
+	"weir/views/coverage"
+	"weir/views/internal/derived"
+	"weir/views/internal/derived/derivedtest"
+	"weir/views/labels"
+	"weir/views/ledger"
+	"weir/views/query"
+)
+
+const (
+	day      = 24 * time.Hour
+	orderIDs = 120
+
+	fewRules = `
+rules:
+  - {id: a, on: order.created, entity: customer, when: total >= 100, score: 60, state: live}
+  - {id: b, on: payment.failed, entity: card, when: amount >= 50, score: 60, state: shadow}`
+	otherRules = `
+rules:
+  - {id: b, on: payment.attempted, entity: ip, when: known(card), score: 60, state: live}
+  - {id: c, on: order.created, entity: ip, when: total >= 1, score: 90, state: live, action: block,
+     holdout: 80/30d below 2000 EUR}`
+)
+
+// world changes a shop's tables at random.
+type world struct {
+	*derivedtest.Server
+	*rand.Rand
+	t        *testing.T
+	rules    *rule.Current
+	maturity time.Duration
+	types    []event.Type // that the shop sends
+	base     string
+	answers  []*assessment.Record
+}
+
+func newWorld(t *testing.T, seed uint64) *world {
+	return &world{Server: derivedtest.Start(t), Rand: rand.New(rand.NewPCG(seed, 59)), t: t, base: "EUR",
+		rules: rule.NewCurrent(ruletest.Compile(t, fewRules)), maturity: time.Duration(seed%3) * day,
+		types: []event.Type{event.PaymentAttempted, event.PaymentFailed, event.PaymentDisputed, event.OrderCancelled,
+			event.PaymentRefunded, event.PaymentFraudWarning}}
+}
+
+func pick[T any](w *world, of ...T) T { return of[w.IntN(len(of))] }
+
+func (w *world) id() string { return fmt.Sprint("o", w.IntN(orderIDs)) }
+
+// when returns a time that may be late, or in the future.
+func (w *world) when() int64 {
+	return time.Now().Add(2*day - time.Duration(w.Int64N(int64(8*day)))).UnixMilli()
+}
+
+func (w *world) addEvent(o *table.Order, kind event.Type) {
+	e := &table.Entry{Type: uint32(kind), AtMs: w.when(), ArrivedAtMs: time.Now().UnixMilli() - w.Int64N(9999),
+		EventId: pick(w, "stripe:1", "shopify:1", "adyen:1", "1"), Reference: pick(w, "p1", "p2"), Currency: "EUR",
+		AmountMinor: 500, Imported: w.IntN(8) == 0, Undone: w.IntN(12) == 0, Attempt: kind == event.PaymentFailed,
+		Card: pick(w, nil, &table.Card{Fingerprint: "f"})}
+	o.Entries, o.LastAtMs = append(o.Entries, e), max(o.LastAtMs, e.AtMs)
+	slices.SortFunc(o.Entries, func(a, b *table.Entry) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	switch kind {
+	case event.OrderCreated:
+		o.Created, o.CreatedAtMs, o.CustomerId = true, e.AtMs, fmt.Sprint("c", w.IntN(20))
+		o.TotalMinor, o.Currency = w.Int64N(9999), pick(w, "EUR", "EUR", "USD")
+		o.Client = pick(w, nil, &table.Client{Ip: "198.51.100.1"}, &table.Client{Ip: "10.0.0.1", DeviceId: "d"})
+	case event.OrderCancelled:
+		o.CancelledAtMs = e.AtMs
+	case event.PaymentCaptured:
+		o.CapturedMinor += e.AmountMinor
+	case event.PaymentRefunded:
+		o.RefundedMinor += e.AmountMinor
+	case event.ShipmentDispatched:
+		o.DispatchedAtMs = e.AtMs
+	}
+}
+
+func (w *world) changeOrder() {
+	key := derived.Key{Partition: int32(w.IntN(10) / 9), ID: w.id()} // the second partition gets only stray events
+	stored, _ := w.Orders.Row(key)
+	o := cmp.Or(stored, new(table.Order))
+	switch n := w.IntN(20); {
+	case n == 0: // expiry
+		o = nil
+	case !o.Created && key.Partition == 0 && n > 4:
+		w.addEvent(o, event.OrderCreated)
+	case n == 1 && o.Created: // erasure
+		o.CustomerId, o.Client = "erased", nil
+	case n == 2 && o.Created: // a reused id
+		o = &table.Order{Earlier: append(o.Earlier, o)}
+		stored.Earlier = nil
+		w.addEvent(o, event.OrderCreated)
+	case n <= 5:
+		o.Labels = append(o.Labels, &table.Entry{AtMs: w.when(), EventId: pick(w, outcome.UploadID, "weir:alert:a", "1"),
+			Type: uint32(pick(w, event.OrderLabelledFraud, event.OrderLabelledGood, event.OrderUnlabelled))})
+	default:
+		w.addEvent(o, pick(w, w.types...))
+	}
+	w.Orders.Put(key, o)
+}
+
+func (w *world) changeAlerts() {
+	a := &table.Alert{Rule: pick(w, "a", "b", "c"), Title: pick(w, "One", "Two"), Shadow: w.IntN(4) == 0,
+		StartedMs: w.when(), Hits: pick[int64](w, 3, 5000), Status: pick(w, "open", "confirmed", "withdrawn")}
+	for range 3 {
+		a.HitsKept = append(a.HitsKept, &table.HitRef{OrderId: w.id(), AtMs: w.when(), Version: 1})
+	}
+	row := &table.Case{Alerts: []*table.Alert{a}}
+	w.Alerts.Put(derived.Key{ID: fmt.Sprint("customer:c", w.IntN(20))}, pick(w, row, row, row, nil))
+
+	r := &assessment.Record{Asked: assessment.Asked{Amount: "700", Currency: "EUR"}}
+	r.OrderID, r.At, r.Action = w.id(), time.UnixMilli(w.when()), pick(w, assessment.Block, assessment.Challenge)
+	r.Reasons, r.HeldOut = []assessment.Reason{{Rule: a.Rule, Action: r.Action}}, pick(w, "", "c")
+	w.answers = append(w.answers[len(w.answers)/30:], r)
+}
+
+func (w *world) Each(ctx context.Context, fn func(string, *table.Order)) error {
+	return w.Orders.Each(ctx, fn)
+}
+
+func (w *world) Get(string) (*table.Order, int32, error) { return nil, 0, nil }
+
+func (w *world) Progress() query.Progress {
+	return query.Progress{Watermark: event.UnixMilli(time.Now().UnixMilli()), CaughtUpAt: time.Now()}
+}
+
+// services returns a function that asks the ledger, coverage and labels. Without derived tables, they scan.
+func (w *world) services(tables *derived.Tables) (ask func() []string) {
+	accounts := ledger.New(ledger.Config{Derived: tables, Orders: w.Orders.Each, Alerts: w.Alerts.Each,
+		Progress: w.Progress, Zone: time.UTC, Maturity: w.maturity, OrderRetention: 20 * day,
+		Rules:    func() (rulebook.Book, *rule.Set) { return rulebook.Book{}, w.rules.Load() },
+		Exchange: func() (query.Exchange, error) { return query.Exchange{Base: w.base}, nil },
+		Answers: func(_ context.Context, fn func(*assessment.Record, bool)) (time.Time, bool, error) {
+			for _, r := range w.answers {
+				fn(r, true)
+			}
+			return time.Now().Add(-9 * day), true, nil
+		}})
+	monitor := coverage.NewMonitor(w, w.rules, []string{"shopify", "stripe"})
+	if tables != nil {
+		monitor.Follow(tables)
+	}
+	outcomes := &labels.Service{Orders: w, Derived: tables, Maturity: w.maturity}
+	return func() (lines []string) {
+		var running sync.WaitGroup
+		defer running.Wait()
+		ctx, cancel := context.WithCancel(w.t.Context())
+		defer cancel()
+		running.Go(func() { _ = accounts.Run(ctx) }) // neither fails
+		running.Go(func() { _ = monitor.Run(ctx) })
+		add := func(answer any, err error) {
+			text, unwritable := json.Marshal(answer)
+			if err = cmp.Or(err, unwritable); err != nil {
+				w.t.Fatal(err)
+			}
+			lines = append(lines, strings.Split(string(text), "},")...)
+		}
+		add(accounts.Ledger(ctx, "", "", ""))
+		add(accounts.Report(ctx, ""))
+		add(monitor.Findings(ctx))
+		add(nil, w.Each(ctx, func(_ string, row *table.Order) { add(outcomes.Outcome(ctx, row, time.Now()), nil) }))
+		return lines
+	}
+}
+
+// comparer returns a function that lets time pass, and then compares following with scanning.
+func (w *world) comparer() func(step string, after time.Duration) {
+	followed, scanned := w.services(w.Derived), w.services(nil)
+	return func(step string, after time.Duration) {
+		time.Sleep(after)
+		got, want := append(followed(), "the end"), append(scanned(), "the end")
+		for i := range got {
+			if got[i] != want[i] {
+				w.t.Fatalf("%s, part %d:\nfollowed %s\nscanned  %s", step, i, got[i], want[i])
+			}
+		}
+	}
+}
+
+func TestFollowingAgreesWithScanning(t *testing.T) {
+	shipped, err := os.ReadFile("../../../configs/rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	few, other := ruletest.Compile(t, fewRules), ruletest.Compile(t, otherRules)
+	sets := []*rule.Set{few, few, other, other, ruletest.Compile(t, string(shipped))}
+	for seed := range uint64(3) {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, seed)
+			compare := w.comparer()
+			change := func() {
+				for range pick(w, 0, 3, 100) {
+					if w.changeOrder(); w.IntN(10) == 0 {
+						w.changeAlerts()
+					}
+				}
+			}
+			for step := range 40 {
+				switch step { // each changes how all orders are judged
+				case 12:
+					w.types = append(w.types, event.PaymentAuthorized, event.PaymentCaptured, event.PaymentVoided)
+				case 28:
+					w.types = append(w.types, event.ShipmentDispatched)
+				}
+				switch w.IntN(12) {
+				case 0:
+					w.Orders.Rebuild(func() { w.Alerts.Rebuild(change) })
+				case 1:
+					w.rules.Store(pick(w, sets...))
+				case 2:
+					w.base = pick(w, "EUR", "USD")
+				default:
+					change()
+				}
+				compare(fmt.Sprintf("seed %d, step %d", seed, step), pick(w, time.Minute, 5*time.Hour, 3*day))
+			}
+		})
+	}
+}
+
+func TestCoverageRefillsItsSample(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1)
+		compare := w.comparer()
+		for n := range 7000 {
+			o := new(table.Order)
+			w.addEvent(o, event.OrderCreated)
+			w.Orders.Put(derived.Key{ID: fmt.Sprint(n)}, o)
+		}
+		// First the spare rows are enough, and then they aren't. In the end, the providers' last events expire too.
+		for _, expired := range []int{0, 1000, 3500, 2490} {
+			for _, key := range w.Orders.Keys()[:expired] {
+				w.Orders.Put(key, nil)
+			}
+			compare(fmt.Sprint(expired, " expired"), time.Minute)
+		}
+	})
+}
