@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"weir/topology/rule"
+	"weir/topology/spelling"
 	"weir/views/accuracy"
 )
 
@@ -48,8 +49,12 @@ func adviceFor(l *line, t *tally) Advice {
 		bar = refusingBars
 	}
 	p := accuracy.NewProportion(int64(t.settledFraud), int64(t.settled))
+	verb := " were"
+	if t.settled == 1 {
+		verb = " was"
+	}
 	why := fmt.Sprintf("%d of %s fraud (%.0f%% to %.0f%%).", t.settledFraud,
-		plural(t.settled, "settled match was", "settled matches were"), 100*p.Low, 100*p.High)
+		spelling.Count(t.settled, "settled match")+verb, 100*p.Low, 100*p.High)
 	// Fraud that is already known can prove a rule before any of its orders has settled.
 	if floor := accuracy.NewProportion(int64(t.fraud()), int64(t.matched())); floor.Low > p.Low && floor.Low >= bar.sound {
 		p = accuracy.Proportion{Low: floor.Low, High: 1}
@@ -58,12 +63,12 @@ func adviceFor(l *line, t *tally) Advice {
 	isSound := p.Low >= bar.sound
 	switch {
 	case isSound && len(t.fraudsters) < minFraudsters:
-		why += fmt.Sprintf(" But they come from only %s.", plural(len(t.fraudsters), "buyer", "buyers"))
+		why += fmt.Sprintf(" But they come from only %s.", spelling.Count(len(t.fraudsters), "buyer"))
 	case isSound && inShadow && t.onlyLost == 0:
 		return Advice{keep, "Keep in shadow", why + " It found no lost order that the live rules missed."}
 	case isSound && inShadow:
 		return Advice{goLive, "Go live", fmt.Sprintf("%s It found %s that the live rules missed.", why,
-			plural(t.onlyLost, "lost order", "lost orders"))}
+			spelling.Count(t.onlyLost, "lost order"))}
 	case isSound:
 		return Advice{keep, "Keep", why}
 	case p.High < bar.useless && !inShadow:
@@ -76,11 +81,4 @@ func adviceFor(l *line, t *tally) Advice {
 		why = "None of its matches has settled yet."
 	}
 	return Advice{tooEarly, "Too early to say", why}
-}
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

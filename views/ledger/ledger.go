@@ -10,6 +10,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/rule"
+	"weir/topology/spelling"
 	"weir/views/query"
 )
 
@@ -114,7 +115,7 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 			"judged them.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
 	imported := s.imported.count(p)
 	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
-		plural(imported, "imported order", "imported orders"))
+		spelling.Count(imported, "imported order"))
 	add(p.from < s.kept, "expired", "Orders before %s are left out, because they or their alerts may have expired.",
 		s.date(s.kept))
 	add(slices.ContainsFunc(s.gaps, func(g period) bool { return g.from < p.to && p.from < g.to }), "dropped",
@@ -129,6 +130,6 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	leftOut := all.Stopped.LeftOut + all.Flagged.LeftOut + all.Failed.LeftOut + all.Missed.LeftOut + all.Good.LeftOut +
 		all.Blocked.LeftOut + all.Pending.LeftOut
 	add(leftOut > 0, "unconverted", "The amounts leave out %s without a total or an exchange rate.",
-		plural(leftOut, "order", "orders"))
+		spelling.Count(leftOut, "order"))
 	return notes
 }

@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/spelling"
 	"weir/views/accuracy"
 )
 
 // text formats a sum, as in "3 orders, 120.00 EUR".
 func (s *Sum) text() string {
-	text := plural(s.Orders, "order", "orders")
+	text := spelling.Count(s.Orders, "order")
 	if amounts := s.amounts(); amounts != "" {
 		text += ", " + amounts
 	}
@@ -53,7 +54,7 @@ func (s *Share) text() string {
 
 func (e *Estimate) text() string {
 	return fmt.Sprintf("%s (%s to %s) in %s; %d of %d held-out orders were fraud, and %d are still young",
-		e.Amount.Text(), e.Low.Text(), e.High.Text(), plural(e.Orders, "order", "orders"), e.Fraud, e.HeldOut, e.Waiting)
+		e.Amount.Text(), e.Low.Text(), e.High.Text(), spelling.Count(e.Orders, "order"), e.Fraud, e.HeldOut, e.Waiting)
 }
 
 // Print writes the ledger as tables. If it has several rules, those without matches are only counted.
@@ -98,7 +99,7 @@ func (l *Ledger) printRules(w io.Writer) {
 			r.Advice.Text)
 	}
 	if idle > 0 {
-		fmt.Fprintf(w, "%s matched no order.\n", plural(idle, "rule", "rules"))
+		fmt.Fprintf(w, "%s matched no order.\n", spelling.Count(idle, "rule"))
 	}
 	for _, r := range l.Rules {
 		if r.Jump != nil {
