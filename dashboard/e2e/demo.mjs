@@ -15,7 +15,8 @@ const LOADING_MS = 180_000 // the history takes about 20 s of CPU time, which a 
 /** Starts weir up in a folder, and returns its address and a function that stops it. */
 export async function up(t, folder, ...flags) {
   const args = ['up', '--data', join(folder, 'data'), '--listen', '127.0.0.1:0', '--kafka-listen', '127.0.0.1:0']
-  const weir = spawn(process.env.WEIR_BINARY, [...args, ...flags], { cwd: folder, env: { HOME: folder } })
+  const weir = spawn(process.env.WEIR_BINARY, [...args, ...flags],
+    { cwd: folder, env: { HOME: folder, GOCOVERDIR: process.env.GOCOVERDIR } })
   const exited = once(weir, 'exit')
   t.after(() => weir.kill('SIGKILL'))
   let output = ''

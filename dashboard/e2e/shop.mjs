@@ -13,7 +13,8 @@ if (!BINARY) throw new Error('set WEIR_BINARY to the weir binary to test (make b
 
 const START = '2026-03-02T00:00:00Z', NOON = '2026-03-03T12:00:00Z', PATIENCE_MS = 60_000
 const [FIRST_PORT, LAST_PORT] = (process.env.WEIR_E2E_PORTS ?? '20000-31999').split('-').map(Number)
-const env = { PATH: process.env.PATH, HOME: tmpdir(), WEIR_TOPICS_ACCOUNTS: 'accounts' }
+const env = { PATH: process.env.PATH, HOME: tmpdir(), GOCOVERDIR: process.env.GOCOVERDIR,
+  WEIR_TOPICS_ACCOUNTS: 'accounts' }
 
 /** Waits for a fact: asks until it is so, or fails with what it was last. */
 export async function until(what, ask, patience = PATIENCE_MS) {
