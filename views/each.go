@@ -18,8 +18,9 @@ const pageRows = 500
 
 // Each passes every order to the callback, which may keep it. Orders that change in the meantime may be of any version.
 func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) error {
+	table := decoded[rows.Order]{o.view, o.decode, pageWithin}
 	for from := (derived.Key{}); ; {
-		next, err := decoded[rows.Order]{o.view, o.decode}.Page(ctx, from, func(key derived.Key, row *rows.Order) error {
+		next, err := table.Page(ctx, from, func(key derived.Key, row *rows.Order) error {
 			fn(key.ID, row)
 			return nil
 		})
@@ -33,6 +34,8 @@ func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) 
 type decoded[R any] struct {
 	*view
 	decode func(key string, data []byte) (*R, error)
+	// wait is how long Page waits for an instance. The shared reader doesn't wait, because that would stall all views.
+	wait time.Duration
 }
 
 func (t decoded[R]) Available() error {
@@ -100,11 +103,11 @@ func (t decoded[R]) intact(key string, data []byte) *R {
 // pageWithin is how long a pass over a remote table waits for a restarting instance, rather than starting over.
 const pageWithin = 30 * time.Second
 
-func (v *view) awaitPage(ctx context.Context, partition int32, start string) ([]string, [][]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, pageWithin)
+func (t decoded[R]) awaitPage(ctx context.Context, partition int32, start string) ([]string, [][]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.wait)
 	defer cancel()
 	for {
-		keys, values, err := v.page(partition, start)
+		keys, values, err := t.page(partition, start)
 		if !errors.Is(err, engine.ErrUnreachable) || !retry.Pause(ctx, lookEvery) {
 			return keys, values, err
 		}

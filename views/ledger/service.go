@@ -80,6 +80,7 @@ func New(cfg Config) *Service {
 // Run reads the tables whenever a request needs that, until ctx ends. It frees a snapshot that nobody uses.
 func (s *Service) Run(ctx context.Context) error {
 	var known basis
+	var lastTook time.Duration
 	for {
 		select {
 		case <-ctx.Done():
@@ -95,10 +96,10 @@ func (s *Service) Run(ctx context.Context) error {
 		reading, cancel := context.WithTimeout(ctx, passWithin)
 		snap, err := s.read(reading, &s.cfg, known)
 		cancel()
-		fresh := max(minFresh, freshFactor*time.Since(started))
-		if s.cfg.Derived != nil { // only the first pass is slow, and its scan goes on after the deadline
-			if fresh = minFresh; errors.Is(err, context.DeadlineExceeded) {
-				err = ErrReading
+		took := time.Since(started)
+		if s.cfg.Derived != nil { // one slow pass has waited for the scan, which goes on after the deadline
+			if took, lastTook = min(took, lastTook), took; errors.Is(err, context.DeadlineExceeded) {
+				err, lastTook = ErrReading, 0
 			}
 		}
 		if err == nil {
@@ -113,7 +114,7 @@ func (s *Service) Run(ctx context.Context) error {
 		default:
 		}
 		close(s.ended)
-		s.last = pass{snap, err, time.Now().Add(fresh)}
+		s.last = pass{snap, err, time.Now().Add(max(minFresh, freshFactor*took))}
 		s.ended = make(chan struct{})
 		s.mu.Unlock()
 	}

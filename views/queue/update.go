@@ -23,7 +23,7 @@ type updater struct {
 	trusted   *trusted
 	rates     usedRates
 	base      string // the currency of the joiner's cases
-	indexed   bool   // the index of links has been complete once
+	indexed   bool   // the index of links has been complete since it last failed
 
 	// What is left to do, also after a failed update:
 	allAlerts, allOrders bool // read all rows again
@@ -39,7 +39,7 @@ func (u *updater) update(ctx context.Context, take func() Changes) error {
 	}
 	changes := take()
 	index, complete, err := u.cfg.Tables.Links(ctx)
-	if u.indexed = u.indexed || complete || changes.AllOrders; err != nil || !u.indexed {
+	if u.indexed = err == nil && (u.indexed || complete || changes.AllOrders); !u.indexed {
 		u.allAlerts, u.allOrders = true, true
 		return cmp.Or(err, errIndexing)
 	}

@@ -41,7 +41,8 @@ const (
 	retryPause     = time.Second
 )
 
-// changesPerPage keeps a scan moving in a busy shop: a round reads one more page for so many changes.
+// changesPerPage keeps a scan moving in a busy shop: a round reads one more page for so many changes. But it scans for
+// little longer than the changes took, because the complete views wait meanwhile.
 const changesPerPage = 100
 
 // Reader feeds a table's rows to views. It works in rounds: each reads the changed rows, and then a page for the views
@@ -166,6 +167,7 @@ func (r *Reader[R]) begin() (keys []Key, targets []*target[R]) {
 
 // round updates the targets, and returns the pause before the next round. What it can't read is left for that round.
 func (r *Reader[R]) round(ctx context.Context, keys []Key, targets []*target[R], pacer *Pacer) (time.Duration, error) {
+	began := time.Now()
 	for i, key := range keys {
 		row, err := r.Row(key)
 		if err == nil {
@@ -185,6 +187,7 @@ func (r *Reader[R]) round(ctx context.Context, keys []Key, targets []*target[R],
 			pause = min(pause, livePause)
 		}
 	}
+	until := time.Now().Add(time.Since(began) + livePause)
 	for pages := 1 + len(keys)/changesPerPage; pages > 0 && len(filling) > 0; pages-- {
 		next, err := r.Page(ctx, r.cursor, func(key Key, row *R) error { return r.put(ctx, filling, key, row, pacer) })
 		if err != nil {
@@ -199,7 +202,9 @@ func (r *Reader[R]) round(ctx context.Context, keys []Key, targets []*target[R],
 				left = append(left, t)
 			}
 		}
-		filling = left
+		if filling = left; time.Now().After(until) {
+			break
+		}
 	}
 	return pause, nil
 }

@@ -220,3 +220,23 @@ func TestTasksShareTheBudget(t *testing.T) {
 		})
 	}
 }
+
+func TestASlowScanInABusyShopDoesNotStallCompleteViews(t *testing.T) {
+	withShop(t, func(t *testing.T, s *shop) {
+		live := s.follow(derived.Live, ignore)
+		s.check(live)
+		s.Orders.Delay.Store(int64(time.Second))
+		defer time.Sleep(time.Hour) // until the scan ends
+		if _, _, err := s.follow(derived.Live, ignore).Peek(); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		for n := range 1000 {
+			s.set(n, 2)
+		}
+		began := time.Now()
+		if s.check(live); time.Since(began) > 2*time.Second {
+			t.Errorf("waited %s, want at most the time of two pages", time.Since(began))
+		}
+	})
+}
