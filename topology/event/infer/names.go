@@ -14,7 +14,7 @@ type: type eventtype event eventname kind action activity op status state orders
   shipmentstatus result outcome
 time: time timestamp eventtime occurredat createdat created eventtimestamp ts date datetime datecreated
   orderdate orderedat placedat purchasedat purchasedate orderpurchasetimestamp saledate invoicedate
-  paidat paymentdate shippedat updatedat updated
+  orderts paidat paymentdate shippedat updatedat updated
 order_id: orderid orderno ordernumber ordernr orderref orderreference orderuuid orderkey ordercode
   merchantreference purchaseid checkoutid reference order invoiceno invoicenumber invoiceid name number
 customer_id: customerid userid buyerid clientid customerno customernumber accountid memberid shopperid

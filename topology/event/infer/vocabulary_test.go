@@ -28,3 +28,10 @@ func TestTranslatedRecordsWithoutOrdersAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderTsIsTheTime(t *testing.T) {
+	record := []byte(`{"order_id":1,"order_ts":"2026-01-31T08:12:00Z","total_amount":5.50,"currency":"EUR"}`)
+	if _, err := From([][]byte{record, record}, "export", ""); err != nil {
+		t.Error(err)
+	}
+}
