@@ -9,6 +9,7 @@ import { up } from './demo.mjs'
 import { until } from './shop.mjs'
 
 const LOADING_MS = 300_000
+const PAYING_MS = 5000 // of event time: an attack's payments, which raise its alerts, follow its last order
 const ROWS = `[...document.querySelectorAll('.cases-row:not(.gone) a')].map(a => a.id.slice(5))`
 const CURRENT = `document.querySelector('.cases-row[aria-current] a')?.id.slice(5)`
 const PLACE = `${ROWS}.indexOf(${CURRENT})`
@@ -24,7 +25,7 @@ export function hour(at) {
     const staged = () => JSON.parse(readFileSync(join(folder, 'data', 'demo.json'), 'utf8')).staged
     const incidents = staged().length // the demo forgets them once they are sent
     await until('the staged incidents are over, and judged', async () => {
-      const end = Math.max(...staged().map(s => Date.parse(s.until)))
+      const end = Math.max(...staged().map(s => Date.parse(s.until))) + PAYING_MS
       const [demo, list] = [await get('/v1/demo'), await get('/v1/cases?status=open')]
       return [demo.progress === 1 && !list.meta.partial && Date.parse(list.meta.watermark) > end, list]
     }, LOADING_MS)
