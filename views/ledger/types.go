@@ -46,22 +46,28 @@ type Sum struct {
 }
 
 // Account has the figures of one rule, or of all. Each matched order is in exactly one of stopped, flagged, failed,
-// good, blocked and pending.
+// good, held, blocked, challenged, cancelled and pending. Only stopped is a proven saving.
 type Account struct {
 	Matched int `json:"matched" doc:"orders that it matched before their outcome was known"`
-	Fraud   int `json:"fraud" doc:"the matched orders that are fraud: stopped, flagged and failed"`
-	Stopped Sum `json:"stopped" doc:"fraud that was blocked, or cancelled after the match and before it shipped"`
+	Fraud   int `json:"fraud" doc:"those that are fraud: stopped, flagged, failed, and some held or cancelled ones"`
+	Stopped Sum `json:"stopped" doc:"proven fraud that was refused, or cancelled after the match and before it shipped"`
 	Flagged Sum `json:"flagged" doc:"fraud that it matched, but that went through anyway"`
 	Failed  Sum `json:"failed" doc:"fraud that it matched, and that ended for another reason, such as a decline"`
 	Missed  Sum `json:"missed" doc:"fraud that went through without its match, while it was running"`
 	Good    Sum `json:"good" doc:"good orders that it matched"`
-	Blocked Sum `json:"blocked" doc:"orders refused at checkout that have no label. They don't count as stopped"`
+	Blocked Sum `json:"blocked" doc:"orders blocked at checkout, without proof of fraud. They don't count as stopped"`
 	Pending Sum `json:"pending" doc:"other matched orders without an outcome"`
+
+	Held       Sum `json:"held" doc:"orders on hold that have neither shipped nor been cancelled. Not saved yet"`
+	HeldFraud  int `json:"held_fraud" doc:"how many of the held orders are known as fraud"`
+	Challenged Sum `json:"challenged" doc:"orders that didn't pass a challenge, without proof of fraud"`
+	Cancelled  Sum `json:"cancelled" doc:"orders cancelled after the match and before shipping, without proof of fraud"`
 
 	GoodCustomers int       `json:"good_customers" doc:"different customers among the good orders"`
 	GoodShare     *Share    `json:"good_share,omitempty" doc:"of all good orders; missing if there are none"`
 	Precision     *Share    `json:"precision,omitempty" doc:"fraud among the settled matches; missing if there are none"`
-	Estimate      *Estimate `json:"estimate,omitempty" doc:"the fraud among the blocked orders; needs a hold-out"`
+	Bounds        *Bounds   `json:"bounds,omitempty" doc:"set if precision leaves out prevented orders; show it instead"`
+	Estimate      *Estimate `json:"estimate,omitempty" doc:"fraud among blocked and challenged orders; needs a hold-out"`
 	Days          []Day     `json:"days" doc:"oldest first. A rule's days are only filled if you ask for that rule"`
 }
 
@@ -74,12 +80,20 @@ type Share struct {
 	Of    int     `json:"of"`
 }
 
+// Bounds is the range of a precision, from 0 to 1, that includes the orders which never got the chance of a chargeback.
+type Bounds struct {
+	Low      float64 `json:"low" doc:"if all unproven orders were good"`
+	High     float64 `json:"high" doc:"if all were fraud"`
+	Unproven int     `json:"unproven" doc:"held, blocked, challenged and cancelled orders that haven't settled"`
+	Of       int     `json:"of" doc:"these and the settled matches"`
+}
+
 // Estimate is the fraud that blocking prevented, judged by the matches that a hold-out let through.
 type Estimate struct {
 	Amount  alert.Money `json:"amount" doc:"by the disputes so far"`
 	Low     alert.Money `json:"low"`
 	High    alert.Money `json:"high" doc:"allows for disputes that may still arrive"`
-	Orders  int         `json:"orders" doc:"the blocked orders that the estimate covers"`
+	Orders  int         `json:"orders" doc:"the blocked and challenged orders that the estimate covers"`
 	HeldOut int         `json:"held_out" doc:"orders that were let through"`
 	Fraud   int         `json:"fraud" doc:"those that were paid and turned out to be fraud"`
 	Waiting int         `json:"waiting" doc:"those that are too young to be good"`
@@ -95,6 +109,10 @@ type Day struct {
 	Good    Sum    `json:"good"`
 	Blocked Sum    `json:"blocked"`
 	Pending Sum    `json:"pending"`
+
+	Held       Sum `json:"held"`
+	Challenged Sum `json:"challenged"`
+	Cancelled  Sum `json:"cancelled"`
 }
 
 // Rule is a rule's line in the ledger.
@@ -110,7 +128,7 @@ type Rule struct {
 
 // Advice says what to do with a rule. It rests on all orders that are kept, not only on those of the period.
 type Advice struct {
-	Action string `json:"action" enum:"keep,too_early,raise_limit,back_to_shadow,go_live"`
+	Action string `json:"action" enum:"keep,too_early,raise_limit,back_to_shadow,go_live,hold_out"`
 	Text   string `json:"text" example:"Raise its limit"`
 	Why    string `json:"why" doc:"a sentence with the figures behind it"`
 }
@@ -151,7 +169,7 @@ type Decisions struct {
 
 // Highlight is a sentence in two parts: Title, then a space, then Text.
 type Highlight struct {
-	Kind  string `json:"kind" enum:"jump,stopped,missed,flagged,good,blocked,go_live"`
+	Kind  string `json:"kind" enum:"jump,stopped,missed,flagged,good,blocked,go_live,held,challenged,cancelled"`
 	Title string `json:"title" doc:"the start of the sentence, for bold type"`
 	Text  string `json:"text" doc:"the rest of the sentence"`
 	Rule  string `json:"rule,omitempty" doc:"the id of the rule that it is about"`
