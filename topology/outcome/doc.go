@@ -3,6 +3,7 @@
 //
 //	outcome.go  the outcome of an order's row at a time
 //	labels.go   the statements in a row: disputes, fraud warnings and label events
+//	status.go   the risk status that a row has recorded
 //	maturity.go when an order without a label becomes good, and how that is estimated
 //	clock.go    the time up to which the orders of a table have aged
 //	summary.go  the few times of an order that its outcome and the maturity depend on

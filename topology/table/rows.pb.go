@@ -53,23 +53,24 @@ type Order struct {
 	Client              *Client `protobuf:"bytes,18,opt,name=client,proto3" json:"client,omitempty"`
 	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"` // unset if the shop sent none
 	// State, recomputed from entries.
-	CapturedMinor     int64     `protobuf:"varint,20,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`      // in the order's currency
-	RefundedMinor     int64     `protobuf:"varint,21,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`      // in the order's currency
-	PaidAtMs          int64     `protobuf:"varint,22,opt,name=paid_at_ms,json=paidAtMs,proto3" json:"paid_at_ms,omitempty"`                   // when captures reached the total; 0 = not yet
-	DispatchedAtMs    int64     `protobuf:"varint,23,opt,name=dispatched_at_ms,json=dispatchedAtMs,proto3" json:"dispatched_at_ms,omitempty"` // first dispatch
-	DeliveredAtMs     int64     `protobuf:"varint,24,opt,name=delivered_at_ms,json=deliveredAtMs,proto3" json:"delivered_at_ms,omitempty"`    // first delivery
-	CancelledAtMs     int64     `protobuf:"varint,25,opt,name=cancelled_at_ms,json=cancelledAtMs,proto3" json:"cancelled_at_ms,omitempty"`
-	LastAtMs          int64     `protobuf:"varint,26,opt,name=last_at_ms,json=lastAtMs,proto3" json:"last_at_ms,omitempty"`                            // greatest event time seen
-	Stages            uint32    `protobuf:"varint,27,opt,name=stages,proto3" json:"stages,omitempty"`                                                  // bit set of funnel stages already counted, see StageCreated…
-	Duplicates        int64     `protobuf:"varint,28,opt,name=duplicates,proto3" json:"duplicates,omitempty"`                                          // redeliveries of an event id already applied
-	ImportedAtMs      int64     `protobuf:"varint,29,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`                // wall clock of the latest import that had an event of the order; 0 = none
-	Entries           []*Entry  `protobuf:"bytes,30,rep,name=entries,proto3" json:"entries,omitempty"`                                                 // every event applied, at most MaxEntries
-	Findings          []string  `protobuf:"bytes,31,rep,name=findings,proto3" json:"findings,omitempty"`                                               // names of findings raised, each once
-	CreatedTotalMinor int64     `protobuf:"varint,32,opt,name=created_total_minor,json=createdTotalMinor,proto3" json:"created_total_minor,omitempty"` // total of order.created, what gmv counted
-	NextDueMs         int64     `protobuf:"varint,33,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`                         // when a rule of this order has to be judged again though no event comes; 0 = never
-	Raised            []*Raised `protobuf:"bytes,34,rep,name=raised,proto3" json:"raised,omitempty"`                                                   // hits of order rules that hold, sorted by (rule, key)
-	Earlier           []*Order  `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                 // orders that had this id before, oldest first; they have no earlier ones of their own
-	Labels            []*Entry  `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                   // label events, sorted like entries. Only package outcome reads them, so they change no figure
+	CapturedMinor     int64           `protobuf:"varint,20,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`      // in the order's currency
+	RefundedMinor     int64           `protobuf:"varint,21,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`      // in the order's currency
+	PaidAtMs          int64           `protobuf:"varint,22,opt,name=paid_at_ms,json=paidAtMs,proto3" json:"paid_at_ms,omitempty"`                   // when captures reached the total; 0 = not yet
+	DispatchedAtMs    int64           `protobuf:"varint,23,opt,name=dispatched_at_ms,json=dispatchedAtMs,proto3" json:"dispatched_at_ms,omitempty"` // first dispatch
+	DeliveredAtMs     int64           `protobuf:"varint,24,opt,name=delivered_at_ms,json=deliveredAtMs,proto3" json:"delivered_at_ms,omitempty"`    // first delivery
+	CancelledAtMs     int64           `protobuf:"varint,25,opt,name=cancelled_at_ms,json=cancelledAtMs,proto3" json:"cancelled_at_ms,omitempty"`
+	LastAtMs          int64           `protobuf:"varint,26,opt,name=last_at_ms,json=lastAtMs,proto3" json:"last_at_ms,omitempty"`                            // greatest event time seen
+	Stages            uint32          `protobuf:"varint,27,opt,name=stages,proto3" json:"stages,omitempty"`                                                  // bit set of funnel stages already counted, see StageCreated…
+	Duplicates        int64           `protobuf:"varint,28,opt,name=duplicates,proto3" json:"duplicates,omitempty"`                                          // redeliveries of an event id already applied
+	ImportedAtMs      int64           `protobuf:"varint,29,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`                // wall clock of the latest import that had an event of the order; 0 = none
+	Entries           []*Entry        `protobuf:"bytes,30,rep,name=entries,proto3" json:"entries,omitempty"`                                                 // every event applied, at most MaxEntries
+	Findings          []string        `protobuf:"bytes,31,rep,name=findings,proto3" json:"findings,omitempty"`                                               // names of findings raised, each once
+	CreatedTotalMinor int64           `protobuf:"varint,32,opt,name=created_total_minor,json=createdTotalMinor,proto3" json:"created_total_minor,omitempty"` // total of order.created, what gmv counted
+	NextDueMs         int64           `protobuf:"varint,33,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`                         // when a rule of this order has to be judged again though no event comes; 0 = never
+	Raised            []*Raised       `protobuf:"bytes,34,rep,name=raised,proto3" json:"raised,omitempty"`                                                   // hits of order rules that hold, sorted by (rule, key)
+	Earlier           []*Order        `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                 // orders that had this id before, oldest first; they have no earlier ones of their own
+	Labels            []*Entry        `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                   // label events, sorted like entries. Only package outcome reads them, so they change no figure
+	Statuses          []*StatusChange `protobuf:"bytes,45,rep,name=statuses,proto3" json:"statuses,omitempty"`                                               // oldest first; none if it was always approved. View servers send them, not the shop
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -353,6 +354,87 @@ func (x *Order) GetLabels() []*Entry {
 	return nil
 }
 
+func (x *Order) GetStatuses() []*StatusChange {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+// StatusChange says that an order has a risk status from a time on. It has no personal data. See outcome.Status.
+type StatusChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
+	AtMs          int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"` // wall clock
+	Rules         []string               `protobuf:"bytes,3,rep,name=rules,proto3" json:"rules,omitempty"`            // ids of the rules behind it, the deciding one first
+	Lists         []string               `protobuf:"bytes,4,rep,name=lists,proto3" json:"lists,omitempty"`            // names of the lists behind it
+	Source        string                 `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`          // of the deciding reason, see assessment.Reason
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StatusChange) Reset() {
+	*x = StatusChange{}
+}
+
+func (x *StatusChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StatusChange) ProtoMessage() {}
+
+func (x *StatusChange) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
+func (*StatusChange) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StatusChange) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *StatusChange) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *StatusChange) GetRules() []string {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+func (x *StatusChange) GetLists() []string {
+	if x != nil {
+		return x.Lists
+	}
+	return nil
+}
+
+func (x *StatusChange) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
 // Raised is a hit that an order has told of and that it must withdraw when it holds no longer.
 type Raised struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -375,7 +457,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[1]
+	mi := &file_rows_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +470,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{1}
+	return file_rows_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Raised) GetRule() string {
@@ -442,7 +524,7 @@ func (x *Terms) String() string {
 func (*Terms) ProtoMessage() {}
 
 func (x *Terms) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[2]
+	mi := &file_rows_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +537,7 @@ func (x *Terms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terms.ProtoReflect.Descriptor instead.
 func (*Terms) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{2}
+	return file_rows_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Terms) GetPayment() string {
@@ -519,7 +601,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[3]
+	mi := &file_rows_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +614,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{3}
+	return file_rows_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Item) GetProductId() string {
@@ -619,7 +701,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[4]
+	mi := &file_rows_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +714,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{4}
+	return file_rows_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Client) GetIp() string {
@@ -722,7 +804,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[5]
+	mi := &file_rows_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +817,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{5}
+	return file_rows_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Entry) GetIdHash() uint64 {
@@ -1046,7 +1128,7 @@ func (x *Risk) String() string {
 func (*Risk) ProtoMessage() {}
 
 func (x *Risk) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[6]
+	mi := &file_rows_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1141,7 @@ func (x *Risk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Risk.ProtoReflect.Descriptor instead.
 func (*Risk) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{6}
+	return file_rows_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Risk) GetScore() float64 {
@@ -1105,7 +1187,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[7]
+	mi := &file_rows_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1200,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{7}
+	return file_rows_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Checks) GetAddress() string {
@@ -1169,7 +1251,7 @@ func (x *Attribute) String() string {
 func (*Attribute) ProtoMessage() {}
 
 func (x *Attribute) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[8]
+	mi := &file_rows_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1182,7 +1264,7 @@ func (x *Attribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attribute.ProtoReflect.Descriptor instead.
 func (*Attribute) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{8}
+	return file_rows_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Attribute) GetName() string {
@@ -1221,7 +1303,7 @@ func (x *Card) String() string {
 func (*Card) ProtoMessage() {}
 
 func (x *Card) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[9]
+	mi := &file_rows_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1234,7 +1316,7 @@ func (x *Card) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Card.ProtoReflect.Descriptor instead.
 func (*Card) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{9}
+	return file_rows_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Card) GetFingerprint() string {
@@ -1312,7 +1394,7 @@ func (x *Cell) String() string {
 func (*Cell) ProtoMessage() {}
 
 func (x *Cell) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[10]
+	mi := &file_rows_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1407,7 @@ func (x *Cell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cell.ProtoReflect.Descriptor instead.
 func (*Cell) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{10}
+	return file_rows_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Cell) GetCount() int64 {
@@ -1473,7 +1555,7 @@ func (x *Definitions) String() string {
 func (*Definitions) ProtoMessage() {}
 
 func (x *Definitions) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[11]
+	mi := &file_rows_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1568,7 @@ func (x *Definitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definitions.ProtoReflect.Descriptor instead.
 func (*Definitions) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{11}
+	return file_rows_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Definitions) GetMetrics() []*MetricDefinition {
@@ -1521,7 +1603,7 @@ func (x *MetricDefinition) String() string {
 func (*MetricDefinition) ProtoMessage() {}
 
 func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[12]
+	mi := &file_rows_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1616,7 @@ func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricDefinition.ProtoReflect.Descriptor instead.
 func (*MetricDefinition) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{12}
+	return file_rows_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MetricDefinition) GetMetric() string {
@@ -1607,7 +1689,7 @@ func (x *CountedWindow) String() string {
 func (*CountedWindow) ProtoMessage() {}
 
 func (x *CountedWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[13]
+	mi := &file_rows_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1702,7 @@ func (x *CountedWindow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedWindow.ProtoReflect.Descriptor instead.
 func (*CountedWindow) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{13}
+	return file_rows_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CountedWindow) GetWindow() string {
@@ -1666,7 +1748,7 @@ func (x *SeenEvents) String() string {
 func (*SeenEvents) ProtoMessage() {}
 
 func (x *SeenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[14]
+	mi := &file_rows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1761,7 @@ func (x *SeenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenEvents.ProtoReflect.Descriptor instead.
 func (*SeenEvents) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{14}
+	return file_rows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SeenEvents) GetDay() int64 {
@@ -1729,7 +1811,7 @@ func (x *MetricFill) String() string {
 func (*MetricFill) ProtoMessage() {}
 
 func (x *MetricFill) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[15]
+	mi := &file_rows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1824,7 @@ func (x *MetricFill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricFill.ProtoReflect.Descriptor instead.
 func (*MetricFill) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{15}
+	return file_rows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MetricFill) GetFilled() []*MetricsFilled {
@@ -1815,7 +1897,7 @@ func (x *MetricsFilled) String() string {
 func (*MetricsFilled) ProtoMessage() {}
 
 func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[16]
+	mi := &file_rows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1910,7 @@ func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsFilled.ProtoReflect.Descriptor instead.
 func (*MetricsFilled) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{16}
+	return file_rows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MetricsFilled) GetBeganMs() int64 {
@@ -1879,7 +1961,7 @@ func (x *Imports) String() string {
 func (*Imports) ProtoMessage() {}
 
 func (x *Imports) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[17]
+	mi := &file_rows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1974,7 @@ func (x *Imports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imports.ProtoReflect.Descriptor instead.
 func (*Imports) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{17}
+	return file_rows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Imports) GetPartitions() int32 {
@@ -1971,7 +2053,7 @@ func (x *TopEntry) String() string {
 func (*TopEntry) ProtoMessage() {}
 
 func (x *TopEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[18]
+	mi := &file_rows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2066,7 @@ func (x *TopEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopEntry.ProtoReflect.Descriptor instead.
 func (*TopEntry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{18}
+	return file_rows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TopEntry) GetValue() string {
@@ -2029,7 +2111,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[19]
+	mi := &file_rows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2124,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{19}
+	return file_rows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Session) GetStartMs() int64 {
@@ -2092,7 +2174,7 @@ func (x *Slice) String() string {
 func (*Slice) ProtoMessage() {}
 
 func (x *Slice) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[20]
+	mi := &file_rows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2187,7 @@ func (x *Slice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slice.ProtoReflect.Descriptor instead.
 func (*Slice) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{20}
+	return file_rows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Slice) GetStartMs() int64 {
@@ -2146,7 +2228,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[21]
+	mi := &file_rows_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2159,7 +2241,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{21}
+	return file_rows_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Mark) GetSource() string {
@@ -2223,7 +2305,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[22]
+	mi := &file_rows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2318,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{22}
+	return file_rows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Marks) GetSources() []*Mark {
@@ -2318,7 +2400,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[23]
+	mi := &file_rows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2331,7 +2413,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{23}
+	return file_rows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Position) GetTopic() string {
@@ -2405,7 +2487,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[24]
+	mi := &file_rows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2500,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{24}
+	return file_rows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Finding) GetRule() string {
@@ -2589,7 +2671,7 @@ func (x *Inputs) String() string {
 func (*Inputs) ProtoMessage() {}
 
 func (x *Inputs) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[25]
+	mi := &file_rows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2684,7 @@ func (x *Inputs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inputs.ProtoReflect.Descriptor instead.
 func (*Inputs) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{25}
+	return file_rows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Inputs) GetValues() []float64 {
@@ -2651,7 +2733,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[26]
+	mi := &file_rows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2746,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{26}
+	return file_rows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Place) GetTopic() string {
@@ -2744,7 +2826,7 @@ func (x *Predicate) String() string {
 func (*Predicate) ProtoMessage() {}
 
 func (x *Predicate) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[27]
+	mi := &file_rows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2839,7 @@ func (x *Predicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Predicate.ProtoReflect.Descriptor instead.
 func (*Predicate) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{27}
+	return file_rows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Predicate) GetText() string {
@@ -2856,7 +2938,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[28]
+	mi := &file_rows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2951,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{28}
+	return file_rows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Case) GetAlerts() []*Alert {
@@ -2963,7 +3045,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[29]
+	mi := &file_rows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3058,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{29}
+	return file_rows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Alert) GetId() string {
@@ -3225,7 +3307,7 @@ func (x *HitRef) String() string {
 func (*HitRef) ProtoMessage() {}
 
 func (x *HitRef) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[30]
+	mi := &file_rows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3320,7 @@ func (x *HitRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitRef.ProtoReflect.Descriptor instead.
 func (*HitRef) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{30}
+	return file_rows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HitRef) GetHit() uint64 {
@@ -3343,7 +3425,7 @@ func (x *Pending) String() string {
 func (*Pending) ProtoMessage() {}
 
 func (x *Pending) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[31]
+	mi := &file_rows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3438,7 @@ func (x *Pending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pending.ProtoReflect.Descriptor instead.
 func (*Pending) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{31}
+	return file_rows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Pending) GetRule() string {
@@ -3434,7 +3516,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[32]
+	mi := &file_rows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3529,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{32}
+	return file_rows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Change) GetSeenAtMs() int64 {
@@ -3534,7 +3616,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[33]
+	mi := &file_rows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3629,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{33}
+	return file_rows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Decision) GetId() string {
@@ -3642,7 +3724,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[34]
+	mi := &file_rows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3655,7 +3737,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{34}
+	return file_rows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Refusal) GetDecision() string {
@@ -3709,7 +3791,7 @@ func (x *Reference) String() string {
 func (*Reference) ProtoMessage() {}
 
 func (x *Reference) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[35]
+	mi := &file_rows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3804,7 @@ func (x *Reference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reference.ProtoReflect.Descriptor instead.
 func (*Reference) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{35}
+	return file_rows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Reference) GetOrderId() string {
@@ -3783,7 +3865,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[36]
+	mi := &file_rows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +3878,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{36}
+	return file_rows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Alias) GetOrderId() string {
@@ -3860,7 +3942,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[37]
+	mi := &file_rows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3873,7 +3955,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{37}
+	return file_rows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Stray) GetSinceMs() int64 {
@@ -3938,7 +4020,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xa1\n" +
+	"weir.table\"\xd7\n" +
 	"\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
@@ -3984,7 +4066,14 @@ const file_rows_proto_rawDesc = "" +
 	"\vnext_due_ms\x18! \x01(\x03R\tnextDueMs\x12*\n" +
 	"\x06raised\x18\" \x03(\v2\x12.weir.table.RaisedR\x06raised\x12+\n" +
 	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\x12)\n" +
-	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\"c\n" +
+	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\x124\n" +
+	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\x7f\n" +
+	"\fStatusChange\x12\x16\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
+	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
+	"\x05rules\x18\x03 \x03(\tR\x05rules\x12\x14\n" +
+	"\x05lists\x18\x04 \x03(\tR\x05lists\x12\x16\n" +
+	"\x06source\x18\x05 \x01(\tR\x06source\"c\n" +
 	"\x06Raised\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1b\n" +
 	"\trule_hash\x18\x02 \x01(\aR\bruleHash\x12\x10\n" +
@@ -4376,92 +4465,94 @@ func file_rows_proto_rawDescGZIP() []byte {
 	return file_rows_proto_rawDescData
 }
 
-var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_rows_proto_goTypes = []any{
 	(*Order)(nil),            // 0: weir.table.Order
-	(*Raised)(nil),           // 1: weir.table.Raised
-	(*Terms)(nil),            // 2: weir.table.Terms
-	(*Item)(nil),             // 3: weir.table.Item
-	(*Client)(nil),           // 4: weir.table.Client
-	(*Entry)(nil),            // 5: weir.table.Entry
-	(*Risk)(nil),             // 6: weir.table.Risk
-	(*Checks)(nil),           // 7: weir.table.Checks
-	(*Attribute)(nil),        // 8: weir.table.Attribute
-	(*Card)(nil),             // 9: weir.table.Card
-	(*Cell)(nil),             // 10: weir.table.Cell
-	(*Definitions)(nil),      // 11: weir.table.Definitions
-	(*MetricDefinition)(nil), // 12: weir.table.MetricDefinition
-	(*CountedWindow)(nil),    // 13: weir.table.CountedWindow
-	(*SeenEvents)(nil),       // 14: weir.table.SeenEvents
-	(*MetricFill)(nil),       // 15: weir.table.MetricFill
-	(*MetricsFilled)(nil),    // 16: weir.table.MetricsFilled
-	(*Imports)(nil),          // 17: weir.table.Imports
-	(*TopEntry)(nil),         // 18: weir.table.TopEntry
-	(*Session)(nil),          // 19: weir.table.Session
-	(*Slice)(nil),            // 20: weir.table.Slice
-	(*Mark)(nil),             // 21: weir.table.Mark
-	(*Marks)(nil),            // 22: weir.table.Marks
-	(*Position)(nil),         // 23: weir.table.Position
-	(*Finding)(nil),          // 24: weir.table.Finding
-	(*Inputs)(nil),           // 25: weir.table.Inputs
-	(*Place)(nil),            // 26: weir.table.Place
-	(*Predicate)(nil),        // 27: weir.table.Predicate
-	(*Case)(nil),             // 28: weir.table.Case
-	(*Alert)(nil),            // 29: weir.table.Alert
-	(*HitRef)(nil),           // 30: weir.table.HitRef
-	(*Pending)(nil),          // 31: weir.table.Pending
-	(*Change)(nil),           // 32: weir.table.Change
-	(*Decision)(nil),         // 33: weir.table.Decision
-	(*Refusal)(nil),          // 34: weir.table.Refusal
-	(*Reference)(nil),        // 35: weir.table.Reference
-	(*Alias)(nil),            // 36: weir.table.Alias
-	(*Stray)(nil),            // 37: weir.table.Stray
-	nil,                      // 38: weir.table.Marks.CountersEntry
-	nil,                      // 39: weir.table.Stray.HeadersEntry
+	(*StatusChange)(nil),     // 1: weir.table.StatusChange
+	(*Raised)(nil),           // 2: weir.table.Raised
+	(*Terms)(nil),            // 3: weir.table.Terms
+	(*Item)(nil),             // 4: weir.table.Item
+	(*Client)(nil),           // 5: weir.table.Client
+	(*Entry)(nil),            // 6: weir.table.Entry
+	(*Risk)(nil),             // 7: weir.table.Risk
+	(*Checks)(nil),           // 8: weir.table.Checks
+	(*Attribute)(nil),        // 9: weir.table.Attribute
+	(*Card)(nil),             // 10: weir.table.Card
+	(*Cell)(nil),             // 11: weir.table.Cell
+	(*Definitions)(nil),      // 12: weir.table.Definitions
+	(*MetricDefinition)(nil), // 13: weir.table.MetricDefinition
+	(*CountedWindow)(nil),    // 14: weir.table.CountedWindow
+	(*SeenEvents)(nil),       // 15: weir.table.SeenEvents
+	(*MetricFill)(nil),       // 16: weir.table.MetricFill
+	(*MetricsFilled)(nil),    // 17: weir.table.MetricsFilled
+	(*Imports)(nil),          // 18: weir.table.Imports
+	(*TopEntry)(nil),         // 19: weir.table.TopEntry
+	(*Session)(nil),          // 20: weir.table.Session
+	(*Slice)(nil),            // 21: weir.table.Slice
+	(*Mark)(nil),             // 22: weir.table.Mark
+	(*Marks)(nil),            // 23: weir.table.Marks
+	(*Position)(nil),         // 24: weir.table.Position
+	(*Finding)(nil),          // 25: weir.table.Finding
+	(*Inputs)(nil),           // 26: weir.table.Inputs
+	(*Place)(nil),            // 27: weir.table.Place
+	(*Predicate)(nil),        // 28: weir.table.Predicate
+	(*Case)(nil),             // 29: weir.table.Case
+	(*Alert)(nil),            // 30: weir.table.Alert
+	(*HitRef)(nil),           // 31: weir.table.HitRef
+	(*Pending)(nil),          // 32: weir.table.Pending
+	(*Change)(nil),           // 33: weir.table.Change
+	(*Decision)(nil),         // 34: weir.table.Decision
+	(*Refusal)(nil),          // 35: weir.table.Refusal
+	(*Reference)(nil),        // 36: weir.table.Reference
+	(*Alias)(nil),            // 37: weir.table.Alias
+	(*Stray)(nil),            // 38: weir.table.Stray
+	nil,                      // 39: weir.table.Marks.CountersEntry
+	nil,                      // 40: weir.table.Stray.HeadersEntry
 }
 var file_rows_proto_depIdxs = []int32{
-	3,  // 0: weir.table.Order.items:type_name -> weir.table.Item
-	4,  // 1: weir.table.Order.client:type_name -> weir.table.Client
-	2,  // 2: weir.table.Order.terms:type_name -> weir.table.Terms
-	5,  // 3: weir.table.Order.entries:type_name -> weir.table.Entry
-	1,  // 4: weir.table.Order.raised:type_name -> weir.table.Raised
+	4,  // 0: weir.table.Order.items:type_name -> weir.table.Item
+	5,  // 1: weir.table.Order.client:type_name -> weir.table.Client
+	3,  // 2: weir.table.Order.terms:type_name -> weir.table.Terms
+	6,  // 3: weir.table.Order.entries:type_name -> weir.table.Entry
+	2,  // 4: weir.table.Order.raised:type_name -> weir.table.Raised
 	0,  // 5: weir.table.Order.earlier:type_name -> weir.table.Order
-	5,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
-	9,  // 7: weir.table.Entry.card:type_name -> weir.table.Card
-	4,  // 8: weir.table.Entry.client:type_name -> weir.table.Client
-	8,  // 9: weir.table.Entry.attributes:type_name -> weir.table.Attribute
-	6,  // 10: weir.table.Entry.risk:type_name -> weir.table.Risk
-	7,  // 11: weir.table.Entry.checks:type_name -> weir.table.Checks
-	18, // 12: weir.table.Cell.top:type_name -> weir.table.TopEntry
-	19, // 13: weir.table.Cell.sessions:type_name -> weir.table.Session
-	20, // 14: weir.table.Cell.slices:type_name -> weir.table.Slice
-	12, // 15: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	13, // 16: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	16, // 17: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	10, // 18: weir.table.Slice.cell:type_name -> weir.table.Cell
-	21, // 19: weir.table.Marks.sources:type_name -> weir.table.Mark
-	38, // 20: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	23, // 21: weir.table.Marks.inputs:type_name -> weir.table.Position
-	26, // 22: weir.table.Finding.event:type_name -> weir.table.Place
-	27, // 23: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	25, // 24: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	26, // 25: weir.table.Predicate.events:type_name -> weir.table.Place
-	29, // 26: weir.table.Case.alerts:type_name -> weir.table.Alert
-	31, // 27: weir.table.Case.pending:type_name -> weir.table.Pending
-	34, // 28: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	24, // 29: weir.table.Alert.first:type_name -> weir.table.Finding
-	24, // 30: weir.table.Alert.latest:type_name -> weir.table.Finding
-	30, // 31: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	32, // 32: weir.table.Alert.history:type_name -> weir.table.Change
-	24, // 33: weir.table.Pending.parts:type_name -> weir.table.Finding
-	37, // 34: weir.table.Reference.stray:type_name -> weir.table.Stray
-	37, // 35: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	39, // 36: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	37, // [37:37] is the sub-list for method output_type
-	37, // [37:37] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	6,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
+	1,  // 7: weir.table.Order.statuses:type_name -> weir.table.StatusChange
+	10, // 8: weir.table.Entry.card:type_name -> weir.table.Card
+	5,  // 9: weir.table.Entry.client:type_name -> weir.table.Client
+	9,  // 10: weir.table.Entry.attributes:type_name -> weir.table.Attribute
+	7,  // 11: weir.table.Entry.risk:type_name -> weir.table.Risk
+	8,  // 12: weir.table.Entry.checks:type_name -> weir.table.Checks
+	19, // 13: weir.table.Cell.top:type_name -> weir.table.TopEntry
+	20, // 14: weir.table.Cell.sessions:type_name -> weir.table.Session
+	21, // 15: weir.table.Cell.slices:type_name -> weir.table.Slice
+	13, // 16: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	14, // 17: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	17, // 18: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	11, // 19: weir.table.Slice.cell:type_name -> weir.table.Cell
+	22, // 20: weir.table.Marks.sources:type_name -> weir.table.Mark
+	39, // 21: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	24, // 22: weir.table.Marks.inputs:type_name -> weir.table.Position
+	27, // 23: weir.table.Finding.event:type_name -> weir.table.Place
+	28, // 24: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	26, // 25: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	27, // 26: weir.table.Predicate.events:type_name -> weir.table.Place
+	30, // 27: weir.table.Case.alerts:type_name -> weir.table.Alert
+	32, // 28: weir.table.Case.pending:type_name -> weir.table.Pending
+	35, // 29: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	25, // 30: weir.table.Alert.first:type_name -> weir.table.Finding
+	25, // 31: weir.table.Alert.latest:type_name -> weir.table.Finding
+	31, // 32: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	33, // 33: weir.table.Alert.history:type_name -> weir.table.Change
+	25, // 34: weir.table.Pending.parts:type_name -> weir.table.Finding
+	38, // 35: weir.table.Reference.stray:type_name -> weir.table.Stray
+	38, // 36: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	40, // 37: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	38, // [38:38] is the sub-list for method output_type
+	38, // [38:38] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
@@ -4475,7 +4566,7 @@ func file_rows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rows_proto_rawDesc), len(file_rows_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"weir/topology/outcome"
 	"weir/views/query"
 	"weir/views/queue"
 )
@@ -20,6 +21,7 @@ type CaseTotals struct {
 	Total     int             `json:"total" doc:"number of matching cases across all pages"`
 	AtRisk    CaseMoney       `json:"at_risk" doc:"of all matching cases"`
 	Stoppable CaseMoney       `json:"stoppable" doc:"the part of at_risk that hasn't been dispatched"`
+	Held      CaseMoney       `json:"held" doc:"the part of stoppable that is already held or blocked"`
 	Counts    queue.TabCounts `json:"counts" doc:"ignores the filters on status and assignee"`
 }
 
@@ -55,6 +57,7 @@ type CaseSummary struct {
 	Counts       CaseContents `json:"counts"`
 	AtRisk       CaseMoney    `json:"at_risk"`
 	Stoppable    CaseMoney    `json:"stoppable" doc:"the part of at_risk that hasn't been dispatched"`
+	Held         CaseMoney    `json:"held" doc:"the part of stoppable that is already held or blocked"`
 	Rank         float64      `json:"rank" doc:"in a list, cases are sorted by descending rank, then by id"`
 }
 
@@ -144,6 +147,8 @@ type CaseOrder struct {
 	Declines  int        `json:"declines,omitempty" doc:"declined payments"`
 	AtRisk    bool       `json:"at_risk" doc:"it counts toward the case's money"`
 	Stoppable bool       `json:"stoppable" doc:"at risk and not dispatched"`
+
+	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
 }
 
 // CaseAlerts is a page of a case's alerts, oldest first.

@@ -16,6 +16,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/topology/window"
 	"weir/views/orderlist"
@@ -60,6 +61,9 @@ type ListedOrder struct {
 	Refunded    bool        `json:"refunded,omitempty" doc:"fully or partly"`
 	Disputed    bool        `json:"disputed,omitempty"`
 	Attributes  []Attribute `json:"attributes,omitempty" doc:"custom fields"`
+
+	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
+	Outcome    outcome.Kind   `json:"outcome" enum:"pending,fraud,good"`
 }
 
 type orderListInput struct {
@@ -72,6 +76,10 @@ type orderListInput struct {
 	Q      string   `query:"q" maxLength:"1024" doc:"part of an order id, or a whole customer id"`
 	Limit  int      `query:"limit" minimum:"1" maximum:"50000" doc:"orders per page: by default 50, at most 1,000. If format is csv, excel or ndjson, both are 50,000"`
 	Cursor string   `query:"cursor" maxLength:"2048" pattern:"^[A-Za-z0-9_-]*$" doc:"value of next_cursor from the previous page"`
+
+	RiskStatus []string `query:"risk_status,explode" maxItems:"5" doc:"approved, review, challenged, held or blocked"`
+	Outcome    []string `query:"outcome,explode" maxItems:"3" doc:"pending, fraud or good"`
+
 	Formats
 	Freshness
 }

@@ -9,8 +9,10 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/alert"
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/query"
 )
@@ -53,6 +55,19 @@ type Order struct {
 
 	Outcome OrderOutcome `json:"outcome"`
 	Labels  []OrderLabel `json:"labels,omitempty" doc:"label events, oldest first"`
+
+	RiskStatus  outcome.Status      `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
+	RiskReasons []assessment.Reason `json:"risk_reasons,omitempty" doc:"the verdict's reasons, the deciding one first"`
+	RiskHistory []RiskChange        `json:"risk_history,omitempty" doc:"changes of the risk status, oldest first"`
+	CaseID      string              `json:"case_id,omitempty" doc:"the case that has the order"`
+}
+
+// RiskChange is a change of an order's risk status.
+type RiskChange struct {
+	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
+	Time       time.Time      `json:"time"`
+	Rules      []string       `json:"rules,omitempty" doc:"the rules behind it, the deciding one first"`
+	Lists      []string       `json:"lists,omitempty" doc:"the lists behind it"`
 }
 
 // Facts are what order.created told, and the current total.
@@ -247,6 +262,11 @@ func (d *Deps) orderOf(id string, partition int32, row *table.Order, meta query.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel() // live push must not wait
 	o.Outcome, o.Labels = d.outcomeOf(ended, row), labelsOf(row)
+	o.RiskStatus = outcome.StatusOf(row)
+	for _, c := range row.Statuses {
+		o.RiskHistory = append(o.RiskHistory,
+			RiskChange{outcome.Status(c.Status), event.UnixMilli(c.AtMs).Time(), c.Rules, c.Lists})
+	}
 	return o
 }
 

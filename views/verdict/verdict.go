@@ -7,6 +7,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/decide"
@@ -26,6 +27,8 @@ type Verdict struct {
 	Reasons  []assessment.Reason `json:"reasons" doc:"the deciding reason first"`
 	Paid     bool                `json:"paid" doc:"a payment was authorized or captured; the action is only about fraud"`
 	Shipped  bool                `json:"shipped" doc:"a parcel has left, so it is too late to hold the order"`
+
+	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
 }
 
 // MarkIncomplete records that the stream may still find more. An approval is then pending.
@@ -110,7 +113,8 @@ func (j *Judge) Unknown(orderID string, now time.Time) *Verdict {
 }
 
 func (j *Judge) verdict(orderID string, action assessment.Action, now time.Time) *Verdict {
-	v := &Verdict{OrderID: orderID, At: now.UTC(), Action: action, Complete: true, Reasons: []assessment.Reason{}}
+	v := &Verdict{OrderID: orderID, At: now.UTC(), Action: action, Complete: true, Reasons: []assessment.Reason{},
+		RiskStatus: outcome.Approved}
 	if j.Observe {
 		v.Action, v.Would = assessment.Approve, action
 	}
