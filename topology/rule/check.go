@@ -146,6 +146,8 @@ func (c *checker) compare(e *expr) error {
 		return fault(e.at, "%s only works on strings", e.sign)
 	case words && (l.kind != "" || r.kind != ""):
 		return fault(e.at, "%s only works on fields, because features store long strings as hashes", e.sign)
+	case comparesItems(e) && (l.kind != "" || r.kind != ""):
+		return cmp.Or(checkSingle(l), checkSingle(r))
 	case l.isLiteral() && r.isLiteral():
 		return fault(e.at, "%s compares two constants", e.text)
 	}
@@ -174,6 +176,9 @@ func (c *checker) compare(e *expr) error {
 func (c *checker) in(e *expr) error {
 	l, r := e.kids[0], e.kids[1]
 	e.op, e.typ = opIn, Bool
+	if isPerItem(r) {
+		return fault(r.at, "write %s == %s, which holds if it does for any item", r.text, l.text)
+	}
 	if r.op != opList {
 		return fault(r.at, `"in" requires a list, such as ["a", "b"] or @name`)
 	}
@@ -315,6 +320,9 @@ func (c *checker) inline(e *expr, name string, args []ast.Node) (*expr, error) {
 		}
 		inner := &checker{b: c.b, src: c.src, on: c.on, types: c.types, nodes: c.nodes, accepted: c.accepted}
 		value, err := inner.check(args[0])
+		if err == nil {
+			err = checkSingle(value)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -17,6 +17,7 @@
 //	function.go   functions that conditions can call
 //	approx.go     approx(), which converts money to one currency
 //	field.go      fields of events and orders that conditions can name
+//	item.go       the same for an order's items
 //	attribute.go  the same for the shop's own fields
 //	vocabulary.go all names of the language, for editors
 //	compile.go    Document → Set: series, readings, clauses, parts

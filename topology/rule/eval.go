@@ -139,6 +139,15 @@ func (m *maker) text(e *expr) textFn {
 		return func(*frame) (string, bool) { return s, true }
 	case opField:
 		get := e.field.text
+		if ofItem := e.field.item; ofItem != nil {
+			return func(f *frame) (string, bool) {
+				s := ofItem(f.item)
+				if f.item == nil {
+					s = get(f.facts)
+				}
+				return s, s != ""
+			}
+		}
 		if otherwise := e.field.otherwise; otherwise != "" {
 			return func(f *frame) (string, bool) { return cmp.Or(get(f.facts), otherwise), true }
 		}
@@ -205,6 +214,10 @@ func (m *maker) cond(e *expr) condFn {
 		only.orUnknown = false
 		k := m.cond(&only)
 		return func(f *frame) Tri { return truth(k(f) != False) }
+	}
+	if comparesItems(e) {
+		k := m.overItems(e)
+		return func(f *frame) Tri { t, _ := k(f); return t }
 	}
 	switch e.op {
 	case opLiteral:

@@ -59,6 +59,9 @@ func (x explainer) leaf(e *expr) []atom {
 		if e.op == opCompare {
 			x.showThresholds(e, &a)
 		}
+		if comparesItems(e) && !x.m.carried(e) {
+			a.left, a.right = x.showDecidingItem(e, a.left), x.showDecidingItem(e, a.right)
+		}
 		x.readings(e, &a)
 		return []atom{a}
 	}

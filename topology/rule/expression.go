@@ -263,6 +263,9 @@ func (c *checker) parse(src string) (*expr, error) {
 	if e.op == opList {
 		return nil, fault(e.at, `a list can only appear after "in"`)
 	}
+	if err := checkSingle(e); err != nil {
+		return nil, err
+	}
 	return e, nil
 }
 
@@ -444,6 +447,9 @@ func (c *checker) field(e *expr, name string) (*expr, error) {
 
 // near suggests the known name that is closest to a wrong one.
 func (c *checker) near(name string) string {
+	if field := eventFields[strings.TrimSuffix(strings.TrimSuffix(name, "_id"), "s")]; fields[field].item != nil {
+		return "; write " + field
+	}
 	return spelling.Suggest(name, slices.Concat(slices.Sorted(maps.Keys(c.b.features)), allFields()))
 }
 

@@ -16,6 +16,8 @@ type frame struct {
 	currency string // of the event's amount, else of its order
 	digits   int    // that the currency has after the point
 
+	item *table.Item // the one that a comparison is looking at
+
 	operands []table.Operand
 	readings []Value
 }
@@ -27,6 +29,8 @@ type field struct {
 	own  bool // of the shop, see event.Attribute
 	num  func(*frame) (float64, bool)
 	text func(*Facts) string // "" is unknown
+
+	item func(*table.Item) string // see itemText
 
 	otherwise string // the value of a string that is missing, except for known()
 	// unreserved marks a name that users had already been free to use. Their feature or custom field takes precedence.
@@ -176,7 +180,8 @@ var fields = map[string]field{
 	"card.country":     cardText((*table.Card).GetCountry),
 	"card.funding":     cardText((*table.Card).GetFunding),
 
-	"order_cards": unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
+	"order_cards":    unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
+	"order_attempts": unreserved(field{typ: Number, on: ofPayments, num: orderAttempts}),
 
 	"ip":                clientText((*table.Client).GetIp),
 	"device":            clientText((*table.Client).GetDeviceId),
@@ -213,6 +218,10 @@ var fields = map[string]field{
 	"customer_created_at": orderTime(ofAnyone, accountCreatedAt),
 	"customer_age":        age(ofAnyone, accountCreatedAt),
 	"order_age":           age(ofAll, knownCreatedAt),
+
+	"items.product_id": itemText((*table.Item).GetProductId),
+	"items.category":   itemText((*table.Item).GetCategory),
+	"items.seller_id":  itemText((*table.Item).GetSellerId),
 
 	"lines": {typ: Number, on: ofAll, num: func(f *frame) (float64, bool) { return float64(len(f.facts.Order.Items)), true }},
 	"units": {typ: Number, on: ofAll | ofInventory, num: func(f *frame) (float64, bool) {
@@ -266,6 +275,29 @@ func orderCards(fr *frame) (float64, bool) {
 		add(card, paid+maxOrderCards)
 	}
 	return float64(len(cards) - paid), true
+}
+
+// orderAttempts counts the payment attempts on the event's order until then. Like orderCards, it leaves out others that
+// have paid.
+func orderAttempts(fr *frame) (float64, bool) {
+	f := fr.facts
+	var attempts, authorized, captured int
+	for _, e := range f.Order.Entries {
+		if e.AtMs > int64(f.At) {
+			continue
+		}
+		if e.Attempt || counts(e, event.PaymentAttempted) {
+			attempts++
+		}
+		switch isOwn := e == f.Entry || e.Reference != "" && e.Reference == f.Entry.GetReference(); {
+		case isOwn || e.AmountMinor <= 0 && !e.NoAmount:
+		case counts(e, event.PaymentAuthorized):
+			authorized++
+		case counts(e, event.PaymentCaptured):
+			captured++
+		}
+	}
+	return float64(max(max(attempts, f.AskedAttempts)-max(authorized, captured), 1)), true
 }
 
 // accountCreatedAt returns when the customer's account was created, or 0 for a guest. Shops create a customer record at

@@ -324,6 +324,8 @@ type Facts struct {
 
 	// AskedCards has the xxhash64 of each card fingerprint that a checkout has asked about for this order.
 	AskedCards []uint64
+	// AskedAttempts is how often a checkout has asked about a payment for this order, including this time.
+	AskedAttempts int
 }
 
 // Observed is what follows from one event for fraud. Its memory is used again.
