@@ -54,6 +54,9 @@ type CasesDecided struct {
 	AlreadyListed int            `json:"already_listed" doc:"values and orders that keep the entry that they have"`
 	EndsSooner    int            `json:"ends_sooner" doc:"those of already_listed whose entry expires before yours would"`
 	Allowed       int            `json:"allowed" doc:"values to block that are also on the allow list, which wins"`
+
+	Labelled    int          `json:"labelled,omitempty" doc:"orders that are labelled as fraud"`
+	Enforcement *Enforcement `json:"enforcement,omitempty" doc:"missing unless the decision holds orders"`
 }
 
 // CasesUndo is the body of POST /v1/cases/undo.
