@@ -37,6 +37,7 @@ const (
 	Assessments = "weir-assessments" // assessment.Record in JSON, key = order id and assessment id; exists if needed
 	Lists       = "weir-lists"       // list entries, compacted; exists if needed
 	Holds       = "weir-holds"       // verdicts that were delivered to the shop, by order, compacted; exists if needed
+	Learning    = "weir-learning"    // results of the weekly search for rules and a model, compacted; exists if needed
 
 	Cases      = "weir-cases"       // what webhook receivers were sent about each case, compacted; exists if needed
 	CaseEvents = "weir-case-events" // view server → webhooks: CloudEvents in JSON, key = case id; exists if needed

@@ -139,6 +139,7 @@ var otherTopics = []TopicErasure{
 	{Lists, ReplaceValues},
 	{Incidents, ReplaceValues},       // marks are free text
 	{IncidentEvents, AwaitRetention}, // they quote marks
+	{Learning, ReplaceValues},        // rules may quote frequent values of custom fields
 	{DeadLetters, DropRecords},
 	{Audit, AnonymizeRecords},
 	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention

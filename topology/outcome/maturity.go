@@ -46,7 +46,7 @@ type Maturity struct {
 
 // String explains the maturity, for reports.
 func (m Maturity) String() string {
-	text := "paid orders without a label count as good after " + window.FormatSpan(m.After)
+	text := "paid orders without a label count as good after " + inDays(m.After)
 	switch m.Basis {
 	case Estimated:
 		return fmt.Sprintf("%s (%d%% of %d fraud reports arrived in that time)", text, percentArrived, m.Reports)
@@ -54,6 +54,15 @@ func (m Maturity) String() string {
 		return text + " (the default; too few fraud reports or too short a history for an estimate)"
 	}
 	return text + " (outcomes.maturity)"
+}
+
+// inDays formats a span with its days apart, as in "10d 5h".
+func inDays(span time.Duration) string {
+	days := span.Truncate(24 * time.Hour)
+	if days == 0 || days == span {
+		return window.FormatSpan(span)
+	}
+	return window.FormatSpan(days) + " " + window.FormatSpan(span-days)
 }
 
 // A shop's imported history may lack events that its live feed has, or the reverse.
@@ -69,6 +78,9 @@ func feedOf(row *table.Order) int {
 	}
 	return liveFeed
 }
+
+// IsPaid reports whether an order counts as paid, so that it can be disputed.
+func (m Maturity) IsPaid(row *table.Order) bool { return m.paidAt(row, Ever) != 0 }
 
 // paidAt returns when an order was paid, as known at a time. It returns 0 for one that is unpaid or cancelled.
 func (m Maturity) paidAt(row *table.Order, at event.UnixMilli) event.UnixMilli {
@@ -111,7 +123,7 @@ func isReleased(row *table.Order, authorization *table.Entry) bool {
 // Survey finds a shop's maturity from its orders. The zero value is ready for use.
 type Survey struct {
 	orders, approved [feeds]int
-	first            event.UnixMilli
+	reported         []event.UnixMilli // the starts of the orders that have a delay
 	delays           []time.Duration
 	clock            clock
 }
@@ -122,18 +134,27 @@ func (s *Survey) Add(row *table.Order) {
 	if s.clock.addEvents(row, start); start == 0 {
 		return
 	}
-	if s.first == 0 || start < s.first {
-		s.first = start
-	}
 	s.orders[feedOf(row)]++
 	if (Maturity{}).paidAt(row, Ever) != 0 {
 		s.approved[feedOf(row)]++
 	}
 	// Analysts decide within hours, which says nothing about how long cardholders take.
 	if o, e := decide(row, Ever); o.Kind == Fraud && o.Source != Analyst && !hasAssumedDelay(e, start) {
-		s.delays = append(s.delays, time.Duration(o.KnownAt-start)*time.Millisecond)
+		s.addDelay(start, o.KnownAt)
 		s.clock.addReport(row, o)
 	}
+}
+
+func (s *Survey) addDelay(start, reported event.UnixMilli) {
+	s.reported = append(s.reported, start)
+	s.delays = append(s.delays, time.Duration(reported-start)*time.Millisecond)
+}
+
+// watchedSince returns the start of the history that has timed reports. Older orders, such as an import without its
+// disputes, say nothing about slow reports, even if a few of them were reported.
+func (s *Survey) watchedSince() event.UnixMilli {
+	slices.Sort(s.reported)
+	return s.reported[len(s.reported)*(100-percentArrived)/100]
 }
 
 // hasAssumedDelay reports whether weir has made up a report's time, so that an estimate would only find DefaultDelay
@@ -159,7 +180,7 @@ func (s *Survey) Maturity(setting time.Duration, now event.UnixMilli) Maturity {
 		slices.Sort(s.delays)
 		after := max(s.delays[(n*percentArrived+99)/100-1], MinEstimate)
 		after = (after + time.Hour - 1).Truncate(time.Hour)
-		if s.first.Add(2*after) <= now {
+		if s.watchedSince().Add(2*after) <= now {
 			m.After, m.Basis, m.Reports = after, Estimated, n
 		}
 	}

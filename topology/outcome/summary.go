@@ -1,8 +1,6 @@
 package outcome
 
 import (
-	"time"
-
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -27,7 +25,7 @@ func Summarize(row *table.Order) Summary {
 	kind := Labelled(row, Ever).Kind
 	uncancelled := &table.Order{CreatedAtMs: row.CreatedAtMs, Entries: row.Entries}
 	s := Summary{Fraud: kind == Fraud, Good: kind == Good, Created: row.Created, Imported: feedOf(row) == importedFeed,
-		Start: alone.first, Approved: Maturity{}.paidAt(uncancelled, Ever), Cancelled: event.UnixMilli(row.CancelledAtMs),
+		Start: Start(row), Approved: Maturity{}.paidAt(uncancelled, Ever), Cancelled: event.UnixMilli(row.CancelledAtMs),
 		Newest: alone.clock.newest, NewestImported: alone.clock.historyEnd}
 	if len(alone.delays) > 0 {
 		s.Reported = s.Start.Add(alone.delays[0])
@@ -62,14 +60,11 @@ func (s *Survey) AddSummary(o *Summary) {
 	if o.Created && !o.Imported && (c.firstLive == 0 || o.Start < c.firstLive) {
 		c.firstLive = o.Start
 	}
-	if s.first == 0 || o.Start < s.first {
-		s.first = o.Start
-	}
 	if s.orders[o.feed()]++; o.Approved != 0 && o.Cancelled == 0 {
 		s.approved[o.feed()]++
 	}
 	if o.Reported != 0 {
-		s.delays = append(s.delays, time.Duration(o.Reported-o.Start)*time.Millisecond)
+		s.addDelay(o.Start, o.Reported)
 	}
 }
 
