@@ -45,3 +45,13 @@ func TestMarksLoseTheIDOrAreListed(t *testing.T) {
 		t.Errorf("receipt: %+v, %v", j.out, err)
 	}
 }
+
+func TestLearnedRulesThatQuoteTheCustomerAreDeleted(t *testing.T) {
+	e, topic := start(t, topology.Learning, 1)
+	e.produce(t, topic, &kgo.Record{Key: []byte("suggest"), Value: []byte(`{"when":"firm == \"acme-48213\""}`)},
+		&kgo.Record{Key: []byte("train"), Value: []byte(`{"when":"amount >= 600"}`)})
+	j := &job{eraser: e, request: &erasure.Request{Customer: "acme-48213", Stand: "NAME"}, out: new(Receipt)}
+	if err := j.learned(t.Context(), topic); err != nil || len(j.out.Changed) != 1 || j.out.Changed[0].Records != 1 {
+		t.Errorf("receipt: %+v, %v", j.out, err)
+	}
+}

@@ -57,7 +57,7 @@ func (j *job) stepFor(t topology.TopicErasure) step {
 		return map[string]step{topology.Audit: j.rewriting(anonymizeAudit(j.request), "records anonymized")}[t.Topic]
 	case topology.ReplaceValues:
 		return map[string]step{topology.Lists: j.lists, topology.Incidents: j.ifAllowed(j.marks),
-			topology.Assessments: j.ifAllowed(j.assessments)}[t.Topic]
+			topology.Assessments: j.ifAllowed(j.assessments), topology.Learning: j.ifAllowed(j.learned)}[t.Topic]
 	case topology.AmendRevisions:
 		return map[string]step{topology.Rules: j.book(rulebook.Rules), topology.MetricBook: j.book(rulebook.Metrics),
 			topology.Monitors: j.book(rulebook.Monitors), topology.Panels: j.book(rulebook.Panels)}[t.Topic]
@@ -134,6 +134,17 @@ func (j *job) trimStream(ctx context.Context, topic string, before matches) erro
 
 func (j *job) assessments(ctx context.Context, topic string) error {
 	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record { return assessments.Erase(j.request, record) })
+}
+
+// learned deletes the results of the weekly search that may quote one of the customer's values.
+func (j *job) learned(ctx context.Context, topic string) error {
+	search := j.request.Search()
+	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		if !search.MayBeIn(record.Value) && !search.MayCompare(string(record.Value)) {
+			return nil
+		}
+		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key}
+	})
 }
 
 // followerDelay is longer than a view server takes to see a new value. Until then, it may write the old one back, as it
