@@ -48,6 +48,11 @@ const (
 	PaymentFraudWarning  Type = 50 // the issuer reports the payment as fraud, before any dispute
 	PaymentSummary       Type = 51 // the amount is what has been captured for the order so far, by all methods together
 
+	PaymentReviewOpened Type = 52 // a provider holds the payment for review, or rates the order as high risk
+	PaymentReviewClosed Type = 53 // undoes the payment's reviews at or before its time, as the next two do
+	PaymentMarkedFraud  Type = 54 // the shop's staff refunded, rejected or reported the payment as fraud
+	PaymentMarkedSafe   Type = 55 // takes that back
+
 	ShipmentCreated    Type = 20
 	ShipmentDispatched Type = 21
 	ShipmentInTransit  Type = 22

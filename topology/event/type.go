@@ -30,6 +30,11 @@ var typeNames = [...]string{
 	PaymentFraudWarning:  "payment.fraud_warning",
 	PaymentSummary:       "payment.summary",
 
+	PaymentReviewOpened: "payment.review_opened",
+	PaymentReviewClosed: "payment.review_closed",
+	PaymentMarkedFraud:  "payment.marked_fraud",
+	PaymentMarkedSafe:   "payment.marked_safe",
+
 	ShipmentCreated:    "shipment.created",
 	ShipmentDispatched: "shipment.dispatched",
 	ShipmentInTransit:  "shipment.in_transit",
@@ -128,7 +133,7 @@ func (t Type) stream() stream {
 
 // IsPayment reports whether events of the type are of the stream of payments.
 func (t Type) IsPayment() bool {
-	return t >= PaymentAttempted && t < ShipmentCreated || t >= PaymentFraudWarning && t <= PaymentSummary
+	return t >= PaymentAttempted && t < ShipmentCreated || t >= PaymentFraudWarning && t <= PaymentMarkedSafe
 }
 
 // IsLabel reports whether events of the type only say whether an order is fraud.

@@ -2,7 +2,8 @@
 // and everything that measures or learns uses it: backtests, training data, the ledger and features.
 //
 //	outcome.go  the outcome of an order's row at a time
-//	labels.go   the statements in a row: disputes, fraud warnings and label events
+//	labels.go   the statements in a row: disputes, fraud warnings, marks, cancellations and label events
+//	against.go  what stands against an order now, for verdicts and rules
 //	status.go   the risk status that a row has recorded
 //	maturity.go when an order without a label becomes good, and how that is estimated
 //	clock.go    the time up to which the orders of a table have aged

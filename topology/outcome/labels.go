@@ -46,10 +46,14 @@ func statements(row *table.Order, at event.UnixMilli) []statement {
 	}
 	for _, e := range row.Entries {
 		switch t := event.Type(e.Type); {
-		case !CanReportFraud(t) || e.Undone && t != event.PaymentDisputeClosed || knownAt(row, e) > at:
+		case !BearsOnFraud(t, e.Reason) || e.Undone && t != event.PaymentDisputeClosed || knownAt(row, e) > at:
 		case t == event.PaymentFraudWarning:
 			add(Fraud, FraudWarning, e)
-		case isAboutFraud(row, e, at):
+		case t == event.OrderCancelled:
+			add(Fraud, Cancellation, e)
+		case t == event.PaymentMarkedFraud && !isMarkedSafe(row, e, at):
+			add(Fraud, Marked, e)
+		case (t == event.PaymentDisputed || t == event.PaymentDisputeClosed) && isAboutFraud(row, e, at):
 			add(Fraud, Dispute, e)
 		}
 	}
@@ -74,7 +78,24 @@ func statements(row *table.Order, at event.UnixMilli) []statement {
 
 // CanReportFraud reports whether an event of the type can change whether its order is fraud.
 func CanReportFraud(t event.Type) bool {
-	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning || t.IsLabel()
+	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning ||
+		t == event.PaymentMarkedFraud || t == event.PaymentMarkedSafe || t.IsLabel()
+}
+
+// BearsOnFraud is like CanReportFraud, but also knows the cancellations whose reason is fraud.
+func BearsOnFraud(t event.Type, cancelReason string) bool {
+	if t == event.OrderCancelled {
+		return strings.EqualFold(cancelReason, "fraud") || strings.EqualFold(cancelReason, "fraudulent")
+	}
+	return CanReportFraud(t)
+}
+
+// isMarkedSafe reports whether a payment that was marked as fraud has been marked as safe since, until a time.
+func isMarkedSafe(row *table.Order, mark *table.Entry, at event.UnixMilli) bool {
+	return slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
+		return event.Type(e.Type) == event.PaymentMarkedSafe && e.AtMs > mark.AtMs && isSameDispute(e, mark) &&
+			knownAt(row, e) <= at
+	})
 }
 
 // isAboutFraud reports whether the dispute that an event belongs to counts as fraud at a time. Its latest reason must

@@ -29,7 +29,14 @@ const (
 	Upload       Source = "upload"
 	Shop         Source = "shop" // a label event that the shop sent
 	Age          Source = "age"  // the order was paid, and is old enough
+
+	Cancellation   Source = "cancellation"    // the shop cancelled the order for fraud
+	Marked         Source = "marked"          // the shop's staff refunded, rejected or reported a payment as fraud
+	ProviderReview Source = "provider_review" // a provider's open review; only of an Objection
 )
+
+// IsStaff reports whether the source is a judgment of the shop's own staff, which comes long before any chargeback.
+func (s Source) IsStaff() bool { return s == Analyst || s == Cancellation || s == Marked }
 
 // Outcome is what is known about an order. A pending one has no source and no time.
 type Outcome struct {

@@ -12,7 +12,8 @@ import (
 func (e *Entry) FollowsPayment() bool {
 	switch event.Type(e.GetType()) {
 	case event.PaymentRefunded, event.PaymentDisputed, event.PaymentVoided, event.PaymentCaptureFailed,
-		event.PaymentRefundFailed, event.PaymentDisputeClosed, event.PaymentFraudWarning, event.OrderLabelledFraud:
+		event.PaymentRefundFailed, event.PaymentDisputeClosed, event.PaymentFraudWarning, event.OrderLabelledFraud,
+		event.PaymentReviewOpened, event.PaymentReviewClosed, event.PaymentMarkedFraud, event.PaymentMarkedSafe:
 		return true
 	}
 	return false
