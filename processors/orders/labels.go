@@ -83,11 +83,15 @@ func stepLabel(row *table.Order, in *Input, out *Output) {
 		out.Outcome, out.Detail = Refused, "the label's order is unknown or has expired; send labels after their orders"
 	case slices.ContainsFunc(of.Labels, isSame):
 		out.Outcome = Duplicate
-	case stored >= maxLabels:
+	case stored >= maxLabels && outcome.Spent(of.Labels) < 0:
 		out.Outcome, out.Detail = Refused, fmt.Sprintf("the order already has the maximum of %d labels", maxLabels)
 	default:
 		out.Outcome, of.Labels = Applied, append(of.Labels, e)
 		sortEntries(of.Labels)
+		if stored >= maxLabels { // analysts may change their minds any number of times
+			i := outcome.Spent(of.Labels)
+			of.Labels = slices.Delete(of.Labels, i, i+1)
+		}
 	}
 }
 

@@ -62,7 +62,7 @@ func statements(row *table.Order, at event.UnixMilli) []statement {
 			return later.Type != e.Type && SameSender(later.EventId, e.EventId) && knownAt(row, later) <= at
 		}
 		switch t := event.Type(e.Type); {
-		case knownAt(row, e) > at || slices.ContainsFunc(row.Labels[i+1:], isCorrection):
+		case knownAt(row, e) > at || slices.ContainsFunc(row.Labels[i+1:], isCorrection) || isSetAside(row, e, at):
 		case t == event.OrderLabelledFraud:
 			add(Fraud, SourceOf(e.EventId), e)
 		case t == event.OrderLabelledGood:
