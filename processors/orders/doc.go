@@ -28,6 +28,7 @@
 //	answers.go   payment attempts without a result
 //	raise.go     what rules make of the row: observations, findings and their withdrawal
 //	labels.go    label events, and the moment at which an order becomes known as fraud
+//	status.go    changes of risk status, which view servers send
 //	rescan.go    checks stored orders against changed rules
 //	deadline.go  when a row needs its timer
 //	limits.go    how large a row may become

@@ -26,7 +26,7 @@ type processor struct {
 	shards  [topology.MaxPartitions]*shard
 	reused  atomic.Int64 // order ids reused since startup
 
-	forwarded string // the topic on which view servers send labels
+	forwarded string // the topic on which view servers send labels and changes of status
 
 	transaction int64 // transaction counter
 	sorter      sorter
@@ -151,6 +151,9 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if err := s.settle(g, p); err != nil {
 		return err
+	}
+	if g.isStatus(r) {
+		return g.applyStatus(p, r, s)
 	}
 	in := s.open.next()
 	ev := in.Event

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"slices"
 
 	"weir/topology/event"
@@ -17,7 +18,7 @@ const (
 	Review     Status = "review"     // a person should look before it ships
 	Challenged Status = "challenged" // challenged at checkout, and not paid since
 	Held       Status = "held"       // it must not ship
-	Blocked    Status = "blocked"    // refused at checkout, and not paid since
+	Blocked    Status = "blocked"    // refused at checkout or declined as fraud, and not paid
 )
 
 // Statuses lists all risk statuses.
@@ -41,6 +42,27 @@ func ChangeAt(row *table.Order, at event.UnixMilli) *table.StatusChange {
 		if c.AtMs <= int64(at) {
 			return c
 		}
+	}
+	return nil
+}
+
+// LeftAt returns the latest time at which a shipment event can have happened. Many systems cut their times to whole
+// seconds, and some clocks are ahead.
+func LeftAt(e *table.Entry) event.UnixMilli {
+	at := e.AtMs
+	if at%1000 == 0 {
+		at += 999
+	}
+	return event.UnixMilli(min(at, cmp.Or(e.ArrivedAtMs, at)))
+}
+
+// HoldAt returns the hold despite which an event dispatched a parcel, or nil.
+func HoldAt(row *table.Order, e *table.Entry) *table.StatusChange {
+	if event.Type(e.Type) != event.ShipmentDispatched || e.Undone || e.TimeAssumed {
+		return nil
+	}
+	if c := ChangeAt(row, LeftAt(e)); Status(c.GetStatus()) == Held {
+		return c
 	}
 	return nil
 }

@@ -363,6 +363,8 @@ func (c *coverer) orderRule(r *orderRule) Coverage {
 		needs = "total"
 	case checkRefundsOverCaptures:
 		trigger = event.PaymentRefunded.String()
+	case checkShippedWhileHeld:
+		trigger = event.ShipmentDispatched.String()
 	case checkSequence:
 		trigger, awaited = r.event.eventType(), &r.other
 	case checkExpect:

@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/topology/window"
 )
@@ -70,6 +71,8 @@ func (j *judging) ask(r *orderRule) {
 		j.differs(r)
 	case checkDuplicateCapture:
 		j.duplicates(r)
+	case checkShippedWhileHeld:
+		j.shippedWhileHeld(r)
 	case checkSequence:
 		j.sequence(r)
 	case checkExpect:
@@ -252,6 +255,22 @@ func (j *judging) duplicates(r *orderRule) {
 		amount := event.FormatMoney(e.AmountMinor, e.Currency)
 		j.payment(r, e, &table.Predicate{Text: text, Operator: "==", Observed: amount, Threshold: amount},
 			func(yield func(*table.Entry) bool) { _ = yield(earlier) && yield(e) })
+	}
+}
+
+// shippedWhileHeld finds the parcels that left while the order was held. A release may reach the row after the dispatch
+// that it allowed, so a hold counts only once a view server has checked it.
+func (j *judging) shippedWhileHeld(r *orderRule) {
+	if len(j.order.Statuses) == 0 {
+		return
+	}
+	for _, e := range j.order.Entries {
+		hold := outcome.HoldAt(j.order, e)
+		if hold == nil || hold.CheckedToMs < int64(outcome.LeftAt(e)) || !j.settled(r, e) || j.known(paymentKey(e)) {
+			continue
+		}
+		j.payment(r, e, &table.Predicate{Text: "dispatched after the hold", Operator: ">=",
+			Observed: timeText(outcome.LeftAt(e)), Threshold: timeText(event.UnixMilli(hold.AtMs))}, one(e))
 	}
 }
 

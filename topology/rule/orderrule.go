@@ -23,9 +23,9 @@ type OrderSpec struct {
 	Expect    *Expect
 }
 
-// Reconcile compares an order's money, in the order's currency.
+// Reconcile compares an order's money, in the order's currency, or its parcels with its holds.
 type Reconcile struct {
-	Check     string        // captures_over_total, capture_differs, duplicate_capture, refunds_over_captures
+	Check     string        // a key of reconcileChecks
 	Tolerance string        // "0.50" in major units of the order's currency, or "1%"; "" = none
 	Settle    time.Duration // a payment is judged so long after its time, so that a correction finds it; 0 = at once
 }
@@ -57,6 +57,7 @@ const (
 	checkCaptureDiffers
 	checkDuplicateCapture
 	checkRefundsOverCaptures
+	checkShippedWhileHeld
 	checkSequence
 	checkExpect
 )
@@ -64,6 +65,7 @@ const (
 var reconcileChecks = map[string]orderCheck{
 	"captures_over_total": checkCapturesOverTotal, "capture_differs": checkCaptureDiffers,
 	"duplicate_capture": checkDuplicateCapture, "refunds_over_captures": checkRefundsOverCaptures,
+	"shipped_while_held": checkShippedWhileHeld,
 }
 
 // orderRule is a compiled rule of kind reconcile, sequence or expect.
@@ -89,7 +91,7 @@ func newOrderRule(r *Rule, spec OrderSpec) (*orderRule, error) {
 		s, known := spec.Reconcile, false
 		if o.check, known = reconcileChecks[s.Check]; !known {
 			return nil, fmt.Errorf("reconcile.check: %q is not one of captures_over_total, capture_differs, "+
-				"duplicate_capture, refunds_over_captures", s.Check)
+				"duplicate_capture, refunds_over_captures, shipped_while_held", s.Check)
 		}
 		if o.tolerance, err = parseTolerance(s.Tolerance); err != nil {
 			return nil, fmt.Errorf("reconcile.tolerance: %w", err)

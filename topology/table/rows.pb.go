@@ -365,10 +365,11 @@ func (x *Order) GetStatuses() []*StatusChange {
 type StatusChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
-	AtMs          int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"` // wall clock
-	Rules         []string               `protobuf:"bytes,3,rep,name=rules,proto3" json:"rules,omitempty"`            // ids of the rules behind it, the deciding one first
-	Lists         []string               `protobuf:"bytes,4,rep,name=lists,proto3" json:"lists,omitempty"`            // names of the lists behind it
-	Source        string                 `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`          // of the deciding reason, see assessment.Reason
+	AtMs          int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`                        // wall clock
+	Rules         []string               `protobuf:"bytes,3,rep,name=rules,proto3" json:"rules,omitempty"`                                   // ids of the rules behind it, the deciding one first
+	Lists         []string               `protobuf:"bytes,4,rep,name=lists,proto3" json:"lists,omitempty"`                                   // names of the lists behind it
+	Source        string                 `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`                                 // of the deciding reason, see assessment.Reason
+	CheckedToMs   int64                  `protobuf:"varint,6,opt,name=checked_to_ms,json=checkedToMs,proto3" json:"checked_to_ms,omitempty"` // of a hold despite which a parcel left: no release before this time is still on its way
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -433,6 +434,13 @@ func (x *StatusChange) GetSource() string {
 		return x.Source
 	}
 	return ""
+}
+
+func (x *StatusChange) GetCheckedToMs() int64 {
+	if x != nil {
+		return x.CheckedToMs
+	}
+	return 0
 }
 
 // Raised is a hit that an order has told of and that it must withdraw when it holds no longer.
@@ -2290,6 +2298,7 @@ type Marks struct {
 	WokeMs        int64                  `protobuf:"varint,6,opt,name=woke_ms,json=wokeMs,proto3" json:"woke_ms,omitempty"`                                                                 // wall clock since when the sources have not all been idle
 	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`                                                        // rows whose last event is up to this time may have expired; never goes back
 	RebuiltMs     int64                  `protobuf:"varint,8,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"`                                                        // wall clock when this table replaced a deleted one; 0 = it is the original
+	TakesStatuses bool                   `protobuf:"varint,9,opt,name=takes_statuses,json=takesStatuses,proto3" json:"takes_statuses,omitempty"`                                            // its writer reads changes of risk status on weir-forwarded; older versions refuse them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2375,6 +2384,13 @@ func (x *Marks) GetRebuiltMs() int64 {
 		return x.RebuiltMs
 	}
 	return 0
+}
+
+func (x *Marks) GetTakesStatuses() bool {
+	if x != nil {
+		return x.TakesStatuses
+	}
+	return false
 }
 
 // Position is where reading an input topic continues, in the partition that has the row's number. It commits with the rows, which
@@ -4067,13 +4083,14 @@ const file_rows_proto_rawDesc = "" +
 	"\x06raised\x18\" \x03(\v2\x12.weir.table.RaisedR\x06raised\x12+\n" +
 	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\x12)\n" +
 	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\x124\n" +
-	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\x7f\n" +
+	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\xa3\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05rules\x18\x03 \x03(\tR\x05rules\x12\x14\n" +
 	"\x05lists\x18\x04 \x03(\tR\x05lists\x12\x16\n" +
-	"\x06source\x18\x05 \x01(\tR\x06source\"c\n" +
+	"\x06source\x18\x05 \x01(\tR\x06source\x12\"\n" +
+	"\rchecked_to_ms\x18\x06 \x01(\x03R\vcheckedToMs\"c\n" +
 	"\x06Raised\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1b\n" +
 	"\trule_hash\x18\x02 \x01(\aR\bruleHash\x12\x10\n" +
@@ -4263,7 +4280,7 @@ const file_rows_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\x05R\n" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xf4\x02\n" +
+	"\x04idle\x18\x05 \x01(\bR\x04idle\"\x9b\x03\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -4275,7 +4292,8 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12\x1d\n" +
 	"\n" +
-	"rebuilt_ms\x18\b \x01(\x03R\trebuiltMs\x1a;\n" +
+	"rebuilt_ms\x18\b \x01(\x03R\trebuiltMs\x12%\n" +
+	"\x0etakes_statuses\x18\t \x01(\bR\rtakesStatuses\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"u\n" +

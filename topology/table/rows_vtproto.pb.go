@@ -124,6 +124,7 @@ func (m *StatusChange) CloneVT() *StatusChange {
 	r.Status = m.Status
 	r.AtMs = m.AtMs
 	r.Source = m.Source
+	r.CheckedToMs = m.CheckedToMs
 	if rhs := m.Rules; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -706,6 +707,7 @@ func (m *Marks) CloneVT() *Marks {
 	r.WokeMs = m.WokeMs
 	r.ExpiredMs = m.ExpiredMs
 	r.RebuiltMs = m.RebuiltMs
+	r.TakesStatuses = m.TakesStatuses
 	if rhs := m.Sources; rhs != nil {
 		tmpContainer := make([]*Mark, len(rhs))
 		for k, v := range rhs {
@@ -1472,6 +1474,9 @@ func (this *StatusChange) EqualVT(that *StatusChange) bool {
 		}
 	}
 	if this.Source != that.Source {
+		return false
+	}
+	if this.CheckedToMs != that.CheckedToMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -2442,6 +2447,9 @@ func (this *Marks) EqualVT(that *Marks) bool {
 		return false
 	}
 	if this.RebuiltMs != that.RebuiltMs {
+		return false
+	}
+	if this.TakesStatuses != that.TakesStatuses {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -3687,6 +3695,11 @@ func (m *StatusChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.CheckedToMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CheckedToMs))
+		i--
+		dAtA[i] = 0x30
 	}
 	if len(m.Source) > 0 {
 		i -= len(m.Source)
@@ -5530,6 +5543,16 @@ func (m *Marks) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.TakesStatuses {
+		i--
+		if m.TakesStatuses {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x48
 	}
 	if m.RebuiltMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RebuiltMs))
@@ -7507,6 +7530,9 @@ func (m *StatusChange) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.CheckedToMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CheckedToMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -8271,6 +8297,9 @@ func (m *Marks) SizeVT() (n int) {
 	}
 	if m.RebuiltMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
+	}
+	if m.TakesStatuses {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -10204,6 +10233,25 @@ func (m *StatusChange) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Source = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CheckedToMs", wireType)
+			}
+			m.CheckedToMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.CheckedToMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -15296,6 +15344,26 @@ func (m *Marks) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakesStatuses", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.TakesStatuses = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -21147,6 +21215,25 @@ func (m *StatusChange) UnmarshalVTUnsafe(dAtA []byte) error {
 			}
 			m.Source = stringValue
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CheckedToMs", wireType)
+			}
+			m.CheckedToMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.CheckedToMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -26425,6 +26512,26 @@ func (m *Marks) UnmarshalVTUnsafe(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakesStatuses", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.TakesStatuses = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

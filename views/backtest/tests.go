@@ -13,6 +13,7 @@ import (
 	"weir/topology"
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
@@ -177,10 +178,28 @@ func played(set *rule.Set, events string) (got []string, reached time.Time, err 
 	return got, j.cluster.Watermark(topology.GroupAlerts).Time(), err
 }
 
+// statusRecord returns what a view server would send for a line such as "12:05 risk_status o1 held".
+func statusRecord(words []string) (sim.Record, error) {
+	if len(words) != 4 || !slices.Contains(outcome.Statuses, outcome.Status(words[3])) {
+		return sim.Record{}, fmt.Errorf("expected TIME risk_status ORDER STATUS, with one of %v", outcome.Statuses)
+	}
+	at, err := lines.ParseTime(words[0])
+	if err != nil {
+		return sim.Record{}, err
+	}
+	c := &table.StatusChange{Status: words[3], AtMs: at.UnixMilli(), CheckedToMs: int64(outcome.Ever)}
+	value, err := orders.EncodeStatus(0, c)
+	return sim.Record{Topic: topology.Forwarded, Key: words[2], Value: value, Timestamp: event.UnixMilli(c.AtMs)}, err
+}
+
 var tickTypes = []event.Type{event.OrderUpdated, event.PaymentAttempted, event.ShipmentInTransit}
 
 // recordsOf is what a line sends. advance sends each stream an event of an order that never comes, or of nobody.
 func recordsOf(w *lines.Writer, line string, streams []event.Type, ticks *int) ([]sim.Record, error) {
+	if words := strings.Fields(line); len(words) > 1 && words[1] == "risk_status" {
+		r, err := statusRecord(words)
+		return []sim.Record{r}, err
+	}
 	text, advance := strings.CutPrefix(line, "advance ")
 	if !advance {
 		r, err := w.Record(line)
