@@ -213,6 +213,34 @@ features:
     agg: distinct
     windows: [3h]
 
+  # This shares its state with orders_of_card. More windows there would break shops' rules that name none.
+  - name: card_orders
+    help: Distinct checkouts with a payment attempt on the card, over longer periods
+    on: payment.attempted
+    where: terms.origin == "checkout"
+    key: card
+    value: order
+    agg: distinct
+    windows: [1d, 30d]
+
+  - name: cards_of_customer
+    help: Distinct cards tried at checkout, per customer
+    on: payment.attempted
+    where: terms.origin == "checkout"
+    key: customer
+    value: card.fingerprint
+    agg: distinct
+    windows: [1d]
+
+  - name: cards_of_guest
+    help: Distinct cards tried at checkout per email address, where there is no customer id
+    on: payment.attempted
+    where: not known(customer) and terms.origin == "checkout"
+    key: email
+    value: card.fingerprint
+    agg: distinct
+    windows: [1d]
+
   - name: young_customers_of_card
     help: Distinct accounts less than a week old that tried to pay with the card
     on: payment.attempted
@@ -583,6 +611,63 @@ rules:
           12:03 payment.failed o1 amount=9.00 EUR payment=p3 card=card3
           12:04 payment.failed o1 amount=9.00 EUR payment=p4 card=card4
           12:05 payment.failed o1 amount=9.00 EUR payment=p5 card=card5
+        alerts: none
+
+  - id: card_testing_retries
+    title: Many payment attempts on one order
+    reason: >-
+      Someone tried ten or more times to pay for one order. The cards are unknown, but real shoppers give up sooner, so
+      someone may be using one cart to test a list of stolen cards.
+    source: twice the limits of card_testing_order, because a shopper may retry each card
+    typology: card_testing
+    severity: high
+    score: 75
+    action: challenge
+    entity: order
+    on: payment.attempted
+    when: not known(card) and order_attempts >= 10
+    unless: terms.origin != "checkout"
+    bands:
+      - when: order_attempts >= 20
+        score: 90
+        action: block
+        reason: Someone tried twenty or more times to pay for one order. This is typical of card testing.
+    tests:
+      - name: ten declines
+        events: |
+          12:00 order.created o1 total=90.00 EUR
+          12:01 payment.failed o1 amount=90.00 EUR payment=p1
+          12:02 payment.failed o1 amount=90.00 EUR payment=p2
+          12:03 payment.failed o1 amount=90.00 EUR payment=p3
+          12:04 payment.failed o1 amount=90.00 EUR payment=p4
+          12:05 payment.failed o1 amount=90.00 EUR payment=p5
+          12:06 payment.failed o1 amount=90.00 EUR payment=p6
+          12:07 payment.failed o1 amount=90.00 EUR payment=p7
+          12:08 payment.failed o1 amount=90.00 EUR payment=p8
+          12:09 payment.failed o1 amount=90.00 EUR payment=p9
+          12:10 payment.failed o1 amount=90.00 EUR payment=p10
+        alerts: order:o1 hits 1
+      - name: a few retries
+        events: |
+          12:00 order.created o1 total=90.00 EUR
+          12:01 payment.failed o1 amount=90.00 EUR payment=p1
+          12:02 payment.failed o1 amount=90.00 EUR payment=p2
+          12:03 payment.failed o1 amount=90.00 EUR payment=p3
+          12:04 payment.failed o1 amount=90.00 EUR payment=p4
+        alerts: none
+      - name: ten people share a bill
+        events: |
+          12:00 order.created o1 total=90.00 EUR
+          12:01 payment.captured o1 amount=9.00 EUR payment=p1
+          12:02 payment.captured o1 amount=9.00 EUR payment=p2
+          12:03 payment.captured o1 amount=9.00 EUR payment=p3
+          12:04 payment.captured o1 amount=9.00 EUR payment=p4
+          12:05 payment.captured o1 amount=9.00 EUR payment=p5
+          12:06 payment.captured o1 amount=9.00 EUR payment=p6
+          12:07 payment.captured o1 amount=9.00 EUR payment=p7
+          12:08 payment.captured o1 amount=9.00 EUR payment=p8
+          12:09 payment.captured o1 amount=9.00 EUR payment=p9
+          12:10 payment.captured o1 amount=9.00 EUR payment=p10
         alerts: none
 
   - id: card_details_guessed
@@ -1288,6 +1373,221 @@ rules:
           12:03 payment.attempted o3 amount=9.00 EUR card=card1
           12:04 order.created     o4 customer=c1 total=9.00 EUR terms.origin=renewal
           12:04 payment.attempted o4 amount=9.00 EUR card=card1
+        alerts: none
+
+  # The next five rules only ask for a review. Their score is 0, so they never add up to a challenge or a block.
+  - id: new_card_many_orders
+    title: Several orders with a new card
+    reason: The card was used for three or more orders within a day, and for at most one other in the last 30 days.
+    source: chosen on four public data sets, two of them simulated
+    typology: velocity
+    severity: medium
+    score: 0
+    action: review
+    entity: card
+    cooldown: 1d
+    on: payment.attempted
+    when: card_orders[1d] >= 3 and card_orders[30d] - card_orders[1d] <= 1
+    unless: terms.origin != "checkout"
+    tests:
+      - name: three orders in a day
+        events: |
+          10:00 order.created     o1 customer=c1 total=40.00 EUR
+          10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          14:00 order.created     o2 customer=c1 total=40.00 EUR
+          14:00 payment.attempted o2 amount=40.00 EUR card=card1
+          18:00 order.created     o3 customer=c1 total=40.00 EUR
+          18:00 payment.attempted o3 amount=40.00 EUR card=card1
+        alerts: card:card1 hits 1
+      - name: a card that the shop knows
+        events: |
+          2026-01-01 order.created     a1 customer=c1 total=40.00 EUR
+          2026-01-01 payment.attempted a1 amount=40.00 EUR card=card1
+          2026-01-03 order.created     a2 customer=c1 total=40.00 EUR
+          2026-01-03 payment.attempted a2 amount=40.00 EUR card=card1
+          2026-01-09T10:00 order.created     o1 customer=c1 total=40.00 EUR
+          2026-01-09T10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          2026-01-09T14:00 order.created     o2 customer=c1 total=40.00 EUR
+          2026-01-09T14:00 payment.attempted o2 amount=40.00 EUR card=card1
+          2026-01-09T18:00 order.created     o3 customer=c1 total=40.00 EUR
+          2026-01-09T18:00 payment.attempted o3 amount=40.00 EUR card=card1
+        alerts: none
+      - name: retries on one order
+        events: |
+          12:00 order.created     o1 customer=c1 total=40.00 EUR
+          12:01 payment.attempted o1 amount=40.00 EUR card=card1 payment=p1
+          12:02 payment.attempted o1 amount=40.00 EUR card=card1 payment=p2
+          12:03 payment.attempted o1 amount=40.00 EUR card=card1 payment=p3
+        alerts: none
+      - name: renewals
+        events: |
+          10:00 order.created     o1 customer=c1 total=40.00 EUR terms.origin=renewal
+          10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          14:00 order.created     o2 customer=c1 total=40.00 EUR terms.origin=renewal
+          14:00 payment.attempted o2 amount=40.00 EUR card=card1
+          18:00 order.created     o3 customer=c1 total=40.00 EUR terms.origin=renewal
+          18:00 payment.attempted o3 amount=40.00 EUR card=card1
+        alerts: none
+
+  - id: new_customer_many_orders
+    title: Several orders from a new customer
+    reason: The customer placed three or more orders within a day, and at most one other in the last 60 days.
+    source: chosen on four public data sets, two of them simulated
+    typology: velocity
+    severity: medium
+    score: 0
+    action: review
+    entity: customer
+    cooldown: 1d
+    when: >
+      orders_of_customer[1d] >= 3 and orders_of_customer[1d] - orders_without_checkout[1d] >= 3 and
+      orders_of_customer[60d] - orders_of_customer[1d] <= 1
+    unless: terms.origin != "checkout" or customer_age >= 60d
+    tests:
+      - name: three orders in a day
+        events: |
+          10:00 order.created o1 customer=c1 total=40.00 EUR
+          14:00 order.created o2 customer=c1 total=40.00 EUR
+          18:00 order.created o3 customer=c1 total=40.00 EUR
+        alerts: customer:c1 hits 1
+      - name: a regular
+        events: |
+          2026-01-01 order.created a1 customer=c1 total=40.00 EUR
+          2026-01-03 order.created a2 customer=c1 total=40.00 EUR
+          2026-01-09T10:00 order.created o1 customer=c1 total=40.00 EUR
+          2026-01-09T14:00 order.created o2 customer=c1 total=40.00 EUR
+          2026-01-09T18:00 order.created o3 customer=c1 total=40.00 EUR
+        alerts: none
+      - name: an old account
+        events: |
+          10:00 order.created o1 customer=c1 total=40.00 EUR created_customer=2024-05-01
+          14:00 order.created o2 customer=c1 total=40.00 EUR created_customer=2024-05-01
+          18:00 order.created o3 customer=c1 total=40.00 EUR created_customer=2024-05-01
+        alerts: none
+      - name: a marketplace's shared customer
+        events: |
+          10:00 order.created o1 customer=c1 total=40.00 EUR terms.origin=marketplace
+          14:00 order.created o2 customer=c1 total=40.00 EUR terms.origin=marketplace
+          18:00 order.created o3 customer=c1 total=40.00 EUR terms.origin=marketplace
+        alerts: none
+
+  - id: customer_many_cards
+    title: Customer with many cards
+    reason: Within a day, the customer placed three or more orders, and tried three or more different cards.
+    source: chosen on four public data sets, two of them simulated
+    typology: stolen_card
+    severity: medium
+    score: 0
+    action: review
+    entity: customer
+    cooldown: 1d
+    on: payment.attempted
+    when: cards_of_customer >= 3 and orders_of_customer[1d] - orders_without_checkout[1d] >= 3
+    unless: terms.origin != "checkout"
+    tests:
+      - name: another card for each order
+        events: |
+          10:00 order.created     o1 customer=c1 total=40.00 EUR
+          10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          14:00 order.created     o2 customer=c1 total=40.00 EUR
+          14:00 payment.attempted o2 amount=40.00 EUR card=card2
+          18:00 order.created     o3 customer=c1 total=40.00 EUR
+          18:00 payment.attempted o3 amount=40.00 EUR card=card3
+        alerts: customer:c1 hits 1
+      - name: retries on one order
+        events: |
+          12:00 order.created     o1 customer=c1 total=40.00 EUR
+          12:01 payment.attempted o1 amount=40.00 EUR card=card1 payment=p1
+          12:02 payment.attempted o1 amount=40.00 EUR card=card2 payment=p2
+          12:03 payment.attempted o1 amount=40.00 EUR card=card3 payment=p3
+        alerts: none
+      - name: a till's walk-in customer
+        events: |
+          10:00 order.created     o1 customer=c1 total=40.00 EUR terms.origin=till
+          10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          14:00 order.created     o2 customer=c1 total=40.00 EUR terms.origin=till
+          14:00 payment.attempted o2 amount=40.00 EUR card=card2
+          18:00 order.created     o3 customer=c1 total=40.00 EUR terms.origin=till
+          18:00 payment.attempted o3 amount=40.00 EUR card=card3
+        alerts: none
+
+  - id: guest_many_cards
+    title: Guest with many cards
+    reason: >-
+      Within a day, a guest placed three or more orders with one email address, and tried three or more different cards.
+    source: chosen on four public data sets, two of them simulated
+    typology: stolen_card
+    severity: medium
+    score: 0
+    action: review
+    entity: email
+    cooldown: 1d
+    on: payment.attempted
+    when: not known(customer) and cards_of_guest >= 3 and ageless_orders[1d] >= 3
+    unless: terms.origin != "checkout"
+    tests:
+      - name: another card for each order
+        events: |
+          10:00 order.created     o1 email=e1 total=40.00 EUR
+          10:00 payment.attempted o1 amount=40.00 EUR card=card1
+          14:00 order.created     o2 email=e1 total=40.00 EUR
+          14:00 payment.attempted o2 amount=40.00 EUR card=card2
+          18:00 order.created     o3 email=e1 total=40.00 EUR
+          18:00 payment.attempted o3 amount=40.00 EUR card=card3
+        alerts: email:e1 hits 1
+      - name: retries on one order
+        events: |
+          12:00 order.created     o1 email=e1 total=40.00 EUR
+          12:01 payment.attempted o1 amount=40.00 EUR card=card1 payment=p1
+          12:02 payment.attempted o1 amount=40.00 EUR card=card2 payment=p2
+          12:03 payment.attempted o1 amount=40.00 EUR card=card3 payment=p3
+        alerts: none
+
+  - id: order_above_average
+    title: Order far above the customer's average
+    reason: >-
+      A frequent customer placed an order of about 200 euros or more, and at least three times their 30-day average.
+    source: chosen on four public data sets, two of them simulated
+    typology: account_takeover
+    severity: medium
+    score: 0
+    action: review
+    entity: customer
+    when: total / mean(total, 30d, previous) >= 3 and approx(total, "EUR") >= 200 and count(30d) > 5
+    unless: terms.origin != "checkout"
+    tests:
+      - name: six times the average
+        events: |
+          2026-01-01 order.created a1 customer=c1 total=50.00 EUR
+          2026-01-02 order.created a2 customer=c1 total=50.00 EUR
+          2026-01-03 order.created a3 customer=c1 total=50.00 EUR
+          2026-01-04 order.created a4 customer=c1 total=50.00 EUR
+          2026-01-05 order.created a5 customer=c1 total=50.00 EUR
+          2026-01-09 order.created o1 customer=c1 total=300.00 EUR
+        alerts: customer:c1 hits 1
+      - name: still a small amount
+        events: |
+          2026-01-01 order.created a1 customer=c1 total=50.00 EUR
+          2026-01-02 order.created a2 customer=c1 total=50.00 EUR
+          2026-01-03 order.created a3 customer=c1 total=50.00 EUR
+          2026-01-04 order.created a4 customer=c1 total=50.00 EUR
+          2026-01-05 order.created a5 customer=c1 total=50.00 EUR
+          2026-01-09 order.created o1 customer=c1 total=180.00 EUR
+        alerts: none
+      - name: too few orders for an average
+        events: |
+          2026-01-01 order.created a1 customer=c1 total=50.00 EUR
+          2026-01-02 order.created a2 customer=c1 total=50.00 EUR
+          2026-01-09 order.created o1 customer=c1 total=300.00 EUR
+        alerts: none
+      - name: a yearly renewal
+        events: |
+          2026-01-01 order.created a1 customer=c1 total=50.00 EUR
+          2026-01-02 order.created a2 customer=c1 total=50.00 EUR
+          2026-01-03 order.created a3 customer=c1 total=50.00 EUR
+          2026-01-04 order.created a4 customer=c1 total=50.00 EUR
+          2026-01-05 order.created a5 customer=c1 total=50.00 EUR
+          2026-01-09 order.created o1 customer=c1 total=300.00 EUR terms.origin=renewal
         alerts: none
 
   - id: card_many_customers

@@ -71,7 +71,7 @@ func Assess(s *Settings, set *rule.Set, rows Rows, recent *Recent, req *Request)
 		orderID: id, orderHash: xxhash.Sum64String(rule.EntityID(id))}
 	w.result.Reasons = []assessment.Reason{}
 	w.play()
-	w.recallCards()
+	w.recallTries()
 	w.observe()
 	w.addListed()
 	w.judge()
@@ -110,6 +110,7 @@ type work struct {
 	payment   *table.Entry // nil if the request has none
 	played    []played     // the order before the payment
 	cards     []uint64     // see rule.Facts.AskedCards
+	attempts  int          // see rule.Facts.AskedAttempts
 	replaced  []string     // entities of the stored order, whose facts the request has replaced
 	hot       []string     // entities for which isHot holds
 	isNew     bool         // the stream has no event of the order
@@ -141,7 +142,7 @@ func (w *work) observe() {
 			m.add(xxhash.Sum64String(x.Key), slices.Clone(w.parsed.Values))
 		}
 		if p.entry == w.payment {
-			w.addCard(m)
+			w.addTry(m)
 		}
 		for _, key := range append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID)) {
 			if hash := xxhash.Sum64String(key); m.expectedOf(hash) == nil {

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"strings"
@@ -36,9 +37,10 @@ type entityMemo struct {
 func orderMemoID(orderID string) uint64 { return xxhash.Sum64String("order\x00" + orderID) }
 
 // attemptMemoID identifies an attempt. The card is part of it, since a checkout may have no payment id, or keep one id
-// for all cards that the shopper tries.
+// for all cards that the shopper tries. Without a card, nothing marks a request as a repeat, except its event id.
 func attemptMemoID(ev *event.Event) uint64 {
-	return xxhash.Sum64String(strings.Join([]string{"attempt", ev.OrderID, ev.PaymentID, ev.Card.Fingerprint}, "\x00"))
+	try := cmp.Or(ev.Card.Fingerprint, ev.ID)
+	return xxhash.Sum64String(strings.Join([]string{"attempt", ev.OrderID, ev.PaymentID, try}, "\x00"))
 }
 
 func (m *memo) add(key uint64, values []table.SeriesValue) {

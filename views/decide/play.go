@@ -128,28 +128,30 @@ func (w *work) playAttempt(request *event.Event) {
 	}
 	if entry := w.apply(&ev); entry != nil {
 		w.payment = entry
-		w.add(entry, attemptMemoID(&ev), w.now, true)
+		w.add(entry, attemptMemoID(request), w.now, true)
 	}
 }
 
-// cardsKey returns the key under which Recent lists the cards of the order. No entity has such a key.
-func (w *work) cardsKey() string { return "cards\x00" + w.orderID }
-
-// addCard adds the payment's card to a memo.
-func (w *work) addCard(m *memo) {
+// addTry lists an attempt's memo under its order: by its card, or else by its id. No entity has such a key.
+func (w *work) addTry(m *memo) {
+	key, try := "tries\x00", m.id
 	if card := w.payment.Card.GetFingerprint(); card != "" {
-		m.add(xxhash.Sum64String(w.cardsKey()), []table.SeriesValue{{Bits: xxhash.Sum64String(card)}})
+		key, try = "cards\x00", xxhash.Sum64String(card)
 	}
+	m.add(xxhash.Sum64String(key+w.orderID), []table.SeriesValue{{Bits: try}})
 }
 
-// recallCards finds the cards of the order's earlier requests, whose events may never come.
-func (w *work) recallCards() {
-	if w.payment.GetCard().GetFingerprint() == "" {
+// recallTries finds the order's earlier requests about a payment, whose events may never come.
+func (w *work) recallTries() {
+	if w.payment == nil {
 		return
 	}
 	stub := *w.played[len(w.played)-1].memo
-	w.addCard(&stub)
-	w.cards = w.recent.exchangeCards(&stub, w.now, w.req.DryRun)
+	w.addTry(&stub)
+	others := w.recent.exchangeTries(&stub, w.now, w.req.DryRun)
+	if w.attempts = len(others) + 1; w.payment.Card.GetFingerprint() != "" {
+		w.cards = others
+	}
 }
 
 // apply adds an event to the row, in place of any earlier copy, and returns its entry.
@@ -184,5 +186,5 @@ func (w *work) add(e *table.Entry, id uint64, at int64, isNew bool) *memo {
 
 func (w *work) factsAt(e *table.Entry) *rule.Facts {
 	return &rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: w.orderID, Order: w.row, Entry: e,
-		AskedCards: w.cards}
+		AskedCards: w.cards, AskedAttempts: w.attempts}
 }

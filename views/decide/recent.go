@@ -107,23 +107,25 @@ func (r *Recent) exchange(own []*memo, keys []string, now int64, dryRun bool) []
 	return others
 }
 
-// exchangeCards returns the cards that were asked about for an order. The stub is an attempt's memo with nothing but its
-// card. Unless this is a dry run, concurrent requests see the stub until exchange replaces it.
-func (r *Recent) exchangeCards(stub *memo, now int64, dryRun bool) (cards []uint64) {
+// exchangeTries returns an order's other tries; see work.addTry. The stub is an attempt's memo with nothing but its
+// try. Unless this is a dry run, concurrent requests see the stub until exchange replaces it.
+func (r *Recent) exchangeTries(stub *memo, now int64, dryRun bool) (tries []uint64) {
 	if r == nil {
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, e := range r.byEntity[stub.entities[0].key] {
-		if e.At > now-r.remember {
-			cards = append(cards, e.Values[0].Bits)
+	key := stub.entities[0].key
+	repeated := r.byID[stub.id].expectedOf(key)
+	for _, e := range r.byEntity[key] {
+		if e.At > now-r.remember && e != repeated {
+			tries = append(tries, e.Values[0].Bits)
 		}
 	}
 	if !dryRun && r.byID[stub.id] == nil {
 		r.put(stub)
 	}
-	return cards
+	return tries
 }
 
 // order returns the remembered order.created of an order, or nil.
