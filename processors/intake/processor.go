@@ -90,7 +90,7 @@ func (g *processor) send(s *shard, in logic.Input, r *logic.Record) error {
 	case !in.Rekey(topology.Forwarded, found.Key, r.Value):
 		in.Refuse(tooLarge("to forward to its order's partition"))
 		return nil
-	case !g.references || found.At == 0 || isProvisional(&s.event):
+	case !g.references || found.At == 0 || isProvisional(&s.event) || s.event.Type.IsSetup():
 		return nil
 	}
 	s.references = s.event.AppendReferences(s.references[:0])

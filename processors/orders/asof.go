@@ -32,6 +32,7 @@ var laterFacts = [...]func(o *table.Order, remove bool) bool{
 		}
 		return has
 	},
+	fact(func(o *table.Order) *string { return &o.EmailDomain }),
 }
 
 func fact[T comparable](field func(*table.Order) *T) func(*table.Order, bool) bool {

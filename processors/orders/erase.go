@@ -103,12 +103,14 @@ func hasLeftover(r *erasure.Request, o *table.Order) bool {
 // because the order's later events must count in the same series. They get the same pseudonym as that series instead.
 func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 	o.EmailHash, o.ShippingAddressHash, o.CustomerCreatedAtMs, o.Client = erasedEmail(r, o.EmailHash), "", 0, nil
+	o.EmailDomain = ""
 	o.Raised = slices.DeleteFunc(o.Raised, func(raised *table.Raised) bool { // the alerts themselves are kept
 		kind, _, _ := strings.Cut(raised.Entity, ":")
 		return erasure.IsHandle(kind)
 	})
 	for _, e := range o.Entries {
 		e.CustomerId, e.EmailHash, e.Client, e.Omitted = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash), nil, nil
+		e.EmailDomain = ""
 		if e.Card != nil {
 			e.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding}
 		}
@@ -166,7 +168,7 @@ func keepErased(o *table.Order, ev *event.Event) {
 		ev.CustomerID = pseudonym
 	}
 	ev.EmailHash, ev.ShippingAddressHash, ev.CustomerCreatedAt, ev.Client = "", "", 0, event.Client{}
-	ev.Card = event.Card{Country: ev.Card.Country, Funding: ev.Card.Funding}
+	ev.EmailDomain, ev.Card = "", event.Card{Country: ev.Card.Country, Funding: ev.Card.Funding}
 	ev.Attributes = slices.DeleteFunc(ev.Attributes, func(a event.AttributeValue) bool {
 		has := o.Attribute(a.Name) // keep fields that only later events carry, such as a shipment's warehouse
 		return rule.IsPersonalField(a.Name) && (table.IsStandIn(has) || has == "" && ev.Type == event.OrderCreated)

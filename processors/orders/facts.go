@@ -30,10 +30,14 @@ func completesOrder(row *table.Order, ev *event.Event) bool {
 }
 
 // textFacts pairs each of the order's string facts with the event's value for it.
-func textFacts(row *table.Order, ev *event.Event) [11]struct {
+func textFacts(row *table.Order, ev *event.Event) [12]struct {
 	of    *string
 	value string
 } {
+	domain := ev.EmailDomain
+	if row.Created && row.EmailHash != "" && ev.EmailHash != row.EmailHash && ev.Type != event.OrderCreated {
+		domain = "" // the order keeps its first address
+	}
 	return [...]struct {
 		of    *string
 		value string
@@ -41,7 +45,7 @@ func textFacts(row *table.Order, ev *event.Event) [11]struct {
 		{&row.CustomerId, ev.CustomerID}, {&row.Currency, ev.Currency}, {&row.Region, ev.Region},
 		{&row.Country, ev.Country}, {&row.BillingCountry, ev.BillingCountry}, {&row.ShippingCountry, ev.ShippingCountry},
 		{&row.Channel, ev.Channel}, {&row.Category, ev.Category}, {&row.Coupon, ev.Coupon},
-		{&row.ShippingAddressHash, ev.ShippingAddressHash}, {&row.EmailHash, ev.EmailHash},
+		{&row.ShippingAddressHash, ev.ShippingAddressHash}, {&row.EmailHash, ev.EmailHash}, {&row.EmailDomain, domain},
 	}
 }
 
@@ -149,7 +153,7 @@ func dropPayers(row *table.Order) {
 			e.CustomerId = ""
 		}
 		if e.EmailHash != "" && row.EmailHash != "" {
-			e.EmailHash = ""
+			e.EmailHash, e.EmailDomain = "", ""
 		}
 	}
 }

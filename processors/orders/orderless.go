@@ -44,6 +44,12 @@ func stepOrderless(seen *table.SeenEvents, in *Input, out *Output) {
 		return
 	}
 	out.Outcome = Applied
+	if ev.Type.IsSetup() {
+		if row := SetupRow(in); in.Rules != nil {
+			observe(row, row.Entries[0], "", in, out)
+		}
+		return
+	}
 	if len(ev.Items) < 2 {
 		contributeAlone(ev, hash, in, out)
 		return
@@ -63,6 +69,19 @@ func contributeAlone(ev *event.Event, hash uint64, in *Input, out *Output) {
 	takeAttributes(row, entry, in, out)
 	takeFacts(row, ev, true)
 	contribute(row, entry, "", in, out)
+}
+
+// SetupRow returns the temporary order of an event that saves a payment method. Its only entry is that event.
+func SetupRow(in *Input) *table.Order {
+	payment, asPayment := *in.Event, *in
+	payment.Type, asPayment.Event = payment.Type.ForRules(), &payment
+	row := new(table.Order)
+	entry := insert(row, sortKey{int64(payment.At), uint32(in.Event.Type), hashOf(in.Event)})
+	fill(entry, &asPayment, row)
+	entry.Attempt = payment.Type == event.PaymentFailed
+	takeAttributes(row, entry, &asPayment, new(Output))
+	takeTerms(row, &payment, true)
+	return row
 }
 
 // markSeen records an event's hash, and returns false if it is a duplicate. It keeps the hashes of the last two days

@@ -26,7 +26,8 @@ func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *O
 		out.Observed = append(out.Observed, rule.Observed{})
 	}
 	o := &out.Observed[n]
-	out.facts = rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: orderID, Order: row, Entry: e, Partition: in.Record.Partition}
+	out.facts = rule.Facts{Type: event.Type(e.Type).ForRules(), At: event.UnixMilli(e.AtMs), OrderID: orderID,
+		Order: row, Entry: e, Partition: in.Record.Partition}
 	out.facts.Imported = in.isQuiet(e) || in.isQuietStep()
 	if t != nil {
 		in.Rules.Revise(out.factsThen(t, in), &out.facts, &out.earlier, o)

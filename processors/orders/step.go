@@ -372,7 +372,7 @@ func fillPayment(e *table.Entry, ev *event.Event) {
 		e.Card = &table.Card{Fingerprint: c.Fingerprint, Bin: c.BIN, Last4: c.Last4, Country: c.Country, Funding: c.Funding}
 	}
 	e.Client = client(&ev.Client)
-	e.CustomerId, e.EmailHash = ev.CustomerID, ev.EmailHash // see dropPayers
+	e.CustomerId, e.EmailHash, e.EmailDomain = ev.CustomerID, ev.EmailHash, ev.EmailDomain // see dropPayers
 	e.PartId, e.DeclineReason = partID(ev), ev.DeclineReason
 	e.DisputeReason, e.DisputeOutcome = ev.Dispute.Reason, ev.Dispute.Outcome
 	e.Presumed = ev.CapturePresumed && ev.Type == event.PaymentCaptured

@@ -16,6 +16,12 @@ func ParseConstant(name, text string) (string, error) {
 		return own.constant(text)
 	}
 	meant := Unpaste(text)
+	if hash, _ := readEmail(meant); hash != "" && (name == "email" || name == "email_hash") {
+		return hash, nil
+	}
+	if domain := ParseDomain(meant); domain != "" && name == "email_domain" {
+		return domain, nil
+	}
 	switch f := fieldsByName[name]; f.form() {
 	case formChoice:
 		if value := choose(f, []byte(meant)); value != "" {

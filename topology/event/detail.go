@@ -90,7 +90,7 @@ func (e *Event) derive() {
 	if e.Card.Expiry != "" && e.Card.Fingerprint == "" {
 		e.Card.Fingerprint = e.Card.derivedFingerprint()
 	}
-	if e.Type == PaymentFailed && e.DeclineReason == "" {
+	if e.Type.ForRules() == PaymentFailed && e.DeclineReason == "" {
 		e.DeclineReason = declineReason(e.DeclineCode, e.DeclineNetworkCode)
 	}
 }

@@ -34,6 +34,8 @@
 //
 // cardnumber.go detects card numbers, for all of weir. redact.go removes them from events and from raw records.
 //
+// hash.go hashes email and postal addresses, for all of weir. plain.go reads them from records, and redacts them.
+//
 // written.go reads times as people and exports write them.
 //
 // Rules that the canonical shape's description leaves open, and that hold for every shape:

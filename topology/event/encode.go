@@ -90,6 +90,7 @@ func (w *writer) order(e *Event) {
 func (w *writer) customer(e *Event) {
 	w.text("shipping_address_hash", e.ShippingAddressHash)
 	w.text("email_hash", e.EmailHash)
+	w.text("email_domain", e.EmailDomain)
 	w.time("customer_created_at", e.CustomerCreatedAt)
 	w.client(e.Client)
 }
@@ -141,6 +142,7 @@ func (w *writer) payment(e *Event) {
 	})
 	w.text("decline_code", e.DeclineCode)
 	w.text("email_hash", e.EmailHash)
+	w.text("email_domain", e.EmailDomain)
 	w.client(e.Client)
 	w.paymentDetails(e)
 }

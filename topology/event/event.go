@@ -69,6 +69,10 @@ const (
 	AccountAddressChanged  Type = 35
 
 	InventoryChanged Type = 40
+
+	// A setup saves a card or another payment method without a payment. It has no order, and only rules see it.
+	PaymentSetupAttempted Type = 60
+	PaymentSetupFailed    Type = 61
 )
 
 // Event is one canonical event of any stream. Strings are owned by the event (but see Parser.Borrowing).
@@ -100,6 +104,7 @@ type Event struct {
 	Items                                      []Item
 	BillingCountry, ShippingCountry            string
 	ShippingAddressHash, EmailHash             string
+	EmailDomain                                string
 	CustomerCreatedAt                          UnixMilli
 	CancelReason                               string
 	Client                                     Client

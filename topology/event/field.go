@@ -82,6 +82,15 @@ const (
 	fieldImportedAt
 	fieldTimeAssumed
 	fieldSummary
+
+	// These details become hashes, and are in no FieldSet either. See plain.go.
+	fieldEmail
+	fieldEmailDomain
+	fieldAddressLine1
+	fieldAddressLine2
+	fieldAddressCity
+	fieldAddressPostalCode
+	fieldAddressCountry
 	fields // how many
 )
 
@@ -103,6 +112,7 @@ const (
 	formScore
 	formExpiry
 	formItems
+	formPlain // personal text that the event doesn't keep
 )
 
 type fieldSpec struct {
@@ -150,7 +160,7 @@ func (f field) placeholders() wordSet {
 	switch {
 	case f == fieldTermsShipping: // "none" is one of its values; readDetail handles the other placeholders
 		return nil
-	case f.form() == formChoice:
+	case f.form() == formChoice || f == fieldEmail || f == fieldAddressLine1:
 		return placeholderNames
 	case f.form() > formType && f.form() < formItems:
 		return nullValues
@@ -254,6 +264,14 @@ var fieldSpecs = [fields]fieldSpec{
 	fieldImportedAt:  {"snapshot.imported_at", formTime, everywhere},
 	fieldTimeAssumed: {"snapshot.time_assumed", formBool, withOrder},
 	fieldSummary:     {"snapshot.summary", formBool, [streams]bool{payments: true, shipments: true}},
+
+	fieldEmail:             {"email", formPlain, withShopper},
+	fieldEmailDomain:       {"email_domain", formPlain, withShopper},
+	fieldAddressLine1:      {"shipping_address.line1", formPlain, withCustomer},
+	fieldAddressLine2:      {"shipping_address.line2", formPlain, withCustomer},
+	fieldAddressCity:       {"shipping_address.city", formPlain, withCustomer},
+	fieldAddressPostalCode: {"shipping_address.postal_code", formPlain, withCustomer},
+	fieldAddressCountry:    {"shipping_address.country", formPlain, withCustomer},
 }
 
 var fieldsByName = func() map[string]field {

@@ -125,7 +125,7 @@ func compileRecord(m Mapping, attributes []Attribute, reads func(field) bool, li
 	var details []field // that the mapping gives no path for; they get the last slots, see Paths
 	for f := range fields {
 		switch {
-		case reads != nil && !reads(f) || attributeOf(attributes, f.String()) != nil:
+		case reads != nil && !reads(f) || c.isReplaced(f):
 		case f.isDetail() && m.Fields[f.String()] == "":
 			details = append(details, f)
 		default:
@@ -167,6 +167,14 @@ type compilation struct {
 	readsItems   bool
 	listed       bool // the record is an element of a list
 	parser       *Parser
+}
+
+// isReplaced reports whether a custom field takes the place of a built-in one. Lists need email_domain in either case.
+func (c *compilation) isReplaced(f field) bool {
+	if f >= fieldAddressLine1 && f <= fieldAddressCountry && c.mapping.Fields[f.String()] == "" {
+		return attributeOf(c.attributes, "shipping_address") != nil
+	}
+	return f != fieldEmailDomain && attributeOf(c.attributes, f.String()) != nil
 }
 
 // notation takes how the source writes amounts and times.
@@ -277,7 +285,8 @@ func (c *compilation) checkValues(name string, values map[string]string) error {
 		return fmt.Errorf(": unknown field%s", spelling.Suggest(name, fieldNames(c.attributes)))
 	case own == nil && f == fieldType:
 		return errors.New(": use types to translate event types")
-	case own == nil && !f.textual() && !slices.Contains([]form{formCurrency, formCountry, formChoice, formBool}, f.form()):
+	case own == nil && !f.textual() &&
+		!slices.Contains([]form{formCurrency, formCountry, formChoice, formBool, formPlain}, f.form()):
 		return errors.New(": only text, country and currency fields can be translated")
 	}
 	for _, code := range slices.Sorted(maps.Keys(values)) {
@@ -346,6 +355,7 @@ func (c *compilation) field(f field) error {
 		if terms, err = tree.terms(sources, f.textual()); err != nil {
 			return fmt.Errorf("fields.%s: %w", f, err)
 		}
+		c.parser.noteSecrets(tree.added, f)
 		c.parser.expect(tree, f.content())
 	}
 	if value, ok := c.mapping.Defaults[f.String()]; ok && !isConstant {
@@ -394,6 +404,7 @@ func (c *compilation) attribute(a *Attribute) error {
 	}
 	s := source{field: fields, slot: -1, rest: terms, said: expression, placeholders: a.placeholders(),
 		values: c.mapping.Values[a.Name], content: contentOf(a.Name)}
+	c.parser.noteSecrets(c.record.added, fields)
 	c.parser.expect(c.record, s.content)
 	if terms[0].slot >= 0 {
 		s.slot, s.rest = terms[0].slot, terms[1:]

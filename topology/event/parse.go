@@ -2,6 +2,7 @@ package event
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"weir/topology/event/envelope"
@@ -62,6 +63,8 @@ type Parser struct {
 	borrows           bool          // see Borrowing
 
 	contents map[memberName]content // of the members that it reads; see Redact
+	secrets  map[memberName]secret  // likewise
+	streets  [][]byte               // names of the members with the first line of a postal address
 }
 
 // ignored marks, among a mapping's types, those to be passed over.
@@ -182,6 +185,7 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 	money := iso{}
 	plan := p.plans[e.Type.stream()]
 	var order *source // if the record has none
+	hasPlain := false
 	for i := 0; i < len(plan); i++ {
 		s := &plan[i]
 		if s.slot >= 0 {
@@ -197,9 +201,14 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 				continue
 			}
 		}
+		if s.form == formPlain {
+			hasPlain = true
+			continue
+		}
 		raw, kind := w.lookup(s)
 		if kind == jsonscan.None {
 			switch {
+			case s.field == fieldOrderID && e.Type.IsSetup():
 			case s.field == fieldOrderID && p.byReference:
 				order = s
 			case s.field == fieldTime && p.listed:
@@ -221,6 +230,12 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 			}
 			e.omit(m)
 		}
+	}
+	if hasPlain || strings.IndexByte(e.EmailHash, '@') >= 0 {
+		e.readPlain(w, plan)
+	}
+	if e.Type.IsSetup() {
+		e.OrderID = ""
 	}
 	e.derive()
 	p.readAttributes(e, w)

@@ -441,12 +441,12 @@ func TestTypesHaveNamesAndStreams(t *testing.T) {
 		if stream := kind.Stream(); name == "" && stream != "" || name != "" && !strings.HasPrefix(name+"s", strings.TrimSuffix(stream, "s")+".") {
 			t.Errorf("type %d: %q is in stream %q", n, name, stream)
 		}
-		if name != "" && kind.HasOrder() == (kind.IsAccount() || kind == InventoryChanged) {
+		if name != "" && kind.HasOrder() == (kind.IsSetup() || kind.IsAccount() || kind == InventoryChanged) {
 			t.Errorf("%s has an order: %v", name, kind.HasOrder())
 		}
 		count[kind.Stream()]++
 	}
-	if count["orders"] != 7 || count["payments"] != 12 || count["shipments"] != 7 || count["accounts"] != 6 ||
+	if count["orders"] != 7 || count["payments"] != 14 || count["shipments"] != 7 || count["accounts"] != 6 ||
 		count["inventory"] != 1 || len(Types()) != 30 {
 		t.Errorf("types by stream: %v", count)
 	}

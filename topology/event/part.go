@@ -281,7 +281,7 @@ func (e *Event) derivedID() string {
 		parts = append(parts, strconv.FormatInt(int64(e.At), 10))
 	}
 	if !e.Type.HasOrder() {
-		for _, value := range []string{e.CustomerID, e.EmailHash, e.products()} {
+		for _, value := range []string{e.CustomerID, e.EmailHash, e.Card.Fingerprint, e.products()} {
 			if value != "" {
 				parts = append(parts, value)
 			}

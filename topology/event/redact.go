@@ -101,17 +101,19 @@ func (p *Parser) contentAt(m memberName) content {
 	return identifier
 }
 
-// Redact returns a record without card numbers, even in fields that the mapping doesn't read. Call it before storing a
-// record as it was sent. The record may be invalid; if it is valid, it still parses to the same event. Redact doesn't
-// modify its argument, and returns it if there is nothing to remove.
+// Redact returns a record without card numbers, even in fields that the mapping doesn't read. In JSON, it also replaces
+// the plain addresses that the mapping hashes. Call it before storing a record as it was sent. The record may be
+// invalid; if it is valid, it still parses to the same event. Redact doesn't modify its argument, and returns it if
+// there is nothing to remove.
 func (p *Parser) Redact(record []byte) []byte {
-	switch {
-	case IsEncoded(record):
+	if IsEncoded(record) {
 		return p.redactEncoded(record)
-	case !mayHaveCardNumberInJSON(record):
+	}
+	h := p.hiderFor(record)
+	if h == nil && !mayHaveCardNumberInJSON(record) {
 		return record
 	}
-	return p.redactJSON(record, "", nil)
+	return p.redactJSON(record, "", h, nil)
 }
 
 // mayHaveCardNumberInJSON also allows for escaped separators. PHP and Python escape a no-break space, and .NET a plus.
@@ -127,7 +129,7 @@ func (p *Parser) RedactKey(key string, value []byte) string {
 		return key
 	}
 	if strings.HasPrefix(key, "{") {
-		return string(p.redactJSON([]byte(key), keyName, nil))
+		return string(p.redactJSON([]byte(key), keyName, nil, nil))
 	}
 	return maskCards(key, p.contentAt(memberName{name: keyName}), nil)
 }
@@ -142,7 +144,7 @@ func (p *Parser) RedactHeader(name string, value []byte) []byte {
 
 // redactJSON masks the card numbers in the value of the given member. It has its own tokenizer, because dead letters
 // are often not valid JSON.
-func (p *Parser) redactJSON(data []byte, member string, found *[]string) []byte {
+func (p *Parser) redactJSON(data []byte, member string, h *hider, found *[]string) []byte {
 	out, at := make([]byte, 0, len(data)), memberName{name: member}
 	var outer []memberName
 	for len(data) > 0 {
@@ -159,9 +161,9 @@ func (p *Parser) redactJSON(data []byte, member string, found *[]string) []byte 
 			if strings.HasPrefix(at.name, "$number") && len(outer) > 0 { // MongoDB wraps numbers in objects
 				at = outer[len(outer)-1]
 			}
-			token = p.redactToken(token, memberName{}, found)
+			token = p.redactToken(token, memberName{}, nil, found)
 		default:
-			token = p.redactToken(token, at, found)
+			token = p.redactToken(token, at, h, found)
 			if token[0] == '"' && next < len(data) && strings.IndexByte(",]}", data[next]) < 0 {
 				at = memberName{} // a quote is missing, so names and values look alike from here on
 			}
@@ -197,14 +199,18 @@ func unquoted(token []byte) []byte {
 	return token
 }
 
-func (p *Parser) redactToken(token []byte, at memberName, found *[]string) []byte {
-	if !mayHaveCardNumberInJSON(token) {
+func (p *Parser) redactToken(token []byte, at memberName, h *hider, found *[]string) []byte {
+	if hidden := h.hide(token, at); hidden != nil {
+		return hidden
+	}
+	mayEmbed := h != nil && bytes.Contains(token, []byte(`\"`))
+	if !mayEmbed && !mayHaveCardNumberInJSON(token) {
 		return token
 	}
 	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
 	isString, isValid := token[0] == '"', json.Valid(token)
 	if inside := embedded(token); isString && inside[0] != '"' {
-		text, masked = string(inside), string(p.redactJSON(inside, at.name, found))
+		text, masked = string(inside), string(p.redactJSON(inside, at.name, h, found))
 	} else if masked = maskCards(text, c, found); masked != text && isValid && !isString {
 		masked = cardMask
 	}
@@ -230,7 +236,7 @@ func (p *Parser) redactEncoded(record []byte) []byte {
 		return masked
 	}
 	var found []string
-	kept := p.redactJSON(decoded, "", &found)
+	kept := p.redactJSON(decoded, "", nil, &found)
 	if len(found) > maxReplaced {
 		return masked
 	}

@@ -35,6 +35,9 @@ var typeNames = [...]string{
 	PaymentMarkedFraud:  "payment.marked_fraud",
 	PaymentMarkedSafe:   "payment.marked_safe",
 
+	PaymentSetupAttempted: "payment.setup_attempted",
+	PaymentSetupFailed:    "payment.setup_failed",
+
 	ShipmentCreated:    "shipment.created",
 	ShipmentDispatched: "shipment.dispatched",
 	ShipmentInTransit:  "shipment.in_transit",
@@ -69,11 +72,11 @@ func ParseType(name string) (Type, bool) {
 	return t, ok
 }
 
-// Types returns the types that metrics count, in ascending order. These are all types but labels.
+// Types returns the types that metrics count, in ascending order. These are all types but labels and setups.
 func Types() []Type {
 	var all []Type
 	for t, name := range typeNames {
-		if name != "" && !Type(t).IsLabel() {
+		if name != "" && !Type(t).IsLabel() && !Type(t).IsSetup() {
 			all = append(all, Type(t))
 		}
 	}
@@ -118,7 +121,7 @@ func (t Type) stream() stream {
 	switch {
 	case t.String() == "":
 		return noStream
-	case t.IsPayment():
+	case t.IsPayment() || t.IsSetup():
 		return payments
 	case t.IsShipment():
 		return shipments
@@ -131,9 +134,23 @@ func (t Type) stream() stream {
 	}
 }
 
-// IsPayment reports whether events of the type are of the stream of payments.
+// IsPayment reports whether events of the type are about an order's payment.
 func (t Type) IsPayment() bool {
 	return t >= PaymentAttempted && t < ShipmentCreated || t >= PaymentFraudWarning && t <= PaymentMarkedSafe
+}
+
+// IsSetup reports whether events of the type save a payment method without a payment.
+func (t Type) IsSetup() bool { return t == PaymentSetupAttempted || t == PaymentSetupFailed }
+
+// ForRules returns the type that rules see. Saving a card tests it as well as paying does, so a setup is a payment.
+func (t Type) ForRules() Type {
+	switch t {
+	case PaymentSetupAttempted:
+		return PaymentAttempted
+	case PaymentSetupFailed:
+		return PaymentFailed
+	}
+	return t
 }
 
 // IsLabel reports whether events of the type only say whether an order is fraud.
@@ -142,7 +159,7 @@ func (t Type) IsLabel() bool { return t >= OrderLabelledFraud && t <= OrderUnlab
 // IsShipment reports whether events of the type are of the stream of shipments.
 func (t Type) IsShipment() bool { return t >= ShipmentCreated && t < AccountCreated }
 
-// HasOrder reports whether events of the type are of an order. Those of accounts and of the inventory are not.
+// HasOrder reports whether events of the type are of an order. Setups, account and inventory events are not.
 func (t Type) HasOrder() bool { return t < AccountCreated || t.IsPayment() }
 
 // IsAccount reports whether events of the type are of the stream of accounts.

@@ -16,7 +16,7 @@ type span struct {
 }
 
 const (
-	maxSlots     = 128 // places looked at in a record
+	maxSlots     = 136 // places looked at in a record
 	maxLineSlots = 16  // places looked at in an order's line
 )
 

@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"weir/topology/event"
-	"weir/topology/event/provider"
 	"weir/topology/rule"
 )
 
@@ -40,6 +39,8 @@ type Origin struct {
 	Decision string `json:"decision,omitempty"`
 	// Former is the entry of an earlier decision that this one replaced, so that an undo can restore it.
 	Former Former `json:"former,omitzero"`
+	// Aliases are other entities that the entry matches, separated by spaces: the other hashes of an email address.
+	Aliases string `json:"aliases,omitempty"`
 }
 
 // Former is what a decision on a case remembers of an entry that it extended or removed.
@@ -58,6 +59,29 @@ func (e *Entry) Active(at time.Time) bool {
 func (e *Entry) Kind() string {
 	kind, _, _ := strings.Cut(e.Entity, ":")
 	return kind
+}
+
+// maxAliases limits the spellings of one mailbox that an entry remembers.
+const maxAliases = 16
+
+// AddAliases makes the entry match other entities too.
+func (e *Entry) AddAliases(entities ...string) {
+	all := strings.Fields(e.Aliases)
+	for _, entity := range entities {
+		if entity != e.Entity && !slices.Contains(all, entity) && len(all) < maxAliases {
+			all = append(all, entity)
+		}
+	}
+	e.Aliases = strings.Join(all, " ")
+}
+
+// AllAliases returns the other entities that the entry matches.
+func (e *Entry) AllAliases() []string {
+	// Earlier versions kept a plain address in email_hash, so rules and cases may have listed one.
+	if address, isEmail := strings.CutPrefix(e.Entity, "email:"); isEmail && strings.Contains(address, "@") {
+		return []string{"email:" + event.HashEmail(address)}
+	}
+	return strings.Fields(e.Aliases)
 }
 
 // Key returns the key of the entry's Kafka record.
@@ -80,7 +104,7 @@ func Decode(key string, value []byte) (e Entry, err error) {
 
 // Kinds returns the kinds of values that a list can contain. The kind "text" is for rule conditions on any other field.
 func Kinds() []string {
-	return []string{"card", "customer", "email", "device", "ip", "address", "bin", "text", "order"}
+	return []string{"card", "customer", "email", "device", "ip", "address", "bin", "text", "order", "email_domain"}
 }
 
 const maxValueBytes = 512
@@ -105,7 +129,11 @@ func Entity(kind, value string) (string, error) {
 		if value = event.Unpaste(value); strings.HasPrefix(value, "@") || strings.ContainsAny(value, "* <>,") {
 			err = errNotEmail
 		}
-		value = provider.EmailHashes(value)[0]
+		value = event.HashEmail(value)
+	case kind == "email_domain":
+		if value = event.ParseDomain(strings.TrimLeft(event.Unpaste(value), "*.")); value == "" {
+			err = errors.New("invalid domain; use the part after the @, such as example.com")
+		}
 	case kind == "bin" && !binText.MatchString(value):
 		err = errors.New("a BIN has 6 to 8 digits")
 	case kind == "card" && IsCardNumber(value):

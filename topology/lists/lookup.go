@@ -11,6 +11,7 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
+	"weir/topology/table"
 )
 
 // ActionOf returns the action of a built-in list, or "" for any other list.
@@ -25,7 +26,7 @@ func ActionOf(list string) assessment.Action {
 }
 
 // Lookup returns a reason for each entry of a built-in list that matches one of the entities, or the client's IP
-// address. Entities have the form kind:id, and include "bin:" with the card's BIN. Entries count however recently they
+// address. Entities have the form kind:id, and include those of AppendGroups. Entries count however recently they
 // were added, so that they also hold earlier orders.
 func (t *Table) Lookup(entities []string, ip string, at time.Time) (reasons []assessment.Reason) {
 	if t.Len() == 0 {
@@ -33,7 +34,11 @@ func (t *Table) Lookup(entities []string, ip string, at time.Time) (reasons []as
 	}
 	var found []Entry
 	for _, entity := range entities {
+		from := len(found)
 		found = t.appendCovering(found, entity)
+		for i := from; i < len(found) && found[i].Kind() == "email"; i++ {
+			found[i].Entity = entity // erasure knows only the hash that the order has
+		}
 	}
 	if ip != "" {
 		found = t.appendCovering(found, "ip:"+ip)
@@ -47,8 +52,21 @@ func (t *Table) Lookup(entities []string, ip string, at time.Time) (reasons []as
 	return reasons
 }
 
+// AppendGroups appends an event's BIN and email domain to a copy of its entities. Lists can have them, although they
+// don't identify anybody. The entry may be nil.
+func AppendGroups(entities []string, o *table.Order, e *table.Entry) []string {
+	if bin := e.GetCard().GetBin(); bin != "" {
+		entities = append(slices.Clip(entities), "bin:"+bin)
+	}
+	if domain := o.EmailDomainOf(e); domain != "" {
+		entities = append(slices.Clip(entities), "email_domain:"+domain)
+	}
+	return entities
+}
+
 var kindNames = map[string]string{
 	"ip": "IP address", "email": "email address", "address": "shipping address", "bin": "card's BIN",
+	"email_domain": "email domain",
 }
 
 // reason describes a match. It leaves out the entry's own reason, which is free text and may be personal.
@@ -68,13 +86,16 @@ func (e *Entry) reason() assessment.Reason {
 
 // Has reports whether a value was on a list at an event's time. It implements rule.StoredLists.
 func (t *Table) Has(list, kind, value string, at event.UnixMilli) bool {
-	return t.Len() > 0 && slices.ContainsFunc(t.Covering(kind+":"+rule.EntityID(value)), func(e Entry) bool {
+	if kind != "email_domain" { // shortening a domain would cut off its parents
+		value = rule.EntityID(value)
+	}
+	return t.Len() > 0 && slices.ContainsFunc(t.Covering(kind+":"+value), func(e Entry) bool {
 		return e.List == list && e.Added <= at && e.Active(time.UnixMilli(int64(at)))
 	})
 }
 
-// Covering returns the entries that apply to an entity: its own, and those of the IP ranges or shorter BINs that
-// contain it. They may be expired or removed.
+// Covering returns the entries that apply to an entity: its own, and those of the IP ranges, shorter BINs or parent
+// domains that contain it, or of another hash of the same email address. They may be expired or removed.
 func (t *Table) Covering(entity string) []Entry {
 	if t.Len() == 0 {
 		return nil
@@ -88,6 +109,13 @@ func (t *Table) appendCovering(to []Entry, entity string) []Entry {
 	switch kind, value, _ := strings.Cut(entity, ":"); kind {
 	case "ip":
 		return t.appendNetworks(to, value)
+	case "email":
+		to = t.appendAliased(to, entity)
+	case "email_domain":
+		for ; strings.Contains(value, "."); _, value, _ = strings.Cut(value, ".") {
+			to = t.appendOf(to, "email_domain:"+rule.EntityID(value))
+		}
+		return to
 	case "bin":
 		for digits := minBINDigits; digits < len(value); digits++ {
 			to = t.appendOf(to, "bin:"+value[:digits])

@@ -11,7 +11,7 @@ import (
 
 var (
 	errCardNumber = errors.New("this looks like a card number; use the card's fingerprint, as shown on its order")
-	errNotEmail   = errors.New("use one whole email address, or its hash; weir only has hashes, so it can't match domains")
+	errNotEmail   = errors.New("use one whole email address, or its hash; for domains, use the kind email_domain")
 	errNotIP      = errors.New("invalid IP address or range (examples: 198.51.100.7, 198.51.100.0/24)")
 
 	// errNotHash has the error for each kind whose values are usually hashes.

@@ -71,6 +71,9 @@ func (t *Table) Matcher(term string, whole bool) func(Entry) bool {
 		}
 	}
 	if strings.Contains(term, "@") {
+		for _, e := range t.Covering("email_domain:" + event.DomainOf(term)) {
+			exact = append(exact, e.Entity)
+		}
 		for _, hash := range provider.PossibleEmailHashes(event.Unpaste(term)) {
 			exact = append(exact, "email:"+hash)
 		}

@@ -21,6 +21,9 @@ type Table struct {
 	// ranges counts the IPv4 and IPv6 ranges by prefix length. A lookup tries each length that is in use.
 	ranges [2][129]atomic.Int32
 
+	aliasMu sync.RWMutex
+	aliases map[string][]string // the keys of the entries that have each alias
+
 	mu       sync.Mutex
 	watchers []func(entity string)
 }
@@ -64,14 +67,16 @@ func (t *Table) Len() int {
 // Put adds an entry, or replaces the one with the same list and entity.
 func (t *Table) Put(e Entry) {
 	s, r := t.shardOf(e.Entity), row{e.Key(), e.Added, e.Until, unique.Make(e.Origin)}
+	var old Entry
 	s.mu.Lock()
 	if i, found := s.find(r.key); found {
-		s.rows[i] = r
+		old, s.rows[i] = s.rows[i].entry(), r
 	} else {
 		s.rows = slices.Insert(s.rows, i, r)
 		t.count(e.Entity, 1)
 	}
 	s.mu.Unlock()
+	t.moveAliases(r.key, old.AllAliases(), e.AllAliases())
 	t.notify(e.Entity)
 }
 
@@ -81,13 +86,52 @@ func (t *Table) Delete(e Entry) {
 	s.mu.Lock()
 	i, found := s.find(e.Key())
 	if found {
+		e = s.rows[i].entry()
 		s.rows = slices.Delete(s.rows, i, i+1)
 		t.count(e.Entity, -1)
 	}
 	s.mu.Unlock()
 	if found {
+		t.moveAliases(e.Key(), e.AllAliases(), nil)
 		t.notify(e.Entity)
 	}
+}
+
+// moveAliases replaces the aliases under which an entry is found.
+func (t *Table) moveAliases(key string, from, to []string) {
+	if len(from)+len(to) == 0 {
+		return
+	}
+	t.aliasMu.Lock()
+	if t.aliases == nil {
+		t.aliases = map[string][]string{}
+	}
+	for _, alias := range from {
+		t.aliases[alias] = slices.DeleteFunc(t.aliases[alias], func(k string) bool { return k == key })
+		if len(t.aliases[alias]) == 0 {
+			delete(t.aliases, alias)
+		}
+	}
+	for _, alias := range to {
+		t.aliases[alias] = append(t.aliases[alias], key)
+	}
+	t.aliasMu.Unlock()
+	for _, alias := range slices.Concat(from, to) {
+		t.notify(alias)
+	}
+}
+
+// appendAliased appends the entries that have an entity as their alias.
+func (t *Table) appendAliased(to []Entry, alias string) []Entry {
+	t.aliasMu.RLock()
+	defer t.aliasMu.RUnlock()
+	for _, key := range t.aliases[alias] {
+		entity, list, _ := strings.Cut(key, separator)
+		if e, ok := t.Get(list, entity); ok {
+			to = append(to, e)
+		}
+	}
+	return to
 }
 
 func (t *Table) count(entity string, delta int32) {

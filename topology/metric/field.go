@@ -198,6 +198,8 @@ func parseSource(on, each string) (source, error) {
 		s.unanswered, s.event = true, event.PaymentAttempted
 	case t.IsLabel():
 		return s, fmt.Errorf("metrics don't count labels such as %s; use payment.disputed, or see `weir rules ledger`", on)
+	case t.IsSetup():
+		return s, fmt.Errorf("metrics don't count %s; only rules see the saving of a card", on)
 	case ok:
 		s.event = t
 	default:

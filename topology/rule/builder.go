@@ -192,6 +192,8 @@ func (b *builder) key(c *checker, def *FeatureDefinition) (string, error) {
 
 var errLabel = errors.New("rules see labels only as order.labelled_fraud, in the `on` of a feature or rule")
 
+var errSetup = errors.New("rules see the saving of a card as payment.attempted or payment.failed, with saves_card")
+
 func checkTypes(names []string) (on streams, err error) {
 	if len(names) == 0 {
 		return 0, errors.New("expected at least one event type, such as order.created")
@@ -203,6 +205,9 @@ func checkTypes(names []string) (on streams, err error) {
 		}
 		if t.IsLabel() && t != event.OrderLabelledFraud {
 			return 0, errLabel
+		}
+		if t.IsSetup() {
+			return 0, errSetup
 		}
 		on |= streamsOf(t)
 	}

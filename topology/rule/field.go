@@ -124,6 +124,8 @@ func captureFlag(get func(*table.Entry) bool) field {
 	}}
 }
 
+func isSetup(e *table.Entry) bool { return event.Type(e.GetType()).IsSetup() }
+
 func unreserved(f field) field {
 	f.unreserved = true
 	return f
@@ -180,6 +182,7 @@ var fields = map[string]field{
 	"card.country":     cardText((*table.Card).GetCountry),
 	"card.funding":     cardText((*table.Card).GetFunding),
 
+	"saves_card":     unreserved(captureFlag(isSetup)),
 	"order_cards":    unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
 	"order_attempts": unreserved(field{typ: Number, on: ofPayments, num: orderAttempts}),
 
@@ -196,6 +199,7 @@ var fields = map[string]field{
 	"email":                 payerText((*table.Order).EmailOf),
 	"address":               customerText((*table.Order).GetShippingAddressHash),
 	"customer_id":           payerText((*table.Order).CustomerOf),
+	"email_domain":          unreserved(payerText((*table.Order).EmailDomainOf)),
 	"email_hash":            payerText((*table.Order).EmailOf),
 	"shipping_address_hash": customerText((*table.Order).GetShippingAddressHash),
 	"channel":               customerText((*table.Order).GetChannel),

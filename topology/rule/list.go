@@ -82,6 +82,9 @@ func (l *list) hasStored(text string, at int64) bool {
 		return false
 	}
 	entries := l.stored.entries.Load()
+	if entries != nil && l.field == "email_domain" && (*entries).Has(l.def.Name, l.field, text, event.UnixMilli(at)) {
+		return true // the kind "text" matches too, because this may be a custom field
+	}
 	return entries != nil && (*entries).Has(l.def.Name, cmp.Or(listKinds[l.field], "text"), text, event.UnixMilli(at))
 }
 

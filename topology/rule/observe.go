@@ -120,7 +120,7 @@ func (s *Set) Revise(then, now *Facts, before, out *Observed) {
 // clause asks the event. A defect in a rule's evaluation costs that rule this event, nothing else.
 func (o *observing) clause(cl *clausePlan) {
 	r := cl.rule
-	if o.f.Imported || !o.f.Type.HasOrder() && !o.concerns(cl) {
+	if o.f.Imported || (!o.f.Type.HasOrder() || isSetup(o.f.Entry)) && !o.concerns(cl) {
 		return
 	}
 	r.stats.Asked.Add(1)

@@ -214,6 +214,9 @@ func (m *milestone) parse(key, name string) error {
 	if kind.IsLabel() {
 		return fmt.Errorf("%s: %w", key, errLabel)
 	}
+	if kind.IsSetup() {
+		return fmt.Errorf("%s: %w", key, errSetup)
+	}
 	m.kind = kind
 	return nil
 }

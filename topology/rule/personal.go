@@ -31,7 +31,7 @@ var (
 // harmlessFields.
 var (
 	personalFields = []string{"customer", "customer_id", "card", "client", "ip", "device", "email", "email_hash",
-		"address", "shipping_address_hash"}
+		"email_domain", "address", "shipping_address_hash"}
 	harmlessFields = []string{"card.country", "card.funding"}
 )
 

@@ -54,6 +54,14 @@ func (o *Order) EmailOf(e *Entry) string {
 	return o.paymentOf(e, func(p *Entry) bool { return p.EmailHash != "" }).GetEmailHash()
 }
 
+// EmailDomainOf returns the domain of the address that EmailOf stands for, if it is known.
+func (o *Order) EmailDomainOf(e *Entry) string {
+	if domain := cmp.Or(o.GetEmailDomain(), e.GetEmailDomain()); domain != "" {
+		return domain
+	}
+	return o.paymentOf(e, func(p *Entry) bool { return p.EmailDomain != "" }).GetEmailDomain()
+}
+
 // FindCustomer returns the order's customer id if it matches. If the order has no customer, it returns the first payer
 // that matches. It returns "" if there is no match.
 func (o *Order) FindCustomer(match func(id string) bool) string {

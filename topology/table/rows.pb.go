@@ -49,6 +49,7 @@ type Order struct {
 	ShippingCountry     string  `protobuf:"bytes,14,opt,name=shipping_country,json=shippingCountry,proto3" json:"shipping_country,omitempty"`
 	ShippingAddressHash string  `protobuf:"bytes,15,opt,name=shipping_address_hash,json=shippingAddressHash,proto3" json:"shipping_address_hash,omitempty"`
 	EmailHash           string  `protobuf:"bytes,16,opt,name=email_hash,json=emailHash,proto3" json:"email_hash,omitempty"`
+	EmailDomain         string  `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`
 	CustomerCreatedAtMs int64   `protobuf:"varint,17,opt,name=customer_created_at_ms,json=customerCreatedAtMs,proto3" json:"customer_created_at_ms,omitempty"`
 	Client              *Client `protobuf:"bytes,18,opt,name=client,proto3" json:"client,omitempty"`
 	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"` // unset if the shop sent none
@@ -210,6 +211,13 @@ func (x *Order) GetShippingAddressHash() string {
 func (x *Order) GetEmailHash() string {
 	if x != nil {
 		return x.EmailHash
+	}
+	return ""
+}
+
+func (x *Order) GetEmailDomain() string {
+	if x != nil {
+		return x.EmailDomain
 	}
 	return ""
 }
@@ -791,6 +799,7 @@ type Entry struct {
 	Checks         *Checks                `protobuf:"bytes,33,opt,name=checks,proto3" json:"checks,omitempty"`
 	CustomerId     string                 `protobuf:"bytes,34,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`          // the payer, stored only while the order has no customer
 	EmailHash      string                 `protobuf:"bytes,35,opt,name=email_hash,json=emailHash,proto3" json:"email_hash,omitempty"`             // likewise
+	EmailDomain    string                 `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`       // of email_hash
 	Attempt        bool                   `protobuf:"varint,36,opt,name=attempt,proto3" json:"attempt,omitempty"`                                 // an outcome that also stands for its payment.attempted, because none was sent
 	Observed       bool                   `protobuf:"varint,37,opt,name=observed,proto3" json:"observed,omitempty"`                               // a decline that rules have seen while it waits for its order
 	SnapshotAtMs   int64                  `protobuf:"varint,38,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"` // of the copy of the event that counts, or of its import; 0 if it wasn't read from a snapshot
@@ -1069,6 +1078,13 @@ func (x *Entry) GetCustomerId() string {
 func (x *Entry) GetEmailHash() string {
 	if x != nil {
 		return x.EmailHash
+	}
+	return ""
+}
+
+func (x *Entry) GetEmailDomain() string {
+	if x != nil {
+		return x.EmailDomain
 	}
 	return ""
 }
@@ -4036,7 +4052,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xd7\n" +
+	"weir.table\"\xfa\n" +
 	"\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
@@ -4058,7 +4074,8 @@ const file_rows_proto_rawDesc = "" +
 	"\x10shipping_country\x18\x0e \x01(\tR\x0fshippingCountry\x122\n" +
 	"\x15shipping_address_hash\x18\x0f \x01(\tR\x13shippingAddressHash\x12\x1d\n" +
 	"\n" +
-	"email_hash\x18\x10 \x01(\tR\temailHash\x123\n" +
+	"email_hash\x18\x10 \x01(\tR\temailHash\x12!\n" +
+	"\femail_domain\x182 \x01(\tR\vemailDomain\x123\n" +
 	"\x16customer_created_at_ms\x18\x11 \x01(\x03R\x13customerCreatedAtMs\x12*\n" +
 	"\x06client\x18\x12 \x01(\v2\x12.weir.table.ClientR\x06client\x12'\n" +
 	"\x05terms\x18\x13 \x01(\v2\x11.weir.table.TermsR\x05terms\x12%\n" +
@@ -4122,7 +4139,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x80\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xa3\n" +
 	"\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
@@ -4166,7 +4183,8 @@ const file_rows_proto_rawDesc = "" +
 	"\vcustomer_id\x18\" \x01(\tR\n" +
 	"customerId\x12\x1d\n" +
 	"\n" +
-	"email_hash\x18# \x01(\tR\temailHash\x12\x18\n" +
+	"email_hash\x18# \x01(\tR\temailHash\x12!\n" +
+	"\femail_domain\x182 \x01(\tR\vemailDomain\x12\x18\n" +
 	"\aattempt\x18$ \x01(\bR\aattempt\x12\x1a\n" +
 	"\bobserved\x18% \x01(\bR\bobserved\x12$\n" +
 	"\x0esnapshot_at_ms\x18& \x01(\x03R\fsnapshotAtMs\x12\x1a\n" +

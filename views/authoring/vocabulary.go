@@ -91,6 +91,8 @@ var meanings = map[string]string{
 	"dispute.outcome":       "won, lost or withdrawn",
 	"dispute.reason":        "why the payment was disputed, such as fraud or not_received",
 	"email":                 "hash of the email address",
+	"email_domain":          "domain of the email address, such as example.com",
+	"saves_card":            "the attempt only saves a card or another payment method, and has no order",
 	"email_hash":            "same as email",
 	"ip":                    "the exact IP address",
 	"items.category":        "the category of any of the order's items",

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,18 +106,29 @@ func (i *adyenItem) authorization(s *Settings) []record {
 	attempt := func(t event.Type) record {
 		r := i.record(t)
 		r.Risk, r.Checks = adyenRisk(i.Data), adyenChecks(i.Data, i.Reason)
-		s.assign(&r, i.MerchantReference)
+		if !t.IsSetup() {
+			s.assign(&r, i.MerchantReference)
+		}
+		if t.IsSetup() || t == event.PaymentFailed { // there may never be an order that names the shopper
+			r.CustomerID = i.Data["shopperReference"]
+			r.setEmail(i.Data["shopperEmail"])
+		}
+		if i.Success != "true" {
+			r.DeclineCode, r.Decline.NetworkCode = i.Reason, i.Data["refusalReasonRaw"]
+		}
 		return r
 	}
-	if i.Success != "true" {
-		r := attempt(event.PaymentFailed)
-		r.DeclineCode, r.Decline.NetworkCode = i.Reason, i.Data["refusalReasonRaw"]
-		r.CustomerID, r.EmailHash = i.Data["shopperReference"], emailHash(i.Data["shopperEmail"])
-		return []record{r}
+	switch isSetup := i.Amount.Value == "0"; {
+	case isSetup && i.Success == "true":
+		return []record{attempt(event.PaymentSetupAttempted)}
+	case isSetup:
+		return []record{attempt(event.PaymentSetupFailed)}
+	case i.Success != "true":
+		return []record{attempt(event.PaymentFailed)}
 	}
 	records := []record{attempt(event.PaymentAuthorized)}
-	// Adyen doesn't report automatic captures by default. An authorization of 0 only verifies a card.
-	if !i.awaitsCapture(s) && i.Amount.Value != "0" {
+	// Adyen doesn't report automatic captures by default.
+	if !i.awaitsCapture(s) {
 		r := attempt(event.PaymentCaptured)
 		r.Capture = capture{ID: i.PSPReference, Presumed: true}
 		records = append(records, r)
@@ -238,7 +250,7 @@ func (i *adyenItem) record(t event.Type) record {
 		r.Client = &client{IP: ip}
 	}
 	month, year, _ := strings.Cut(string(i.Data["expiryDate"]), "/")
-	c := card{Fingerprint: i.Data["alias"], BIN: cmp.Or(i.Data["cardBin"], i.Data["issuerBin"]),
+	c := card{Fingerprint: i.fingerprint(), BIN: cmp.Or(i.Data["cardBin"], i.Data["issuerBin"]),
 		Last4: i.Data["cardSummary"], Expiry: cardExpiry(text(month), text(year)),
 		Country: cmp.Or(i.Data["cardIssuingCountry"], i.Data["issuerCountry"]),
 		Funding: text(strings.ToLower(string(i.Data["fundingSource"])))}
@@ -246,4 +258,22 @@ func (i *adyenItem) record(t event.Type) record {
 		r.Card = &c
 	}
 	return r
+}
+
+// wholeAccount matches an IBAN, or a bank code with an account number, unless it is masked. Strangers share masked ones.
+var wholeAccount = regexp.MustCompile(`^([A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}|[0-9]+/[0-9]{5,})$`)
+
+// fingerprint identifies the card, PayPal account or bank account, if the webhook has that additional data.
+func (i *adyenItem) fingerprint() text {
+	d := i.Data
+	if known := cmp.Or(d["alias"], accountFingerprint("paypal", d["paypalPayerId"])); known != "" {
+		return known
+	}
+	account := string(cmp.Or(d["iban"], d["iDealConsumerIBAN"], d["iDealConsumerIban"],
+		d["bankLocationId"]+"/"+d["bankAccountNumber"]))
+	account = strings.ToUpper(strings.ReplaceAll(account, " ", ""))
+	if !wholeAccount.MatchString(account) || strings.Contains(account, "XXXX") {
+		return ""
+	}
+	return accountFingerprint("bank", text(event.HashText(account)))
 }

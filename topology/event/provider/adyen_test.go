@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"weir/topology/event"
 )
 
 // itemWebhook returns a webhook about 29.98 EUR of the payment P1. Any item but the authorization has the PSP reference
@@ -34,7 +36,7 @@ func TestAdyenCaptureMode(t *testing.T) {
 		{"an automatic exception", paid("klarna_account"), Settings{AutomaticMethods: []string{"klarna"}}, captured},
 		{"a manual exception", paid("bcmc_mobile"), Settings{ManualMethods: []string{"bcmc_mobile"}}, authorized},
 		{"a card verification", paid("visa", `"amount":{"currency":"EUR","value":0}`), Settings{},
-			[]string{"P1:authorized payment.authorized 1001 0.00 EUR"}},
+			[]string{"P1:setup_attempted payment.setup_attempted  0.00 EUR"}},
 		{"the test environment", inTest, Settings{}, nil},
 		{"the test environment, if wanted", inTest, Settings{TestOrders: true}, captured},
 	})
@@ -179,7 +181,7 @@ func TestAdyenDeclineHasPayerCardAndChecks(t *testing.T) {
 		"totalFraudScore":"130","fraudResultType":"AMBER","avsResult":"1 Address matches, postal code doesn't",
 		"cvcResult":"6 No CVC/CVV provided","threeDAuthenticated":"false","threeDAuthenticatedResponse":"N"}`),
 		Settings{})[0]
-	got := fmt.Sprintln(e.CustomerID, e.EmailHash == emailHash("ann@example.com"), e.DeclineCode, e.DeclineReason,
+	got := fmt.Sprintln(e.CustomerID, e.EmailHash == event.HashEmail("ann@example.com"), e.DeclineCode, e.DeclineReason,
 		e.Risk.Score, e.Risk.Level, e.Card.Fingerprint, e.Card.BIN, e.Card.Expiry, e.Card.Country, e.Checks)
 	want := "c-7 true Blocked Card lost_or_stolen 100 elevated H1 411111 2030-03 NL {pass fail unavailable fail}\n"
 	if got != want {

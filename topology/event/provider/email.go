@@ -5,12 +5,14 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
+
+	"weir/topology/event"
 )
 
 // EmailHashes returns the hashes that stored events may have for an email address: the current one, and then that of
 // earlier versions, which didn't recognize aliases.
 func EmailHashes(address string) []string {
-	return slices.Compact([]string{emailHash(text(address)), hash(text(address))})
+	return slices.Compact([]string{event.HashEmail(address), event.HashText(address)})
 }
 
 // PossibleEmailHashes returns EmailHashes, followed by the SHA-256 that most shops compute for their own events.

@@ -15,7 +15,7 @@ func PaymentTerms(method string) string { return string(paymentTerms(method)) }
 
 // AddressHash returns the shipping_address_hash of an address, or "" if it has no street.
 func AddressHash(line1, line2, city, postalCode, country string) string {
-	return addressHash(text(line1), text(line2), text(city), text(postalCode), text(country))
+	return event.HashAddress(line1, line2, city, postalCode, country)
 }
 
 // ShopifyOrigin returns terms.origin for the source of a Shopify order, or "" if the source is unknown.

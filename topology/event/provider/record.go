@@ -1,8 +1,6 @@
 package provider
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,6 +31,7 @@ type record struct {
 	ShippingCountry     text    `json:"shipping_country,omitempty"`
 	ShippingAddressHash string  `json:"shipping_address_hash,omitempty"`
 	EmailHash           string  `json:"email_hash,omitempty"`
+	EmailDomain         string  `json:"email_domain,omitempty"`
 	CustomerCreatedAt   text    `json:"customer_created_at,omitempty"`
 	CancelReason        text    `json:"cancel_reason,omitempty"`
 	Client              *client `json:"client,omitempty"`
@@ -249,41 +248,19 @@ func cardExpiry(month, year text) text {
 	return text(fmt.Sprintf("%d-%02d", y, m))
 }
 
-// addressHash pseudonymizes a postal address. It returns "" if there is no street, because strangers share a country,
-// city or postal code.
 func addressHash(line1, line2, city, postalCode, country text) string {
-	if hash(line1, line2) == "" {
-		return ""
-	}
-	return hash(line1, line2, city, postalCode, country)
+	return event.HashAddress(string(line1), string(line2), string(city), string(postalCode), string(country))
 }
 
-// emailHash pseudonymizes an email address. Aliases of one mailbox get the same hash: a +tag is ignored, and so are
-// dots at Gmail.
-func emailHash(email text) string {
-	name, domain, ok := strings.Cut(strings.ToLower(strings.TrimSpace(string(email))), "@")
-	if !ok {
-		return hash(email)
-	}
-	if tag := strings.IndexByte(name, '+'); tag > 0 {
-		name = name[:tag]
-	}
-	if domain == "gmail.com" || domain == "googlemail.com" {
-		name, domain = strings.ReplaceAll(name, ".", ""), "gmail.com"
-	}
-	return hash(text(name + "@" + domain))
+// setEmail gives the record the hash and the domain of an email address.
+func (r *record) setEmail(address text) {
+	r.EmailHash, r.EmailDomain = event.HashEmail(string(address)), event.DomainOf(string(address))
 }
 
-// hash pseudonymizes personal data, ignoring case and extra whitespace. It returns "" if all parts are empty.
-func hash(parts ...text) string {
-	var all strings.Builder
-	for _, part := range parts {
-		all.WriteString(strings.ToLower(strings.Join(strings.Fields(string(part)), " ")))
-		all.WriteByte('\n')
-	}
-	if all.Len() == len(parts) {
+// accountFingerprint returns the fingerprint for an account's id at a wallet or bank, or "" if there is no id.
+func accountFingerprint(kind, id text) text {
+	if id == "" {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(all.String()))
-	return hex.EncodeToString(sum[:16])
+	return kind + "_" + id
 }

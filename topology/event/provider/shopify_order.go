@@ -127,7 +127,8 @@ func (o *shopifyOrder) testMarker() []record {
 
 func (o *shopifyOrder) created() record {
 	r := newRecord(event.OrderCreated, o.ProcessedAt, o.ID, "shopify", o.ID, "created")
-	r.CustomerID, r.EmailHash, r.Terms = o.Customer.ID, emailHash(o.Email), o.terms()
+	r.CustomerID, r.Terms = o.Customer.ID, o.terms()
+	r.setEmail(o.Email)
 	if r.Terms.Buyer != event.BuyerGuest { // Shopify creates a customer for each guest at checkout
 		r.CustomerCreatedAt = o.Customer.CreatedAt
 	}

@@ -340,7 +340,7 @@ func TestHashesIdentifyMailboxesAndStreets(t *testing.T) {
 	}
 	for mailbox, aliases := range mailboxes {
 		for _, email := range append(aliases, mailbox) {
-			if emailHash(email) != hash(mailbox) {
+			if event.HashEmail(string(email)) != event.HashText(string(mailbox)) {
 				t.Errorf("%q doesn't have the hash of %q", email, mailbox)
 			}
 		}
@@ -348,7 +348,7 @@ func TestHashesIdentifyMailboxesAndStreets(t *testing.T) {
 	if got := addressHash("", " ", "Wien", "1010", "AT"); got != "" {
 		t.Errorf("an address without a street has the hash %s", got)
 	}
-	if addressHash("Ring 1", "", "Wien", "1010", "AT") != hash("Ring 1", "", "Wien", "1010", "AT") {
+	if addressHash("Ring 1", "", "Wien", "1010", "AT") != event.HashText("Ring 1", "", "Wien", "1010", "AT") {
 		t.Error("the hash of a full address has changed")
 	}
 }

@@ -51,6 +51,10 @@ func readStripe(body []byte, s *Settings) ([]record, error) {
 		object = new(stripeRefund)
 	case "charge.dispute.created", "charge.dispute.updated", "charge.dispute.funds_withdrawn", "charge.dispute.closed":
 		object = new(stripeDispute)
+	case "setup_intent.setup_failed":
+		object = new(stripeSetup)
+	case "payment_method.attached":
+		object = new(stripeMethod)
 	case "radar.early_fraud_warning.created":
 		object = new(stripeWarning)
 	}
@@ -93,13 +97,11 @@ type stripeIntent struct {
 }
 
 type stripeError struct {
-	Code   text `json:"code"`
-	Charge text `json:"charge"`
-	Method struct {
-		Type    text          `json:"type"`
-		Card    stripeCard    `json:"card"`
-		Billing stripeContact `json:"billing_details"`
-	} `json:"payment_method"`
+	Code        text         `json:"code"`
+	Charge      text         `json:"charge"`
+	DeclineCode text         `json:"decline_code"`
+	NetworkCode text         `json:"network_decline_code"`
+	Method      stripeMethod `json:"payment_method"`
 }
 
 // intentDelay makes a payment intent's snapshot later than its charge's, which is taken within seconds of it. Where the
@@ -151,10 +153,10 @@ func (i *stripeIntent) unauthenticated(e *stripeEvent, s *Settings) []record {
 	}
 	c := i.charge()
 	c.ID, c.FailureCode = i.ID, failure.Code // the latest charge is an earlier attempt
-	c.Method.Type, c.Method.Card, c.Billing = failure.Method.Type, failure.Method.Card, failure.Method.Billing
+	c.Method, c.Billing = failure.Method, failure.Method.Billing
 	r := c.failed(unixTime(e.Created), s)
 	r.ID += ":" + string(e.Created)
-	if r.Card != nil {
+	if c.Method.Card != (stripeCard{}) {
 		r.Checks = checks{ThreeDSecure: event.CheckFail} // the saved card's other checks are from earlier payments
 	}
 	return []record{r}

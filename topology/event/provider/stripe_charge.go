@@ -33,12 +33,7 @@ type stripeCharge struct {
 	} `json:"outcome"`
 	Billing  stripeContact `json:"billing_details"`
 	Shipping stripeContact `json:"shipping"`
-	Method   struct {
-		Type    text       `json:"type"`
-		Card    stripeCard `json:"card"`
-		Present stripeCard `json:"card_present"`
-		Interac stripeCard `json:"interac_present"`
-	} `json:"payment_method_details"`
+	Method   stripeMethod  `json:"payment_method_details"`
 
 	atTerminal bool // according to the payment intent, which doesn't name the method that was used
 }
@@ -94,7 +89,10 @@ func (c *stripeCharge) records(e *stripeEvent, s *Settings) []record {
 // intent, so it falls back to the charge id.
 func (c *stripeCharge) paymentID() text { return cmp.Or(c.PaymentIntent, c.ID) }
 
-func (c *stripeCharge) emailHash() string { return emailHash(cmp.Or(c.Billing.Email, c.ReceiptEmail)) }
+func (c *stripeCharge) namePayer(r *record) {
+	r.CustomerID = c.Customer
+	r.setEmail(cmp.Or(c.Billing.Email, c.ReceiptEmail))
+}
 
 // payment returns a record with the fields that all payment events share. The caller sets its order.
 func (c *stripeCharge) payment(t event.Type, at, amount text, id ...text) record {
@@ -104,10 +102,7 @@ func (c *stripeCharge) payment(t event.Type, at, amount text, id ...text) record
 		r.ChargeID = c.ID
 	}
 	r.Amount = major(amount, c.Currency, stripeDecimals)
-	if used := cmp.Or(c.Method.Card, c.Method.Present, c.Method.Interac); used != (stripeCard{}) {
-		r.Card = &card{Fingerprint: used.Fingerprint, BIN: used.BIN, Last4: used.Last4,
-			Expiry: cardExpiry(used.Month, used.Year), Country: used.Country, Funding: used.Funding}
-	}
+	r.Card = c.Method.card()
 	return r
 }
 
@@ -143,7 +138,7 @@ func stripeCheck(result text) text {
 func (c *stripeCharge) failed(at text, s *Settings) record {
 	r := c.attempt(event.PaymentFailed, at, c.Amount)
 	r.DeclineCode, r.Decline.NetworkCode = cmp.Or(c.Outcome.Reason, c.FailureCode), c.Outcome.NetworkCode
-	r.CustomerID, r.EmailHash = c.Customer, c.emailHash()
+	c.namePayer(&r)
 	origin := c.terms().Origin
 	if origin != event.OriginCheckout && r.Checks.CVC != event.CheckPass && r.Checks.CVC != event.CheckFail {
 		r.Terms.Origin = origin
@@ -284,7 +279,7 @@ func (c *stripeCharge) ofOrder(t event.Type, at text, fact ...text) record {
 // order returns the record that creates the payment's own order.
 func (c *stripeCharge) order(at text) record {
 	r := c.ofOrder(event.OrderCreated, at, "created")
-	r.CustomerID, r.EmailHash = c.Customer, c.emailHash()
+	c.namePayer(&r)
 	r.Currency, r.Total, r.Channel = c.Currency, major(c.Amount, c.Currency, stripeDecimals), "stripe"
 	to := &c.Shipping.Address
 	r.BillingCountry, r.ShippingCountry = c.Billing.Address.Country, to.Country

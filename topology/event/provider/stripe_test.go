@@ -186,7 +186,7 @@ func TestStripeDeclineHasPayerCardAndChecks(t *testing.T) {
 			"exp_year":2030,"three_d_secure":{"result":"authenticated"},
 			"checks":{"address_line1_check":"unchecked","address_postal_code_check":null,"cvc_check":"fail"}}}`, ""),
 		Settings{})[0]
-	got := fmt.Sprintln(e.CustomerID, e.EmailHash == emailHash("ann@example.com"), e.DeclineCode, e.DeclineNetworkCode,
+	got := fmt.Sprintln(e.CustomerID, e.EmailHash == event.HashEmail("ann@example.com"), e.DeclineCode, e.DeclineNetworkCode,
 		e.Risk.Score, e.Risk.Level, e.Card.Fingerprint, e.Card.BIN, e.Card.Expiry, e.Checks)
 	if want := "cus_1 true stolen_card 43 71 elevated f1 424242 2030-03 {unavailable  fail pass}\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)
@@ -273,7 +273,7 @@ func TestStripeReportsFailedAuthenticationsOnce(t *testing.T) {
 		{"no error", intentWebhook("payment_failed", `"last_payment_error":null`), Settings{}, nil},
 	})
 	e := paymentEvents(t, "stripe", failed(""), Settings{})[0]
-	got := fmt.Sprintln(e.Card.Fingerprint, e.EmailHash == emailHash("ann@example.com"), e.Checks.ThreeDSecure,
+	got := fmt.Sprintln(e.Card.Fingerprint, e.EmailHash == event.HashEmail("ann@example.com"), e.Checks.ThreeDSecure,
 		e.DeclineReason, e.ChargeID == "")
 	if want := "f1 true fail authentication_failed true\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)

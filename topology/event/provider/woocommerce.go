@@ -134,7 +134,8 @@ func (o *wooOrder) created() record {
 	}
 	r.BillingCountry, r.ShippingCountry = o.Billing.Country, o.Shipping.Country
 	r.Country = cmp.Or(o.Shipping.Country, o.Billing.Country)
-	r.EmailHash, r.Terms = emailHash(o.Billing.Email), o.terms()
+	r.Terms = o.terms()
+	r.setEmail(o.Billing.Email)
 	to := &o.Shipping
 	r.ShippingAddressHash = addressHash(to.Address1, to.Address2, to.City, to.Postcode, to.Country)
 	if len(o.Coupons) > 0 {

@@ -98,7 +98,7 @@ func (w *Writer) Record(line string) (sim.Record, error) {
 	fields := map[string]any{"id": order + "-" + strconv.Itoa(w.count[order]), "type": words[1], "order_id": order, "time": at.Format(time.RFC3339Nano)}
 	switch {
 	case !kind.HasOrder():
-		if delete(fields, "order_id"); order != noOrder && kind.IsAccount() {
+		if delete(fields, "order_id"); order != noOrder && (kind.IsAccount() || kind.IsSetup()) {
 			fields["customer_id"] = order
 		}
 	case order == noOrder:

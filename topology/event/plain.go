@@ -1,0 +1,179 @@
+package event
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"weir/topology/event/jsonscan"
+)
+
+// A record may have a plain email and postal address, but its event has only their hashes. Before weir writes such a
+// record anywhere, Redact replaces each plain value with a pseudonym that parses to the same hash.
+
+// pseudonym matches what Redact writes in place of a mailbox's name, or of a part of a postal address.
+var pseudonym = regexp.MustCompile(`\[[0-9a-f]{32}\]`)
+
+// hashIn returns the hash in a redacted value, or "" for a plain one.
+func hashIn(text string) string { return strings.Trim(pseudonym.FindString(text), "[]") }
+
+// readEmail returns the hash and domain of a plain or redacted address. Both are empty for any other text.
+func readEmail(text string) (hash, domain string) {
+	if domain = DomainOf(text); domain == "" {
+		return "", ""
+	}
+	return cmp.Or(hashIn(text), HashEmail(text)), domain
+}
+
+// plainText returns the value of one of a plan's fields, or "" if it is missing or isn't text.
+func (w *walk) plainText(plan []source, f field) string {
+	for i := range plan {
+		if plan[i].field != f {
+			continue
+		}
+		if raw, kind := w.lookup(&plan[i]); kind >= jsonscan.Number && kind <= jsonscan.Escaped {
+			return string(raw)
+		}
+	}
+	return ""
+}
+
+// postalAddress returns the hash and the country code of the record's shipping address, if it has a first line.
+func (w *walk) postalAddress(plan []source) (hash, code string) {
+	line1 := w.plainText(plan, fieldAddressLine1)
+	if line1 == "" {
+		return "", ""
+	}
+	line2, city := w.plainText(plan, fieldAddressLine2), w.plainText(plan, fieldAddressCity)
+	postalCode := w.plainText(plan, fieldAddressPostalCode)
+	country := cmp.Or(w.plainText(plan, fieldAddressCountry), w.plainText(plan, fieldShippingCountry))
+	code, _ = ParseCountry(country)
+	return cmp.Or(hashIn(line1+line2+city+postalCode),
+		HashAddress(line1, line2, city, postalCode, cmp.Or(code, country))), code
+}
+
+// readPlain hashes the record's plain addresses. A hash that the shop sends wins, because its earlier events have that
+// one. Errors are stored with the order, so they quote nothing.
+func (e *Event) readPlain(w *walk, plan []source) {
+	if hash, domain := readEmail(e.EmailHash); hash != "" {
+		e.EmailHash, e.EmailDomain = hash, domain
+	}
+	email := w.plainText(plan, fieldEmail)
+	hash, domain := readEmail(email)
+	if e.EmailHash = cmp.Or(e.EmailHash, hash); e.EmailHash == "" && email != "" {
+		e.omit(&Malformed{ReasonBadValue, fieldEmail.String(), "not an email address; send a hash as email_hash"})
+	}
+	e.EmailDomain = cmp.Or(e.EmailDomain, domain, ParseDomain(w.plainText(plan, fieldEmailDomain)))
+	hash, country := w.postalAddress(plan)
+	if e.ShippingAddressHash = cmp.Or(e.ShippingAddressHash, hash); e.Type.stream() == orders {
+		e.ShippingCountry = cmp.Or(e.ShippingCountry, country)
+	}
+}
+
+// secret says what Redact does with a member. If two fields read the same member, the higher value applies.
+type secret uint8
+
+const (
+	secretEmail secret = iota + 1
+	secretAddress
+	notSecret // a field needs the value as it is
+)
+
+// noteSecrets records what the members that a field reads contain.
+func (p *Parser) noteSecrets(members []memberName, f field) {
+	s := notSecret
+	switch {
+	case (f == fieldEmail || f == fieldEmailHash) && p.mapping.Values[f.String()] == nil:
+		s = secretEmail
+	case f >= fieldAddressLine1 && f <= fieldAddressPostalCode:
+		s = secretAddress
+	}
+	if p.secrets == nil {
+		p.secrets = map[memberName]secret{}
+	}
+	for _, m := range members {
+		if p.secrets[m] = max(p.secrets[m], s); f == fieldAddressLine1 {
+			p.streets = append(p.streets, []byte(m.name))
+		}
+	}
+}
+
+// hider replaces the plain addresses of one record.
+type hider struct {
+	readers []*Parser
+	address []byte // replaces each part of the postal address; nil keeps them
+}
+
+// hiderFor returns nil if a JSON record has no plain addresses.
+func (p *Parser) hiderFor(record []byte) *hider {
+	reader := p
+	if p.split != nil { // before it is split, a record may have several postal addresses
+		part, isPart := p.split.of(record)
+		if reader = part; p.split.own && part == nil && (isPart && isRecord(record) || !p.Splits()) {
+			reader = p
+		}
+	}
+	var address []byte
+	if reader != nil && slices.ContainsFunc(reader.streets, func(name []byte) bool {
+		return bytes.Contains(record, name)
+	}) {
+		address = reader.addressPseudonym(record)
+	}
+	if address == nil && bytes.IndexByte(record, '@') < 0 && !bytes.Contains(record, []byte(`\u0040`)) {
+		return nil
+	}
+	if p.split != nil {
+		return &hider{p.split.all(p), address}
+	}
+	return &hider{[]*Parser{p}, address}
+}
+
+// addressPseudonym returns the JSON that stands for the record's postal address, or nil if it has none.
+func (p *Parser) addressPseudonym(record []byte) []byte {
+	w := begin(record, p)
+	defer w.finish()
+	if p.open(w, record) != nil || !w.record(p.root) {
+		return []byte(`""`)
+	}
+	var e Event
+	plan := p.plans[orders]
+	if p.readType(&e, w) == nil && e.Type.IsAccount() {
+		plan = p.plans[accounts]
+	}
+	if hash, _ := w.postalAddress(plan); hash != "" {
+		return []byte(`"[` + hash + `]"`)
+	}
+	return nil
+}
+
+// secretAt returns what a member contains. In an envelope or a list, only its own name matches the mapping's path.
+func (h *hider) secretAt(at memberName) (s secret) {
+	for _, m := range []memberName{at, {name: at.name}} {
+		for _, p := range h.readers {
+			s = max(s, p.secrets[m])
+		}
+	}
+	return s
+}
+
+// hide returns the pseudonym for a JSON token, or nil if the token stays. The receiver may be nil.
+func (h *hider) hide(token []byte, at memberName) []byte {
+	if h == nil {
+		return nil
+	}
+	switch h.secretAt(at) {
+	case secretEmail:
+		text := string(TrimText(unquoted(token)))
+		isAbsent := func(p *Parser) bool { return wordSet{}.add(p.mapping.Absent...).has([]byte(text)) }
+		if hash, domain := readEmail(text); hash != "" && !slices.ContainsFunc(h.readers, isAbsent) {
+			return []byte(`"[` + hash + `]@` + domain + `"`)
+		}
+	case secretAddress:
+		if text := bytes.TrimSpace(token); len(text) > 0 && (text[0] == '"' || isDigits(string(text))) {
+			return h.address
+		}
+	}
+	return nil
+}
