@@ -378,6 +378,7 @@ type StatusChange struct {
 	Lists         []string               `protobuf:"bytes,4,rep,name=lists,proto3" json:"lists,omitempty"`                                   // names of the lists behind it
 	Source        string                 `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`                                 // of the deciding reason, see assessment.Reason
 	CheckedToMs   int64                  `protobuf:"varint,6,opt,name=checked_to_ms,json=checkedToMs,proto3" json:"checked_to_ms,omitempty"` // of a hold despite which a parcel left: no release before this time is still on its way
+	UntilMs       int64                  `protobuf:"varint,7,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`               // when the deciding list entry expires; 0 = never, or no list decided
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -447,6 +448,13 @@ func (x *StatusChange) GetSource() string {
 func (x *StatusChange) GetCheckedToMs() int64 {
 	if x != nil {
 		return x.CheckedToMs
+	}
+	return 0
+}
+
+func (x *StatusChange) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
 	}
 	return 0
 }
@@ -4100,14 +4108,15 @@ const file_rows_proto_rawDesc = "" +
 	"\x06raised\x18\" \x03(\v2\x12.weir.table.RaisedR\x06raised\x12+\n" +
 	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\x12)\n" +
 	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\x124\n" +
-	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\xa3\x01\n" +
+	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\xbe\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05rules\x18\x03 \x03(\tR\x05rules\x12\x14\n" +
 	"\x05lists\x18\x04 \x03(\tR\x05lists\x12\x16\n" +
 	"\x06source\x18\x05 \x01(\tR\x06source\x12\"\n" +
-	"\rchecked_to_ms\x18\x06 \x01(\x03R\vcheckedToMs\"c\n" +
+	"\rchecked_to_ms\x18\x06 \x01(\x03R\vcheckedToMs\x12\x19\n" +
+	"\buntil_ms\x18\a \x01(\x03R\auntilMs\"c\n" +
 	"\x06Raised\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1b\n" +
 	"\trule_hash\x18\x02 \x01(\aR\bruleHash\x12\x10\n" +

@@ -126,6 +126,7 @@ func (m *StatusChange) CloneVT() *StatusChange {
 	r.AtMs = m.AtMs
 	r.Source = m.Source
 	r.CheckedToMs = m.CheckedToMs
+	r.UntilMs = m.UntilMs
 	if rhs := m.Rules; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1482,6 +1483,9 @@ func (this *StatusChange) EqualVT(that *StatusChange) bool {
 		return false
 	}
 	if this.CheckedToMs != that.CheckedToMs {
+		return false
+	}
+	if this.UntilMs != that.UntilMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -3712,6 +3716,11 @@ func (m *StatusChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.UntilMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.UntilMs))
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.CheckedToMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CheckedToMs))
@@ -7563,6 +7572,9 @@ func (m *StatusChange) SizeVT() (n int) {
 	if m.CheckedToMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.CheckedToMs))
 	}
+	if m.UntilMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.UntilMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10314,6 +10326,25 @@ func (m *StatusChange) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.CheckedToMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field UntilMs", wireType)
+			}
+			m.UntilMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.UntilMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -21364,6 +21395,25 @@ func (m *StatusChange) UnmarshalVTUnsafe(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.CheckedToMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field UntilMs", wireType)
+			}
+			m.UntilMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.UntilMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
