@@ -235,6 +235,9 @@ func (a *acls) serve() {
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)
 	a.holds()
+	if a.Outcomes.LearnWeekly {
+		a.elected(topology.Learning, topology.Learning)
+	}
 	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels}) {
 		a.Allow(client.TopicACL, book, client.OpCreate, client.OpRead, client.OpWrite)
 		a.Allow(client.TxnACL, book+"-writer", client.OpWrite)

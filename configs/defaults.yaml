@@ -123,6 +123,7 @@ decide:
 
 outcomes:
   maturity: 0s                  # age from which a paid order counts as good; 0s: estimated from your disputes
+  learn_weekly: true            # search for better rules and a better model once a week; never starts them
 
 # Webhook receivers, which get alerts in addition to the alerts topic:
 #   webhooks: [{name: desk, url: "https://desk.example.com/alerts", format: cloudevents, events: [opened], secret_file: /run/secrets/desk}]

@@ -187,6 +187,8 @@ var keys = []Key{
 
 	{Path: "outcomes.maturity", Help: "age from which a paid order without a label counts as good " +
 		"(0s: estimated from your disputes, or else 30d)"},
+	{Path: "outcomes.learn_weekly", Help: "search for better rules and a better model once a week, and offer them " +
+		"for shadow"},
 
 	{Path: "webhooks",
 		Help: "webhook receivers for alerts, cases and incidents: [{name, url or url_file, format, events, " +

@@ -19,6 +19,9 @@ func (c *Config) OptionalTopics() []client.TopicSpec {
 	if c.NotifiesCases() {
 		topics = append(topics, c.CasesTopic(), c.CaseEventsTopic())
 	}
+	if c.Outcomes.LearnWeekly {
+		topics = append(topics, c.BookTopic(topology.Learning))
+	}
 	return topics
 }
 

@@ -9,7 +9,8 @@ import (
 
 // Outcomes holds the settings for deciding whether an order is fraud or good.
 type Outcomes struct {
-	Maturity time.Duration `yaml:"maturity"` // 0: estimated
+	Maturity    time.Duration `yaml:"maturity"` // 0: estimated
+	LearnWeekly bool          `yaml:"learn_weekly"`
 }
 
 // OrderSettings returns the orders group's settings, for both live processing and backtests.

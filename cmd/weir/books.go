@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/user"
 	"strings"
@@ -107,6 +108,12 @@ func (s *signature) by(environ []string) string {
 // writeBook publishes the given document as a new revision and prints the changes. If nothing changed, it writes
 // nothing.
 func (a *app) writeBook(ctx context.Context, to *books.Book, book rulebook.Book, next rulebook.Document, by signature) error {
+	return a.writeBookWith(ctx, to, book, next, by, printEffects)
+}
+
+// writeBookWith is writeBook with another way to print the changes.
+func (a *app) writeBookWith(ctx context.Context, to *books.Book, book rulebook.Book, next rulebook.Document,
+	by signature, show func(io.Writer, []rulebook.Effect) error) error {
 	effects := rulebook.Compare(&book.Document, &next)
 	if len(effects) == 0 {
 		_, err := fmt.Fprintf(a.out, "nothing to change: revision %d is identical\n", book.Revision)
@@ -123,7 +130,7 @@ func (a *app) writeBook(ctx context.Context, to *books.Book, book rulebook.Book,
 	a.auditCommand(ctx, false, access.Deed{Actor: by.by(a.environ), Action: "change-" + to.Store.Of.String(),
 		About:  to.Store.Of.String(),
 		Detail: fmt.Sprintf("revision %d: %s", written.Revision, strings.Join(changed, ", "))})
-	if err := printEffects(a.out, effects); err != nil {
+	if err := show(a.out, effects); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(a.out, "revision %d is now active\n", written.Revision)

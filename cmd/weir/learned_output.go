@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/topology"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/spelling"
 	"weir/views/learning"
 	"weir/views/sink/files"
 )
@@ -20,6 +23,7 @@ type learnedOutput struct {
 	output string
 	apply  bool
 	by     signature
+	weekly *learning.Work // the result, if it is a stored one
 }
 
 func (l *learnedOutput) addFlags(c *cobra.Command) {
@@ -80,6 +84,23 @@ func (l *learnedOutput) deliver(ctx context.Context, a *app, r learnedReport, wa
 	return l.add(ctx, a, file, base)
 }
 
+// deliverWeekly is like deliver, for a result of the last weekly search.
+func (l *learnedOutput) deliverWeekly(ctx context.Context, a *app, kind string) error {
+	if _, err := a.probe(ctx); err != nil {
+		return err
+	}
+	w, err := learning.ReadWeekly(ctx, a.Kafka, a.Names().In(topology.Learning), kind, a.log)
+	switch l.weekly = w; {
+	case errors.Is(err, learning.ErrNoWeeklyResult):
+		return fmt.Errorf("%w; leave out --weekly to learn now", err)
+	case err != nil:
+		return err
+	case w.Training != nil:
+		return l.deliver(ctx, a, w.Training, w.Training.Warnings, w.Training.YAML, nil)
+	}
+	return l.deliver(ctx, a, w.Suggestions, w.Suggestions.Warnings, w.Suggestions.YAML, nil)
+}
+
 func printLearned(a *app, r learnedReport, warnings []string) error {
 	if a.Output.Format == "json" {
 		return printJSON(a, r)
@@ -99,13 +120,34 @@ func (l *learnedOutput) add(ctx context.Context, a *app, file string, base *rule
 	if err != nil {
 		return err
 	}
-	next, err := learning.Add(book, base, file)
+	var next rulebook.Document
+	if l.weekly != nil {
+		next, err = l.weekly.Add(book, file)
+	} else {
+		next, err = learning.Add(book, base, file)
+	}
 	if err == nil {
-		err = a.writeBook(ctx, to, book, next, l.by)
+		err = a.writeBookWith(ctx, to, book, next, l.by, printLearnedEffects)
 	}
-	if err != nil {
-		return mistakes(rulebook.Rules, err)
+	return mistakes(rulebook.Rules, err)
+}
+
+// printLearnedEffects sums up new features in one line, because a model has dozens.
+func printLearnedEffects(out io.Writer, effects []rulebook.Effect) error {
+	var shown []rulebook.Effect
+	var rules []string
+	for _, e := range effects {
+		if e.Kind == rulebook.KindRule {
+			rules = append(rules, e.ID)
+		}
+		if e.Kind != rulebook.KindFeature || e.Change != rulebook.Added {
+			shown = append(shown, e)
+		}
 	}
-	_, err = fmt.Fprintln(a.out, "new features start empty; fill them from past events with weir rules warm RULE_ID")
+	if err := printEffects(out, shown); err != nil || len(shown) == len(effects) {
+		return err
+	}
+	_, err := fmt.Fprintf(out, "added %s without history; backfill with: weir rules warm %s\n",
+		spelling.Count(len(effects)-len(shown), "feature"), cmp.Or(strings.Join(rules, " "), "--all"))
 	return err
 }

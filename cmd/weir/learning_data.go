@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -31,18 +32,20 @@ import (
 const learningSources = `Orders are read from the orders table of the running installation (--brokers), or from files
 (--events) as in weir rules backtest. Their outcomes come from disputes, fraud warnings and labels,
 and with --events also from --truth. Unless you set them, weir chooses a training period and a later
-test period, with a gap that is as long as labels take to arrive.`
+test period. Training sees only the labels that had arrived when the test period began.`
 
 // learningData holds the flags that say what to learn from.
 type learningData struct {
 	backtesting
-	periods     [4]string // in the order of periodFlags
-	skipsCaught bool
+	periods         [4]string // in the order of periodFlags
+	skipsCaught     bool
+	fits            bool // weir itself learns from the table, and so can allow for missing reports
+	noRefit, weekly bool
 }
 
 var periodFlags = [4][2]string{
 	{"train-from", "start of the training period: a date, a time or an age (default: the first order)"},
-	{"train-to", "end of the training period, exclusive (default: the labels' delay before --test-from)"},
+	{"train-to", "end of the training period, exclusive (default: as near to --test-from as labels allow)"},
 	{"test-from", "start of the test period (default: so that it has a third of the frauds)"},
 	{"test-to", "end of the test period, exclusive (default: where orders are still pending)"},
 }
@@ -56,6 +59,19 @@ func (l *learningData) addFlags(c *cobra.Command) {
 		"the rules in force: current, or a file (default: current, or with --events those of --rules)")
 	for i, flag := range periodFlags {
 		f.StringVar(&l.periods[i], flag[0], "", flag[1])
+	}
+}
+
+// addFittingFlags adds all flags of a command that learns.
+func (l *learningData) addFittingFlags(c *cobra.Command) {
+	l.addFlags(c)
+	l.fits = true
+	c.Flags().BoolVar(&l.noRefit, "no-refit", false, "keep the result as it was tested, without fitting it on all labels")
+	c.Flags().BoolVar(&l.weekly, "weekly", false, "use the result of weir's last weekly search instead of learning now")
+	for _, name := range strings.Fields("events truth against train-from train-to test-from test-to no-refit name force") {
+		if c.Flags().Lookup(name) != nil {
+			c.MarkFlagsMutuallyExclusive("weekly", name)
+		}
 	}
 }
 
@@ -109,7 +125,11 @@ func (l *learningData) load(ctx context.Context, a *app) (d *learned, err error)
 	} else if err != nil {
 		return nil, err
 	}
-	d.split, err = d.table.Split(p)
+	if !l.fits {
+		d.split, err = d.table.Split(p)
+	} else if d.split, err = d.table.SplitForLearning(p); err == nil && l.noRefit {
+		d.split.Final = nil
+	}
 	return d, err
 }
 

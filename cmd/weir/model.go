@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/spelling"
 	"weir/views/api"
+	"weir/views/learning"
 	"weir/views/train"
 	"weir/views/train/foreign"
 )
@@ -35,14 +36,18 @@ func newModelTrain(sys system) *cobra.Command {
 	c := below(sys, "rules", "train", &cobra.Command{
 		Short: "Train a model on past orders and their outcomes",
 		Long: long(`Fits boosted trees to the training period, and measures them on the test period. If they beat the
-rules in force there, the result is a rules file with the model, its features and one rule in shadow.
-Otherwise nothing is written or applied, and the report says why.`, learningSources),
+rules in force there, they are fitted again on all labels. The result is a rules file with that
+model, its features and one rule in shadow. Otherwise nothing is written or applied, and the report
+says why.`, learningSources),
 		Example: `  weir model train --apply
   weir model train --events past.ndjson.zst --truth chargebacks.csv --output model.yaml`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
 		if err := cmp.Or(train.CheckName(o.Name), to.check(&data)); err != nil {
 			return &usageError{err}
+		}
+		if data.weekly {
+			return to.deliverWeekly(ctx, a, learning.Train)
 		}
 		d, err := data.load(ctx, a)
 		if err != nil {
@@ -60,7 +65,7 @@ Otherwise nothing is written or applied, and the report says why.`, learningSour
 	})
 	c.Flags().StringVar(&o.Name, "name", "", modelNameHelp)
 	c.Flags().BoolVar(&o.Force, "force", false, "keep a model that holds, but doesn't beat the rules in force")
-	data.addFlags(c)
+	data.addFittingFlags(c)
 	to.addFlags(c)
 	return c
 }

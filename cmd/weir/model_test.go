@@ -25,7 +25,7 @@ func TestAModelIsTrainedBacktestedReplacedAndRolledBack(t *testing.T) {
 	}
 	events, file := shopWithChargebacks(t), filepath.Join(t.TempDir(), "model.yaml")
 	trained := printedJSON[train.Training](t, "model", "train", "--events", events, "--output", file, "--apply",
-		"--brokers", up.kafka)
+		"--no-refit", "--brokers", up.kafka)
 	if trained.Verdict != train.Offered {
 		t.Fatal(trained.Text())
 	}
@@ -33,6 +33,8 @@ func TestAModelIsTrainedBacktestedReplacedAndRolledBack(t *testing.T) {
 	if want := trained.Measured.Figures; got.Row() != want.Row() || want.Recall.Low < 0.6 {
 		t.Errorf("the backtest gives %s, but weir model train said %s", got.Row(), want.Row())
 	}
+	run(0, `(?s)final fit +\d.*fitted on all 400 frauds`, "model", "train", "--events", events)
+	run(1, "leave out --weekly", "model", "train", "--weekly")
 	run(0, `fraud +1 +200 .* model_fraud`, "model", "list")
 	run(0, `model_fraud +shadow`, "rules", "list")
 

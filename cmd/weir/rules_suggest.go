@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/views/learning"
 	"weir/views/suggest"
 )
 
@@ -15,9 +16,9 @@ func newRulesSuggest(sys system) *cobra.Command {
 	c := below(sys, "rules", "suggest", &cobra.Command{
 		Short: "Suggest rules from past orders and their outcomes",
 		Long: long(`Searches the training period for up to five short rules, and measures them on the later test period.
-Rules that don't hold there are dropped and named. The result is a rules file with tests, whose
-rules are in shadow. With too few labels, or if nothing holds, nothing is written or applied, and
-the report says why.`, learningSources),
+Rules that don't hold there are dropped and named. The thresholds of the others are fitted again on
+all labels. The result is a rules file with tests, whose rules are in shadow. With too few labels,
+or if nothing holds, nothing is written or applied, and the report says why.`, learningSources),
 		Example: `  weir rules suggest
   weir rules suggest --apply --comment 'learned from the chargebacks of March'
   weir rules suggest --events past.ndjson.zst --truth chargebacks.csv --output suggested.yaml`,
@@ -25,6 +26,9 @@ the report says why.`, learningSources),
 	}, func(ctx context.Context, a *app, _ []string) error {
 		if err := to.check(&data); err != nil {
 			return err
+		}
+		if data.weekly {
+			return to.deliverWeekly(ctx, a, learning.Suggest)
 		}
 		d, err := data.load(ctx, a)
 		if err != nil {
@@ -39,7 +43,7 @@ the report says why.`, learningSources),
 		}
 		return to.deliver(ctx, a, s, s.Warnings, s.YAML, d.current)
 	})
-	data.addFlags(c)
+	data.addFittingFlags(c)
 	to.addFlags(c)
 	return c
 }

@@ -158,7 +158,7 @@ func TestSuggestedRulesOnPublicSets(t *testing.T) {
 			"--truth", filepath.Join(folder, c.name+".labels.csv.zst")}
 		file := filepath.Join(t.TempDir(), "suggested.yaml")
 		s := printedJSON[suggest.Suggestions](t, append([]string{"rules", "suggest", "--train-to", c.trainTo,
-			"--test-from", c.testFrom, "--output", file}, data...)...)
+			"--test-from", c.testFrom, "--no-refit", "--output", file}, data...)...)
 		if s.Verdict != cmp.Or(c.verdict, suggest.Found) {
 			t.Errorf("%s:\n%s", c.name, s.Text())
 		} else if s.Verdict == suggest.Found {

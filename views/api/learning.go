@@ -155,9 +155,18 @@ func (r *TrainingRequest) check() error {
 	return nil
 }
 
+// WeeklyResult is a job that weir has run by itself. Get or apply it by its id, like any other.
+type WeeklyResult struct {
+	ID      string    `json:"id"`
+	Kind    string    `json:"kind" enum:"suggest,train"`
+	Started time.Time `json:"started"`
+	Offered bool      `json:"offered" doc:"it improves on the rules, and nobody has started it yet"`
+}
+
 type learningListOutput struct {
 	Body struct {
-		Jobs []LearningJob `json:"jobs" doc:"this server's jobs of the past hour, newest first"`
+		Jobs   []LearningJob  `json:"jobs" doc:"this server's jobs of the past hour, newest first"`
+		Weekly []WeeklyResult `json:"weekly,omitempty" doc:"results of the last weekly search, the same on all servers"`
 	}
 }
 
@@ -170,12 +179,22 @@ func (s *server) listLearning(ctx context.Context, _ *struct{}) (*learningListOu
 	for _, job := range s.Learning.List() {
 		out.Body.Jobs = append(out.Body.Jobs, describeLearning(job).Body)
 	}
+	book, _ := s.RuleBook.Newest()
+	for _, job := range s.Learning.WeeklyResults() {
+		out.Body.Weekly = append(out.Body.Weekly,
+			WeeklyResult{ID: job.ID, Kind: job.Value.Kind, Started: job.Started, Offered: job.Value.IsOnOffer(book)})
+	}
 	return out, nil
 }
 
 func (s *server) findLearning(ctx context.Context, id string) (jobs.Job[learning.Work], error) {
 	if err := s.mayLearn(ctx); err != nil {
 		return jobs.Job[learning.Work]{}, err
+	}
+	for _, job := range s.Learning.WeeklyResults() {
+		if job.ID == id {
+			return job, nil
+		}
 	}
 	job, found := s.Learning.Get(id)
 	if !found {
@@ -234,7 +253,7 @@ func (s *server) applyLearning(ctx context.Context, in *applyLearningInput) (*ru
 	}
 	setAuditDetail(ctx, strings.TrimSpace(job.Value.Kind+" "+strings.Join(choice.Rules, " ")))
 	err = s.RuleBook.Change(ctx, RuleChange{by, choice.Comment, -1}, func(book rulebook.Book) (rulebook.Document, error) {
-		return learning.Add(book, job.Value.Base, file)
+		return job.Value.Add(book, file)
 	})
 	if stale, ok := errors.AsType[*learning.StaleError](err); ok {
 		return nil, huma.Error409Conflict(stale.Error())

@@ -49,6 +49,8 @@ type Options struct {
 	IsExport   bool           // the orders come from tables, which have the values of the day of their export
 	// Progress is called every few milliseconds, and may rest to slow the work down. The total is 0 if it is unknown.
 	Progress func(step string, done, total int64)
+	// MaxBytes, if set, lowers the limit on orders so that learning takes about this much memory at most.
+	MaxBytes int64
 
 	maxOrders int
 }
@@ -68,6 +70,9 @@ type builder struct {
 func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	b := &builder{Options: o, ctx: ctx, table: &Table{}}
 	b.Current, b.limit = cmp.Or(o.Current, &rule.Document{}), cmp.Or(o.maxOrders, maxOrders)
+	if o.MaxBytes > 0 {
+		b.limit = int(min(int64(b.limit), o.MaxBytes/bytesPerOrder+1))
+	}
 	live, err := b.liveRules()
 	if err != nil {
 		return nil, fmt.Errorf("cannot compile the current rules: %w", err)
@@ -90,7 +95,7 @@ func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 		maturity = b.survey.Current(o.Maturity, time.Now())
 		outcomeOf = func(row *table.Order) outcome.Outcome { return outcome.Current(row, maturity) }
 	}
-	s, err := b.listRows(outcomeOf, maturity)
+	s, err := b.listRows(outcomeOf, maturity, now)
 	if err != nil {
 		return nil, err
 	}
@@ -162,9 +167,10 @@ func (b *builder) chooseEvent(outcomeOf func(*table.Order) outcome.Outcome) even
 }
 
 // listRows fills in the rows without their values, and lists the steps of all orders.
-func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outcome.Maturity) (s *survey, err error) {
+func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outcome.Maturity, now event.UnixMilli,
+) (s *survey, err error) {
 	t := b.table
-	t.On = b.chooseEvent(outcomeOf)
+	t.On, t.IsMaturitySet = b.chooseEvent(outcomeOf), m.Basis == outcome.Configured
 	s, t.Maturity, t.Rows = newSurvey(), m.After, make([]Row, 0, len(b.orders))
 	var orderOf []int32
 	var uncreated, unattempted, erased int
@@ -191,6 +197,11 @@ func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outco
 		}
 		o, e := outcomeOf(row), row.Entries[k]
 		r := Row{Order: b.orders[i].id, At: event.UnixMilli(e.AtMs), Known: o.KnownAt, Fraud: o.Kind == outcome.Fraud}
+		r.Watched, r.Disputable = cmp.Or(now, m.NowFor(row)), m.IsPaid(row) && !wasStopped(row)
+		r.Reported = r.Fraud && outcome.Summarize(row).Reported != 0
+		if o.Source == outcome.Age && wasStopped(row) {
+			r.Known = 0
+		}
 		r.Minor, r.Currency = accuracy.TotalOf(row, b.Exchange)
 		r.Currency = unique.Make(r.Currency).Value() // otherwise it would keep the encoded order alive
 		t.Rows, orderOf = append(t.Rows, r), append(orderOf, int32(i))
@@ -217,6 +228,12 @@ func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outco
 	b.sortRows(orderOf, s)
 	slices.SortFunc(b.steps, compareSteps)
 	return s, b.err
+}
+
+// wasStopped reports whether an order is held or blocked, and never shipped. Its lack of a chargeback proves nothing.
+func wasStopped(row *table.Order) bool {
+	status := outcome.StatusOf(row)
+	return (status == outcome.Held || status == outcome.Blocked) && row.DispatchedAtMs == 0 && row.DeliveredAtMs == 0
 }
 
 // sortRows orders the rows by time, with the keys that the survey has for them.

@@ -12,5 +12,7 @@
 //	replay.go    the orders' events and outcomes, in the order of their times
 //	prune.go     drops columns that say nothing, or give the outcome away
 //	split.go     a training period and a later test period
+//	delays.go    how long reports of fraud take
+//	sample.go    the orders to learn from, weighted for the reports that are still to come
 //	csv.go       the table as a file
 package dataset

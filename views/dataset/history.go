@@ -15,6 +15,9 @@ const (
 	maxHistoryBytes = 400 << 20
 )
 
+// bytesPerOrder is roughly what learning needs for an order with all columns.
+const bytesPerOrder = 2 << 10
+
 // history keeps the orders encoded, which takes a fraction of the memory of decoded rows.
 type history struct {
 	orders  []stored

@@ -22,13 +22,16 @@ type Periods struct {
 	TestTo    time.Time `json:"test_to"`
 }
 
-// Split is a table's rows by period. Pending orders are in neither.
+// Split is a table's rows by period. The test has no pending orders.
 type Split struct {
 	Periods
-	// Training and Test are ascending indexes in Table.Rows. Training has only orders whose outcome was known when the
-	// test period began.
+	// Training and Test are ascending indexes in Table.Rows. Read the outcomes of Training from BeforeTest.
 	Training, Test []int
 	Notes          []string // sentences for the user
+	// Final has the orders on which to fit again what has held on the test period. If it is nil, nothing is refitted.
+	Final *Sample
+
+	known *Table // as it was when the test period began
 }
 
 const (
@@ -46,7 +49,19 @@ const (
 // Split divides the rows. It chooses the times that are zero: the test period ends where most orders are still pending
 // and has a third of the frauds, and the gap before it is as long as labels take to arrive. Either period ends early if
 // its last orders are too young, because it would have their frauds without their good orders.
+//
+// Training has only orders whose outcome was known when the test period began, as other tools need it.
 func (t *Table) Split(p Periods) (*Split, error) {
+	s, err := t.split(p, false)
+	if err == nil {
+		t.assignTraining(s)
+		t.assignTest(s)
+	}
+	return s, err
+}
+
+// split chooses the periods. If training uses young orders, it leaves no gap.
+func (t *Table) split(p Periods, usesYoung bool) (*Split, error) {
 	if len(t.Rows) == 0 {
 		return nil, errors.New("there are no orders to learn from")
 	}
@@ -56,30 +71,35 @@ func (t *Table) Split(p Periods) (*Split, error) {
 	}
 	if p.TestTo.IsZero() {
 		if p.TestTo = t.settledUntil(outcome.Ever); !p.TestTo.After(cmp.Or(p.TestFrom, p.TrainTo, p.TrainFrom)) {
-			p.TestTo = t.after(len(t.Rows)) // the periods are valid, and assign says why they are empty
+			p.TestTo = t.after(len(t.Rows)) // the periods are valid, and assignTest says why they are empty
 		}
 	}
 	chosen := p.TrainTo.IsZero() && p.TestFrom.IsZero()
 	switch {
 	case chosen:
-		p.TestFrom = t.testStart(p.TrainFrom, p.TestTo, gap)
+		p.TestFrom = t.testStart(p.TrainFrom, p.TestTo, gap, usesYoung)
 	case p.TestFrom.IsZero():
 		p.TestFrom = p.TrainTo.Add(gap)
 	}
-	if p.TrainTo.IsZero() {
+	if p.TrainTo.IsZero() && usesYoung {
+		p.TrainTo = p.TestFrom
+	} else if p.TrainTo.IsZero() {
 		p.TrainTo = p.TestFrom.Add(-gap)
 	}
 	s := &Split{}
 	if chosen && !p.TrainFrom.Before(p.TrainTo) {
 		p.TrainTo = p.TrainFrom
-		s.Notes = append(s.Notes, fmt.Sprintf("The history is too short: labels take %s to arrive, and that much "+
-			"time must lie between a training period and a test period. "+howToSettle, window.FormatSpan(gap)))
+		s.Notes = append(s.Notes, tooShort(gap))
 	} else if err := p.Check(); err != nil {
 		return nil, err
 	}
 	s.Periods = p
-	t.assign(s)
 	return s, nil
+}
+
+func tooShort(gap time.Duration) string {
+	return fmt.Sprintf("The history is too short: labels take %s to arrive, and that much time must lie between a "+
+		"training period and a test period. "+howToSettle, window.FormatSpan(gap))
 }
 
 // Check returns an error unless the times that are set are in order.
@@ -127,17 +147,23 @@ func (t *Table) Summary(s *Split) string {
 const howToSettle = "If your chargebacks arrive sooner, shorten outcomes.maturity. If you know which orders were good, " +
 	"label them too, with false in the column fraud."
 
-// assign fills in the rows of both periods, and shortens a period whose last orders are too young.
-func (t *Table) assign(s *Split) {
-	testFrom, trainTo, testTo := event.UnixMilli(s.TestFrom.UnixMilli()), s.TrainTo, s.TestTo
-	var late, pending int
-	s.TrainTo, s.Training, late = t.settled(s.TrainFrom, trainTo, testFrom)
-	s.TestTo, s.Test, pending = t.settled(s.TestFrom, testTo, outcome.Ever)
+// assignTraining fills in the training period's rows, and shortens it if its last orders are too young.
+func (t *Table) assignTraining(s *Split) {
+	trainTo := s.TrainTo
+	var late int
+	s.TrainTo, s.Training, late = t.settled(s.TrainFrom, trainTo, event.UnixMilli(s.TestFrom.UnixMilli()))
 	if young := t.search(trainTo) - t.search(s.TrainTo); young+late > len(s.Training)/10 {
 		s.Notes = append(s.Notes, fmt.Sprintf("%d orders of the training period are left out, because they were unpaid "+
 			"or their outcome wasn't known when the test period began. Frauds are left out with the good orders of "+
 			"their age.", young+late))
 	}
+}
+
+// assignTest does the same for the test period.
+func (t *Table) assignTest(s *Split) {
+	testTo := s.TestTo
+	var pending int
+	s.TestTo, s.Test, pending = t.settled(s.TestFrom, testTo, outcome.Ever)
 	if young := t.search(testTo) - t.search(s.TestTo); young > 0 {
 		s.Notes = append(s.Notes, fmt.Sprintf("The %d orders from %s on are too young for the test: their good orders "+
 			"are still pending, so their frauds are left out too. "+howToSettle, young, showTime(s.TestTo)))
@@ -247,26 +273,32 @@ func (t *Table) after(n int) time.Time {
 }
 
 // testStart returns the latest hour, or midnight in a longer history, from which the test period has its share of the
-// frauds outside the gap. Without frauds, it divides the orders instead.
-func (t *Table) testStart(from, to time.Time, gap time.Duration) time.Time {
+// frauds that either period can use. Without frauds, it divides the orders instead.
+func (t *Table) testStart(from, to time.Time, gap time.Duration, usesYoung bool) time.Time {
 	rows := t.Rows[t.search(from):max(t.search(from), t.search(to))]
 	hasFraud := slices.ContainsFunc(rows, func(r Row) bool { return r.Fraud })
-	var times []time.Time
+	var times, usable []time.Time // when each fraud happened, and from when training can use it
+	shortest := gap
 	for i := range rows {
-		if rows[i].Fraud || !hasFraud {
-			times = append(times, rows[i].At.Time())
+		if r, wait := &rows[i], gap; r.Fraud || !hasFraud {
+			if usesYoung && r.Reported {
+				wait = r.Known.Time().Sub(r.At.Time())
+			}
+			times, usable = append(times, r.At.Time()), append(usable, r.At.Time().Add(wait))
+			shortest = min(shortest, wait)
 		}
 	}
-	before := func(at time.Time) int {
+	slices.SortFunc(usable, time.Time.Compare)
+	before := func(times []time.Time, at time.Time) int {
 		return sort.Search(len(times), func(i int) bool { return !times[i].Before(at) })
 	}
 	step := day
-	if to.Sub(from)-gap < 10*day {
+	if to.Sub(from)-shortest < 10*day {
 		step = time.Hour
 	}
 	start := to.Add(-time.Millisecond).Truncate(step)
-	for ; start.Add(-gap - step).After(from); start = start.Add(-step) {
-		test, training := len(times)-before(start), before(start.Add(-gap))
+	for ; start.Add(-shortest - step).After(from); start = start.Add(-step) {
+		test, training := len(times)-before(times, start), before(usable, start)
 		if float64(test) >= testShare*float64(test+training) {
 			break
 		}

@@ -18,6 +18,8 @@ type Table struct {
 
 	Maturity time.Duration // how long after its payment an order without a label counts as good
 	Notes    []string      // sentences for the user about what was left out or assumed
+	// IsMaturitySet means that the user chose the maturity, so no report is expected after it.
+	IsMaturitySet bool
 }
 
 // Row is an order at its first payment attempt, or at its creation.
@@ -36,6 +38,12 @@ type Row struct {
 	// if the total is unknown.
 	Minor    int64
 	Currency string
+
+	Watched    event.UnixMilli // the time up to which its reports of fraud are known
+	Disputable bool            // it was paid and not stopped, so it becomes good unless it is reported
+	Reported   bool            // it is fraud by a report with a real time, such as a chargeback
+	// Outstanding is the share of reports that are still to come for orders of its age. Only a Sample sets it.
+	Outstanding float32
 }
 
 // Column describes a candidate input of a rule or model.

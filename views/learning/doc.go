@@ -2,5 +2,7 @@
 // adds the results to the rules.
 //
 //	service.go runs one job at a time
+//	weekly.go  searches once a week, on one elected server
+//	result.go  the topic with that search's results
 //	add.go     adds a learned rules file to the rule book
 package learning

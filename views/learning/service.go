@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime/debug"
 	"time"
 
 	"weir/topology/rule"
@@ -36,6 +37,7 @@ type Service struct {
 
 	orders   dataset.Source
 	maturity time.Duration
+	weekly   results
 }
 
 // New returns a service that learns from the given orders. A maturity of 0 is estimated. Close it after use.
@@ -50,17 +52,21 @@ type Request struct {
 	Model    string // the model's name; "" for the default
 	Book     rulebook.Book
 	Exchange query.Exchange
+
+	isWeekly bool // nobody has asked, so only a clear improvement is offered
 }
 
-// Work is the progress of a job, and its result once it is done.
+// Work is the progress of a job, and its result once it is done. Weekly results are stored as its JSON.
 type Work struct {
 	Kind        string
 	Step        string
 	Done, Total int64
 	Revision    int64
-	Base        *rule.Document // the rules of that revision
+	Base        *rule.Document `json:"-"` // the rules of that revision
 	Suggestions *suggest.Suggestions
 	Training    *train.Training
+	// Replaces has a hash of what each of the result's names meant in that revision, or 0 if the name was free.
+	Replaces map[string]uint64
 }
 
 // File returns the rules file of the result, or "" if it offers nothing. The ids select among suggested rules.
@@ -84,39 +90,65 @@ func (s *Service) Learn(r Request) (jobs.Job[Work], error) {
 	return s.Start("", 1, work, func(ctx context.Context, update func(func(*Work))) error {
 		ctx, cancel := context.WithTimeout(ctx, maxTime)
 		defer cancel()
-		err := s.run(ctx, r, base, update)
-		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		found, err := s.run(ctx, r, []string{r.Kind}, func(step string, done, total int64) {
+			update(func(w *Work) { w.Step, w.Done, w.Total = step, done, total })
+		})
+		if err == nil {
+			update(func(w *Work) {
+				w.Suggestions, w.Training, w.Replaces = found[0].Suggestions, found[0].Training, found[0].Replaces
+			})
+		} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return errTimeLimit
 		}
 		return err
 	})
 }
 
-func (s *Service) run(ctx context.Context, r Request, base *rule.Document, update func(func(*Work))) error {
+// run builds the table once, and returns a result for each kind of job.
+func (s *Service) run(ctx context.Context, r Request, kinds []string, report func(string, int64, int64),
+) (found []Work, err error) {
 	pacer := s.Budget.Pacer()
 	progress := func(step string, done, total int64) {
-		update(func(w *Work) { w.Step, w.Done, w.Total = step, done, total })
+		report(step, done, total)
 		pacer.Step(ctx)
 	}
-	table, err := dataset.Build(ctx, s.orders, dataset.Options{Current: base, Maturity: s.maturity,
-		Exchange: r.Exchange, Progress: progress})
+	base, err := r.Book.Parse()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	split, err := table.Split(r.Periods)
+	o := dataset.Options{Current: base, Maturity: s.maturity, Exchange: r.Exchange, Progress: progress}
+	var hasShadow bool
+	if r.isWeekly {
+		o.Current, hasShadow = withLearnedLive(base)
+		o.MaxBytes = debug.SetMemoryLimit(-1) / 3 // the server's real work needs the rest
+	}
+	table, err := dataset.Build(ctx, s.orders, o)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if r.Kind == Train {
-		result, err := train.Run(ctx, table, split, train.Options{Name: r.Model, Current: base, Progress: progress})
-		if err == nil {
-			update(func(w *Work) { w.Training = result })
+	if hasShadow {
+		table.Notes = append(table.Notes, "Suggested rules and models in shadow count as live in this comparison.")
+	}
+	split, err := table.SplitForLearning(r.Periods)
+	if err != nil {
+		return nil, err
+	}
+	for _, kind := range kinds {
+		w := Work{Kind: kind, Revision: r.Book.Revision, Base: base}
+		if kind == Train {
+			w.Training, err = train.Run(ctx, table, split,
+				train.Options{Name: r.Model, Current: base, OnlyNew: r.isWeekly, Progress: progress})
+		} else {
+			w.Suggestions, err = suggest.Run(ctx, table, split,
+				suggest.Options{Current: base, OnlyNew: r.isWeekly, Progress: progress})
 		}
-		return err
+		if err == nil {
+			err = w.noteReplaced()
+		}
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, w)
 	}
-	result, err := suggest.Run(ctx, table, split, suggest.Options{Current: base, Progress: progress})
-	if err == nil {
-		update(func(w *Work) { w.Suggestions = result })
-	}
-	return err
+	return found, nil
 }

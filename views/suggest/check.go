@@ -19,16 +19,17 @@ const (
 	maxShift = 4
 )
 
-// period is the orders of the training or the test period that have an outcome.
+// period is orders to learn from or to test on.
 type period struct {
-	table   *dataset.Table
-	rows    []int     // indexes in the table, oldest first
-	weights []float64 // by position in `rows`; see maxFraudsPerPerson
-	counts  LabelledOrders
+	table  *dataset.Table
+	rows   []int // indexes in the table, oldest first
+	counts LabelledOrders
+	// How much each of `rows` counts as fraud and as good. See maxFraudsPerPerson and dataset.Row.Weights.
+	asFraud, asGood []float64
 }
 
 func newPeriod(t *dataset.Table, rows []int) *period {
-	p := &period{table: t, rows: rows, weights: make([]float64, len(rows))}
+	p := &period{table: t, rows: rows, asFraud: make([]float64, len(rows)), asGood: make([]float64, len(rows))}
 	frauds := map[int32]float64{}
 	for _, row := range rows {
 		if r := &t.Rows[row]; r.Fraud {
@@ -38,10 +39,12 @@ func newPeriod(t *dataset.Table, rows []int) *period {
 	}
 	p.counts.Orders, p.counts.Fraudsters = len(rows), len(frauds)
 	for i, row := range rows {
-		p.weights[i] = 1
-		if r := &t.Rows[row]; r.Fraud {
-			p.weights[i] = min(1, maxFraudsPerPerson/frauds[r.Person])
+		r, share := &t.Rows[row], 1.0
+		if r.Fraud {
+			share = min(1, maxFraudsPerPerson/frauds[r.Person])
 		}
+		fraud, good := r.Weights()
+		p.asFraud[i], p.asGood[i] = share*fraud, share*good
 	}
 	return p
 }
@@ -73,16 +76,15 @@ type tally struct {
 func (p *period) tally(matches matcher) (t tally) {
 	people := map[int32]bool{}
 	for i, row := range p.rows {
-		switch r := &p.table.Rows[row]; {
-		case !matches(row):
-		case r.Fraud:
-			t.frauds += p.weights[i]
+		if !matches(row) {
+			continue
+		}
+		t.frauds, t.goods = t.frauds+p.asFraud[i], t.goods+p.asGood[i]
+		if r := &p.table.Rows[row]; r.Fraud {
 			people[r.Person] = true
-		default:
-			t.goods++
 		}
 	}
-	t.fraudsters = len(people)
+	t.fraudsters, t.goods = len(people), max(0, t.goods)
 	return t
 }
 
@@ -102,10 +104,13 @@ func proportion(part, whole float64) accuracy.Proportion {
 }
 
 // examiner decides whether rules hold on the test period.
-type examiner struct{ training, test *period }
+type examiner struct {
+	training, test *period
+	since          *period // the younger orders after the test period; may be empty
+}
 
 // objection returns why a rule doesn't hold, or "" if it does. A rule must earn its place on the orders that the
-// accepted rules leave. `cost` is that of a good order during the search.
+// accepted rules leave. `cost` is the lowest that a good order may have.
 func (e examiner) objection(rule, accepted matcher, cost float64) string {
 	if why := e.shift(rule); why != "" {
 		return why
@@ -152,7 +157,8 @@ func (e examiner) shift(rule matcher) string {
 	for _, later := range []struct {
 		name   string
 		period *period
-	}{{"the test period", e.test}, {"the second half of the test period", e.test.laterHalf()}} {
+	}{{"the test period", e.test}, {"the second half of the test period", e.test.laterHalf()},
+		{"the time since the test period", e.since}} {
 		var verb string
 		switch all, good, fraud := shares(later.period); {
 		case exceeds(allBefore, all) && exceeds(fraudBefore, fraud):

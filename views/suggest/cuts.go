@@ -56,6 +56,25 @@ func cutsOf(t *dataset.Table, column int, rows []int) []float64 {
 	return slices.Compact(cuts)
 }
 
+// ceilingOf returns the highest threshold that a column may be compared to with <. For an order's size, that is the
+// lower quartile of good orders: small orders may mark card testing, but no rule may spare an order for being large.
+func ceilingOf(t *dataset.Table, column int, rows []int) float64 {
+	c := &t.Columns[column]
+	if c.Type != dataset.Money && c.Field != "units" && c.Field != "lines" {
+		return math.Inf(1)
+	}
+	var good []float64
+	for i := 0; i < len(rows); i += len(rows)/maxSample + 1 {
+		if v := float64(t.Values[column][rows[i]]); !math.IsNaN(v) && !t.Rows[rows[i]].Fraud {
+			good = append(good, v)
+		}
+	}
+	if slices.Sort(good); len(good) == 0 {
+		return 0
+	}
+	return round(good[len(good)/4], c.Type, t.Currency)
+}
+
 // quantiles returns the values that divide a sorted list into equal parts, with its first and last.
 func quantiles(sorted []float64, parts int) (values []float64) {
 	for i := 0; i <= parts && len(sorted) > 0; i++ {

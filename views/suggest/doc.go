@@ -7,6 +7,7 @@
 //	cuts.go    the round thresholds to try
 //	mine.go    the search for the best conditions
 //	check.go   decides whether a rule holds on the test period
+//	final.go   fits the thresholds of a rule that holds again, on all labels
 //	narrow.go  shortens a feature's window to what a condition needs
 //	wording.go a rule's condition, title and reason
 //	example.go invents events that meet conditions

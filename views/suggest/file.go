@@ -23,13 +23,19 @@ func (s *Suggestions) File(ids ...string) (string, error) {
 			return "", fmt.Errorf("%q isn't among the suggested rules", id)
 		}
 	}
-	var features, rules []string
-	for _, r := range s.Rules {
-		if len(ids) == 0 || slices.Contains(ids, r.ID) {
-			features, rules = append(features, r.features...), append(rules, r.text)
-		}
+	if len(ids) == 0 {
+		return s.YAML, nil
 	}
-	return fileOf(features, rules), nil
+	d, err := rule.Parse("suggested rules", []byte(s.YAML)) // a result that was stored as JSON has nothing else
+	if err != nil {
+		return "", err
+	}
+	d.Rules = slices.DeleteFunc(d.Rules, func(r rule.Definition) bool { return !slices.Contains(ids, r.ID) })
+	d.Features = slices.DeleteFunc(d.Features, func(f rule.FeatureDefinition) bool {
+		reads := func(r rule.Definition) bool { return slices.Contains(strings.Fields(r.When), f.Name) }
+		return !slices.ContainsFunc(d.Rules, reads)
+	})
+	return string(d.YAML()), nil
 }
 
 func fileOf(features, rules []string) string {
@@ -38,9 +44,10 @@ func fileOf(features, rules []string) string {
 }
 
 // writeFile writes the definitions of the suggested rules, and the file with all of them.
-func (s *search) writeFile() (err error) {
+func (s *search) writeFile() error {
 	s.Progress("writing tests", 0, 0)
-	for i, conds := range s.proposed {
+	var features, rules []string
+	for i, conds := range s.written {
 		r, words := &s.result.Rules[i], wording{s.table, conds}
 		for _, c := range conds {
 			for _, f := range words.column(c).Features {
@@ -53,9 +60,10 @@ func (s *search) writeFile() (err error) {
 		if err := s.addTests(r, conds); err != nil {
 			return fmt.Errorf("internal error: the suggested rule %q is invalid: %w", r.When, err)
 		}
+		features, rules = append(features, r.features...), append(rules, r.text)
 	}
-	s.result.YAML, err = s.result.File()
-	return err
+	s.result.YAML = fileOf(features, rules)
+	return nil
 }
 
 // source says where a rule comes from, so that its figures stay with it.
@@ -64,9 +72,13 @@ func (s *search) source(r *SuggestedRule) string {
 		return from.UTC().Format(time.DateOnly) + " to " + to.UTC().Add(-time.Millisecond).Format(time.DateOnly)
 	}
 	p := s.result.Split
-	return fmt.Sprintf("Suggested from the orders of %s. From %s, it caught %s and hit %s.",
+	text := fmt.Sprintf("Suggested from the orders of %s. From %s, it caught %s and hit %s.",
 		span(p.TrainFrom, p.TrainTo), span(p.TestFrom, p.TestTo), spelling.Count(r.Test.Caught.Orders, "fraud"),
 		spelling.Count(r.Test.GoodHit.Orders, "good order"))
+	if r.Tested != "" {
+		text += " Its thresholds were then fitted on all labels."
+	}
+	return text
 }
 
 // addTests adds an example that matches, and one that just misses. The engine checks each one first.

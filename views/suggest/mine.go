@@ -57,9 +57,10 @@ func (cs conditions) sameAs(other conditions) bool {
 // miner searches the training period by sequential covering: it finds the best rule, removes the orders that this rule
 // matches, and repeats.
 type miner struct {
-	table  *dataset.Table
-	period *period
-	cuts   [][]float64 // the thresholds to try, by column
+	table    *dataset.Table
+	period   *period
+	cuts     [][]float64 // the thresholds to try, by column
+	ceilings []float64   // by column; see ceilingOf
 	// bins has, by column and by position in the period, how many of the column's cuts the value reaches.
 	bins     [][]uint8
 	progress func(step string, done, total int64)
@@ -85,6 +86,7 @@ func newMiner(ctx context.Context, t *dataset.Table, p *period, progress func(st
 			bins = binsOf(values, p.rows, cuts)
 		}
 		m.cuts, m.bins = append(m.cuts, cuts), append(m.bins, bins)
+		m.ceilings = append(m.ceilings, ceilingOf(t, column, p.rows))
 	}
 	return m, nil
 }
@@ -111,7 +113,7 @@ func binsOf(values []float32, rows []int, cuts []float64) []uint8 {
 // mine returns rules, the best first. A caught fraud is worth 1, and a good order that is hit costs `cost`.
 func (m *miner) mine(ctx context.Context, cost float64) ([]conditions, error) {
 	left := m.allOrders()
-	price := m.weight(left.frauds) * max(priceShare, minPrice/float64(m.fraudsters(left.frauds)))
+	price := m.price(left)
 	var rules []conditions
 	m.step = "searching for rules with a precision above " + spelling.Percent(breakEven(cost))
 	for m.found = 0; m.found < maxMined; m.found++ {
@@ -122,6 +124,11 @@ func (m *miner) mine(ctx context.Context, cost float64) ([]conditions, error) {
 		rules, left = append(rules, best), m.filter(left, best, false)
 	}
 	return rules, ctx.Err()
+}
+
+// price returns what each condition must earn among some orders.
+func (m *miner) price(among subset) float64 {
+	return m.weight(among.frauds) * max(priceShare, minPrice/float64(m.fraudsters(among.frauds)))
 }
 
 func (m *miner) allOrders() (all subset) {
@@ -186,7 +193,7 @@ func beam(candidates []candidate) (kept []candidate) {
 // extend returns the rule with one more condition. For each column and direction, it takes the threshold of the
 // greatest worth and that of the greatest promise.
 func (m *miner) extend(ctx context.Context, rule conditions, among subset, cost float64) (found []candidate) {
-	before := logPrecision(m.weight(among.frauds), float64(len(among.goods)))
+	before := logPrecision(m.weight(among.frauds), m.goodWeight(among))
 	for column, cuts := range m.cuts {
 		if m.progress(m.step, int64(m.found), maxMined); ctx.Err() != nil {
 			return nil
@@ -200,13 +207,20 @@ func (m *miner) extend(ctx context.Context, rule conditions, among subset, cost 
 				continue
 			}
 			var worths, promises []float64
-			for i := range cuts {
+			for i, cut := range cuts {
+				if below && cut > m.ceilings[column] {
+					break
+				}
 				caught, hit := frauds[i], goods[i]
 				if !below {
 					caught, hit = frauds[len(cuts)]-caught, goods[len(cuts)]-hit
 				}
+				hit = max(0, hit)
 				worths = append(worths, caught-cost*hit)
 				promises = append(promises, caught*(logPrecision(caught, hit)-before))
+			}
+			if len(worths) == 0 {
+				continue
 			}
 			for _, i := range slices.Compact([]int{indexOfMax(worths), indexOfMax(promises)}) {
 				longer := append(slices.Clip(rule), condition{column, below, cuts[i]})
@@ -221,16 +235,15 @@ func (m *miner) extend(ctx context.Context, rule conditions, among subset, cost 
 // orders whose value is known.
 func (m *miner) histogram(column int, among subset) (frauds, goods [unknownBin + 1]float64) {
 	bins := m.bins[column]
-	var counts [unknownBin + 1]int32
 	for _, i := range among.goods {
-		counts[bins[i]]++
+		goods[bins[i]] += m.period.asGood[i]
 	}
 	for _, i := range among.frauds {
-		frauds[bins[i]] += m.period.weights[i]
+		frauds[bins[i]] += m.period.asFraud[i]
+		goods[bins[i]] += m.period.asGood[i]
 	}
-	goods[0] = float64(counts[0])
 	for bin := 1; bin <= len(m.cuts[column]); bin++ {
-		frauds[bin], goods[bin] = frauds[bin-1]+frauds[bin], goods[bin-1]+float64(counts[bin])
+		frauds[bin], goods[bin] = frauds[bin-1]+frauds[bin], goods[bin-1]+goods[bin]
 	}
 	return frauds, goods
 }
@@ -278,9 +291,16 @@ func (m *miner) filter(s subset, rule conditions, matching bool) subset {
 
 func (m *miner) weight(frauds []int32) (sum float64) {
 	for _, i := range frauds {
-		sum += m.period.weights[i]
+		sum += m.period.asFraud[i]
 	}
 	return sum
+}
+
+func (m *miner) goodWeight(s subset) (sum float64) {
+	for _, i := range slices.Concat(s.frauds, s.goods) {
+		sum += m.period.asGood[i]
+	}
+	return max(0, sum)
 }
 
 func (m *miner) fraudsters(frauds []int32) int {

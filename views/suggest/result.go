@@ -21,6 +21,7 @@ type Suggestions struct {
 
 	Training LabelledOrders `json:"training"`
 	Test     LabelledOrders `json:"test"`
+	Final    *FinalFit      `json:"final,omitempty" doc:"the orders on which the thresholds were fitted again"`
 
 	Rules   []SuggestedRule `json:"rules" doc:"up to five, the strongest first"`
 	Dropped []DroppedRule   `json:"dropped" doc:"rules that were found on the training period, but aren't suggested"`
@@ -33,7 +34,7 @@ type Suggestions struct {
 	YAML     string   `json:"yaml" doc:"a rules file with the suggested rules and their features; empty without rules"`
 }
 
-// LabelledOrders counts the orders of a period that have an outcome.
+// LabelledOrders counts the orders of a period that were learned from or tested on.
 type LabelledOrders struct {
 	Orders     int `json:"orders"`
 	Frauds     int `json:"frauds"`
@@ -49,6 +50,7 @@ type SuggestedRule struct {
 	Training   accuracy.Figures `json:"training"`
 	Test       accuracy.Figures `json:"test"`
 	Fraudsters int              `json:"fraudsters" doc:"different fraudsters that it caught in the test period"`
+	Tested     string           `json:"tested,omitempty" doc:"the measured condition, if a threshold has moved since"`
 
 	features []string // the definitions that it needs, as YAML
 	text     string   // its own definition

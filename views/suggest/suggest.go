@@ -1,6 +1,7 @@
 package suggest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,6 +33,8 @@ const minBreakEvenLift = 5
 type Options struct {
 	// Current has the rules in force. Suggested rules avoid their ids, and don't repeat their conditions.
 	Current *rule.Document
+	// OnlyNew asks that a rule also hold among the orders that the rules in force don't match.
+	OnlyNew bool
 	// Progress is called every few milliseconds, and may sleep to slow the search down.
 	Progress func(step string, done, total int64)
 }
@@ -44,8 +47,7 @@ func Run(ctx context.Context, t *dataset.Table, split *dataset.Split, o Options)
 	if o.Progress == nil {
 		o.Progress = func(string, int64, int64) {}
 	}
-	t = new(*t) // narrow adds columns
-	s := &search{Options: o, table: t, examiner: examiner{newPeriod(t, split.Training), newPeriod(t, split.Test)}}
+	s := newSearch(t, split, o)
 	s.result = &Suggestions{Split: split.Periods, Training: s.training.counts, Test: s.test.counts,
 		Rules: []SuggestedRule{}, Dropped: []DroppedRule{}, Warnings: append(append([]string{}, t.Notes...), split.Notes...)}
 	if lack := s.lackOfLabels(); lack != "" {
@@ -62,10 +64,32 @@ func Run(ctx context.Context, t *dataset.Table, split *dataset.Split, o Options)
 type search struct {
 	Options
 	examiner
-	table    *dataset.Table
+	table *dataset.Table
+	// shown is the training period without the frauds that were reported later, which would show as good orders hit.
+	shown    *period
+	all      *period // for the final fit; nil without one
+	final    *dataset.Sample
+	refitter *miner
+	costs    []float64 // those that suit the shop's share of fraud
+
 	accepted []conditions // they hold, including those that are rules already
-	proposed []conditions
+	proposed []conditions // as they were tested
+	written  []conditions // the same after the final fit
 	result   *Suggestions
+}
+
+func newSearch(t *dataset.Table, split *dataset.Split, o Options) *search {
+	before := split.BeforeTest(t)
+	s := &search{Options: o, table: new(*t), final: split.Final} // narrow adds columns to the table
+	s.examiner = examiner{newPeriod(before, split.Training), newPeriod(t, split.Test), newPeriod(t, nil)}
+	s.shown = newPeriod(t, slices.DeleteFunc(slices.Clone(split.Training), func(i int) bool {
+		return before.Rows[i].Fraud != t.Rows[i].Fraud
+	}))
+	if f := split.Final; f != nil && len(split.Test) > 0 {
+		after, _ := slices.BinarySearch(f.Rows, slices.Max(split.Test)+1)
+		s.all, s.since = newPeriod(f.Table, f.Rows), newPeriod(f.Table, f.Rows[after:])
+	}
+	return s
 }
 
 func (n LabelledOrders) reaches(least LabelledOrders) bool {
@@ -94,13 +118,18 @@ func (s *search) lackOfLabels() string {
 
 // find searches with ever lower demands on precision, until a rule holds.
 func (s *search) find(ctx context.Context) error {
-	m, err := newMiner(ctx, s.table, s.training, s.Progress)
+	m, err := newMiner(ctx, s.training.table, s.training, s.Progress)
 	if err != nil {
 		return err
 	}
 	all := s.training.tally(everyOrder)
 	for i, cost := range costs {
-		if i > 0 && (len(s.accepted) > 0 || breakEven(cost) < minBreakEvenLift*all.frauds/all.orders()) {
+		if i == 0 || breakEven(cost) >= minBreakEvenLift*all.frauds/all.orders() {
+			s.costs = append(s.costs, cost)
+		}
+	}
+	for _, cost := range s.costs {
+		if len(s.accepted) > 0 {
 			break
 		}
 		rules, err := m.mine(ctx, cost)
@@ -108,35 +137,68 @@ func (s *search) find(ctx context.Context) error {
 			return err
 		}
 		for _, r := range rules {
-			if len(s.proposed) < maxRules {
-				s.examine(r, cost)
+			if len(s.proposed) == maxRules {
+				break
+			}
+			if err := s.examine(ctx, r, cost); err != nil {
+				return err
 			}
 		}
 	}
 	return ctx.Err()
 }
 
+// objectionTo returns why a rule doesn't hold beside the accepted ones, or "". A rule that has lost precision stays as
+// long as a search would still look for one like it.
+func (s *search) objectionTo(r conditions) string {
+	return s.objection(s.anyOf(r), s.anyOf(s.accepted...), slices.Min(s.costs))
+}
+
 // examine adds a rule to the suggested or the dropped ones.
-func (s *search) examine(r conditions, cost float64) {
-	for i, c := range r {
-		r[i] = s.narrow(c)
-	}
-	matches, text := s.anyOf(r), wording{s.table, r}
-	why := s.objection(matches, s.anyOf(s.accepted...), cost)
+func (s *search) examine(ctx context.Context, r conditions, cost float64) error {
+	matches, tested := s.anyOf(r), s.wordingOf(r)
+	text, why := tested, s.objectionTo(r)
 	if why == "" {
+		final, err := s.refit(ctx, r, cost)
+		if err != nil {
+			return err
+		}
+		text = s.wordingOf(final)
+		why = cmp.Or(s.duplicate(text.when()), s.duplicate(tested.when()), s.redundancy(matches))
 		s.accepted = append(s.accepted, r)
-		why = s.duplicate(text.when())
 	}
-	training, test := s.training.figures(matches), s.test.figures(matches)
-	s.result.Dropped = slices.DeleteFunc(s.result.Dropped, func(d DroppedRule) bool { return d.When == text.when() })
+	training, test := s.shown.figures(matches), s.test.figures(matches)
+	s.result.Dropped = slices.DeleteFunc(s.result.Dropped, func(d DroppedRule) bool { return d.When == tested.when() })
 	if why != "" {
-		s.result.Dropped = append(s.result.Dropped, DroppedRule{text.title(), text.when(), why, training, test})
-		return
+		s.result.Dropped = append(s.result.Dropped, DroppedRule{tested.title(), tested.when(), why, training, test})
+		return nil
 	}
-	s.proposed = append(s.proposed, r)
-	s.result.Rules = append(s.result.Rules, SuggestedRule{ID: s.freeID(text.id()), Title: text.title(),
-		Reason: text.reason(), When: text.when(), Training: training, Test: test,
-		Fraudsters: s.test.tally(matches).fraudsters})
+	suggested := SuggestedRule{ID: s.freeID(text.id()), Title: text.title(), Reason: text.reason(), When: text.when(),
+		Training: training, Test: test, Fraudsters: s.test.tally(matches).fraudsters}
+	if suggested.When != tested.when() {
+		suggested.Tested = tested.when()
+	}
+	s.proposed, s.written = append(s.proposed, r), append(s.written, text.rule)
+	s.result.Rules = append(s.result.Rules, suggested)
+	return nil
+}
+
+func (s *search) wordingOf(r conditions) wording {
+	w := wording{table: s.table}
+	for _, c := range r {
+		w.rule = append(w.rule, s.narrow(c))
+	}
+	return w
+}
+
+// redundancy says that a rule fails Options.OnlyNew, or returns "".
+func (s *search) redundancy(matches matcher) string {
+	proposed := s.anyOf(s.proposed...)
+	covered := func(row int) bool { return s.table.Rows[row].Caught || proposed(row) }
+	if s.OnlyNew && s.objection(matches, covered, slices.Min(s.costs)) != "" {
+		return "it holds, but adds too little to the rules in force"
+	}
+	return ""
 }
 
 func (s *search) anyOf(rules ...conditions) matcher {
@@ -176,10 +238,15 @@ func (s *search) conclude() error {
 	switch {
 	case len(s.proposed) > 0:
 		r.Verdict = Found
+		r.Warnings = append(r.Warnings, "Expect a lower precision and more good orders hit on new orders, because the "+
+			"test period also chose among the rules. Watch them in shadow first.")
+		if s.final != nil {
+			r.Final = new(FinalFitOf(s.final))
+		}
 		s.measureTogether()
 		return s.writeFile()
 	case len(s.accepted) > 0:
-		r.Verdict, r.Summary = NothingNew, "Nothing new: you already have every rule that holds on the test period."
+		r.Verdict, r.Summary = NothingNew, "Nothing new: your rules already cover what holds on the test period."
 	case len(r.Dropped) > 0:
 		r.Verdict, r.Summary = NothingHolds, "Nothing holds: "+spelling.Count(len(r.Dropped), "rule")+
 			" fit the training period, but failed on the later test period."+advice

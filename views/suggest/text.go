@@ -14,9 +14,15 @@ func (s *Suggestions) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "training\t%s\ntest\t%s\n", s.Training.During(s.Split.TrainFrom, s.Split.TrainTo),
 		s.Test.During(s.Split.TestFrom, s.Split.TestTo))
+	if f := s.Final; f != nil {
+		fmt.Fprintf(&b, "final fit\t%s\n", f.During(f.From, f.To))
+	}
 	for _, r := range s.Rules {
 		fmt.Fprintf(&b, "\n%s: %s\n  when\t%s\n  reason\t%s\n  training\t%s\n  test\t%s by %s\n", r.ID, r.Title, r.When,
 			r.Reason, matchesText(&r.Training), matchesText(&r.Test), spelling.Count(r.Fraudsters, "fraudster"))
+		if r.Tested != "" {
+			fmt.Fprintf(&b, "  measured as\t%s, before the final fit\n", r.Tested)
+		}
 	}
 	for _, r := range s.Dropped {
 		fmt.Fprintf(&b, "\ndropped: %s\n  when\t%s\n  training\t%s\n  test\t%s\n  why\t%s\n", r.Title, r.When,

@@ -113,8 +113,16 @@ func (w wording) clause(c condition) string {
 
 func (w wording) reason() string {
 	var sentences []string
-	for _, c := range w.rule {
-		sentences = append(sentences, sentenceCase(w.clause(c))+".")
+	for i, c := range w.rule {
+		isSame := func(other condition) bool { return other.column == c.column }
+		if slices.ContainsFunc(w.rule[:i], isSame) {
+			continue
+		}
+		text := w.clause(c)
+		if k := slices.IndexFunc(w.rule[i+1:], isSame); k >= 0 { // the other end of a range
+			text += " and" + strings.TrimPrefix(w.clause(w.rule[i+1+k]), w.column(c).Words+":")
+		}
+		sentences = append(sentences, sentenceCase(text)+".")
 	}
 	return strings.Join(sentences, " ")
 }
@@ -139,7 +147,9 @@ func (w wording) title() string {
 		return "High spend for one " + kind
 	case amountToMean:
 		return "Unusual amount for this " + kind
-	case ofEvent, meanAmount:
+	case meanAmount:
+		return "Large earlier orders for this " + kind
+	case ofEvent:
 	}
 	switch {
 	case isAmount(column) && c.below:
@@ -156,10 +166,21 @@ func isAmount(c *dataset.Column) bool { return c.Field == "amount" || c.Field ==
 
 var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 
-// id returns an id made from the title. It leaves room for a number.
-func (w wording) id() string {
-	id := "suggested_" + notInID.ReplaceAllString(strings.ToLower(w.title()), "_")
-	return strings.TrimRight(id[:min(len(id), 55)], "_")
+// IDPrefix starts the id of each suggested rule.
+const IDPrefix = "suggested_"
+
+// maxIDLength leaves room for a number.
+const maxIDLength = 55
+
+// id returns an id made from the title without its threshold, or from the column's name if that is too long.
+func (w wording) id() (id string) {
+	subject, _, _ := strings.Cut(w.title(), ": ")
+	for _, name := range []string{subject, w.column(w.rule[0]).Name} {
+		if id = IDPrefix + notInID.ReplaceAllString(strings.ToLower(name), "_"); len(id) <= maxIDLength {
+			break
+		}
+	}
+	return strings.TrimRight(id[:min(len(id), maxIDLength)], "_")
 }
 
 // entity returns what the rule's alerts are about. That is the order, so that the rule acts on just the orders that

@@ -7,6 +7,7 @@
 //	train.go   Run: the training rows, the inputs and the threshold
 //	ranking.go average precision and AUC, with their intervals
 //	verdict.go whether a model is offered, and why
+//	final.go   fits a model that has held again, on all labels
 //	file.go    the rules file, and the model's name in it
 //	import.go  Import: a model that was trained elsewhere
 //	text.go    the report for a terminal

@@ -24,7 +24,15 @@ type Training struct {
 	Test     suggest.LabelledOrders `json:"test"`
 
 	Measured *MeasuredModel `json:"measured,omitempty" doc:"absent if there were too few labels to train"`
+	Final    *FinalModel    `json:"final,omitempty" doc:"the model in the file, unless that is the measured one"`
 	ModelFile
+}
+
+// FinalModel is a model that was fitted again on all labels. No period is left to measure it on.
+type FinalModel struct {
+	suggest.FinalFit
+	Threshold float64        `json:"threshold" doc:"the score from which the file's rule matches"`
+	Inputs    []TrainedInput `json:"inputs" doc:"the most important first"`
 }
 
 // ModelFile is a rules file with a model, its features, and a rule in shadow that reads its score.

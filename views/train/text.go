@@ -14,6 +14,9 @@ func (r *Training) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "training\t%s\ntest\t%s\n", r.Training.During(r.Split.TrainFrom, r.Split.TrainTo),
 		r.Test.During(r.Split.TestFrom, r.Split.TestTo))
+	if f := r.Final; f != nil {
+		fmt.Fprintf(&b, "final fit\t%s\n", f.During(f.From, f.To))
+	}
 	if m := r.Measured; m != nil {
 		fmt.Fprintf(&b, "average precision\t%s; guessing gives %.2g\nAUC\t%s; guessing gives 0.5\n", m.AveragePrecision,
 			m.FraudRate, m.AUC)
@@ -28,8 +31,12 @@ func (r *Training) Text() string {
 			fmt.Fprintf(&b, "score >= %v%s\t%s\n", t.Score, own, t.Figures.Row())
 		}
 		if r.Verdict == Offered || r.Verdict == NotBetter {
-			fmt.Fprintf(&b, "\nIMPORTANCE\tINPUT (%d of %d)\n", min(shownInputs, len(m.Inputs)), len(m.Inputs))
-			for _, in := range m.Inputs[:min(shownInputs, len(m.Inputs))] {
+			inputs := m.Inputs
+			if r.Final != nil {
+				inputs = r.Final.Inputs
+			}
+			fmt.Fprintf(&b, "\nIMPORTANCE\tINPUT (%d of %d)\n", min(shownInputs, len(inputs)), len(inputs))
+			for _, in := range inputs[:min(shownInputs, len(inputs))] {
 				fmt.Fprintf(&b, "%.1f%%\t%s\n", 100*in.Importance, in.Words)
 			}
 		}

@@ -35,34 +35,45 @@ type Options struct {
 	Current *rule.Document // the rules in force; may be nil
 	// Force asks for the file also if the model holds, but doesn't beat the rules in force.
 	Force bool
+	// OnlyNew asks that the model also catch several fraudsters whom the rules in force miss.
+	OnlyNew bool
 	// Progress, if set, is called after each tree, on the caller's goroutine. It may pause to spare the processor.
 	Progress func(step string, done, total int64)
 }
 
 // Run trains a model on the split's training period, measures it on the test period, and offers it if it holds there.
+// The offered model is fitted again on the split's final sample.
 func Run(ctx context.Context, t *dataset.Table, s *dataset.Split, o Options) (*Training, error) {
 	if err := CheckName(o.Name); err != nil {
 		return nil, err
 	}
-	r := &Training{Split: s.Periods, Training: labelled(t, s.Training), Test: labelled(t, s.Test)}
+	r := &Training{Split: s.Periods, Training: labelled(s.BeforeTest(t), s.Training), Test: labelled(t, s.Test)}
 	r.Warnings = append([]string{}, slices.Concat(t.Notes, s.Notes)...)
 	if r.Summary = r.missingLabels(); r.Summary != "" {
 		r.Verdict = TooFewLabels
 		return r, nil
 	}
-	f, err := fit(ctx, t, s.Training, o.Progress)
+	f, err := fit(ctx, s.BeforeTest(t), s.Training, o.Progress)
 	if err != nil {
 		return nil, err
 	}
+	f.table = t
 	test := f.score(s.Test)
 	if r.Measured, err = f.measure(ctx, test); err != nil {
 		return nil, err
 	}
 	r.Verdict, r.Summary = r.Measured.verdict(test)
+	isNew := func(order scored) bool { return order.score >= f.threshold && !order.Caught }
+	if o.OnlyNew && r.Verdict == Offered && fraudsters(test, isNew) < minFraudstersCaught {
+		r.Verdict, r.Summary = NotBetter, "The model holds, but catches hardly any fraud that the rules in force miss."
+	}
 	if r.Verdict == NothingHolds || r.Verdict == NotBetter && !o.Force {
 		return r, nil
 	}
-	d := draft{on: t.On, trees: f.text, threshold: r.Measured.Threshold, source: "weir model train", notes: r.notes()}
+	if f, err = r.refit(ctx, f, s, o); err != nil {
+		return nil, err
+	}
+	d := draft{on: t.On, trees: f.text, threshold: f.threshold, source: "weir model train", notes: r.notes()}
 	for _, c := range f.columns {
 		d.inputs = append(d.inputs, t.Columns[c])
 	}
@@ -102,12 +113,17 @@ type fitted struct {
 // fit trains twice: on all columns to find those that matter, and then on these alone.
 func fit(ctx context.Context, t *dataset.Table, rows []int, progress func(string, int64, int64)) (*fitted, error) {
 	rows, weights := sample(t, rows)
-	fraud := make([]bool, len(rows))
+	fraud, outstanding, counted := make([]bool, len(rows)), make([]float64, len(rows)), slices.Clone(weights)
 	for k, i := range rows {
-		fraud[k] = t.Rows[i].Fraud
+		r := &t.Rows[i]
+		fraud[k], outstanding[k] = r.Fraud, float64(r.Outstanding)
+		if asFraud, _ := r.Weights(); r.Fraud {
+			counted[k] *= asFraud
+		}
 	}
 	pass := func(step string, columns []int) (*boost.Booster, error) {
-		b, values := boost.New(fraud, weights), make([]float64, len(rows))
+		b, values := boost.New(fraud, counted), make([]float64, len(rows))
+		b.Outstanding = outstanding
 		for _, c := range columns {
 			for k, i := range rows {
 				values[k] = float64(t.Values[c][i])
@@ -229,16 +245,15 @@ func from(threshold float64) func(scored) bool {
 func bestThreshold(training []scored, weights []float64) (threshold float64) {
 	best := 0.0
 	for _, candidate := range thresholds {
-		var caught, wrong float64
+		var caught, missed, hit float64
 		for i, o := range training {
-			switch matched := o.score >= candidate; {
-			case matched != o.Fraud:
-				wrong += weights[i]
-			case matched:
-				caught += weights[i]
+			if fraud, good := o.Weights(); o.score >= candidate {
+				caught, hit = caught+fraud*weights[i], hit+good*weights[i]
+			} else {
+				missed += fraud * weights[i]
 			}
 		}
-		if f1 := 2 * caught / (2*caught + wrong); f1 >= best {
+		if f1 := 2 * caught / (2*caught + missed + max(0, hit)); f1 >= best {
 			best, threshold = f1, candidate
 		}
 	}

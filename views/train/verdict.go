@@ -18,8 +18,8 @@ const (
 	reliableFrauds = 300
 
 	minFraudstersCaught = 5
-	// minLift is how many times as precise as guessing a rule must be, at the low end of its interval. Where fraud is so
-	// common that this is out of reach, it must halve the share of good orders among its matches.
+	// minLift is how many times the odds of fraud among a rule's matches must be those among all orders, at the low end
+	// of the interval. A multiple of the precision itself would be out of reach where fraud is common.
 	minLift = 3
 	// minComparable is the number of matches that the rules in force need for a comparison at equal good orders hit.
 	// With fewer, a single good order among the highest scores would decide it.
@@ -49,17 +49,12 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	own, current := &m.Figures, &m.Current
 	result := fmt.Sprintf("In the test period, the model caught %d of %d frauds and hit %d of %d good orders.",
 		own.Caught.Orders, own.Recall.Of, own.GoodHit.Orders, own.GoodShare.Of)
-	caughtPeople := map[int32]bool{}
-	for _, o := range test {
-		if o.Fraud && o.score >= m.Threshold {
-			caughtPeople[o.Person] = true
-		}
-	}
+	people := fraudsters(test, from(m.Threshold))
 	early := figures(test[:len(test)/2], from(m.Threshold)).Recall
 	late := figures(test[len(test)/2:], from(m.Threshold)).Recall
-	guessing := m.AUC.Low <= 0.5 || own.Precision.Low < min(minLift*m.FraudRate, (1+m.FraudRate)/2)
+	guessing := m.AUC.Low <= 0.5 || own.Precision.Low < minLift*m.FraudRate/(1+(minLift-1)*m.FraudRate)
 	switch {
-	case len(caughtPeople) < minFraudstersCaught && (!guessing || own.Caught.Orders >= minFraudstersCaught):
+	case people < minFraudstersCaught && (!guessing || own.Caught.Orders >= minFraudstersCaught):
 		return NothingHolds, fmt.Sprintf("Nothing holds. %s Those frauds were by fewer than %d fraudsters, which "+
 			"proves too little.", result, minFraudstersCaught)
 	case guessing:
@@ -87,11 +82,29 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	return NotBetter, "The model holds, but doesn't beat the rules in force. " + result + " " + comparison
 }
 
+// fraudsters counts the people behind the frauds that match.
+func fraudsters(orders []scored, matches func(scored) bool) int {
+	people := map[int32]bool{}
+	for _, o := range orders {
+		if o.Fraud && matches(o) {
+			people[o.Person] = true
+		}
+	}
+	return len(people)
+}
+
 // doubts returns the warnings about an offered model.
 func (r *Training) doubts() (warnings []string) {
-	if r.Training.Frauds < reliableFrauds {
+	frauds := r.Training.Frauds
+	if r.Final != nil {
+		frauds = r.Final.Frauds
+		warnings = append(warnings, fmt.Sprintf("The figures are those of a model that learned only from the training "+
+			"period. The offered model was then fitted on all %d frauds, and matches from a score of %v. It has seen "+
+			"these orders, so measure it in shadow, not in a backtest.", frauds, r.Final.Threshold))
+	}
+	if frauds < reliableFrauds {
 		warnings = append(warnings, fmt.Sprintf("The model learned from only %d frauds. Below about %d, a few "+
-			"suggested rules often do as well.", r.Training.Frauds, reliableFrauds))
+			"suggested rules often do as well.", frauds, reliableFrauds))
 	}
 	if m := r.Measured; m.AveragePrecision.Value >= 0.97 && m.Inputs[0].Importance >= 0.8 {
 		warnings = append(warnings, fmt.Sprintf("One input predicts fraud almost perfectly: %s. Check that it is "+
@@ -102,10 +115,14 @@ func (r *Training) doubts() (warnings []string) {
 
 // notes returns what the model's definition records about its training.
 func (r *Training) notes() map[string]string {
-	return map[string]string{
+	notes := map[string]string{
 		"training":          r.Training.During(r.Split.TrainFrom, r.Split.TrainTo),
 		"test":              r.Test.During(r.Split.TestFrom, r.Split.TestTo),
 		"average_precision": r.Measured.AveragePrecision.String(),
 		"auc":               r.Measured.AUC.String(),
 	}
+	if f := r.Final; f != nil {
+		notes["final_fit"] = f.During(f.From, f.To)
+	}
+	return notes
 }

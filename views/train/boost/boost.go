@@ -26,6 +26,9 @@ type Booster struct {
 	Base  float64       // log-odds before the first tree
 	Trees []*model.Node // their inputs are the columns, in the order added
 	Gains []float64     // for each column, how much its splits reduced the loss
+	// Outstanding, if set, has for each row the chance that it would still lack its label if it were fraud. The trees
+	// then estimate fraud, and not only the fraud that has been reported so far.
+	Outstanding []float64
 
 	fraud     []bool
 	weights   []float64
@@ -99,6 +102,11 @@ func (b *Booster) AddTree() {
 	for i, fraud := range b.fraud {
 		p := 1 / (1 + math.Exp(-b.logOdds[i]))
 		s := sums{gradient: p * b.weights[i], hessian: p * (1 - p) * b.weights[i], rows: 1}
+		if b.Outstanding != nil && b.Outstanding[i] > 0 && !fraud {
+			arrived := 1 - b.Outstanding[i] // the loss is -log(1 - p*arrived)
+			s.gradient *= arrived * (1 - p) / (1 - p*arrived)
+			s.hessian *= arrived
+		}
 		if fraud {
 			s.gradient -= b.weights[i]
 		}

@@ -219,6 +219,7 @@ func (w *wiring) serveBooks() {
 		served.RuleBook, served.Backtests = deps.Book, backtests
 		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
 		served.Learning.Budget = w.tables.Derived.Budget
+		w.tasks.Add("weekly learning", w.weeklyLearning())
 		w.endJobs = append(w.endJobs, backtests.Close, served.Learning.Close)
 	}
 	if deps.MonitorBook != nil {

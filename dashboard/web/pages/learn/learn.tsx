@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
-import { clock, fromWall, percent, zoneWord } from '../../format.js'
+import { clock, day, fromWall, percent, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State, sentenceOf } from '../../parts.js'
@@ -32,13 +32,15 @@ const PERIODS = {
   test_to: 'Test until before',
 }
 
-const jobPath = (job: api.LearningJob) => '/v1/learning/' + encodeURIComponent(job.id)
+const jobPath = (job: { id: string }) => '/v1/learning/' + encodeURIComponent(job.id)
 
 export function Learn() {
   const { params } = route.value
   const [fast, setFast] = useState(false)
   const answer = useAsk('/v1/learning', { every: fast ? 1000 : 15_000, version: fast })
   const jobs: api.LearningJob[] = answer.data?.jobs ?? []
+  const weekly: api.WeeklyResult[] = answer.data?.weekly ?? []
+  const first = (jobs[0] ?? weekly.find(result => result.offered))?.kind
   const isBusy = jobs.some(job => job.state === 'running')
   if (isBusy !== fast) setFast(isBusy)
   const periods = Object.fromEntries(
@@ -66,12 +68,13 @@ export function Learn() {
         <Periods />
         <div class="grid">
           {(Object.keys(JOBS) as Kind[])
-            .sort((a, b) => Number(b === jobs[0]?.kind) - Number(a === jobs[0]?.kind))
+            .sort((a, b) => Number(b === first) - Number(a === first))
             .map(kind => (
               <Task
                 key={kind}
                 kind={kind}
                 job={jobs.find(job => job.kind === kind)}
+                weekly={weekly.find(result => result.kind === kind)}
                 start={isBusy ? undefined : () => startJob(kind, periods)}
                 reload={answer.reload}
               />
@@ -108,15 +111,17 @@ function Periods() {
   )
 }
 
-/** Shows the newest job of one kind. `start` is missing while any job runs. */
+/** Shows the newest job of one kind, or else the weekly search’s result. `start` is missing while any job runs. */
 function Task({
   kind,
   job,
+  weekly,
   start,
   reload,
 }: {
   kind: Kind
   job?: api.LearningJob
+  weekly?: api.WeeklyResult
   start?: () => unknown
   reload: () => void
 }) {
@@ -151,10 +156,15 @@ function Task({
       {sentenceOf(problem)}
     </div>
   )
-  const started = job && 'started at ' + clock(Date.parse(job.started))
+  const isIdle = !job || job.state === 'cancelled'
+  const started =
+    isIdle && weekly
+      ? 'from the weekly search on ' + day(Date.parse(weekly.started))
+      : job && 'started at ' + clock(Date.parse(job.started))
   return (
     <Panel id={'p-' + kind} title={title} what={started} span={12} controls={controls} strip={strip}>
-      {(!job || job.state === 'cancelled') && <p class="muted">{about} Nothing changes until you start the result.</p>}
+      {isIdle && weekly && <Finished key={weekly.id} path={jobPath(weekly)} />}
+      {isIdle && !weekly && <p class="muted">{about} Nothing changes until you start the result.</p>}
       {job?.state === 'running' && <Progress of={job} />}
       {job?.state === 'failed' && (
         <State icon="warn" title="Couldn’t finish">

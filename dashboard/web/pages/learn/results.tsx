@@ -30,7 +30,7 @@ const periodText = (from: string, until: string, { orders, frauds, fraudsters }:
   `${f.day(Date.parse(from), true)} to ${f.day(Date.parse(until) - 1, true)}, with ${plural(orders, 'order')}, ` +
   `${plural(frauds, 'fraud')} and ${plural(fraudsters, 'fraudster')}`
 
-const Verdict = ({ of: { verdict, summary, split, training, test, warnings } }: { of: Result }) => (
+const Verdict = ({ of: { verdict, summary, split, training, test, final, warnings } }: { of: Result }) => (
   <div>
     <h3 class="learn-verdict">{VERDICTS[verdict] ?? sentence(verdict)}</h3>
     <p>{summary}</p>
@@ -38,6 +38,7 @@ const Verdict = ({ of: { verdict, summary, split, training, test, warnings } }: 
       <p class="sm muted">
         Training: {periodText(split.train_from, split.train_to, training)}. Test:{' '}
         {periodText(split.test_from, split.test_to, test)}.
+        {final && ` Final fit: ${periodText(final.from, final.to, final)}.`}
       </p>
     )}
     {warnings?.map(text => (
@@ -109,7 +110,7 @@ export function Suggested({ of, path }: { of: api.Suggestions; path: string }) {
       <Verdict of={of} />
       {rules.length > 0 && (
         <Table title="Rules on the test period">
-          {rules.map(({ id, title, when, test, fraudsters }) => (
+          {rules.map(({ id, title, when, tested, test, fraudsters }) => (
             <Row key={id} of={test}>
               {states.has(id) ? (
                 <Started id={id} title={title} state={states.get(id)} />
@@ -122,6 +123,11 @@ export function Suggested({ of, path }: { of: api.Suggestions; path: string }) {
                 </label>
               )}
               <code class="block muted">{when}</code>
+              {tested && (
+                <small class="block muted">
+                  Measured before the final fit, as <code>{tested}</code>
+                </small>
+              )}
               <small class="block muted">Caught {plural(fraudsters, 'fraudster')}</small>
             </Row>
           ))}
@@ -155,6 +161,7 @@ export function Trained({ of, path, started }: { of: api.Training; path: string;
   // A new training replaces the earlier model and its rule, so their names alone don't mean that this one runs.
   const isStarted = models.some(x => x.name === of.name && Date.parse(x.changed_at ?? '') > Date.parse(started))
   const title = `The model, from a score of ${f.number(m?.threshold, 3)}`
+  const inputs = (of.final ?? m)?.inputs
   const quality = (name: string, { value, low, high }: NonNullable<typeof m>['auc'], guess: number) => (
     <div>
       <dt>{name}</dt>
@@ -184,11 +191,11 @@ export function Trained({ of, path, started }: { of: api.Training; path: string;
           </Table>
         </>
       )}
-      {of.yaml && m?.inputs && (
+      {of.yaml && inputs && (
         <div>
           <h3>What it learned most from</h3>
           <ol class="learn-inputs">
-            {m.inputs.slice(0, MAX_INPUTS).map(({ words, value, importance }) => (
+            {inputs.slice(0, MAX_INPUTS).map(({ words, value, importance }) => (
               <li title={value}>
                 {sentence(words || value)}
                 <span class="prog">
