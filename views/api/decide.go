@@ -41,7 +41,8 @@ func (s *server) registerDecide(a huma.API) {
 		Tags: []string{"assessments"}, Summary: "Ask whether to take a payment", Errors: []int{400, 413, 503},
 		Description: "Judges an order and a payment attempt before they happen, and answers approve, review, " +
 			"challenge or block. If weir can't check everything in time, the answer is still a 200, with fallback " +
-			"set. Needs the role checkout or admin; a dry run needs analyst."}, s.ask)
+			"set. To ask before saving a card, send only a payment with the type payment.setup_attempted. " +
+			"Needs the role checkout or admin; a dry run needs analyst."}, s.ask)
 	// Document the body only after registering the route, so that weir's own parser reads it instead of huma.
 	part := func(of string) *huma.Schema {
 		return &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true, Properties: attributeSchemas(),

@@ -63,7 +63,7 @@ type StoredEntries struct {
 
 // NewEntries is the body of POST /v1/lists/{name}/entries.
 type NewEntries struct {
-	Kind   string     `json:"kind" enum:"card,customer,email,device,ip,address,bin,text,order"`
+	Kind   string     `json:"kind" enum:"card,customer,email,device,ip,address,bin,text,order,email_domain"`
 	Values []string   `json:"values" minItems:"1" maxItems:"10000" nullable:"false" doc:"values, or their masks"`
 	For    string     `json:"for,omitempty" maxLength:"32" doc:"how long the entries last, such as 30d"`
 	Until  *time.Time `json:"until,omitempty" doc:"instead of for; without either, the entries never expire"`
@@ -79,7 +79,7 @@ type listsOutput struct {
 
 type entriesInput struct {
 	Name   string `path:"name" maxLength:"128" example:"block"`
-	Kind   string `query:"kind" enum:"card,customer,email,device,ip,address,bin,text,order"`
+	Kind   string `query:"kind" enum:"card,customer,email,device,ip,address,bin,text,order,email_domain"`
 	Q      string `query:"q" maxLength:"1024" doc:"part of a value, author or reason; with masks, a whole value"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of entries per page"`
 	Cursor string `query:"cursor" maxLength:"2048" doc:"value of next from the previous page"`
@@ -238,7 +238,7 @@ func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
 const linksWait = 5 * time.Second
 
 // emailResolver returns a function that converts an email address to its entity. If the shop hashes addresses itself,
-// only that hash matches its events, and only that one is found when the customer is erased.
+// only that hash links to its orders, and is found in the audit log when the customer is erased.
 func (s *server) emailResolver(ctx context.Context) func(address string) string {
 	index := sync.OnceValue(func() (index *links.Index) {
 		if linker, ok := s.OrderList.(linkIndexer); ok {
@@ -333,6 +333,24 @@ func (s *server) listedEntities(ctx context.Context, b *NewEntries) (entities []
 	return entities, nil
 }
 
+// emailAliases returns, for each hash that an email address among the values may have, all hashes of that address.
+func (b *NewEntries) emailAliases() map[string][]string {
+	aliases := map[string][]string{}
+	for _, value := range b.Values {
+		if b.Kind != "email" || !strings.Contains(value, "@") {
+			continue
+		}
+		entities := provider.PossibleEmailHashes(event.Unpaste(value))
+		for i, hash := range entities {
+			entities[i] = "email:" + hash
+		}
+		for _, entity := range entities {
+			aliases[entity] = append(aliases[entity], entities...)
+		}
+	}
+	return aliases
+}
+
 var maskText = regexp.MustCompile(`^\s*~[A-Za-z0-9_-]{12,}\s*$`)
 
 // maxListedFor limits how far ahead an entry may expire.
@@ -383,7 +401,10 @@ func (s *server) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 		return nil, err
 	}
 	var entries []lists.Entry
+	aliases := b.emailAliases()
 	for _, e.Entity = range about {
+		e.Aliases = ""
+		e.AddAliases(aliases[e.Entity]...)
 		entries = append(entries, e)
 	}
 	if len(about) > maxSearched || b.Kind == "text" { // erasure may not recognize a person in free text
@@ -436,8 +457,8 @@ func (s *server) removeEntry(ctx context.Context, in *removeEntryInput) (*entrie
 	old, err := s.ListStore.Remove(ctx, in.Name, entity, len(s.fillersOf(in.Name)) > 0, s.Now())
 	covers := func(e lists.Entry) bool { return e.List == in.Name && e.Active(s.Now()) }
 	if errors.Is(err, liststore.ErrNotListed) && slices.ContainsFunc(s.Lists.Covering(entity), covers) {
-		return nil, huma.Error404NotFound("the value has no entry of its own, but an IP range or a shorter BIN on " +
-			"this list still covers it; search the list for the value, and remove that entry")
+		return nil, huma.Error404NotFound("the value has no entry of its own, but another entry, such as an IP " +
+			"range or a parent domain, still covers it; search the list for the value, and remove that entry")
 	} else if err != nil {
 		return nil, s.listProblem(err)
 	}

@@ -87,6 +87,7 @@ type Facts struct {
 	ShippingCountry   string     `json:"shipping_country,omitempty"`
 	ShippingAddressID string     `json:"shipping_address_hash,omitempty"`
 	EmailHash         string     `json:"email_hash,omitempty"`
+	EmailDomain       string     `json:"email_domain,omitempty"`
 	Client            *Client    `json:"client,omitempty"`
 	Terms             *Terms     `json:"terms,omitempty"`
 	Items             []Item     `json:"items"`
@@ -304,7 +305,8 @@ func factsOf(row *table.Order, nameOf func(product string) string) *Facts {
 		Total:        moneyIf(row.HasTotal(false), row.TotalMinor, row.Currency),
 		CreatedTotal: moneyIf(row.HasCreatedTotal(), row.CreatedTotalMinor, row.Currency),
 		Region:       row.Region, Country: row.Country, Channel: row.Channel, Category: row.Category, Coupon: row.Coupon, PromisedAt: instant(row.PromisedAtMs),
-		BillingCountry: row.BillingCountry, ShippingCountry: row.ShippingCountry, ShippingAddressID: row.ShippingAddressHash, EmailHash: row.EmailHash,
+		BillingCountry: row.BillingCountry, ShippingCountry: row.ShippingCountry, ShippingAddressID: row.ShippingAddressHash,
+		EmailHash: row.EmailHash, EmailDomain: row.EmailDomain,
 		Items: make([]Item, 0, len(row.Items))}
 	f.Client = clientOf(row.Client)
 	if t := row.Terms; t != nil {

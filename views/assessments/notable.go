@@ -3,12 +3,17 @@ package assessments
 import (
 	"bytes"
 	"context"
+	"slices"
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/event"
 )
 
 var heldOutField = []byte(`"held_out"`)
+
+// isSetup reports whether a request only saved a card, and so is about no order.
+func isSetup(e assessment.Event) bool { return e.Type == event.PaymentSetupAttempted.String() }
 
 // EachNotable passes the callback every record that didn't approve its order, or would not have, and those of
 // hold-outs. They come oldest first, each with whether it is its order's latest. The result says since when records are
@@ -33,7 +38,9 @@ func (s *Service) EachNotable(ctx context.Context, fn func(r *assessment.Record,
 		if failure != nil {
 			return false
 		}
-		fn(&e.Record, len(latest) > 0 && bytes.Equal(latest[1:], key[1:]))
+		if !slices.ContainsFunc(e.Asked.Events, isSetup) {
+			fn(&e.Record, len(latest) > 0 && bytes.Equal(latest[1:], key[1:]))
+		}
 		failure = ctx.Err()
 		return failure == nil
 	})

@@ -2,7 +2,6 @@ package checkout
 
 import (
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -98,7 +97,7 @@ func (s *Service) run(set *rule.Set, tables Tables, req *decide.Request) finding
 	for _, e := range req.Events {
 		own.Events = append(own.Events, new(*e))
 	}
-	source := &rows{Tables: tables, listed: s.c.Listed, bin: req.Events[len(req.Events)-1].Card.BIN}
+	source := &rows{Tables: tables, listed: s.c.Listed}
 	panics.Contain(s.c.Logger, panics.HTTP, func() {
 		var err error
 		if f.Result, err = decide.Assess(&s.c.Settings, set, source, s.c.Recent, &own); err == nil {
@@ -121,13 +120,9 @@ func (s *Service) logFailure(err error, now time.Time) {
 type rows struct {
 	Tables
 	listed func(entities []string, ip string, at time.Time) []assessment.Reason
-	bin    string // of the payment's card, until it has been looked up
 }
 
 func (r *rows) Listed(entities []string, ip string, at time.Time) []assessment.Reason {
-	if r.bin != "" {
-		entities, r.bin = append(slices.Clip(entities), "bin:"+r.bin), ""
-	}
 	return r.listed(entities, ip, at)
 }
 

@@ -2,6 +2,7 @@ package checkout
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -101,6 +102,10 @@ type part struct {
 	event  *event.Event
 }
 
+func (p *part) hasType(t event.Type) bool {
+	return string(p.fields["type"]) == strconv.Quote(t.String())
+}
+
 // takeTime gives p the time of another part.
 func (p *part) takeTime(from *part) {
 	p.fields["time"], p.event.At = from.fields["time"], from.event.At
@@ -141,11 +146,16 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 			return nil, err
 		}
 	}
+	if p := q.parts[len(q.parts)-1]; p.name == "payment" && p.hasType(event.PaymentSetupAttempted) {
+		if p.of = event.PaymentSetupAttempted; len(q.parts) > 1 {
+			return nil, &InvalidError{"body.order", "saving a card has no order; move the shopper's fields to payment"}
+		}
+	}
 	if len(q.parts) == 2 {
 		q.inherit()
 	}
 	first, last := q.parts[0], q.parts[len(q.parts)-1]
-	q.unplaced = !first.fields.has("order_id")
+	q.unplaced = first.of.HasOrder() && !first.fields.has("order_id")
 	firstHasTime, lastHasTime := first.fields.has("time"), last.fields.has("time")
 	for _, p := range q.parts {
 		if q.unplaced {
@@ -175,7 +185,7 @@ func (q *question) inherit() {
 	order.inherit("order_id", payment)
 	payment.inherit("order_id", order)
 	// The stream keeps the facts of an order's first request, so each attempt has to say who made it.
-	for _, name := range []string{"currency", "customer_id", "email_hash"} {
+	for _, name := range []string{"currency", "customer_id", "email_hash", "email", "email_domain"} {
 		payment.inherit(name, order)
 	}
 	if client := payment.object("client"); client != nil {
@@ -225,7 +235,7 @@ func split(body []byte) (*question, error) {
 
 // parsePart completes one part and parses it.
 func (q *question) parsePart(parser *event.Parser, p *part, id string, now time.Time) (err error) {
-	if p.fields.has("type") && string(p.fields["type"]) != strconv.Quote(p.of.String()) {
+	if p.fields.has("type") && !p.hasType(p.of) {
 		return &InvalidError{"body." + p.name + ".type",
 			"must be " + p.of.String() + ", or left out; send other events to POST /v1/events"}
 	}
@@ -261,6 +271,9 @@ func (q *question) parsePart(parser *event.Parser, p *part, id string, now time.
 
 // last returns the payment, or the order if there is no payment.
 func (q *question) last() *event.Event { return q.parts[len(q.parts)-1].event }
+
+// orderID returns the order id of the assessment with the given id. Records need one, even if only a card is saved.
+func (q *question) orderID(id string) string { return cmp.Or(q.last().OrderID, unplacedPrefix+id) }
 
 // events returns the parsed events, the order first.
 func (q *question) events() []*event.Event {

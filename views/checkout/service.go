@@ -188,7 +188,7 @@ func (s *Service) answerOnce(ctx context.Context, r *Request, q *question, id st
 	switch {
 	case err != nil || first == nil: // the checkout needs an answer, even if the records can't be read
 		return s.answer(r, q, id, hash, now), nil
-	case cmp.Or(first.Asked.Hash, hash) != hash || first.OrderID != q.last().OrderID: // erasure removes the hash
+	case cmp.Or(first.Asked.Hash, hash) != hash || first.OrderID != q.orderID(id): // erasure removes the hash
 		s.invalid.Inc()
 		return nil, &InvalidError{"header.Idempotency-Key",
 			"already used for a different request; use a new key for each payment attempt"}
@@ -229,7 +229,7 @@ func (s *Service) answer(r *Request, q *question, id, hash string, now time.Time
 	if found.NoOrder && found.fallback == "" {
 		q.warn("weir doesn't know this order yet, so rules saw only the payment; send the order with it")
 	}
-	a := assessment.Assessment{ID: id, OrderID: q.last().OrderID, PaymentID: q.last().PaymentID,
+	a := assessment.Assessment{ID: id, OrderID: q.orderID(id), PaymentID: q.last().PaymentID,
 		At: now.UTC().Truncate(time.Millisecond), Action: found.Action, Score: found.Score, Reasons: found.Reasons,
 		Shadow: found.Shadow, Models: found.Models, Fallback: found.fallback, Known: found.known}
 	if s.c.Observing {

@@ -59,9 +59,9 @@ func (q *question) inspect(parser *event.Parser, now time.Time) {
 		q.warn("order_id is missing, so weir can't match this request with the order's events, and may count it twice")
 	}
 	order := q.parts[0].event
-	isShopper := order.Type == event.OrderCreated && cmp.Or(order.Terms.Origin, "checkout") == "checkout"
+	isShopper := order.Type != event.PaymentAttempted && cmp.Or(order.Terms.Origin, "checkout") == "checkout"
 	if isShopper && order.Client.IP == "" && q.last().Client.IP == "" {
-		q.warn("order.client.ip is missing, so rules can't recognize card testing from one address")
+		q.warn("%s.client.ip is missing, so rules can't recognize card testing from one address", q.parts[0].name)
 	}
 	for _, p := range q.parts {
 		e := p.event
@@ -77,6 +77,10 @@ func (q *question) inspect(parser *event.Parser, now time.Time) {
 		if slices.Contains(p.fields.object("client")["ip"], ',') {
 			q.warn("%s.client.ip is a list, and the shopper can forge its first entry; send only the address that "+
 				"your own proxy saw", p.name)
+		}
+		if p.of == event.OrderCreated && p.fields.has("shipping_address") && e.ShippingAddressHash == "" &&
+			event.AttributeOf("shipping_address") == nil {
+			q.warn("order.shipping_address has no line1; send an object with line1, line2, city, postal_code and country")
 		}
 		if e.Card != (event.Card{}) && e.Card.Fingerprint == "" {
 			q.warn("payment.card has no fingerprint, nor all of bin, last4 and expiry, so rules can't recognize the card")

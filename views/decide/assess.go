@@ -13,6 +13,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/lists"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -40,7 +41,7 @@ type Settings struct {
 type Request struct {
 	// Events are an order.created, a payment.attempted, or both in this order. They are parsed and enriched, and have
 	// the same order id. Their ids may be made up. Their times matter only to conditions such as customer_age: in the
-	// windows of features, they count at Now, so a wrong clock can't hide a burst.
+	// windows of features, they count at Now, so a wrong clock can't hide a burst. A payment.setup_attempted comes alone.
 	Events []*event.Event
 	Now    time.Time
 	DryRun bool // the request isn't remembered
@@ -248,7 +249,7 @@ const minBurst = 32
 func (w *work) addListed() {
 	ip, orderIP := w.row.ClientOf(w.payment).GetIp(), w.row.Client.GetIp()
 	entities := append(slices.Clip(w.result.Entities), table.OrderEntity(rule.EntityID(w.orderID)))
-	reasons := w.rows.Listed(entities, cmp.Or(ip, orderIP), w.req.Now)
+	reasons := w.rows.Listed(lists.AppendGroups(entities, w.row, w.payment), cmp.Or(ip, orderIP), w.req.Now)
 	if ip != "" && orderIP != "" && ip != orderIP {
 		reasons = append(reasons, w.rows.Listed(nil, orderIP, w.req.Now)...)
 	}

@@ -32,6 +32,12 @@ type played struct {
 
 // play applies the request's events to a copy of their order's row, and lists them in w.played.
 func (w *work) play() {
+	if ev := w.req.Events[0]; ev.Type.IsSetup() {
+		w.row, w.isNew = orders.SetupRow(&orders.Input{Event: ev, Attributes: w.set.ReadsAttributes()}), true
+		w.payment = w.row.Entries[0]
+		w.add(w.payment, xxhash.Sum64String("setup\x00"+ev.ID), w.now, true)
+		return
+	}
 	row, err := w.rows.Order(w.orderID)
 	if w.fail(err); row == nil {
 		row, w.isNew = new(table.Order), err == nil
@@ -143,7 +149,7 @@ func (w *work) addTry(m *memo) {
 
 // recallTries finds the order's earlier requests about a payment, whose events may never come.
 func (w *work) recallTries() {
-	if w.payment == nil {
+	if w.payment == nil || w.orderID == "" {
 		return
 	}
 	stub := *w.played[len(w.played)-1].memo
@@ -185,6 +191,6 @@ func (w *work) add(e *table.Entry, id uint64, at int64, isNew bool) *memo {
 }
 
 func (w *work) factsAt(e *table.Entry) *rule.Facts {
-	return &rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: w.orderID, Order: w.row, Entry: e,
-		AskedCards: w.cards, AskedAttempts: w.attempts}
+	return &rule.Facts{Type: event.Type(e.Type).ForRules(), At: event.UnixMilli(e.AtMs), OrderID: w.orderID,
+		Order: w.row, Entry: e, AskedCards: w.cards, AskedAttempts: w.attempts}
 }

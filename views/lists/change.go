@@ -26,6 +26,7 @@ func (s *Store) Add(ctx context.Context, entries []lists.Entry) ([]lists.Entry, 
 		for i, e := range entries {
 			if old, ok := s.Table.Get(e.List, e.Entity); ok && old.Active(time.UnixMilli(int64(e.Added))) {
 				entries[i].Added = old.Added
+				entries[i].AddAliases(old.AllAliases()...)
 			}
 		}
 		if !Fits(s.Table, entries) {

@@ -26,7 +26,8 @@ type Erased struct {
 func (s *Store) Erase(ctx context.Context, r *erasure.Request, keep bool) (Erased, error) {
 	search, isOwn, keys := r.Search(), ownedBy(r), map[string]bool{}
 	s.topic.Take = func(record *kgo.Record) {
-		if e, err := lists.Decode(string(record.Key), nil); err == nil && isOwn(e.Entity) {
+		e, _ := lists.Decode(string(record.Key), record.Value) // even an invalid value leaves the key's fields set
+		if e.List != "" && (isOwn(e.Entity) || slices.ContainsFunc(e.AllAliases(), isOwn)) {
 			keys[e.Key()] = true
 		}
 		s.take(record)

@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/lists"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -65,10 +66,7 @@ func (r *reader) listed(o *order, now time.Time) (reasons []reason) {
 		case isAttempt(e):
 			u = useOf(e)
 		}
-		entities := o.entitiesOf[e]
-		if bin := e.Card.GetBin(); bin != "" {
-			entities = append(slices.Clip(entities), "bin:"+bin)
-		}
+		entities := lists.AppendGroups(o.entitiesOf[e], o.row, e)
 		for _, l := range r.Listed(entities, o.row.ClientOf(e).GetIp(), now) {
 			if l.Action != assessment.Approve || !isReplaced(kindOf(l.Entity), entities, last) {
 				found[u] = append(found[u], l)
@@ -91,8 +89,8 @@ func (r *reader) listed(o *order, now time.Time) (reasons []reason) {
 	return reasons
 }
 
-// listable returns the values of an answer that a list may have. A BIN or a private address isn't among its entities,
-// and is known only from an entry that matched.
+// listable returns the values of an answer that a list may have. A BIN, domain or private address isn't among its
+// entities, and is known only from an entry that matched.
 func listable(rec *assessment.Record) []string {
 	values := slices.Clone(rec.Asked.Entities)
 	for _, given := range rec.Reasons {

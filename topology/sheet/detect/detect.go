@@ -89,8 +89,7 @@ func (a *Answers) validate() error {
 	fields := slices.Compact(slices.Sorted(slices.Values(append(join.Fields(), statusField))))
 	for _, key := range slices.Sorted(maps.Keys(a.Columns)) {
 		if field := key[strings.LastIndex(key, ":")+1:]; !slices.Contains(fields, field) {
-			return fmt.Errorf("--column: unknown field %.100q%s\nThe fields are %s", field, spelling.Suggest(field, fields),
-				strings.Join(fields, ", "))
+			return fmt.Errorf("--column: unknown field %.100q%s", field, suggestField(field, fields))
 		}
 	}
 	return nil
@@ -245,4 +244,13 @@ func assumption(q Question) string {
 	}
 	field, name, _ := strings.Cut(answer, "=")
 	return name + " is " + field + ", which the file leaves open (columns)"
+}
+
+// suggestField proposes the fields that a name may mean, such as client.device_id for device_id, or else lists all.
+func suggestField(name string, fields []string) string {
+	nested := slices.DeleteFunc(slices.Clone(fields), func(f string) bool { return !strings.HasSuffix(f, "."+name) })
+	if len(nested) > 0 {
+		return "; did you mean " + strings.Join(nested, " or ") + "?"
+	}
+	return spelling.Suggest(name, fields) + "\nThe fields are " + strings.Join(fields, ", ")
 }

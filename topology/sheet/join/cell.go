@@ -2,13 +2,13 @@ package join
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/govalues/decimal"
 
 	"weir/topology/event"
-	"weir/topology/event/provider"
 	"weir/topology/sheet"
 )
 
@@ -76,13 +76,34 @@ func (in *reader) readColumn(r *row, c *column, cells []string) {
 }
 
 func (in *reader) readCell(r *row, f form, field, label, cell string) {
-	if cell == "" {
+	if cell == "" || (field == "card.bin" || field == "card.last4") && r.addMaskedCard(cell) {
 		return
 	}
 	text, problem := in.normal(f, field, cell)
 	if r.add(field, text); problem != "" {
 		in.complain(r, f, field, label, problem, cell)
 	}
+	if f == formEmail {
+		r.add("email_domain", event.DomainOf(cell))
+	}
+	if field == "card.fingerprint" {
+		r.addMaskedCard(cell)
+	}
+}
+
+var (
+	maskedCard    = regexp.MustCompile(`^([0-9]{6}|[0-9]{8})[*xX•#.]{2,}([0-9]{4})$`)
+	withoutGroups = strings.NewReplacer(" ", "", "-", "")
+)
+
+// addMaskedCard takes the BIN and last digits from a cell such as 400217******1137, and reports whether it is one.
+func (r *row) addMaskedCard(cell string) bool {
+	digits := maskedCard.FindStringSubmatch(withoutGroups.Replace(cell))
+	if digits != nil {
+		r.add("card.bin", digits[1])
+		r.add("card.last4", digits[2])
+	}
+	return digits != nil
 }
 
 // complain records that a cell is unreadable. That loses the row only if the row can't be counted without the cell.
@@ -137,7 +158,7 @@ func (in *reader) normal(f form, field, cell string) (text, problem string) {
 		}
 		return "", notCountry
 	case formEmail:
-		return provider.EmailHashes(cell)[0], ""
+		return event.HashEmail(cell), ""
 	}
 	if len(cell) > maxTextBytes {
 		return "", tooLong

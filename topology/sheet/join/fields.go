@@ -76,6 +76,9 @@ var eventFields = func() map[string]map[string]bool {
 		for _, derived := range []string{"id", "type", "time", "order_id", "currency", "total", "amount", "items"} {
 			delete(names, derived)
 		}
+		if names["email_hash"] {
+			names["email_domain"] = true
+		}
 		all[t.Stream()] = names
 	}
 	return all

@@ -207,12 +207,25 @@ func (t *traces) addKept() (added map[string]bool) {
 	return added
 }
 
-// ownEvents collects the events in the customer's entity row. This finds account events, which belong to no order.
+// ownEvents collects the events that are in the customer's entity row, or that name the customer in another. This finds
+// account events and saved cards, which belong to no order.
 func (t *traces) ownEvents(key string, row []byte) {
-	if t.isNamed(key) {
+	isNamed, names := t.isNamed(key), t.namesCustomer()
+	if isNamed || strings.HasPrefix(key, "card:") {
 		_, _ = entities.EachObservation(row, func(o *table.Observation) { // use whatever can be read from a corrupt row
-			t.events[eventKey{o.AtMs, o.IDHash}] = true
+			if isNamed || names(o) {
+				t.events[eventKey{o.AtMs, o.IDHash}] = true
+			}
 		})
+	}
+}
+
+// namesCustomer returns a function that reports whether one of an observation's values is the customer's id.
+func (t *traces) namesCustomer() func(*table.Observation) bool {
+	customer := table.PackText(t.request.Customer)
+	isNumber := strings.Trim(t.request.Customer, "0123456789") == "" && len(t.request.Customer) < 8
+	return func(o *table.Observation) bool {
+		return !isNumber && slices.ContainsFunc(o.Values, func(v table.SeriesValue) bool { return v.Bits == customer })
 	}
 }
 
@@ -222,12 +235,9 @@ func (t *traces) usedHandles(key string, row []byte) {
 	if kind, _, _ := strings.Cut(key, ":"); !erasure.IsHandle(kind) {
 		return
 	}
-	customer := table.PackText(t.request.Customer)
-	isNumber := strings.Trim(t.request.Customer, "0123456789") == "" && len(t.request.Customer) < 8
-	own, others := false, false
+	own, others, names := false, false, t.namesCustomer()
 	folded, _ := entities.EachObservation(row, func(o *table.Observation) {
-		isOwn := t.events[eventKey{o.AtMs, o.IDHash}] ||
-			!isNumber && slices.ContainsFunc(o.Values, func(v table.SeriesValue) bool { return v.Bits == customer })
+		isOwn := t.events[eventKey{o.AtMs, o.IDHash}] || names(o)
 		own, others = own || isOwn, others || !isOwn && !t.erased[eventKey{o.AtMs, o.IDHash}]
 	})
 	others = others || folded && !t.values[key] // folded events have no owner, so rely on the customer's orders

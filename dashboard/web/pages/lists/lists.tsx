@@ -21,9 +21,10 @@ const EFFECTS: Record<string, string> = {
   approve: 'Payments with these values are approved, whatever rules and other lists say.',
 }
 const KINDS = [
-  ['card', 'Card fingerprints, as shown on orders'],
+  ['card', 'Fingerprints of cards, bank accounts or wallets, as shown on orders'],
   ['customer', 'Customer ids'],
   ['email', 'Email addresses or their hashes'],
+  ['email_domain', 'Domains such as example.com, which include their subdomains'],
   ['device', 'Device ids'],
   ['ip', 'IP addresses or ranges, such as 198.51.100.0/24'],
   ['address', 'Hashes of shipping addresses'],
@@ -144,7 +145,7 @@ function Entries({ list, changed }: { list: api.StoredList; changed: () => void 
 }
 
 function Row({ entry: e, reload }: { entry: api.StoredEntry; reload: () => void }) {
-  const hasPage = e.kind !== 'bin' && e.kind !== 'text' && !/\/(?!64$)\d+$/.test(e.value)
+  const hasPage = !['bin', 'email_domain', 'text'].includes(e.kind) && !/\/(?!64$)\d+$/.test(e.value)
   return (
     <tr>
       <td class="lists-value">
