@@ -424,6 +424,105 @@ features:
     agg: distinct
     windows: [30d]
 
+  - name: standing_fraud_of_card
+    help: Orders known as fraud, except after a won dispute, per card or bank account
+    on: order.labelled_fraud
+    where: known(fraud.evidence)
+    key: card
+    agg: count
+    windows: [90d]
+
+  - name: proven_fraud_of_card
+    help: Orders with strong evidence of fraud, per card or bank account
+    on: order.labelled_fraud
+    where: fraud.evidence == "strong"
+    key: card
+    agg: count
+    windows: [90d]
+
+  - name: standing_fraud_of_device
+    help: Checkouts known as fraud, except after a won dispute, per device
+    on: order.labelled_fraud
+    where: known(fraud.evidence) and terms.origin == "checkout"
+    key: device
+    agg: count
+    windows: [30d]
+
+  - name: standing_fraud_of_email
+    help: Checkouts known as fraud, except after a won dispute, per email address
+    on: order.labelled_fraud
+    where: known(fraud.evidence) and terms.origin == "checkout"
+    key: email
+    agg: count
+    windows: [60d]
+
+  - name: standing_fraud_of_customer
+    help: Checkouts known as fraud, except after a won dispute, per customer
+    on: order.labelled_fraud
+    where: known(fraud.evidence) and terms.origin == "checkout"
+    key: customer
+    agg: count
+    windows: [60d]
+
+  - name: monthly_orders_of_device
+    help: Orders per device
+    on: order.created
+    key: device
+    agg: count
+    windows: [30d]
+
+  - name: reviewed_order_of_card
+    help: The newest checkout that is under a provider's review, per card or bank account
+    on: payment.review_opened
+    where: terms.origin == "checkout"
+    key: card
+    value: order
+    agg: last
+    windows: [3d]
+
+  - name: reviewed_order_of_device
+    help: The newest checkout that is under a provider's review, per device
+    on: payment.review_opened
+    where: terms.origin == "checkout"
+    key: device
+    value: order
+    agg: last
+    windows: [3d]
+
+  - name: reviewed_order_of_email
+    help: The newest checkout that is under a provider's review, per email address
+    on: payment.review_opened
+    where: terms.origin == "checkout"
+    key: email
+    value: order
+    agg: last
+    windows: [3d]
+
+  - name: declined_cards_of_device
+    help: Distinct cards declined per device
+    on: payment.failed
+    key: device
+    value: card.fingerprint
+    agg: distinct
+    windows: [1h]
+
+  - name: declined_cards_of_email
+    help: Distinct cards declined per email address, where there is a customer id
+    on: payment.failed
+    where: known(customer)
+    key: email
+    value: card.fingerprint
+    agg: distinct
+    windows: [1h]
+
+  - name: declined_customers_of_email
+    help: Distinct customers with a declined payment, per email address
+    on: payment.failed
+    key: email
+    value: customer
+    agg: distinct
+    windows: [1h]
+
 rules:
   - id: card_testing_ip
     title: Card testing from one IP address
@@ -724,6 +823,7 @@ rules:
     typology: card_testing
     severity: high
     score: 75
+    action: challenge
     entity: ip
     on: payment.failed
     when: >
@@ -879,6 +979,282 @@ rules:
           12:01 payment.failed o1 amount=9.00 EUR card=card1 decline=insufficient_funds
           12:02 payment.failed o1 amount=9.00 EUR card=card2 decline=insufficient_funds
           12:03 payment.failed o1 amount=9.00 EUR card=card3 decline=insufficient_funds
+        alerts: none
+
+  - id: card_testing_email
+    title: Card testing with one email address
+    reason: Three or more different cards were declined within an hour, all with the same email address.
+    source: the threshold of card_testing_customer
+    typology: card_testing
+    severity: high
+    score: 75
+    entity: email
+    # A checkout may create a customer for each try. And without an order, the customer id is the payment provider's,
+    # which the order that finally gets through may not have.
+    on: payment.failed
+    when: >
+      known(card) and known(customer) and declined_cards_of_email >= 3 and
+      (declined_customers_of_email >= 2 or not known(order_created_at))
+    unless: terms.origin != "checkout"
+    tests:
+      - name: a new customer for each card
+        events: |
+          12:01 payment.failed o1 amount=9.00 EUR card=card1 customer=c1 email=e1
+          12:02 payment.failed o2 amount=9.00 EUR card=card2 customer=c2 email=e1
+          12:03 payment.failed o3 amount=9.00 EUR card=card3 customer=c3 email=e1
+        alerts: email:e1 hits 1
+      - name: only two cards
+        events: |
+          12:01 payment.failed o1 amount=9.00 EUR card=card1 customer=c1 email=e1
+          12:02 payment.failed o2 amount=9.00 EUR card=card2 customer=c2 email=e1
+        alerts: none
+
+  - id: card_testing_device
+    title: Card testing from one device
+    reason: Four or more different cards were declined on one device within an hour.
+    source: the threshold of card_testing_guest
+    typology: card_testing
+    severity: high
+    score: 75
+    entity: device
+    on: payment.failed
+    when: known(card) and declined_cards_of_device >= 4
+    unless: terms.origin != "checkout"
+    tests:
+      - name: four cards from four addresses
+        events: |
+          12:01 payment.failed o1 amount=9.00 EUR card=card1 device=d1 ip=198.51.100.1
+          12:02 payment.failed o2 amount=9.00 EUR card=card2 device=d1 ip=198.51.100.2
+          12:03 payment.failed o3 amount=9.00 EUR card=card3 device=d1 ip=198.51.100.3
+          12:04 payment.failed o4 amount=9.00 EUR card=card4 device=d1 ip=198.51.100.4
+        alerts: device:d1 hits 1
+      - name: only three cards
+        events: |
+          12:01 payment.failed o1 amount=9.00 EUR card=card1 device=d1
+          12:02 payment.failed o2 amount=9.00 EUR card=card2 device=d1
+          12:03 payment.failed o3 amount=9.00 EUR card=card3 device=d1
+        alerts: none
+
+  - id: fraud_history_card
+    title: Card or bank account with known fraud
+    reason: Another payment with this card or bank account was reported as fraud in the last 90 days.
+    source: disputes, fraud warnings, labels, and cancellations and refunds for fraud
+    typology: stolen_card
+    severity: medium
+    score: 60
+    action: review
+    entity: card
+    cooldown: 1d
+    on: payment.attempted
+    when: standing_fraud_of_card >= 1
+    bands:
+      - when: terms.origin == "checkout"
+        score: 80
+        action: challenge
+      - when: terms.origin == "checkout" and proven_fraud_of_card >= 1
+        score: 95
+        action: block
+    tests:
+      - name: back after a chargeback
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-03-28T12:00 order.created o2 total=80.00 EUR
+          2026-03-28T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: card:card1 hits 1
+      - name: the dispute is won after 75 days
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-03-26T12:00 payment.dispute_closed o1 payment=p1 dispute.outcome=won
+          2026-03-28T12:00 order.created o2 total=80.00 EUR
+          2026-03-28T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: none
+      - name: a parcel didn't arrive
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=not_received
+          2026-01-20T12:00 order.created o2 total=80.00 EUR
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: none
+      - name: cancelled for fraud
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-01T13:00 order.cancelled o1 reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: card:card1 hits 1
+      - name: a ring is labelled after its orders
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-20T12:00 order.created o2 total=80.00 EUR
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+          2026-01-20T12:10 order.labelled_fraud o1
+          2026-01-20T12:10 order.labelled_fraud o2
+        alerts: none
+
+  # The next three rules only ask for a review, because the shopper may be the victim. They ignore fraud in fewer than
+  # one order in twenty, which points to a shared device or a placeholder.
+  - id: fraud_history_device
+    title: Device with known fraud
+    reason: >-
+      Another order from this device was reported as fraud in the last 30 days.
+    source: the reports that fraud_history_card uses
+    typology: stolen_card
+    severity: medium
+    score: 40
+    action: review
+    entity: device
+    cooldown: 1d
+    on: [order.created, payment.attempted]
+    when: >
+      (type == "order.created" or device_changed) and standing_fraud_of_device >= 1 and
+      20 * standing_fraud_of_device >= monthly_orders_of_device
+    unless: terms.origin != "checkout"
+    tests:
+      - name: back with another card
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR device=d1
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR device=d1
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR card=card2 device=d1
+        alerts: device:d1 hits 1
+      - name: only the payments name the device
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 device=d1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR device=d1
+        alerts: device:d1 hits 1
+      - name: a till
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR device=d1 terms.origin=till
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR device=d1
+        alerts: none
+
+  - id: fraud_history_email
+    title: Email address with known fraud
+    reason: >-
+      Another order with this email address was reported as fraud in the last 60 days. The address's owner may have been
+      the victim.
+    source: the reports that fraud_history_card uses
+    typology: stolen_card
+    severity: medium
+    score: 40
+    action: review
+    entity: email
+    cooldown: 1d
+    on: [order.created, payment.attempted]
+    when: >
+      (type == "order.created" or not known(order_created_at)) and (not known(customer_age) or customer_age < 7d) and
+      standing_fraud_of_email >= 1 and 20 * standing_fraud_of_email >= ageless_orders[60d]
+    unless: terms.origin != "checkout"
+    tests:
+      - name: back with another card
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR email=e1
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR email=e1
+          2026-01-20T12:01 payment.attempted o2 amount=80.00 EUR card=card2
+        alerts: email:e1 hits 1
+      - name: a renewal
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR email=e1
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR email=e1 terms.origin=renewal
+        alerts: none
+
+  - id: fraud_history_customer
+    title: Account with known fraud
+    reason: >-
+      Another order of this account was reported as fraud in the last 60 days. The account may have been taken over, and
+      this may be its owner.
+    source: the reports that fraud_history_card uses
+    typology: stolen_card
+    severity: medium
+    score: 40
+    action: review
+    entity: customer
+    cooldown: 1d
+    # This covers the accounts that fraud_history_email leaves out, which saves a record for each of their orders.
+    when: >
+      (customer_age >= 7d or not known(email)) and standing_fraud_of_customer >= 1 and
+      20 * standing_fraud_of_customer >= orders_of_customer[60d]
+    unless: terms.origin != "checkout"
+    tests:
+      - name: back with the same account
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR customer=c1 email=e1 created_customer=2025-12-31
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-10T12:00 payment.disputed o1 amount=80.00 EUR payment=p1 dispute.reason=fraud
+          2026-01-20T12:00 order.created o2 total=80.00 EUR customer=c1 email=e1 created_customer=2025-12-31
+        alerts: customer:c1 hits 1
+      - name: the label is withdrawn
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR customer=c1 email=e1 created_customer=2025-12-31
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-02T12:00 order.labelled_fraud o1
+          2026-01-12T12:00 order.unlabelled o1
+          2026-01-20T12:00 order.created o2 total=80.00 EUR customer=c1 email=e1 created_customer=2025-12-31
+        alerts: none
+
+  - id: related_order_in_review
+    title: Related order under a provider's review
+    reason: >-
+      In the last three days, a provider flagged another order with the same card, bank account, device or email
+      address. Its review was still open.
+    source: the provider's own assessment
+    typology: stolen_card
+    severity: low
+    score: 20
+    action: review
+    entity: order
+    on: [order.created, payment.attempted]
+    when: >
+      reviewed_order_of_card != order or type == "order.created" and (reviewed_order_of_device != order or
+      (not known(customer_age) or customer_age < 7d) and reviewed_order_of_email != order and ageless_orders[60d] <= 20)
+    unless: terms.origin != "checkout"
+    tests:
+      - name: the same card
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-01T12:01 payment.review_opened o1 payment=p1
+          2026-01-02T12:00 order.created o2 total=80.00 EUR
+          2026-01-02T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: order:o2 hits 1
+      - name: the same email address
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR email=e1
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-01T12:01 payment.review_opened o1 payment=p1
+          2026-01-02T12:00 order.created o2 total=80.00 EUR email=e1
+        alerts: order:o2 hits 1
+      - name: the review is closed
+        events: |
+          2026-01-01T12:00 order.created o1 total=80.00 EUR
+          2026-01-01T12:01 payment.captured o1 amount=80.00 EUR payment=p1 card=card1
+          2026-01-01T12:01 payment.review_opened o1 payment=p1
+          2026-01-01T18:00 payment.review_closed o1 payment=p1
+          2026-01-02T12:00 order.created o2 total=80.00 EUR
+          2026-01-02T12:01 payment.attempted o2 amount=80.00 EUR card=card1
+        alerts: none
+      - name: the reviewed order itself
+        events: |
+          12:00 order.created order-with-a-long-id total=80.00 EUR
+          12:00 payment.review_opened order-with-a-long-id payment=p1
+          12:01 payment.captured order-with-a-long-id amount=80.00 EUR payment=p1 card=card1
         alerts: none
 
   - id: stolen_card_declined

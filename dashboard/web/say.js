@@ -34,6 +34,8 @@ export const EVENTS = {
   'order.reopened': 'Order reopened', 'payment.voided': 'Authorization voided', 'payment.capture_failed': 'Capture failed',
   'payment.refund_failed': 'Refund failed', 'payment.dispute_closed': 'Dispute closed', 'payment.summary': 'Paid so far',
   'payment.fraud_warning': 'Early fraud warning', 'shipment.cancelled': 'Shipment cancelled',
+  'payment.review_opened': 'Provider’s review opened', 'payment.review_closed': 'Provider’s review closed',
+  'payment.marked_fraud': 'Marked as fraud', 'payment.marked_safe': 'Marked as safe',
   'order.labelled_fraud': 'Labelled as fraud', 'order.labelled_good': 'Labelled as good',
   'order.unlabelled': 'Label taken back',
 }

@@ -145,7 +145,7 @@ func (x *index) span(r *rule.Reading, m *moment) (p span, known, lost bool) {
 
 // isWarming reports whether a reading's window reaches back to before its series was kept.
 func (x *index) isWarming(r *rule.Reading, m *moment) bool {
-	if x.since == nil || x.since[r.Series] <= 0 {
+	if x.since == nil || x.since[r.Series] <= 0 || r.SkipsWarming {
 		return false
 	}
 	return r.Window == 0 || m.at-int64(r.Window/time.Millisecond) < x.since[r.Series]

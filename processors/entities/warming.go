@@ -47,7 +47,7 @@ func WarmAt(set *rule.Set, series []byte, now event.UnixMilli) (map[string]event
 				if reading.Window > 0 {
 					at = since.Add(reading.Window)
 				}
-				if since > 0 && at > now {
+				if since > 0 && at > now && !reading.SkipsWarming {
 					warmAt[r.ID] = max(warmAt[r.ID], at)
 				}
 			}

@@ -10,8 +10,9 @@ import (
 // learn stores the facts that an event provides about the order itself. Anything counted without those facts is
 // retracted, to be recounted with them.
 func learn(row *table.Order, ev *event.Event, created bool, out *Output) {
-	if ev.Type == event.PaymentFailed && ev.Terms.Origin != "" && row.Terms.GetOrigin() == "" {
-		takeBackAll(row, out) // a declined renewal may never get an order
+	isResult := ev.Type == event.PaymentFailed || ev.Type == event.PaymentAuthorized
+	if isResult && ev.Terms.Origin != "" && row.Terms.GetOrigin() == "" {
+		takeBackAll(row, out) // a renewal may never get an order
 		takeTerms(row, ev, false)
 	}
 	if !created && !completesOrder(row, ev) {

@@ -95,10 +95,10 @@ func stepLabel(row *table.Order, in *Input, out *Output) {
 	}
 }
 
-// mayBeFraud reports whether any order with the row's id has a label, a dispute or a fraud warning. Few have.
+// mayBeFraud reports whether any order with the row's id has a label or a report of fraud. Few have.
 func mayBeFraud(row *table.Order) bool {
 	for _, e := range row.Entries {
-		if outcome.CanReportFraud(event.Type(e.Type)) {
+		if outcome.BearsOnFraud(event.Type(e.Type), e.Reason) {
 			return true
 		}
 	}
@@ -120,7 +120,7 @@ func observeFraud(before, row *table.Order, in *Input, out *Output) {
 		now := FraudEntry(o, id)
 		changesFacts := in.Event.Type == event.OrderCreated || in.Event.Type == event.OrderUpdated
 		switch {
-		case then == nil && now == nil, then.EqualVT(now) && !changesFacts:
+		case then == nil && now == nil, then.EqualVT(now) && !changesFacts && outcome.Evidence(was) == outcome.Evidence(o):
 			continue
 		case now == nil:
 			now = then.CloneVT()

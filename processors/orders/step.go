@@ -145,7 +145,7 @@ func (o *Output) refusal() error {
 func Step(s *Settings, row *table.Order, in *Input, out *Output) {
 	in.reused, in.judgesImports = false, s.JudgesImports
 	var before *table.Order
-	if in.Rules != nil && (outcome.CanReportFraud(in.Event.Type) || mayBeFraud(row)) {
+	if in.Rules != nil && (outcome.BearsOnFraud(in.Event.Type, in.Event.CancelReason) || mayBeFraud(row)) {
 		before = row.CloneVT()
 	}
 	if in.Event.Type.IsLabel() {

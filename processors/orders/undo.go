@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 )
 
@@ -25,6 +26,7 @@ func applyUndoing(row *table.Order, out *Output) {
 	}
 	undoReplaced(row.Entries, effects)
 	undoCancellations(row.Entries, effects)
+	undoReviews(row.Entries, effects)
 	undoParcels(row.Entries, effects)
 	undoDeletedRefunds(row.Entries, effects)
 	undoPresumed(row.Entries, effects)
@@ -70,7 +72,7 @@ func involvesUndoing(e *table.Entry) bool {
 	}
 	switch event.Type(e.Type) {
 	case event.OrderReopened, event.PaymentCaptureFailed, event.PaymentRefundFailed, event.PaymentDisputeClosed,
-		event.ShipmentCancelled:
+		event.ShipmentCancelled, event.PaymentReviewOpened, event.PaymentReviewClosed:
 		return true
 	case event.PaymentRefunded:
 		return e.Undone || strings.HasPrefix(e.EventId, wooCommercePrefix)
@@ -100,6 +102,21 @@ func undoCancellations(entries []*table.Entry, effects []effect) {
 				effects[k].undone = true
 			}
 			standing = standing[:0]
+		}
+	}
+}
+
+// undoReviews undoes the reviews that have ended. A payment.review_closed that ends none counts for nothing itself.
+func undoReviews(entries []*table.Entry, effects []effect) {
+	var ends []int
+	for i, e := range entries {
+		switch event.Type(e.Type) {
+		case event.PaymentReviewOpened:
+			if end := outcome.EndOfReview(entries, e); end >= 0 {
+				effects[i].undone, ends = true, append(ends, end)
+			}
+		case event.PaymentReviewClosed:
+			effects[i].undone = effects[i].undone || !slices.Contains(ends, i)
 		}
 	}
 }

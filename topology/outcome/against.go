@@ -33,18 +33,29 @@ func Against(row *table.Order) (all []Objection) {
 // The results of Evidence.
 const (
 	Strong = "strong"
-	Weak   = "weak" // only fraud warnings, and disputes without a reason
+	Weak   = "weak" // only fraud warnings, disputes without a reason, and cancellations of unpaid orders
 )
 
 // Evidence returns how well the fraud that stands against an order is proven, or "" if there is none.
 func Evidence(row *table.Order) (evidence string) {
 	for _, s := range standingFraud(row) {
-		if s.Source != FraudWarning && (s.Source != Dispute || s.entry.DisputeReason != "") {
+		if !isWeak(row, s) {
 			return Strong
 		}
 		evidence = Weak
 	}
 	return evidence
+}
+
+// isWeak reports whether a statement alone shouldn't get a card blocked. A shop may cancel for fraud whatever weir has
+// blocked, and each block would then prolong itself.
+func isWeak(row *table.Order, s statement) bool {
+	if s.Source == Cancellation {
+		return !slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
+			return event.Type(e.Type) == event.PaymentAuthorized || event.Type(e.Type) == event.PaymentCaptured
+		})
+	}
+	return s.Source == FraudWarning || s.Source == Dispute && s.entry.DisputeReason == ""
 }
 
 // standingFraud returns the reports of fraud that neither a good label nor a won dispute took back, oldest first.

@@ -138,8 +138,8 @@ func (s *Survey) Add(row *table.Order) {
 	if (Maturity{}).paidAt(row, Ever) != 0 {
 		s.approved[feedOf(row)]++
 	}
-	// Analysts decide within hours, which says nothing about how long cardholders take.
-	if o, e := decide(row, Ever); o.Kind == Fraud && o.Source != Analyst && !hasAssumedDelay(e, start) {
+	// Staff decide within hours, which says nothing about how long cardholders take.
+	if o, e := decide(row, Ever); o.Kind == Fraud && !o.Source.IsStaff() && !hasAssumedDelay(e, start) {
 		s.addDelay(start, o.KnownAt)
 		s.clock.addReport(row, o)
 	}

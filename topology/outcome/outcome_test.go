@@ -45,6 +45,7 @@ func order(history string) *table.Order {
 				"alert": func() { e.EventId = AlertPrefix + value }, "upload": func() { e.EventId = UploadID },
 				"shop": func() { e.EventId = value }, "undone": func() { e.Undone = true },
 				"imported": func() { e.Imported = true }, "assumed": func() { e.TimeAssumed = true },
+				"for": func() { e.Reason = value },
 			}[name]()
 		}
 		if kind == event.OrderCancelled {

@@ -19,6 +19,7 @@
 //	field.go      fields of events and orders that conditions can name
 //	item.go       the same for an order's items
 //	attribute.go  the same for the shop's own fields
+//	knowledge.go  features and rules on known fraud and open reviews
 //	vocabulary.go all names of the language, for editors
 //	compile.go    Document → Set: series, readings, clauses, parts
 //	action.go     what a match means for a payment: actions, approve rules, add_to

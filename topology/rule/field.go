@@ -165,6 +165,9 @@ var fields = map[string]field{
 	"dispute.outcome":  entryText(ofPayments, (*table.Entry).GetDisputeOutcome),
 	"decline.reason":   entryText(ofPayments, (*table.Entry).GetDeclineReason),
 
+	evidenceField:    {typ: Text, on: ofPayments, text: fraudEvidence},
+	"device_changed": unreserved(field{typ: Bool, on: ofAll, num: deviceChanged}),
+
 	"risk.level": entryText(ofPayments, func(e *table.Entry) string { return e.GetRisk().GetLevel() }),
 	"risk.score": {typ: Number, on: ofPayments, num: func(f *frame) (float64, bool) {
 		risk := f.facts.Entry.GetRisk()
@@ -302,6 +305,14 @@ func orderAttempts(fr *frame) (float64, bool) {
 		}
 	}
 	return float64(max(max(attempts, f.AskedAttempts)-max(authorized, captured), 1)), true
+}
+
+// deviceChanged reports whether an event names a device that its order doesn't have.
+func deviceChanged(f *frame) (float64, bool) {
+	if own := f.facts.Entry.GetClient().GetDeviceId(); own != "" && own != f.facts.Order.GetClient().GetDeviceId() {
+		return 1, true
+	}
+	return 0, true
 }
 
 // accountCreatedAt returns when the customer's account was created, or 0 for a guest. Shops create a customer record at

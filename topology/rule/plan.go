@@ -268,7 +268,7 @@ func (c *compiler) finish() {
 			}
 		}
 		for _, r := range c.reads[kind] {
-			r.Reading.Series = slices.Index(specs, r.series)
+			r.Reading.Series, r.SkipsWarming = slices.Index(specs, r.series), r.series.countsObjections()
 			p.Readings = append(p.Readings, r.Reading)
 		}
 		s.plans[kind] = p

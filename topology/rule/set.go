@@ -215,6 +215,9 @@ type Reading struct {
 	Result   ValueType
 	Text     string // "count(orders by customer, 5m)"
 	Late     Late   // Drop: entries that came late are left out
+
+	// SkipsWarming means that the reading is known before its series covers the window: one known fraud is enough.
+	SkipsWarming bool
 }
 
 // ValueType is the type of an expression, an operand or a reading.

@@ -29,7 +29,7 @@ const (
 // OrderOutcome says whether an order is fraud.
 type OrderOutcome struct {
 	Outcome string     `json:"outcome" enum:"fraud,good,pending"`
-	Source  string     `json:"source,omitempty" enum:"dispute,fraud_warning,analyst,upload,shop,age"`
+	Source  string     `json:"source,omitempty" enum:"dispute,fraud_warning,analyst,upload,shop,age,cancellation,marked"`
 	KnownAt *time.Time `json:"known_at,omitempty" doc:"since when the outcome is known"`
 }
 

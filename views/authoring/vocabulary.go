@@ -57,6 +57,8 @@ var meanings = map[string]string{
 	"billing_country":       "country of the billing address, such as DE",
 	"cancel_reason":         "why the order was cancelled",
 	"capture.id":            "id of a partial capture",
+	"fraud.evidence":        "on order.labelled_fraud: strong or weak; unknown after a won dispute",
+	"device_changed":        "the payment names a device that its order doesn't have",
 	"capture.presumed":      "the capture was inferred from an authorization",
 	"capture.summary":       "the amount is the sum of all captures so far",
 	"card":                  "the card's fingerprint",

@@ -40,7 +40,7 @@ func (r *run) expectLabels(id string, t event.Type, at event.UnixMilli) {
 	if r.ordersOnly || id == "" || r.feed.waiting[id] {
 		return
 	}
-	inTruth := r.Truth != nil && (isReport(t) || r.Truth.isFraud(id))
+	inTruth := r.Truth != nil && (outcome.CanReportFraud(t) || r.Truth.isFraud(id))
 	if inTruth || r.StoredLabels != nil && t == event.OrderCreated && len(r.StoredLabels(id)) > 0 {
 		id = strings.Clone(id)
 		r.feed.waiting[id] = true

@@ -76,11 +76,6 @@ func orderHash(id string) uint64 { return xxhash.Sum64String(rule.EntityID(id)) 
 // payment, so a hit at a dispute or fraud warning is late whatever its time.
 func (h hit) isLate(row *table.Order, o outcome.Outcome) bool {
 	return o.Kind == outcome.Fraud && (h.at >= o.KnownAt || slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
-		return isReport(event.Type(e.Type)) && h.number == rule.HitOf(e.IdHash, e.AtMs)
+		return outcome.BearsOnFraud(event.Type(e.Type), e.Reason) && h.number == rule.HitOf(e.IdHash, e.AtMs)
 	}))
-}
-
-// isReport reports whether events of a type can say that their order is fraud.
-func isReport(t event.Type) bool {
-	return t == event.PaymentDisputed || t == event.PaymentDisputeClosed || t == event.PaymentFraudWarning || t.IsLabel()
 }

@@ -28,6 +28,7 @@ var offers = map[string][]offer{
 			"if an app created the webhooks, give it access to protected customer data (level 2)."},
 		{"customer_created_at", "sent only for customers with an account."},
 		{"client.ip client.session_id client.user_agent", "sent for orders that were placed in a browser."},
+		{"payment.review_opened payment.review_closed", "subscribe to orders/risk_assessment_changed."},
 		{orderFields + " cancel_reason", alwaysSent},
 	},
 	"woocommerce": {
@@ -51,6 +52,8 @@ var offers = map[string][]offer{
 			"select the events charge.dispute.created and charge.dispute.updated."},
 		{"payment.dispute_closed dispute.outcome", "select the event charge.dispute.closed."},
 		{"payment.fraud_warning", "select the event radar.early_fraud_warning.created."},
+		{"payment.review_opened payment.review_closed", "select the events review.opened and review.closed."},
+		{"payment.marked_fraud payment.marked_safe", "select the events charge.updated and refund.created."},
 		{"card.fingerprint card.last4 card.country card.funding risk.level",
 			"select the charge events; payment intents don't have it. Only card payments have a card."},
 		{"card.bin", "ask Stripe's support to include the card's iin."},
@@ -73,6 +76,9 @@ var offers = map[string][]offer{
 		{"payment.dispute_closed dispute.outcome",
 			"select the events CHARGEBACK_REVERSED, SECOND_CHARGEBACK and DISPUTE_DEFENSE_PERIOD_ENDED."},
 		{"payment.fraud_warning", "select the event NOTIFICATION_OF_FRAUD."},
+		{"payment.review_opened", additionalData + "fraudManualReview or fraudResultType."},
+		{"payment.review_closed payment.marked_fraud payment.marked_safe",
+			"select the events MANUAL_REVIEW_ACCEPT and MANUAL_REVIEW_REJECT."},
 		{"card.fingerprint card.bin card.last4", additionalData + "cardBin, cardSummary and expiryDate."},
 		{"card.country", additionalData + "issuerCountry."},
 		{"card.funding", additionalData + "fundingSource."},
@@ -83,7 +89,7 @@ var offers = map[string][]offer{
 		{"checks.cvc", additionalData + "cvcResult."},
 		{"checks.three_d_secure", additionalData + "threeDAuthenticated."},
 		{"client.ip", additionalData + "shopperIP."},
-		{"customer_id email_hash", additionalData + "shopperReference and shopperEmail. weir reads them for declines."},
+		{"customer_id email_hash", additionalData + "shopperReference and shopperEmail."},
 	},
 }
 

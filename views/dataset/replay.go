@@ -39,6 +39,7 @@ func compareSteps(a, b step) int {
 type change struct {
 	known       event.UnixMilli // the time at which features count it
 	asOf        event.UnixMilli // the time of the order's state that says so
+	restates    event.UnixMilli // the previous asOf, if only the evidence may have changed
 	isWithdrawn bool
 }
 
@@ -62,18 +63,23 @@ func (b *builder) addSteps(i int, row *table.Order, judged int) {
 		b.steps = append(b.steps, step{at: at, hash: hash, order: int32(i), entry: -int32(len(b.changes)), kind: fraudEvent})
 	}
 	var standing change
+	var shownAt event.UnixMilli
 	for _, at := range outcomeTimes(row) {
 		var known event.UnixMilli
 		if o := outcome.Labelled(row, at); o.Kind == outcome.Fraud {
 			known = o.KnownAt
 		}
 		if known == standing.known {
+			if known != 0 {
+				add(at, change{known: known, asOf: at, restates: shownAt})
+				shownAt = at
+			}
 			continue
 		}
 		if standing.isWithdrawn = true; standing.known != 0 {
 			add(at, standing)
 		}
-		if standing = (change{known: known, asOf: at}); known != 0 {
+		if standing, shownAt = (change{known: known, asOf: at}), at; known != 0 {
 			add(at, standing)
 		}
 	}
@@ -84,7 +90,7 @@ func (b *builder) addSteps(i int, row *table.Order, judged int) {
 func outcomeTimes(row *table.Order) (times []event.UnixMilli) {
 	start := outcome.Start(row)
 	for _, e := range slices.Concat(row.Entries, row.Labels) {
-		if t := event.Type(e.Type); t.IsLabel() || outcome.CanReportFraud(t) {
+		if outcome.BearsOnFraud(event.Type(e.Type), e.Reason) {
 			times = append(times, max(event.UnixMilli(e.AtMs), start+1))
 			if e.TimeAssumed || e.Imported { // see how package outcome dates these
 				times = append(times, start.Add(outcome.DefaultDelay), max(event.UnixMilli(e.SnapshotAtMs), start+1))
@@ -106,21 +112,38 @@ func (b *builder) observe(set *rule.Set, s *step, isAsked bool, out *rule.Observ
 		return
 	}
 	c := b.changeOf(s)
+	f.At = c.known
+	rewindFraud(&f, c.asOf, s.hash)
+	other := f
+	switch {
+	case c.isWithdrawn:
+		other.Entry = &table.Entry{Undone: true}
+		set.Revise(&f, &other, new(rule.Observed), out)
+	case c.restates == 0:
+		set.Observe(&f, out)
+	case slices.ContainsFunc(set.Rules(), (*rule.Rule).ReadsObjections):
+		other.Order = row.CloneVT()
+		rewindFraud(&other, c.restates, s.hash)
+		set.Revise(&other, &f, new(rule.Observed), out)
+		for _, o := range out.Observations {
+			table.FlagObservation(o.Body, table.FlagAgain)
+		}
+	default:
+		out.Observations, out.Findings = out.Observations[:0], out.Findings[:0]
+	}
+}
+
+// rewindFraud turns the order of a fraudEvent back to a time, and sets the event's entry.
+func rewindFraud(f *rule.Facts, asOf event.UnixMilli, hash uint64) {
+	row := f.Order
 	until := func(entries []*table.Entry) int {
-		return sort.Search(len(entries), func(i int) bool { return event.UnixMilli(entries[i].AtMs) > c.asOf })
+		return sort.Search(len(entries), func(i int) bool { return event.UnixMilli(entries[i].AtMs) > asOf })
 	}
 	orders.Rewind(row, until(row.Entries))
 	row.Labels = row.Labels[:until(row.Labels)]
 	// It is nil only if a label whose time was assumed already takes the fraud back.
 	f.Entry = cmp.Or(orders.FraudEntry(row, f.OrderID), &table.Entry{Type: uint32(fraudEvent)})
-	f.At, f.Entry.AtMs, f.Entry.IdHash = c.known, int64(c.known), s.hash
-	if !c.isWithdrawn {
-		set.Observe(&f, out)
-		return
-	}
-	gone := f
-	gone.Entry = &table.Entry{Undone: true}
-	set.Revise(&f, &gone, new(rule.Observed), out)
+	f.Entry.AtMs, f.Entry.IdHash = int64(f.At), hash
 }
 
 // pass is one run of a set of rules over the history.

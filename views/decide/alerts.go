@@ -93,7 +93,7 @@ func (w *work) addAlert(a *table.Alert, isCurrent bool) {
 		w.dismiss(a) // for the rest of the episode
 	case a.Status == alert.Closed && score >= 0 && !slices.Contains(w.ofAttempt, a.Rule):
 		w.dismiss(a) // closing says less, so an attack that goes on stays blocked
-	case !Counts(w.set, a):
+	case !Counts(w.set, a), score >= 0 && w.isTakenBack(r, a):
 	case score >= 0:
 		reason, ok = ReasonOf(r, assessment.FromOrder, a.Entity, score, textAt(a, score))
 	case isActive && isCurrent:
@@ -122,11 +122,12 @@ func (w *work) dismiss(a *table.Alert) {
 // EntityReason returns the reason for an active alert that other orders raised.
 //
 // If the entity may be shared, the alert says little about this shopper. It counts only if its rule couldn't judge the
-// request itself, with half its score, and it can at most challenge.
+// request itself, with half its score, and it can at most challenge. Alerts about known fraud never count: their rules
+// judge each request by what is known now.
 func EntityReason(r *rule.Rule, a *table.Alert) (assessment.Reason, bool) {
 	reason, ok := ReasonOf(r, assessment.FromEntity, a.Entity, a.Score, a.Reason)
 	if kind, _, _ := strings.Cut(a.Entity, ":"); slices.Contains(ownKinds, kind) {
-		return reason, ok
+		return reason, ok && !r.ReadsObjections()
 	}
 	if reason.Score /= 2; reason.Action == assessment.Block {
 		reason.Action = assessment.Challenge

@@ -5,6 +5,7 @@
 //	play.go   applies a request to a copy of its order's row
 //	reason.go matches of rules as reasons
 //	alerts.go what the stream's alerts add to an answer
+//	undone.go alerts whose known fraud was taken back
 //	weigh.go  the precedence of actions, which verdicts share
 //	recent.go requests that count before their events
 //	hot.go    shares the work on an entity among the requests of a burst

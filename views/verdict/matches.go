@@ -2,10 +2,12 @@ package verdict
 
 import (
 	"slices"
+	"time"
 
 	"weir/processors/alerts"
 	"weir/topology/alert"
 	"weir/topology/assessment"
+	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/decide"
@@ -68,9 +70,13 @@ func (r *reader) during(o *order, a *table.Alert) []reason {
 	if !ok || of == nil {
 		return nil
 	}
-	endMs := a.LastMs + of.Cooldown.Milliseconds()
+	startMs, endMs := a.StartedMs, a.LastMs+of.Cooldown.Milliseconds()
+	isTesting := a.Typology == cardTesting
+	if isTesting {
+		startMs = attackStart(a)
+	}
 	e := o.find(a.Entity, func(e *table.Entry) bool {
-		return isCheckout(e) && a.StartedMs <= e.AtMs && e.AtMs <= endMs
+		return (isCheckout(e) || isTesting && e == o.firstApproval()) && startMs <= e.AtMs && e.AtMs <= endMs
 	})
 	if e == nil {
 		return nil
@@ -83,6 +89,43 @@ func (r *reader) during(o *order, a *table.Alert) []reason {
 	}
 	found.Alert = a.Id
 	return []reason{{found, e.AtMs}}
+}
+
+const (
+	cardTesting = "card_testing" // the typology
+	maxLeadUp   = time.Hour      // how long before its alert an attack can have begun
+)
+
+// attackStart returns the start of the window in which an alert's first match counted its tries. A card may work
+// before enough others have failed.
+func attackStart(a *table.Alert) int64 {
+	startMs := a.StartedMs
+	for _, f := range a.First {
+		for _, p := range f.Predicates {
+			if p.FromMs != 0 {
+				startMs = min(startMs, p.FromMs)
+			}
+		}
+	}
+	return max(startMs, a.StartedMs-maxLeadUp.Milliseconds())
+}
+
+// firstApproval returns the event with which an order got through, or nil. A shop system may report no attempt for it.
+func (o *order) firstApproval() *table.Entry {
+	for _, e := range o.row.Entries {
+		if t := event.Type(e.Type); !e.Undone && (t == event.PaymentAuthorized || t == event.PaymentCaptured) {
+			return e
+		}
+	}
+	return nil
+}
+
+// row returns an order's row, or nil.
+func (r *reader) row(id string) *table.Order {
+	if o := r.order(id); o != nil {
+		return o.row
+	}
+	return nil
 }
 
 func withoutBlock(r assessment.Reason) assessment.Reason {
@@ -110,7 +153,7 @@ func (r *reader) reasonOf(a *table.Alert, source string, score, atMs int64) (ass
 	found, ok := decide.ReasonOf(of, source, a.Entity, score, text)
 	found.Alert = a.Id
 	goesOn := found.Action == assessment.Block && isClosedBefore(a, atMs)
-	return found, ok && of.State == rule.Live && (decide.Counts(r.set, a) || goesOn)
+	return found, ok && of.State == rule.Live && (decide.Counts(r.set, a) || goesOn) && !decide.IsTakenBack(of, a, r.row)
 }
 
 // isConfirmed reports whether an analyst confirmed an alert. Closing it afterwards only clears the queue.

@@ -84,6 +84,8 @@ func (i *adyenItem) records(s *Settings) []record {
 		return i.authorization(s)
 	case "CANCEL_OR_REFUND":
 		t, modifies = adyenActions[i.Data["modification.action"]]
+	case "MANUAL_REVIEW_ACCEPT", "MANUAL_REVIEW_REJECT":
+		t, modifies = i.reviewResult(), true
 	case "ORDER_CLOSED":
 		return i.abandonedParts(s)
 	case "NOTIFICATION_OF_FRAUD":
@@ -112,6 +114,11 @@ func (i *adyenItem) authorization(s *Settings) []record {
 		if t.IsSetup() || t == event.PaymentFailed { // there may never be an order that names the shopper
 			r.CustomerID = i.Data["shopperReference"]
 			r.setEmail(i.Data["shopperEmail"])
+		} else {
+			r.namePayer(i.Data["shopperReference"], i.Data["shopperEmail"], s)
+		}
+		if i.isRenewal() {
+			r.Terms.Origin = event.OriginRenewal
 		}
 		if i.Success != "true" {
 			r.DeclineCode, r.Decline.NetworkCode = i.Reason, i.Data["refusalReasonRaw"]
@@ -133,7 +140,17 @@ func (i *adyenItem) authorization(s *Settings) []record {
 		r.Capture = capture{ID: i.PSPReference, Presumed: true}
 		records = append(records, r)
 	}
+	if i.isUnderReview() {
+		records = append(records, attempt(event.PaymentReviewOpened))
+	}
 	return records
+}
+
+// isRenewal reports whether the shop started the payment. A shopper who pays with a saved card is ContAuth too, and a
+// subscription's first payment is not.
+func (i *adyenItem) isRenewal() bool {
+	model := i.Data["recurringProcessingModel"]
+	return i.Data["shopperInteraction"] == "ContAuth" && (model == "Subscription" || model == "UnscheduledCardOnFile")
 }
 
 // awaitsCapture reports whether Adyen captures an authorized payment only on request.

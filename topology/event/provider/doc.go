@@ -17,6 +17,7 @@
 //	stripe_charge.go        charges, and the orders that they create
 //	adyen.go                notification items
 //	adyen_codes.go          Adyen's payment methods, reason codes and check results
+//	reviews.go              each provider's reviews, and what staff have marked as fraud there
 //	match.go                which order a provider's payment belongs to
 //	exports.go              the rules that the presets for exported files share with the webhooks
 //

@@ -53,6 +53,17 @@ func (r *record) offerToShop() {
 	}
 }
 
+// namePayer links an approved payment to its payer's declines, unless a shop system will. It prefers the email address,
+// because a provider's customer id would turn the guest of a shop's own order into a customer.
+func (r *record) namePayer(customer, email text, s *Settings) {
+	if len(s.Shops) > 0 {
+		return
+	}
+	if r.setEmail(email); email == "" {
+		r.CustomerID = customer
+	}
+}
+
 // hasReference reports whether the record's order id is a reference from the shop.
 func (r *record) hasReference() bool { return r.OrderID != "" && r.OrderID != r.PaymentID }
 

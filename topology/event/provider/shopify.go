@@ -14,6 +14,7 @@ var shopifyKinds = []struct {
 	{"happened_at", readShopifyPart[shopifyFulfillmentEvent]},
 	{"tracking_numbers", readShopifyPart[shopifyFulfillment]},
 	{"initiated_at", readShopifyPart[shopifyDispute]},
+	{"risk_level", readShopifyPart[shopifyAssessment]},
 }
 
 // readShopify reads a webhook body, or a REST API response such as {"order":{…}} or {"orders":[{…}]}.

@@ -26,6 +26,8 @@ type stripeEvent struct {
 			Captured text `json:"amount_captured"`
 			Refunded text `json:"amount_refunded"`
 			Status   text `json:"status"`
+
+			Fraud stripeFraudDetails `json:"fraud_details"`
 		} `json:"previous_attributes"`
 	} `json:"data"`
 }
@@ -42,12 +44,12 @@ func readStripe(body []byte, s *Settings) ([]record, error) {
 	}
 	var object stripeObject
 	switch e.Type {
-	case "charge.succeeded", "charge.captured", "charge.failed", "charge.refunded", "charge.expired":
+	case "charge.succeeded", "charge.captured", "charge.failed", "charge.refunded", "charge.expired", "charge.updated":
 		object = new(stripeCharge)
 	case "payment_intent.succeeded", "payment_intent.amount_capturable_updated", "payment_intent.canceled",
 		"payment_intent.payment_failed":
 		object = new(stripeIntent)
-	case "refund.failed", "refund.updated", "charge.refund.updated":
+	case "refund.created", "refund.failed", "refund.updated", "charge.refund.updated":
 		object = new(stripeRefund)
 	case "charge.dispute.created", "charge.dispute.updated", "charge.dispute.funds_withdrawn", "charge.dispute.closed":
 		object = new(stripeDispute)
@@ -57,6 +59,8 @@ func readStripe(body []byte, s *Settings) ([]record, error) {
 		object = new(stripeMethod)
 	case "radar.early_fraud_warning.created":
 		object = new(stripeWarning)
+	case "review.opened", "review.closed":
+		object = new(stripeReview)
 	}
 	if object == nil || len(e.Data.Object) == 0 || e.Live == "false" && !s.TestOrders {
 		return nil, nil
@@ -176,7 +180,7 @@ func (i *stripeIntent) charge() stripeCharge {
 	return c
 }
 
-// stripeFollowUp has the fields that refunds, disputes and fraud warnings share.
+// stripeFollowUp has the fields that refunds, disputes, reviews and fraud warnings share.
 type stripeFollowUp struct {
 	ID            text `json:"id"`
 	Charge        text `json:"charge"`
@@ -186,20 +190,29 @@ type stripeFollowUp struct {
 	Status        text `json:"status"`
 }
 
+func (f *stripeFollowUp) charge() *stripeCharge {
+	return &stripeCharge{ID: f.Charge, PaymentIntent: f.PaymentIntent, Currency: f.Currency}
+}
+
 // record returns a record of the object's payment. The caller sets its order.
 func (f *stripeFollowUp) record(t event.Type, e *stripeEvent, fact ...text) record {
-	c := stripeCharge{ID: f.Charge, PaymentIntent: f.PaymentIntent, Currency: f.Currency}
-	return c.payment(t, unixTime(e.Created), f.Amount, append([]text{f.ID}, fact...)...)
+	r := f.charge().payment(t, unixTime(e.Created), f.Amount, append([]text{f.ID}, fact...)...)
+	r.ChargeID = f.Charge // the charge may have an intent that the object doesn't name
+	return r
 }
 
 type stripeRefund struct {
 	stripeFollowUp
+	Reason   text            `json:"reason"`
 	Metadata map[string]text `json:"metadata"`
 }
 
-// records reports only failures, because the charge's own webhook reports the refund.
+// records reports only failures and fraud, because the charge's own webhook reports the refund.
 func (f *stripeRefund) records(e *stripeEvent, s *Settings) []record {
 	if f.Status != "failed" && f.Status != "canceled" {
+		if f.Reason == "fraudulent" {
+			return []record{f.charge().judgment(event.PaymentMarkedFraud, e, s)}
+		}
 		return nil
 	}
 	r := f.record(event.PaymentRefundFailed, e, "failed")

@@ -26,11 +26,16 @@ type stripeCharge struct {
 	ReceiptEmail   text            `json:"receipt_email"`
 	Metadata       map[string]text `json:"metadata"` // copied from the payment intent when the charge is created
 	Outcome        struct {
+		Type        text `json:"type"`
 		Reason      text `json:"reason"`
 		NetworkCode text `json:"network_decline_code"`
 		RiskScore   text `json:"risk_score"`
 		RiskLevel   text `json:"risk_level"`
 	} `json:"outcome"`
+
+	Review text               `json:"review"`
+	Fraud  stripeFraudDetails `json:"fraud_details"`
+
 	Billing  stripeContact `json:"billing_details"`
 	Shipping stripeContact `json:"shipping"`
 	Method   stripeMethod  `json:"payment_method_details"`
@@ -46,6 +51,7 @@ type stripeCard struct {
 	Year        text `json:"exp_year"`
 	Country     text `json:"country"`
 	Funding     text `json:"funding"`
+	StoredUsage text `json:"stored_credential_usage"` // set if the shop started the payment, not the shopper
 	Checks      struct {
 		Address    text `json:"address_line1_check"`
 		PostalCode text `json:"address_postal_code_check"`
@@ -68,8 +74,15 @@ type stripeContact struct {
 }
 
 func (c *stripeCharge) records(e *stripeEvent, s *Settings) []record {
+	return append(c.changes(e, s), c.judgments(e, s)...)
+}
+
+// changes returns the records for what has happened to the charge's money.
+func (c *stripeCharge) changes(e *stripeEvent, s *Settings) []record {
 	at := unixTime(e.Created)
 	switch {
+	case e.Type == "charge.updated":
+		return nil
 	case e.Type == "charge.failed":
 		return []record{c.failed(at, s)}
 	case e.Type == "charge.expired", e.Type == "charge.refunded" && c.Captured == "false":
@@ -188,6 +201,7 @@ func increase(total text, before int64) (text, bool) {
 func (c *stripeCharge) paid(r record, placed text, s *Settings) []record {
 	c.assign(&r, s)
 	if c.reference(s) != "" {
+		r.namePayer(c.Customer, cmp.Or(c.Billing.Email, c.ReceiptEmail), s)
 		return []record{r}
 	}
 	order := c.order(placed)
@@ -299,7 +313,7 @@ func (c *stripeCharge) terms() terms {
 	switch {
 	case c.isInPerson():
 		t.Origin = event.OriginTill
-	case c.isBilled() && c.Description != "Subscription creation":
+	case c.isBilled() && c.Description != "Subscription creation", c.Method.Card.StoredUsage != "":
 		t.Origin = event.OriginRenewal
 	}
 	switch {

@@ -96,6 +96,7 @@ func readWooCommerce(body []byte, s *Settings) ([]record, error) {
 	} else if s.Aliases && (o.TransactionID != "" || o.adyenReference() != "") {
 		records = append(records, o.link())
 	}
+	records = append(records, o.review()...)
 	if o.Completed != "" {
 		r := o.record(event.ShipmentDispatched, o.Completed, "completed")
 		r.ShipmentID = o.ID

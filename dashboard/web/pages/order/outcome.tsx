@@ -13,6 +13,8 @@ const SOURCES: Record<string, string> = {
   analyst: 'an analyst’s decision',
   upload: 'an uploaded label',
   shop: 'a label that your shop sent',
+  cancellation: 'a cancellation for fraud',
+  marked: 'a refund, rejection or report for fraud',
 }
 
 function explain({ outcome, source, known_at }: api.OrderOutcome) {

@@ -1,0 +1,59 @@
+package verdict
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"weir/topology/assessment"
+)
+
+func shopWithBuiltInRules(t *testing.T) *shop {
+	rules, err := os.ReadFile("../../configs/rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newShop(t, string(rules))
+}
+
+func TestACardTestersOneSuccessIsNotApproved(t *testing.T) {
+	const ip = "ip=198.51.100.7"
+	for name, c := range map[string]struct{ decline, order string }{
+		"a guest":                 {"try# card=card# email=e", "email=e"},
+		"a customer":              {"try# card=card# customer=c", "customer=c"},
+		"a customer for each try": {"try# card=card# customer=c# email=e", "customer=c email=e"},
+		"the provider's customer": {"try# card=card# customer=cus email=e", "customer=c email=e"},
+		"one device":              {"try# card=card# device=d", "device=d"},
+		"one IP address":          {"try# card=card# " + ip, ip},
+		"no cards":                {"try# " + ip, ip},
+		"one order":               {"paid card=card# payment=p#", ""},
+	} {
+		for _, success := range []int{1, 7} {
+			t.Run(fmt.Sprint(name, ", try ", success), func(t *testing.T) {
+				script := "11:00 order.created paid total=9.00 EUR " + c.order
+				for i := 1; i <= 7; i++ {
+					try := "payment.failed " + strings.ReplaceAll(c.decline, "#", strconv.Itoa(i))
+					if i == success {
+						try = "payment.summary paid" // as from a shop system: without a card or an attempt
+					}
+					script += fmt.Sprintf("\n12:0%d %s amount=9.00 EUR", i, try)
+				}
+				s := shopWithBuiltInRules(t)
+				if s.play(script); s.verdict("paid").Action != assessment.Review {
+					t.Errorf("got %s, want review", describe(s.verdict("paid")))
+				}
+			})
+		}
+	}
+}
+
+func TestAnUndoReleasesTheOrdersThatItsFraudHeld(t *testing.T) {
+	shopWithBuiltInRules(t).play(checkout("08:00", "first", "", "card=k") + "09:00 order.labelled_fraud first" +
+		checkout("12:00", "back", "", "card=k") + "want back block order/fraud_history_card" +
+		checkout("15:00", "other", "", "card=x") + checkout("17:00", "another", "", "card=y") + `
+		want back block order/fraud_history_card
+		18:00 order.unlabelled first
+		want back approve` + checkout("18:05", "next", "", "card=k") + "want next approve")
+}
