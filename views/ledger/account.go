@@ -19,16 +19,20 @@ const (
 	flagged
 	failed
 	good
+	held
 	blocked
+	challenged
+	cancelled
 	pending
 	missed // the only one for orders that didn't match
 	columns
 	nowhere = columns
 )
 
-// columnOf returns an order's column for a rule, or for all live rules and lists if the line is nil.
+// columnOf returns an order's column for a rule, or for all live rules, lists and holds if the line is nil.
 func (o *order) columnOf(l *line) column {
-	matched, stops := l == nil && o.fate == refused, l == nil && o.fate == refused
+	matched := l == nil && (o.fate == refused || o.wasHeld)
+	stops := matched && o.fate != wentThrough
 	for _, m := range o.matches {
 		if m.line == l || l == nil && m.live {
 			matched, stops = true, stops || m.stopped
@@ -41,16 +45,22 @@ func (o *order) columnOf(l *line) column {
 		return missed
 	case !matched:
 		return nowhere
-	case o.Fraud && stops:
+	case stops && o.fate == onHold:
+		return held
+	case o.Good:
+		return good
+	case stops && o.isProven():
 		return stopped
+	case stops && o.fate == calledOff:
+		return cancelled
+	case stops && o.wasChallenged:
+		return challenged
+	case stops:
+		return blocked
 	case o.Fraud && o.fate == wentThrough:
 		return flagged
 	case o.Fraud:
 		return failed
-	case o.Good:
-		return good
-	case o.fate == refused && stops:
-		return blocked
 	}
 	return pending
 }
@@ -108,16 +118,36 @@ func (t *totals) orders(of ...column) (n int) {
 	return n
 }
 
-func (t *totals) fraud() int   { return t.orders(stopped, flagged, failed) }
-func (t *totals) matched() int { return t.fraud() + t.orders(good, blocked, pending) }
+// prevented has the columns of the orders that were kept from going through, but aren't proven savings.
+var prevented = []column{held, blocked, challenged, cancelled}
+
+func (t *totals) matched() int {
+	return t.orders(stopped, flagged, failed, good, pending) + t.orders(prevented...)
+}
+
+// ratio counts the fraud among some orders.
+type ratio struct{ fraud, of int }
+
+func (r *ratio) add(isFraud bool) {
+	if r.of++; isFraud {
+		r.fraud++
+	}
+}
+
+func (r ratio) proportion() accuracy.Proportion {
+	return accuracy.NewProportion(int64(r.fraud), int64(r.of))
+}
 
 // tally adds up the orders of one rule, or of all.
 type tally struct {
 	totals
-	only                  total
-	onlyLost              int // the part of `only` that went through
-	settled, settledFraud int
-	customers, fraudsters map[links.Key]bool
+	only                     total
+	onlyLost                 int // the part of `only` that went through
+	fraud, proven, heldFraud int
+	settled                  ratio
+	heldOut                  ratio        // the settled orders that the rule's hold-out let through
+	unproven                 [columns]int // see Bounds
+	customers, fraudsters    map[links.Key]bool
 }
 
 // tallyOf adds up the orders that pass a filter, which may be nil.
@@ -132,15 +162,17 @@ func (s *snapshot) tallyOf(l *line, orders []order, filter func(*order) bool) *t
 		if t.totals[c].add(o); c == missed {
 			continue
 		}
-		if s.isSettled(o) {
-			if t.settled++; o.Fraud {
-				t.settledFraud++
-			}
-		}
-		if o.Good {
+		s.weigh(t, l, o, c)
+		if c == good {
 			t.customers[o.person] = true
 		}
 		if o.Fraud {
+			if t.fraud++; c == held {
+				t.heldFraud++
+			}
+		}
+		if o.isProven() {
+			t.proven++
 			t.fraudsters[o.person] = true
 		}
 		if o.Fraud && o.isOnlyOf(l) {
@@ -152,13 +184,43 @@ func (s *snapshot) tallyOf(l *line, orders []order, filter func(*order) bool) *t
 	return t
 }
 
+// weigh adds what an order in a column says about a rule's precision.
+func (s *snapshot) weigh(t *tally, l *line, o *order, c column) {
+	mayHaveRefused := func(m match) bool { return m.live && (l == nil || m.line == l) && isRefusal(m.line.action()) }
+	switch {
+	case l == nil && o.fate != refused && o.isOnlyOf(nil): // held without a match, mostly for being known as fraud
+	case s.isSettled(o):
+		if t.settled.add(o.Fraud); l != nil && o.sampler == l {
+			t.heldOut.add(o.Fraud)
+		}
+	case slices.Contains(prevented, c),
+		c == pending && o.fate != wentThrough && slices.ContainsFunc(o.matches, mayHaveRefused):
+		t.unproven[c]++
+	}
+}
+
+// bounds returns nil if no order is unproven.
+func (t *tally) bounds() *Bounds {
+	unproven := 0
+	for _, n := range t.unproven {
+		unproven += n
+	}
+	if unproven == 0 {
+		return nil
+	}
+	of := t.settled.of + unproven
+	return &Bounds{Low: ratio{t.settled.fraud, of}.proportion().Low,
+		High: ratio{t.settled.fraud + unproven, of}.proportion().High, Unproven: unproven, Of: of}
+}
+
 // accountOf returns the account of a rule's tally, without its days.
 func (s *snapshot) accountOf(l *line, t *tally, p period) Account {
-	a := Account{Matched: t.matched(), Fraud: t.fraud(), GoodCustomers: len(t.customers), Days: []Day{},
+	a := Account{Matched: t.matched(), Fraud: t.fraud, GoodCustomers: len(t.customers), Days: []Day{},
 		Stopped: s.sum(t.totals[stopped]), Flagged: s.sum(t.totals[flagged]), Failed: s.sum(t.totals[failed]),
 		Missed: s.sum(t.totals[missed]), Good: s.sum(t.totals[good]), Blocked: s.sum(t.totals[blocked]),
-		Pending: s.sum(t.totals[pending]), Precision: shareOf(t.settledFraud, t.settled),
-		Estimate: s.estimate(l, s.ordersIn(p))}
+		Pending: s.sum(t.totals[pending]), Held: s.sum(t.totals[held]), HeldFraud: t.heldFraud,
+		Challenged: s.sum(t.totals[challenged]), Cancelled: s.sum(t.totals[cancelled]),
+		Precision: shareOf(t.settled.fraud, t.settled.of), Bounds: t.bounds(), Estimate: s.estimate(l, s.ordersIn(p))}
 	if l != nil {
 		p = period{max(p.from, l.ran.from), min(p.to, l.ran.to)}
 	}
@@ -174,7 +236,8 @@ func (s *snapshot) daysOf(l *line, p period) []Day {
 		t := s.tallyOf(l, s.ordersIn(period{from, to}), nil)
 		days = append(days, Day{Date: s.date(from), Matched: t.matched(), Stopped: s.sum(t.totals[stopped]),
 			Flagged: s.sum(t.totals[flagged]), Missed: s.sum(t.totals[missed]), Good: s.sum(t.totals[good]),
-			Blocked: s.sum(t.totals[blocked]), Pending: s.sum(t.totals[pending])})
+			Blocked: s.sum(t.totals[blocked]), Pending: s.sum(t.totals[pending]), Held: s.sum(t.totals[held]),
+			Challenged: s.sum(t.totals[challenged]), Cancelled: s.sum(t.totals[cancelled])})
 		from = to
 	}
 	return days

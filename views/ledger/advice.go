@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"strings"
 
 	"weir/topology/rule"
 	"weir/topology/spelling"
@@ -15,6 +16,7 @@ const (
 	raiseLimit   = "raise_limit"
 	backToShadow = "back_to_shadow"
 	goLive       = "go_live"
+	holdOut      = "hold_out"
 )
 
 // minFraudsters keeps one fraudster with many orders from vouching for a rule.
@@ -45,20 +47,14 @@ func adviceFor(l *line, t *tally) Advice {
 		return Advice{keep, "Not running", "It is " + l.state + ", so it judges no orders."}
 	}
 	bar, inShadow := alertingBars, l.rule.State == rule.Shadow
-	if isRefusal(l.rule.ActionAt(l.rule.Score)) {
+	if isRefusal(l.action()) {
 		bar = refusingBars
 	}
-	p := accuracy.NewProportion(int64(t.settledFraud), int64(t.settled))
-	verb := " were"
-	if t.settled == 1 {
-		verb = " was"
-	}
-	why := fmt.Sprintf("%d of %s fraud (%.0f%% to %.0f%%).", t.settledFraud,
-		spelling.Count(t.settled, "settled match")+verb, 100*p.Low, 100*p.High)
+	p, why := t.precision()
 	// Fraud that is already known can prove a rule before any of its orders has settled.
-	if floor := accuracy.NewProportion(int64(t.fraud()), int64(t.matched())); floor.Low > p.Low && floor.Low >= bar.sound {
+	if floor := (ratio{t.proven, t.matched()}).proportion(); floor.Low > p.Low && floor.Low >= bar.sound {
 		p = accuracy.Proportion{Low: floor.Low, High: 1}
-		why = fmt.Sprintf("%d of %d matches are already known as fraud.", t.fraud(), t.matched())
+		why = fmt.Sprintf("%d of %d matches are already known as fraud.", t.proven, t.matched())
 	}
 	isSound := p.Low >= bar.sound
 	switch {
@@ -77,8 +73,69 @@ func adviceFor(l *line, t *tally) Advice {
 		return Advice{raiseLimit, "Raise its limit", why}
 	case t.matched() == 0:
 		why = "This version hasn't matched any order."
-	case t.settled == 0:
+	case t.bounds() != nil:
+		return adviceOnUnproven(l, t.bounds(), why)
+	case t.settled.of == 0:
 		why = "None of its matches has settled yet."
 	}
 	return Advice{tooEarly, "Too early to say", why}
+}
+
+// adviceOnUnproven says how to find out about the orders that a rule kept from going through.
+func adviceOnUnproven(l *line, b *Bounds, why string) Advice {
+	switch {
+	case b.Unproven < minSample:
+	case l.rule.Holdout != nil:
+		why += " Its hold-out will tell, once more of its orders have settled."
+	case l.canHoldOut():
+		return Advice{holdOut, "Add a hold-out", why + " A hold-out lets a few matches through to find out."}
+	default:
+		why += " Decide their cases, or label them, to find out."
+	}
+	return Advice{tooEarly, "Too early to say", why}
+}
+
+// canHoldOut reports whether a hold-out would be valid for the rule, and let orders through.
+func (l *line) canHoldOut() bool {
+	return l.rule.State == rule.Live && isRefusal(l.action()) && l.rule.AddTo == nil
+}
+
+// precision returns the range of a rule's precision, and the sentences behind it. The orders that got past a rule are no
+// sample of its matches, unless a hold-out drew them.
+func (t *tally) precision() (accuracy.Proportion, string) {
+	b, known, noun := t.bounds(), t.settled, "settled match"
+	if b != nil && t.heldOut.of >= minSample {
+		b, known, noun = nil, t.heldOut, "settled held-out order"
+	}
+	found := fmt.Sprintf("%d of %s %s fraud", known.fraud, spelling.Count(known.of, noun), was(known.of))
+	if b == nil {
+		p := known.proportion()
+		return p, fmt.Sprintf("%s (%.0f%% to %.0f%%).", found, 100*p.Low, 100*p.High)
+	}
+	if known.of == 0 {
+		found = "None of its matches has settled"
+	}
+	return accuracy.Proportion{Low: b.Low, High: b.High}, fmt.Sprintf(
+		"%s, and %s. Such orders get no chargeback, so its precision is between %.0f%% and %.0f%%.", found,
+		t.describeUnproven(), 100*b.Low, 100*b.High)
+}
+
+// describeUnproven returns a text such as "80 failed a challenge and 1 was cancelled".
+func (t *tally) describeUnproven() string {
+	var parts []string
+	for c, n := range t.unproven {
+		fates := [columns]string{held: was(n) + " held", blocked: was(n) + " blocked", challenged: "failed a challenge",
+			cancelled: was(n) + " cancelled", pending: "went unpaid"}
+		if n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", fates[c]))
+		}
+	}
+	return strings.Join(parts, " and ")
+}
+
+func was(n int) string {
+	if n == 1 {
+		return "was"
+	}
+	return "were"
 }

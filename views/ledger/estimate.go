@@ -58,7 +58,7 @@ func (r *reader) represent(answer *assessment.Record, total int64, currency stri
 	}
 }
 
-// estimate returns the fraud among the orders without a label that a rule blocked, or any rule if the line is nil. It
+// estimate returns the fraud among the orders without a label that a rule refused, or any rule if the line is nil. It
 // returns nil if no hold-out covers any of them.
 func (s *snapshot) estimate(l *line, orders []order) *Estimate {
 	var e Estimate
@@ -66,7 +66,7 @@ func (s *snapshot) estimate(l *line, orders []order) *Estimate {
 	for i := range orders {
 		o := &orders[i]
 		if by := o.blocker; by != nil && (l == nil || l == by) && by.sample.orders >= minSample &&
-			o.columnOf(by) == blocked && o.Currency == s.exchange.Base {
+			slices.Contains([]column{blocked, challenged}, o.columnOf(by)) && o.Currency == s.exchange.Base {
 			blockedBy[by] += o.Amount
 			e.Orders++
 		}

@@ -1,28 +1,53 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // fate says whether the shop lost an order's value, should the order be fraud.
 type fate uint8
 
 const (
-	wentThrough fate = iota // it was shipped or disputed, or is paid and not cancelled
-	refused                 // weir's last answer blocked or challenged it, and it wasn't paid
-	cancelled               // the shop ended it before it shipped
+	wentThrough fate = iota // it was shipped or disputed, or is paid and neither held nor cancelled
+	refused                 // weir blocked or challenged it, and it wasn't paid
+	onHold                  // it must not ship, and hasn't been cancelled yet
+	calledOff               // the shop ended it before it shipped
 	unpaid                  // it was declined or abandoned
 )
 
+const (
+	// recordWithin is how long a status may take to reach the row. A shop that asks for verdicts can cancel sooner.
+	recordWithin = time.Minute
+	// assumedDispatch is the age at which an order has probably left a shop that reports no shipments.
+	assumedDispatch = 24 * time.Hour
+)
+
+// standing is what an order's row, and its last answer, say about its fate.
+type standing struct {
+	fate          fate
+	wasChallenged bool // the refusal was a challenge; or, if it is unpaid, 3-D Secure failed
+	wasHeld       bool // in time: before it shipped, was disputed or was cancelled
+	suspected     bool // it is fraud only because the shop ended it as such
+	cancelledAt   event.UnixMilli
+	refusedBy     []string // the rules behind a recorded refusal, which outlasts the answer
+}
+
+// isKeptBack reports whether the order can't become good by age, even if it looks paid.
+func (s *standing) isKeptBack() bool { return s.fate == refused || s.fate == onHold }
+
 // course is what an order's events say about its payment.
 type course struct {
-	attempted, declined, approved, disputed bool
-	voided, refunded                        event.UnixMilli // of the latest such event; 0 if there is none
+	attempted, approved, failed3DS bool
+	disputed                       event.UnixMilli // of the first such event; 0 if there is none
+	voided, refunded               event.UnixMilli // of the latest one
 }
 
 func courseOf(row *table.Order) (c course) {
@@ -31,7 +56,7 @@ func courseOf(row *table.Order) (c course) {
 		case event.PaymentAttempted:
 			c.attempted = true
 		case event.PaymentFailed:
-			c.attempted, c.declined = true, true
+			c.attempted, c.failed3DS = true, c.failed3DS || e.Checks.GetThreeDSecure() == event.CheckFail
 		case event.PaymentAuthorized, event.PaymentCaptured:
 			c.approved = true
 			if !e.Undone {
@@ -42,7 +67,7 @@ func courseOf(row *table.Order) (c course) {
 		case event.PaymentRefunded:
 			c.refunded = event.UnixMilli(e.AtMs)
 		case event.PaymentDisputed, event.PaymentDisputeClosed:
-			c.disputed = true
+			c.disputed = cmp.Or(c.disputed, event.UnixMilli(e.AtMs))
 		case event.PaymentFraudWarning:
 			c.approved = true
 		}
@@ -52,35 +77,86 @@ func courseOf(row *table.Order) (c course) {
 
 func hasShipped(row *table.Order) bool { return row.DispatchedAtMs != 0 || row.DeliveredAtMs != 0 }
 
-// fateOf returns an order's fate and, if it was cancelled, the time of that. The answer may be nil.
-func (b *basis) fateOf(row *table.Order, refusal *assessment.Record) (fate, event.UnixMilli) {
-	c := courseOf(row)
-	handedOver := row.CapturedMinor > 0 &&
-		(row.Terms.GetOrigin() == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone)
-	// A shopper may have passed a challenge without weir hearing of it, so only a visible failure counts.
-	isRefused := refusal != nil && (refusal.Action == assessment.Block || c.declined || row.CancelledAtMs != 0)
-	switch {
-	case c.disputed || hasShipped(row) || handedOver:
-		return wentThrough, 0
-	case isRefused && !c.approved:
-		return refused, 0
+// earliest returns the first of the times that aren't 0, or never.
+func earliest(times ...event.UnixMilli) event.UnixMilli {
+	return slices.Min(append(slices.DeleteFunc(times, func(at event.UnixMilli) bool { return at == 0 }), never))
+}
+
+// standingOf returns an order's standing. The answer may be nil.
+func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s standing) {
+	c, status := courseOf(row), statusOf(row, refusal)
+	lostAt := earliest(c.disputed, event.UnixMilli(row.DispatchedAtMs), event.UnixMilli(row.DeliveredAtMs))
+	if row.CapturedMinor > 0 &&
+		(row.Terms.GetOrigin() == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone) {
+		return standing{fate: wentThrough} // it was handed over at once
 	}
-	ends := []event.UnixMilli{event.UnixMilli(row.CancelledAtMs)}
-	if row.CapturedMinor == 0 {
-		ends = append(ends, c.voided)
+	endedAt := b.endOf(row, c)
+	isPaid := endedAt == never && (c.approved || b.isPaid(row))
+	switch {
+	case lostAt != never:
+		s.fate, s.wasHeld = wentThrough, b.isHeldAt(row, lostAt-1)
+	// If a shop reports no approvals, a shopper may have passed a challenge without weir hearing of it.
+	case !c.approved && (status == outcome.Blocked || status == outcome.Challenged && !isPaid):
+		s.fate, s.wasChallenged = refused, status == outcome.Challenged
+		s.refusedBy = outcome.ChangeAt(row, never).GetRules()
+	case endedAt != never && (c.approved || !c.attempted):
+		soon := endedAt.Add(recordWithin)
+		isListed := len(outcome.ChangeAt(row, soon).GetLists()) > 0 // so it isn't held for the cancellation itself
+		s.fate, s.cancelledAt = calledOff, endedAt
+		s.wasHeld = b.isHeldAt(row, endedAt-1) || isListed && b.isHeldAt(row, soon)
+	case endedAt == never && b.isHeldAt(row, never):
+		s.fate, s.wasHeld = onHold, true
+	case isPaid:
+		s.fate = wentThrough
+	default:
+		s.fate, s.wasChallenged = unpaid, c.failed3DS
+	}
+	s.suspected = s.fate != wentThrough && isOnlySuspected(row)
+	return s
+}
+
+// statusOf returns an order's risk status. The answer stands in for a row that has none, such as an earlier version's.
+func statusOf(row *table.Order, refusal *assessment.Record) outcome.Status {
+	switch {
+	case len(row.Statuses) > 0 || refusal == nil:
+		return outcome.StatusOf(row)
+	case refusal.Action == assessment.Block:
+		return outcome.Blocked
+	}
+	return outcome.Challenged
+}
+
+// endOf returns when the shop cancelled, voided or wholly refunded an order, or never.
+func (b *basis) endOf(row *table.Order, c course) event.UnixMilli {
+	if row.CapturedMinor != 0 {
+		c.voided = 0
 	}
 	// If a shop reports no shipments, a refund doesn't show that it kept the goods.
-	if b.ships && row.RefundedMinor > 0 && row.RefundedMinor >= row.CapturedMinor {
-		ends = append(ends, c.refunded)
+	if !b.ships || row.RefundedMinor <= 0 || row.RefundedMinor < row.CapturedMinor {
+		c.refunded = 0
 	}
-	ends = slices.DeleteFunc(ends, func(at event.UnixMilli) bool { return at == 0 })
-	switch {
-	case len(ends) > 0 && (c.approved || !c.attempted):
-		return cancelled, slices.Min(ends)
-	case len(ends) == 0 && (c.approved || b.isPaid(row)):
-		return wentThrough, 0
+	return earliest(event.UnixMilli(row.CancelledAtMs), c.voided, c.refunded)
+}
+
+// isHeldAt reports whether an order was held at a time. Without shipments, every old order looks as if it could still
+// be held, so it must also have been stopped while it was new.
+func (b *basis) isHeldAt(row *table.Order, at event.UnixMilli) bool {
+	dispatch := event.UnixMilli(links.TimeOf(row)).Add(assumedDispatch)
+	return outcome.StatusAt(row, at) == outcome.Held &&
+		(b.ships || outcome.StatusAt(row, min(at, dispatch)) != outcome.Approved)
+}
+
+// isOnlySuspected reports whether nothing but the shop's own cancellation or refund says that an order is fraud. Shops
+// do that because a rule matched, often automatically, so it can't show that the rule was right.
+func isOnlySuspected(row *table.Order) (suspected bool) {
+	for _, o := range outcome.Against(row) {
+		if o.Source == outcome.Cancellation || o.Source == outcome.Marked {
+			suspected = true
+		} else if o.Kind == outcome.Fraud {
+			return false
+		}
 	}
-	return unpaid, 0
+	return suspected
 }
 
 // isPaid reports whether an order would become good by age if it had no label. That covers the shops that don't report

@@ -41,7 +41,7 @@ func (v *alertsView) Put(key derived.Key, row *table.Case) error {
 	return nil
 }
 
-// notable is a row with a matched, refused or fraudulent order.
+// notable is a row with a matched, held, refused or fraudulent order.
 type notable struct {
 	key    derived.Key
 	orders []detail
@@ -55,13 +55,13 @@ type notable struct {
 // detail has what the ledger needs of a notable order, except what changes with time or exchange rates.
 type detail struct {
 	derived.Fact
-	counts               period // when matches of its id are its own
-	knownAt, cancelledAt event.UnixMilli
-	fate                 fate
-	person               links.Key
-	worth, total         int64
-	worthIn, totalIn     string   // currencies
-	exposure             exposure // only of fraud
+	counts           period // when matches of its id are its own
+	knownAt          event.UnixMilli
+	standing         standing
+	person           links.Key
+	worth, total     int64
+	worthIn, totalIn string   // currencies
+	exposure         exposure // only of fraud
 }
 
 func (f *follower) read(ctx context.Context, cfg *Config, known basis) (*snapshot, error) {
@@ -113,11 +113,11 @@ func (f *follower) read(ctx context.Context, cfg *Config, known basis) (*snapsho
 // countFacts counts the orders of all rows but the notable ones, which it returns. It also returns the basis that the
 // orders show.
 func (r *reader) countFacts(facts *derived.Facts, cfg *Config) (found basis, rows []*notable) {
-	ids := make(map[uint64]string, len(r.evidence.traces)+len(facts.Frauds))
+	ids := make(map[uint64]string, len(r.evidence.traces)+len(facts.Notable))
 	for id := range r.evidence.traces {
 		ids[derived.Key{ID: id}.Ref().Hash] = id
 	}
-	for ref, id := range facts.Frauds {
+	for ref, id := range facts.Notable {
 		ids[ref.Hash] = id
 	}
 	var mayBeNotable [1 << 16]bool // saves looking up most orders
@@ -187,7 +187,7 @@ func (r *reader) detailsOf(id string, row *table.Order) (all []detail) {
 		d := detail{Fact: derived.FactOf(o), counts: counts, person: personOf(id, o), total: o.TotalMinor,
 			totalIn: o.Currency}
 		d.worth, d.worthIn = accuracy.TotalOf(o, query.Exchange{})
-		d.fate, d.cancelledAt = r.fateOf(o, r.claimTrace(id, counts).refusal)
+		d.standing = r.standingOf(o, r.claimTrace(id, counts).refusal)
 		if d.Fraud {
 			d.knownAt, d.exposure = outcome.Labelled(o, outcome.Ever).KnownAt, exposureOf(r.set, id, o)
 		}
@@ -198,12 +198,8 @@ func (r *reader) detailsOf(id string, row *table.Order) (all []detail) {
 
 // addDetail has the same effect as add with the order's row.
 func (r *reader) addDetail(id string, d *detail) {
-	o := order{fate: d.fate, person: d.person}
-	if r.judgeFact(&o, &d.Fact); r.evidence.traces[id] == nil && !o.Fraud {
-		r.count(&o)
-		return
-	}
-	if o.fate == refused {
+	o := order{standing: d.standing, person: d.person}
+	if r.judgeFact(&o, &d.Fact); o.isKeptBack() {
 		o.Good = d.Good // never by age
 	}
 	o.Amount, o.Currency = d.worth, d.worthIn
@@ -214,6 +210,6 @@ func (r *reader) addDetail(id string, d *detail) {
 	if o.Fraud {
 		counts.to, o.gaps = min(counts.to, d.knownAt), r.evidence.gapsOf(d.exposure)
 	}
-	o.addMatches(t, counts, d.cancelledAt)
+	r.addMatches(&o, t, counts)
 	r.keep(&o, t, d.total, d.totalIn)
 }

@@ -125,10 +125,10 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 		"may be missing.")
 	since := event.UnixMilli(s.answersSince.UnixMilli())
 	add(!s.answersSince.IsZero() && p.from < since, "answers", "Answers given at checkout before %s have expired "+
-		"(decide.retention), so earlier blocked orders are missing.", s.date(since))
+		"(decide.retention), so earlier blocked orders may be missing.", s.date(since))
 	all := &l.All
 	leftOut := all.Stopped.LeftOut + all.Flagged.LeftOut + all.Failed.LeftOut + all.Missed.LeftOut + all.Good.LeftOut +
-		all.Blocked.LeftOut + all.Pending.LeftOut
+		all.Blocked.LeftOut + all.Pending.LeftOut + all.Held.LeftOut + all.Challenged.LeftOut + all.Cancelled.LeftOut
 	add(leftOut > 0, "unconverted", "The amounts leave out %s without a total or an exchange rate.",
 		spelling.Count(leftOut, "order"))
 	return notes

@@ -55,9 +55,20 @@ func TestEachCourseOfAnOrderHasItsColumn(t *testing.T) {
 		{"pay ship", "", "good"},
 		{"good", assessment.Block, "good"},
 		{"", assessment.Block, "blocked"},
-		{"", assessment.Challenge, "pending"},
+		{"", assessment.Challenge, "challenged"},
+		{"challenged try fail3ds", assessment.Challenge, "challenged"},
+		{"challenged pay approved ship", assessment.Challenge, "good"},
+		{"blocked:large", "", "blocked"}, // the answer has expired
+		{"blocked reject", assessment.Block, "blocked"},
 		{"try decline", "", "pending"},
-		{"pay cancel refund", "", "pending"},
+		{"pay cancel refund", "", "cancelled"},
+		{"pay review reject refund", "", "cancelled"}, // cancelling for fraud proves nothing
+		{"pay review reject warn", "", "stopped"},
+		{"pay held", "", "held"},
+		{"pay fraud held", "", "held"},
+		{"pay fraud held cancel", "", "stopped"},
+		{"pay fraud held ship", "", "flagged"},
+		{"pay held approved ship", "", "good"},
 	} {
 		s := newShop(t, testRules)
 		s.order("other", "ann", "5 EUR", 0, "pay ship")
@@ -69,6 +80,7 @@ func TestEachCourseOfAnOrderHasItsColumn(t *testing.T) {
 		name, want := fmt.Sprintf("%q, answer %q", c.steps, c.answer), c.want+" 1 (100.00 EUR)"
 		expect(t, name, describe(&l.Rules[0].Account), want)
 		expect(t, name+", all rules", describe(&l.All), want)
+		expect(t, name+", matched", l.All.Matched, 1)
 	}
 }
 

@@ -25,6 +25,19 @@ type line struct {
 
 func (l *line) isRunning() bool { return l.rule != nil && l.rule.State.Evaluated() }
 
+// isUnchangedSince reports whether the rule already had its current version at a time.
+func (l *line) isUnchangedSince(at event.UnixMilli) bool {
+	return l.rule != nil && (l.rule.Version == 1 || at >= l.changed)
+}
+
+// action returns what the rule asks for, or "" if it was removed.
+func (l *line) action() assessment.Action {
+	if l.rule == nil {
+		return ""
+	}
+	return l.rule.ActionAt(l.rule.Score)
+}
+
 // isAboutFraud reports whether a rule belongs in the ledger.
 func isAboutFraud(r *rule.Rule) bool {
 	return r.Typology != rule.Operations && r.Action != assessment.Approve
@@ -36,7 +49,7 @@ type match struct {
 	at      event.UnixMilli
 	live    bool // the rule wasn't in shadow
 	current bool // the rule had the version that it has now
-	stopped bool // it was a reason of the answer that refused the order, or it preceded the cancellation
+	stopped bool // it was a reason for the refusal, or the order was held or cancelled after it
 }
 
 // trace is what alerts and answers say about one order.
@@ -191,8 +204,7 @@ func (e *evidence) addAnswer(r *assessment.Record, latest bool) {
 	add := func(id, title string, live, stopped bool) *line {
 		l := e.lineOf(id, title)
 		if l != nil {
-			e.addMatch(r.OrderID, match{line: l, at: at, live: live, stopped: stopped,
-				current: l.rule != nil && (l.rule.Version == 1 || at >= l.changed)})
+			e.addMatch(r.OrderID, match{line: l, at: at, live: live, stopped: stopped, current: l.isUnchangedSince(at)})
 		}
 		return l
 	}

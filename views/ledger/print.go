@@ -52,6 +52,21 @@ func (s *Share) text() string {
 	return accuracy.Proportion{Value: s.Value, Low: s.Low, High: s.High, Of: int64(s.Of)}.String()
 }
 
+// precisionText formats the bounds if there are any, because the precision alone would mislead.
+func (a *Account) precisionText() string {
+	if b := a.Bounds; b != nil {
+		return fmt.Sprintf("%.0f–%.0f%% (%d unproven)", 100*b.Low, 100*b.High, b.Unproven)
+	}
+	return a.Precision.text()
+}
+
+func (a *Account) heldText() string {
+	if a.HeldFraud == 0 {
+		return a.Held.text()
+	}
+	return fmt.Sprintf("%s (%d known as fraud)", a.Held.text(), a.HeldFraud)
+}
+
 func (e *Estimate) text() string {
 	return fmt.Sprintf("%s (%s to %s) in %s; %d of %d held-out orders were fraud, and %d are still young",
 		e.Amount.Text(), e.Low.Text(), e.High.Text(), spelling.Count(e.Orders, "order"), e.Fraud, e.HeldOut, e.Waiting)
@@ -70,11 +85,13 @@ func (l *Ledger) Print(out io.Writer) error {
 	fmt.Fprintf(w, "fraud stopped\t%s\nfraud flagged, but not stopped\t%s\nfraud that failed anyway\t%s\n"+
 		"fraud missed\t%s\ngood orders hit\t%s\nblocked without a label\t%s\n", all.Stopped.text(), all.Flagged.text(),
 		all.Failed.text(), all.Missed.text(), all.Good.text(), all.Blocked.text())
+	fmt.Fprintf(w, "failed a challenge\t%s\n", all.Challenged.text())
 	if all.Estimate != nil {
 		fmt.Fprintf(w, "  estimated fraud\t%s\n", all.Estimate.text())
 	}
+	fmt.Fprintf(w, "held, not yet cancelled\t%s\ncancelled without proof\t%s\n", all.heldText(), all.Cancelled.text())
 	fmt.Fprintf(w, "pending\t%s\nprecision\t%s\nshare of good orders hit\t%s\n", all.Pending.text(),
-		all.Precision.text(), all.GoodShare.text())
+		all.precisionText(), all.GoodShare.text())
 	if l.Unjudged.Orders > 0 {
 		fmt.Fprintf(w, "fraud not judged\t%s\n", l.Unjudged.text())
 	}
@@ -87,16 +104,17 @@ func (l *Ledger) Print(out io.Writer) error {
 }
 
 func (l *Ledger) printRules(w io.Writer) {
-	fmt.Fprint(w, "\nRULE\tSTATE\tSTOPPED\tFLAGGED\tMISSED\tGOOD HIT\tBLOCKED\tPENDING\tPRECISION\tONLY\tADVICE\n")
+	fmt.Fprint(w, "\nRULE\tSTATE\tSTOPPED\tFLAGGED\tMISSED\tGOOD HIT\tBLOCKED\tCHALLENGED\tHELD\tCANCELLED\t"+
+		"PENDING\tPRECISION\tONLY\tADVICE\n")
 	idle := 0
 	for _, r := range l.Rules {
-		if r.Matched == 0 && len(l.Rules) > 1 {
+		if r.Matched == 0 && r.Jump == nil && len(l.Rules) > 1 {
 			idle++
 			continue
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\t%d\t%s\n", r.ID, r.State, r.Stopped.cell(), r.Flagged.cell(),
-			r.Missed.cell(), r.Good.cell(), r.Blocked.cell(), r.Pending.Orders, r.Precision.text(), r.Only.Orders,
-			r.Advice.Text)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%d\t%s\t%d\t%s\n", r.ID, r.State, r.Stopped.cell(),
+			r.Flagged.cell(), r.Missed.cell(), r.Good.cell(), r.Blocked.cell(), r.Challenged.Orders, r.Held.Orders,
+			r.Cancelled.Orders, r.Pending.Orders, r.precisionText(), r.Only.Orders, r.Advice.Text)
 	}
 	if idle > 0 {
 		fmt.Fprintf(w, "%s matched no order.\n", spelling.Count(idle, "rule"))

@@ -84,6 +84,9 @@ func highlightsOf(l *Ledger) []Highlight {
 		r := &l.Rules[i]
 		add("jump", r.ID, r.Title, "%s.", r.Jump.phrase())
 	}
+	if l.All.Held.Orders > 0 {
+		add("held", "", "Held orders", "are waiting to be cancelled or released: %s.", l.All.heldText())
+	}
 	if r := topRule(l, func(r *Rule) *Sum { return &r.Stopped }); r != nil {
 		add("stopped", r.ID, r.Title, "stopped the most fraud: %s.", r.Stopped.text())
 	}
@@ -104,6 +107,12 @@ func highlightsOf(l *Ledger) []Highlight {
 	}
 	if r := topRule(l, func(r *Rule) *Sum { return &r.Blocked }); r != nil {
 		add("blocked", r.ID, r.Title, "refused orders at checkout that have no label: %s.", r.Blocked.text())
+	}
+	if r := topRule(l, func(r *Rule) *Sum { return &r.Challenged }); r != nil {
+		add("challenged", r.ID, r.Title, "challenged orders that didn't pass: %s.", r.Challenged.text())
+	}
+	if r := topRule(l, func(r *Rule) *Sum { return &r.Cancelled }); r != nil {
+		add("cancelled", r.ID, r.Title, "matched orders that were cancelled without proof of fraud: %s.", r.Cancelled.text())
 	}
 	return all[:min(len(all), maxHighlights)]
 }

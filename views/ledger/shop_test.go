@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/sim"
@@ -35,6 +37,8 @@ type testShop struct {
 	answers []assessment.Record
 	now     time.Duration // since monday
 	events  int
+
+	statuses map[string][]*table.StatusChange // by order, as a view server would have recorded them
 }
 
 func newShop(t testing.TB, rules string) *testShop {
@@ -48,7 +52,7 @@ func newShop(t testing.TB, rules string) *testShop {
 	for _, topic := range []string{topology.Orders, topology.Payments, topology.Shipments} {
 		parsers[topic] = event.Canonical()
 	}
-	s := &testShop{t: t, now: 40 * days}
+	s := &testShop{t: t, now: 40 * days, statuses: map[string][]*table.StatusChange{}}
 	s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: time.Minute},
 		simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
 			Metrics: metric.NewCurrent(none), Rules: rule.NewCurrent(set), UpTo: topology.GroupAlerts})...)
@@ -59,7 +63,10 @@ func newShop(t testing.TB, rules string) *testShop {
 	s.cfg = Config{Zone: time.UTC, Maturity: 30 * days,
 		Orders: func(ctx context.Context, fn func(string, *table.Order)) error {
 			fn("newest", &table.Order{LastAtMs: int64(after(s.now))}) // orders age with the newest event
-			return each(ctx, fn)
+			return each(ctx, func(id string, row *table.Order) {
+				row.Statuses = s.statuses[id]
+				fn(id, row)
+			})
 		},
 		Alerts:   rowsOf[table.Case](s, topology.GroupAlerts),
 		Progress: func() query.Progress { return query.Progress{Watermark: after(s.now)} },
@@ -105,16 +112,26 @@ func (s *testShop) send(kind event.Type, id string, at event.UnixMilli, fields s
 }
 
 // order places an order, and then sends one event a minute. `buyer` is its customer, and `total` reads "100 EUR".
+// A step can also be a risk status, with its rule as in "blocked:huge", or "wait", which takes two days.
 func (s *testShop) order(id, buyer, total string, at time.Duration, steps string) {
 	amount, currency, _ := strings.Cut(total, " ")
 	s.send(event.OrderCreated, id, after(at), fmt.Sprintf(`,"customer_id":%q,"total":%q,"currency":%q`, buyer, amount,
 		currency))
-	for i, step := range strings.Fields(steps) {
+	for step := range strings.FieldsSeq(steps) {
+		at += time.Minute
+		if name, ruleID, _ := strings.Cut(step, ":"); slices.Contains(outcome.Statuses, outcome.Status(name)) {
+			s.statuses[id] = append(s.statuses[id],
+				&table.StatusChange{Status: name, AtMs: int64(after(at)), Rules: strings.Fields(ruleID)})
+			continue
+		} else if step == "wait" {
+			at += 2 * days
+			continue
+		}
 		kind, ok := event.ParseType(map[string]string{"try": "payment.attempted", "decline": "payment.failed",
 			"authorize": "payment.authorized", "pay": "payment.captured", "void": "payment.voided",
 			"refund": "payment.refunded", "dispute": "payment.disputed", "warn": "payment.fraud_warning",
 			"ship": "shipment.dispatched", "cancel": "order.cancelled", "fraud": "order.labelled_fraud",
-			"good": "order.labelled_good"}[step])
+			"good": "order.labelled_good", "reject": "order.cancelled", "fail3ds": "payment.failed"}[step])
 		if !ok {
 			s.t.Fatalf("unknown step %q", step)
 		}
@@ -124,7 +141,8 @@ func (s *testShop) order(id, buyer, total string, at time.Duration, steps string
 		} else if kind.IsShipment() {
 			fields = fmt.Sprintf(`,"shipment_id":"s-%s"`, id)
 		}
-		s.send(kind, id, after(at+time.Duration(i+1)*time.Minute), fields)
+		fields += map[string]string{"reject": `,"reason":"fraud"`, "fail3ds": `,"checks":{"three_d_secure":"fail"}`}[step]
+		s.send(kind, id, after(at), fields)
 		if err := s.cluster.Settle(); err != nil { // a label needs its order's row
 			s.t.Fatal(err)
 		}
@@ -168,9 +186,11 @@ func (s *testShop) rule(id string) Rule {
 // describe lists the columns of an account that have orders, as in "stopped 1 (100.00 EUR)".
 func describe(a *Account) string {
 	var parts []string
-	for i, sum := range []Sum{a.Stopped, a.Flagged, a.Failed, a.Good, a.Blocked, a.Pending, a.Missed} {
+	names := strings.Fields("stopped flagged failed good held blocked challenged cancelled pending missed")
+	for i, sum := range []Sum{a.Stopped, a.Flagged, a.Failed, a.Good, a.Held, a.Blocked, a.Challenged, a.Cancelled,
+		a.Pending, a.Missed} {
 		if sum.Orders > 0 {
-			parts = append(parts, strings.Fields("stopped flagged failed good blocked pending missed")[i]+" "+sum.cell())
+			parts = append(parts, names[i]+" "+sum.cell())
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -86,20 +86,24 @@ func (b *basis) judgesLike(other basis) bool {
 	return *b == other
 }
 
-// order is a fraudulent, matched or refused order.
+// order is a fraudulent, matched, held or refused order.
 type order struct {
 	accuracy.Order
+	standing
 	at       event.UnixMilli
 	person   links.Key
-	decided  bool // an analyst has labelled it
-	labelled bool // the shop or a file has
-	fate     fate
+	decided  bool    // an analyst has labelled it
+	labelled bool    // the shop or a file has
 	young    bool    // a dispute may still arrive
 	judged   bool    // rules saw it, and their alerts haven't expired
 	matches  []match // one for each rule, made before any fraud was known
 	gaps     []*line // see evidence.gapsOf
 	blocker  *line   // the rule whose hold-out represents it, if it was refused
+	sampler  *line   // the rule whose hold-out let it through
 }
+
+// isProven reports whether an order is fraud by more than a suspicion.
+func (o *order) isProven() bool { return o.Fraud && !o.suspected }
 
 // snapshot is the result of one pass. It is never modified afterwards.
 type snapshot struct {
@@ -201,7 +205,6 @@ type reader struct {
 	snapshot
 	evidence *evidence
 	seen     map[*trace]bool
-	heldOut  []order               // each with its rule as `blocker`
 	firsts   map[string]firstOrder // by rule and entity; see represent
 	arrivals []arrival             // one for each time at which a running rule was changed
 }
@@ -263,21 +266,20 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 		o.decided, o.labelled = o.decided || isDecision, o.labelled || !isDecision
 	}
 	r.judge(&o, r.maturity.NowFor(row), event.UnixMilli(first.ArrivedAtMs), first.Imported)
-	if r.evidence.traces[id] == nil && !o.Fraud {
+	if r.evidence.traces[id] == nil && !o.Fraud && len(row.Statuses) == 0 {
 		r.count(&o)
 		return
 	}
 	t := r.claimTrace(id, counts)
-	var cancelledAt event.UnixMilli
-	if o.fate, cancelledAt = r.fateOf(row, t.refusal); o.fate == refused && result.Source == outcome.Age {
-		o.Good = false // the shop reports no approvals, so only the answer shows that it wasn't paid
+	if o.standing = r.standingOf(row, t.refusal); o.isKeptBack() && result.Source == outcome.Age {
+		o.Good = false
 	}
 	o.Amount, o.Currency = accuracy.TotalOf(row, r.exchange)
 	o.person = personOf(id, row)
 	if o.Fraud {
 		counts.to, o.gaps = min(counts.to, result.KnownAt), r.evidence.gapsOf(exposureOf(r.set, id, row))
 	}
-	o.addMatches(t, counts, cancelledAt)
+	r.addMatches(&o, t, counts)
 	r.keep(&o, t, row.TotalMinor, row.Currency)
 }
 
@@ -328,18 +330,32 @@ func personOf(id string, row *table.Order) links.Key {
 }
 
 // addMatches merges each rule's matches of a period into one.
-func (o *order) addMatches(t *trace, counts period, cancelledAt event.UnixMilli) {
-	for _, m := range t.matches {
+func (r *reader) addMatches(o *order, t *trace, counts period) {
+	matches := slices.Clip(t.matches)
+	for _, id := range o.refusedBy {
+		if l := r.lines[id]; l != nil && t.refusal == nil {
+			matches = append(matches, match{line: l, at: o.at, live: true, current: l.isUnchangedSince(o.at), stopped: true})
+		}
+	}
+	for _, m := range matches {
 		if !counts.has(m.at) {
 			continue
 		}
-		m.stopped = o.fate == refused && m.stopped || o.fate == cancelled && m.live && m.at <= cancelledAt
+		m.stopped = o.fate == refused && m.stopped || m.live && o.isStoppedAfter(m)
 		if own := o.matchOf(m.line); own == nil {
 			o.matches = append(o.matches, m)
 		} else {
 			own.live, own.current, own.stopped = own.live || m.live, own.current || m.current, own.stopped || m.stopped
 		}
 	}
+}
+
+// isStoppedAfter reports whether a live match can have stopped an order that no answer refused.
+func (o *order) isStoppedAfter(m match) bool {
+	if o.fate == unpaid { // the checkout may have asked under a cart's id
+		return o.wasChallenged && !o.Fraud && m.line.action() == assessment.Challenge
+	}
+	return o.fate == onHold || o.fate == calledOff && m.at <= o.cancelledAt
 }
 
 func (o *order) matchOf(l *line) *match {
@@ -352,12 +368,11 @@ func (o *order) matchOf(l *line) *match {
 // keep stores an order. The total is in the order's own currency.
 func (r *reader) keep(o *order, t *trace, total int64, currency string) {
 	r.count(o)
-	if t.heldOut != nil && o.fate != refused {
-		r.heldOut = append(r.heldOut, *o)
-		r.heldOut[len(r.heldOut)-1].blocker = t.heldOut
+	if o.fate != refused {
+		o.sampler = t.heldOut
 	}
 	r.orders = append(r.orders, *o)
-	if o.fate == refused {
+	if o.fate == refused && t.refusal != nil {
 		r.represent(t.refusal, total, currency)
 	}
 }
@@ -378,7 +393,7 @@ func (r *reader) count(o *order) {
 // addBlocked adds an order that has no events, because it was blocked. Other answers without events are left out: they
 // may be about carts that became orders under another id.
 func (r *reader) addBlocked(t *trace) {
-	o := order{at: event.UnixMilli(t.refusal.At.UnixMilli()), fate: refused, young: true, judged: true}
+	o := order{at: event.UnixMilli(t.refusal.At.UnixMilli()), standing: standing{fate: refused}, young: true, judged: true}
 	asked := &t.refusal.Asked
 	total, err := strconv.ParseInt(asked.Amount, 10, 64)
 	if err == nil {
@@ -387,7 +402,7 @@ func (r *reader) addBlocked(t *trace) {
 			o.Amount, o.Currency = minor, r.exchange.Base
 		}
 	}
-	o.addMatches(t, period{to: never}, 0)
+	r.addMatches(&o, t, period{to: never})
 	r.keep(&o, t, total, asked.Currency)
 }
 
@@ -400,8 +415,10 @@ func (r *reader) finish() *snapshot {
 	for _, first := range r.firsts {
 		r.orders[first.index].blocker = first.line
 	}
-	for i := range r.heldOut {
-		r.heldOut[i].blocker.sample.add(&r.heldOut[i])
+	for i := range r.orders {
+		if o := &r.orders[i]; o.sampler != nil {
+			o.sampler.sample.add(o)
+		}
 	}
 	slices.SortFunc(r.orders, func(a, b order) int { return cmp.Compare(a.at, b.at) })
 	r.decisions = r.evidence.decisions
@@ -436,5 +453,5 @@ func (s *snapshot) ordersIn(p period) []order {
 // counting it would flatter every rule. It counts only if somebody has labelled it who could have said either.
 // Labels that are mostly fraud are a list of chargebacks, even if a few of them say good.
 func (s *snapshot) isSettled(o *order) bool {
-	return (o.Fraud || o.Good) && (!o.young || o.Good || o.decided || s.goodSurplus > 0 && o.labelled)
+	return (o.isProven() || o.Good) && (!o.young || o.Good || o.decided || s.goodSurplus > 0 && o.labelled)
 }

@@ -91,8 +91,8 @@ func (f *Fact) decode(data Numbers) Numbers {
 
 // Facts is the view that has a Fact for each order.
 type Facts struct {
-	// Frauds has the ids of the rows with a fraudulent order.
-	Frauds map[Ref]string
+	// Notable has the ids of the rows with an order that is fraud, or wasn't always approved.
+	Notable map[Ref]string
 	// Cache is for what the ledger has read from single rows. An entry is removed when its row changes.
 	Cache map[Ref]any
 
@@ -100,18 +100,18 @@ type Facts struct {
 	buffer []byte
 }
 
-func newFacts() *Facts { return &Facts{Frauds: map[Ref]string{}} }
+func newFacts() *Facts { return &Facts{Notable: map[Ref]string{}} }
 
 // Put implements View.
 func (v *Facts) Put(key Key, row *table.Order) error {
 	ref := key.Ref()
-	delete(v.Frauds, ref)
+	delete(v.Notable, ref)
 	delete(v.Cache, ref)
 	if v.buffer = v.buffer[:0]; row != nil {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
 			f := FactOf(o)
-			if v.buffer = f.appendTo(v.buffer); f.Fraud {
-				v.Frauds[ref] = strings.Clone(key.ID)
+			if v.buffer = f.appendTo(v.buffer); f.Fraud || len(o.Statuses) > 0 {
+				v.Notable[ref] = strings.Clone(key.ID)
 			}
 		}
 	}
