@@ -65,7 +65,7 @@ type app struct {
 // command adds the flags of c's settings to it, and makes it load the configuration before it calls run.
 func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app, args []string) error) *cobra.Command {
 	var flags []*keyFlag
-	for _, k := range configs.KeysOf(c.Name()) {
+	for _, k := range append(configs.KeysOf(c.Name()), configs.KeysOf(c.Annotations[moreKeys])...) {
 		f := &keyFlag{key: k}
 		flags = append(flags, f)
 		flag := c.Flags().VarPF(f, k.Flag, "", k.Help)
@@ -129,6 +129,9 @@ func parent(c *cobra.Command, others ...*cobra.Command) *cobra.Command {
 	c.AddCommand(others...)
 	return c
 }
+
+// moreKeys is the annotation with a second name under which a command finds its flags in configs.Key.On.
+const moreKeys = "keys"
 
 // keyFlag is a flag that stands for a key of the configuration: it keeps the text, which configs reads.
 type keyFlag struct {

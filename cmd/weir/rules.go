@@ -27,7 +27,7 @@ rejected as a whole: all errors are listed, and the exit code is 2.`),
 	})
 	for _, sub := range []func(system) *cobra.Command{
 		newRulesApply, newRulesDiff, newRulesList, newRulesShow, newRulesExport, newRulesHistory, newRulesRollback,
-		newRulesUpgrade, newRulesEnable, newRulesShadow, newRulesDisable, newRulesRetire,
+		newRulesUpgrade, newRulesEnable, newRulesShadow, newRulesDisable, newRulesRetire, newRulesAction, newRulesTune,
 		newRulesCheck, newRulesTest, newRulesCost, newRulesCoverage,
 		newRulesLedger, newRulesBacktest, newRulesWarm, newRulesSuggest,
 	} {

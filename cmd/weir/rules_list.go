@@ -14,15 +14,18 @@ import (
 
 func newRulesList(sys system) *cobra.Command {
 	return rulesCommand(sys, "list", &cobra.Command{
-		Short:   "List all rules with their states",
-		Example: "  weir rules list\n  weir rules list --format json",
-		Args:    cobra.NoArgs,
+		Short: "List all rules with their states",
+		Long: `Lists all rules with their states. It also asks the view server which built-in rules match too many
+of your orders. If you pass --brokers, pass --server too for that.`,
+		Annotations: map[string]string{moreKeys: "tune"},
+		Example:     "  weir rules list\n  weir rules list --format json",
+		Args:        cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
 		book, list, err := a.listRules(ctx)
 		if err != nil {
 			return err
 		}
-		if a.Output.Format == "json" {
+		if a.addNoise(ctx, &list); a.Output.Format == "json" {
 			return printJSON(a, list)
 		}
 		w := aligned(a.out)
@@ -35,6 +38,7 @@ func newRulesList(sys system) *cobra.Command {
 			return err
 		}
 		_, err = fmt.Fprintf(a.out, "revision %d, %d rules\n", list.Revision, len(list.Rules))
+		a.printNoise(list)
 		a.hintAtUpgrade(book)
 		return err
 	})

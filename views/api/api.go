@@ -112,6 +112,7 @@ type Deps struct {
 	Stream   Stream            // required with Verdicts
 	Checkout *checkout.Service // nil: checkouts aren't answered here
 	Ledger   *ledger.Service   // nil: there are no rules
+	AddNoise func(*Rules)      // marks the rules that match too many orders; may be nil
 	Triage   *triage.Service   // nil: cases can't be decided here
 	Labels   *labels.Service   // nil: none are accepted, and no order becomes good by age
 

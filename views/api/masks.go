@@ -161,6 +161,11 @@ var maskings = declare(
 	impersonal[ledgerOutput](),   // likewise, with sums of money
 	impersonal[reportOutput](),
 	impersonal[ledger.Jump](),
+	shows[RuleNoise]("Text"),
+	edits("Condition From To YAML", func(_ *personal.Mask, p *RuleProposal) {
+		hideDefinition(&p.Condition)
+		hideDefinition(&p.YAML)
+	}),
 	shows[rulesOutput]("ETag"),
 	shows[ruleOutput]("ETag"),
 	shows[modelOutput](""),

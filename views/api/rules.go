@@ -50,6 +50,8 @@ type Rules struct {
 	Rules    []Rule     `json:"rules"`
 	Models   []Model    `json:"models,omitempty" doc:"all models, on every page"`
 	Next     string     `json:"next" doc:"cursor for the next page; empty on the last page"`
+
+	CheckingNoise bool `json:"checking_noise,omitempty" doc:"the rules' noise is being worked out; ask again for it"`
 }
 
 // Rule is one rule as it is in force.
@@ -72,7 +74,29 @@ type Rule struct {
 	BandActions   []string `json:"band_actions,omitempty" doc:"other actions, which its bands have at higher scores"`
 	BeforePayment bool     `json:"before_payment" doc:"it can match an order or a payment attempt at the checkout"`
 
-	Jump *ledger.Jump `json:"jump,omitempty" doc:"set while its share of matches is far above the usual one"`
+	Jump  *ledger.Jump `json:"jump,omitempty" doc:"set while its share of matches is far above the usual one"`
+	Noise *RuleNoise   `json:"noise,omitempty" doc:"set if a built-in rule matches more orders than fraud explains"`
+}
+
+// RuleNoise says that a built-in rule matches an implausible share of the shop's orders.
+type RuleNoise struct {
+	Orders   int           `json:"orders" doc:"the newest orders that the rule was tried on, including imported ones"`
+	Matches  int           `json:"matches" doc:"matched orders, except known fraud and those that were only declined"`
+	Share    float64       `json:"share" doc:"matches divided by orders"`
+	Fraud    int           `json:"fraud" doc:"matched orders that are known as fraud"`
+	Text     string        `json:"text"`
+	Proposal *RuleProposal `json:"proposal,omitempty" doc:"missing if no higher threshold helps"`
+}
+
+// RuleProposal is a higher threshold, with its figures on the same orders.
+type RuleProposal struct {
+	Condition string  `json:"condition" doc:"the comparison without its number" example:"orders_of_card >="`
+	From      string  `json:"from" example:"4"`
+	To        string  `json:"to" example:"6"`
+	Matches   int     `json:"matches"`
+	Share     float64 `json:"share"`
+	Fraud     int     `json:"fraud"`
+	YAML      string  `json:"yaml" doc:"the changed rule, for PUT /v1/rules/{id}"`
 }
 
 // RuleRevision is what one revision did to a rule.

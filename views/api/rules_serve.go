@@ -57,6 +57,9 @@ func (s *server) allRules() *rulesOutput {
 	book, problem := s.RuleBook.Newest()
 	_, set := s.RuleBook.InForce()
 	out := &rulesOutput{ETag: revisionETag(book.Revision), Body: DescribeRules(book, set, problem)}
+	if s.AddNoise != nil {
+		s.AddNoise(&out.Body)
+	}
 	if s.Ledger != nil {
 		jumps := s.Ledger.Jumps()
 		for i := range out.Body.Rules {

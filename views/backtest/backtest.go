@@ -17,6 +17,7 @@
 //	history.go  the source topics' past as events
 //	tests.go    tests that stand beside rules
 //	sweep.go    one rule with several values of a threshold; threshold.go: finds thresholds and their values
+//	raise.go    copies of a rule with higher thresholds, for one that matches too much
 //	preview.go  the report of a sweep; matches.go: collects the orders that it matches
 //	warm.go     features that are new are filled from the past; warm_stored.go: from the orders table
 package backtest

@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -49,6 +50,35 @@ func openPublic(t *testing.T, name string) io.Reader {
 	}
 	t.Cleanup(func() { _ = f.Close() })
 	return f
+}
+
+// withoutRepeats removes each order whose card, time and amount an earlier one has too.
+func withoutRepeats(t *testing.T, records []sim.Record) []sim.Record {
+	seen, repeats := map[string]bool{}, map[string]bool{}
+	for _, r := range records {
+		var e event.Event
+		if err := event.Canonical().ParseInto(&e, r.Value, 0); err != nil {
+			t.Fatal(err)
+		}
+		if key := fmt.Sprint(e.At, e.AmountMinor, " ", e.Card.Fingerprint); e.Type == event.PaymentAttempted {
+			repeats[r.Key], seen[key] = seen[key], true
+		}
+	}
+	return slices.DeleteFunc(records, func(r sim.Record) bool { return repeats[r.Key] })
+}
+
+// The export repeats some of its rows. A shop's first day has no labels, so none reaches the rules in time.
+func TestBuiltInRulesFindARealShopsFraudOnTheFirstDay(t *testing.T) {
+	truth, err := ReadTruth(openPublic(t, "shop2015.labels.csv.zst"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	events := withoutRepeats(t, publicEvents(t, "shop2015.events.ndjson.zst"))
+	f := play(t, Options{Set: compiled(t, shippedRules(t)), Events: all(events), Truth: truth,
+		From: time.Date(2015, 5, 22, 0, 0, 0, 0, time.UTC), LabelDelay: 60 * 24 * time.Hour}).All.Outcomes
+	if t.Log(counts(f)); f.Recall.Value < 0.38 || f.Precision.Value < 0.7 {
+		t.Errorf("recall %.3f, precision %.3f; want at least 0.38 and 0.7", f.Recall.Value, f.Precision.Value)
+	}
 }
 
 // The rules were mined and measured by another program, which found a recall of 51% and a precision of 69%.

@@ -51,11 +51,15 @@ func findThresholds(text, when string) []Threshold {
 
 // conditionWith returns the `when` of the text's rule, with another value in place of the threshold.
 func (t Threshold) conditionWith(text, value string) (when string, ok bool) {
-	d, err := rule.Parse("", []byte(text[:t.offset]+value+text[t.offset+len(t.Value):]))
+	d, err := rule.Parse("", []byte(t.replace(text, value)))
 	if err != nil || len(d.Rules) != 1 {
 		return "", false
 	}
 	return d.Rules[0].When, true
+}
+
+func (t Threshold) replace(text, value string) string {
+	return text[:t.offset] + value + text[t.offset+len(t.Value):]
 }
 
 // steps returns the values to try, in ascending order. They include the threshold's own value, and keep its unit and

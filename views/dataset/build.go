@@ -304,16 +304,7 @@ func (b *builder) markCaught(set *rule.Set) error {
 	return b.replay(pass{name: "trying the current rules", set: set, reads: func(*step) bool { return true }, asks: asks,
 		found: func(s *step, found []*table.Finding) {
 			found, _ = set.ScoreEvent(found)
-			isWhole := func(f *table.Finding) bool {
-				parts := uint32(0)
-				for _, other := range found {
-					if other.Rule == f.Rule && other.Entity == f.Entity && other.Clause == f.Clause {
-						parts++
-					}
-				}
-				return parts >= f.Parts
-			}
-			if asks(s) && slices.ContainsFunc(found, isWhole) {
+			if asks(s) && slices.ContainsFunc(found, func(f *table.Finding) bool { return isWhole(f, found) }) {
 				b.table.Rows[b.rowOf[s.order]].Caught = true
 			}
 		}})

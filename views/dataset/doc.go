@@ -10,6 +10,7 @@
 //	catalogue.go all columns that a shop may have, and their names
 //	survey.go    which of them suit this shop, and which frauds belong together
 //	replay.go    the orders' events and outcomes, in the order of their times
+//	recent.go    what rules match among the newest orders
 //	prune.go     drops columns that say nothing, or give the outcome away
 //	split.go     a training period and a later test period
 //	delays.go    how long reports of fraud take

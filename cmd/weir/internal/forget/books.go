@@ -8,9 +8,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/goccy/go-yaml"
 
+	"weir/configs"
 	"weir/topology/erasure"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
@@ -160,6 +162,27 @@ func reportDefinitions(ctx context.Context, store *rulebook.Store, search *erasu
 	return nil
 }
 
+// builtInLines returns the lines of all built-in rules, without their indentation.
+var builtInLines = sync.OnceValue(func() map[string]bool {
+	all := configs.Config{Topics: configs.Topics{Accounts: "accounts", Inventory: "inventory"}}
+	_, text, _ := all.RulesFile() // they are embedded; without them, the receipt would only list more
+	lines := map[string]bool{}
+	for line := range strings.Lines(string(text)) {
+		lines[strings.TrimSpace(line)] = true
+	}
+	return lines
+})
+
+// withoutBuiltInLines removes the test events and alerts that came with weir. A customer may share an id or an address
+// with these examples, but they say nothing about anyone.
+func withoutBuiltInLines(definition string) string {
+	logic, tests, _ := strings.Cut(definition, "\ntests:")
+	own := slices.DeleteFunc(strings.Split(tests, "\n"), func(line string) bool {
+		return builtInLines()[strings.TrimSpace(line)]
+	})
+	return logic + "\n" + strings.Join(own, "\n")
+}
+
 // mentionsIn returns the names of the lists, features, rules and metrics in a revision that may mention the customer.
 func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (found []string) {
 	// Search.IsIn doesn't recognize a short numeric id inside a condition.
@@ -187,7 +210,7 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 		check("model "+m.ID, rulebook.BriefModel(m.YAML))
 	}
 	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics, b.Document.Entries) {
-		check(of.One()+" "+one.ID, one.YAML)
+		check(of.One()+" "+one.ID, withoutBuiltInLines(one.YAML))
 	}
 	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) {
 		found = append(found, "the revision's comment")

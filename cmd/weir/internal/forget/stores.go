@@ -32,7 +32,7 @@ var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
-		topology/erasure.Requests views/internal/derived
+		topology/erasure.Requests views/internal/derived cmd/weir/internal/rules.NoiseWatch
 		views.view views.Alerts views.OrderList views/orderlist.Index views/links.Index views/search.Index
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store

@@ -216,7 +216,9 @@ func (w *wiring) serveBooks() {
 	if deps.Book != nil {
 		backtests := rules.NewBacktests(cfg, deps.Book, deps.Logger)
 		backtests.Order = views.VerdictRows{Views: w.tables}.Order
-		served.RuleBook, served.Backtests = deps.Book, backtests
+		noise := rules.NewNoiseWatch(deps.Book, w.tables, deps.Logger)
+		served.RuleBook, served.Backtests, served.AddNoise = deps.Book, backtests, noise.Annotate
+		w.tasks.Add("noisy rules", noise.Run)
 		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
 		served.Learning.Budget = w.tables.Derived.Budget
 		w.tasks.Add("weekly learning", w.weeklyLearning())

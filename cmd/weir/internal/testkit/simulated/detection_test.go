@@ -62,7 +62,9 @@ func TestRulesFindFraudInWebhooks(t *testing.T) {
 	for _, setup := range setups {
 		t.Run(setup, func(t *testing.T) {
 			s := newWebhookShop(t, setup, webhooks.Options{Shop: aMonth(t, orders, seed, manyAttacks)})
-			report := s.backtest(t, s.builtInRules(t))
+			planted := s.generator.Close()
+			s.checkHonestOrders(t, planted)
+			report := s.backtest(t, s.builtInRules(t), planted)
 			s.checkRecall(t, report, withoutSignals[strings.TrimSuffix(setup, " manual")])
 			if serious := seriousFalseAlerts(t, report); serious*10_000 > orders {
 				t.Errorf("%d high or critical alerts on %d honest orders, want at most 1 per 10,000", serious, orders)
@@ -121,13 +123,13 @@ func (s *webhookShop) builtInRules(t *testing.T) *rule.Set {
 }
 
 // backtest runs the rules over all deliveries, and compares their alerts with the planted fraud.
-func (s *webhookShop) backtest(t *testing.T, set *rule.Set) *backtest.Report {
+func (s *webhookShop) backtest(t *testing.T, set *rule.Set, planted []shop.Truth) *backtest.Report {
 	o, err := rules.BacktestOptions(s.config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	o.Set, o.Aliases, o.Truth, o.TempDir = set, rules.AliasesOf(s.config), backtest.NewTruth(), t.TempDir()
-	for _, truth := range s.generator.Close() {
+	for _, truth := range planted {
 		if err := o.Truth.Add(&truth); err != nil {
 			t.Fatal(err)
 		}

@@ -17,6 +17,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/metric"
+	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/sim/shop"
 	"weir/topology/sim/webhooks"
@@ -139,7 +140,13 @@ func (s *webhookShop) newCluster(t *testing.T, set *metric.Set, upTo string, dis
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := Config(scenario.Setup{}, s.config.OrderSettings(), metric.NewCurrent(set), noRules)
+	return s.newClusterWith(t, set, noRules, upTo, disorder)
+}
+
+func (s *webhookShop) newClusterWith(t *testing.T, set *metric.Set, rules *rule.Current, upTo string,
+	disorder time.Duration,
+) *sim.Cluster {
+	c := Config(scenario.Setup{}, s.config.OrderSettings(), metric.NewCurrent(set), rules)
 	c.UpTo = upTo
 	if s.config.Aliases.On {
 		settings := s.config.AliasSettings()
