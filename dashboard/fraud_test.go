@@ -148,7 +148,7 @@ func TestBrowserDecides(t *testing.T) {
 	p.until("who decides to be asked", `document.querySelector('dialog')?.ariaLabel`, "What’s your name?")
 	p.enter("ana")
 	p.press("Enter")
-	p.until("what was done", notice, "Confirmed as fraud: Card testing one, 1.1.1.1")
+	p.until("what was done", notice, "Marked as fraud: Card testing one, 1.1.1.1")
 	p.until("the next alert", heading, "Card testing two")
 	p.until("the queue without it", titles, "two three")
 	if last := d.decided[len(d.decided)-1]; last.Action != "confirm" || last.Author != "ana" || last.Reason != "stolen card" || last.ExpectedRevision != 1 || last.Id == "" {
@@ -171,8 +171,8 @@ func TestBrowserDecides(t *testing.T) {
 	}
 	p.press("a")
 	p.until("it to be told plainly", `document.querySelector('.decide .strip')?.textContent.replace(/\(.*\)/, '()')`,
-		"Decision not saved. maria decided first: false positive, office network (). You’re now seeing the latest version.")
-	p.until("the alert as it is", `document.querySelector('.dhead .pill').textContent`, "False positive")
+		"Decision not saved. maria decided first: not fraud, office network (). You’re now seeing the latest version.")
+	p.until("the alert as it is", `document.querySelector('.dhead .pill').textContent`, "Not fraud")
 	if got := d.status("ip:1.1.1.1", "one"); got != alert.FalsePositive {
 		t.Errorf("maria's decision was overwritten: %s", got)
 	}
@@ -182,7 +182,7 @@ func TestBrowserDecides(t *testing.T) {
 	p.until("the second alert", heading, "Card testing two")
 	d.before = func(*table.Decision) { d.alert("ip:2.2.2.2", "two", func(a *table.Alert) { a.Hits++ }) }
 	p.press("f")
-	p.until("it to be taken", notice, "Marked as false positive: Card testing two, 2.2.2.2")
+	p.until("it to be taken", notice, "Marked as not fraud: Card testing two, 2.2.2.2")
 	if got := d.status("ip:2.2.2.2", "two"); got != alert.FalsePositive {
 		t.Errorf("it is %s", got)
 	}
@@ -243,12 +243,12 @@ func TestBrowserDecidesOnMany(t *testing.T) {
 		d.alert("ip:1.1.1.2", "a2", func(a *table.Alert) { a.Status = alert.Acknowledged })
 	}
 	p.press("f")
-	p.until("the question", `document.querySelector('dialog')?.ariaLabel`, "Mark as false positives: 3 alerts")
+	p.until("the question", `document.querySelector('dialog')?.ariaLabel`, "Mark as not fraud: 3 alerts")
 	p.until("its field", `document.activeElement.tagName`, "INPUT")
 	p.enter("gift cards of a company")
 	p.press("Enter")
 	p.until("what was done, and what not", notice,
-		"Marked as false positive: 2 alerts. 1 skipped and still selected: the alert has changed: look at it again")
+		"Marked as not fraud: 2 alerts. 1 skipped and still selected: the alert has changed: look at it again")
 	p.until("the refused one to stay selected", `[...document.querySelectorAll('.q[aria-checked=true]')].map(e => e.dataset.id).join()`, "a2")
 	p.press("u")
 	p.until("both to be undone", notice, "Undone for 2 alerts")
@@ -303,7 +303,7 @@ func TestBrowserTriageOnAPhone(t *testing.T) {
 	p.until("what it is connected to", `String(document.querySelector('.ctx').checkVisibility())`, "true")
 	p.point(".ctx .only-m", true)
 	p.point(".decide .btn.dan", true)
-	p.until("what was done", notice, "Confirmed as fraud: Card testing one, …id-0123456789")
+	p.until("what was done", notice, "Marked as fraud: Card testing one, …id-0123456789")
 	p.until("the queue again", `location.pathname + ' ' + `+titles, "/fraud two")
 	p.noErrors()
 }
@@ -383,8 +383,8 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/orders/o.1%2Fx?event=shipments%2F3%4011", 1280, 860)
 	p.until("its name", heading, "o.1/x")
 	p.until("its state", `document.querySelector('.head .pill').textContent`, "Dispatched")
-	p.until("the timeline with the alert", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`, "Order created; Payment captured; Alert: Card testing one; Dispatched; Delivery")
-	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`, "+0.1 s; +1 m; opened; +14 m")
+	p.until("the timeline", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`, "Order created; Payment captured; Dispatched; Delivery")
+	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`, "+0.1 s; +1 m; +14 m; promised")
 	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 m")
 	p.until("the event of the address", `document.querySelector('.lrow.sel .tpo').textContent`, "shipments/3@11")
 	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "3 events, 2 duplicates ignored, 1 late")

@@ -158,7 +158,7 @@ func TestBrowserShowsARulesAlertsByHour(t *testing.T) {
 		strings.Join(strings.Fields(strings.Trim(fmt.Sprint(want), "[]")), ","))
 	from := d.now.Add(-6 * time.Hour)
 	p.until("its words", `[...document.querySelectorAll('tbody .by-hour')].map(e => e.textContent.trim()).join('; ')`,
-		fmt.Sprintf("Peak: 4 alerts per hour, %s to %s; none", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
+		fmt.Sprintf("Peak: 4 alerts per hour, %s to %s; no alerts", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
 	p.mustFit()
 	p.mustBeNamed()
 	narrow := p.browser.open(s.url+"/rules", 360, 780)

@@ -10,7 +10,7 @@ const count = selector => `document.querySelectorAll(${JSON.stringify(selector)}
 const figure = n => text(`.case-figures > :nth-child(${n}) dd`)
 
 /** Sends an order of 100 euros from a new account for each [name, card, device], and a failed and a good payment. */
-async function plant(shop, people) {
+export async function plant(shop, people) {
   const { meta } = await shop.get('/v1/alerts?limit=1'), time = meta.watermark
   await shop.send(people.flatMap(([name, card, device]) => {
     const order = { time, order_id: 'ord-' + name, currency: 'EUR' }
@@ -25,10 +25,10 @@ async function plant(shop, people) {
   }).map(e => JSON.stringify(e)))
 }
 
-const people = (n, name, card, device) => Array.from({ length: n }, (_, i) => [name + i, card, device])
+export const people = (n, name, card, device) => Array.from({ length: n }, (_, i) => [name + i, card, device])
 
 /** Waits until a customer's case has so many members, and returns it. */
-const caseOf = (shop, customer, members) => until(`the case of ${customer}`, async () => {
+export const caseOf = (shop, customer, members) => until(`the case of ${customer}`, async () => {
   const [found] = (await shop.get('/v1/cases?entity=customer:' + customer)).cases
   return [found?.counts.members === members, found]
 })
@@ -65,7 +65,7 @@ export function casePage(at) {
     await page.focus('#main')
     await page.keyboard.press('f')
     await page.click('dialog button:text-matches("not fraud", "i")')
-    await shows(page, 'the status', text('.case-title .pill'), 'False positive')
+    await shows(page, 'the status', text('.case-title .pill'), 'Not fraud')
     await page.click('.toast button')
     await shows(page, 'the status after the undo', text('.case-title .pill'), 'Open')
 
@@ -90,7 +90,7 @@ export function casePage(at) {
 
     await page.click('button[aria-label="Next orders"]')
     await shows(page, 'the range', text(panel('orders') + ' .case-range'), '11–20 of 120')
-    await page.click('button:has-text("Can be stopped")')
+    await page.click('button:has-text("Not shipped")')
     await shows(page, 'the range', text(panel('orders') + ' .case-range'), '1–10 of 120')
     await close(page)
   })

@@ -77,12 +77,12 @@ export function decisions(at) {
     await close(page)
   })
 
-  test('decisions: an order shows its answers and its verdict', async () => {
+  test('decisions: an order shows its answers and its risk status', async () => {
     const { path } = (await pages(at().shop)).find(p => p.name === 'order')
     const { page, shop } = await visit(path)
     await shows(page, 'the timeline', texts('.lrow .ty'), /Checkout asked/)
-    await agrees(page, 'the verdict', text('[aria-labelledby=p-verdict] .pill') + '.toLowerCase()',
-      async () => (await shop.get(`/v1${path}/verdict`)).action)
+    await agrees(page, 'the status', text('.order-risk .pill') + `.toLowerCase().replace('to ', '')`,
+      async () => (await shop.get(`/v1${path}/verdict`)).risk_status)
     await close(page)
   })
 

@@ -41,7 +41,7 @@ export function guards(at) {
     await shows(page, 'the selection', text('.bulk b'), '3 selected')
     await page.keyboard.press('c')
     await page.click('dialog[open] form button:last-of-type')
-    await shows(page, 'the notice', text('.toast > span'), 'Confirmed as fraud: 3 alerts')
+    await shows(page, 'the notice', text('.toast > span'), 'Marked as fraud: 3 alerts')
     await page.keyboard.press('u')
     await shows(page, 'the notice', text('.toast > span'), 'Undone for 3 alerts')
     assert.deepEqual(posts, ['/v1/alerts/decisions', '/v1/alerts/undo'])

@@ -151,7 +151,7 @@ function Timeline({ a }) {
 function Past({ of }) {
   const s = of.data?.facets.status
   if (!s) return null
-  const parts = [['confirmed', '--s2', 'confirmed'], ['false_positive', '--s3', 'false positive'], ['closed', '--s5', 'closed']].map(([k, c, w]) => ({ n: s[k] ?? 0, c: `var(${c})`, w })).filter(p => p.n)
+  const parts = [['confirmed', '--s2', 'confirmed'], ['false_positive', '--s3', 'not fraud'], ['closed', '--s5', 'closed']].map(([k, c, w]) => ({ n: s[k] ?? 0, c: `var(${c})`, w })).filter(p => p.n)
   return html`<div class="sect"><div class="row"><h2>Past decisions</h2><span class="sp"></span><span class="sm muted">this rule, last 30 days</span></div>
     ${parts.length === 0 ? html`<p class="sm muted">None yet.</p>` : html`<div class="venn thin" aria-hidden="true">${parts.map(p => html`<span style=${{ flex: p.n, background: p.c }}></span>`)}</div>
     <div class="legend">${parts.map(p => html`<span><i class="key" style=${{ background: p.c }}></i><b class="b">${f.number(p.n)}</b>${p.w}</span>`)}</div>`}</div>`

@@ -175,7 +175,7 @@ export function Fraud() {
 
 const until = hours => new Date(Date.now() + hours * 3600e3).toISOString()
 const told = (action, body) => ({
-  acknowledge: 'Acknowledged', confirm: 'Confirmed as fraud', false_positive: 'Marked as false positive', close: 'Closed', reopen: 'Reopened', comment: 'Commented on',
+  acknowledge: 'Acknowledged', confirm: 'Marked as fraud', false_positive: 'Marked as not fraud', close: 'Closed', reopen: 'Reopened', comment: 'Commented on',
   snooze: body.until && `Snoozed until ${f.moment(Date.parse(body.until))} ${f.zoneWord()}`, assign: body.assignee ? 'Assigned to ' + body.assignee : 'Unassigned',
 }[action])
 
@@ -215,14 +215,13 @@ function Decide({ alert, act, busy, reason, setReason, hours, setHours, conflict
         <input list="reasons" placeholder="Reason" maxlength="2000" value=${reason} onInput=${e => setReason(e.target.value)} /></label>
         <datalist id="reasons">${(alert.typology ? [alert.typology.replaceAll('_', ' '), ...REASONS.filter(r => r !== alert.typology.replaceAll('_', ' '))] : REASONS).map(r => html`<option value=${r} />`)}</datalist>
     ${done ? html`<span class="sm muted ell by">${last ? `${STATUS[alert.status][1]} by ${last.author}${last.reason ? ': ' + last.reason : ''}` : STATUS[alert.status][1]}</span>
-        <span class="sp hide-s"></span>${alert.status === 'confirmed' && button('close', 'Close', 'e', 'hide-s')}${alert.status === 'false_positive' && button('confirm', 'Mark as fraud', 'c')}${alert.status === 'confirmed' && button('false_positive', 'Mark false positive', 'f')}${button('reopen', 'Reopen', 'r', 'pri')}`
+        <span class="sp hide-s"></span>${alert.status === 'confirmed' && button('close', 'Close', 'e', 'hide-s')}${alert.status === 'false_positive' && button('confirm', 'Mark as fraud', 'c')}${alert.status === 'confirmed' && button('false_positive', 'Not fraud', 'f')}${button('reopen', 'Reopen', 'r', 'pri')}`
     : html`
       <span class="duo hide-s">${button('snooze', 'Snooze', 's')}<label class="btn pick"><span class="sr">Snooze for</span>
           <select value=${hours} onChange=${e => setHours(Number(e.target.value))}>${SNOOZES.map(([h, w]) => html`<option value=${h}>${w}</option>`)}</select>
           <${Icon} name="down" size="12" /></label></span>
       ${button('close', 'Close', 'e', 'hide-s wide-only')}${button('acknowledge', html`<span class="hide-s">Acknowledge</span>
-          <span class="only-s">Ack</span>`, 'a')}${button('false_positive', html`<span class="hide-s">Mark false positive</span>
-          <span class="only-s">Not fraud</span>`, 'f')}${button('confirm', 'Mark as fraud', 'c', 'dan')}`}
+          <span class="only-s">Ack</span>`, 'a')}${button('false_positive', 'Not fraud', 'f')}${button('confirm', 'Mark as fraud', 'c', 'dan')}`}
   </footer>`
 }
 
@@ -234,7 +233,7 @@ function conflicted({ now, before, why }) {
 
 function Bulk({ action, n, hours, onClose, onApply }) {
   const [why, setWhy] = useState(''), [time, setTime] = useState(hours)
-  const words = { acknowledge: 'Acknowledge', confirm: 'Mark as fraud', false_positive: 'Mark as false positives', snooze: 'Snooze', close: 'Close', reopen: 'Reopen', assign: 'Assign to me' }[action]
+  const words = { acknowledge: 'Acknowledge', confirm: 'Mark as fraud', false_positive: 'Mark as not fraud', snooze: 'Snooze', close: 'Close', reopen: 'Reopen', assign: 'Assign to me' }[action]
   return html`<${Dialog} title=${`${words}: ${plural(n, 'alert')}`} onClose=${onClose}>
       <form class="col form" onSubmit=${e => { e.preventDefault(); onApply(action, why.trim(), time) }}>
     <label>Reason<span class="field"><input autofocus list="reasons-all" maxlength="2000" value=${why} onInput=${e => setWhy(e.target.value)} /></span></label>

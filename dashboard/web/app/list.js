@@ -50,7 +50,7 @@ export function Queue({ view, feed, tab, full, base, counts, waiting, mine, chos
     ${checked.size > 0 && html`<div class="bulk" role="group" aria-label="Decide on the selected alerts"><b class="b">${checked.size} selected</b>
         <button class="link sm" onClick=${() => check(new Set())}>Clear</button><span class="sp"></span>
       <button class="btn s" onClick=${() => askBulk('acknowledge')}>Acknowledge</button>
-          <button class="btn s" onClick=${() => askBulk('false_positive')}>Mark false positive</button>
+          <button class="btn s" onClick=${() => askBulk('false_positive')}>Not fraud</button>
           <button class="btn s dan" onClick=${() => askBulk('confirm')}>Mark as fraud</button></div>`}
     <div class="keys"><span><span class="kbd">j</span><span class="kbd">k</span>move</span><span><span class="kbd">x</span>select</span><span>
         <span class="kbd">/</span>search</span><span class="sp"></span><span><span class="kbd">?</span>shortcuts</span></div>

@@ -2,14 +2,17 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
-import { Asked, Dialog, EntityLink, Panel, Pill, State, copy } from '../parts.js'
-import { query, useAsk } from '../api.js'
+import { Asked, Dialog, EntityLink, Panel, Pill, copy } from '../parts.js'
+import { query } from '../api.js'
 import { Attributes, attributeText } from '../pages/order/attributes.js'
-import { AnswerEntry, AnswersAlone, Verdict, useAnswers } from '../pages/order/checkout.js'
+import { AnswerEntry, AnswersAlone } from '../pages/order/checkout.js'
 import { paymentDetails, paymentWarnings, paysLater, termWords } from '../pages/order/details.js'
-import { LabelEntry, Outcome } from '../pages/order/outcome.js'
+import { StepEntry, stepsOf } from '../pages/order/history.js'
+import { orderPath, useAnswers, useCurrent, useDecisions } from '../pages/order/load.js'
+import { Risk } from '../pages/order/risk.js'
 import { Orders } from '../pages/orders/orders.js'
 import { ORDER_STATUS } from '../ui/feed.js'
+import { toned } from '../ui/risk.js'
 import { ORDERS_SEEN as SEEN } from '../session.js'
 import { frames, present } from '../store.js'
 import { tell } from '../notice.js'
@@ -18,7 +21,7 @@ import { lateness } from '../model.js'
 import * as f from '../format.js'
 import { STATUS, eventWord, plural, sentence, short } from '../say.js'
 
-const LANES = [['order', '--s1', 'box'], ['payment', '--s3', 'card'], ['shipment', '--s4', 'truck'], ['alert', '--s2', 'shield']]
+const LANES = [['order', '--s1', 'box'], ['payment', '--s3', 'card'], ['shipment', '--s4', 'truck'], ['risk', '--s2', 'shield']]
 
 const seen = () => { try { return JSON.parse(localStorage.getItem(SEEN) ?? '[]') } catch { return [] } }
 function remember(id) { try { localStorage.setItem(SEEN, JSON.stringify([id, ...seen().filter(x => x !== id)].slice(0, 8))) } catch { /* private windows keep nothing */ } }
@@ -29,8 +32,8 @@ export const Page = ({ id }) => id ? html`<${Order} />` : html`<${Orders} recent
 function Order() {
   frames.value
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
-  const order = useAsk('/v1/orders/' + encodeURIComponent(id), { every: 5000 }), o = order.data
-  const alerts = useAsk('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }), { every: 5000 })
+  const order = useCurrent(orderPath(id)), o = order.data, decisions = useDecisions(o)
+  const alerts = useCurrent('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }))
   // The search also finds parts of ids, so o-1 would get the alerts of o-12.
   const isAnothers = a => a.entity.startsWith('order:') && a.entity !== 'order:' + id && a.entity.includes(id)
   const found = (alerts.data?.alerts ?? []).filter(a => !isAnothers(a)), answers = useAnswers(id)
@@ -38,17 +41,17 @@ function Order() {
   const [raw, showRaw] = useState(null)
   useEffect(() => { if (o) remember(id) }, [o?.order_id])
   return html`<main class="main" id="main" tabindex="-1">
-    <div class="head"><h1 class="ell" title=${id}>${id}</h1>${o && html`<${Pill} of=${ORDER_STATUS[o.status]} />`}${o?.state.cancelled_at && o.status !== 'cancelled' && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
+    <div class="head"><h1 class="ell" title=${id}>${id}</h1>${o && html`<${Pill} of=${toned(ORDER_STATUS[o.status], o.risk_status)} />`}${o?.state.cancelled_at && o.status !== 'cancelled' && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
       ${termWords(o?.facts?.terms).map(word => html`<${Pill} of=${['', word]} />`)}<span class="sp"></span>
       <button class="btn s hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')}>
           <${Icon} name="link" size="12" />Copy link</button><button class="btn s" onClick=${() => showRaw(o)} disabled=${!o}>
           <${Icon} name="code" size="12" />View JSON</button></div>
     <${Asked} of=${onlyAsked ? { data: true } : order} missing="Order not found" height=${400}>
       ${onlyAsked && html`<${AnswersAlone} ...${answers} />`}${o && html`
-      <${Facts} o=${o} />
-      <div class="grid"><${Timeline} o=${o} alerts=${found} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
-        <div class="c4 col gap"><${Verdict} id=${id} /><${Outcome} of=${o.outcome} />
-          <${Findings} o=${o} of=${alerts} list=${found} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
+      <${Risk} of=${o} decisions=${decisions} /><${Facts} o=${o} />
+      <div class="grid"><${Timeline} o=${o} decisions=${decisions} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
+        <div class="c4 col gap">
+          <${Findings} o=${o} of=${alerts} alerts=${found} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
     ${raw && html`<${Dialog} title=${raw.topic ? `${eventWord(raw.type)} · ${raw.topic}/${raw.partition}@${raw.offset}` : 'Order ' + id} wide onClose=${() => showRaw(null)}>
         <div class="row raw-head"><span class="sm muted">as returned by the query API</span><span class="sp"></span>
         <button class="btn s" onClick=${async () => tell(await copy(JSON.stringify(raw, null, 2)) ? 'Copied' : 'Couldn’t copy to the clipboard')}>
@@ -87,13 +90,12 @@ function told(e, o) {
     e.reason?.replaceAll('_', ' '), e.type.startsWith('shipment') && e.reference, e.country, e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),
     ...paymentDetails(e), ...(e.attributes ?? []).map(attributeText)].filter(Boolean).join(' · ')
 }
-const HOLLOW = /failed|cancelled|returned|refunded|disputed|attempted|voided|warning/
+const HOLLOW = /failed|cancelled|returned|refunded|disputed|attempted|voided|warning|review_opened|marked_fraud/
 
-function Timeline({ o, alerts, answers, by, at, onRaw }) {
+function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
-  for (const a of alerts) rows.push({ lane: 3, t: Date.parse(a.started), a, late: 0 })
   for (const answer of answers.list) rows.push({ lane: 3, t: Date.parse(answer.at), answer, late: 0 })
-  for (const label of o.labels ?? []) rows.push({ lane: 3, t: Date.parse(label.time), label, late: 0 })
+  for (const step of stepsOf(o, decisions, answers.list)) rows.push({ lane: 3, t: step.time, step, late: 0 })
   const { late: tells, replayed } = lateness(o.timeline)
   tells.forEach((late, i) => { rows[i].tells = late && !o.timeline[i].imported })
   rows.sort((x, y) => x.t - y.t || x.lane - y.lane)
@@ -122,11 +124,8 @@ function Timeline({ o, alerts, answers, by, at, onRaw }) {
           <span>${head}</span>${LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && i > first[l] && i <= last[l] ? ' v' : '')} style=${{ '--lc': `var(${c})` }}></i>`)}</li>`}
       <li class=${'lrow' + (r.place && r.place === at ? ' sel' : '')} key=${r.place ?? 'x' + i}><div class="tm"><b>${f.hms(r.t)}</b>
           <${Delay} r=${r} arrival=${arrival} /></div>${lane(i, r)}
-        <div class="ct">${r.a ? html`<div class="row"><a class="ty ell link" href=${to('fraud', r.a.id)}>Alert: ${r.a.title}</a>
-            <${Pill} of=${STATUS[r.a.status]} />${r.a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}</div><div class="row">
-            <${Severity} of=${r.a.severity} /><span class="ell">score ${r.a.score}, ${plural(r.a.hits, 'hit')}</span></div>`
-        : r.answer ? html`<${AnswerEntry} of=${r.answer} />`
-        : r.label ? html`<${LabelEntry} of=${r.label} />`
+        <div class="ct">${r.answer ? html`<${AnswerEntry} of=${r.answer} shown=${o.risk_reasons} />`
+        : r.step ? html`<${StepEntry} of=${r.step} />`
         : r.todo ? html`<div class="row"><span class="ty">Delivery</span></div><div class="row">
             <span class="ell">promised ${r.t > present() ? 'in ' + f.durationText((r.t - present()) / 1000) : f.durationText((present() - r.t) / 1000) + ' ago'}</span></div>`
         : html`<div class="row"><span class="ty ell">${eventWord(r.e.type)}</span>${r.tells && html`<${Pill} of=${['warn', 'Late ' + f.durationText(r.late / 1000), 'clock']} />`}${r.e.time_assumed && html`<${Pill} of=${['', 'Time assumed']} />`}${r.e.undone && html`<${Pill} of=${['', r.e.stated ? 'Already counted' : 'Undone', 'undo']} />`}${!r.e.counted && html`<${Pill} of=${['', 'Waiting for order', 'clock']} />`}<span class="sp"></span>
@@ -141,21 +140,24 @@ function Timeline({ o, alerts, answers, by, at, onRaw }) {
 }
 
 function Delay({ r, arrival }) {
-  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : r.label ? 'labelled' : 'opened'}</span>`
+  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : 'decided'}</span>`
   if (!r.e.arrived_at) return html`<span>–</span>`
   if (arrival) return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
   const s = Math.max(0, r.late) / 1000
   return html`<span class=${r.tells ? 'warn b' : ''} title="Delay between the event and its arrival">+${s < 10 ? f.number(s, 1) + ' s' : f.durationText(s)}</span>`
 }
 
-function Findings({ o, of, list }) {
-  const rules = o.state.raised.map(r => r.rule).filter((r, i, all) => all.indexOf(r) === i && !list.some(a => a.rule === r))
-  return html`<${Panel} id="p-found" title="Findings" what=${list.length ? plural(list.length, 'alert') : ''}>
-      <${Asked} of=${of} height=${60}>${list.length + rules.length === 0 ? html`<${State} icon="check" title="No findings">No rule has flagged this order.<//>`
-    : html`<ul class="rel">${list.map(a => html`<li key=${a.id}><a href=${to('fraud', a.id)}><${Severity} of=${a.severity} />
+/** Lists what rules found besides the reasons for the risk status, such as late parcels and dismissed alerts. */
+function Findings({ o, of, alerts }) {
+  const reasons = o.risk_reasons ?? [], list = alerts.filter(a => !reasons.some(r => r.alert === a.id))
+  const isShown = rule => [...alerts, ...reasons].some(x => x.rule === rule)
+  const rules = [...new Set(o.state.raised.map(r => r.rule))].filter(rule => !isShown(rule))
+  if (list.length + rules.length === 0 && !of.error) return null
+  return html`<${Panel} id="p-found" title=${reasons.length ? 'Other alerts' : 'Alerts'}>
+      <${Asked} of=${of} height=${60}><ul class="rel">${list.map(a => html`<li key=${a.id}><a href=${to('fraud', a.id)}><${Severity} of=${a.severity} />
         <span class="ell">${a.title}</span><span class="sm muted ell">${STATUS[a.status][1]}, score ${a.score}${a.shadow ? ', shadow' : ''}</span></a></li>`)}${rules.map(r => html`<li key=${r}>
         <a href=${to('rules', r)}><${Icon} name="rule" size="14" /><span class="ell">${sentence(r)}</span>
-        <span class="sm muted">matches</span></a></li>`)}</ul>`}<//><//>`
+        <span class="sm muted">matches</span></a></li>`)}</ul><//><//>`
 }
 
 function Money({ o }) {
@@ -189,7 +191,7 @@ function Where({ o }) {
   if (!c) return null
   const cards = [...new Set(o.timeline.map(e => e.card?.fingerprint).filter(Boolean))], of = (kind, id) => id && html`<${EntityLink} of=${kind + ':' + id} />`
   const ips = [...new Set([c.client?.ip, ...o.timeline.map(e => e.client?.ip)].filter(Boolean))], rows = [['Customer since', c.customer_created_at && f.moment(Date.parse(c.customer_created_at))], ['Billing country', c.billing_country], ['Shipping country', c.shipping_country && html`<span class=${c.billing_country && c.billing_country !== c.shipping_country ? 'warn b' : ''}>${c.shipping_country}</span>`],
-    ['IP address', ips.map(ip => of('ip', ip))], ['Device', of('device', c.client?.device_id)], ['Email', of('email', c.email_hash)], ['Address', of('address', c.shipping_address_hash)], [cards.length > 1 ? 'Cards' : 'Card', cards.slice(0, 6).map(x => of('card', x))], ['Coupon', c.coupon], ['Region', c.region], ['Partition', o.partition]]
+    ['IP address', ips.map(ip => of('ip', ip))], ['Device', of('device', c.client?.device_id)], ['Email', of('email', c.email_hash)], ['Address', of('address', c.shipping_address_hash)], [cards.length > 1 ? 'Cards' : 'Card', cards.slice(0, 6).map(x => of('card', x))], ['Coupon', c.coupon], ['Region', c.region]]
   return html`<${Panel} id="p-where" title="Customer details">
       <dl class="dl">${rows.filter(([, v]) => v != null && v !== '' && v?.length !== 0).map(([k, v]) => html`<dt>${k}</dt>
       <dd class="ell">${Array.isArray(v) ? v.map((x, i) => [i > 0 && ', ', x]) : v}</dd>`)}</dl><//>`

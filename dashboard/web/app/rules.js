@@ -10,7 +10,7 @@ import { ActionField, RuleAction } from '../pages/rules/action.js'
 import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from '../pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
 import { LearnButtons } from '../pages/rules/learn.js'
-import { Jumps, LedgerOfAll, LedgerOfRule } from '../pages/rules/ledger.js'
+import { AtCheckout, Jumps, LedgerOfAll, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
 import { Models } from '../pages/rules/models.js'
 import { Preview } from '../pages/rules/preview.js'
 import { ask, query, useAsk } from '../api.js'
@@ -40,7 +40,7 @@ function useHours() {
 /** Alerts by hour as a line from zero, and in words when they were most. */
 function Hours({ counts, from }) {
   const most = Math.max(...counts), at = from + counts.indexOf(most) * 3600e3
-  if (!most) return html`<span class="muted sm">none</span>`
+  if (!most) return html`<span class="muted sm">no alerts</span>`
   const says = `Peak: ${plural(most, 'alert')} per hour, ${f.clock(at)} to ${f.clock(at + 3600e3)}`
   return html`<div title=${says}><${Spark} list=${counts} zero /><span class="sr">${says}</span></div>`
 }
@@ -49,6 +49,7 @@ function List() {
   const rules = useAsk('/v1/rules', { every: 5000 }), q = route.value.params.get('q') ?? '', hours = useHours()
   const right = useCounts({ status: 'confirmed' }), wrong = useCounts({ status: 'false_positive' }), coverage = useCoverage()
   const all = rules.data?.rules ?? [], shown = all.filter(r => (r.id + ' ' + r.title + ' ' + r.state + ' ' + r.typology + ' ' + r.action).toLowerCase().includes(q.toLowerCase()))
+  const ledger = useLedger()
   const states = Object.keys(RULE_STATE).map(s => [all.filter(r => r.state === s).length, s]).filter(([n]) => n)
   return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>Rules</h1>
       <p>${states.map(([n, s]) => `${n} ${s}`).join(', ')}${rules.data?.revision ? `; revision ${rules.data.revision}` : ''}</p>
@@ -59,7 +60,7 @@ function List() {
     ${rules.data?.problem && html`<div class="strip bad panel" role="alert"><${Icon} name="warn" size="14" />
         <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
     <${Warnings} of=${coverage} /><${Jumps} rules=${all} />
-    <${LedgerOfAll} shown=${id => !q || shown.some(r => r.id === id)} />
+    <${LedgerOfAll} of=${ledger} shown=${id => !q || shown.some(r => r.id === id)} />
     <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
         <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
     : html`<div class="scroll"><table class="tbl rules"><thead><tr><th scope="col">Rule</th><th scope="col" class="hide-s">State</th><th scope="col" class="hide-s">Severity</th>
@@ -69,7 +70,8 @@ function List() {
       <tbody>${shown.map(r => { const off = r.state === 'draft' || r.state === 'retired', n = (right?.[r.id] ?? 0) + (wrong?.[r.id] ?? 0), counts = hours?.of(r.id)
         return html`<tr key=${r.id}><td class="b name">
             <a class="plain" href=${to('rules', r.id)}>${r.title || sentence(r.id)}</a> <span class="muted sm w4">v${r.version}</span>
-            <${RuleAction} of=${r} /><span class="only-s coverage-beside"><${Pill} of=${RULE_STATE[r.state]} />
+            <${RuleAction} of=${r} /><${AtCheckout} of=${ledger} id=${r.id} />
+            <span class="only-s coverage-beside"><${Pill} of=${RULE_STATE[r.state]} />
             <${Sees} of=${coverage} id=${r.id} onlyProblems /></span></td><td class="hide-s">
             <${Pill} of=${RULE_STATE[r.state]} /></td><td class="hide-s"><${Severity} of=${r.severity} /></td>
             <td class="r hide-s">${off ? '–' : counts && f.number(counts.at(-1))}</td><td class="r">${off ? '–' : counts && f.number(sum(counts))}</td>

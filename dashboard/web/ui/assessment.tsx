@@ -2,11 +2,12 @@
 import type * as api from 'weir/api'
 import { query } from '../api.js'
 import { exact, exponentOf, number } from '../format.js'
-import { h } from '../html.js'
+import { Fragment, h } from '../html.js'
 import { EntityLink, Pill } from '../parts.js'
 import { to } from '../router.js'
 import { amountOf, sentence, value } from '../say.js'
 import { Drivers, ofModel } from './drivers.js'
+import { RISK } from './risk.js'
 
 export type Action = api.CheckoutAnswer['action']
 
@@ -15,10 +16,10 @@ export type Assessment = api.CheckoutAnswer | api.AssessmentRecord
 
 /** Each action's colour, word and icon, from weakest to strongest. */
 export const ANSWERS: Record<Action, string[]> = {
-  approve: ['good', 'Approved', 'check'],
-  review: ['warn', 'Review', 'eye'],
-  challenge: ['info', 'Challenged', 'key'],
-  block: ['bad', 'Blocked', 'x'],
+  approve: RISK.approved,
+  review: RISK.review,
+  challenge: RISK.challenged,
+  block: RISK.blocked,
 }
 
 const FALLBACKS: Record<string, string> = {
@@ -60,6 +61,23 @@ export function Answer({ of: { action, would } }: { of: Pick<Assessment, 'action
 /** Reports whether a value was compared with a limit. The others only say to whom the rule applies. */
 const isLimit = (v: { threshold?: string }) => amountOf(v.threshold) != null
 
+/** Returns the address of a reason's rule or list, if it has one. */
+export const sourceLink = ({ rule, list }: api.AssessmentReason) =>
+  rule ? to('rules', rule) : list && '/lists?' + query({ list })
+
+/** Shows a reason's values against their limits, and what raised a model's score. */
+export const Observed = ({ of: { observed } }: { of: api.AssessmentReason }) => (
+  <>
+    {observed?.filter(isLimit).map(v => (
+      <p class="sm muted">
+        <code>{v.condition}</code>: <b class="b">{value(v.observed)}</b>
+        {`, limit ${value(v.threshold)}`}
+      </p>
+    ))}
+    <Drivers of={ofModel(observed)} />
+  </>
+)
+
 /** Lists reasons, with links to their rules, lists and alerts. */
 export function Reasons({ of }: { of: api.AssessmentReason[] }) {
   return (
@@ -68,7 +86,7 @@ export function Reasons({ of }: { of: api.AssessmentReason[] }) {
         <li>
           <div class="row wrap">
             {r.rule || r.list ? (
-              <a class="link" href={r.rule ? to('rules', r.rule) : '/lists?' + query({ list: r.list })}>
+              <a class="link" href={sourceLink(r)}>
                 {r.title}
               </a>
             ) : (
@@ -80,13 +98,7 @@ export function Reasons({ of }: { of: api.AssessmentReason[] }) {
             </span>
           </div>
           {r.text !== r.title && <p class="sm">{r.text}</p>}
-          {r.observed?.filter(isLimit).map(v => (
-            <p class="sm muted">
-              <code>{v.condition}</code>: <b class="b">{value(v.observed)}</b>
-              {`, limit ${value(v.threshold)}`}
-            </p>
-          ))}
-          <Drivers of={ofModel(r.observed)} />
+          <Observed of={r} />
           <p class="row wrap sm muted">
             {SOURCES[r.source] && <span>From {SOURCES[r.source]}</span>}
             {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full />}

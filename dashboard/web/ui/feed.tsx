@@ -6,6 +6,7 @@ import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
+import { RiskBadge, toned } from './risk.js'
 
 /** The tone, word and icon of each status. */
 export const ORDER_STATUS: Record<string, string[]> = {
@@ -23,7 +24,7 @@ export function OrderStatus({ of }: { of: api.ListedOrder }) {
   if (of.disputed) return <Pill of={['bad', 'Disputed', 'flag']} />
   if (of.refunded && of.state !== 'cancelled') return <Pill of={['warn', 'Refunded', 'refresh']} />
   if (of.failed && of.state === 'created') return <Pill of={['bad', 'Payment failed', 'x']} />
-  return <Pill of={ORDER_STATUS[of.state]} />
+  return <Pill of={toned(ORDER_STATUS[of.state], of.risk_status)} />
 }
 
 /** Identifies an order in a list. A shop may use an id again. */
@@ -86,7 +87,7 @@ export function OrderFeed({ limit = 8 }: { limit?: number }) {
                     <span class="ell">
                       <span class="mono">{o.id}</span> <span class="sm muted">{o.country}</span>
                     </span>
-                    <OrderStatus of={o} />
+                    {o.risk_status === 'approved' ? <OrderStatus of={o} /> : <RiskBadge of={o.risk_status} />}
                     <b class="b">{totalOf(o)}</b>
                   </a>
                 </li>

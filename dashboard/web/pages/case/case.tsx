@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import { at } from '../../base.js'
-import { ago } from '../../format.js'
+import { ago, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { tell, useKeys } from '../../notice.js'
@@ -13,7 +13,7 @@ import { go, to } from '../../router.js'
 import { STATUS, changeWord, plural } from '../../say.js'
 import { present } from '../../store.js'
 import { CaseDock, changes } from '../../ui/cases/dock.js'
-import { caseMoney } from '../../ui/cases/money.js'
+import { caseMoney, unshipped } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
 import { When, date, ordersOf } from './cells.js'
 import { Days } from './days.js'
@@ -74,7 +74,7 @@ async function openNext(id: string) {
 function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string }) {
   const c = of.case
   // The lists are reloaded when any of this changes.
-  const version = JSON.stringify([c.revision, c.status, c.counts, c.at_risk, of.orders.items, of.shared.items])
+  const version = JSON.stringify([c.revision, c.status, c.counts, c.at_risk, c.held, of.orders.items, of.shared.items])
   const lists = { of, path, version }
   return (
     <>
@@ -140,8 +140,10 @@ function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }
 
 function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const newest = orders.items[0]?.placed
+  const [title, sum] = unshipped(c)
+  const someHeld = c.held.orders > 0 && sum !== c.held ? `, ${number(c.held.orders)} held` : ''
   const figures = [
-    ['Can still be stopped', caseMoney(c.stoppable), ordersOf(c.stoppable)],
+    [title, caseMoney(sum), ordersOf(sum) + someHeld],
     ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
     ['First alert', date(c.started), `${plural(c.counts.alerts, 'alert')} by ${plural(c.rules.length, 'rule')}`],
     [

@@ -10,6 +10,7 @@ import { to, useUnsaved } from '../../router.js'
 import { STATUS, changeWord } from '../../say.js'
 import { decideCase } from '../../ui/cases/dock.js'
 import { Listing } from '../../ui/listing.js'
+import { RiskBadge } from '../../ui/risk.js'
 import { hasRole } from '../../session.js'
 import { OrderState, Thing, When } from './cells.js'
 import { usePages } from './paging.js'
@@ -34,16 +35,16 @@ export function Orders({ of, path, version }: Props) {
   const controls = (
     <div class="seg s" role="group" aria-label="Which orders">
       {choice('', 'All', of.orders.total)}
-      {choice('true', 'Can be stopped', of.case.stoppable.orders)}
+      {choice('true', 'Not shipped', of.case.stoppable.orders)}
     </div>
   )
   return (
     <Panel id="p-orders" title="Orders" span={12} controls={controls} footer={pager}>
       <Asked of={asked}>
         {items.length === 0 ? (
-          <p class="muted">{stoppable ? 'No order can still be stopped.' : 'This case has no orders.'}</p>
+          <p class="muted">{stoppable ? 'No order is waiting to ship.' : 'This case has no orders.'}</p>
         ) : (
-          <Listing titles={['Order', ['Member', 'hide-s'], ['Placed', 'hide-s'], 'Total', 'State']}>
+          <Listing titles={['Order', ['Member', 'hide-s'], ['Placed', 'hide-s'], 'Total', 'Risk', ['State', 'hide-s']]}>
             {items.map(o => (
               <tr key={o.id}>
                 <td>
@@ -57,8 +58,11 @@ export function Orders({ of, path, version }: Props) {
                 </td>
                 <td class="b">{exact(o.total)}</td>
                 <td>
+                  <RiskBadge of={o.risk_status} />
+                </td>
+                <td class="hide-s">
                   <OrderState state={o.state} />{' '}
-                  {!!o.declines && <span class="sm muted hide-s">{number(o.declines)} declined</span>}
+                  {!!o.declines && <span class="sm muted">{number(o.declines)} declined</span>}
                 </td>
               </tr>
             ))}

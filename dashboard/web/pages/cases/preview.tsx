@@ -10,7 +10,7 @@ import { Asked, Meter } from '../../parts.js'
 import { to } from '../../router.js'
 import { changeWord, plural, predicate } from '../../say.js'
 import { VIEW_ONLY, useBlockEffect } from '../../ui/cases/dock.js'
-import { caseMoney, moneyNote } from '../../ui/cases/money.js'
+import { caseMoney, moneyNote, unshipped } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
 import type { Shown } from './queue.js'
 import { Status } from './rows.js'
@@ -62,7 +62,7 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
             <dd>{caseMoney(c.at_risk)}</dd>
           </div>
           <div>
-            <dt>Can be stopped</dt>
+            <dt>{unshipped(c)[0]}</dt>
             <dd>{caseMoney(c.stoppable)}</dd>
           </div>
         </dl>

@@ -125,7 +125,6 @@ export function Row({ of: c, isNew, current, selected, wide, onToggle, onPoint }
 
 export function Status({ of: c }: { of: Shown }) {
   if (c.reopened) return <Pill of={['warn', 'Reopened', 'undo']} />
-  if (c.status === 'false_positive') return <Pill of={['good', 'Not fraud', 'check']} />
   return c.status === 'open' ? null : <Pill of={STATUS[c.status as 'open']} />
 }
 

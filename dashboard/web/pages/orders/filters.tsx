@@ -93,6 +93,30 @@ export function Range({ of, list }: { of: Selection; list: api.OrderList | null 
   )
 }
 
+interface ChoiceProps {
+  of: Selection
+  field: 'risk_status' | 'outcome'
+  name: string
+  badges: Record<string, string[]>
+}
+
+/** Filters by one value of a field. The address may have several. */
+export function Choice({ of, field, name, badges }: ChoiceProps) {
+  const value = of[field].join()
+  return (
+    <label class="btn pick">
+      <select aria-label={name} value={value} onChange={e => select({ [field]: e.currentTarget.value.split(',') })}>
+        <option value="">Any {name.toLowerCase()}</option>
+        {value && !(value in badges) && <option value={value}>{sentence(of[field].join(' or '))}</option>}
+        {Object.entries(badges).map(([key, [, word]]) => (
+          <option value={key}>{word}</option>
+        ))}
+      </select>
+      <Icon name="down" size="12" />
+    </label>
+  )
+}
+
 function Chip({ text, without }: { text: string; without: Partial<Selection> }) {
   return (
     <span class="chip on" title={text}>

@@ -5,10 +5,11 @@ import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, EntityLink, Skeleton, State, sentenceOf } from '../../parts.js'
+import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
-import { Chips, Range, Search } from './filters.js'
+import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
+import { Chips, Choice, Range, Search } from './filters.js'
 import { type Selection, describe, search, select, selection } from './selection.js'
 
 const MAX_EXPORTED = 50_000
@@ -39,6 +40,8 @@ export function Orders({ recent }: { recent: string[] }) {
       <div class="orders-tools">
         <Search q={chosen.q} />
         <Range of={chosen} list={list} />
+        <Choice of={chosen} field="risk_status" name="Risk status" badges={RISK} />
+        <Choice of={chosen} field="outcome" name="Outcome" badges={OUTCOMES} />
         <Chips of={chosen} />
       </div>
       {chosen.q && <Customers prefix={chosen.q} />}
@@ -75,7 +78,7 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
         <h2>{describe(of, list)}</h2>
         <span class="sp" />
         <span class="sm muted nw" style={{ visibility: isHeld ? 'visible' : 'hidden' }}>
-          Rows held
+          Rows paused
         </span>
       </div>
       <p class="sm muted">{notes.filter(Boolean).join(' ')}</p>
@@ -127,8 +130,8 @@ function Table({ orders }: { orders: api.ListedOrder[] }) {
         <thead>
           <tr>
             <th scope="col">Order</th>
-            <th scope="col">Status</th>
-            {['Created', 'Customer', 'Country', 'Last method', 'Last decline'].map(title => (
+            <th scope="col">State</th>
+            {['Risk', 'Created', 'Customer', 'Country', 'Last method', 'Last decline'].map(title => (
               <th scope="col" class="minor">
                 {title}
               </th>
@@ -149,6 +152,14 @@ function Table({ orders }: { orders: api.ListedOrder[] }) {
               </td>
               <td>
                 <OrderStatus of={o} />
+                {o.risk_status !== 'approved' && (
+                  <span class="below">
+                    <RiskBadge of={o.risk_status} />
+                  </span>
+                )}
+              </td>
+              <td class="minor orders-risk">
+                <RiskBadge of={o.risk_status} /> {o.outcome === 'fraud' && <Pill of={OUTCOMES.fraud} />}
               </td>
               <td class="minor muted">{created(o)}</td>
               <td class="minor">{o.customer_id && <EntityLink of={`customer:${o.customer_id}`} full={false} />}</td>

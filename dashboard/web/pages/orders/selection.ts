@@ -10,6 +10,8 @@ export interface Selection {
   q: string
   metric: string
   state: string[]
+  risk_status: string[]
+  outcome: string[]
   where: [label: string, value: string][]
   from: string
   to: string
@@ -25,6 +27,8 @@ export function selection(): Selection {
     q: one('q'),
     metric: one('metric'),
     state: params.getAll('state').filter(Boolean),
+    risk_status: params.getAll('risk_status').filter(Boolean),
+    outcome: params.getAll('outcome').filter(Boolean),
     where: params.getAll('where').flatMap(conditions) as Selection['where'],
     from: one('from'),
     to: one('to'),
@@ -56,6 +60,7 @@ function period({ from, to }: api.OrderList) {
 /** Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country FR or DE". */
 export function describe(s: Selection, list: api.OrderList) {
   const values = new Map<string, string[]>()
+  for (const field of ['risk_status', 'outcome'] as const) if (s[field].length) values.set(field, s[field])
   for (const [label, value] of s.where) values.set(label, [...(values.get(label) ?? []), value])
   const details = [...values].map(([label, some]) => `${labelWord(label).toLowerCase()} ${some.join(' or ')}`)
   if (s.q) details.push(`“${s.q}” in the order id or as the customer`)

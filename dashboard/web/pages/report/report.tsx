@@ -1,5 +1,4 @@
 // The weekly report: what the rules stopped and missed in one week, on one printed page.
-import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
@@ -9,8 +8,9 @@ import { Asked, Delta, Mark } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
-import { Advice, Amount, Blocked, Proportion, dateText, gotThrough } from '../../ui/ledger/figures.js'
-import { needsChange, percentOf, sumText } from '../../ui/ledger/figures.js'
+import { Advice, Amount, Figure, Precision, dateText, gotThrough } from '../../ui/ledger/figures.js'
+import { needsChange, percentOf, prevented, sumText } from '../../ui/ledger/figures.js'
+import { Prevented } from '../../ui/ledger/prevented.js'
 
 /** As many rules as fit on a Letter page when all other texts are at their longest. */
 const MAX_RULES = 10
@@ -56,8 +56,14 @@ export function WeeklyReport() {
 function headline({ all, orders }: api.Ledger) {
   if (!orders.total && !all.matched) return 'Rules judged no orders this week.'
   const customers = all.good_customers ? plural(all.good_customers, 'good customer') : 'no good customers'
-  const soFar = all.pending.orders + all.blocked.orders > 0 ? 'As far as we know, we' : 'We'
-  return `${soFar} stopped ${all.stopped.orders ? sumText(all.stopped) + ' of' : 'no'} fraud and bothered ${customers}.`
+  const soFar = all.pending.orders + prevented(all).orders > 0 ? 'As far as we know, we' : 'We'
+  const turnedAway = prevented(all).orders - all.held.orders
+  const done = [
+    all.stopped.orders && `stopped ${sumText(all.stopped)} of fraud`,
+    all.held.orders && `held ${plural(all.held.orders, 'order')}`,
+    turnedAway && `turned away ${plural(turnedAway, 'suspicious order')}`,
+  ].filter(Boolean)
+  return `${soFar} ${done.join(', ') || 'stopped no fraud'} and bothered ${customers}.`
 }
 
 function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
@@ -91,6 +97,7 @@ function Sheet({ of }: { of: api.LedgerReport }) {
       <h2 class="report-headline">{headline(ledger)}</h2>
       <p class="muted">{lead(of)}</p>
       <Figures of={of} />
+      <Prevented of={ledger.all} />
       <div class="report-columns">
         <section>
           <h3>Day by day</h3>
@@ -112,22 +119,14 @@ function Sheet({ of }: { of: api.LedgerReport }) {
       </div>
       {ledger.all.matched + ledger.rules.length > 0 && <Rules of={ledger} />}
       <footer>
-        Stopped: fraud that was blocked, or cancelled after a match and before it shipped. Got through: other fraud that
-        was paid or shipped. Precision comes with its 95% interval. <Blocked of={ledger.all} />
+        Stopped: proven fraud that was blocked, or cancelled after a match and before it shipped. Got through: other
+        fraud that was paid or shipped. Precision comes with its 95% interval, or as a range if orders were prevented.{' '}
         {[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')} Days are in {ledger.time_zone} time.
         Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
       </footer>
     </article>
   )
 }
-
-const Figure = ({ name, note, children }: { name: string; note: ComponentChildren; children: ComponentChildren }) => (
-  <div>
-    <dt>{name}</dt>
-    <dd>{children}</dd>
-    <dd>{note}</dd>
-  </div>
-)
 
 function Figures({ of: { ledger, before, complete, decisions } }: { of: api.LedgerReport }) {
   const { all, orders } = ledger
@@ -174,11 +173,14 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
   const changes = omitted.filter(needsChange).length
   const cells = (a: api.LedgerAccount) => (
     <>
-      {[a.matched, a.fraud, a.good.orders, a.pending.orders + a.blocked.orders].map(n => (
+      {[a.matched, a.fraud, a.good.orders, a.matched - a.fraud - a.good.orders].map(n => (
         <td class="r hide-s">{n ? f.number(n) : '–'}</td>
       ))}
       <td class="r hide-s">
-        <Proportion of={a.precision} />
+        <Precision of={a} />
+      </td>
+      <td class="r hide-s">
+        <Amount of={prevented(a)} />
       </td>
       <td class="r b">
         <Amount of={a.stopped} />
@@ -193,7 +195,7 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
           <thead>
             <tr>
               <th>Rule</th>
-              {['Orders', 'Fraud', 'Good', 'Unknown', 'Precision'].map(title => (
+              {['Orders', 'Fraud', 'Good', 'Unknown', 'Precision', 'Prevented'].map(title => (
                 <th class="r hide-s">{title}</th>
               ))}
               <th class="r">Stopped</th>

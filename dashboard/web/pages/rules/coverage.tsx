@@ -51,7 +51,8 @@ export function Sees({ of, id, onlyProblems }: { of: Answer; id: string; onlyPro
   const r = ruleOf(of, id)
   if (onlyProblems && !['partial', 'warming', 'blind'].includes(r?.status ?? '')) return null
   if (!r) return <span class="muted">–</span>
-  const share = `${number(Math.floor((100 * r.seen) / r.relevant))} %`
+  const percent = Math.floor((100 * r.seen) / r.relevant)
+  const share = r.seen > 0 && percent === 0 ? '< 1 %' : `${number(percent)} %`
   const missing = r.missing.map(m => m.name).join(', ')
   return (
     <span title={missing && 'Missing: ' + missing}>

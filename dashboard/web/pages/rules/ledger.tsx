@@ -10,7 +10,8 @@ import { Asked, Pill } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
-import { Advice, Amount, Blocked, Proportion, gotThrough, percentOf } from '../../ui/ledger/figures.js'
+import { Advice, Amount, Figure, Precision, gotThrough, percentOf, prevented } from '../../ui/ledger/figures.js'
+import { Prevented } from '../../ui/ledger/prevented.js'
 import { hasRole } from '../../session.js'
 
 const PERIODS: Record<string, string> = {
@@ -20,14 +21,21 @@ const PERIODS: Record<string, string> = {
 }
 const FEW = 6
 
-/** Loads the ledger for the period in the page's address, and frames what `render` makes of it. */
-function Frame({ rule, render }: { rule?: string; render: (ledger: api.Ledger) => ComponentChildren }) {
+/** Loads the ledger for the period in the page's address. */
+export function useLedger(rule?: string) {
   const { params } = route.value
   const from = params.get('from') ?? ''
   const until = params.get('to') ?? ''
   const asked = query({ from, to: until, rule })
   const answer = useAsk('/v1/ledger' + (asked && '?' + asked), { every: 30_000 })
   const ledger: api.Ledger | null = answer.data
+  return { answer, ledger, rule, from, until }
+}
+
+type Loaded = ReturnType<typeof useLedger>
+
+function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => ComponentChildren }) {
+  const { answer, ledger, rule, from, until } = of
   if (answer.error?.status === 404) return null
   const isCustom = !!until || !(from in PERIODS)
   const dateOf = (t: number) => day(t, true, { timeZone: ledger?.time_zone })
@@ -74,14 +82,6 @@ function Frame({ rule, render }: { rule?: string; render: (ledger: api.Ledger) =
   )
 }
 
-const Figure = ({ name, note, children }: { name: string; note: string; children: ComponentChildren }) => (
-  <div>
-    <dt>{name}</dt>
-    <dd>{children}</dd>
-    <dd>{note}</dd>
-  </div>
-)
-
 /** Shows an account's four main figures. The second differs between one rule and all. */
 function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string; sum: api.LedgerSum; note: string }) {
   const share = of.good_share ? `, ${percentOf(of.good_share.value)} % of good orders` : ''
@@ -97,14 +97,15 @@ function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string;
         <Amount of={of.good} />
       </Figure>
       <Figure name="Precision" note={`${number(of.matched)} matched, ${number(of.pending.orders)} pending`}>
-        <Proportion of={of.precision} otherwise={of.matched ? 'too early to say' : 'no matches'} />
+        <Precision of={of} otherwise={of.matched ? 'too early to say' : 'no matches'} />
       </Figure>
     </dl>
   )
 }
 
-export const LedgerOfAll = ({ shown }: { shown: (id: string) => boolean }) => (
+export const LedgerOfAll = ({ of, shown }: { of: Loaded; shown: (id: string) => boolean }) => (
   <Frame
+    of={of}
     render={({ all, rules }) => (
       <>
         <div class="body">
@@ -114,13 +115,7 @@ export const LedgerOfAll = ({ shown }: { shown: (id: string) => boolean }) => (
             sum={gotThrough(all)}
             note={`, ${number(all.missed.orders)} of them unmatched`}
           />
-          {all.blocked.orders > 0 && (
-            <p class="ledger-notes sm">
-              <span>
-                <Blocked of={all} />
-              </span>
-            </p>
-          )}
+          <Prevented of={all} />
         </div>
         <Lines rules={rules.filter(r => r.matched > 0 && shown(r.id))} />
       </>
@@ -146,12 +141,15 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
               <th>Rule</th>
               <th class="r hide-s">Matched</th>
               <th class="r">Stopped</th>
+              <th class="r hide-s" title="Held, blocked, cancelled, or failed a challenge. Not counted as savings">
+                Prevented
+              </th>
               <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
                 Flagged, not stopped
               </th>
               <th class="r hide-s">Good orders hit</th>
-              <th class="r hide-s" title="Matched orders without an outcome, including those blocked at checkout">
-                No outcome
+              <th class="r hide-s" title="Other matched orders without an outcome">
+                Pending
               </th>
               <th class="r">Precision</th>
               <th class="r hide-s">Advice</th>
@@ -168,11 +166,12 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
                 </td>
                 {count(r.matched)}
                 {money(r.stopped, '')}
+                {money(prevented(r))}
                 {money(r.flagged)}
                 {money(r.good)}
-                {count(r.pending.orders + r.blocked.orders)}
+                {count(r.pending.orders)}
                 <td class="r">
-                  <Proportion of={r.precision} />
+                  <Precision of={r} />
                 </td>
                 <td class="r hide-s">
                   <Advice of={r} />
@@ -193,7 +192,7 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
 
 export const LedgerOfRule = ({ id }: { id: string }) => (
   <Frame
-    rule={id}
+    of={useLedger(id)}
     render={({ rules: [r] }) => (
       <div class="body">{r ? <Details r={r} /> : <p class="muted">This rule judged no orders in this period.</p>}</div>
     )}
@@ -210,6 +209,7 @@ function Details({ r }: { r: api.LedgerRule }) {
   return (
     <>
       <Figures of={r} name="Fraud flagged, not stopped" sum={r.flagged} note="" />
+      <Prevented of={r} />
       <ul class="ledger-notes sm">
         <li>
           <Advice of={r} />. {r.advice.why}
@@ -217,19 +217,28 @@ function Details({ r }: { r: api.LedgerRule }) {
         {line('Fraud that no other live rule matched', r.only)}
         {line('Fraud that it matched, and that failed anyway, such as by a decline', r.failed)}
         {line('Fraud that went through without its match', r.missed)}
-        {r.blocked.orders > 0 && (
-          <li>
-            <Blocked of={r} />
-          </li>
-        )}
       </ul>
-      {r.days && r.stopped.orders + r.flagged.orders > 0 && (
+      {r.days && r.stopped.orders + prevented(r).orders + r.flagged.orders > 0 && (
         <div class="shadow-row">
           <Days days={r.days} below={d => d.flagged} belowWords="flagged, not stopped" />
         </div>
       )}
     </>
   )
+}
+
+/** Says what a rule's matches led to at checkout. Such orders often send no events, and so raise no alerts. */
+export function AtCheckout({ of, id }: { of: Loaded; id: string }) {
+  const r = of.ledger?.rules.find(r => r.id === id && r.state === 'live')
+  const text = [
+    r?.blocked.orders && `${plural(r.blocked.orders, 'order')} blocked at checkout`,
+    r?.challenged.orders && plural(r.challenged.orders, 'failed challenge'),
+  ].filter(Boolean)
+  return text.length > 0 ? (
+    <small class="block muted w4" title="In the ledger’s period, without those proven to be fraud">
+      {text.join(', ')}
+    </small>
+  ) : null
 }
 
 /** Warns of each rule whose share of matches has jumped. */

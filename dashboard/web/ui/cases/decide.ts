@@ -1,4 +1,4 @@
-// Sends decisions on cases, reports what they did, and offers to undo them.
+// Sends decisions on cases and orders, reports what they did, and offers to undo them.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
 import { ask } from '../../api.js'
@@ -29,22 +29,22 @@ export function changed() {
   countOpen()
 }
 
-/** Asks what a decision would do. */
-export const dryRun = (target: Target, decision: Decision, signal: AbortSignal): Promise<api.CasesDecided> =>
-  ask('/v1/cases/decisions', { method: 'POST', body: { ...target, ...decision, dry_run: true }, signal }).then(
-    a => a.body,
-  )
-
 /**
  * Sends a decision, and shows its result with an undo. It throws if the server rejects it. `undone` replaces the
- * server's summary of that undo.
+ * server's summary of that undo, and `resource` is the path above /undo.
  */
-export async function send(path: string, body: object, { key = idempotencyKey(), undone = '' } = {}) {
+export async function send(
+  path: string,
+  body: object,
+  { key = idempotencyKey(), undone = '', resource = '/v1/cases' } = {},
+) {
   const author = await who()
   if (!author) return null
   const answer = await ask(path, { method: 'POST', body: { ...body, author }, headers: { 'Idempotency-Key': key } })
   const done: api.CasesDecided = answer.body
-  tell(summaryOf(answer), { undo: done.decision && !isComment(body) ? () => undo(done.decision!, undone) : null })
+  tell(summaryOf(answer), {
+    undo: done.decision && !isComment(body) ? () => undo(resource, done.decision!, undone) : null,
+  })
   changed()
   return done
 }
@@ -53,16 +53,16 @@ const isComment = (body: object) => (body as Decision).action === 'comment'
 const summaryOf = ({ body, status }: { body: api.CasesDecided; status: number }) =>
   body.summary + (status === 202 ? ' The change is saved, and will show up shortly.' : '')
 
-async function undo(decision: string, undone: string) {
+export async function undo(resource: string, decision: string, undone = '') {
   try {
-    const answer = await ask('/v1/cases/undo', { method: 'POST', body: { decision, author: me.value } })
+    const answer = await ask(resource + '/undo', { method: 'POST', body: { decision, author: me.value } })
     tell(undone || summaryOf(answer))
     changed()
   } catch (error) {
     const e = error as Failure
     tell('Couldn’t undo. ' + sentenceOf(e.message), {
       bad: true,
-      undo: mayRetry(e) ? () => undo(decision, undone) : null,
+      undo: mayRetry(e) ? () => undo(resource, decision, undone) : null,
     })
   }
 }

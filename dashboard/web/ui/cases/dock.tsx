@@ -5,12 +5,12 @@ import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
 import { hasRole } from '../../session.js'
+import { useDryRun } from './confirm.js'
 import { type Action, type Target, decideNow, targetOf } from './decide.js'
-import { BLOCK, DecisionDialog, type Question, useDryRun } from './dialog.js'
+import { BLOCK, DecisionDialog, type Question } from './dialog.js'
+import { isDecided } from './money.js'
 
 export { changes, decideCase } from './decide.js'
-
-const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
 
 /** The cases that a decision would apply to. */
 export interface Subject {
@@ -34,13 +34,16 @@ const BUTTONS: { action: Action; word: string; key: string; fits: (status: strin
   { action: 'close', word: 'Close', key: 'e', fits: s => !isDecided(s), style: 'ghost' },
   { action: 'reopen', word: 'Reopen', key: 'r', fits: s => isDecided(s) || s === 'snoozed' },
   { action: 'false_positive', word: 'Not fraud', key: 'f', fits: s => !isDecided(s) || s === 'confirmed' },
-  { action: 'confirm', word: 'Block', key: 'b', fits: s => s !== 'closed', style: 'dan' },
+  { action: 'confirm', word: 'Block', key: 'b', fits: s => !isDecided(s), style: 'dan' },
+  { action: 'confirm', word: 'Block', key: 'b', fits: s => s === 'false_positive' },
+  { action: 'confirm', word: 'Block more', key: 'b', fits: s => s === 'confirmed' },
 ]
 
 /** Binds the keys that decide on a subject, and returns the buttons and the dialog to render. */
 export function useDecisions(subject: Subject | null, onDone?: (action: Action) => void) {
   const [question, setQuestion] = useState<Question | null>(null)
-  const offered = subject && hasRole('analyst') ? BUTTONS.filter(b => subject.statuses.some(b.fits)) : []
+  const fitting = subject && hasRole('analyst') ? BUTTONS.filter(b => subject.statuses.some(b.fits)) : []
+  const offered = fitting.filter((b, i) => b.action !== fitting[i - 1]?.action)
 
   async function begin(action: Action) {
     const { target, name, mine } = subject!
@@ -69,7 +72,7 @@ export function useDecisions(subject: Subject | null, onDone?: (action: Action) 
 export function useBlockEffect(of: api.CaseSummary | null) {
   const asks = of && hasRole('analyst') && !isDecided(of.status)
   const version = [of?.revision, of?.stoppable]
-  return useDryRun(asks ? { cases: [{ id: of.id }] } : null, BLOCK, version).effect?.summary ?? ''
+  return useDryRun('/v1/cases', asks ? { cases: [{ id: of.id }], ...BLOCK } : null, version).effect?.summary ?? ''
 }
 
 export const VIEW_ONLY = 'Deciding on cases requires the analyst role.'

@@ -20,11 +20,20 @@ export function moneyNote(m: api.CaseMoney) {
   return `No total or no exchange rate for ${plural(m.orders_left_out, 'order')}.${others}`
 }
 
+export const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
+
+/** Returns the title and sum of a case's unshipped money. Only a case that awaits a decision calls for stopping it. */
+export function unshipped({ status, stoppable, held }: api.CaseSummary): [string, api.CaseMoney] {
+  if (held.orders > 0 && held.orders === stoppable.orders) return ['Held', held]
+  return [isDecided(status) ? 'Not shipped' : 'Can still be stopped', stoppable]
+}
+
 /** Says how much of a case's money hasn't shipped. */
-export function stoppableText({ at_risk, stoppable }: Amounts) {
-  if (!at_risk.orders) return 'nothing at risk'
-  if (!stoppable.orders) return 'too late to stop'
-  return stoppable.orders === at_risk.orders ? 'all can be stopped' : `${caseMoney(stoppable)} can be stopped`
+export function stoppableText(c: api.CaseSummary) {
+  if (!c.at_risk.orders) return 'nothing at risk'
+  if (!c.stoppable.orders) return isDecided(c.status) ? 'shipped' : 'too late to stop'
+  const [title, sum] = unshipped(c)
+  return `${sum.orders === c.at_risk.orders ? 'all' : caseMoney(sum)} ${title.toLowerCase()}`
 }
 
 export function Totals({ of }: { of: Amounts }) {

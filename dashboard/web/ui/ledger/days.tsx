@@ -1,8 +1,8 @@
-// Charts the money of each day: fraud that was stopped above the line, and fraud that went through below it.
+// Charts the money of each day: what was stopped or prevented above the line, and fraud that went through below it.
 import type * as api from 'weir/api'
 import { moneyAxis } from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { dateText, sumText } from './figures.js'
+import { dateText, prevented, sumText } from './figures.js'
 
 interface Props {
   days: api.LedgerDay[]
@@ -12,32 +12,50 @@ interface Props {
 
 const WEEK = 7
 const HEIGHT = 120 // of both bars together, in pixels
+const LABEL = 18
+
+/** The parts of a bar by their kind, starting at the line. */
+type Stack = Record<string, api.LedgerSum>
+
+const totalOf = (stack: Stack) => Object.values(stack).reduce((n, sum) => n + Number(sum.amount), 0)
 
 export function Days({ days, below, belowWords }: Props) {
-  const highest = (of: (day: api.LedgerDay) => api.LedgerSum) => Math.max(0, ...days.map(d => Number(of(d).amount)))
-  const up = highest(d => d.stopped)
-  const down = highest(below)
-  const scale = HEIGHT / (up + down || 1)
+  const hasPrevented = days.some(d => prevented(d).orders > 0)
+  const upper = (d: api.LedgerDay): Stack => ({ up: d.stopped, ...(hasPrevented && { prevented: prevented(d) }) })
+  const lower = (d: api.LedgerDay): Stack => ({ down: below(d) })
+  const [up, down] = [upper, lower].map(stack => Math.max(0, ...days.map(d => totalOf(stack(d)))))
+  const scale = (HEIGHT - (hasPrevented ? LABEL : 0)) / (up + down || 1)
   const isWeek = days.length <= WEEK
-  const bar = (s: api.LedgerSum, kind: string, room: number) => {
-    const n = Number(s.amount)
-    const hasLabel = n > 0 && (isWeek || n === room)
+  const bar = (stack: Stack, side: string, room: number) => {
+    const all = Object.entries(stack).map(([kind, sum]) => ({ ...sum, kind, n: Number(sum.amount) }))
+    const parts = all.filter(p => p.n > 0)
     return (
-      <div class={'ledger-' + kind} style={{ height: room * scale + 18 + 'px' }}>
-        {n > 0 && <i class={'ledger-key-' + kind} style={{ height: Math.max(2, n * scale) + 'px' }} />}
-        {hasLabel && <span>{moneyAxis(n, s.currency, s.exponent, n)}</span>}
+      <div class={'ledger-' + side} style={{ height: room * scale + LABEL * all.length + 'px' }}>
+        {parts.map(p => (
+          <i class={'ledger-key-' + p.kind} style={{ height: Math.max(2, p.n * scale) + 'px' }} />
+        ))}
+        {(isWeek || totalOf(stack) === room) &&
+          parts.map(p => (
+            <span class={p.kind === 'prevented' ? 'muted w4' : ''}>{moneyAxis(p.n, p.currency, p.exponent, p.n)}</span>
+          ))}
       </div>
     )
   }
   const says = (d: api.LedgerDay) =>
-    `${dateText(d.date)}: ${sumText(d.stopped)} stopped, ${sumText(below(d))} ${belowWords}`
-  const withFraud = days.filter(d => d.stopped.orders || below(d).orders)
+    `${dateText(d.date)}: ${sumText(d.stopped)} stopped, ${sumText(prevented(d))} prevented, ` +
+    `${sumText(below(d))} ${belowWords}`
+  const withFraud = days.filter(d => d.stopped.orders || prevented(d).orders || below(d).orders)
   return (
     <>
       <div class="legend">
         <span>
           <i class="key ledger-key-up" /> stopped
         </span>
+        {hasPrevented && (
+          <span>
+            <i class="key ledger-key-prevented" /> prevented
+          </span>
+        )}
         <span>
           <i class="key ledger-key-down" /> {belowWords}
         </span>
@@ -49,8 +67,8 @@ export function Days({ days, below, belowWords }: Props) {
       >
         {days.map((d, i) => (
           <div key={d.date} title={says(d)}>
-            {bar(d.stopped, 'up', up)}
-            {bar(below(d), 'down', down)}
+            {bar(upper(d), 'up', up)}
+            {bar(lower(d), 'down', down)}
             <span class="muted">
               {isWeek
                 ? dateText(d.date, false, { weekday: 'short', month: undefined })

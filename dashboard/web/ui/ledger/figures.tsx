@@ -1,7 +1,8 @@
 // Writes the ledger's sums, shares and advice.
+import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { Fragment, h } from '../../html.js'
+import { h } from '../../html.js'
 import { plural } from '../../say.js'
 import { caseMoney, moneyNote } from '../cases/money.js'
 
@@ -10,14 +11,7 @@ const plus = <T extends api.Money>(a: T, b: api.Money): T => ({
   amount: String(BigInt(a.amount) + BigInt(b.amount)),
 })
 
-/** Returns all fraud that went through, whether or not a rule matched it. */
-export function gotThrough({
-  flagged: a,
-  missed: b,
-}: {
-  flagged: api.LedgerSum
-  missed: api.LedgerSum
-}): api.LedgerSum {
+function add(a: api.LedgerSum, b: api.LedgerSum): api.LedgerSum {
   const byCurrency = new Map<string, api.Money>()
   for (const m of [...(a.unconverted ?? []), ...(b.unconverted ?? [])])
     byCurrency.set(m.currency, plus(m, byCurrency.get(m.currency) ?? { ...m, amount: '0' }))
@@ -26,6 +20,22 @@ export function gotThrough({
   const unknown = orders > 0 && leftOut === orders
   return { ...plus(a, b), orders, orders_left_out: leftOut, unknown, unconverted: [...byCurrency.values()] }
 }
+
+type Sums = api.LedgerAccount | api.LedgerDay
+
+/** Returns all fraud that went through, whether or not a rule matched it. */
+export const gotThrough = (of: Sums) => add(of.flagged, of.missed)
+
+/** Returns the orders that were kept from being paid or shipped, but aren't proven savings. */
+export const prevented = (of: Sums) => [of.held, of.blocked, of.challenged, of.cancelled].reduce(add)
+
+export const Figure = (props: { name: string; note: ComponentChildren; children: ComponentChildren }) => (
+  <div>
+    <dt>{props.name}</dt>
+    <dd>{props.children}</dd>
+    <dd>{props.note}</dd>
+  </div>
+)
 
 /** Names some orders by their value, or by their number if none has a total. */
 export const sumText = (s: api.LedgerSum) =>
@@ -55,7 +65,24 @@ export const Proportion = ({ of, otherwise = '–' }: { of?: api.Proportion; oth
     <small class="muted w4">{otherwise}</small>
   )
 
-const ADVICE: Record<string, string> = { raise_limit: 'b warn', back_to_shadow: 'b bad', go_live: 'b good' }
+/** Shows an account's precision, or its bounds if prevented orders never had the chance of a chargeback. */
+export const Precision = ({ of: { bounds, precision }, otherwise }: { of: api.LedgerAccount; otherwise?: string }) =>
+  bounds ? (
+    <span
+      title={`${f.number(bounds.unproven)} of ${plural(bounds.of, 'order')} were prevented, and may be fraud or good.`}
+    >
+      {percentOf(bounds.low)} to {percentOf(bounds.high)} %
+    </span>
+  ) : (
+    <Proportion of={precision} otherwise={otherwise} />
+  )
+
+const ADVICE: Record<string, string> = {
+  raise_limit: 'b warn',
+  back_to_shadow: 'b bad',
+  go_live: 'b good',
+  hold_out: 'b',
+}
 
 /** Reports whether the advice is to change something. */
 export const needsChange = (r: api.LedgerRule) => r.advice.action in ADVICE
@@ -65,21 +92,6 @@ export const Advice = ({ of: { advice } }: { of: api.LedgerRule }) => (
     {advice.text}
   </span>
 )
-
-/** Says what was refused at checkout. Without a hold-out, nobody knows how much of that was fraud. */
-export function Blocked({ of: { blocked, estimate: e } }: { of: api.LedgerAccount }) {
-  if (!blocked.orders) return null
-  return (
-    <>
-      Blocked at checkout, and not counted as stopped: {plural(blocked.orders, 'order')} without a label (
-      <Amount of={blocked} />
-      ).{' '}
-      {e &&
-        `Judging by ${plural(e.held_out, 'order')} that a hold-out let through, ${f.number(e.orders)} of them held ` +
-          `about ${f.exact(e.amount)} of fraud (${f.exact(e.low)} to ${f.exact(e.high)}). `}
-    </>
-  )
-}
 
 /** Writes a calendar date such as 2026-03-02, which must not move with the user's time zone. */
 export const dateText = (date: string, year = false, more = {}) =>

@@ -1,0 +1,54 @@
+// The buttons that hold an order, release it and mark it as fraud.
+import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
+import { Fragment, h } from '../../html.js'
+import { undoLast, useKeys, who } from '../../notice.js'
+import { Confirm } from '../../ui/cases/confirm.js'
+import { undo } from '../../ui/cases/decide.js'
+import { orderPath } from './load.js'
+
+type Action = api.OrderDecision['action']
+
+const VERBS: Record<Action, string> = { hold: 'Hold', release: 'Release', fraud: 'Mark as fraud' }
+
+function fits(action: Action, { risk_status, state, outcome }: api.Order) {
+  if (action === 'fraud') return outcome?.outcome !== 'fraud'
+  if (state.cancelled_at) return false
+  if (action === 'release') return risk_status === 'held' || risk_status === 'review'
+  return !state.dispatched_at && risk_status !== 'held' && risk_status !== 'blocked'
+}
+
+export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastOrderDecision[] }) {
+  const [action, setAction] = useState<Action | null>(null)
+  const resource = orderPath(of.order_id)
+  const last = decisions.find(d => !d.undone_at)
+  useKeys({ u: undoLast, z: undoLast })
+  return (
+    <>
+      <div class="row wrap order-actions" role="group" aria-label="Decision">
+        {(Object.keys(VERBS) as Action[])
+          .filter(a => fits(a, of))
+          .map(a => (
+            <button key={a} class="btn" aria-haspopup="dialog" onClick={async () => (await who()) && setAction(a)}>
+              {VERBS[a]}
+            </button>
+          ))}
+        {last && (
+          <button class="btn ghost" onClick={async () => (await who()) && undo(resource, last.decision)}>
+            Undo “{VERBS[last.action]}”
+          </button>
+        )}
+      </div>
+      {action && (
+        <Confirm
+          verb={VERBS[action]}
+          subject={'Order ' + of.order_id}
+          resource={resource}
+          decision={{ action }}
+          isDrastic={action === 'fraud'}
+          onClose={() => setAction(null)}
+        />
+      )}
+    </>
+  )
+}

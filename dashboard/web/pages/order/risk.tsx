@@ -1,0 +1,106 @@
+// The top of an order's page: its risk status, the reasons, the outcome, and what an analyst can do.
+import type * as api from 'weir/api'
+import { Fragment, h } from '../../html.js'
+import { EntityLink, Pill } from '../../parts.js'
+import { to } from '../../router.js'
+import { hasRole } from '../../session.js'
+import { Observed, sourceLink } from '../../ui/assessment.js'
+import { OUTCOMES, RiskBadge } from '../../ui/risk.js'
+import { Actions } from './decide.js'
+import { orderPath, useCurrent } from './load.js'
+import { explain } from './outcome.js'
+
+function headline({ risk_status, state, outcome }: api.Order, verdict: api.Verdict | null) {
+  if (risk_status === 'blocked') return 'This order must not be paid'
+  if (risk_status === 'challenged') return 'The shopper hasn’t passed the challenge'
+  if (risk_status === 'held' && state.dispatched_at) return 'This order shipped despite its hold'
+  if (risk_status === 'held') return state.cancelled_at ? 'Cancelled before it shipped' : 'Don’t ship this order'
+  if (risk_status === 'review' && state.dispatched_at) return 'This order shipped without a review'
+  if (risk_status === 'review')
+    return state.cancelled_at ? 'Cancelled before its review' : 'Check this order before it ships'
+  if (outcome?.outcome === 'fraud') return 'This order turned out to be fraud'
+  const action = verdict?.would ?? verdict?.action
+  if (verdict?.shipped && (action === 'review' || action === 'block')) return 'Flagged too late to hold it'
+  return verdict?.complete === false ? 'Nothing found so far' : 'No reason to hold this order'
+}
+
+export function Risk({ of, decisions }: { of: api.Order; decisions: api.PastOrderDecision[] }) {
+  const verdict: api.Verdict | null = useCurrent(orderPath(of.order_id) + '/verdict').data
+  const isObserved = verdict?.would === 'review' || verdict?.would === 'block'
+  return (
+    <section class="panel order-risk" aria-label="Risk">
+      <div>
+        <div class="row" role="status">
+          <RiskBadge of={of.risk_status} />
+          {!!verdict?.score && <span class="sm muted">score {verdict.score}</span>}
+        </div>
+        <h2>{headline(of, verdict)}</h2>
+        {isObserved && <p class="warn">weir is only observing, so it tells your shop to approve.</p>}
+        {verdict?.complete === false && <p class="muted">weir hasn’t judged all of this order’s events.</p>}
+        <dl>
+          {of.outcome && (
+            <>
+              <dt>Outcome</dt>
+              <dd class="order-outcome">
+                <Pill of={OUTCOMES[of.outcome.outcome]} /> {explain(of.outcome)}
+              </dd>
+            </>
+          )}
+          {of.case_id && (
+            <>
+              <dt>Case</dt>
+              <dd>
+                <a class="link" href={to('cases', of.case_id)}>
+                  Open the case
+                </a>
+              </dd>
+            </>
+          )}
+        </dl>
+        {hasRole('analyst') && <Actions key={of.order_id} of={of} decisions={decisions} />}
+      </div>
+      {!!of.risk_reasons?.length && <Why of={of.risk_reasons} />}
+    </section>
+  )
+}
+
+/** Lists each title once. A text that several titles share, such as an analyst's confirmation, comes first instead. */
+function Why({ of }: { of: api.AssessmentReason[] }) {
+  const groups = [...new Set(of.map(r => r.title))].map(title => of.filter(r => r.title === title))
+  const isShared = (r: api.AssessmentReason) =>
+    r.source === 'analyst' && of.some(other => other.text === r.text && other.title !== r.title)
+  return (
+    <div class="order-why">
+      <h3>Why</h3>
+      {[...new Set(of.filter(isShared).map(r => r.text))].map(text => (
+        <p>{text}</p>
+      ))}
+      <ul>
+        {groups.map(group => {
+          const [first] = group
+          const href = first.alert ? to('fraud', first.alert) : sourceLink(first)
+          return (
+            <li key={first.title}>
+              {href ? (
+                <a class="link b" href={href}>
+                  {first.title}
+                </a>
+              ) : (
+                <b class="b">{first.title}</b>
+              )}
+              <div>
+                {group.map(r => (
+                  <p class="sm">
+                    {r.text !== r.title && !isShared(r) && r.text}{' '}
+                    {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full={false} />}
+                  </p>
+                ))}
+                <Observed of={first} />
+              </div>
+            </li>
+          )
+        })}
+      </ul>
+    </div>
+  )
+}
