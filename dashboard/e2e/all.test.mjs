@@ -19,6 +19,7 @@ import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
 import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
+import { risk } from './risk.mjs'
 import { Shop } from './shop.mjs'
 import { storybook } from './storybook.mjs'
 import { today } from './today.mjs'
@@ -45,6 +46,7 @@ find(at)
 decisions(at)
 live(at)
 casePage(at)
+risk(at)
 demo(at)
 hour(at)
 importing(at)

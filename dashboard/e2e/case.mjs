@@ -10,8 +10,8 @@ const count = selector => `document.querySelectorAll(${JSON.stringify(selector)}
 const figure = n => text(`.case-figures > :nth-child(${n}) dd`)
 
 /** Sends an order of 100 euros from a new account for each [name, card, device], and a failed and a good payment. */
-export async function plant(shop, people) {
-  const { meta } = await shop.get('/v1/alerts?limit=1'), time = meta.watermark
+export async function plant(shop, people, time) {
+  time ??= (await shop.get('/v1/alerts?limit=1')).meta.watermark
   await shop.send(people.flatMap(([name, card, device]) => {
     const order = { time, order_id: 'ord-' + name, currency: 'EUR' }
     const payment = (type, n, more) => ({ ...order, id: `${type}-${name}-${n}`, type: 'payment.' + type,

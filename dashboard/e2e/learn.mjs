@@ -23,6 +23,7 @@ function crowd(report) {
   const words = n => 'Far more was spent than ever before, '.repeat(n)
   const big = { ...all.stopped, amount: '123456789012', orders: 12_345, orders_left_out: 1, unconverted: [all.stopped] }
   Object.assign(all, { stopped: big, missed: big, blocked: big, pending: big, good_customers: 12_345 })
+  Object.assign(all, { held: big, held_fraud: 12_345, challenged: big, cancelled: big })
   all.estimate = { amount: big, low: big, high: big, orders: 12_345, held_out: 80 }
   const advice = i => ({ action: i === 39 ? 'back_to_shadow' : 'too_early',
     text: i === 39 ? 'Back to shadow' : 'Too early to say' })
@@ -56,8 +57,8 @@ export function learn(at) {
       await page.click(`text=Add ${labelled.length} labels`)
       await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} labels`)
       await page.goto(`${shop.url}/orders/${labelled[0].id}`)
-      await shows(page, 'the outcome', text('[aria-labelledby=p-outcome]'), /^OutcomeFraudKnown since .*uploaded label/)
-      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Labelled as fraudfrom an uploaded label')
+      await shows(page, 'the outcome', text('.order-outcome'), /^Fraud Known since .*uploaded label/)
+      await shows(page, 'the timeline', text('.lanes'), /Labelled as fraud(Held)?from an uploaded label/)
       await check(page, 'a labelled order')
     })
 

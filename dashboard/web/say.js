@@ -3,7 +3,7 @@ import { duration, moneyOf, number } from './format.js'
 
 export const SEVERITY = { critical: ['crit', 'Critical'], high: ['high', 'High'], medium: ['med', 'Medium'], low: ['low', 'Low'] }
 export const STATUS = {
-  open: ['', 'Open'], acknowledged: ['info', 'Acknowledged', 'eye'], confirmed: ['bad', 'Confirmed fraud', 'flag'], false_positive: ['good', 'False positive', 'check'],
+  open: ['', 'Open'], acknowledged: ['info', 'Acknowledged', 'eye'], confirmed: ['bad', 'Confirmed fraud', 'flag'], false_positive: ['good', 'Not fraud', 'check'],
   snoozed: ['warn', 'Snoozed', 'clock'], closed: ['', 'Closed', 'check'], withdrawn: ['', 'Withdrawn', 'undo'],
 }
 export const RULE_STATE = { draft: ['', 'Draft', 'draft'], shadow: ['info', 'Shadow', 'eye'], live: ['good', 'Live', 'bolt'], paused: ['warn', 'Paused', 'pause'], retired: ['', 'Retired', 'x'] }
@@ -35,7 +35,8 @@ export const EVENTS = {
   'payment.refund_failed': 'Refund failed', 'payment.dispute_closed': 'Dispute closed', 'payment.summary': 'Paid so far',
   'payment.fraud_warning': 'Early fraud warning', 'shipment.cancelled': 'Shipment cancelled',
   'payment.review_opened': 'Provider’s review opened', 'payment.review_closed': 'Provider’s review closed',
-  'payment.marked_fraud': 'Marked as fraud', 'payment.marked_safe': 'Marked as safe',
+  'payment.marked_fraud': 'Payment marked as fraud', 'payment.marked_safe': 'Payment marked as safe',
+  'payment.setup_attempted': 'Attempt to save a card', 'payment.setup_failed': 'Saving a card failed',
   'order.labelled_fraud': 'Labelled as fraud', 'order.labelled_good': 'Labelled as good',
   'order.unlabelled': 'Label taken back',
 }
@@ -145,8 +146,8 @@ export function predicate(p) {
 }
 
 /** What a change in an alert's history was. */
-export const changeWord = what => ({ opened: 'Alert opened', ended: 'Episode ended', merged: 'Merged with another alert', withdrawn: 'Withdrawn: the rule no longer matches', acknowledge: 'Acknowledged', confirm: 'Confirmed as fraud',
-  false_positive: 'Marked as false positive', snooze: 'Snoozed', close: 'Closed', reopen: 'Reopened', assign: 'Assigned', comment: 'Comment' }[what] ?? sentence(what))
+export const changeWord = what => ({ opened: 'Alert opened', ended: 'Episode ended', merged: 'Merged with another alert', withdrawn: 'Withdrawn: the rule no longer matches', acknowledge: 'Acknowledged', confirm: 'Marked as fraud',
+  false_positive: 'Marked as not fraud', snooze: 'Snoozed', close: 'Closed', reopen: 'Reopened', assign: 'Assigned', comment: 'Comment' }[what] ?? sentence(what))
 
 /** What a revision of the rule book did, in a few words: "Card testing paused". */
 export function ruleChange({ revision, effects = [] }) {

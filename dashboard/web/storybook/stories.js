@@ -97,6 +97,9 @@ function scored(o) {
   if (o.evidence) return { ...o, evidence: { first } }
   return o.took_us == null ? o : { ...o, models: [{ name: 'fraud', score: 0.87, drivers }, { name: 'warming' }] }
 }
+const unshipped = risk_status => o =>
+  o.timeline ? { ...o, risk_status, status: 'paid', state: { ...o.state, dispatched_at: null, cancelled_at: null } } : o
+const UNENFORCED = { summary: 'Holds the order. Nothing enforces this hold.', enforcement: { by: [], unenforced: 1 } }
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
   today: {
@@ -121,7 +124,11 @@ const OPENED = {
     nothing: { server: { body: nothingHolds } }, analyst: { server: as({ role: 'analyst' }) },
     upload: { then: click('Upload labels') },
   },
-  order: { raw: { then: click('View JSON') } },
+  order: {
+    raw: { then: click('View JSON') }, held: { server: { body: unshipped('held') } },
+    hold: { server: { body: unshipped('review'), post: () => [UNENFORCED] }, then: click('Hold') },
+    viewer: { server: as({ role: 'viewer' }) },
+  },
   rule: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhen: cardz > 2\n') } },
   metric: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhere: cardz > 2\n') }, remove: { then: click('Remove') } },
   connect: { matched: { server: { post: recognized }, then: click('Analyze') }, paste: { then: click('Paste') } },

@@ -9,7 +9,7 @@ const SOURCES: Record<string, string> = {
   upload: 'an uploaded label',
   shop: 'a label that your shop sent',
   cancellation: 'a cancellation for fraud',
-  marked: 'a payment that your staff marked as fraud',
+  marked: 'a refund, rejection or report for fraud',
 }
 
 export const sourceWords = (source = '') => SOURCES[source] ?? source
