@@ -1039,7 +1039,7 @@ rules:
     title: Card or bank account with known fraud
     reason: Another payment with this card or bank account was reported as fraud in the last 90 days.
     source: disputes, fraud warnings, labels, and cancellations and refunds for fraud
-    typology: stolen_card
+    typology: known_fraud
     severity: medium
     score: 60
     action: review
@@ -1105,7 +1105,7 @@ rules:
     reason: >-
       Another order from this device was reported as fraud in the last 30 days.
     source: the reports that fraud_history_card uses
-    typology: stolen_card
+    typology: known_fraud
     severity: medium
     score: 40
     action: review
@@ -1147,7 +1147,7 @@ rules:
       Another order with this email address was reported as fraud in the last 60 days. The address's owner may have been
       the victim.
     source: the reports that fraud_history_card uses
-    typology: stolen_card
+    typology: known_fraud
     severity: medium
     score: 40
     action: review
@@ -1181,7 +1181,7 @@ rules:
       Another order of this account was reported as fraud in the last 60 days. The account may have been taken over, and
       this may be its owner.
     source: the reports that fraud_history_card uses
-    typology: stolen_card
+    typology: known_fraud
     severity: medium
     score: 40
     action: review
@@ -1215,7 +1215,7 @@ rules:
       In the last three days, a provider flagged another order with the same card, bank account, device or email
       address. Its review was still open.
     source: the provider's own assessment
-    typology: stolen_card
+    typology: known_fraud
     severity: low
     score: 20
     action: review
