@@ -7,7 +7,7 @@ export const STATUS = {
   snoozed: ['warn', 'Snoozed', 'clock'], closed: ['', 'Closed', 'check'], withdrawn: ['', 'Withdrawn', 'undo'],
 }
 export const RULE_STATE = { draft: ['', 'Draft', 'draft'], shadow: ['info', 'Shadow', 'eye'], live: ['good', 'Live', 'bolt'], paused: ['warn', 'Paused', 'pause'], retired: ['', 'Retired', 'x'] }
-const KINDS = { ip: 'IP address', email: 'Email', order: 'Order' }
+const KINDS = { ip: 'IP address', email: 'Email', email_domain: 'Email domain', order: 'Order' }
 export const kindWord = kind => KINDS[kind] ?? sentence(kind)
 export const kindNoun = kind => kind === 'ip' ? KINDS.ip : kindWord(kind).toLowerCase()
 const KIND_ICONS = { customer: 'user', card: 'card', ip: 'globe', device: 'phone', email: 'at', address: 'pin', order: 'box', product: 'box', seller: 'user' }

@@ -11,7 +11,9 @@ import (
 // anyEvent draws an event that holds whatever its stream can hold.
 func anyEvent(t *rapid.T) Event {
 	text := rapid.OneOf(rapid.Just(""), rapid.Map(rapid.StringN(0, 20, 80), TrimText[string]))
-	named := func(text string) bool { return text != "" && TrimText(text) == text && !placeholders.has([]byte(text)) }
+	named := func(text string) bool {
+		return text != "" && TrimText(text) == text && !placeholders.has([]byte(text)) && DomainOf(text) == ""
+	}
 	needed := rapid.StringMatching(`[ -~é日😀]{1,12}`).Filter(named)
 	identity := rapid.OneOf(rapid.Just(""), needed)
 	address := rapid.OneOf(rapid.Just(""), rapid.StringMatching(`198\.51\.100\.[1-9]|2001:db8::[1-9]|masked`))

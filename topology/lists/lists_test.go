@@ -28,8 +28,8 @@ func TestValuesAreNormalizedLikeEvents(t *testing.T) {
 		{"customer", " ", "1 to 512 bytes"},
 		{"email", "Ann.Smith+shop@GoogleMail.com", "email:" + hash},
 		{"email", hash, "email:" + hash},
-		{"email", "@example.com", "can't match domains"},
-		{"email", "*@example.com", "can't match domains"},
+		{"email", "@example.com", "use the kind email_domain"},
+		{"email", "*@example.com", "use the kind email_domain"},
 		{"ip", "::ffff:198.51.100.7", "ip:198.51.100.7"},
 		{"ip", "198.51.100.7:443,", "ip:198.51.100.7"},
 		{"ip", "198.51.100.7/32", "ip:198.51.100.7"},
@@ -55,7 +55,7 @@ func TestValuesAreNormalizedLikeEvents(t *testing.T) {
 
 func TestMistakes(t *testing.T) {
 	for entity, want := range map[string]string{
-		"email:mailinator.com": "can't match domains", "email:9f86d081884c7d65": "",
+		"email:mailinator.com": "use the kind email_domain", "email:9f86d081884c7d65": "",
 		"address:969 Market, San Francisco": "shipping_address_hash", "address:sha256:q1+/Zw==": "",
 		"card:Visa 4242": "fingerprint", "card:****4242": "fingerprint", "ip:example.com": "invalid IP",
 		"ip:2001:db8::/32": "", "ip:198.51.100.7": "", "customer:ann@example.com": "", "text:SPRING 10": "",

@@ -65,7 +65,7 @@ func TestListRoutes(t *testing.T) {
 			`"location":"body.values[2]","value":"5.101.218.7/8"`, ""},
 		{admin, "POST " + block, `{"kind":"ip","values":["; DROP"]}`, 422, "only comments", ""},
 		{admin, "POST " + block, `{"kind":"text","values":["198.51.100.0/24"]}`, 422, "own kind", ""},
-		{admin, "POST " + block, `{"kind":"email","values":["mailinator.com"]}`, 422, "match domains", ""},
+		{admin, "POST " + block, `{"kind":"email","values":["mailinator.com"]}`, 422, "kind email_domain", ""},
 		{admin, "POST " + block, `{"kind":"address","values":["969 Market"]}`, 422, "shipping_address_hash", ""},
 		{admin, "POST " + block, `{"kind":"device","values":["4242424242424242"]}`, 422, "card number", ""},
 		{admin, "POST " + block, `{"kind":"card","values":["f"],"reason":"is 4242424242424242"}`, 422, "card number", ""},

@@ -24,7 +24,7 @@ var offers = map[string][]offer{
 			"create the webhooks disputes/create and disputes/update (Shopify Payments only)."},
 		{"shipment.in_transit shipment.delivered shipment.failed carrier",
 			"create the webhook fulfillment_events/create, and use a carrier that reports to Shopify."},
-		{"email_hash shipping_address_hash",
+		{"email_hash email_domain shipping_address_hash",
 			"if an app created the webhooks, give it access to protected customer data (level 2)."},
 		{"customer_created_at", "sent only for customers with an account."},
 		{"client.ip client.session_id client.user_agent", "sent for orders that were placed in a browser."},
@@ -39,7 +39,7 @@ var offers = map[string][]offer{
 		{"shipment.dispatched", "create the webhook Order updated, and set shipped orders to Completed."},
 		{"customer_id", "guests have none."},
 		{"client.ip", "behind a proxy, make sure that orders show the customer's address and not a private one."},
-		{orderFields + " email_hash shipping_address_hash client.user_agent", alwaysSent},
+		{orderFields + " email_hash email_domain shipping_address_hash client.user_agent", alwaysSent},
 	},
 	"stripe": {
 		{"order.created total payment.attempted payment.authorized payment.captured " + paymentFields,
@@ -62,7 +62,7 @@ var offers = map[string][]offer{
 		{"checks.three_d_secure",
 			"sent only for payments with 3-D Secure. For failures, select the event payment_intent.payment_failed."},
 		{"customer_id", "set customer on the payment."},
-		{"email_hash billing_country country", "set billing_details on the payment. " + shopFirst},
+		{"email_hash email_domain billing_country country", "set billing_details on the payment. " + shopFirst},
 		{"shipping_country shipping_address_hash", "set shipping on the payment. " + shopFirst},
 	},
 	"adyen": {
@@ -89,7 +89,8 @@ var offers = map[string][]offer{
 		{"checks.cvc", additionalData + "cvcResult."},
 		{"checks.three_d_secure", additionalData + "threeDAuthenticated."},
 		{"client.ip", additionalData + "shopperIP."},
-		{"customer_id email_hash", additionalData + "shopperReference and shopperEmail."},
+		{"customer_id email_hash email_domain",
+			additionalData + "shopperReference and shopperEmail."},
 	},
 }
 

@@ -84,7 +84,7 @@ function Facts({ o }) {
 
 /** What an entry says beside its type. */
 function told(e, o) {
-  const card = e.card && ['card', e.card.last4 ? '…' + e.card.last4 : e.card.fingerprint && short(e.card.fingerprint, 8)].filter(Boolean).join(' ')
+  const card = e.card && [(!e.card.last4 && e.source) || 'card', e.card.last4 ? '…' + e.card.last4 : e.card.fingerprint && short(e.card.fingerprint, 8)].filter(Boolean).join(' ')
   const amount = e.stated ?? e.amount
   return [amount && !amount.unknown && e.type !== 'shipment.created' && f.exact(amount), e.type === 'order.created' && o.facts && plural(o.facts.items.length, 'line'), e.type === 'order.created' && o.facts?.channel, card || (e.type.startsWith('payment') ? e.source : e.source && 'carrier ' + e.source),
     e.reason?.replaceAll('_', ' '), e.type.startsWith('shipment') && e.reference, e.country, e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),

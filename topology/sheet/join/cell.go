@@ -83,7 +83,7 @@ func (in *reader) readCell(r *row, f form, field, label, cell string) {
 	if r.add(field, text); problem != "" {
 		in.complain(r, f, field, label, problem, cell)
 	}
-	if f == formEmail {
+	if f == formEmail && !in.has("email_domain") {
 		r.add("email_domain", event.DomainOf(cell))
 	}
 	if field == "card.fingerprint" {
