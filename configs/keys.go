@@ -208,7 +208,7 @@ var keys = []Key{
 	{Path: "verdicts.webhook.tls.insecure_skip_verify",
 		Help: "skip certificate verification (insecure; for testing only)"},
 	{Path: "verdicts.shopify.url",
-		Help: "Shopify store that gets risk assessments, such as https://example.myshopify.com (default: none)"},
+		Help: "Shopify store in which orders are held, such as https://example.myshopify.com (default: none)"},
 	{Path: "verdicts.shopify.client_id", Help: "client id of an app from Shopify's Dev Dashboard"},
 	{Path: "verdicts.shopify.secret_file",
 		Help: "file with the app's client secret, or with an access token if there is no client id"},

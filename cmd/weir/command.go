@@ -15,6 +15,7 @@ import (
 
 	"weir/cmd/weir/internal/forget"
 	"weir/cmd/weir/internal/metricbook"
+	"weir/cmd/weir/internal/pipeline"
 	"weir/cmd/weir/internal/rules"
 	"weir/configs"
 	"weir/topology/engine"
@@ -60,6 +61,7 @@ type app struct {
 	newAliases bool // group aliases has never run
 
 	checkout atomic.Pointer[answers.Service] // for the demo shop; nil until the view server has started
+	server   atomic.Pointer[pipeline.Server] // likewise
 }
 
 // command adds the flags of c's settings to it, and makes it load the configuration before it calls run.

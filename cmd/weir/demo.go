@@ -13,6 +13,7 @@ import (
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/assessment"
+	"weir/topology/retry"
 	answers "weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
@@ -94,13 +95,31 @@ func (a *app) runDemo(ctx context.Context) error {
 	}
 	sink.isHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.send, Flush: sink.flush, Metrics: a.metrics.Current().Load(),
-		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked}
+		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked, IsHeld: a.holdChecker()}
 	disconnect, err := out.ConnectRows(ctx, a.Kafka, a.Names())
 	if err != nil {
 		return firstOf(err, sink.close())
 	}
 	defer disconnect()
 	return firstOf(a.demo.Run(ctx, out), sink.close())
+}
+
+// holdChecker returns a function that reports whether one of the demo shop's orders is held. After a start, it waits up
+// to a minute for the tables, or the orders that were held before would ship. Without a verdict, the shop ships.
+func (a *app) holdChecker() func(context.Context, string) bool {
+	waitUntil := time.Now().Add(time.Minute)
+	return func(ctx context.Context, id string) bool {
+		for {
+			if server := a.server.Load(); server != nil {
+				if isHeld, err := server.IsHeld(id); err == nil {
+					return isHeld
+				}
+			}
+			if time.Now().After(waitUntil) || !retry.Pause(ctx, 100*time.Millisecond) {
+				return false
+			}
+		}
+	}
 }
 
 // isBlocked asks about one of the demo shop's payments. Without an answer, the shop takes the payment.

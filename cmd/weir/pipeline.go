@@ -162,6 +162,7 @@ func runServer(ctx context.Context, a *app, ln net.Listener) error {
 		return firstOf(err, ln.Close())
 	}
 	a.checkout.Store(s.Checkout)
+	a.server.Store(s)
 	proxies, err := a.Serve.Proxies()
 	if err != nil {
 		return firstOf(err, ln.Close())

@@ -63,6 +63,11 @@ var examples = map[string]example{
 		`"hold":true,"dry_run":true}`},
 	"undo-case-decision": {body: `{"decision":"0123456789abcdef01234567","author":"ann"}`, status: http.StatusNotFound},
 
+	"list-order-decisions": {paths: []string{"/v1/orders/o-1/decisions"}},
+	"decide-order":         {paths: []string{"/v1/orders/o-1/decisions"}, body: `{"action":"fraud","dry_run":true}`},
+	"undo-order-decision": {paths: []string{"/v1/orders/o-1/undo"},
+		body: `{"decision":"0123456789abcdef01234567","author":"ann"}`, status: http.StatusNotFound},
+
 	"get-rule":  {paths: []string{"/v1/rules/{rule}"}},
 	"get-model": {paths: []string{"/v1/models/walk"}},
 	"put-rule": {paths: []string{"/v1/rules/walked"},

@@ -116,6 +116,8 @@ type Deps struct {
 	Triage   *triage.Service   // nil: cases can't be decided here
 	Labels   *labels.Service   // nil: none are accepted, and no order becomes good by age
 
+	Enforcers *triage.Enforcers // nil: decisions don't say what enforces their holds
+
 	Finder         Finder        // nil: nothing can be searched here
 	OrderList      OrderLister   // nil: orders can't be listed
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
@@ -307,6 +309,7 @@ func (s *server) register(a huma.API) {
 	s.registerUndo(a)
 	s.registerFindings(a)
 	s.registerCaseDecisions(a)
+	s.registerOrderDecisions(a)
 	s.registerRuleTests(a)
 	s.registerLag(a)
 	s.registerCounted(a)

@@ -56,7 +56,7 @@ var personalReads = map[string]string{
 	"get-case":         access.ActionView, "list-case-members": access.ActionView, "list-case-orders": access.ActionView,
 	"list-case-alerts":  access.ActionView,
 	"list-list-entries": access.ActionSearch, "get-entity-lists": access.ActionView,
-	"get-entity-links": access.ActionView,
+	"get-entity-links": access.ActionView, "list-order-decisions": access.ActionView,
 }
 
 // unaudited lists the operations that use POST but change nothing. The editors call them on every keystroke.

@@ -120,6 +120,9 @@ func (s *server) decideSelection(ctx context.Context, key string, b *CasesDecisi
 	}
 	out := s.decided(ctx, d.Id, result)
 	out.Body.Revision = revisionOfAll(selected)
+	if d.Action == alert.Confirm && result.Cases > 0 {
+		out.Body.Enforcement, out.Body.Summary = s.enforcement(ctx, stoppable(selected), result.Summary)
+	}
 	if b.DryRun {
 		out.Status, out.Body.Decision = http.StatusOK, ""
 		setAuditDetail(ctx, "dry run")
@@ -133,6 +136,14 @@ func (s *server) decideSelection(ctx context.Context, key string, b *CasesDecisi
 	}
 	setAuditDetail(ctx, fmt.Sprintf("%s %s: %s", d.Action, d.Id, result.Summary), about...)
 	return out, nil
+}
+
+// stoppable returns the ids of the orders that confirming some cases would stop.
+func stoppable(selected []*queue.Entry) (ids []string) {
+	for _, c := range selected {
+		ids = append(ids, triage.CaseOf(c.Case, nil, true).Hold...)
+	}
+	return ids
 }
 
 // decideAtOnce makes one decision on alerts that are in no case. Like a decision on cases, it is made as a whole and
@@ -308,7 +319,7 @@ func (s *server) decided(ctx context.Context, id string, r triage.Result) *cases
 	out := &casesDecidedOutput{Status: http.StatusAccepted, Body: CasesDecided{Decision: id, Taken: r.Taken,
 		Repeated: r.Repeated, Summary: r.Summary, Cases: r.Cases, Alerts: r.Alerts, Skipped: r.Skipped,
 		Blocked: r.Blocked, Held: r.Held, Unblocked: r.Unblocked, Released: r.Released,
-		AlreadyListed: r.AlreadyListed, EndsSooner: r.EndsSooner, Allowed: r.Allowed}}
+		AlreadyListed: r.AlreadyListed, EndsSooner: r.EndsSooner, Allowed: r.Allowed, Labelled: r.Labelled}}
 	if out.Body.Taken = r.Taken && s.Cases.Sync(ctx) == nil; out.Body.Taken {
 		out.Status = http.StatusOK
 	}
@@ -321,13 +332,13 @@ func (s *server) triageProblem(err error) error {
 	switch {
 	case errors.As(err, &problem):
 		return err
-	case errors.Is(err, triage.ErrUnknown):
+	case errors.Is(err, triage.ErrUnknown), errors.Is(err, triage.ErrUnknownForOrder):
 		return huma.Error404NotFound(err.Error())
 	case errors.Is(err, triage.ErrUnchanged), errors.Is(err, triage.ErrErased), errors.Is(err, triage.ErrTooLarge),
 		errors.Is(err, liststore.ErrFull):
 		return huma.Error409Conflict(err.Error())
 	case errors.As(err, &unavailable), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		s.Logger.Warn("cannot write a decision on cases", "error", err)
+		s.Logger.Warn("cannot write a decision", "error", err)
 		return tryAgain(huma.Error503ServiceUnavailable("the decision may not have been stored: " + err.Error() +
 			". It is safe to retry with the same Idempotency-Key"))
 	}

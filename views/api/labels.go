@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -50,12 +51,18 @@ func (d *Deps) outcomeOf(ctx context.Context, row *table.Order) OrderOutcome {
 	return OrderOutcome{string(o.Kind), string(o.Source), instant(int64(o.KnownAt))}
 }
 
+// labelsOf returns an order's labels. One decision labels it for its case and for each alert, which is shown once.
 func labelsOf(row *table.Order) (all []OrderLabel) {
 	for _, l := range row.Labels {
-		all = append(all, OrderLabel{event.Type(l.Type).String(), string(outcome.SourceOf(l.EventId)),
-			event.UnixMilli(l.AtMs).Time()})
+		if !outcome.IsRelease(l) {
+			all = append(all, OrderLabel{event.Type(l.Type).String(), string(outcome.SourceOf(l.EventId)),
+				event.UnixMilli(l.AtMs).Time()})
+		}
 	}
-	return all
+	return slices.CompactFunc(all, func(a, b OrderLabel) bool {
+		return a.Type == b.Type && a.Source == b.Source && a.Source == string(outcome.Analyst) &&
+			a.Time.Sub(b.Time).Abs() <= time.Millisecond
+	})
 }
 
 type labelsInput struct {

@@ -102,6 +102,8 @@ var maskings = declare(
 	shows[decisionOutput]("ETag"),
 	shows[Decided]("Decision"),
 	impersonal[CasesDecided](),
+	impersonal[OrderDecided](),
+	edits("Decision Action Author Reason", func(_ *personal.Mask, d *PastOrderDecision) { hideComment(&d.Reason) }),
 	shows[BulkResult]("ID Detail Decision"),
 
 	impersonal[CaseTotals](),

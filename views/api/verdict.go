@@ -23,6 +23,9 @@ type Stream interface {
 type verdictInput struct {
 	ID   string `path:"id" maxLength:"512" doc:"the order's id" example:"o-1001"`
 	Wait string `query:"wait" default:"2s" maxLength:"20" doc:"how long to wait for the stream, from 100ms to 10s"`
+
+	Agent string `header:"User-Agent" hidden:"true"`
+	Site  string `header:"Sec-Fetch-Site" hidden:"true"`
 }
 
 type verdictOutput struct{ Body *verdicts.Verdict }
@@ -46,6 +49,7 @@ func (s *server) getVerdict(ctx context.Context, in *verdictInput) (*verdictOutp
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	isComplete := s.Stream.Await(waiting) == nil
+	s.noteVerdictAsked(waiting, in)
 	v, err := s.Verdicts.Of(in.ID, s.Now())
 	if v != nil {
 		err = s.Verdicts.MarkUnjudged(v)

@@ -202,6 +202,7 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
 	}
 	for i, m := range c.Members {
 		owners := j.ownersEntities(m, visits, intrusions)
+		c.markOwnersOrders(m, visits, intrusions, owners)
 		for _, at := range m.Orders {
 			v := visits[at]
 			for _, e := range v.entities {
@@ -271,6 +272,23 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 		}
 	}
 	return hub == "" && t.Members > 1
+}
+
+// markOwnersOrders marks the orders of a stolen account that came from its owner's device, or from another device than
+// the intruder's before the first intrusion.
+func (c *Case) markOwnersOrders(m Member, visits []visit, intrusions, owners map[string]bool) {
+	var first *order
+	for _, i := range m.Orders {
+		if intrusions[visits[i].ID] {
+			first = visits[i].order
+		}
+	}
+	for _, i := range m.Orders {
+		o, client := visits[i], clientOf(visits[i].order)
+		isIntruders := intrusions[o.ID] || first != nil && client != "" && client == clientOf(first) &&
+			o.Placed > first.Placed-day
+		c.Orders[i].ByOwner = !isIntruders && (owners[client] || first != nil && o.Placed < first.Placed)
+	}
 }
 
 // ownersEntities returns what a member used in good standing before their account was taken over. Even without such an

@@ -15,23 +15,24 @@ const askWithin = 5 * time.Second
 type planned struct {
 	event.Event
 	order    *event.Event // the order.created of its order, if it has one
+	capture  *event.Event // likewise
 	succeeds bool         // it belongs to the payment that the rest of the order depends on
 }
 
 // plan adds the events of one second's orders to those that are due in each second.
 func plan(due map[int64][]planned, events []event.Event) {
-	orders, captured := map[string]*event.Event{}, map[string]bool{}
+	orders, captured := map[string]*event.Event{}, map[string]*event.Event{}
 	for i := range events {
 		switch e := &events[i]; e.Type {
 		case event.OrderCreated:
 			orders[e.OrderID] = e
 		case event.PaymentCaptured:
-			captured[e.PaymentID] = true
+			captured[e.OrderID] = e
 		}
 	}
 	for _, e := range events {
-		at := e.At.Time().Unix()
-		due[at] = append(due[at], planned{e, orders[e.OrderID], captured[e.PaymentID]})
+		at, paid := e.At.Time().Unix(), captured[e.OrderID]
+		due[at] = append(due[at], planned{e, orders[e.OrderID], paid, paid != nil && paid.PaymentID == e.PaymentID})
 	}
 }
 

@@ -44,7 +44,7 @@ type state struct {
 	Staged []Scenario `json:"staged,omitempty"`
 	// FirstAttack is the start of a new shop's live attack, until that has begun.
 	FirstAttack time.Time `json:"first_attack,omitzero"`
-	// Blocked has the times from which payments and orders have no more events, by their ids.
+	// Blocked has the times from which payments, parcels and orders have no more events, by their ids.
 	Blocked map[string]event.UnixMilli `json:"blocked,omitempty"`
 }
 

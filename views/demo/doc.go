@@ -9,6 +9,7 @@
 //	scenario.go  the outage, the attack and the ring
 //	accounts.go  logins, sign-ups and an account takeover
 //	checkout.go  asks weir before each payment, and stops blocked ones
+//	warehouse.go asks weir before each parcel, and cancels held orders
 //	history.go   metric rows of past orders
 //	run.go       sends rows and events when they are due
 //	kafka.go     commits rows, together with how far they reach

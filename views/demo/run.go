@@ -18,6 +18,8 @@ type Output struct {
 	Flush func() error                         // returns when everything sent is stored
 	// IsBlocked, if set, asks weir before a payment. It gets an idempotency key and a body for POST /v1/decide.
 	IsBlocked func(ctx context.Context, key string, body []byte) bool
+	// IsHeld, if set, asks weir before a parcel leaves.
+	IsHeld func(ctx context.Context, orderID string) bool
 
 	Metrics *metric.Set
 	Zone    *time.Location // the shop's; nil means UTC
@@ -165,14 +167,13 @@ func (s *Shop) sendEvents(ctx context.Context, out Output, c clock) error {
 		}
 		slices.SortStableFunc(events, func(a, b planned) int { return cmp.Compare(a.At, b.At) })
 		for i := range events {
-			if happens, err := s.happens(ctx, out, &events[i], now); err != nil {
-				return err
-			} else if !happens {
-				continue
+			occurred, err := s.occur(ctx, out, &events[i], st.Sent, now)
+			for k := 0; k < len(occurred) && err == nil; k++ {
+				e := &occurred[k]
+				value = event.AppendJSON(value[:0], e)
+				err = out.Event(e.Type.Stream(), cmp.Or(e.OrderID, e.CustomerID), value)
 			}
-			value = event.AppendJSON(value[:0], &events[i].Event)
-			key := cmp.Or(events[i].OrderID, events[i].CustomerID)
-			if err := out.Event(events[i].Type.Stream(), key, value); err != nil {
+			if err != nil {
 				return err
 			}
 		}

@@ -67,10 +67,11 @@ func (s *Service) Observe(entity string, c *table.Case) {
 	}
 }
 
-// Run sends the labels that follow from decisions on alerts, until ctx ends. Every view server does so. They need no
+// Run sends the labels that follow from analysts' decisions, until ctx ends. Every view server does so. They need no
 // election, because they derive the same events, and an order stores each only once.
 func (s *Service) Run(ctx context.Context, alerts Alerts) error {
 	s.decided.pending.KeepAll() // an earlier call may have ended in the middle of a batch
+	s.marked.KeepAll()
 	for pause, warned := collectFor, false; retry.Pause(ctx, pause); {
 		isReady, err := s.reconcile(ctx, alerts)
 		if err != nil && !warned && ctx.Err() == nil {
@@ -82,31 +83,41 @@ func (s *Service) Run(ctx context.Context, alerts Alerts) error {
 		}
 		select {
 		case <-s.decided.pending.Wake():
+		case <-s.marked.Wake():
 		case <-ctx.Done():
 		}
 	}
 	return nil
 }
 
-// reconcile sends the missing labels of the pending entities. It reports false if a table can't be read yet. Entities
-// stay pending until their labels are sent.
+// reconcile sends the missing labels of the pending entities and orders. It reports false if a table can't be read yet.
 func (s *Service) reconcile(ctx context.Context, alerts Alerts) (isReady bool, err error) {
-	isReady = true
-	for left := s.decided.take(); len(left) > 0; {
+	ofEntity := func(entity string) ([]Label, error) { return s.missingOf(alerts, entity) }
+	if isReady, err = s.sendMissing(ctx, s.decided.take(), &s.decided.pending, ofEntity); err != nil {
+		return isReady, err
+	}
+	hasOrders, err := s.sendMissing(ctx, s.takeMarked(), &s.marked, s.missingOfOrder)
+	return isReady && hasOrders, err
+}
+
+// sendMissing sends the missing labels of some keys. A key stays pending until its labels are sent.
+func (s *Service) sendMissing(ctx context.Context, left []string, pending *derived.Changed[string],
+	missingOf func(key string) ([]Label, error)) (isReady bool, err error) {
+	for isReady = true; len(left) > 0; {
 		var batch []Label
-		n := min(len(left), 100)
-		for _, entity := range left[:n] {
-			missing, err := s.missingOf(alerts, entity)
+		n := 0
+		for ; n < len(left) && len(batch) < batchLabels && ctx.Err() == nil; n++ {
+			missing, err := missingOf(left[n])
 			if batch = append(batch, missing...); err != nil {
 				isReady = false
-				s.decided.pending.Keep(entity)
+				pending.Keep(left[n])
 			}
 		}
 		if err = ctx.Err(); err == nil && len(batch) > 0 {
 			err = s.Send(ctx, batch)
 		}
 		if err != nil {
-			s.decided.pending.Keep(left...)
+			pending.Keep(left...)
 			return isReady, err
 		}
 		left = left[n:]

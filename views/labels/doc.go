@@ -5,5 +5,6 @@
 //	upload.go    which labels of a file are new, corrected or withdrawn
 //	print.go     the report of an upload, as text
 //	decisions.go keeps the orders' labels in agreement with the decisions on their alerts
+//	marks.go     the same for decisions on cases and on single orders
 //	kafka.go     writes labels to the topic of forwarded events
 package labels

@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/cores"
 	"weir/topology/event"
+	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/internal/derived"
@@ -38,6 +39,8 @@ type Service struct {
 
 	uploading sync.Mutex
 	decided   decided
+	lists     *lists.Table
+	marked    derived.Changed[string] // orders whose marks have changed
 
 	mu         sync.Mutex
 	maturity   outcome.Maturity // zero until a survey has finished

@@ -12,6 +12,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/rule"
+	"weir/views/internal/marks"
 )
 
 // Erased is the result of Erase.
@@ -48,7 +49,11 @@ func (s *Store) Erase(ctx context.Context, r *erasure.Request, keep bool) (Erase
 		if _, ok := reasons[e.Reason]; !ok {
 			reasons[e.Reason] = search.Without(e.Reason)
 		}
-		if reason := reasons[e.Reason]; reason != e.Reason {
+		reason := reasons[e.Reason]
+		if id, ok := marks.OrderOf(e.Entity); ok && r.HasOrder(id) {
+			reason = "" // an analyst's note on the customer's order may say anything about them
+		}
+		if reason != e.Reason {
 			e.Reason = reason
 			c.Put = append(c.Put, e)
 		}

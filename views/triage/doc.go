@@ -1,12 +1,14 @@
-// Package triage makes and undoes decisions on whole cases.
+// Package triage makes and undoes decisions on whole cases and on single orders.
 //
-// A decision is one command for each alert, and entries on the block list. All are written in one Kafka transaction.
-// Nothing else is stored: the alerts' histories and the entries carry the decision's id, which is all that a retry or
-// an undo needs.
+// A decision is one command for each alert, entries on the block list, and a mark for each order. All are written in
+// one Kafka transaction. They carry the decision's id, which is all that a retry or an undo needs.
 //
 //	service.go     Decide, Preview and Undo
 //	plan.go        the commands of a decision
 //	entries.go     the list entries of a decision
+//	marks.go       the marks from which a case's orders get their labels
+//	orders.go      decisions on a single order
+//	enforcement.go what keeps held orders from shipping
 //	undo.go        the commands and entries of an undo
 //	undoable.go    whether erasures and later decisions stand in the way of an undo
 //	result.go      what a decision did, as counts and as a sentence

@@ -6,8 +6,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/lists"
-	"weir/topology/rule"
-	"weir/topology/table"
+	"weir/views/internal/marks"
 )
 
 const (
@@ -35,7 +34,7 @@ func (p *plan) block(part string, c Case, earlier []string) {
 		p.put(part, entity, until, earlier)
 	}
 	for _, id := range c.Hold {
-		p.put(part, table.OrderEntity(rule.EntityID(id)), p.after(holdFor), earlier)
+		p.put(part, orderEntity(id), p.after(holdFor), earlier)
 	}
 }
 
@@ -83,11 +82,13 @@ func formerOf(e lists.Entry) lists.Former {
 	return lists.Former{Decision: e.Decision, Author: e.Author, Until: e.Until}
 }
 
-// entriesByPart returns the entries that decisions have made.
+// entriesByPart returns the entries and marks that decisions have made.
 func entriesByPart(stored *lists.Table) map[string][]lists.Entry {
 	byPart := map[string][]lists.Entry{}
 	for e := range stored.All() {
-		if e.Decision != "" {
+		if m, ok := marks.From(e); ok && m.Action == marks.Case {
+			byPart[m.Decision] = append(byPart[m.Decision], e)
+		} else if e.Decision != "" {
 			byPart[e.Decision] = append(byPart[e.Decision], e)
 		}
 	}

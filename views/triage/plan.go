@@ -23,12 +23,15 @@ type Case struct {
 	Alerts []Alert  // oldest first
 	Block  []string // the values to block, as kind:id
 	Hold   []string // the ids of the orders to hold
+	Label  []string // the ids of the orders that a confirmation labels as fraud
 }
 
 // CaseOf returns a case with the values of some kinds to block, and optionally its orders to hold. The victim of an
 // account takeover is never blocked, and nor is a member who was cleared.
 func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
+	overturns := true // confirming a case without undecided alerts overturns its false positives
 	for _, a := range c.Alerts {
+		overturns = overturns && isDecided(&table.Alert{Status: a.Status})
 		out.Alerts = append(out.Alerts, Alert{a.ID, a.Entity})
 	}
 	block := func(entity string) {
@@ -45,6 +48,9 @@ func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 		}
 	}
 	for _, o := range c.Orders {
+		if !o.ByOwner && o.State != cases.StateUnknown && (o.Verdict != alert.FalsePositive || overturns) {
+			out.Label = append(out.Label, o.ID)
+		}
 		if hold && o.Stoppable {
 			out.Hold = append(out.Hold, o.ID)
 		}
@@ -62,10 +68,14 @@ type plan struct {
 	changes  liststore.Changes
 	listed   map[string]bool // entities that an earlier case of this decision has dealt with
 	result   Result
+
+	labelled    map[string]bool // the orders that are marked as fraud
+	marked      []string        // the orders whose marks change
+	needsLabels bool            // the decision isn't in effect until those orders have their labels
 }
 
 func newPlan(base *table.Decision, blockFor time.Duration, stored *lists.Table) *plan {
-	return &plan{base: base, blockFor: blockFor, lists: stored, listed: map[string]bool{},
+	return &plan{base: base, blockFor: blockFor, lists: stored, listed: map[string]bool{}, labelled: map[string]bool{},
 		result: Result{Blocked: map[string]int{}, Unblocked: map[string]int{}}}
 }
 
@@ -97,21 +107,26 @@ func (p *plan) addCase(number int, c Case, current []*table.Alert, blocks func(p
 		return
 	}
 	part := fmt.Sprint(p.base.Id, "/", number)
-	commands, entries := len(p.commands), p.changes.Len()
+	commands, entries, listed := len(p.commands), p.changes.Len(), len(p.changes.Put)-len(p.marked)
 	p.addCommands(part, current)
 	switch earlier := earlierParts(current); p.base.Action {
 	case alert.Confirm:
+		p.label(part, c, earlier)
 		p.block(part, c, earlier)
-	case alert.MarkFalsePositive:
+	case alert.MarkFalsePositive, alert.Reopen:
 		for _, other := range earlier {
-			p.lift(part, blocks(other))
+			if p.unlabel(part, blocks(other)); p.base.Action != alert.Reopen {
+				p.lift(part, blocks(other))
+			}
 		}
 	}
 	if len(p.commands) == commands && p.changes.Len() > entries { // the history must show who changed the lists
 		d := command(p.base, part, current[0])
 		d.Action = alert.Comment
 		if strings.TrimSpace(d.Reason) == "" {
-			d.Reason = "changed the block list"
+			if d.Reason = "changed the block list"; len(p.changes.Put)-len(p.marked) == listed {
+				d.Reason = "changed the labels of its orders"
+			}
 		}
 		p.commands = append(p.commands, d)
 	}

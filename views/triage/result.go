@@ -21,7 +21,7 @@ type Result struct {
 
 	Cases, Alerts, Skipped             int
 	Blocked, Unblocked                 map[string]int // by kind
-	Held, Released                     int
+	Held, Released, Labelled           int
 	AlreadyListed, EndsSooner, Allowed int
 
 	overturned int // alerts that had the opposite verdict
@@ -90,8 +90,7 @@ func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
 	add(phrase{"holds", "held", "%s"}, count(r.Held, "order", "orders"))
 	add(phrase{"unblocks", "unblocked", "%s"}, countKinds(r.Unblocked))
 	add(phrase{"lifts", "lifted", "the hold on %s"}, count(r.Released, "order", "orders"))
-	text := list(clauses)
-	r.Summary = strings.ToUpper(text[:1]) + text[1:] + "."
+	r.Summary = sentence(list(clauses))
 	earlier := "confirmed as fraud."
 	if action == alert.Confirm {
 		earlier = "marked as not fraud."
@@ -110,6 +109,8 @@ func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
 		r.Summary = strings.TrimSpace(r.Summary + " " + warning)
 	}
 }
+
+func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
 
 func duration(d time.Duration) string {
 	const day = 24 * time.Hour

@@ -38,6 +38,8 @@ type Service struct {
 	Writer    Writer
 	// Await waits until Alerts shows all commands that were written before the call.
 	Await func(ctx context.Context) error
+	// AwaitLabels, if set, waits until some orders have the labels of their marks, and reports whether they do.
+	AwaitLabels func(ctx context.Context, orderIDs []string) bool
 
 	init sync.Once
 	turn chan struct{} // holds a token while a decision is being made
@@ -77,6 +79,8 @@ const (
 	timeoutStep   = 10 * time.Second // each attempt's transaction may take this much longer
 	visibleWithin = 5 * time.Second
 	maxAttempts   = 8
+	maxAwaited    = 200             // orders whose labels a decision waits for
+	labelsWithin  = 2 * time.Second // unless the decision consists of them
 )
 
 // Preview returns what Decide would do. It doesn't wait for earlier decisions.
@@ -172,8 +176,9 @@ func (s *Service) plan(ctx context.Context, r Request, cases []Case, syncLists f
 		if slices.ContainsFunc(current, func(a *table.Alert) bool { return has(a, r.Decision.Id) }) {
 			p.result.Repeated = true
 		}
-		lifts := r.Decision.Action == alert.MarkFalsePositive && len(earlierParts(current)) > 0
-		if lifts || len(c.Block)+len(c.Hold) > 0 {
+		action := r.Decision.Action
+		lifts := (action == alert.MarkFalsePositive || action == alert.Reopen) && len(earlierParts(current)) > 0
+		if lifts || action == alert.Confirm && len(c.Block)+len(c.Hold)+len(c.Label) > 0 {
 			if err := syncLists(); err != nil {
 				return nil, err
 			}
@@ -268,6 +273,13 @@ func (s *Service) write(ctx context.Context, prepare func(context.Context) (*pla
 	ctx, cancel := context.WithTimeout(ctx, visibleWithin)
 	defer cancel()
 	p.result.Taken = s.Await(ctx) == nil && (p.changes.Len() == 0 || s.ListStore.Sync(ctx) == nil)
+	if p.result.Taken && s.AwaitLabels != nil {
+		if !p.needsLabels {
+			ctx, cancel = context.WithTimeout(ctx, labelsWithin)
+			defer cancel()
+		}
+		p.result.Taken = s.AwaitLabels(ctx, p.marked[:min(len(p.marked), maxAwaited)]) || !p.needsLabels
+	}
 	return p.result, nil
 }
 

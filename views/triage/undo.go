@@ -7,6 +7,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/lists"
 	"weir/topology/table"
+	"weir/views/internal/marks"
 	liststore "weir/views/lists"
 )
 
@@ -75,7 +76,11 @@ func (p *plan) addUndo(decision string, decided []*table.Alert, overruled map[st
 	}
 	changed := map[string]bool{}
 	for e := range p.lists.All() {
-		if belongsTo(e.Decision, decision) && !overruled[e.Decision] {
+		if m, ok := marks.From(e); ok {
+			if part := p.undoMark(m, decision, overruled, restored); part != "" {
+				changed[part] = true
+			}
+		} else if belongsTo(e.Decision, decision) && !overruled[e.Decision] {
 			changed[e.Decision] = p.undoEntry(e, restored[e.Decision]) || changed[e.Decision]
 		} else if restored[e.Former.Decision] && !e.Removed { // undoing the later decision mustn't bring this one back
 			e.Former = lists.Former{}

@@ -11,6 +11,7 @@
 //	ledger.go       the states in Kafka
 //	reconciler.go   which orders to judge, and when to send and retry
 //	target.go       what all targets have in common
-//	webhook.go      the targets: a signed webhook, shopify.go, woocommerce.go
+//	webhook.go      the targets: a signed webhook, shopify.go with shopify_holds.go, woocommerce.go
+//	reach.go        which targets would hold an order
 //	stats.go        Prometheus
 package push

@@ -72,6 +72,9 @@ func (l *ledger) load(values map[string][]byte) (invalid int) {
 			invalid++
 			continue
 		}
+		if l.target == nameShopify {
+			s = withFulfillmentHold(s)
+		}
 		l.states[id] = s
 	}
 	return invalid

@@ -308,7 +308,8 @@ func (r *reconciler) deliver(ctx context.Context, id string) error {
 	after := sending
 	switch {
 	case res.outcome.isFinal():
-		after = sending.settle(res.outcome, res.memo)
+		after.Held = after.Held || res.partial
+		after = after.settle(res.outcome, res.memo)
 		delete(r.jobs, id)
 	case res.noEffect:
 		after = before
@@ -352,8 +353,10 @@ func (r *reconciler) schedule(j *job, res result) {
 			j.pauses.Reset()
 		}
 		// Only an order's first failure lengthens the pause, so that one bad order doesn't delay the others.
-		if pause = max(pause, firstRetry); j.due.IsZero() {
-			pause = max(pause, r.pauses.Next())
+		if !res.partial {
+			if pause = max(pause, firstRetry); j.due.IsZero() {
+				pause = max(pause, r.pauses.Next())
+			}
 		}
 		j.pauses.First, j.pauses.Longest = firstRetry, maxOrderRetry
 		j.due = now.Add(j.pauses.Next())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -61,6 +62,7 @@ type Service struct {
 	cfg     Config
 	stats   *stats
 	started time.Time
+	reach   atomic.Pointer[reach]
 }
 
 // New returns a Service. It doesn't connect to anything until Run is called.

@@ -2,10 +2,13 @@ package push
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/assessment"
@@ -17,6 +20,7 @@ import (
 const (
 	// Once Shopify retires this version, it answers with the oldest one that it still supports.
 	shopifyAPI = "admin/api/2026-10/graphql.json"
+	orderGID   = "gid://shopify/Order/"
 
 	assessMutation = `mutation($input: OrderRiskAssessmentCreateInput!) {
   orderRiskAssessmentCreate(orderRiskAssessmentInput: $input) {
@@ -33,6 +37,13 @@ const (
 	maxThrottle = time.Minute
 )
 
+const (
+	ordersScope = "write_orders"
+	// With only one of these, Shopify hides the other's fulfillment orders.
+	merchantScope   = "write_merchant_managed_fulfillment_orders"
+	thirdPartyScope = "write_third_party_fulfillment_orders"
+)
+
 var riskLevels = map[assessment.Action]string{
 	assessment.Approve: "LOW", assessment.Review: "MEDIUM", assessment.Block: "HIGH",
 }
@@ -45,7 +56,7 @@ type shopify struct {
 	renewAt time.Time
 }
 
-// NewShopify returns a target that adds risk assessments to a store's orders. With a client id, the file has the app's
+// NewShopify returns a target that holds and assesses a store's orders. With a client id, the file has the app's
 // client secret. Otherwise it has an access token.
 func NewShopify(storeURL, clientID, secretFile string) (Target, error) {
 	if _, err := client.ReadSecret("shopify.secret_file", secretFile); err != nil {
@@ -65,7 +76,61 @@ func (*shopify) knows(id string, row *table.Order) bool {
 	return row.Created && isNumber(id) && (isFrom(nameShopify, row) || !isFrom(nameWooCommerce, row))
 }
 
+// shopifyMemo is how far an order's latest change has got.
+type shopifyMemo struct {
+	Sequence int64    `json:"sequence"`
+	Assessed bool     `json:"assessed,omitempty"`
+	Done     []string `json:"done,omitempty"`     // fulfillment orders
+	MayHold  bool     `json:"may_hold,omitempty"` // this change or an earlier one asked for a fulfillment hold
+}
+
+// withFulfillmentHold makes the hold of an earlier version, which was only an assessment, an unfinished change.
+func withFulfillmentHold(s state) state {
+	if s.Held && s.Sending == "" && s.Memo == "" {
+		s.Sending, s.Memo = s.Settled, string(encode(shopifyMemo{Sequence: s.Sequence, Assessed: true}))
+	}
+	return s
+}
+
 func (s *shopify) send(ctx context.Context, c *change) result {
+	var memo shopifyMemo
+	if json.Unmarshal([]byte(c.memo), &memo) != nil || memo.Sequence != c.sequence {
+		memo = shopifyMemo{Sequence: c.sequence, MayHold: memo.MayHold}
+	}
+	missing, r := s.missingScopes(ctx)
+	if r.err == nil {
+		r = s.apply(ctx, c, missing, &memo)
+		r.noEffect = false // an earlier request may have had one
+	}
+	r.memo = string(encode(memo))
+	return r
+}
+
+// apply changes the holds first, because they stop the parcel, and then adds an assessment. It does what the app's
+// scopes allow, but only succeeds if nothing is left out.
+func (s *shopify) apply(ctx context.Context, c *change, missing []string, memo *shopifyMemo) result {
+	r := result{outcome: delivered}
+	if !slices.Contains(missing, merchantScope) || !slices.Contains(missing, thirdPartyScope) {
+		if r = s.changeHolds(ctx, c, memo); r.outcome == throttled {
+			return r
+		}
+	}
+	if !memo.Assessed && !slices.Contains(missing, ordersScope) {
+		assessed := s.assess(ctx, c)
+		if memo.Assessed = assessed.outcome == delivered; !assessed.outcome.isFinal() || r.outcome == delivered {
+			r = assessed
+		}
+	}
+	works := r.outcome != failed && r.outcome != throttled
+	isIncomplete := len(missing) > 0 && (!c.isRelease() || memo.MayHold || !memo.Assessed)
+	if isIncomplete && (r.outcome == delivered || r.outcome == waiting) {
+		r.outcome, r.err = failed, lacksScopes(missing)
+	}
+	r.partial = works && r.outcome != delivered && (memo.Assessed || memo.MayHold)
+	return r
+}
+
+func (s *shopify) assess(ctx context.Context, c *change) result {
 	var data struct {
 		Create struct {
 			Assessment *struct{}                        `json:"orderRiskAssessment"`
@@ -73,7 +138,7 @@ func (s *shopify) send(ctx context.Context, c *change) result {
 		} `json:"orderRiskAssessmentCreate"`
 	}
 	r := s.query(ctx, assessMutation, map[string]any{"input": map[string]any{
-		"orderId": "gid://shopify/Order/" + c.orderID, "riskLevel": riskLevels[c.action], "facts": facts(c)}}, &data)
+		"orderId": orderGID + c.orderID, "riskLevel": riskLevels[c.action], "facts": facts(c)}}, &data)
 	switch problems := data.Create.Errors; {
 	case r.err != nil:
 	case len(problems) > 0:
@@ -104,20 +169,37 @@ func facts(c *change) []map[string]string {
 }
 
 func (s *shopify) Test(ctx context.Context) (string, error) {
+	missing, r := s.missingScopes(ctx)
+	if len(missing) > 0 {
+		return "", lacksScopes(missing)
+	}
+	return "the app may hold orders and add risk assessments", r.err
+}
+
+func lacksScopes(missing []string) error {
+	return fmt.Errorf("the app lacks access scopes that holds need: %s; add them and install the app again",
+		strings.Join(missing, ", "))
+}
+
+// missingScopes returns the access scopes that the app needs and doesn't have.
+func (s *shopify) missingScopes(ctx context.Context) ([]string, result) {
 	var data struct {
 		App struct {
 			Scopes []struct{ Handle string } `json:"accessScopes"`
 		} `json:"currentAppInstallation"`
 	}
-	if r := s.query(ctx, scopesQuery, nil, &data); r.err != nil {
-		return "", r.err
+	r := s.query(ctx, scopesQuery, nil, &data)
+	if r.err != nil {
+		r.noEffect = true
+		return nil, r
 	}
-	for _, scope := range data.App.Scopes {
-		if scope.Handle == "write_orders" {
-			return "the app may add risk assessments", nil
-		}
+	missing := slices.DeleteFunc([]string{ordersScope, merchantScope, thirdPartyScope}, func(scope string) bool {
+		return slices.Contains(data.App.Scopes, struct{ Handle string }{scope})
+	})
+	if soon := time.Now().Add(time.Minute); len(missing) > 0 && soon.Before(s.renewAt) {
+		s.renewAt = soon // a new token has the scopes that were granted since
 	}
-	return "", errors.New("the app lacks the access scope write_orders; add it and install the app again")
+	return missing, r
 }
 
 // queryCost is what Shopify reports about its rate limit, a bucket of points that refills at a steady rate.

@@ -101,6 +101,7 @@ type result struct {
 	outcome  outcome
 	err      error         // why, unless the change was delivered
 	noEffect bool          // the target certainly didn't act
+	partial  bool          // the target works and did part of the change, which a release must take back
 	pause    time.Duration // before the next request to the target
 	memo     string
 }

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -82,8 +83,9 @@ type wooMeta struct {
 }
 
 type wooNote struct {
+	ID      int64  `json:"id"`
 	Note    string `json:"note"`
-	Author  string `json:"author"` // "system", unless a person wrote the note
+	Author  string `json:"author"`
 	Created string `json:"date_created_gmt"`
 }
 
@@ -213,7 +215,7 @@ func (w *wooCommerce) release(ctx context.Context, o *wooOrder, c *change) (outc
 		return delivered, w.note(ctx, o, c.id, cleared)
 	}
 	// A note doesn't change the order's date_modified. One may also come between the hold and weir's own note.
-	byStaff := func(n wooNote) bool { return !n.isOwn() && n.Author != "system" && c.memo != "" && n.Created > c.memo }
+	byStaff := func(n wooNote) bool { return !n.isOwn() && !n.isAutomatic() && c.memo != "" && n.Created > c.memo }
 	obstacle := ""
 	switch {
 	case !isLatest(notes, hold) || slices.ContainsFunc(notes, byStaff):
@@ -235,6 +237,9 @@ func tag(id string) string { return notePrefix + id + "]" }
 func (n wooNote) isOwn() bool {
 	return strings.HasPrefix(n.Note, "weir ") && strings.Contains(n.Note, notePrefix)
 }
+
+// isAutomatic reports whether no person wrote the note. The author's name depends on WooCommerce's version.
+func (n wooNote) isAutomatic() bool { return n.Author == "WooCommerce" || n.Author == "system" }
 
 // isLatest reports whether only weir has added notes since the given hold. Every change of status adds one, so the
 // staff can't have released the order and held it again for their own reasons.
@@ -261,9 +266,11 @@ func (w *wooCommerce) setStatus(ctx context.Context, o *wooOrder, status, hold s
 	return nil
 }
 
+// notes returns an order's notes, newest first. WooCommerce sorts them only by their second.
 func (w *wooCommerce) notes(ctx context.Context, o *wooOrder) (notes []wooNote, err error) {
-	err = w.call(ctx, http.MethodGet, o.path()+"/notes", url.Values{"_fields": {"note,author,date_created_gmt"}},
+	err = w.call(ctx, http.MethodGet, o.path()+"/notes", url.Values{"_fields": {"id,note,author,date_created_gmt"}},
 		nil, &notes)
+	slices.SortStableFunc(notes, func(a, b wooNote) int { return cmp.Compare(b.ID, a.ID) })
 	return notes, err
 }
 

@@ -45,13 +45,26 @@ func (s *wooShop) touch() {
 }
 
 func (s *wooShop) addNote(text string) {
-	s.notes = slices.Insert(s.notes, 0, wooNote{Note: text, Author: "system"})
+	s.notes = slices.Insert(s.notes, 0, wooNote{Note: text, Author: "WooCommerce", Created: s.order.Modified})
 }
 
 func (s *wooShop) setStatus(status string) {
+	s.touch()
 	s.addNote("Order status changed from " + s.order.Status + " to " + status + ".")
 	s.order.Status = status
-	s.touch()
+}
+
+// listNotes returns the notes as WooCommerce does: sorted only by their second, and with ids only on request.
+func (s *wooShop) listNotes(fields string) []wooNote {
+	all := []wooNote{}
+	for _, n := range slices.Backward(s.notes) {
+		if slices.Contains(strings.Split(fields, ","), "id") {
+			n.ID = int64(len(all) + 1)
+		}
+		all = append(all, n)
+	}
+	slices.SortStableFunc(all, func(a, b wooNote) int { return strings.Compare(b.Created, a.Created) })
+	return all
 }
 
 func (s *wooShop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -83,7 +96,7 @@ func (s *wooShop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.order.Meta = append(slices.DeleteFunc(s.order.Meta, func(m wooMeta) bool { return m.Key == holdKey }), in.Meta...)
 		s.setStatus(in.Status)
 	case "GET orders/727/notes":
-		out = append([]wooNote{}, s.notes...)
+		out = s.listNotes(r.URL.Query().Get("_fields"))
 	case "POST orders/727/notes":
 		if in.Customer || strings.Contains(in.Note, "<") || strings.Contains(in.Note, "203.0.113.7") {
 			s.Errorf("note %+v", in)
@@ -115,7 +128,7 @@ func (s *wooShop) expect(id string, action assessment.Action, want outcome, stat
 	}
 	own := slices.DeleteFunc(slices.Clone(s.notes), func(n wooNote) bool { return !n.isOwn() })
 	if r.outcome != want || s.order.Status != status || len(own) != notes {
-		s.Fatalf("got %+v, status %s and notes %q; want %s, %s and %d", r, s.order.Status, own, want, status, notes)
+		s.Fatalf("got %+v, status %s and notes %v; want %s, %s and %d", r, s.order.Status, own, want, status, notes)
 	}
 }
 
@@ -179,10 +192,13 @@ func TestWooCommerceReleasesOnlyItsOwnHoldsAndCapturesNothing(t *testing.T) {
 		"a comment":                  {func(s *wooShop) { s.addNote("Customer called, do not ship") }, manual, "on-hold"},
 		"a comment that quotes weir": {func(s *wooShop) { s.addNote("Keep it: " + s.notes[0].Note) }, manual, "on-hold"},
 		"a comment just before weir's note": {func(s *wooShop) {
-			s.notes = slices.Insert(s.notes, 1, wooNote{"Do not ship", "ann", placed.Add(time.Hour).Format(wooTime)})
+			s.notes = slices.Insert(s.notes, 1, wooNote{0, "Do not ship", "ann", placed.Add(time.Hour).Format(wooTime)})
 		}, manual, "on-hold"},
+		"a slow note about the status": {func(s *wooShop) {
+			s.notes[1].Created = placed.Add(time.Minute + time.Second).Format(wooTime)
+		}, delivered, "processing"},
 		"a comment from before the hold": {func(s *wooShop) {
-			s.notes = append(s.notes, wooNote{"Gift wrap", "ann", placed.Format(wooTime)})
+			s.notes = append(s.notes, wooNote{0, "Gift wrap", "ann", placed.Format(wooTime)})
 		}, delivered, "processing"},
 		"another total":     {func(s *wooShop) { s.order.Total = "5.00" }, delivered, "processing"},
 		"released by staff": {func(s *wooShop) { s.setStatus("processing") }, delivered, "processing"},

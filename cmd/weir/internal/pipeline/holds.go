@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"weir/configs"
 	"weir/topology/assessment"
 	"weir/views"
+	"weir/views/triage"
 	"weir/views/verdict"
 	"weir/views/verdict/push"
 )
@@ -51,5 +53,26 @@ func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdic
 	if deps.Registry != nil {
 		settings.Registry = deps.Registry
 	}
-	return push.New(settings).Run, nil
+	service := push.New(settings)
+	return service.Run, nil
+}
+
+// newEnforcers returns what enforces holds apart from the targets, or nil if the server has no lists.
+func newEnforcers(cfg *configs.Config, deps Deps) *triage.Enforcers {
+	if deps.ListStore == nil {
+		return nil
+	}
+	shop := deps.DemoShop
+	return &triage.Enforcers{Observing: cfg.Decide.Observing(), Demo: shop != nil && !shop.Stopped && !shop.IsLegacy(),
+		Lists: deps.Lists, Add: deps.ListStore.Add}
+}
+
+// IsHeld reports whether an order's verdict is block. It doesn't wait for the stream.
+func (s *Server) IsHeld(orderID string) (bool, error) {
+	judge := s.parts.served.Verdicts
+	if judge == nil {
+		return false, nil
+	}
+	v, err := judge.Of(orderID, time.Now())
+	return v != nil && v.Action == assessment.Block, err
 }

@@ -1,0 +1,86 @@
+package labels
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/lists"
+	"weir/topology/outcome"
+	"weir/topology/retry"
+	"weir/topology/table"
+	"weir/views/internal/marks"
+)
+
+// Follow makes the service label the orders that decisions have marked in the lists. Call it before Run.
+func (s *Service) Follow(stored *lists.Table) {
+	s.lists = stored
+	stored.Subscribe(func(entity string) {
+		if id, ok := marks.OrderOf(entity); ok {
+			s.marked.Note(id)
+		}
+	})
+}
+
+// takeMarked returns the orders that may lack the labels of their marks.
+func (s *Service) takeMarked() []string {
+	ids, all := s.marked.Take()
+	if !all {
+		return ids
+	}
+	found := map[string]bool{}
+	for e := range s.lists.All() {
+		if id, ok := marks.OrderOf(e.Entity); ok {
+			found[id] = true
+		}
+	}
+	return slices.Collect(maps.Keys(found))
+}
+
+// missingOfOrder returns the labels that an order's marks call for, and that it lacks.
+func (s *Service) missingOfOrder(id string) (missing []Label, err error) {
+	row, partition, err := s.Orders.Get(id)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	for _, m := range marks.Of(s.lists, id) {
+		e, o := m.Label(), orderAt(row, m.At)
+		if e == nil || m.Predates(o) {
+			continue
+		}
+		if orderAt(row, e.At) != o { // a label goes to the order that has the id at the label's time
+			e.At = m.At + 1
+		}
+		if lastLabel(o, e.ID).GetAtMs() < int64(e.At) {
+			missing = append(missing, Label{e, partition})
+		}
+		for _, l := range o.Labels {
+			// Dated before the decision's own labels, so that it can't replace them.
+			if at := e.At - 1; isLeftOver(o, l, m) && l.AtMs < int64(at) {
+				missing = append(missing, Label{&event.Event{ID: l.EventId, Type: e.Type, At: at, OrderID: id}, partition})
+			}
+		}
+	}
+	return missing, nil
+}
+
+// isLeftOver reports whether an alert's label of fraud came with the confirmation of a case that has been taken back.
+// A large alert may have dropped the order's hit since, and then can't withdraw its label itself.
+func isLeftOver(o *table.Order, l *table.Entry, m marks.Mark) bool {
+	after := l.AtMs - int64(m.At) // an alert that is reopened first is confirmed a millisecond later
+	return m.Action == marks.Case && !m.Stands() && (after == 0 || after == 1) && outcome.IsFromAlert(l) &&
+		event.Type(l.Type) == event.OrderLabelledFraud && lastLabel(o, l.EventId) == l
+}
+
+// AwaitOrders waits until some orders have the labels of all decisions on them, and reports whether they do.
+func (s *Service) AwaitOrders(ctx context.Context, ids []string) bool {
+	for len(ids) > 0 {
+		if missing, err := s.missingOfOrder(ids[0]); err == nil && len(missing) == 0 {
+			ids = ids[1:]
+		} else if !retry.Pause(ctx, pollEvery) {
+			return false
+		}
+	}
+	return true
+}
