@@ -13,7 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology"
 	"weir/topology/access"
+	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/testkit/tier"
 	"weir/views/accuracy"
 	"weir/views/api"
@@ -138,6 +141,30 @@ func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
 	}
 	up.awaitAnswer(analyst, "/v1/rules/"+second, `"state":"shadow"`)
 	up.awaitAnswer(analyst, "/v1/rules/"+first, `"state":"live"`)
+}
+
+func TestAnotherServersWeeklyResultIsOfferedUntilItIsStarted(t *testing.T) {
+	longForm(t)
+	t.Parallel()
+	up := startUp(t, "")
+	defer up.stop()
+	stored := fmt.Appendf(nil, `{"ID":"w1","State":"done","Started":%q,"Value":{"Kind":"suggest",
+		"Replaces":{"rule suggested_large":0},"Suggestions":{"verdict":"found",
+		"yaml":"rules: [{id: suggested_large, when: total > 900, state: shadow}]"}}}`, time.Now().Format(time.RFC3339))
+	topic := compacted.Optional{Spec: client.TopicSpec{Name: topology.Learning, Partitions: 1, Cleanup: client.Compact},
+		Follower: compacted.Follower{Kafka: client.Config{Brokers: []string{up.kafka}}, Topic: topology.Learning}}
+	if err := topic.Write(t.Context(), "suggest", stored); err != nil {
+		t.Fatal(err)
+	}
+	up.awaitAnswer("", "/v1/learning", `"id":"w1".*"offered":true`)
+	if s := printedJSON[suggest.Suggestions](t, "rules", "suggest", "--weekly", "--brokers", up.kafka); s.YAML == "" {
+		t.Errorf("got %+v", s)
+	}
+	if got := up.request("", http.MethodPost, "/v1/learning/w1/apply", `{"author":"ana"}`); got.status != http.StatusOK {
+		t.Fatal(got)
+	}
+	up.awaitAnswer("", "/v1/rules/suggested_large", `"state":"shadow"`)
+	up.awaitAnswer("", "/v1/learning", `"offered":false`)
 }
 
 // The public sets take minutes, and their licences don't allow a copy here.

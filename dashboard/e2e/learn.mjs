@@ -121,6 +121,16 @@ export function learn(at) {
       assert.equal((await shop.get('/v1/rules/' + first.id)).rule.state, 'shadow')
     })
 
+    await t.test('the weekly search offers its result on the Rules page', async () => {
+      const [{ id, kind, started }] = (await shop.get('/v1/learning')).jobs
+      const json = { jobs: [], weekly: [{ id, kind, started, offered: true }] }
+      await page.route('**/v1/learning', route => route.fulfill({ json }))
+      await page.goto(shop.url + '/rules')
+      await page.click('text=weir found better rules')
+      await shows(page, 'the result', text('[aria-labelledby=p-suggest]'), /weekly search.*These rules held/s)
+      await page.unroute('**/v1/learning')
+    })
+
     await t.test('a model starts in shadow, and explains its score', async () => {
       const panel = '[aria-labelledby=p-train]'
       await page.click('text=Train a model')

@@ -67,7 +67,7 @@ func (w *weekly) follow(ctx context.Context) error {
 	loading, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if f.Load(loading) != nil {
-		_ = f.Await(ctx, time.Minute, time.Minute, func(error) bool { return true }) // fails only when ctx ends
+		_ = f.Await(ctx, 5*time.Second, time.Minute, func(error) bool { return true }) // fails only when ctx ends
 	}
 	return f.Run(ctx)
 }
