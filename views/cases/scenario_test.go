@@ -439,6 +439,19 @@ func TestTakeoverSparesTheOwner(t *testing.T) {
 	check(t, "taken over", c.Members[0].TakenOver, true)
 }
 
+func TestAVictimsOwnOrderIsToldFromTheIntruders(t *testing.T) {
+	s := newScript()
+	s.buy("own", "customer=c1 old card=saved device=own", odd)
+	s.wait(2)
+	s.buy("probe", "customer=c1 old card=saved device=evil")
+	s.buy("theft", "customer=c1 old card=stolen device=evil coupon=takeover")
+	byOwner := map[string]bool{}
+	for _, o := range only(t, s.run(t).build(t)).Orders {
+		byOwner[o.ID] = o.ByOwner
+	}
+	check(t, "by the owner", byOwner, map[string]bool{"own": true, "probe": false, "theft": false})
+}
+
 func TestBlockSparesTheOwnerWithoutATakeoverAlert(t *testing.T) {
 	s := newScript()
 	s.buy("before", "customer=c1 old card=saved device=own")

@@ -154,6 +154,7 @@ type broker struct {
 	resent int
 
 	isBlocked func(context.Context, string, []byte) bool
+	isHeld    func(context.Context, string) bool
 }
 
 var errCrashed = errors.New("crashed")
@@ -170,7 +171,7 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	defer stop()
 	parser := event.Canonical()
 	out := Output{Metrics: compileMetrics(t), Row: b.rows.addEncoded, Flush: func() error { return nil },
-		IsBlocked: b.isBlocked,
+		IsBlocked: b.isBlocked, IsHeld: b.isHeld,
 		Event: func(_, _ string, value []byte) error {
 			if crashAfter--; crashAfter == -1 {
 				return errCrashed

@@ -2,6 +2,7 @@ package triage
 
 import (
 	"slices"
+	"strings"
 
 	"weir/topology/lists"
 	"weir/topology/rule"
@@ -59,6 +60,25 @@ func (p *plan) unlabel(part string, entries []lists.Entry) {
 	for _, e := range entries {
 		if m, ok := marks.From(e); ok && m.Stands() {
 			p.takeBack(m, part)
+		}
+	}
+}
+
+// unlabelErased withdraws the marks of decisions whose ids an erasure has replaced. It recognizes them by their time.
+func (p *plan) unlabelErased(part string, c Case, current []*table.Alert, earlier []string) {
+	erasedAt := map[int64]bool{}
+	for _, a := range current {
+		for _, change := range a.History {
+			if change.Decision != "" && !strings.Contains(change.Decision, "/") {
+				erasedAt[change.SeenAtMs] = true
+			}
+		}
+	}
+	for _, id := range c.Label {
+		for _, m := range marks.Of(p.lists, id) {
+			if m.Action == marks.Case && m.Stands() && erasedAt[int64(m.At)] && !slices.Contains(earlier, m.Decision) {
+				p.takeBack(m, part)
+			}
 		}
 	}
 }

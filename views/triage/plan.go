@@ -114,6 +114,7 @@ func (p *plan) addCase(number int, c Case, current []*table.Alert, blocks func(p
 		p.label(part, c, earlier)
 		p.block(part, c, earlier)
 	case alert.MarkFalsePositive, alert.Reopen:
+		p.unlabelErased(part, c, current, earlier)
 		for _, other := range earlier {
 			if p.unlabel(part, blocks(other)); p.base.Action != alert.Reopen {
 				p.lift(part, blocks(other))

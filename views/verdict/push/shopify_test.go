@@ -3,6 +3,7 @@ package push
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -18,8 +19,12 @@ type store struct {
 	*testing.T
 	token, scope string
 	grants       int
-	points       int // left in the bucket; a mutation costs 10
+	points       int // left in the bucket; an assessment costs 10
 	levels       []string
+	parcels      []fulfillment
+	requests     []json.RawMessage
+	loseAt       int // the request whose response is lost
+	last         result
 }
 
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -40,13 +45,16 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var q struct {
 		Query     string
 		Variables struct {
+			holdRequest
 			Input struct {
 				OrderID, RiskLevel string
 				Facts              []struct{ Description, Sentiment string }
 			}
 		}
 	}
-	if json.NewDecoder(r.Body).Decode(&q) != nil || r.URL.Path != "/admin/api/2026-10/graphql.json" {
+	request, _ := io.ReadAll(r.Body)
+	s.requests = append(s.requests, request)
+	if json.Unmarshal(request, &q) != nil || r.URL.Path != "/admin/api/2026-10/graphql.json" {
 		s.Errorf("invalid request to %s", r.URL)
 	}
 	in := q.Variables.Input
@@ -59,10 +67,13 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var body string
 	switch {
 	case strings.Contains(q.Query, "accessScopes"):
-		body = fmt.Sprintf(`"data":{"currentAppInstallation":{"accessScopes":[{"handle":%q}]}}`, s.scope)
+		body = fmt.Sprintf(`"data":{"currentAppInstallation":{"accessScopes":[{"handle":"%s"}]}}`,
+			strings.ReplaceAll(s.scope, ",", `"},{"handle":"`))
 	case s.points < 10:
 		body = `"errors":[{"message":"Throttled","extensions":{"code":"THROTTLED"}}]`
-	case s.scope != "write_orders":
+	case q.Query != assessMutation:
+		body = s.fulfill(q.Query, q.Variables.holdRequest)
+	case !strings.Contains(s.scope, ordersScope):
 		body = `"data":{"orderRiskAssessmentCreate":null},` +
 			`"errors":[{"message":"Access denied","extensions":{"code":"ACCESS_DENIED"}}]`
 	case len(in.Facts) > 20 || in.Facts == nil:
@@ -75,12 +86,17 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.points, s.levels = s.points-10, append(s.levels, in.RiskLevel+" "+in.Facts[0].Sentiment)
 		body = `"data":{"orderRiskAssessmentCreate":{"orderRiskAssessment":{"riskLevel":"LOW"},"userErrors":[]}}`
 	}
+	if len(s.requests) == s.loseAt {
+		w.WriteHeader(http.StatusGatewayTimeout)
+		return
+	}
 	fmt.Fprintf(w, `{%s,"extensions":{"cost":{"requestedQueryCost":10,"throttleStatus":{"maximumAvailable":2000.0,`+
 		`"currentlyAvailable":%d,"restoreRate":100.0}}}}`, body, s.points)
 }
 
 func newStore(t *testing.T, clientID, secret string) (*store, Target) {
-	s := &store{T: t, token: "shpat_1", scope: "write_orders", points: 2000}
+	s := &store{T: t, token: "shpat_1", scope: ordersScope + "," + merchantScope + "," + thirdPartyScope, points: 2000}
+	s.route("OPEN")
 	target, err := NewShopify(standIn(t, s), clientID, secretFile(t, secret))
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +114,7 @@ func TestShopifyGetsRiskAssessments(t *testing.T) {
 		long.reasons = append(long.reasons, assessment.Reason{Title: fmt.Sprint(i), Text: strings.Repeat("é", 300)})
 	}
 	for _, c := range []*change{newChange("c", shopifyID, review), long, newChange("c", shopifyID, approve)} {
-		if r := target.send(t.Context(), c); r != (result{outcome: delivered}) {
+		if r := target.send(t.Context(), c); r != (result{outcome: delivered, memo: r.memo}) {
 			t.Errorf("%s: %+v", c.action, r)
 		}
 	}
