@@ -2,6 +2,7 @@ package views
 
 import (
 	"weir/processors/entities"
+	"weir/topology/engine"
 	rows "weir/topology/table"
 )
 
@@ -24,4 +25,20 @@ func (v VerdictRows) Events(entity string, limit int) ([]*rows.Place, error) {
 		return nil, err
 	}
 	return entities.Newest(row, limit)
+}
+
+// TakesStatuses reports whether a partition's processor stores changes of risk status. An older one would turn them
+// into dead letters.
+func (o *Orders) TakesStatuses(partition int32) (bool, error) {
+	o.mu.RLock()
+	defer o.mu.RUnlock()
+	if o.goka == nil || o.deps.Copies == nil {
+		return false, o.notReady()
+	}
+	var marks rows.Marks
+	row, err := o.rowAt(partition, engine.MarksKey)
+	if err == nil {
+		err = marks.UnmarshalVT(row)
+	}
+	return marks.TakesStatuses, err
 }

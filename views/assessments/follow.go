@@ -196,8 +196,11 @@ func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 		return err
 	}
 	for _, r := range records {
-		_, id := splitKey(r.Key)
+		order, id := splitKey(r.Key)
 		f.unstored.remove(id)
+		if f.cfg.Answered != nil && order != "" {
+			f.cfg.Answered(order)
+		}
 	}
 	for _, e := range b.stopped {
 		if f.cfg.Stopped != nil {

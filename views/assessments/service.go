@@ -28,6 +28,8 @@ type Hooks struct {
 	// Stopped receives the answers of all servers that blocked, challenged or were held out, including the newest
 	// ones from before a restart. It may receive an answer more than once.
 	Stopped func(*assessment.Record)
+	// Answered receives the order of each record that reaches the local copy. It must not block.
+	Answered func(orderID string)
 }
 
 // Config holds the settings and dependencies of a Service.

@@ -53,6 +53,9 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg}
 }
 
+// Leads reports whether this view server is the publisher, or works alone because Kafka refuses the election.
+func (s *Service) Leads() bool { return s.publishing.Load() || s.unshared.Load() != nil }
+
 // Run follows the incidents and takes part in the election until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	loop, shared := s.loop(), newBook()

@@ -3,6 +3,8 @@
 // store or to erase.
 //
 //	verdict.go   Judge.Of: an order's reasons → approve, review or block
+//	status.go    the risk status, from those reasons and the changes that the row has recorded
+//	known.go     reports of fraud and releases as reasons; since when a reason is known
 //	order.go     reads rows; what an order's own row says
 //	matches.go   alerts and analysts' decisions as reasons
 //	lists.go     list entries as reasons

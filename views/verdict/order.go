@@ -128,6 +128,16 @@ func isApproval(e *table.Entry) bool {
 	return !e.Undone && (e.EventType() == event.PaymentAuthorized || e.EventType() == event.PaymentCaptured)
 }
 
+// pays is like isApproval, but includes undone events, and summaries, which belong to no attempt.
+func pays(e *table.Entry) bool {
+	t := e.EventType()
+	return t == event.PaymentAuthorized || t == event.PaymentCaptured || t == event.PaymentSummary && e.StatedMinor > 0
+}
+
+func (o *order) isPaid() bool {
+	return slices.ContainsFunc(o.row.Entries, func(e *table.Entry) bool { return pays(e) && !e.Undone })
+}
+
 // payments returns the attempts that were approved, oldest first, or else the newest attempt.
 func (o *order) payments() (attempts []*table.Entry) {
 	for _, e := range o.row.Entries {

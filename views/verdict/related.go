@@ -61,7 +61,7 @@ func (r *reader) cause(o *order, payer string, now time.Time) (assessment.Reason
 		return assessment.Reason{}, false
 	}
 	allowed := slices.DeleteFunc(r.listed(o, now), func(l reason) bool { return l.Action != assessment.Approve })
-	action, _, weighed := r.weigh(o, slices.Concat(reasons, allowed, r.approvals(o)))
+	action, _, weighed := r.weigh(o, r.released(o, slices.Concat(reasons, allowed, r.approvals(o))))
 	if action == assessment.Approve {
 		return assessment.Reason{}, false
 	}

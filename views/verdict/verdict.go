@@ -1,12 +1,14 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
@@ -73,6 +75,10 @@ type Judge struct {
 	Skipped func(orderID string, began event.UnixMilli) (bool, error)
 	// LacksRefused reports whether an order's entries lack an event that became a dead letter. It is set with Skipped.
 	LacksRefused func(orderID string, entries []*table.Entry) (bool, error)
+	// Lists has the entries behind Listed, for their times. It may be nil.
+	Lists *lists.Table
+	// Within is the age up to which rules and lists can raise an order's risk status. 0 means any age.
+	Within time.Duration
 
 	large largeCases
 }
@@ -84,18 +90,33 @@ func (j *Judge) Of(orderID string, now time.Time) (*Verdict, error) {
 	if o == nil {
 		return nil, r.err
 	}
-	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now), o.erased())
+	v, _, err := r.judge(o, now)
+	return v, err
+}
+
+// StatusChange is like Of, for a row that has events. It also returns the change of risk status that the row lacks, or
+// nil.
+func (j *Judge) StatusChange(orderID string, row *table.Order, now time.Time) (*Verdict, *table.StatusChange, error) {
+	r := j.newReader()
+	r.orders[orderID] = newOrder(r.set, orderID, row)
+	return r.judge(r.orders[orderID], now)
+}
+
+func (r *reader) judge(o *order, now time.Time) (*Verdict, *table.StatusChange, error) {
+	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now))
 	reasons = r.withoutHeldOut(o, append(reasons, r.answered(o, reasons)...))
+	reasons = r.released(o, append(reasons, o.reports(reasons)...))
+	status, change := r.standingOf(o, reasons, now).status()
 	if r.err != nil {
-		return nil, r.err
+		return nil, nil, r.err
 	}
-	action, score, weighed := j.weigh(o, reasons)
-	v := j.verdict(orderID, action, now)
-	v.Score, v.Reasons, v.Paid, v.Shipped = score, weighed, slices.ContainsFunc(o.row.Entries, isApproval), o.hasShipped()
-	if o.isWaiting() || r.lacksAnswers || j.mayLackAlerts(o, weighed) {
+	action, score, weighed := r.weigh(o, append(o.erased(), reasons...))
+	v := r.verdict(o.id, action, now)
+	v.Score, v.Reasons, v.Paid, v.Shipped, v.RiskStatus = score, weighed, o.isPaid(), o.hasShipped(), status
+	if o.isWaiting() || r.lacksAnswers || r.mayLackAlerts(o, weighed) {
 		v.MarkIncomplete()
 	}
-	return v, nil
+	return v, change, nil
 }
 
 // mayLackAlerts reports whether lost alerts could change the verdict. They can't outweigh an explicit approval.
@@ -142,14 +163,15 @@ func timeless(all []assessment.Reason) (reasons []reason) {
 func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []assessment.Reason) {
 	passedAt, passed := o.authenticated()
 	isConfirmed := slices.ContainsFunc(all, func(r reason) bool {
-		isHeld := r.Source == assessment.FromList && kindOf(r.Entity) == "order"
-		return (r.Source == assessment.FromAnalyst || isHeld) && r.Action == assessment.Block
+		return isDecision(r.Reason) && r.Action == assessment.Block
 	})
+	isReported := slices.ContainsFunc(all, func(r reason) bool { return isFraudReport(r.Reason) })
 	open, settled, isAnyHeld := []assessment.Reason{}, []assessment.Reason(nil), false
 	for _, r := range all {
 		alone, _ := decide.Weigh([]assessment.Reason{r.Reason}, j.Thresholds)
+		isOverruled := r.Source != assessment.FromAnalyst && (isConfirmed || isReported && !isDecision(r.Reason))
 		switch {
-		case isConfirmed && r.Action == assessment.Approve: // good customers' accounts are taken over too
+		case isOverruled && r.Action == assessment.Approve: // good customers' accounts are taken over too
 		case passed && alone == assessment.Challenge && r.atMs <= passedAt:
 			r.Action, r.Score, r.Text = "", 0, r.Text+" The payment has passed 3-D Secure since."
 			settled = append(settled, r.Reason)
@@ -173,7 +195,7 @@ func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []asses
 func distinct(reasons []assessment.Reason) []assessment.Reason {
 	seen := map[[3]string]bool{}
 	return slices.DeleteFunc(reasons, func(r assessment.Reason) bool {
-		key := [3]string{r.Rule, r.List, r.Entity}
+		key := [3]string{cmp.Or(r.Rule, r.Title), r.List, r.Entity}
 		isRepeat := seen[key]
 		seen[key] = true
 		return isRepeat

@@ -32,11 +32,13 @@ func FromTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Sourc
 	return t
 }
 
-func (t *tables) CaughtUpAt() time.Time {
-	if ready, _ := t.views.Ready(); !ready {
+func (t *tables) CaughtUpAt() time.Time { return caughtUpAt(t.views) }
+
+func caughtUpAt(v *views.Views) time.Time {
+	if ready, _ := v.Ready(); !ready {
 		return time.Time{}
 	}
-	orders, alerts := t.views.Orders.Progress().CaughtUpAt, t.views.Alerts.Progress().CaughtUpAt
+	orders, alerts := v.Orders.Progress().CaughtUpAt, v.Alerts.Progress().CaughtUpAt
 	if orders.Before(alerts) {
 		return orders
 	}

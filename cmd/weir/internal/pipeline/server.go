@@ -61,6 +61,7 @@ type wiring struct {
 	hub     *live.Hub
 	status  *status.Source
 	endJobs []func()
+	leads   func() bool // whether this server is elected; set before any task runs
 }
 
 // NewServer wires a view server. Run fills it.
@@ -192,7 +193,7 @@ func (w *wiring) serveCheckout() error {
 	recent := decide.NewRecent(cfg.Decide.Remember, decide.DefaultRecentBytes)
 	sampler := holdout.New(decide.Thresholds(cfg.Decide.Thresholds), cfg.Decide.Retention)
 	hooks := assessmentHooks(deps, tables, recent, served.Verdicts)
-	hooks.Stopped = sampler.Note
+	hooks.Stopped, hooks.Answered = sampler.Note, w.serveStatuses()
 	records, err := newAssessments(cfg, deps, hooks)
 	if err != nil {
 		return err
@@ -247,7 +248,7 @@ func (w *wiring) serveFindings() {
 	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
 
 	incidents := newIncidents(cfg, deps, served)
-	served.Incidents = incidents
+	served.Incidents, w.leads = incidents, incidents.Leads
 	w.tasks.Add("incidents", incidents.Run)
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
