@@ -84,6 +84,9 @@ func TestAnOrderIsHeldMarkedReleasedAndUndone(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	expect("approve", "approved", "fraud")
+	send(fmt.Sprintf(`{"id":"w2","type":"payment.fraud_warning","time":%d,"order_id":"o-a","payment_id":"p-b"}`,
+		time.Now().UnixMilli()))
+	expect("block", "held", "fraud")
 
 	up.awaitAnswer("", "/v1/orders/o-a/decisions", `"action":"release".*Mr Smith.*"undone_at"`)
 	mustSucceed(t, "forget", "customer", "c-a", "--trim-alerts", "--brokers", up.kafka)

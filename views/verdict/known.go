@@ -63,11 +63,15 @@ func (r *reader) released(o *order, all []reason) []reason {
 	if atMs == 0 {
 		return all
 	}
+	// A reason has the time of its source's first report, which would hide a second dispute or warning.
+	isReportedAgain := atMs < lastArrivalMs(o.row.Entries, func(e *table.Entry) bool {
+		return !e.Undone && (e.EventType() == event.PaymentDisputed || e.EventType() == event.PaymentFraudWarning)
+	})
 	news := slices.DeleteFunc(slices.Clone(all), func(x reason) bool {
 		if x.Action == assessment.Approve {
 			return isDecision(x.Reason) && r.knownMs(o, x) <= atMs
 		}
-		return r.knownMs(o, x) <= atMs
+		return r.knownMs(o, x) <= atMs && !(isReportedAgain && isFraudReport(x.Reason))
 	})
 	if action, _, _ := r.weigh(o, news); action != assessment.Approve {
 		return news

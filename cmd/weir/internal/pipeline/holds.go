@@ -37,7 +37,7 @@ func HoldTargets(cfg *configs.Config, deps Deps) (targets []push.Target, err err
 }
 
 // newHolds returns the function that pushes verdicts. It returns nil without targets, or while weir is muted.
-func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdict.Judge,
+func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdict.Judge, enforcers *triage.Enforcers,
 ) (run func(context.Context) error, err error) {
 	targets, err := HoldTargets(cfg, deps)
 	if err != nil || len(targets) == 0 || cfg.Muted {
@@ -54,6 +54,9 @@ func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdic
 		settings.Registry = deps.Registry
 	}
 	service := push.New(settings)
+	if enforcers != nil {
+		enforcers.Targets = service.Reach
+	}
 	return service.Run, nil
 }
 

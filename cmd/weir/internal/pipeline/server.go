@@ -206,7 +206,8 @@ func (w *wiring) serveCheckout() error {
 	served.Checkout = newCheckout(cfg, deps, tables, w.events, recent, records, sampler, w.status.IsBlind)
 	w.tasks.AddFoundation("assessments", records.Run)
 	w.serveLedger(records)
-	holds, err := newHolds(cfg, deps, tables, served.Verdicts)
+	served.Enforcers = newEnforcers(cfg, deps)
+	holds, err := newHolds(cfg, deps, tables, served.Verdicts, served.Enforcers)
 	w.tasks.Add("holds", holds)
 	return err
 }
