@@ -3062,6 +3062,46 @@ rules:
           12:01 payment.captured o1 amount=20.00 EUR payment=p1 card=card1 again
         alerts: none
 
+  - id: shipped_while_held
+    title: Held order shipped
+    reason: A parcel was dispatched although its order was held. Recall it, and check why the hold didn't stop it.
+    source: direct comparison of the dispatch with the order's risk status
+    typology: operations
+    severity: high
+    score: 85
+    entity: order
+    reconcile: {check: shipped_while_held}
+    tests:
+      - name: held, and released only afterwards
+        events: |
+          12:00 order.created       o1 customer=c1 total=20.00 EUR
+          12:30 risk_status         o1 held
+          13:00 shipment.dispatched o1 shipment=s1
+          13:30 risk_status         o1 approved
+        alerts: order:o1 hits 1
+      - name: the hold is recorded after the dispatch
+        events: |
+          12:00 order.created       o1 customer=c1 total=20.00 EUR
+          13:00 shipment.dispatched o1 shipment=s1
+          12:59 risk_status         o1 held
+        alerts: order:o1 hits 1
+      - name: released in time, or only in review
+        events: |
+          12:00 order.created       o1 customer=c1 total=20.00 EUR
+          12:00 order.created       o2 customer=c2 total=20.00 EUR
+          12:30 risk_status         o1 held
+          12:30 risk_status         o2 review
+          12:45 risk_status         o1 approved
+          13:00 shipment.dispatched o1 shipment=s1
+          13:00 shipment.dispatched o2 shipment=s2
+        alerts: none
+      - name: the parcel had left before the hold
+        events: |
+          12:00 order.created       o1 customer=c1 total=20.00 EUR
+          13:05 risk_status         o1 held
+          13:00 shipment.dispatched o1 shipment=s1
+        alerts: none
+
   - id: shipped_before_paid
     title: Shipped before payment
     reason: A parcel of a prepaid order was dispatched, and an hour later the order was still not paid in full.

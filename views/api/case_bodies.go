@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/views/cases"
 	"weir/views/queue"
 )
@@ -49,7 +51,8 @@ func caseMoney(m *cases.Money) CaseMoney {
 }
 
 func caseTotals(a *queue.Answer) CaseTotals {
-	return CaseTotals{Total: a.Total, AtRisk: caseMoney(&a.AtRisk), Stoppable: caseMoney(&a.Stoppable), Counts: a.Counts}
+	return CaseTotals{Total: a.Total, AtRisk: caseMoney(&a.AtRisk), Stoppable: caseMoney(&a.Stoppable),
+		Held: caseMoney(&a.Held), Counts: a.Counts}
 }
 
 func caseSummaries(a *queue.Answer, f *queue.Filter) []CaseSummary {
@@ -64,7 +67,8 @@ func caseSummary(e *queue.Entry) CaseSummary {
 	out := CaseSummary{ID: e.ID, Revision: e.Revision, Sentence: e.Sentence, Severity: e.Severity, Score: e.Score,
 		Status: e.Status, Reopened: e.Reopened, Assignee: e.Assignee, Started: e.Started.Time(), Last: e.Last.Time(),
 		NewestAlert: e.Alerts[len(e.Alerts)-1].Started.Time(), Entity: e.Reasons[0].Alert.Entity, Typologies: []string{},
-		Counts: caseContents(e.Case), AtRisk: caseMoney(&e.AtRisk), Stoppable: caseMoney(&e.Stoppable)}
+		Counts: caseContents(e.Case), AtRisk: caseMoney(&e.AtRisk), Stoppable: caseMoney(&e.Stoppable),
+		Held: caseMoney(&e.Held)}
 	if len(e.Members) == 1 {
 		out.Entity = e.Members[0].Entity
 	}
@@ -133,7 +137,7 @@ func caseOrders(all []cases.Order, p Paging) (CaseOrders, error) {
 
 func caseOrder(o *cases.Order) CaseOrder {
 	out := CaseOrder{ID: o.ID, Entity: o.Member, State: o.State, Placed: timeIfKnown(o.Placed), Declines: o.Declines,
-		AtRisk: o.AtRisk, Stoppable: o.Stoppable}
+		AtRisk: o.AtRisk, Stoppable: o.Stoppable, RiskStatus: cmp.Or(o.RiskStatus, outcome.Approved)}
 	if o.Currency != "" {
 		out.Total = new(money(o.Total, o.Currency))
 	}

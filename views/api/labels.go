@@ -43,11 +43,7 @@ type OrderLabel struct {
 
 // outcomeOf returns an order's outcome. It waits for the shop's maturity until ctx ends.
 func (d *Deps) outcomeOf(ctx context.Context, row *table.Order) OrderOutcome {
-	now := time.Now
-	if d.Now != nil {
-		now = d.Now
-	}
-	o := d.Labels.Outcome(ctx, row, now())
+	o := d.Labels.Outcome(ctx, row, d.now())
 	return OrderOutcome{string(o.Kind), string(o.Source), instant(int64(o.KnownAt))}
 }
 

@@ -82,7 +82,11 @@ func (l LiveRows) order(id string, mask *personal.Mask) (json.RawMessage, error)
 	if row == nil || err != nil {
 		return nil, err
 	}
-	return json.Marshal(liveOrder{Order: masked(mask, l.Deps.orderOf(id, partition, row, query.Meta{}))})
+	order := l.Deps.orderOf(id, partition, row, query.Meta{})
+	ended, cancel := context.WithCancel(context.Background())
+	cancel() // live push must not wait
+	l.Deps.setRisk(ended, &order, row)
+	return json.Marshal(liveOrder{Order: masked(mask, order)})
 }
 
 // Progress implements live.OrderSource and live.StatusSource: of the table of orders.

@@ -115,6 +115,13 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	if err != nil {
 		return nil, err
 	}
+	waiting, cancel := context.WithTimeout(ctx, outcomeWithin)
+	defer cancel()
+	q.RiskStatuses, q.Outcomes = in.RiskStatus, in.Outcome
+	needsAge := slices.ContainsFunc(q.Outcomes, func(kind string) bool { return kind != string(outcome.Fraud) })
+	if needsAge {
+		q.Maturity = s.Labels.CurrentMaturity(waiting)
+	}
 	filter, err := q.Compile()
 	if err != nil {
 		return nil, s.problem(err)
@@ -123,11 +130,16 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 		Meta: progress.Meta()}
 	customers := slices.Clone(q.Where["customer_id"])
 	result, err := s.OrderList.List(ctx, filter, after, limit, func(id string, o *table.Order) {
-		out.Orders = append(out.Orders, listedOrder(id, o))
+		listed := listedOrder(id, o)
+		if listed.Outcome = outcome.Current(o, q.Maturity).Kind; !needsAge {
+			listed.Outcome = s.Labels.Outcome(waiting, o, s.Now()).Kind
+		}
+		out.Orders = append(out.Orders, listed)
 		if o.CustomerId == q.Customer && q.Customer != "" && !slices.Contains(customers, q.Customer) {
 			customers = append(customers, q.Customer)
 		}
 	})
+	result.Partial = result.Partial || needsAge && s.Labels != nil && q.Maturity.After == 0 // still being estimated
 	switch {
 	case ctx.Err() != nil:
 		return nil, huma.Error503ServiceUnavailable("the request was cancelled")
@@ -279,7 +291,7 @@ func listedOrder(id string, o *table.Order) ListedOrder {
 		Channel: o.Channel, Failed: failure != nil, DeclineCode: failure.GetReason(),
 		Refunded:   orderlist.Last(o, event.PaymentRefunded) != nil,
 		Disputed:   orderlist.Last(o, event.PaymentDisputed) != nil,
-		Attributes: attributesOf(o.AttributeValues())}
+		Attributes: attributesOf(o.AttributeValues()), RiskStatus: outcome.StatusOf(o)}
 	if o.Created {
 		l.CreatedAt, l.Total = instant(o.CreatedAtMs), new(moneyIf(o.HasTotal(false), o.TotalMinor, o.Currency))
 	}
@@ -297,10 +309,11 @@ func listedOrder(id string, o *table.Order) ListedOrder {
 func (l OrderList) table() tabular {
 	columns := []string{"id", "created_at", "state", "total", "currency", "exponent", "customer_id", "country",
 		"region", "channel", "method", "decline_code", "carrier", "failed", "refunded", "disputed"}
-	return listTable[ListedOrder]{l.NextCursor, append(columns, attributeColumns()...), l.Orders,
+	columns = slices.Concat(columns, attributeColumns(), []string{"risk_status", "outcome"})
+	return listTable[ListedOrder]{l.NextCursor, columns, l.Orders,
 		func(o *ListedOrder) []any {
 			return slices.Concat([]any{o.ID, o.CreatedAt, o.State}, moneyCells(o.Total),
 				[]any{o.CustomerID, o.Country, o.Region, o.Channel, o.Method, o.DeclineCode, o.Carrier, o.Failed,
-					o.Refunded, o.Disputed}, attributeCells(o.Attributes))
+					o.Refunded, o.Disputed}, attributeCells(o.Attributes), []any{string(o.RiskStatus), string(o.Outcome)})
 		}}
 }

@@ -225,6 +225,7 @@ func (s *server) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 	defer cancel()
 	order := s.orderOf(in.ID, partition, row, progress.Meta())
 	order.Outcome = s.outcomeOf(ctx, row)
+	s.setRisk(ctx, &order, row)
 	return &orderOutput{order}, nil
 }
 
@@ -263,11 +264,6 @@ func (d *Deps) orderOf(id string, partition int32, row *table.Order, meta query.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel() // live push must not wait
 	o.Outcome, o.Labels = d.outcomeOf(ended, row), labelsOf(row)
-	o.RiskStatus = outcome.StatusOf(row)
-	for _, c := range row.Statuses {
-		o.RiskHistory = append(o.RiskHistory,
-			RiskChange{outcome.Status(c.Status), event.UnixMilli(c.AtMs).Time(), c.Rules, c.Lists})
-	}
 	return o
 }
 

@@ -40,7 +40,8 @@ type Case struct {
 	Orders    int          `json:"orders"`
 	AtRisk    *alert.Money `json:"at_risk,omitempty"`
 	Stoppable *alert.Money `json:"stoppable,omitempty"`
-	LastAt    time.Time    `json:"last_at"` // event time of the latest match
+	Held      *alert.Money `json:"held,omitempty"` // the part of Stoppable that is already held
+	LastAt    time.Time    `json:"last_at"`        // event time of the latest match
 
 	// Alias is another id that resolves to the case. It identifies the case if the alert behind ID disappears.
 	Alias string `json:"-"`

@@ -6,6 +6,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 )
 
@@ -34,6 +35,7 @@ type Case struct {
 	AtRisk    Money
 	Shipped   Money // the part of AtRisk that has been wholly dispatched
 	Stoppable Money // the part of AtRisk that a hold would stop
+	Held      Money // the part of Stoppable that is already held or blocked
 }
 
 // Alert is what a case keeps of an alert. Its explanation and history stay in the alerts table.
@@ -80,7 +82,13 @@ type Order struct {
 	ByOwner    bool // probably placed by the owner of a stolen account, not by the intruder
 	// Verdict is the first of confirmed, open (any undecided status), false_positive and closed that an alert about
 	// the order has. It is false_positive for a cleared order, and empty if no alert is about the order.
-	Verdict string
+	Verdict    string
+	RiskStatus outcome.Status
+}
+
+// IsHeld reports whether the order could be stopped, and is.
+func (o *Order) IsHeld() bool {
+	return o.Stoppable && (o.RiskStatus == outcome.Held || o.RiskStatus == outcome.Blocked)
 }
 
 // The states of an order.

@@ -97,7 +97,7 @@ func (g *group) clearFalsePositives() {
 // addOrders lists a case's orders and members, and adds up their money.
 func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 	none := Money{Currency: j.options.Exchange.Base}
-	c.AtRisk, c.Stoppable, c.Shipped = none, none, none
+	c.AtRisk, c.Stoppable, c.Held, c.Shipped = none, none, none, none
 	indexes := map[string]int{}
 	member := func(person string) *Member {
 		i, known := indexes[person]
@@ -121,6 +121,9 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		}
 		j.addMoney(&c.AtRisk, v.order)
 		j.addMoney(&m.AtRisk, v.order)
+		if v.IsHeld() {
+			j.addMoney(&c.Held, v.order)
+		}
 		if v.Stoppable {
 			j.addMoney(&c.Stoppable, v.order)
 		} else if v.Dispatched != 0 {

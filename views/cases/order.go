@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/links"
 )
@@ -62,7 +63,7 @@ func newOrder(entity string, row *table.Order) *order {
 	origin := row.Terms.GetOrigin()
 	o.pickup = row.Terms.GetShipping() == event.ShippingPickup
 	o.inShop = links.IsInShop(row)
-	o.State = o.readPayments(row)
+	o.State, o.RiskStatus = o.readPayments(row), outcome.StatusOf(row)
 	o.Currency, o.Total = totalOf(row)
 	switch o.State {
 	case StateDeclined, StateRefunded, StateCancelled:

@@ -70,6 +70,15 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 	if s.Maturity == 0 && at < outcome.Start(row).Add(outcome.MinEstimate) {
 		return o
 	}
+	return outcome.Current(row, s.CurrentMaturity(ctx))
+}
+
+// CurrentMaturity returns the shop's maturity, and waits for a survey as Outcome does. Until the first has finished, no
+// order is good by age. It may be called on a nil Service.
+func (s *Service) CurrentMaturity(ctx context.Context) outcome.Maturity {
+	if s == nil {
+		return outcome.Maturity{}
+	}
 	if ended, startedAt := s.refresh(); ended != nil {
 		if deadline, ok := ctx.Deadline(); ok {
 			var cancel context.CancelFunc
@@ -83,7 +92,7 @@ func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return outcome.Current(row, s.maturity) // pending until a survey has finished
+	return s.maturity
 }
 
 // refresh starts a survey if the last one is old. It returns a channel that is closed when the running survey ends, or

@@ -5,6 +5,7 @@
 // and tested once per search. Apart from order ids, the index holds only hashes of values.
 //
 //	filter.go  what to look for, and whether a row matches
+//	risk.go    risk statuses and outcomes
 //	index.go   stores orders
 //	pool.go    stores shared combinations
 //	ids.go     finds an order's slot by its id

@@ -11,6 +11,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/spelling"
 	"weir/topology/table"
 	"weir/views/links"
@@ -27,6 +28,9 @@ type Query struct {
 	States   []string
 	// An order's id must contain PartOfID, or its customer must be Customer. Empty ones match nothing, unless both are.
 	PartOfID, Customer string
+	// An order must have one of RiskStatuses and one of Outcomes, unless they are empty.
+	RiskStatuses, Outcomes []string
+	Maturity               outcome.Maturity // decides which orders are good by age
 }
 
 // states has the test for each state. An order can be in several: a delivered order is usually paid too.
@@ -71,6 +75,9 @@ type Filter struct {
 	states             uint32
 	partOfID, customer string
 	all                [][]clause // one clause of each list must hold
+	statuses           uint32     // one of these bits, if any
+	outcomes           []outcome.Kind
+	maturity           outcome.Maturity
 }
 
 // period is a half-open range of Unix milliseconds.
@@ -116,6 +123,9 @@ func (q *Query) Compile() (*Filter, error) {
 		return nil, err
 	}
 	if err := f.addStates(wanted); err != nil {
+		return nil, err
+	}
+	if err := f.addRisk(q); err != nil {
 		return nil, err
 	}
 	return f, f.addLabels(where)
@@ -237,7 +247,7 @@ func (f *Filter) matches(id string, o *table.Order) bool {
 			return false
 		}
 	}
-	return true
+	return f.matchesRisk(o)
 }
 
 func (f *Filter) searches() bool { return f.partOfID != "" || f.customer != "" }

@@ -42,7 +42,8 @@ type page struct {
 }
 
 // slot is one order. Its record consists of the hashes of its own fields, the numbers of its items, the times of the
-// events that didn't happen at its creation, its position among the orders with the same id (one byte), and its id.
+// events that didn't happen at its creation, the time from which it ages, its position among the orders with the same
+// id (one byte), and its id.
 type slot struct {
 	created        int64
 	profile, story uint32 // profile is 0 if the slot is unused
@@ -67,6 +68,11 @@ func (p *page) id(i int) []byte {
 func (p *page) position(i int) uint8 {
 	s := &p.slots[i]
 	return p.records[s.end-uint32(s.idBytes)-1]
+}
+
+func (p *page) agesFrom(i int) uint32 {
+	s := &p.slots[i]
+	return word(p.records[s.end-uint32(s.idBytes)-1-wordBytes:], 0)
 }
 
 func (p *page) setRecord(i int, record []byte) {
@@ -137,7 +143,8 @@ func (x *Index) Put(id string, row *table.Order) {
 func (x *Index) add(id string, position int, o *table.Order) {
 	order := &metric.Facts{Order: o}
 	s := slot{created: links.TimeOf(o), idBytes: uint16(len(id)), items: uint16(min(len(o.Items), math.MaxUint16))}
-	x.list = appendWord(x.appendHashes(x.list[:0], x.shared, order, nil), statesOf(o))
+	risk, agesFrom := riskOf(o)
+	x.list = appendWord(x.appendHashes(x.list[:0], x.shared, order, nil), statesOf(o)|risk)
 	s.profile = x.profiles.add(x.list)
 	x.record = x.appendHashes(x.record[:0], x.own, order, nil)
 	for _, item := range o.Items[:s.items] {
@@ -155,7 +162,7 @@ func (x *Index) add(id string, position int, o *table.Order) {
 		x.story = appendWord(x.story, step)
 	})
 	s.story = x.stories.add(x.story)
-	x.record = append(append(x.record, byte(position)), id...)
+	x.record = append(append(appendWord(x.record, agesFrom), byte(position)), id...)
 
 	number := x.freeSlot()
 	p, i := x.locate(number)

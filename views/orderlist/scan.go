@@ -175,7 +175,8 @@ func (m *matcher) hasEventInPeriod(s *slot, record []byte, hashes int) bool {
 // scanner is a filter, prepared for one scan.
 type scanner struct {
 	*Filter
-	inState      []bool // by profile
+	inState      []bool   // by profile
+	bits         []uint32 // likewise
 	matchers     [][]matcher
 	part         []byte
 	ofCustomer   []check
@@ -185,8 +186,12 @@ type scanner struct {
 
 func (x *Index) scanner(f *Filter) *scanner {
 	s := &scanner{Filter: f, inState: make([]bool, len(x.profiles.lists)), part: []byte(f.partOfID), hashes: len(x.own)}
+	s.bits = make([]uint32, len(s.inState))
 	for n, profile := range x.profiles.lists {
-		s.inState[n] = profile != "" && word(profile, len(x.shared))&f.states == f.states
+		if profile != "" {
+			s.bits[n] = word(profile, len(x.shared))
+			s.inState[n] = s.bits[n]&f.states == f.states && f.hasStatus(s.bits[n])
+		}
 	}
 	if f.customer != "" {
 		s.ofCustomer = x.checks([]metric.Test{metric.Is("customer_id", metric.OfOrder, f.customer)}, x.own)
@@ -215,6 +220,11 @@ func (s *scanner) finds(p *page) (set slotSet) {
 			found |= either[n].narrow(p, set&^found, s.hashes)
 		}
 		set = found
+	}
+	if s.outcomes != nil {
+		set = set.where(func(i int) bool {
+			return slices.Contains(s.outcomes, outcomeOf(s.bits[p.slots[i].profile], p.agesFrom(i), &s.maturity))
+		})
 	}
 	if !s.searches() {
 		return set

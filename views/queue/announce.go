@@ -57,6 +57,9 @@ func snapshotOf(all []*Entry) *caseevents.Snapshot {
 		s.Cases[i] = caseevents.Case{ID: e.ID, Alias: cases.IDOf(e.Alerts[len(e.Alerts)-1].ID), Sentence: e.Sentence,
 			Status: e.Status, Scope: scope, Alerts: len(e.Alerts), Members: len(e.Members), Orders: len(e.Orders),
 			AtRisk: eventMoney(&e.AtRisk), Stoppable: eventMoney(&e.Stoppable), LastAt: e.Last.Time().UTC()}
+		if e.Held.Orders > 0 {
+			s.Cases[i].Held = eventMoney(&e.Held)
+		}
 		if d := e.Verdict(); d != nil {
 			s.Cases[i].DecidedAt = d.At.Time()
 		}

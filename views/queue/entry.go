@@ -26,9 +26,9 @@ type Entry struct {
 	text   string  // its sentence and its rules' titles, in lowercase
 
 	// A search reads these for every case. Reading them from Case instead would cost several cache misses each time.
-	key               sortKey
-	atRisk, stoppable cases.Money
-	idBits            uint64 // the bits of its entities' ids; see bitOf
+	key                     sortKey
+	atRisk, stoppable, held cases.Money
+	idBits                  uint64 // the bits of its entities' ids; see bitOf
 }
 
 // Decision is one action of a person, on some or all alerts of a case.
@@ -46,7 +46,7 @@ const undoPrefix = Undo + "-" // of the id of an undo, followed by the id of the
 
 func newEntry(c *cases.Case, decisions []Decision, now time.Time) *Entry {
 	e := &Entry{Case: c, Decisions: decisions, weight: search.Worth(c.AtRisk.Minor, c.AtRisk.Currency)}
-	e.key, e.atRisk, e.stoppable = keyOf(c.ID), c.AtRisk, c.Stoppable
+	e.key, e.atRisk, e.stoppable, e.held = keyOf(c.ID), c.AtRisk, c.Stoppable, c.Held
 	e.Status, e.Reopened = c.StatusAt(now)
 	for _, currency := range sortedKeys(c.AtRisk.Unconverted) { // floats add up differently in another order
 		e.weight += search.Worth(c.AtRisk.Unconverted[currency], currency)

@@ -39,3 +39,10 @@ func (s *Service) Holding(ctx context.Context, alerts, orders []string) (found [
 	})
 	return found, err
 }
+
+// IsBuilt reports whether the cases are in memory. Unlike the other methods, it doesn't start building them.
+func (s *Service) IsBuilt() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.index != nil
+}

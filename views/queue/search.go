@@ -16,11 +16,11 @@ import (
 
 // Answer is a page of cases. Its figures cover all pages.
 type Answer struct {
-	Cases             []*Entry
-	Next              string // the next page's cursor; empty on the last page
-	Total             int
-	AtRisk, Stoppable cases.Money
-	Counts            TabCounts
+	Cases                   []*Entry
+	Next                    string // the next page's cursor; empty on the last page
+	Total                   int
+	AtRisk, Stoppable, Held cases.Money
+	Counts                  TabCounts
 }
 
 // TabCounts has the number of cases in each tab. It ignores the filters on status and assignee.
@@ -121,7 +121,7 @@ func (x *index) search(f *Filter) *Answer {
 	for _, r := range best {
 		a.Cases = append(a.Cases, r.entry)
 	}
-	a.AtRisk, a.Stoppable = sum.atRisk, sum.stoppable
+	a.AtRisk, a.Stoppable, a.Held = sum.atRisk, sum.stoppable, sum.held
 	return a
 }
 

@@ -7,15 +7,16 @@ import (
 
 // total adds up the money of cases. An order that is in several of them counts once.
 type total struct {
-	atRisk, stoppable cases.Money
-	exchange          query.Exchange
-	overlapping       set             // the cases that have an order in common with another
-	counted           map[string]bool // the orders of such cases, so far
+	atRisk, stoppable, held cases.Money
+	exchange                query.Exchange
+	overlapping             set             // the cases that have an order in common with another
+	counted                 map[string]bool // the orders of such cases, so far
 }
 
 func newTotal(x *index) *total {
 	none := cases.Money{Currency: x.exchange.Base}
-	t := &total{atRisk: none, stoppable: none, exchange: x.exchange, overlapping: set{}, counted: map[string]bool{}}
+	t := &total{atRisk: none, stoppable: none, held: none, exchange: x.exchange, overlapping: set{},
+		counted: map[string]bool{}}
 	for id := range x.overlaps {
 		t.overlapping.add(x.byOrder[id]...)
 	}
@@ -26,6 +27,7 @@ func (t *total) add(e *Entry) {
 	if !t.overlapping.has(e) {
 		addMoney(&t.atRisk, &e.atRisk)
 		addMoney(&t.stoppable, &e.stoppable)
+		addMoney(&t.held, &e.held)
 		return
 	}
 	for i := range e.Orders {
@@ -37,6 +39,9 @@ func (t *total) add(e *Entry) {
 		m := valueOf(o, t.exchange)
 		if addMoney(&t.atRisk, &m); o.Stoppable {
 			addMoney(&t.stoppable, &m)
+		}
+		if o.IsHeld() {
+			addMoney(&t.held, &m)
 		}
 	}
 }

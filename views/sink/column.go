@@ -103,7 +103,7 @@ func asJSON(v any) any {
 // encoding rejects those escapes.
 var lineSeparators = strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029")
 
-// updatedAt is the last column of every table.
+// updatedAt is a column of every table. Newer columns follow it, so that the others keep their positions.
 var updatedAt = Column{"updated_at", Time, "when weir last changed the row", harmless}
 
 func at(t time.Time) any { return t.UTC() }

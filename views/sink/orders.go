@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/table"
 )
 
@@ -41,6 +42,8 @@ var Orders = &Table{
 		{"items", JSON, "line items with product_id, category, seller_id, quantity and price (per unit)", harmless},
 		{"attributes", JSON, "custom attributes, by name", customFields},
 		updatedAt,
+		{"risk_status", Text, "approved, review, challenged, held or blocked", harmless},
+		{"outcome", Text, "fraud or good, by disputes and labels; empty if pending, or good only by age", harmless},
 	},
 }
 
@@ -63,6 +66,10 @@ func OrderRow(id string, o *table.Order, updated time.Time) Row {
 	for _, a := range o.AttributeValues() {
 		attributes[a.Name] = Clean(a.Value)
 	}
+	var known any
+	if kind := outcome.Labelled(o, outcome.Ever).Kind; kind != outcome.Pending {
+		known = string(kind)
+	}
 	return Row{Clean(id), metric.StatusOf(o), instant(o.CreatedAtMs), text(o.CustomerId),
 		instant(o.CustomerCreatedAtMs), text(o.Currency),
 		majorIf(o.HasTotal(false), o.TotalMinor, o.Currency),
@@ -72,7 +79,7 @@ func OrderRow(id string, o *table.Order, updated time.Time) Row {
 		text(o.ShippingCountry),
 		instant(o.PromisedAtMs), instant(o.PaidAtMs), instant(o.DispatchedAtMs), instant(metric.DeliveredAt(o)),
 		instant(o.CancelledAtMs),
-		instant(o.LastAtMs), asJSON(items), asJSON(attributes), at(updated)}
+		instant(o.LastAtMs), asJSON(items), asJSON(attributes), at(updated), string(outcome.StatusOf(o)), known}
 }
 
 // EarlierOrderRows returns the rows for older orders that had the same id as o. The order time is appended to their

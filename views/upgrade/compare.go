@@ -91,7 +91,8 @@ type comparison struct {
 
 var comparisons = []comparison{
 	{
-		table: sink.Orders, key: []string{"order_id"}, leave: []string{"updated_at"}, begins: "created_at",
+		table: sink.Orders, key: []string{"order_id"}, begins: "created_at",
+		leave: []string{"updated_at", "risk_status", "outcome"}, // analysts decide in only one of the installations
 		ends: func(i *Installation, row sink.Row) (time.Time, time.Duration) {
 			return timeIn(sink.Orders, row, "last_event_at"), i.OrderRetention
 		},

@@ -103,7 +103,12 @@ func slackCase(raw []byte, link string) ([]byte, error) {
 	}
 	add("Severity", strings.TrimSpace(severityMark(c.Severity)+" "+c.Severity))
 	add("At risk", caseMoney(c.AtRisk))
-	add("Can still be stopped", caseMoney(c.Stoppable))
+	if c.Held == nil {
+		add("Can still be stopped", caseMoney(c.Stoppable))
+	} else {
+		add("Not shipped", caseMoney(c.Stoppable))
+		add("Already held", caseMoney(c.Held))
+	}
 	add("Orders", strconv.Itoa(c.Orders))
 	add("Alerts", strconv.Itoa(c.Alerts))
 	add("Rules", strings.Join(c.Rules, ", "))

@@ -86,7 +86,7 @@ type position struct {
 }
 
 // lakeFormats holds the version of each table's row format. Increase a version to rebuild that table's rows.
-var lakeFormats = map[*sink.Table]int{sink.Orders: 2, sink.Metrics: 2, sink.Alerts: 3, sink.Decisions: 2,
+var lakeFormats = map[*sink.Table]int{sink.Orders: 3, sink.Metrics: 2, sink.Alerts: 3, sink.Decisions: 2,
 	sink.Assessments: 1}
 
 const (

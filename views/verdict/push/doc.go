@@ -13,5 +13,6 @@
 //	target.go       what all targets have in common
 //	webhook.go      the targets: a signed webhook, shopify.go with shopify_holds.go, woocommerce.go
 //	reach.go        which targets would hold an order
+//	recorder.go     writes risk statuses into the orders' own rows, in every shop; recording.go: which orders it judges
 //	stats.go        Prometheus
 package push

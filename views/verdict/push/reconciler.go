@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/topology/assessment"
+	risk "weir/topology/outcome"
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/verdict"
@@ -217,6 +218,7 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 			return nil, err
 		}
 	}
+	holdable = holdable && v != nil && v.RiskStatus != risk.Approved // otherwise, the reasons came too late
 	isRelease := action == assessment.Approve
 	if action == "" || isRelease && (!v.Complete || r.isStillSuspect(s, v)) || !isRelease && !holdable && !s.Held {
 		delete(r.jobs, id)
@@ -226,7 +228,7 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		r.jobs[id] = &job{action: action, since: now}
 	}
 	return &change{orderID: id, row: row, placed: placedAt(row), action: action, score: v.Score,
-		reasons: v.Reasons}, nil
+		status: v.RiskStatus, reasons: v.Reasons}, nil
 }
 
 // laterAlert returns the id of the alert on a later order that is among a verdict's reasons, or "".

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/topology/assessment"
+	risk "weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/webhook"
 )
@@ -54,6 +55,7 @@ type change struct {
 	at       time.Time
 	placed   time.Time
 	action   assessment.Action // approve releases
+	status   risk.Status
 	score    int64
 	reasons  []assessment.Reason
 	link     string // to the order's page; "" without serve.public_url

@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/assessment"
+	risk "weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/webhook"
 )
@@ -39,6 +40,8 @@ type orderData struct {
 	Score    int64               `json:"score"`
 	Reasons  []assessment.Reason `json:"reasons"`
 	URL      string              `json:"url,omitempty"`
+
+	RiskStatus risk.Status `json:"risk_status,omitempty"`
 }
 
 type hook struct{ *webhook.Endpoint }
@@ -77,7 +80,7 @@ func (h hook) post(ctx context.Context, kind string, c *change) webhook.Answer {
 	}
 	return h.Post(ctx, c.id, alert.ContentType, encode(cloudEvent{SpecVersion: "1.0", ID: c.id, Source: "weir/verdicts",
 		Type: kind, Subject: table.OrderEntity(c.orderID), Time: c.at.UTC(), DataContentType: "application/json",
-		Data: orderData{c.orderID, c.sequence, c.action, c.score, reasons, c.link}}))
+		Data: orderData{c.orderID, c.sequence, c.action, c.score, reasons, c.link, c.status}}))
 }
 
 func (h hook) Test(ctx context.Context) (string, error) {
