@@ -92,6 +92,9 @@ func caseContents(c *cases.Case) CaseContents {
 		Block: map[string]int{}}
 	for i := range c.Orders {
 		n.Declines += c.Orders[i].Declines
+		if c.Orders[i].BlockedAtCheckout {
+			n.BlockedAtCheckout++
+		}
 	}
 	for _, l := range c.Shared {
 		kind, _, _ := strings.Cut(l.Entity, ":")

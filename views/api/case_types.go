@@ -69,6 +69,8 @@ type CaseContents struct {
 	Declines int            `json:"declines" doc:"declined payments"`
 	Shared   map[string]int `json:"shared" doc:"what two or more members use, by kind, such as card"`
 	Block    map[string]int `json:"block" doc:"what a block would list, by kind: card and device"`
+
+	BlockedAtCheckout int `json:"blocked_at_checkout,omitempty" doc:"orders that got the answer block, and aren't paid"`
 }
 
 // CaseDetail is the response body of GET /v1/cases/{id}.

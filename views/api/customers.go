@@ -8,6 +8,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/query"
@@ -39,6 +40,8 @@ type OrderSummary struct {
 	Country     string     `json:"country,omitempty"`
 
 	Attributes []Attribute `json:"attributes,omitempty" doc:"custom fields"`
+
+	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
 }
 
 // maxCustomerOrders is how many orders of a customer are looked up.
@@ -137,7 +140,7 @@ func lastOf(o OrderSummary) time.Time {
 
 func orderSummary(id string, row *table.Order) OrderSummary {
 	o := OrderSummary{OrderID: id, Status: metric.StatusOf(row), LastEventAt: instant(row.LastAtMs),
-		Attributes: attributesOf(row.AttributeValues())}
+		Attributes: attributesOf(row.AttributeValues()), RiskStatus: outcome.StatusOf(row)}
 	if row.Created {
 		created := event.UnixMilli(row.CreatedAtMs).Time()
 		total := moneyIf(row.HasTotal(false), row.TotalMinor, row.Currency)

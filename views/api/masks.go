@@ -52,7 +52,7 @@ var maskings = declare(
 	impersonal[Checks](),
 	shows[Order]("OrderID Status RiskStatus CaseID"),
 	impersonal[RiskChange](),
-	shows[OrderSummary]("OrderID Status Country"),
+	shows[OrderSummary]("OrderID Status Country RiskStatus"),
 	shows[OrderList](""),
 	impersonal[orderTotalsOutput](), // order ids and amounts
 	impersonal[countedOutput](),

@@ -84,6 +84,8 @@ type Order struct {
 	// the order has. It is false_positive for a cleared order, and empty if no alert is about the order.
 	Verdict    string
 	RiskStatus outcome.Status
+	// BlockedAtCheckout is set if the status is blocked because of an answer, not because of a later decision.
+	BlockedAtCheckout bool
 }
 
 // IsHeld reports whether the order could be stopped, and is.

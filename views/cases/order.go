@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
@@ -64,6 +65,8 @@ func newOrder(entity string, row *table.Order) *order {
 	o.pickup = row.Terms.GetShipping() == event.ShippingPickup
 	o.inShop = links.IsInShop(row)
 	o.State, o.RiskStatus = o.readPayments(row), outcome.StatusOf(row)
+	o.BlockedAtCheckout = o.RiskStatus == outcome.Blocked &&
+		outcome.ChangeAt(row, outcome.Ever).Source == assessment.FromAnswer
 	o.Currency, o.Total = totalOf(row)
 	switch o.State {
 	case StateDeclined, StateRefunded, StateCancelled:

@@ -114,6 +114,7 @@ function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }
       {changeWord(c.verdict.what)} {c.verdict.author && `by ${c.verdict.author} `}on <When time={c.verdict.time} />.
     </>
   )
+  const blocked = c.counts.blocked_at_checkout
   const note = (kind: string, icon: string, text: ComponentChildren) => (
     <p class={'panel strip ' + kind}>
       <Icon name={icon} size="14" />
@@ -126,6 +127,7 @@ function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }
       {id !== c.id && note('info', 'link', `Case ${id} is now part of this case.`)}
       {c.reopened && note('warn', 'undo', <>This case has open alerts again. {verdict}</>)}
       {!c.reopened && verdict && note('info', 'check', verdict)}
+      {!!blocked && note('info', 'gate', `${plural(blocked, 'order was', 'orders were')} blocked at checkout.`)}
       {c.snoozed_until &&
         note(
           'info',
@@ -141,7 +143,7 @@ function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }
 function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const newest = orders.items[0]?.placed
   const [title, sum] = unshipped(c)
-  const someHeld = c.held.orders > 0 && sum !== c.held ? `, ${number(c.held.orders)} held` : ''
+  const someHeld = c.held.orders > 0 && sum !== c.held ? `, ${number(c.held.orders)} held or blocked` : ''
   const figures = [
     [title, caseMoney(sum), ordersOf(sum) + someHeld],
     ['Already shipped', caseMoney(shipped), ordersOf(shipped)],

@@ -9,6 +9,8 @@ import { Asked, EntityLink, Panel, Pill, Skeleton, State } from '../../parts.js'
 import { to } from '../../router.js'
 import { entityOf, entityPath, kindIcon, kindNoun, kindWord, plural, sentence } from '../../say.js'
 import { CardLink, cardName } from '../../ui/evidence.js'
+import { ORDER_STATUS } from '../../ui/feed.js'
+import { RiskBadge } from '../../ui/risk.js'
 import { ordersLink } from '../../links.js'
 
 const LINKED_KINDS = ['customer', 'card', 'device', 'address', 'email', 'ip']
@@ -16,15 +18,6 @@ const LINKED_KINDS = ['customer', 'card', 'device', 'address', 'email', 'ip']
 /** Returns the route of an entity's links, or null if its kind has none. */
 export const linksPath = (kind: string, id: string) =>
   id && LINKED_KINDS.includes(kind) ? `/v1/entities/${kind}/${encodeURIComponent(id)}/links` : null
-
-const STATUS_TONES: Record<string, string> = {
-  waiting: 'warn',
-  paid: 'good',
-  dispatched: 'info',
-  partly_delivered: 'warn',
-  delivered: 'good',
-  cancelled: 'bad',
-}
 
 const refundOf = (o: api.LinkedOrder) => (o.refunded && BigInt(o.refunded.amount) ? f.exact(o.refunded) : '')
 
@@ -106,7 +99,7 @@ function OrderTable({ orders, kind }: { orders: api.LinkedOrder[]; kind: string 
                 </a>
               </td>
               <td>
-                <Pill of={[STATUS_TONES[o.status] ?? '', sentence(o.status)]} />
+                {o.risk_status === 'approved' ? <Pill of={ORDER_STATUS[o.status]} /> : <RiskBadge of={o.risk_status} />}
               </td>
               {hasBuyers && <td class="minor">{o.entity ? <EntityLink of={o.entity} full={false} /> : '–'}</td>}
               {hasPayments && (

@@ -5,17 +5,19 @@ import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { Confirm } from '../../ui/cases/confirm.js'
 import { undo } from '../../ui/cases/decide.js'
+import { hasLeft } from './details.js'
 import { orderPath } from './load.js'
 
 type Action = api.OrderDecision['action']
 
 const VERBS: Record<Action, string> = { hold: 'Hold', release: 'Release', fraud: 'Mark as fraud' }
 
-function fits(action: Action, { risk_status, state, outcome }: api.Order) {
+function fits(action: Action, order: api.Order) {
+  const { risk_status, state, outcome } = order
   if (action === 'fraud') return outcome?.outcome !== 'fraud'
-  if (state.cancelled_at) return false
+  if (state.cancelled_at || hasLeft(order)) return false
   if (action === 'release') return risk_status === 'held' || risk_status === 'review'
-  return !state.dispatched_at && risk_status !== 'held' && risk_status !== 'blocked'
+  return risk_status !== 'held' && risk_status !== 'blocked'
 }
 
 export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastOrderDecision[] }) {

@@ -26,6 +26,14 @@ export function termWords({ payment, shipping, ship_by, origin, buyer }: api.Ter
 /** Reports whether an order may be dispatched before it is paid. */
 export const paysLater = ({ payment }: api.Terms = {}) => payment === 'on_delivery' || payment === 'on_invoice'
 
+/** Reports whether all of an order's parcels have left. */
+export function hasLeft({ state, timeline }: api.Order) {
+  const shipments = timeline.filter(e => e.type.startsWith('shipment.') && !e.undone)
+  const parcels = (isNew: boolean) =>
+    new Set(shipments.filter(e => (e.type === 'shipment.created') === isNew).map(e => e.reference)).size
+  return !!(state.dispatched_at || state.delivered_at) && parcels(false) >= parcels(true)
+}
+
 export function paymentDetails({ presumed, dispute_reason, dispute_outcome, risk }: api.Entry) {
   return [
     presumed && 'presumed from the authorization',

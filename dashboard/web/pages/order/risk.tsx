@@ -7,20 +7,23 @@ import { hasRole } from '../../session.js'
 import { Observed, sourceLink } from '../../ui/assessment.js'
 import { OUTCOMES, RiskBadge } from '../../ui/risk.js'
 import { Actions } from './decide.js'
+import { hasLeft } from './details.js'
 import { orderPath, useCurrent } from './load.js'
 import { explain } from './outcome.js'
 
-function headline({ risk_status, state, outcome }: api.Order, verdict: api.Verdict | null) {
+function headline(order: api.Order, verdict: api.Verdict | null) {
+  const { risk_status, state, outcome } = order
   if (risk_status === 'blocked') return 'This order must not be paid'
   if (risk_status === 'challenged') return 'The shopper hasn’t passed the challenge'
-  if (risk_status === 'held' && state.dispatched_at) return 'This order shipped despite its hold'
+  if (risk_status === 'held' && hasLeft(order)) return 'This order shipped despite its hold'
   if (risk_status === 'held') return state.cancelled_at ? 'Cancelled before it shipped' : 'Don’t ship this order'
-  if (risk_status === 'review' && state.dispatched_at) return 'This order shipped without a review'
+  if (risk_status === 'review' && hasLeft(order)) return 'This order shipped without a review'
   if (risk_status === 'review')
     return state.cancelled_at ? 'Cancelled before its review' : 'Check this order before it ships'
   if (outcome?.outcome === 'fraud') return 'This order turned out to be fraud'
   const action = verdict?.would ?? verdict?.action
-  if (verdict?.shipped && (action === 'review' || action === 'block')) return 'Flagged too late to hold it'
+  if (action === 'review' || action === 'block')
+    return hasLeft(order) ? 'Flagged, but already shipped' : 'Flagged, but not held'
   return verdict?.complete === false ? 'Nothing found so far' : 'No reason to hold this order'
 }
 

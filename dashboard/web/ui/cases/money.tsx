@@ -23,14 +23,15 @@ export function moneyNote(m: api.CaseMoney) {
 export const isDecided = (status: string) => ['confirmed', 'false_positive', 'closed'].includes(status)
 
 /** Returns the title and sum of a case's unshipped money. Only a case that awaits a decision calls for stopping it. */
-export function unshipped({ status, stoppable, held }: api.CaseSummary): [string, api.CaseMoney] {
-  if (held.orders > 0 && held.orders === stoppable.orders) return ['Held', held]
+export function unshipped({ status, stoppable, held, counts }: api.CaseSummary): [string, api.CaseMoney] {
+  if (held.orders > 0 && held.orders === stoppable.orders)
+    return [counts.blocked_at_checkout ? 'Held or blocked' : 'Held', held]
   return [isDecided(status) ? 'Not shipped' : 'Can still be stopped', stoppable]
 }
 
 /** Says how much of a case's money hasn't shipped. */
 export function stoppableText(c: api.CaseSummary) {
-  if (!c.at_risk.orders) return 'nothing at risk'
+  if (!c.at_risk.orders) return c.counts.blocked_at_checkout ? 'blocked at checkout' : 'nothing at risk'
   if (!c.stoppable.orders) return isDecided(c.status) ? 'shipped' : 'too late to stop'
   const [title, sum] = unshipped(c)
   return `${sum.orders === c.at_risk.orders ? 'all' : caseMoney(sum)} ${title.toLowerCase()}`
