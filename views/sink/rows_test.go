@@ -21,13 +21,19 @@ func TestOrderRow(t *testing.T) {
 	row := OrderRow("o-1", o, time.UnixMilli(2_000))
 	for column, want := range map[string]any{
 		"status": "created", "created_at": time.UnixMilli(1_000).UTC(), "customer_id": "c-1\uFFFD", "total": "1250",
-		"refunded": "0",
-		"region":   nil, "paid_at": nil, "attributes": `{"gift":"yes"}`, "updated_at": time.UnixMilli(2_000).UTC(),
+		"refunded": "0", "risk_status": "approved", "outcome": nil,
+		"region": nil, "paid_at": nil, "attributes": `{"gift":"yes"}`, "updated_at": time.UnixMilli(2_000).UTC(),
 		"items": `[{"product_id":"p-1","quantity":2,"price":"625"},{"product_id":"p-2","quantity":1,"price":null}]`,
 	} {
 		if got := row[Orders.Index(column)]; got != want {
 			t.Errorf("%s is %v, want %v", column, got, want)
 		}
+	}
+	o.Statuses = []*table.StatusChange{{Status: "held"}}
+	o.Labels = []*table.Entry{{Type: uint32(event.OrderLabelledFraud), AtMs: 1_500}}
+	row = OrderRow("o-1", o, time.Time{})
+	if row[Orders.Index("risk_status")] != "held" || row[Orders.Index("outcome")] != "fraud" {
+		t.Errorf("got %v, want held and fraud", row)
 	}
 	o.Currency, o.Entries[0].Currency = "KWD", "KWD"
 	if got := OrderRow("o-1", o, time.Time{})[Orders.Index("total")]; got != "1.250" {

@@ -29,7 +29,7 @@ rules:
   - {id: promo, title: Promo, score: 55, entity: order, on: order.created, when: 'channel == "promo"'}
   - {id: weak_a, title: Weak, score: 45, entity: order, on: order.created, when: 'region == "weak"'}
   - {id: weak_b, title: Weak, score: 48, entity: order, on: payment.attempted, when: 'method == "weak"'}
-  - {id: warning, title: Warning, score: 80, entity: order, on: payment.fraud_warning, when: known(order)}
+  - {id: warning, title: Warning, score: 80, entity: order, on: payment.refunded, when: known(order)}
   - {id: quiet, title: Quiet, score: 90, action: none, entity: order, on: order.created, when: 'coupon == "quiet"'}
   - {id: trial, title: Trial, score: 90, state: shadow, entity: order, on: order.created, when: 'coupon == "trial"'}
   - {id: late, title: Late, score: 90, typology: operations, entity: order, on: order.created, when: 'coupon == "ops"'}
@@ -64,6 +64,7 @@ func newShop(t *testing.T, rules string) *shop {
 	}
 	groups := simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
 		Metrics: metric.NewCurrent(none), Rules: current, UpTo: topology.GroupAlerts})
+	groups[0].Inputs = append([]string{topology.Forwarded}, groups[0].Inputs...) // for risk statuses
 	s := &shop{t: t}
 	s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: time.Minute}, groups...)
 	if err != nil {

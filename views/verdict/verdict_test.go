@@ -50,8 +50,10 @@ var scripts = map[string]string{
 		12:01 payment.authorized o1 payment=p` + passed + `
 		12:02 payment.captured o1 payment=p amount=9.00 EUR
 		want o1 approve order/large
-		12:30 payment.fraud_warning o1 payment=p
-		want o1 review order/warning`,
+		12:30 payment.refunded o1 payment=p amount=1.00 EUR
+		want o1 review order/warning
+		12:40 payment.fraud_warning o1 payment=p
+		want o1 block order/`,
 
 	"3-D Secure doesn't settle a review": checkout("12:00", "o1", "coupon=large channel=promo", "payment=p") + `
 		12:01 payment.authorized o1 payment=p` + passed + `

@@ -33,6 +33,7 @@ const (
 // Versions of the row formats. Increase one to rebuild existing rows, for example after adding a column.
 const (
 	format        = 2
+	ordersFormat  = 3
 	metricsFormat = 2
 )
 
@@ -133,7 +134,10 @@ func (f *follower) start(ctx context.Context) (map[string]map[int32]kgo.Offset, 
 	var reset []sink.Position
 	for _, p := range f.known {
 		content := strconv.Itoa(format)
-		if p.Topic == f.topics[1] {
+		switch p.Topic {
+		case f.topics[0]:
+			content = strconv.Itoa(ordersFormat)
+		case f.topics[1]:
 			content = strconv.Itoa(metricsFormat) + " " + f.content
 		}
 		at := topicPartition{p.Topic, p.Partition}
