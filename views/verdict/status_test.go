@@ -18,27 +18,27 @@ import (
 )
 
 const (
-	placed = "12:00 order.created o customer=ann total=9.00 EUR"
-	paid   = "\n12:01 payment.captured o payment=p card=c amount=9.00 EUR\n"
-	parcel = " shipment.dispatched o shipment=s"
-	freed  = " order.labelled_good o id=" + outcome.ReleasePrefix + "1"
+	ordered = "12:00 order.created o customer=ann total=9.00 EUR"
+	paid    = "\n12:01 payment.captured o payment=p card=c amount=9.00 EUR\n"
+	parcel  = " shipment.dispatched o shipment=s"
+	freed   = " order.labelled_good o id=" + outcome.ReleasePrefix + "1"
 )
 
 // statusStories are about the order o; see statusShop.step. The clock never goes back, so an event with an earlier time
 // than the line before is one that arrives late.
 var statusStories = map[string]string{
-	"a held order ships": placed + paid + `12:02 is approved
+	"a held order ships": ordered + paid + `12:02 is approved
 		12:30 list block order:o
 		12:31 is held
 		13:00` + parcel + `
 		13:01 is held alerted
 		13:02` + freed + `
 		13:03 is approved alerted`,
-	"it ships in the second of the hold, before that is recorded": placed + paid + `12:30:00.200 list block order:o
+	"it ships in the second of the hold, before that is recorded": ordered + paid + `12:30:00.200 list block order:o
 		12:30:00.400 wait
 		12:30:00` + parcel + `
 		14:00 is held alerted`,
-	"it ships before its release is recorded": placed + paid + `12:30 list block order:o
+	"it ships before its release is recorded": ordered + paid + `12:30 list block order:o
 		12:31 is held
 		13:00:00.200` + freed + `
 		13:00:00.400 wait
@@ -46,40 +46,40 @@ var statusStories = map[string]string{
 		13:01 is approved
 		13:02 order.unlabelled o id=` + outcome.ReleasePrefix + `1
 		13:03 is approved`,
-	"it ships right after an undo": placed + paid + `12:30 list block order:o
+	"it ships right after an undo": ordered + paid + `12:30 list block order:o
 		12:31 is held
 		13:00 unlist block order:o
 		13:00:01` + parcel + `
 		13:01 is approved`,
-	"the parcel had left before the hold": placed + paid + `12:30 list block order:o
+	"the parcel had left before the hold": ordered + paid + `12:30 list block order:o
 		12:31 is held
 		12:20` + parcel + `
 		12:32 is approved`,
-	"a second parcel leaves despite the hold": placed + paid + `12:20` + parcel + `
+	"a second parcel leaves despite the hold": ordered + paid + `12:20` + parcel + `
 		12:30 list block order:o
 		12:31 is approved
 		13:00` + parcel + `2
 		13:01 is held alerted`,
-	"fraud after the dispatch changes only the verdict": placed + paid + `12:20` + parcel + `
+	"fraud after the dispatch changes only the verdict": ordered + paid + `12:20` + parcel + `
 		12:21 order.labelled_fraud o
 		12:22 is approved
 		12:22 gets block`,
-	"known fraud beats an allowed customer, until the dispute is won": placed + paid + `12:02 list allow customer:ann
+	"known fraud beats an allowed customer, until the dispute is won": ordered + paid + `12:02 list allow customer:ann
 		13:00 payment.disputed o payment=p amount=9.00 EUR dispute.reason=fraud
 		13:01 is held
 		14:00 payment.dispute_closed o payment=p amount=9.00 EUR dispute.outcome=won
 		14:01 is approved`,
-	"an old order has probably shipped": placed + paid + `2026-02-01 order.labelled_fraud o
+	"an old order has probably shipped": ordered + paid + `2026-02-01 order.labelled_fraud o
 		2026-02-02 is approved
 		2026-02-03 list block order:o
 		2026-02-04 is held`,
-	"a download can't be held": placed + " terms.shipping=none" + paid + `13:00 order.labelled_fraud o
+	"a download can't be held": ordered + " terms.shipping=none" + paid + `13:00 order.labelled_fraud o
 		13:01 is approved`,
-	"a provider's review": placed + paid + `12:02 payment.review_opened o payment=p
+	"a provider's review": ordered + paid + `12:02 payment.review_opened o payment=p
 		12:03 is review
 		12:04 payment.review_closed o payment=p
 		12:05 is approved`,
-	"a release overrules only what was known": placed + " coupon=large" + paid + `12:02 is review
+	"a release overrules only what was known": ordered + " coupon=large" + paid + `12:02 is review
 		12:03 list block card:c
 		12:04 is held
 		12:05` + freed + `
@@ -87,50 +87,50 @@ var statusStories = map[string]string{
 		12:06 gets approve
 		12:02 payment.fraud_warning o payment=p
 		12:07 is held`,
-	"a cancelled order stays held when the entry expires": placed + paid + `12:30 list block card:c
+	"a cancelled order stays held when the entry expires": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		13:00 payment.voided o payment=p
 		13:00 order.cancelled o
 		2026-01-05 is held
 		2026-01-05 gets approve`,
-	"but not after an undo": placed + " coupon=large" + paid + `12:02 is review
+	"but not after an undo": ordered + " coupon=large" + paid + `12:02 is review
 		12:30 list block order:o
 		12:31 is held
 		13:00 order.cancelled o
 		14:00 unlist block order:o
 		14:01 is review`,
-	"an open order follows an expiry": placed + paid + `12:30 list block card:c
+	"an open order follows an expiry": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		2026-01-05 is approved`,
-	"an erasure keeps a hold": placed + paid + `12:30 list block card:c
+	"an erasure keeps a hold": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		13:00 erase
 		13:00 unlist block card:c
 		13:01 is held`,
-	"an erasure asks for no review": placed + paid + `13:00 erase
+	"an erasure asks for no review": ordered + paid + `13:00 erase
 		13:01 is approved
 		13:01 gets review`,
-	"a refusal outlasts its answer": placed + `
+	"a refusal outlasts its answer": ordered + `
 		12:00:01 answer block
 		12:01 is blocked
 		13:00 answer none
 		13:01 is blocked`,
-	"a challenge ends with the payment": placed + `
+	"a challenge ends with the payment": ordered + `
 		12:00:01 answer challenge
 		12:00:02 is challenged
 		12:01 payment.captured o payment=p amount=9.00 EUR checks.three_d_secure=pass
 		12:02 is approved`,
-	"a blocked order that is paid anyway is held": "11:00 list block customer:ann\n" + placed + `
+	"a blocked order that is paid anyway is held": "11:00 list block customer:ann\n" + ordered + `
 		12:00:01 answer block
 		12:00:02 is blocked` + paid + `12:02` + parcel + `
 		12:03 is held alerted`,
-	"only analysts act in observing mode": "11:00 observe\n" + placed + " coupon=large" + paid + `12:02 is approved
+	"only analysts act in observing mode": "11:00 observe\n" + ordered + " coupon=large" + paid + `12:02 is approved
 		12:30 list block order:o
 		12:31 is held`,
-	"imported fraud wasn't held": placed + ` imported_at=12:00
+	"imported fraud wasn't held": ordered + ` imported_at=12:00
 		13:00 order.labelled_fraud o
 		13:01 is approved`,
-	"a new order doesn't inherit the status of its id": placed + paid + `12:30 list block card:c
+	"a new order doesn't inherit the status of its id": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		2026-01-02 order.created o customer=bob total=5.00 EUR
 		2026-01-02 is approved`,
@@ -256,7 +256,7 @@ func (s *statusShop) sendStatus(topic, id string, createdAtMs int64, c *table.St
 
 func TestStatusChangesNothingElseAndKeepsTheNewest(t *testing.T) {
 	s := newStatusShop(t)
-	s.step(placed)
+	s.step(ordered)
 	before, _, _ := s.look()
 	if s.judge.MayChangeStatus("o", before, func(string) bool { return false }, s.now) {
 		t.Error("an ordinary order needs a verdict")
@@ -281,7 +281,7 @@ func TestStatusChangesNothingElseAndKeepsTheNewest(t *testing.T) {
 
 func TestSummaryPaysAnOrder(t *testing.T) {
 	s := newShop(t, testRules)
-	if s.play(placed + "\n12:01 payment.summary o amount=9.00 EUR"); !s.verdict("o").Paid {
+	if s.play(ordered + "\n12:01 payment.summary o amount=9.00 EUR"); !s.verdict("o").Paid {
 		t.Error("the order isn't paid")
 	}
 }
