@@ -241,6 +241,25 @@ features:
     agg: distinct
     windows: [1d]
 
+  # A payment may have the same time as its order, and then come before it. So these two count orders by their payments.
+  - name: card_orders_of_customer
+    help: Distinct checkouts on which a card was tried, per customer
+    on: payment.attempted
+    where: known(card) and terms.origin == "checkout"
+    key: customer
+    value: order
+    agg: distinct
+    windows: [1d]
+
+  - name: card_orders_of_guest
+    help: Distinct checkouts on which a card was tried per email address, where there is no customer id
+    on: payment.attempted
+    where: known(card) and not known(customer) and terms.origin == "checkout"
+    key: email
+    value: order
+    agg: distinct
+    windows: [1d]
+
   - name: young_customers_of_card
     help: Distinct accounts less than a week old that tried to pay with the card
     on: payment.attempted
@@ -1858,7 +1877,7 @@ rules:
     entity: customer
     cooldown: 1d
     on: payment.attempted
-    when: cards_of_customer >= 3 and orders_of_customer[1d] - orders_without_checkout[1d] >= 3
+    when: cards_of_customer >= 3 and card_orders_of_customer >= 3
     unless: terms.origin != "checkout"
     tests:
       - name: another card for each order
@@ -1899,7 +1918,7 @@ rules:
     entity: email
     cooldown: 1d
     on: payment.attempted
-    when: not known(customer) and cards_of_guest >= 3 and ageless_orders[1d] >= 3
+    when: not known(customer) and cards_of_guest >= 3 and card_orders_of_guest >= 3
     unless: terms.origin != "checkout"
     tests:
       - name: another card for each order

@@ -12,6 +12,7 @@ import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
 import { LearnButtons } from '../pages/rules/learn.js'
 import { AtCheckout, Jumps, LedgerOfAll, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
 import { Models } from '../pages/rules/models.js'
+import { Noise } from '../pages/rules/noise.js'
 import { Preview } from '../pages/rules/preview.js'
 import { ask, query, useAsk } from '../api.js'
 import { route, set, to } from '../router.js'
@@ -59,7 +60,7 @@ function List() {
     <${Asked} of=${rules} height=${300}>
     ${rules.data?.problem && html`<div class="strip bad panel" role="alert"><${Icon} name="warn" size="14" />
         <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
-    <${Warnings} of=${coverage} /><${Jumps} rules=${all} />
+    <${Warnings} of=${coverage} /><${Jumps} rules=${all} /><${Noise} rules=${all} from=${rules} />
     <${LedgerOfAll} of=${ledger} shown=${id => !q || shown.some(r => r.id === id)} />
     <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
         <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
@@ -112,7 +113,7 @@ function Rule({ id, draft }) {
     <${Conflict} d=${d} />
     <${Asked} of=${fresh ? { data: true } : d.answer} missing="Rule not found" height=${400}>
       <${Removed} d=${d} />
-      ${r && html`<${Jumps} rules=${[r]} /><${Figures} id=${id} r=${r} />
+      ${r && html`<${Jumps} rules=${[r]} /><${Noise} rules=${[r]} from=${d.answer} /><${Figures} id=${id} r=${r} />
         ${r.typology !== 'operations' && html`<${LedgerOfRule} id=${id} />`}`}
       <div class="grid"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
         <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">

@@ -29,10 +29,10 @@ func (s *webhookShop) checkHonestOrders(t *testing.T, planted []shop.Truth) {
 	actions, rules := map[assessment.Action]int{}, map[string]int{}
 	for _, v := range verdicts {
 		if actions[v.Action]++; v.Action == assessment.Review || v.Action == assessment.Block {
-			rules[v.Reasons[0].Rule]++
+			rules[v.Reasons[0].Title]++
 		}
 	}
-	t.Logf("verdicts on %d honest orders: %v; deciding rules: %v", len(verdicts), actions, rules)
+	t.Logf("verdicts on %d honest orders: %v; deciding reasons: %v", len(verdicts), actions, rules)
 	if n := len(verdicts); n == 0 || actions[assessment.Block]*10_000 > n || actions[assessment.Review]*100 > n {
 		t.Error("want at most 1 in 10,000 honest orders blocked, and at most 1% sent to review")
 	}
