@@ -58,7 +58,7 @@ export function learn(at) {
       await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} labels`)
       await page.goto(`${shop.url}/orders/${labelled[0].id}`)
       await shows(page, 'the outcome', text('.order-outcome'), /^Fraud Known since .*uploaded label/)
-      await shows(page, 'the timeline', text('.lanes'), /Labelled as fraud(Held)?from an uploaded label/)
+      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Labelled as fraudfrom an uploaded label')
       await check(page, 'a labelled order')
     })
 

@@ -39,6 +39,7 @@ export function risk(at) {
       decision = (await (await answer).json()).decision
       await shows(casePage, 'the money', UNSHIPPED, 'Held; €600.00; 6 orders')
       await shows(casePage, 'its orders', IN_CASE, times(RING, 'Held'))
+      await shows(casePage, 'its members', texts('.case-lanes td:last-child'), times(RING, 'Held'))
       await shows(casePage, 'red buttons', texts('.case-dock .dan'), '')
 
       await visit('/orders')
@@ -49,6 +50,8 @@ export function risk(at) {
       await shows(page, 'the order', STATE, 'Held; Fraud')
       await shows(page, 'its labels', `${texts('.lrow .ty')}.match(/Labelled/g).length`, 1)
       assert.equal(await page.getAttribute('text=Open the case', 'href'), '/cases/' + ring.id)
+      await page.click('.order-why .few-more')
+      await page.waitForSelector('text=Show fewer reasons')
       const all = await page.innerText('main')
       for (const { title } of (await shop.get('/v1/orders/ord-ring5')).risk_reasons)
         assert.equal(all.split(title).length - 1, 1, `how often it says "${title}"`)
@@ -116,8 +119,9 @@ export function risk(at) {
       await shows(page, 'Decisions', text('.decisions-figures > :nth-child(4)'), 'Blocked€70.001 order')
       await ledgerHas('the block', all => all.blocked.orders === 1)
       await visit('/rules')
-      await shows(page, 'the ledger', text('.ledger-prevented .kpis > :nth-child(2)'), 'Blocked at checkout€70.001 order')
-      await shows(page, 'the list of rules', texts('.rules .name small'), /1 order blocked at checkout/)
+      await shows(page, 'the ledger', text('.ledger-prevented .kpis > :nth-child(2)'),
+        'Blocked at checkout€70.001 order')
+      await shows(page, 'the list of rules', texts('.rules .name small'), /1 match blocked at checkout/)
     })
 
     await t.test('a viewer gets no buttons', async () => {

@@ -7,6 +7,7 @@ import { to } from '../../router.js'
 import { entityOf, entityPath, kindWord, plural, sentence, short } from '../../say.js'
 import { present } from '../../store.js'
 import { cardName } from '../../ui/evidence.js'
+import { RiskBadge } from '../../ui/risk.js'
 
 /** Returns a date, with its year if that isn't the current one. */
 export function date(time: string) {
@@ -31,6 +32,10 @@ export const ordersOf = (sum: api.CaseMoney) =>
 const STATE_STYLES: Record<string, string> = { paid: 'info', unpaid: 'warn', declined: 'bad', disputed: 'bad' }
 
 export const OrderState = ({ state }: { state: string }) => <Pill of={[STATE_STYLES[state] ?? '', sentence(state)]} />
+
+/** Shows an order's risk status while that decides whether it ships, and otherwise its state. */
+export const StatusOrState = ({ of }: { of: api.CaseOrder }) =>
+  of.stoppable && of.risk_status !== 'approved' ? <RiskBadge of={of.risk_status} /> : <OrderState state={of.state} />
 
 export const hrefOf = (link: api.CaseLink) => to(...entityPath(link.entity))
 

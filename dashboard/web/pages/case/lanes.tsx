@@ -7,7 +7,7 @@ import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Panel, Pill } from '../../parts.js'
 import { entityOf, kindIcon, kindWord, plural, short } from '../../say.js'
 import { caseMoney } from '../../ui/cases/money.js'
-import { OrderState, Thing, date, hrefOf, nameOf, ordersOf } from './cells.js'
+import { StatusOrState, Thing, date, hrefOf, nameOf, ordersOf } from './cells.js'
 import { usePages } from './paging.js'
 
 const MAX_LANES = 12
@@ -150,7 +150,7 @@ const MemberCells = ({ member: m }: { member: api.CaseMember }) => (
     <td class="r b" title={ordersOf(m.at_risk)}>
       {m.at_risk.orders ? caseMoney(m.at_risk) : '–'}
     </td>
-    <td class="hide-s">{m.newest_order && <OrderState state={m.newest_order.state} />}</td>
+    <td class="hide-s">{m.newest_order && <StatusOrState of={m.newest_order} />}</td>
   </>
 )
 

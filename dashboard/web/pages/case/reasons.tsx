@@ -8,25 +8,13 @@ import { to } from '../../router.js'
 import { isDriver, plural, predicate, sentence, value } from '../../say.js'
 import { Drivers } from '../../ui/drivers.js'
 import { EvidenceRows } from '../../ui/evidence.js'
+import { FEW, useFew } from '../../ui/few.js'
 import { Thing } from './cells.js'
 import type { Page } from './types.js'
-
-const FEW = 5
 
 /** Returns the conditions of the alert's latest hit, the deciding one first. */
 const conditionsOf = ({ evidence }: api.CaseReason) =>
   evidence?.latest?.length ? evidence.latest : (evidence?.first ?? [])
-
-/** Returns the first few items or all, and the button that switches between the two. */
-function useFew<T>(items: T[], what: string) {
-  const [all, setAll] = useState(false)
-  const button = items.length > FEW && (
-    <button class="btn ghost s case-note" aria-expanded={all} onClick={() => setAll(!all)}>
-      {all ? `Show fewer ${what}s` : `Show ${plural(items.length - FEW, 'more ' + what)}`}
-    </button>
-  )
-  return [all ? items : items.slice(0, FEW), button] as const
-}
 
 export function Reasons({ of }: { of: api.CaseReason[] }) {
   const [shown, more] = useFew(of, 'reason')

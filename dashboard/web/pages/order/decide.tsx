@@ -24,6 +24,8 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
   const [action, setAction] = useState<Action | null>(null)
   const resource = orderPath(of.order_id)
   const last = decisions.find(d => !d.undone_at)
+  // The second half of a double click would undo the decision before it too.
+  const undoOnce = async (e: MouseEvent) => e.detail < 2 && (await who()) && undo(resource, last!.decision)
   useKeys({ u: undoLast, z: undoLast })
   return (
     <>
@@ -36,7 +38,7 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
             </button>
           ))}
         {last && (
-          <button class="btn ghost" onClick={async () => (await who()) && undo(resource, last.decision)}>
+          <button class="btn ghost" onClick={undoOnce}>
             Undo “{VERBS[last.action]}”
           </button>
         )}

@@ -5,6 +5,7 @@ import { EntityLink, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { hasRole } from '../../session.js'
 import { Observed, sourceLink } from '../../ui/assessment.js'
+import { useFew } from '../../ui/few.js'
 import { OUTCOMES, RiskBadge } from '../../ui/risk.js'
 import { Actions } from './decide.js'
 import { hasLeft } from './details.js'
@@ -62,48 +63,62 @@ export function Risk({ of, decisions }: { of: api.Order; decisions: api.PastOrde
         </dl>
         {hasRole('analyst') && <Actions key={of.order_id} of={of} decisions={decisions} />}
       </div>
-      {!!of.risk_reasons?.length && <Why of={of.risk_reasons} />}
+      {!!of.risk_reasons?.length && (
+        <Why of={of.risk_reasons} title={of.risk_status === 'approved' ? 'What weir found' : 'Why'} />
+      )}
     </section>
   )
 }
 
 /** Lists each title once. A text that several titles share, such as an analyst's confirmation, comes first instead. */
-function Why({ of }: { of: api.AssessmentReason[] }) {
-  const groups = [...new Set(of.map(r => r.title))].map(title => of.filter(r => r.title === title))
+function Why({ of, title }: { of: api.AssessmentReason[]; title: string }) {
+  const [titles, more] = useFew(distinct(of.map(r => r.title)), 'reason', 4)
   const isShared = (r: api.AssessmentReason) =>
     r.source === 'analyst' && of.some(other => other.text === r.text && other.title !== r.title)
+  const shared = distinct(of.filter(isShared).map(r => r.text))
   return (
     <div class="order-why">
-      <h3>Why</h3>
-      {[...new Set(of.filter(isShared).map(r => r.text))].map(text => (
-        <p>{text}</p>
-      ))}
+      <div class="row wrap">
+        <h3>{title}</h3>
+        <p>{shared.join(' ')}</p>
+      </div>
       <ul>
-        {groups.map(group => {
-          const [first] = group
-          const href = first.alert ? to('fraud', first.alert) : sourceLink(first)
-          return (
-            <li key={first.title}>
-              {href ? (
-                <a class="link b" href={href}>
-                  {first.title}
-                </a>
-              ) : (
-                <b class="b">{first.title}</b>
-              )}
-              <div>
-                {group.map(r => (
-                  <p class="sm">
-                    {r.text !== r.title && !isShared(r) && r.text}{' '}
-                    {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full={false} />}
-                  </p>
-                ))}
-                <Observed of={first} />
-              </div>
-            </li>
-          )
-        })}
+        {titles.map(title => (
+          <Reason key={title} of={of.filter(r => r.title === title)} said={[title, ...shared]} />
+        ))}
       </ul>
+      {more}
     </div>
   )
 }
+
+/** Shows the reasons with one title. It leaves the observed values to their alert's page, if there is one. */
+function Reason({ of, said }: { of: api.AssessmentReason[]; said: string[] }) {
+  const [first] = of
+  const href = first.alert ? to('fraud', first.alert) : sourceLink(first)
+  const entities = distinct(of.map(r => r.entity ?? '')).filter(e => e && !e.startsWith('order:'))
+  const texts = distinct(of.map(r => r.text)).filter(text => !said.includes(text))
+  return (
+    <li>
+      <div class="row wrap">
+        {href ? (
+          <a class="link b" href={href}>
+            {first.title}
+          </a>
+        ) : (
+          <b class="b">{first.title}</b>
+        )}
+        <span class="sp" />
+        {entities.map(entity => (
+          <EntityLink of={entity} full={false} />
+        ))}
+      </div>
+      {texts.map(text => (
+        <p class="sm muted">{text}</p>
+      ))}
+      {!first.alert && <Observed of={first} />}
+    </li>
+  )
+}
+
+const distinct = (all: string[]) => [...new Set(all)]

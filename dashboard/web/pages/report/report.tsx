@@ -120,9 +120,9 @@ function Sheet({ of }: { of: api.LedgerReport }) {
       {ledger.all.matched + ledger.rules.length > 0 && <Rules of={ledger} />}
       <footer>
         Stopped: proven fraud that was blocked, or cancelled after a match and before it shipped. Got through: other
-        fraud that was paid or shipped. Precision comes with its 95% interval, or as a range if orders were prevented.{' '}
-        {[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')} Days are in {ledger.time_zone} time.
-        Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
+        fraud that was shipped, or paid and not held. Precision comes with its 95% interval, or as a range if orders
+        were prevented. {[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')} Days are in{' '}
+        {ledger.time_zone} time. Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
       </footer>
     </article>
   )
@@ -173,14 +173,11 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
   const changes = omitted.filter(needsChange).length
   const cells = (a: api.LedgerAccount) => (
     <>
-      {[a.matched, a.fraud, a.good.orders, a.matched - a.fraud - a.good.orders].map(n => (
+      {[a.matched, a.fraud, a.good.orders, prevented(a).orders].map(n => (
         <td class="r hide-s">{n ? f.number(n) : '–'}</td>
       ))}
       <td class="r hide-s">
         <Precision of={a} />
-      </td>
-      <td class="r hide-s">
-        <Amount of={prevented(a)} />
       </td>
       <td class="r b">
         <Amount of={a.stopped} />
@@ -195,7 +192,7 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
           <thead>
             <tr>
               <th>Rule</th>
-              {['Orders', 'Fraud', 'Good', 'Unknown', 'Precision', 'Prevented'].map(title => (
+              {['Orders', 'Fraud', 'Good', 'Prevented', 'Precision'].map(title => (
                 <th class="r hide-s">{title}</th>
               ))}
               <th class="r">Stopped</th>

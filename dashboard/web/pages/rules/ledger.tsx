@@ -145,7 +145,7 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
                 Prevented
               </th>
               <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
-                Flagged, not stopped
+                Got through
               </th>
               <th class="r hide-s">Good orders hit</th>
               <th class="r hide-s" title="Other matched orders without an outcome">
@@ -208,7 +208,7 @@ function Details({ r }: { r: api.LedgerRule }) {
     )
   return (
     <>
-      <Figures of={r} name="Fraud flagged, not stopped" sum={r.flagged} note="" />
+      <Figures of={r} name="Matched fraud that got through" sum={r.flagged} note="" />
       <Prevented of={r} />
       <ul class="ledger-notes sm">
         <li>
@@ -220,7 +220,7 @@ function Details({ r }: { r: api.LedgerRule }) {
       </ul>
       {r.days && r.stopped.orders + prevented(r).orders + r.flagged.orders > 0 && (
         <div class="shadow-row">
-          <Days days={r.days} below={d => d.flagged} belowWords="flagged, not stopped" />
+          <Days days={r.days} below={d => d.flagged} belowWords="matched, but got through" />
         </div>
       )}
     </>
@@ -231,7 +231,7 @@ function Details({ r }: { r: api.LedgerRule }) {
 export function AtCheckout({ of, id }: { of: Loaded; id: string }) {
   const r = of.ledger?.rules.find(r => r.id === id && r.state === 'live')
   const text = [
-    r?.blocked.orders && `${plural(r.blocked.orders, 'order')} blocked at checkout`,
+    r?.blocked.orders && `${plural(r.blocked.orders, 'match', 'matches')} blocked at checkout`,
     r?.challenged.orders && plural(r.challenged.orders, 'failed challenge'),
   ].filter(Boolean)
   return text.length > 0 ? (

@@ -30,7 +30,6 @@ export interface Question {
 export function DecisionDialog({ action, target, subject, onDone, onClose }: Question & { onClose: () => void }) {
   const [kinds, setKinds] = useState<readonly string[]>(BLOCK.block.kinds)
   const [period, setPeriod] = useState<string>(BLOCK.block.for)
-  const [hold, setHold] = useState<boolean>(BLOCK.hold)
   const [hours, setHours] = useState(4)
   const until = useMemo(() => new Date(Date.now() + hours * 3600e3).toISOString(), [hours])
   const blocks = action === 'confirm' && kinds.length > 0
@@ -38,7 +37,7 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
     ...target,
     action,
     ...(action === 'snooze' && { until }),
-    ...(action === 'confirm' && { hold }),
+    ...(action === 'confirm' && { hold: BLOCK.hold }),
     ...(blocks && { block: { kinds, for: period } }),
   }
   const flip = (kind: string) => setKinds(kinds.includes(kind) ? kinds.filter(k => k !== kind) : [...kinds, kind])
@@ -73,12 +72,6 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
                 <option value={value}>for {word}</option>
               ))}
             </select>
-          </div>
-          <div class="row case-options">
-            <label>
-              <input type="checkbox" checked={hold} onChange={() => setHold(!hold)} />
-              Hold the orders that can still be stopped
-            </label>
           </div>
         </fieldset>
       )}

@@ -4,7 +4,7 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { plural } from '../../say.js'
 
-type Amounts = Pick<api.CaseSummary, 'at_risk' | 'stoppable'>
+type Amounts = Pick<api.CaseSummary, 'at_risk' | 'stoppable' | 'held'>
 
 /** Returns the amount, followed by those in currencies without an exchange rate: "€120.00 + ¥5,000". */
 export function caseMoney(m: api.CaseMoney) {
@@ -42,6 +42,7 @@ export function Totals({ of }: { of: Amounts }) {
   return (
     <span title={moneyNote(of.at_risk)}>
       <b class="b">{caseMoney(of.at_risk)}</b> at risk, <b class="b">{caseMoney(of.stoppable)}</b> can still be stopped
+      {of.held.orders > 0 && `, of which ${caseMoney(of.held)} is held or blocked`}
       {leftOut && !of.at_risk.unconverted ? <> ({plural(leftOut, 'order')} without a total)</> : null}
     </span>
   )
