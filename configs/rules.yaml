@@ -459,6 +459,26 @@ features:
     agg: count
     windows: [90d]
 
+  - name: victim_of_card
+    help: The account of the card's latest proven fraud, if it was a month old or of unknown age
+    on: order.labelled_fraud
+    where: >
+      fraud.evidence == "strong" and
+      (customer_age - order_age >= 30d or not known(customer_age) and known(terms.buyer) and terms.buyer == "account")
+    key: card
+    value: customer
+    agg: last
+    windows: [90d]
+
+  - name: victim_email_of_card
+    help: The email address of the card's latest proven fraud, if only its payment is known
+    on: order.labelled_fraud
+    where: fraud.evidence == "strong" and not known(order_created_at)
+    key: card
+    value: email
+    agg: last
+    windows: [90d]
+
   - name: standing_fraud_of_device
     help: Checkouts known as fraud, except after a won dispute, per device
     on: order.labelled_fraud
@@ -1070,7 +1090,11 @@ rules:
       - when: terms.origin == "checkout"
         score: 80
         action: challenge
-      - when: terms.origin == "checkout" and proven_fraud_of_card >= 1
+      # After an account takeover, the owner comes back with the saved card. Unlike the thief, they can pass a challenge.
+      - when: >
+          terms.origin == "checkout" and proven_fraud_of_card >= 1 and
+          not (known(victim_of_card) and known(customer) and victim_of_card == customer) and
+          not (known(victim_email_of_card) and known(email) and victim_email_of_card == email)
         score: 95
         action: block
     tests:

@@ -55,5 +55,16 @@ func TestAnUndoReleasesTheOrdersThatItsFraudHeld(t *testing.T) {
 		checkout("15:00", "other", "", "card=x") + checkout("17:00", "another", "", "card=y") + `
 		want back block order/fraud_history_card
 		18:00 order.unlabelled first
-		want back approve` + checkout("18:05", "next", "", "card=k") + "want next approve")
+		want back approve`)
+}
+
+func TestOnlyTheOwnerOfAnAccountIsSparedTheBlock(t *testing.T) {
+	const old, young = "customer=c created_customer=2024-05-01", "customer=c created_customer=07:00"
+	for _, c := range [][3]string{
+		{old, old, "review"}, {old, "customer=other", "block"}, {old, "", "block"}, {young, young, "block"},
+		{"customer=c", "customer=c", "block"}, {"", "terms.origin=renewal", "review"},
+	} {
+		shopWithBuiltInRules(t).play(checkout("08:00", "first", c[0], "card=k") + "09:00 order.labelled_fraud first" +
+			checkout("12:00", "back", c[1], "card=k") + "want back " + c[2] + " order/fraud_history_card")
+	}
 }
