@@ -95,6 +95,9 @@ func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app,
 			return err
 		}
 		a := &app{Loaded: loaded, system: sys, log: newLogger(sys.err, loaded.Log), registry: prometheus.NewRegistry()}
+		if sys.virtual != nil { // see runUp
+			a.Kafka.Dial, a.Kafka.Compression = sys.virtual.DialContext, "snappy"
+		}
 		if err := a.checkFormat(cmd); err != nil {
 			return err
 		}

@@ -20,6 +20,13 @@ func TestLife(t *testing.T) {
 	lifetest.Play(t, "testdata/life/"+scenario, setup, runInLife)
 }
 
+func TestThreeFraudstersFromCheckoutToTheWeeklyReport(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/fraudsters", lifetest.OwnEvents, runInLife)
+}
+
 func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
 	longForm(t)
 	t.Parallel()

@@ -23,12 +23,8 @@ const (
 	unpaid                  // it was declined or abandoned
 )
 
-const (
-	// recordWithin is how long a status may take to reach the row. A shop that asks for verdicts can cancel sooner.
-	recordWithin = time.Minute
-	// assumedDispatch is the age at which an order has probably left a shop that reports no shipments.
-	assumedDispatch = 24 * time.Hour
-)
+// assumedDispatch is the age at which an order has probably left a shop that reports no shipments.
+const assumedDispatch = 24 * time.Hour
 
 // standing is what an order's row, and its last answer, say about its fate.
 type standing struct {
@@ -84,12 +80,13 @@ func earliest(times ...event.UnixMilli) event.UnixMilli {
 
 // standingOf returns an order's standing. The answer may be nil.
 func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s standing) {
-	c, status := courseOf(row), statusOf(row, refusal)
-	lostAt := earliest(c.disputed, event.UnixMilli(row.DispatchedAtMs), event.UnixMilli(row.DeliveredAtMs))
 	if row.CapturedMinor > 0 &&
 		(row.Terms.GetOrigin() == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone) {
 		return standing{fate: wentThrough} // it was handed over at once
 	}
+	c := courseOf(row)
+	status, rules := refusalOf(row, refusal)
+	lostAt := earliest(c.disputed, event.UnixMilli(row.DispatchedAtMs), event.UnixMilli(row.DeliveredAtMs))
 	endedAt := b.endOf(row, c)
 	isPaid := endedAt == never && (c.approved || b.isPaid(row))
 	switch {
@@ -97,13 +94,9 @@ func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s stan
 		s.fate, s.wasHeld = wentThrough, b.isHeldAt(row, lostAt-1)
 	// If a shop reports no approvals, a shopper may have passed a challenge without weir hearing of it.
 	case !c.approved && (status == outcome.Blocked || status == outcome.Challenged && !isPaid):
-		s.fate, s.wasChallenged = refused, status == outcome.Challenged
-		s.refusedBy = outcome.ChangeAt(row, never).GetRules()
+		s.fate, s.wasChallenged, s.refusedBy = refused, status == outcome.Challenged, rules
 	case endedAt != never && (c.approved || !c.attempted):
-		soon := endedAt.Add(recordWithin)
-		isListed := len(outcome.ChangeAt(row, soon).GetLists()) > 0 // so it isn't held for the cancellation itself
-		s.fate, s.cancelledAt = calledOff, endedAt
-		s.wasHeld = b.isHeldAt(row, endedAt-1) || isListed && b.isHeldAt(row, soon)
+		s.fate, s.cancelledAt, s.wasHeld = calledOff, endedAt, b.isHeldAt(row, endedAt-1)
 	case endedAt == never && b.isHeldAt(row, never):
 		s.fate, s.wasHeld = onHold, true
 	case isPaid:
@@ -115,15 +108,29 @@ func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s stan
 	return s
 }
 
-// statusOf returns an order's risk status. The answer stands in for a row that has none, such as an earlier version's.
-func statusOf(row *table.Order, refusal *assessment.Record) outcome.Status {
-	switch {
-	case len(row.Statuses) > 0 || refusal == nil:
-		return outcome.StatusOf(row)
-	case refusal.Action == assessment.Block:
-		return outcome.Blocked
+// refusalOf returns the status with which the checkout refused an order, if that still stands, and the rules behind it.
+// An order that the bank declined can be blocked too, but weir didn't stop it. The answer stands in for a refusal that
+// the row lacks, as those of earlier versions do.
+func refusalOf(row *table.Order, answer *assessment.Record) (outcome.Status, []string) {
+	for i, c := range slices.Backward(row.Statuses) {
+		status := outcome.Status(c.Status)
+		if status != outcome.Blocked && status != outcome.Challenged {
+			if i == len(row.Statuses)-1 {
+				return outcome.Approved, nil
+			}
+			break
+		}
+		if c.Source == assessment.FromAnswer {
+			return status, c.Rules
+		}
 	}
-	return outcome.Challenged
+	switch {
+	case answer == nil:
+		return outcome.Approved, nil
+	case answer.Action == assessment.Block:
+		return outcome.Blocked, nil
+	}
+	return outcome.Challenged, nil
 }
 
 // endOf returns when the shop cancelled, voided or wholly refunded an order, or never.

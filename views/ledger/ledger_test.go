@@ -58,7 +58,9 @@ func TestEachCourseOfAnOrderHasItsColumn(t *testing.T) {
 		{"", assessment.Challenge, "challenged"},
 		{"challenged try fail3ds", assessment.Challenge, "challenged"},
 		{"challenged pay approved ship", assessment.Challenge, "good"},
-		{"blocked:large", "", "blocked"}, // the answer has expired
+		{"blocked:large", "", "blocked"},            // the answer has expired
+		{"try decline fraud blocked", "", "failed"}, // the bank stopped it
+		{"challenged:large fraud blocked", "", "stopped"},
 		{"blocked reject", assessment.Block, "blocked"},
 		{"try decline", "", "pending"},
 		{"pay cancel refund", "", "cancelled"},

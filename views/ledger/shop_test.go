@@ -112,7 +112,7 @@ func (s *testShop) send(kind event.Type, id string, at event.UnixMilli, fields s
 }
 
 // order places an order, and then sends one event a minute. `buyer` is its customer, and `total` reads "100 EUR".
-// A step can also be a risk status, with its rule as in "blocked:huge", or "wait", which takes two days.
+// A step can also be a risk status, one from a rule at checkout as in "blocked:huge", or "wait" for two days.
 func (s *testShop) order(id, buyer, total string, at time.Duration, steps string) {
 	amount, currency, _ := strings.Cut(total, " ")
 	s.send(event.OrderCreated, id, after(at), fmt.Sprintf(`,"customer_id":%q,"total":%q,"currency":%q`, buyer, amount,
@@ -120,8 +120,11 @@ func (s *testShop) order(id, buyer, total string, at time.Duration, steps string
 	for step := range strings.FieldsSeq(steps) {
 		at += time.Minute
 		if name, ruleID, _ := strings.Cut(step, ":"); slices.Contains(outcome.Statuses, outcome.Status(name)) {
-			s.statuses[id] = append(s.statuses[id],
-				&table.StatusChange{Status: name, AtMs: int64(after(at)), Rules: strings.Fields(ruleID)})
+			c := &table.StatusChange{Status: name, AtMs: int64(after(at))}
+			if ruleID != "" {
+				c.Source, c.Rules = assessment.FromAnswer, []string{ruleID}
+			}
+			s.statuses[id] = append(s.statuses[id], c)
 			continue
 		} else if step == "wait" {
 			at += 2 * days
@@ -141,7 +144,8 @@ func (s *testShop) order(id, buyer, total string, at time.Duration, steps string
 		} else if kind.IsShipment() {
 			fields = fmt.Sprintf(`,"shipment_id":"s-%s"`, id)
 		}
-		fields += map[string]string{"reject": `,"reason":"fraud"`, "fail3ds": `,"checks":{"three_d_secure":"fail"}`}[step]
+		fields += map[string]string{"reject": `,"cancel_reason":"fraud"`,
+			"fail3ds": `,"checks":{"three_d_secure":"fail"}`}[step]
 		s.send(kind, id, after(at), fields)
 		if err := s.cluster.Settle(); err != nil { // a label needs its order's row
 			s.t.Fatal(err)

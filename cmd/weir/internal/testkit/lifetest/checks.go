@@ -26,6 +26,7 @@ func (l *life) check() {
 	l.checkAlerts()
 	l.checkIncidents()
 	l.checkBlockList()
+	l.checkRisk()
 	l.checkUsage()
 }
 
@@ -89,7 +90,7 @@ func (l *life) checkBooks() {
 	}
 }
 
-// checkAlerts verifies that every attack has a serious alert, and that nothing else has one.
+// checkAlerts verifies that every attack has a serious alert, and that no honest customer has one.
 func (l *life) checkAlerts() {
 	var answer struct {
 		Alerts []struct {
@@ -101,7 +102,7 @@ func (l *life) checkAlerts() {
 	found := map[int]bool{}
 	for _, alert := range answer.Alerts {
 		i := slices.IndexFunc(l.attacks, func(a attack) bool { return a.contains(alert.Started) })
-		if found[i] = true; i < 0 {
+		if found[i] = true; i < 0 && !slices.Contains(l.suspicious, alert.Started.UnixMilli()) {
 			l.Errorf("an honest customer raised %s at %s", alert.Rule, alert.Started.In(l.zone))
 		}
 	}

@@ -5,6 +5,10 @@
 //	life.go     plays a scenario, in a process of its own
 //	steps.go    the steps that scenarios can take
 //	checks.go   what must hold after each step
+//	fraud.go    the steps that follow single orders, from checkout to chargeback
+//	risk.go     checks that all routes agree on those orders
+//	holds.go    likewise for the holds webhook
+//	sinks.go    likewise for exports and the lake
 //	faults.go   panics in the view server's tasks
 //	shop.go     the shop's orders, attackers and books
 //	weir.go     starts weir and calls its API

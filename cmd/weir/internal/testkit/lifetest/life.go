@@ -48,6 +48,12 @@ type life struct {
 	blocked  map[string]bool // false for a card that was taken off the block list
 	saved    backup
 	baseline usage // at the first check
+
+	suspects   []*suspect
+	suspicious []int64  // the times of their events, in milliseconds
+	decided    decision // the latest
+	warehouse  *warehouse
+	lake       string // the Parquet sink's folder
 }
 
 type period struct{ from, to time.Time }
@@ -63,9 +69,10 @@ func Play(t *testing.T, file, setup string, command Command) {
 		return
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
+	warehouse := newWarehouse(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
-			artifacts: os.Getenv(isolatedEnv)}
+			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
 		for i, line := range strings.Split(string(text), "\n") {

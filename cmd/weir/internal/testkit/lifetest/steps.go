@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,12 +28,29 @@ var steps = map[string]func(l *life, rest string){
 	"the backup is restored":   (*life).restore,
 	"event time gets ahead by": (*life).getAhead,
 	"each task panics":         (*life).panicEachTask,
+	"days pass:":               (*life).skipDays,
+
+	"the shop takes holds by webhook": (*life).takeHolds,
+	"order":                           (*life).checkOut,
+	"the shop ships":                  onOrders((*life).ship),
+	"the shop cancels":                cancelOrders("other"),
+	"the shop rejects as fraud":       cancelOrders("fraud"),
+	"the bank charges back":           onOrders((*life).chargeBack),
+	"the shop wins the dispute of":    onOrders((*life).winDispute),
+	"an analyst confirms the case of": onOrders((*life).confirmCase),
+	"an analyst holds":                decideOrders("hold"),
+	"an analyst releases":             decideOrders("release"),
+	"an analyst marks as fraud":       decideOrders("fraud"),
+	"an analyst undoes that":          (*life).undo,
+	"weir erases the buyer of":        onOrders((*life).erase),
 }
 
 func (l *life) take(line string) {
+	line, changes, _ := strings.Cut(line, "=>")
 	for words, step := range steps {
 		if rest, ok := strings.CutPrefix(line, words); ok {
 			step(l, strings.TrimSpace(rest))
+			l.expect(changes)
 			return
 		}
 	}
@@ -75,6 +93,13 @@ func (l *life) sellUntil(end time.Time) {
 	l.shop.sell(period{time.Now(), end})
 	l.deliver()
 	time.Sleep(time.Until(end))
+}
+
+// skipDays lets days pass without sales.
+func (l *life) skipDays(count string) {
+	days, err := strconv.Atoi(count)
+	must(l.T, err)
+	time.Sleep(time.Duration(days) * 24 * time.Hour)
 }
 
 // deliver sends everything in the shop's outbox when it is due. While weir is down, the shop keeps it.

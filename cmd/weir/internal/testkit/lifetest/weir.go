@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -38,6 +39,12 @@ type weir struct {
 func newWeir(t *testing.T, command Command, setup string) *weir {
 	w := &weir{t: t, command: command, data: t.TempDir()}
 	w.client = http.Client{Timeout: time.Minute, Transport: &http.Transport{DialContext: w.network.DialContext}}
+	// Reserve the broker's real port, so that code which bypasses the pipes, as client.Diagnose does, meets no stranger.
+	reserved, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { reserved.Close() })
+	kafka := reserved.Addr().String()
+	w.environ = []string{"WEIR_UP_KAFKA_LISTEN=" + kafka, "WEIR_KAFKA_BROKERS=" + kafka}
 	w.setFile("ACCESS_TOKENS", "owner admin "+secret)
 	if setup != OwnEvents {
 		for provider := range strings.SplitSeq(strings.ToUpper(setup), ",") {
@@ -55,8 +62,8 @@ func (w *weir) setFile(setting, content string) {
 
 // run runs a command on the data folder, with additional settings.
 func (w *weir) run(ctx context.Context, environ []string, args ...string) error {
-	environ = slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn"})
-	return w.command(ctx, Surroundings{&w.network, w.t.Output(), environ, w.faults.wrap}, append(args, "--data", w.data))
+	environ = slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn", "WEIR_DATA_DIR=" + w.data})
+	return w.command(ctx, Surroundings{&w.network, w.t.Output(), environ, w.faults.wrap}, args)
 }
 
 func (w *weir) isRunning() bool { return w.halt != nil }
@@ -122,6 +129,14 @@ func (w *weir) post(path string, body []byte) {
 	w.t.Helper()
 	_, err := w.request(http.MethodPost, path, nil, body)
 	must(w.t, err)
+}
+
+// ask posts a request, and decodes the response.
+func (w *weir) ask(path, body string, into any) {
+	w.t.Helper()
+	answer, err := w.request(http.MethodPost, path, nil, []byte(body))
+	must(w.t, err)
+	must(w.t, json.Unmarshal(answer, into))
 }
 
 // deliver sends one of the shop's events or webhooks.
