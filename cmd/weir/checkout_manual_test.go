@@ -85,7 +85,8 @@ func TestCheckoutExamplesRun(t *testing.T) {
 					logs: "again later"},
 			} {
 				id := language + "-" + c.name
-				program := strings.NewReplacer("o-3001", id, "c-7", id, "d-7", id, "fp-7", id).Replace(c.program)
+				program := strings.NewReplacer("o-3001", id, "c-7", id, "d-7", id, "fp-7", id,
+					"kim", id).Replace(c.program)
 				out, logged := runCheckoutExample(t, language, program, cmp.Or(c.url, up.api), cmp.Or(c.token, token))
 				if out != c.want || !strings.Contains(logged, c.logs) || c.logs == "" && logged != "" {
 					t.Errorf("%s: printed %q and logged %q, want %q and %q", id, out, logged, c.want, c.logs)

@@ -91,7 +91,7 @@ func TestSavingCardsIsAnAttemptButNoOrder(t *testing.T) {
 	up.awaitAnswer("", "/v1/alerts?rule=stolen_card_declined", `"total":3,`)
 	up.awaitAnswer("", "/v1/cases", customer)
 	up.awaitAnswer("", "/v1/orders", `"orders":\[\]`)
-	up.awaitAnswer("", "/v1/metrics/payment_failures?window=1d", `"series":\[\]`)
+	up.awaitAnswer("", "/v1/metrics/payments_failed?window=1d", `"series":\[\]`)
 	up.awaitAnswer("", "/v1/dead-letters", `letters":\[\]`)
 
 	up.forgetFully(customer)

@@ -446,8 +446,8 @@ func TestTypesHaveNamesAndStreams(t *testing.T) {
 		}
 		count[kind.Stream()]++
 	}
-	if count["orders"] != 7 || count["payments"] != 14 || count["shipments"] != 7 || count["accounts"] != 6 ||
-		count["inventory"] != 1 || len(Types()) != 30 {
+	if count["orders"] != 7 || count["payments"] != 18 || count["shipments"] != 7 || count["accounts"] != 6 ||
+		count["inventory"] != 1 || len(Types()) != 34 {
 		t.Errorf("types by stream: %v", count)
 	}
 }

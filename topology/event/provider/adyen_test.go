@@ -36,7 +36,7 @@ func TestAdyenCaptureMode(t *testing.T) {
 		{"an automatic exception", paid("klarna_account"), Settings{AutomaticMethods: []string{"klarna"}}, captured},
 		{"a manual exception", paid("bcmc_mobile"), Settings{ManualMethods: []string{"bcmc_mobile"}}, authorized},
 		{"a card verification", paid("visa", `"amount":{"currency":"EUR","value":0}`), Settings{},
-			[]string{"P1:setup_attempted payment.setup_attempted  0.00 EUR"}},
+			[]string{"P1:setup_attempted payment.setup_attempted adyen:P1:setup_attempted 0.00 EUR"}},
 		{"the test environment", inTest, Settings{}, nil},
 		{"the test environment, if wanted", inTest, Settings{TestOrders: true}, captured},
 	})
