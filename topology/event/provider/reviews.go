@@ -22,7 +22,8 @@ func (c *stripeCharge) judgments(e *stripeEvent, s *Settings) (records []record)
 	if e.Type == "charge.failed" || c.FailureCode != "" {
 		return nil
 	}
-	if e.Type == "charge.succeeded" && c.Outcome.Type == "manual_review" { // the outcome outlasts the review
+	// The outcome outlasts the review. And if the charge names no review, no webhook would ever close it.
+	if e.Type == "charge.succeeded" && c.Outcome.Type == "manual_review" && c.Review != "" {
 		records = append(records, c.judgment(event.PaymentReviewOpened, e, s, c.Review))
 	}
 	switch t, isMarked := stripeReports[c.Fraud.UserReport]; {

@@ -29,6 +29,7 @@ func TestProvidersJudgments(t *testing.T) {
 	cases := [][3]string{
 		{"stripe", chargeWebhook("succeeded", flagged, ""), "review_opened"},
 		{"stripe", chargeWebhook("captured", flagged, ""), ""},
+		{"stripe", chargeWebhook("succeeded", flagged+`,"review":null`, ""), ""},
 		{"stripe", reviewWebhook("opened", ""), "review_opened"},
 		{"stripe", reviewWebhook("closed", "refunded_as_fraud"), "review_closed marked_fraud"},
 		{"stripe", chargeWebhook("refunded", fraud+`,"amount_refunded":2998`, ""), "marked_fraud"},
