@@ -15,9 +15,9 @@ import (
 // A rule is noisy if it matches more orders than fraud explains. An attack must not look like that, or weir would
 // advise weakening the very rule that catches it.
 const (
-	noisyShare  = 0.01  // of orders, in each third of the period
+	noisyShare  = 0.01  // of orders; each third of the period must have half of that
 	targetShare = 0.005 // for a proposed threshold
-	minEntities = 20    // fewer may be a few attackers
+	minEntities = 10    // fewer may be a few attackers
 	provenShare = 0.2   // a rule with this much known fraud among its matches is right
 )
 
@@ -45,7 +45,8 @@ func countMatches(orders []dataset.RecentOrder, matches map[int]string) matchCou
 }
 
 func (t matchCount) isNoisy(orders int) bool {
-	return float64(3*slices.Min(t.thirds[:])) > noisyShare*float64(orders) && len(t.entities) >= minEntities &&
+	limit := noisyShare * float64(orders)
+	return float64(t.others) > limit && float64(3*slices.Min(t.thirds[:])) > limit/2 && len(t.entities) >= minEntities &&
 		float64(t.fraud) < provenShare*float64(t.fraud+t.others)
 }
 

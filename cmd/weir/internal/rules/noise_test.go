@@ -31,7 +31,7 @@ func TestOnlyAHabitOfManyCustomersIsNoise(t *testing.T) {
 	}{
 		"everyone orders four times": {customerOf: fourEach, isNoisy: true},
 		"everyone orders once":       {customerOf: func(n int) int { return n }},
-		"a few attackers":            {customerOf: func(n int) int { return n % 10 }},
+		"a few attackers":            {customerOf: func(n int) int { return n % 9 }},
 		"one wave of attackers":      {customerOf: func(n int) int { return min(n, 750+n/4) }},
 		"all are declined":           {customerOf: fourEach, then: event.PaymentFailed},
 		"all are known as fraud":     {customerOf: fourEach, then: event.PaymentDisputed},
