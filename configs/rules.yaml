@@ -223,6 +223,15 @@ features:
     agg: distinct
     windows: [1d, 30d]
 
+  - name: declined_orders_of_card
+    help: Distinct checkouts on which the card was declined
+    on: payment.failed
+    where: terms.origin == "checkout"
+    key: card
+    value: order
+    agg: distinct
+    windows: [1d]
+
   - name: cards_of_customer
     help: Distinct cards tried at checkout, per customer
     on: payment.attempted
@@ -1806,7 +1815,10 @@ rules:
     entity: card
     cooldown: 1d
     on: payment.attempted
-    when: card_orders[1d] >= 3 and card_orders[30d] - card_orders[1d] <= 1
+    # Some checkouts start a new payment for each retry, and a declined one then looks like an order of its own.
+    when: >
+      card_orders[1d] >= 3 and card_orders[1d] - declined_orders_of_card >= 3 and
+      card_orders[30d] - card_orders[1d] <= 1
     unless: terms.origin != "checkout"
     tests:
       - name: three orders in a day
@@ -1818,6 +1830,15 @@ rules:
           18:00 order.created     o3 customer=c1 total=40.00 EUR
           18:00 payment.attempted o3 amount=40.00 EUR card=card1
         alerts: card:card1 hits 1
+      - name: retries with a new order id each
+        events: |
+          12:00 order.created    o1 total=40.00 EUR
+          12:00 payment.failed   o1 amount=40.00 EUR card=card1
+          12:01 order.created    o2 total=40.00 EUR
+          12:01 payment.failed   o2 amount=40.00 EUR card=card1
+          12:02 order.created    o3 total=40.00 EUR
+          12:02 payment.captured o3 amount=40.00 EUR card=card1
+        alerts: none
       - name: a card that the shop knows
         events: |
           2026-01-01 order.created     a1 customer=c1 total=40.00 EUR

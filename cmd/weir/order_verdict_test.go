@@ -36,7 +36,7 @@ func (r *running) wantVerdict(order, wait string, action assessment.Action, sour
 	}
 }
 
-// checkVerdicts asks once for each verdict, right after sending the events. A card's fourth order matches velocity_card
+// checkVerdicts asks once for each verdict, right after sending the events. A card's third order matches a rule
 // in the entities group, so its hit has to pass through every group.
 func (r *running) checkVerdicts() {
 	r.t.Helper()
@@ -50,12 +50,12 @@ func (r *running) checkVerdicts() {
 	})
 	for round := range 3 {
 		card := fmt.Sprint("card-", round)
-		for i := range 3 {
+		for i := range 2 {
 			r.buyWithCard(fmt.Sprint(card, "-", i), card)
 		}
-		r.wantVerdict(card+"-2", "10s", assessment.Approve, "")
-		r.buyWithCard(card+"-3", card)
-		r.wantVerdict(card+"-3", "10s", assessment.Review, assessment.FromOrder)
+		r.wantVerdict(card+"-1", "10s", assessment.Approve, "")
+		r.buyWithCard(card+"-2", card)
+		r.wantVerdict(card+"-2", "10s", assessment.Review, assessment.FromOrder)
 		r.wantVerdict(card+"-0", "10s", assessment.Review, assessment.FromLater)
 	}
 	for path, want := range map[string]int{"none/verdict?wait=10s": http.StatusNotFound,
