@@ -470,14 +470,15 @@ func compareTables(t *testing.T, want, got tables) (diffs []string) {
 	return diffs
 }
 
-// withoutLabels removes an order's labels. They come from the clerk's decisions, which only the disturbed run has.
+// withoutLabels removes an order's labels and risk statuses. They come from the clerk's decisions and from view
+// servers, which only the disturbed run has.
 func withoutLabels(t *testing.T, row []byte) []byte {
 	t.Helper()
 	var o table.Order
 	if err := o.UnmarshalVT(row); err != nil {
 		t.Fatal(err)
 	}
-	o.Labels = nil
+	o.Labels, o.Statuses = nil, nil
 	row, err := o.MarshalVT()
 	if err != nil {
 		t.Fatal(err)

@@ -71,7 +71,7 @@ func TestRiskStatusReachesEveryRoute(t *testing.T) {
 func TestRiskStatusIsRecordedByTheNextViewServer(t *testing.T) {
 	longForm(t)
 	t.Parallel()
-	config := installation(embeddedBroker(t), "r-")
+	config := installation(embeddedBroker(t), "r-") + remoteSettings(t, "a")
 	process := start(t, "process", config, "process", "--data", filepath.Join(t.TempDir(), "data"))
 	defer process.stop()
 	process.says(`(msg=processing)`)
@@ -82,7 +82,7 @@ func TestRiskStatusIsRecordedByTheNextViewServer(t *testing.T) {
 	observing.awaitText("/v1/orders?outcome=fraud&risk_status=approved", `"missed"`)
 	observing.stop()
 
-	serve := startServe(t, config)
+	serve := startServe(t, config+serveRemotely)
 	defer serve.stop()
 	serve.ready()
 	serve.awaitRiskStatus("missed", outcome.Held)

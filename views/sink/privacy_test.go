@@ -75,7 +75,8 @@ func erased(t *testing.T, at time.Time, entities ...string) *Erasures {
 // or not.
 func TestRowsContainOnlyDocumentedFields(t *testing.T) {
 	const (
-		orderFields = `Order.currency Order.region Order.country Order.channel Order.category Order.billing_country
+		orderFields = `StatusChange.status
+			Order.currency Order.region Order.country Order.channel Order.category Order.billing_country
 			Order.shipping_country Order.coupon Item.product_id Item.category Item.seller_id`
 		alertFields = `Alert.rule Alert.title Alert.reason Alert.severity Alert.typology Alert.status Alert.assignee
 			Alert.episode Alert.currency Change.what Change.author`
