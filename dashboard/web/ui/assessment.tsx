@@ -7,20 +7,10 @@ import { EntityLink, Pill } from '../parts.js'
 import { to } from '../router.js'
 import { amountOf, sentence, value } from '../say.js'
 import { Drivers, ofModel } from './drivers.js'
-import { RISK } from './risk.js'
-
-export type Action = api.CheckoutAnswer['action']
+import { ANSWERS, type Action } from './risk.js'
 
 /** An answer to the checkout, as it was sent or as it is stored. */
 export type Assessment = api.CheckoutAnswer | api.AssessmentRecord
-
-/** Each action's colour, word and icon, from weakest to strongest. */
-export const ANSWERS: Record<Action, string[]> = {
-  approve: RISK.approved,
-  review: RISK.review,
-  challenge: RISK.challenged,
-  block: RISK.blocked,
-}
 
 const FALLBACKS: Record<string, string> = {
   timeout: 'the checks took too long',

@@ -14,6 +14,16 @@ export const RISK: Record<RiskStatus, string[]> = {
   blocked: ['bad', 'Blocked', 'x'],
 }
 
+export type Action = api.CheckoutAnswer['action']
+
+/** The badge of each answer at checkout, from weakest to strongest. */
+export const ANSWERS: Record<Action, string[]> = {
+  approve: RISK.approved,
+  review: RISK.review,
+  challenge: RISK.challenged,
+  block: RISK.blocked,
+}
+
 export const OUTCOMES: Record<api.OrderOutcome['outcome'], string[]> = {
   fraud: ['bad', 'Fraud', 'flag'],
   good: ['good', 'Good', 'check'],

@@ -6,7 +6,8 @@ import { durationText, number, percent, span } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
-import { ANSWERS, amountText, millis, type Action } from '../../ui/assessment.js'
+import { amountText, millis } from '../../ui/assessment.js'
+import { ANSWERS, type Action } from '../../ui/risk.js'
 
 type Counts = api.AssessmentSummary | api.AssessmentPoint
 

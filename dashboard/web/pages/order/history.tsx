@@ -2,8 +2,7 @@
 import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { eventWord } from '../../say.js'
-import { ANSWERS } from '../../ui/assessment.js'
-import { RISK, RiskBadge, type RiskStatus } from '../../ui/risk.js'
+import { ANSWERS, RISK, RiskBadge, type RiskStatus } from '../../ui/risk.js'
 import { sourceWords } from './outcome.js'
 
 interface Step {

@@ -3,7 +3,7 @@ import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Pill } from '../../parts.js'
 import { sentence } from '../../say.js'
-import { ANSWERS, type Action } from '../../ui/assessment.js'
+import { ANSWERS, type Action } from '../../ui/risk.js'
 import type { Edited } from '../../ui/definition.js'
 
 const CHOICES: Record<string, string> = {
