@@ -97,8 +97,9 @@ function scored(o) {
   if (o.evidence) return { ...o, evidence: { first } }
   return o.took_us == null ? o : { ...o, models: [{ name: 'fraud', score: 0.87, drivers }, { name: 'warming' }] }
 }
+const OPEN = { dispatched_at: null, delivered_at: null, cancelled_at: null }
 const unshipped = risk_status => o =>
-  o.timeline ? { ...o, risk_status, status: 'paid', state: { ...o.state, dispatched_at: null, cancelled_at: null } } : o
+  o.timeline ? { ...o, risk_status, status: 'paid', state: { ...o.state, ...OPEN } } : o
 const UNENFORCED = { summary: 'Holds the order. Nothing enforces this hold.', enforcement: { by: [], unenforced: 1 } }
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
