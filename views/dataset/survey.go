@@ -232,7 +232,7 @@ func (s *survey) usefulKinds() map[string]bool {
 
 // linkFrauds gives fraudulent orders that share a customer, card, device, email or address the same Row.Person. The IP
 // address counts only for orders that have none of these. A value that many good orders have is a placeholder, such as
-// the customer "guest".
+// the customer "guest". It also sets Row.Buyer.
 func (s *survey) linkFrauds(rows []Row) {
 	root := func(i int32) int32 {
 		for rows[i].Person != i {
@@ -242,7 +242,7 @@ func (s *survey) linkFrauds(rows []Row) {
 		return i
 	}
 	for i := range rows {
-		rows[i].Person = int32(i)
+		rows[i].Person, rows[i].Buyer = int32(i), s.keys["customer"][i]+s.keys["card"][i]+s.keys["email"][i]
 	}
 	isIdentified := make([]bool, len(rows))
 	for _, name := range []string{"customer", "card", "device", "email", "address", "ip"} {

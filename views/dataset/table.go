@@ -33,6 +33,8 @@ type Row struct {
 	Caught bool
 	// Person is the same for fraudulent orders that share a customer, card, device, email or address.
 	Person int32
+	// Buyer is a hash of the order's customer, card and email, or 0 if it has none of them.
+	Buyer uint64
 
 	// Minor is the order's total in Currency, which is the base currency if the order was converted. Currency is ""
 	// if the total is unknown.

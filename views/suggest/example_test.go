@@ -31,7 +31,7 @@ var someThresholds = map[dataset.Type][]float64{dataset.Count: {2, 3, 5}, datase
 func writeRule(t *testing.T, table *dataset.Table, conds conditions) bool {
 	t.Helper()
 	w := wording{table, conds}
-	s := &search{table: table, proposed: []conditions{conds}, Options: Options{Progress: func(string, int64, int64) {}},
+	s := &search{table: table, written: []conditions{conds}, Options: Options{Progress: func(string, int64, int64) {}},
 		result: &Suggestions{Rules: []SuggestedRule{{ID: w.id(), Title: w.title(), Reason: w.reason(), When: w.when()}}}}
 	if err := s.writeFile(); err != nil {
 		t.Fatal(err)

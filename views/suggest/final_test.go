@@ -80,6 +80,19 @@ func TestOnlySmallAmountsMayBeAnUpperLimit(t *testing.T) {
 	}
 }
 
+func TestOneHonestBuyerEarnsNoCondition(t *testing.T) {
+	s := run(t, nil, func(i int, _ *rand.Rand, o *order) {
+		if i%20 == 0 {
+			o.fraud, o.cardPayments, o.hour = true, 3, 1
+		} else if i%100 == 1 {
+			o.cardPayments, o.hour, o.person = 3, 9, 1
+		}
+	})
+	if !slices.Equal(conditionsOf(s), []string{"card_payments_1h >= 3"}) {
+		t.Error(s.Text())
+	}
+}
+
 func TestARuleMayLosePrecisionWhereFraudIsRare(t *testing.T) {
 	s := run(t, nil, func(i int, _ *rand.Rand, o *order) {
 		switch {

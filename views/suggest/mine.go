@@ -17,6 +17,8 @@ const (
 	beamWidth     = 5
 	// minFraudsters is how many different people a rule must catch, in each period.
 	minFraudsters = 3
+	// minSpared is how many different honest buyers a condition must spare.
+	minSpared = 3
 	// Each condition must earn its place. It costs this share of all frauds, but at least the orders of minPrice average
 	// fraudsters, because one or two people can make any condition look good.
 	priceShare = 0.01
@@ -121,9 +123,27 @@ func (m *miner) mine(ctx context.Context, cost float64) ([]conditions, error) {
 		if best == nil || ctx.Err() != nil {
 			break
 		}
+		best = m.withoutExemptions(best, left, cost, price)
 		rules, left = append(rules, best), m.filter(left, best, false)
 	}
 	return rules, ctx.Err()
+}
+
+// withoutExemptions drops conditions that spare only one or two honest buyers, such as a wholesaler, if the rule is
+// still worth its price. Such a condition describes their habits, and lets any fraudster through who shares them.
+func (m *miner) withoutExemptions(r conditions, left subset, cost, price float64) conditions {
+	for i := len(r) - 1; i >= 0 && len(r) > 1; i-- {
+		shorter := slices.Delete(slices.Clone(r), i, i+1)
+		matched, spared := m.filter(left, shorter, true), map[uint64]bool{}
+		for _, k := range m.filter(matched, r, false).goods {
+			spared[cmp.Or(m.table.Rows[m.period.rows[k]].Buyer, uint64(k))] = true
+		}
+		worth := m.weight(matched.frauds) - cost*m.goodWeight(matched)
+		if len(spared) < minSpared && worth > price*float64(len(shorter)) {
+			r = shorter
+		}
+	}
+	return r
 }
 
 // price returns what each condition must earn among some orders.

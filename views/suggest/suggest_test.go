@@ -44,7 +44,7 @@ func newShop(t *testing.T, seed uint64, plant func(int, *rand.Rand, *order)) (*d
 		plant(i, random, &o)
 		at := event.UnixMilli(start.Add(time.Duration(i) * 10 * time.Minute).UnixMilli())
 		table.Rows = append(table.Rows, dataset.Row{At: at, Known: at + 1, Fraud: o.fraud, Caught: o.caught,
-			Person: int32(o.person), Minor: int64(math.Round(o.amount * 100)), Currency: "EUR"})
+			Person: int32(o.person), Buyer: uint64(o.person), Minor: int64(math.Round(o.amount * 100)), Currency: "EUR"})
 		for column, v := range []float64{o.amount, o.cardPayments, o.sellerFrauds, o.hour} {
 			table.Values[column] = append(table.Values[column], float32(v))
 		}

@@ -1,17 +1,15 @@
 package train
 
 import (
+	"cmp"
 	"context"
-	"slices"
 
+	"weir/views/accuracy"
 	"weir/views/dataset"
 	"weir/views/suggest"
 )
 
 // refit fits a model that has held again, on all labels, and returns the one to use.
-//
-// Both models' scores estimate the chance of fraud, so the tested threshold keeps its meaning. It rises only if the new
-// model would hit clearly more of the test period's good orders than the report says.
 func (r *Training) refit(ctx context.Context, tested *fitted, s *dataset.Split, o Options) (*fitted, error) {
 	if s.Final == nil {
 		return tested, nil
@@ -24,18 +22,36 @@ func (r *Training) refit(ctx context.Context, tested *fitted, s *dataset.Split, 
 	if err != nil {
 		return nil, err
 	}
-	test := f.score(s.Test)
-	i := slices.IndexFunc(thresholds, func(threshold float64) bool {
-		own, promised := figures(test, from(threshold)), &r.Measured.Figures
-		return threshold >= tested.threshold && own.GoodShare.Value <= promised.GoodShare.High &&
-			own.Recall.High >= promised.Recall.Low
-	})
-	if i < 0 {
+	if f.threshold = r.Measured.equivalentThreshold(f.score(s.Test)); f.threshold == 0 {
 		r.Warnings = append(r.Warnings, "The file has the tested model. One that was fitted on all labels did clearly "+
 			"worse on the test period, so fraud may have changed since.")
 		return tested, nil
 	}
-	f.threshold = thresholds[i]
 	r.Final = &FinalModel{FinalFit: suggest.FinalFitOf(s.Final), Threshold: f.threshold, Inputs: f.inputs}
 	return f, nil
+}
+
+// equivalentThreshold returns the threshold at which another model's scores on the test period keep what was measured:
+// not clearly more good orders hit, nor less fraud caught. It returns 0 if there is none.
+//
+// Both models estimate the chance of fraud, so that is usually the measured threshold. But more labels make scores
+// bolder, and a model hits few of the good orders that it has learned. So if it can, the threshold also rises until
+// about as many orders match as were measured.
+func (m *MeasuredModel) equivalentThreshold(test []scored) (lowest float64) {
+	promised := &m.Figures
+	share := func(f *accuracy.Figures) accuracy.Proportion {
+		return accuracy.NewProportion(f.Precision.Of, int64(len(test)))
+	}
+	for _, threshold := range thresholds {
+		own := figures(test, from(threshold))
+		if threshold < m.Threshold || own.GoodShare.Value > promised.GoodShare.High ||
+			own.Recall.Value < promised.Recall.Low {
+			continue
+		}
+		if share(&own).Value <= share(promised).High {
+			return threshold
+		}
+		lowest = cmp.Or(lowest, threshold)
+	}
+	return lowest
 }

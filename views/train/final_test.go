@@ -62,3 +62,16 @@ func TestAModelHoldsWhereFraudIsCommon(t *testing.T) {
 		t.Error(err, summary)
 	}
 }
+
+func TestBolderScoresGetAHigherThreshold(t *testing.T) {
+	var tested, bolder []scored
+	for i := range 1000 {
+		row := &dataset.Row{Fraud: i >= 500}
+		tested = append(tested, scored{float64(i-500) / 1000, row})
+		bolder = append(bolder, scored{float64(i-300) / 1000, row})
+	}
+	m := MeasuredModel{Threshold: 0.4, Figures: figures(tested, from(0.4))}
+	if same, higher := m.equivalentThreshold(tested), m.equivalentThreshold(bolder); same != 0.4 || higher != 0.6 {
+		t.Errorf("got %v and %v, want 0.4 and 0.6", same, higher)
+	}
+}

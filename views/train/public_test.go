@@ -20,6 +20,7 @@ import (
 )
 
 // Each model is trained on the day `unseen`, with the labels that had arrived, and scores the orders from that day on.
+// For shop2015, that is the first day with enough labels.
 func TestTheFinalModelIsBetterOnAnUnseenPeriod(t *testing.T) {
 	tier.Quality(t)
 	if os.Getenv("WEIR_FRAUD_DATA") == "" || os.Getenv("WEIR_MODEL_PUBLIC") == "" {
@@ -30,7 +31,7 @@ func TestTheFinalModelIsBetterOnAnUnseenPeriod(t *testing.T) {
 		name, unseen string
 		// before is the average precision of the model from commit b2189749, which had no final fit; 0 if none held.
 		before float64
-	}{{"shop2015", "2015-05-22", 0.001}, {"fraudecom", "2015-08-31", 0}, {"handbook", "2018-08-08", 0.002}} {
+	}{{"shop2015", "2015-05-23", 0.476}, {"fraudecom", "2015-08-31", 0}, {"handbook", "2018-08-08", 0.7342}} {
 		table := publicTable(t, c.name)
 		unseen, _ := time.Parse(time.DateOnly, c.unseen)
 		split, err := table.SplitForLearning(dataset.Periods{TestTo: unseen.Add(-outcome.DefaultDelay)})
