@@ -35,7 +35,7 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		kmsg.ACLResourceTypeTransactionalId} {
 		acls = append(acls, kfake.ACL{Resource: resource, Name: "*", Pattern: kmsg.ACLResourcePatternTypeLiteral,
 			Operation: kmsg.ACLOperationAll, Allow: true})
-		for _, name := range []string{topology.Lists, topology.Assessments, topology.Holds} {
+		for _, name := range []string{topology.Lists, topology.Assessments, topology.Holds, topology.Learning} {
 			acls = append(acls, kfake.ACL{Resource: resource, Name: name, Pattern: kmsg.ACLResourcePatternTypePrefixed,
 				Operation: kmsg.ACLOperationAll})
 		}

@@ -351,6 +351,20 @@ spec:
     cleanup.policy: "compact"
     min.insync.replicas: "2"
 ---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-learning"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-learning"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
 # weir topics
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaUser
@@ -402,6 +416,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-intake-shipments-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-learning", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-lists", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
@@ -552,6 +568,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-intake-shipments-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-learning", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-lists", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
@@ -576,6 +594,8 @@ spec:
         operations: [Describe]
       - resource: {type: group, name: "weir-incidents", patternType: literal}
         operations: [Read]
+      - resource: {type: group, name: "weir-learning", patternType: literal}
+        operations: [Read]
       - resource: {type: group, name: "weir-metrics", patternType: literal}
         operations: [Describe]
       - resource: {type: group, name: "weir-orders", patternType: literal}
@@ -583,6 +603,8 @@ spec:
       - resource: {type: transactionalId, name: "weir-alert-commands-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-incidents-writer", patternType: literal}
+        operations: [Write]
+      - resource: {type: transactionalId, name: "weir-learning-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-metric-book-writer", patternType: literal}
         operations: [Write]
