@@ -100,8 +100,8 @@ func (l *line) canHoldOut() bool {
 	return l.rule.State == rule.Live && isRefusal(l.action()) && l.rule.AddTo == nil
 }
 
-// precision returns the range of a rule's precision, and the sentences behind it. The orders that got past a rule are no
-// sample of its matches, unless a hold-out drew them.
+// precision returns the range of a rule's precision, and the sentences behind it. The orders that got past a rule are
+// no sample of its matches, unless a hold-out drew them.
 func (t *tally) precision() (accuracy.Proportion, string) {
 	b, known, noun := t.bounds(), t.settled, "settled match"
 	if b != nil && t.heldOut.of >= minSample {

@@ -159,6 +159,8 @@ func (j *Judge) actsOn(o *order, nowMs int64) bool {
 // mayEase reports whether a recorded status may follow its reasons, now that they are weaker.
 func (s *standing) mayEase(base *table.StatusChange) bool {
 	switch {
+	case isRefusal(base) && base.Source == assessment.FromAnswer && s.answer == nil:
+		return int64(outcome.ReleasedAt(s.row)) > base.AtMs // nothing else ended it while the answer was kept
 	case s.clearedMs > base.AtMs:
 		return true
 	case s.isPartial:

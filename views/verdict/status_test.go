@@ -87,6 +87,15 @@ var statusStories = map[string]string{
 		12:06 gets approve
 		12:02 payment.fraud_warning o payment=p
 		12:07 is held`,
+	"only a release ends a refusal whose answer has expired": ordered + `
+		12:01 answer block
+		12:02 is blocked
+		12:03 order.labelled_good o
+		12:04 is blocked
+		12:05 answer none
+		12:06 is blocked
+		12:07` + freed + `
+		12:08 is approved`,
 	"a cancelled order stays held when the entry expires": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		13:00 payment.voided o payment=p

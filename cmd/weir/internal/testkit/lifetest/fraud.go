@@ -12,10 +12,10 @@ import (
 
 // suspect is an order that a scenario follows.
 type suspect struct {
-	id, card string
-	cents    int64
-	placed   time.Time
-	answer   string // at checkout
+	id     string
+	cents  int64
+	placed time.Time
+	answer string // at checkout
 
 	standing
 	beforeDecision standing
@@ -83,11 +83,10 @@ func (l *life) checkOut(rest string) {
 		l.suspects = append(l.suspects, s)
 		uses := map[string]string{"card": "card-of-" + id, "device": "device-of-" + id}
 		uses[kind] = value
-		s.card = uses["card"]
 		order := fmt.Sprintf(`"customer_id":%q, "email":"%s@example.com", "customer_created_at":%d, "total":%q,
 			"currency":"EUR", "client":{"device_id":%q}`, s.buyer(), id, s.placed.Add(-time.Hour).UnixMilli(), s.amount(),
 			uses["device"])
-		payment := fmt.Sprintf(`%s, "method":"card", "card":{"fingerprint":%q}`, s.payment(), s.card)
+		payment := fmt.Sprintf(`%s, "method":"card", "card":{"fingerprint":%q}`, s.payment(), uses["card"])
 		var answer struct{ Action string }
 		l.weir.ask("/v1/decide", fmt.Sprintf(`{"order":{"order_id":%q, %s}, "payment":{%s}}`, id, order, payment), &answer)
 		if answer.Action != want {
@@ -168,5 +167,4 @@ func (l *life) undo(string) {
 func (l *life) erase(s *suspect) {
 	must(l.T, l.weir.run(l.Context(), nil, "forget", "customer", s.buyer(), "--author=owner"))
 	s.isErased = true
-	delete(l.blocked, s.card) // the entry goes too, unless others have used the card
 }
