@@ -52,7 +52,7 @@ func openPublic(t *testing.T, name string) io.Reader {
 	return f
 }
 
-// withoutRepeats removes each order whose card, time and amount an earlier one has too.
+// withoutRepeats removes each order whose card, second and amount an earlier one has too.
 func withoutRepeats(t *testing.T, records []sim.Record) []sim.Record {
 	seen, repeats := map[string]bool{}, map[string]bool{}
 	for _, r := range records {
@@ -60,7 +60,7 @@ func withoutRepeats(t *testing.T, records []sim.Record) []sim.Record {
 		if err := event.Canonical().ParseInto(&e, r.Value, 0); err != nil {
 			t.Fatal(err)
 		}
-		if key := fmt.Sprint(e.At, e.AmountMinor, " ", e.Card.Fingerprint); e.Type == event.PaymentAttempted {
+		if key := fmt.Sprint(e.At/1000, e.AmountMinor, " ", e.Card.Fingerprint); e.Type == event.PaymentAttempted {
 			repeats[r.Key], seen[key] = seen[key], true
 		}
 	}
