@@ -22,7 +22,7 @@ import (
 func inspectSources(t *testing.T, visit func(file string, n ast.Node)) {
 	t.Helper()
 	root, skipped := os.DirFS("../../../.."), regexp.MustCompile(`^(\..+|testkit|testdata|node_modules|.+test)$`)
-	if err := fs.WalkDir(root, ".", func(file string, entry fs.DirEntry, err error) error {
+	inspect := func(file string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -40,8 +40,12 @@ func inspectSources(t *testing.T, visit func(file string, n ast.Node)) {
 			visit(file, n)
 		}
 		return err
-	}); err != nil {
-		t.Fatal(err)
+	}
+	// Reading the root would discard the cached result whenever bin or .git changes.
+	for _, folder := range []string{"cmd", "configs", "dashboard", "processors", "topology", "views"} {
+		if err := fs.WalkDir(root, folder, inspect); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
