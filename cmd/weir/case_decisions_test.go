@@ -121,7 +121,8 @@ func TestACaseIsBlockedHeldAndUndone(t *testing.T) {
 		http.StatusUnprocessableEntity)
 
 	made := up.decideCases(path, "first", confirm(revision), http.StatusOK)
-	if want := "Marked 1 case as fraud, blocked 1 card for 30 days and held 2 orders."; made.Summary != want {
+	if want := "Marked 1 case as fraud, blocked 1 card for 30 days and held 2 orders." +
+		" 2 orders count as fraud, so rules can refuse their cards even without a block."; made.Summary != want {
 		t.Errorf("got %q, want %q", made.Summary, want)
 	}
 	if open := up.totalOf("/v1/cases?status=open"); open != 0 {

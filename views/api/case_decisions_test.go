@@ -59,7 +59,8 @@ func TestDecisionsOnCasesAndUndosAreAudited(t *testing.T) {
 	post("k-r0/decisions", `{"action":"confirm","dry_run":true}`)
 	id := post("k-r0/decisions", `{"action":"confirm"}`)
 	post("undo", `{"decision":"`+id+`"}`)
-	want := "analyst decide-case case:k-r0 done confirm " + id + ": Marked 1 case as fraud.\n" +
+	want := "analyst decide-case case:k-r0 done confirm " + id + ": Marked 1 case as fraud." +
+		" 2 orders count as fraud, so rules can refuse their cards even without a block.\n" +
 		"analyst undo-case-decision case done undo " + id + ": Undid the decision on 1 case."
 	if got := log.take(); got != want {
 		t.Errorf("got the audit records\n%s\nwant\n%s", got, want)

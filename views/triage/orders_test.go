@@ -86,7 +86,8 @@ func TestACasesLabelsAreTakenBack(t *testing.T) {
 	for _, action := range []string{"reopen", "false_positive"} {
 		w := newWorld(t)
 		c := w.raise("a").showing("o\t1", "o-2")
-		confirmed := w.decide("confirm", "", c)
+		confirmed := w.decide("confirm", "Marked 1 case as fraud."+
+			" 2 orders count as fraud, so rules can refuse their cards even without a block.", c)
 		id := w.decide(action, "", c.showing("o-2", "joined"))
 		w.expectMarks("")
 		w.undo(id, "")

@@ -99,6 +99,8 @@ func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
 		r.Summary += " This overturns " + alerts + earlier
 	}
 	for _, warning := range []string{
+		count(r.Labelled, "order counts as fraud, so rules can refuse its card even without a block.",
+			"orders count as fraud, so rules can refuse their cards even without a block."),
 		count(r.EndsSooner, "value is already blocked, but for a shorter time.",
 			"values are already blocked, but for a shorter time."),
 		count(r.Allowed, "value is also on the allow list, which wins at checkout.",

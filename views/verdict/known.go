@@ -131,8 +131,8 @@ func decidedMs(a *table.Alert, actions ...string) (atMs int64) {
 }
 
 // clearedMs returns when something was last decided or reported in the order's favour, or 0. Of the alerts, only those
-// of the given rules count.
-func (r *reader) clearedMs(o *order, reasons []reason, rules []string) int64 {
+// of the given rules count. Only an approval counts for longer than clearsWithin.
+func (r *reader) clearedMs(o *order, reasons []reason, rules []string, nowMs int64) int64 {
 	atMs := lastArrivalMs(o.row.Entries, func(e *table.Entry) bool {
 		return e.DisputeOutcome == event.DisputeWon || e.DisputeOutcome == event.DisputeWithdrawn ||
 			e.EventType() == event.PaymentMarkedSafe || e.EventType() == event.PaymentReviewClosed
@@ -146,11 +146,6 @@ func (r *reader) clearedMs(o *order, reasons []reason, rules []string) int64 {
 			atMs = max(atMs, arrivalMs(l))
 		}
 	}
-	for _, x := range reasons {
-		if x.Action == assessment.Approve {
-			atMs = max(atMs, r.knownMs(o, x))
-		}
-	}
 	for _, entity := range o.entities {
 		for _, e := range r.Lists.Of(entity) {
 			atMs = max(atMs, int64(e.RemovedAt))
@@ -159,6 +154,14 @@ func (r *reader) clearedMs(o *order, reasons []reason, rules []string) int64 {
 			if slices.Contains(rules, a.Rule) && !isConfirmed(a) {
 				atMs = max(atMs, decidedMs(a, alert.Close, alert.MarkFalsePositive, alert.Reopen))
 			}
+		}
+	}
+	if nowMs > atMs+clearsWithin.Milliseconds() {
+		atMs = 0
+	}
+	for _, x := range reasons {
+		if x.Action == assessment.Approve {
+			atMs = max(atMs, r.knownMs(o, x))
 		}
 	}
 	return atMs

@@ -20,6 +20,9 @@ const (
 	// recordWithin is how far back a status from rules and lists may be dated. The limit keeps a changed rule, or the
 	// end of observing mode, from holding orders that shipped long ago.
 	recordWithin = 10 * time.Minute
+	// clearsWithin is how long an undo or good news can explain why reasons are gone. A status that has outlasted it
+	// had other reasons, which have only expired. The time allows for an outage of the recorder.
+	clearsWithin = 24 * time.Hour
 	maxCauses    = 8 // rules, and lists, that one change names
 )
 
@@ -51,7 +54,7 @@ func (r *reader) standingOf(o *order, reasons []reason, now time.Time) *standing
 		s.answer = &answers[0]
 	}
 	if base := s.base(); base != nil {
-		s.clearedMs = r.clearedMs(o, reasons, base.Rules)
+		s.clearedMs = r.clearedMs(o, reasons, base.Rules, s.nowMs)
 		s.isPartial = r.lacksAnswers || r.mayLackAlerts(o, nil) || orders.IsErased(o.row)
 	}
 	return s

@@ -108,6 +108,15 @@ var statusStories = map[string]string{
 		13:00 order.cancelled o
 		14:00 unlist block order:o
 		14:01 is review`,
+	"good news that left a hold in place doesn't end it later": ordered + paid + `12:30 list block card:c
+		12:31 is held
+		13:00 order.cancelled o
+		14:00 payment.review_closed o payment=p
+		14:01 order.unlabelled o id=` + outcome.OrderPrefix + `1
+		14:02 is held
+		2026-01-05 is held
+		2026-01-06` + freed + `
+		2026-01-09 is approved`,
 	"an open order follows an expiry": ordered + paid + `12:30 list block card:c
 		12:31 is held
 		2026-01-05 is approved`,

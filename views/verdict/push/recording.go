@@ -17,6 +17,7 @@ import (
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/internal/derived"
+	"weir/views/internal/marks"
 	"weir/views/query"
 )
 
@@ -104,6 +105,9 @@ func (t *recording) collect(now time.Time) bool {
 		}
 	}
 	for _, entity := range t.take(&t.listed) {
+		if _, isMark := marks.OrderOf(entity); isMark { // its label changes the order's row
+			continue
+		}
 		t.addEntities(true, entity)
 		if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
 			t.add(t.urgent, id)

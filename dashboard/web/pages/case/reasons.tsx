@@ -132,6 +132,7 @@ export const Blocked = ({ of: { block, spared } }: { of: api.CaseDetail }) => (
       <>
         <h3 class="case-note">Left out</h3>
         <Links of={spared} />
+        <p class="muted">Rules can still refuse these once their orders count as fraud. Release any honest orders.</p>
       </>
     )}
   </Panel>
