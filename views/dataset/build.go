@@ -69,10 +69,7 @@ type builder struct {
 // Build reads the orders and computes their table.
 func Build(ctx context.Context, source Source, o Options) (*Table, error) {
 	b := &builder{Options: o, ctx: ctx, table: &Table{}}
-	b.Current, b.limit = cmp.Or(o.Current, &rule.Document{}), cmp.Or(o.maxOrders, maxOrders)
-	if o.MaxBytes > 0 {
-		b.limit = int(min(int64(b.limit), o.MaxBytes/bytesPerOrder+1))
-	}
+	b.Current, b.history = cmp.Or(o.Current, &rule.Document{}), newHistory(cmp.Or(o.maxOrders, maxOrders), o.MaxBytes)
 	live, err := b.liveRules()
 	if err != nil {
 		return nil, fmt.Errorf("cannot compile the current rules: %w", err)
@@ -197,8 +194,9 @@ func (b *builder) listRows(outcomeOf func(*table.Order) outcome.Outcome, m outco
 		}
 		o, e := outcomeOf(row), row.Entries[k]
 		r := Row{Order: b.orders[i].id, At: event.UnixMilli(e.AtMs), Known: o.KnownAt, Fraud: o.Kind == outcome.Fraud}
-		r.Watched, r.Disputable = cmp.Or(now, m.NowFor(row)), m.IsPaid(row) && !wasStopped(row)
 		r.Reported = r.Fraud && outcome.Summarize(row).Reported != 0
+		// A report often leads to a hold or a cancellation, which a sample from before the report must not see.
+		r.Watched, r.Disputable = cmp.Or(now, m.NowFor(row)), r.Reported || m.IsPaid(row) && !wasStopped(row)
 		if o.Source == outcome.Age && wasStopped(row) {
 			r.Known = 0
 		}

@@ -225,6 +225,62 @@ func TestOnlyLiveRulesCatchAndOnlyBeforeTheLabel(t *testing.T) {
 	}
 }
 
+const knownFraud = `features:
+  - {name: standing, on: order.labelled_fraud, where: known(fraud.evidence), key: card, agg: count, windows: [90d]}
+rules:
+  - {id: known, entity: card, on: payment.attempted, when: standing >= 1}`
+
+func (s *shop) chargeBack(at time.Time, order string) {
+	s.add(at, "payment.disputed", order, fields{"dispute": fields{"reason": "fraud"}})
+}
+
+func TestFraudStandsFromItsDisputeUntilThatIsWon(t *testing.T) {
+	var s shop
+	for i, order := range []string{"fraud", "before", "during", "after"} {
+		s.pay(began.Add(time.Duration(i)*10*day), order, "k1", 20, nil)
+	}
+	s.chargeBack(began.Add(15*day), "fraud")
+	s.add(began.Add(25*day), "payment.dispute_closed", "fraud", fields{"dispute": fields{"outcome": "won"}})
+	for _, r := range build(t, s.table(t), Options{Current: parse(t, knownFraud)}).Rows {
+		if r.Caught != (r.Order == "during") {
+			t.Errorf("%s: caught is %t", r.Order, r.Caught)
+		}
+	}
+}
+
+func TestRecentOrdersKnowOfFraudPastTheLimit(t *testing.T) {
+	var s shop
+	for i := range 60 {
+		s.pay(began.Add(time.Duration(i)*day), fmt.Sprint("o", i), fmt.Sprint("k", i%2), 20, nil)
+	}
+	s.chargeBack(began.Add(day), "o0")
+	set, err := rule.Compile(parse(t, knownFraud))
+	if err != nil {
+		t.Fatal(err)
+	}
+	recent, err := ReadRecent(t.Context(), s.table(t), 100, Options{MaxBytes: 19 * bytesPerOrder})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := recent.Matches(set); err != nil || len(recent.Orders) != 10 || len(got["known"]) != 5 {
+		t.Errorf("got %v of %d orders, want 5 of 10: %v", got, len(recent.Orders), err)
+	}
+}
+
+func TestTrainingDoesNotSeeTheHoldAfterALaterReport(t *testing.T) {
+	var s shop
+	s.pay(began, "o1", "k1", 20, nil)
+	s.add(began, "payment.captured", "o1", nil)
+	s.chargeBack(began.Add(20*day), "o1")
+	built := build(t, s.table(t, func(_ string, row *table.Order) {
+		row.Statuses = []*table.StatusChange{{Status: "held", AtMs: began.Add(20 * day).UnixMilli()}}
+	}), Options{Maturity: day})
+	early := built.sample(began, began.Add(day), built.Rows[0].At.Add(10*day))
+	if len(early.Rows) != 1 || early.Table.Rows[0].Fraud {
+		t.Errorf("got %v of %+v, want it to look like any paid order", early.Rows, early.Table.Rows)
+	}
+}
+
 func TestFraudstersAreCountedOnce(t *testing.T) {
 	var s shop
 	for i := range 200 {

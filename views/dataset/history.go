@@ -2,6 +2,8 @@ package dataset
 
 import (
 	"cmp"
+	"math"
+	"runtime/debug"
 	"slices"
 
 	"weir/topology/event"
@@ -18,18 +20,33 @@ const (
 // bytesPerOrder is roughly what learning needs for an order with all columns.
 const bytesPerOrder = 2 << 10
 
+// SpareBytes returns the Options.MaxBytes of work that a server starts by itself. Its real work needs the rest.
+func SpareBytes() int64 {
+	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
+		return limit / 3
+	}
+	return 512 << 20
+}
+
 // history keeps the orders encoded, which takes a fraction of the memory of decoded rows.
 type history struct {
-	orders  []stored
-	bytes   int
-	limit   int // of orders
-	dropped int
+	orders   []stored
+	bytes    int
+	limit    int // of orders
+	maxBytes int
+	dropped  int
 	// cutoff is the start of the newest order that was dropped. All orders after it are kept.
 	cutoff event.UnixMilli
 
 	survey     outcome.Survey
 	keepsAgent bool // rules read user agents or sessions
 	err        error
+}
+
+// newHistory returns a history for so many orders, or fewer if learning must fit into `memory` bytes.
+func newHistory(orders int, memory int64) history {
+	memory = cmp.Or(memory, math.MaxInt64)
+	return history{limit: int(min(int64(orders), memory/bytesPerOrder+1)), maxBytes: int(min(maxHistoryBytes, memory/2))}
 }
 
 type stored struct {
@@ -56,7 +73,7 @@ func (h *history) add(id string, row *table.Order) {
 	data, err := row.MarshalVT()
 	h.err = cmp.Or(h.err, err)
 	h.orders, h.bytes = append(h.orders, stored{id, start, data}), h.bytes+len(data)
-	if len(h.orders) > h.limit+h.limit/8 || h.bytes > maxHistoryBytes+maxHistoryBytes/8 {
+	if len(h.orders) > h.limit+h.limit/8 || h.bytes > h.maxBytes+h.maxBytes/8 {
 		h.trim()
 	}
 }
@@ -82,7 +99,7 @@ func (h *history) trim() {
 		return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.id, b.id))
 	})
 	n := 0
-	for ; len(h.orders)-n > h.limit || h.bytes > maxHistoryBytes; n++ {
+	for ; len(h.orders)-n > h.limit || h.bytes > h.maxBytes; n++ {
 		h.bytes, h.cutoff = h.bytes-len(h.orders[n].data), max(h.cutoff, h.orders[n].start)
 	}
 	h.orders, h.dropped = slices.Delete(h.orders, 0, n), h.dropped+n

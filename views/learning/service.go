@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"runtime/debug"
 	"time"
 
 	"weir/topology/rule"
@@ -120,7 +119,7 @@ func (s *Service) run(ctx context.Context, r Request, kinds []string, report fun
 	var hasShadow bool
 	if r.isWeekly {
 		o.Current, hasShadow = withLearnedLive(base)
-		o.MaxBytes = debug.SetMemoryLimit(-1) / 3 // the server's real work needs the rest
+		o.MaxBytes = dataset.SpareBytes()
 	}
 	table, err := dataset.Build(ctx, s.orders, o)
 	if err != nil {

@@ -78,7 +78,7 @@ func (w *weekly) schedule(ctx context.Context) error {
 			continue
 		}
 		isPossible, err := w.hasLabels(ctx)
-		if err != nil {
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			continue // the table isn't ready, which the status reports
 		}
 		if isPossible {

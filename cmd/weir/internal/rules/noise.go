@@ -81,7 +81,7 @@ func (c noiseCheck) find(d *rule.Document) (map[string]*api.RuleNoise, error) {
 		if n.Proposal, err = c.propose(d, def); err != nil {
 			return nil, err
 		}
-		n.Text, found[def.Text] = describeNoise(n), n
+		n.Text, found[def.Text] = describeNoise(n, def), n
 	}
 	return found, nil
 }
@@ -109,10 +109,14 @@ func (c noiseCheck) propose(d *rule.Document, def rule.Definition) (*api.RulePro
 	return nil, nil
 }
 
-func describeNoise(n *api.RuleNoise) string {
+func describeNoise(n *api.RuleNoise, def rule.Definition) string {
 	text := fmt.Sprintf("It matches %s of your newest %s orders, not counting known fraud. Fraud is rarely that common, "+
 		"so check whether these are honest customers. ", spelling.Percent(n.Share), spelling.Number(n.Orders))
 	p := n.Proposal
+	if p == nil && def.Typology == "known_fraud" {
+		return text + "They may be victims who have kept their card, device or address. If so, shorten the windows of " +
+			"the rule's features, and remove any band that blocks."
+	}
 	if p == nil {
 		return text + "No higher threshold helps: add an exception, or put the rule in shadow."
 	}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -95,7 +96,9 @@ func (w *NoiseWatch) Run(ctx context.Context) error {
 		next.found, next.expires = found, time.Now().Add(noiseFreshFor)
 		if err != nil && ctx.Err() == nil {
 			w.log.Warn("cannot check whether built-in rules match too many orders; retrying later", "error", err)
-			next.found, next.expires = w.last.Load().found, time.Now().Add(noiseRetry)
+			if next.found = w.last.Load().found; !errors.Is(err, context.DeadlineExceeded) { // it would time out again
+				next.expires = time.Now().Add(noiseRetry)
+			}
 		}
 		w.last.Store(next)
 		retry.Pause(ctx, time.Since(started))
@@ -115,7 +118,7 @@ func (w *NoiseWatch) check(ctx context.Context) (map[string]*api.RuleNoise, erro
 	}
 	pacer := w.tables.Derived.Budget.Pacer()
 	recent, err := dataset.ReadRecent(ctx, dataset.Stored(w.tables.Orders.Each), maxNoiseOrders,
-		dataset.Options{Progress: func(string, int64, int64) { pacer.Step(ctx) }})
+		dataset.Options{MaxBytes: dataset.SpareBytes(), Progress: func(string, int64, int64) { pacer.Step(ctx) }})
 	if err != nil {
 		return nil, err
 	}

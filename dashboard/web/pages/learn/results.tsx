@@ -160,7 +160,7 @@ export function Trained({ of, path, started }: { of: api.Training; path: string;
   const { measured: m, rule = '' } = of
   // A new training replaces the earlier model and its rule, so their names alone don't mean that this one runs.
   const isStarted = models.some(x => x.name === of.name && Date.parse(x.changed_at ?? '') > Date.parse(started))
-  const title = `The model, from a score of ${f.number(m?.threshold, 3)}`
+  const title = `The model${of.final ? ' before its final fit' : ''}, from a score of ${f.number(m?.threshold, 3)}`
   const inputs = (of.final ?? m)?.inputs
   const quality = (name: string, { value, low, high }: NonNullable<typeof m>['auc'], guess: number) => (
     <div>
