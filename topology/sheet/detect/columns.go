@@ -80,6 +80,9 @@ func (t *table) findColumns() {
 	}
 	t.replaceCashier()
 	t.replaceSparseID()
+	for field := range strings.FieldsSeq(payerFields) {
+		t.find(field, func(c *column) float64 { return when(c.name == field, 1) })
+	}
 	for _, a := range event.Attributes() {
 		t.find(a.Name, func(c *column) float64 { return when(spelling.Fold(c.name) == spelling.Fold(a.Name), 1) })
 	}

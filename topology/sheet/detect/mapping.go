@@ -13,13 +13,17 @@ import (
 
 const lineFields = "items.id items.product_id items.quantity items.category items.seller_id"
 
+// payerFields are read only from columns with exactly these names, since a wrong guess would link strangers.
+const payerFields = `card.fingerprint card.bin card.last4 card.country card.funding client.ip client.device_id
+	client.session_id client.user_agent`
+
 // plainFields lists the fields that each kind of row takes from table.fields as they are.
 var plainFields = map[string]string{
 	join.Orders: lineFields + ` order_id customer_id email currency method carrier country billing_country region channel
 		coupon cancel_reason paid_at dispatched_at delivered_at promised_at cancelled_at refunded_at returned_at disputed_at
-		updated_at customer_created_at`,
+		updated_at customer_created_at ` + payerFields,
 	join.Lines:     lineFields + " order_id currency",
-	join.Payments:  "order_id payment_id customer_id currency method decline_code refunded_at",
+	join.Payments:  "order_id payment_id customer_id currency method decline_code refunded_at " + payerFields,
 	join.Refunds:   "order_id payment_id refund_id currency",
 	join.Shipments: "order_id shipment_id carrier dispatched_at delivered_at returned_at",
 	join.Products:  "items.product_id items.category items.seller_id",
