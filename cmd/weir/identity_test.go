@@ -43,7 +43,7 @@ func TestPlainAddressesMatchListsAndAreNeverStored(t *testing.T) {
 	up.postFor("/v1/lists/block/entries", `{"kind":"email","values":["`+address+`"],"author":"ann"}`, `"total":1`)
 	up.postFor("/v1/lists/review/entries", `{"kind":"email_domain","values":["@Trash.test"],"author":"ann"}`, `"total":1`)
 	ask("o1", "email", strings.ToUpper(address), `"list":"block"`)
-	ask("o2", "email_hash", address, `"list":"block"`)
+	ask("o2", "email_hash", "eve@trash.test", `"list":"review"`)
 	ask("o3", "email_hash", fmt.Sprintf("%x", sha256.Sum256([]byte(address))), `"list":"block"`)
 	ask("o4", "email", "ann@mx.trash.test", "The email domain is on the review list")
 	ask("o5", "email", "bob@later.test", `"action":"approve"`)

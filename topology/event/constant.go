@@ -16,9 +16,6 @@ func ParseConstant(name, text string) (string, error) {
 		return own.constant(text)
 	}
 	meant := Unpaste(text)
-	if hash, _ := readEmail(meant); hash != "" && (name == "email" || name == "email_hash") {
-		return hash, nil
-	}
 	if domain := ParseDomain(meant); domain != "" && name == "email_domain" {
 		return domain, nil
 	}

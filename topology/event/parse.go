@@ -232,7 +232,7 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 		}
 	}
 	if hasPlain || strings.IndexByte(e.EmailHash, '@') >= 0 {
-		e.readPlain(w, plan)
+		p.readPlain(e, w, plan)
 	}
 	if e.Type.IsSetup() {
 		e.OrderID = ""

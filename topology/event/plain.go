@@ -24,7 +24,10 @@ func readEmail(text string) (hash, domain string) {
 	if domain = DomainOf(text); domain == "" {
 		return "", ""
 	}
-	return cmp.Or(hashIn(text), HashEmail(text)), domain
+	if hash = hashIn(text); hash == "" || text != "["+hash+"]@"+domain {
+		hash = HashEmail(text)
+	}
+	return hash, domain
 }
 
 // plainText returns the value of one of a plan's fields, or "" if it is missing or isn't text.
@@ -41,7 +44,7 @@ func (w *walk) plainText(plan []source, f field) string {
 }
 
 // postalAddress returns the hash and the country code of the record's shipping address, if it has a first line.
-func (w *walk) postalAddress(plan []source) (hash, code string) {
+func (p *Parser) postalAddress(w *walk, plan []source) (hash, code string) {
 	line1 := w.plainText(plan, fieldAddressLine1)
 	if line1 == "" {
 		return "", ""
@@ -50,23 +53,37 @@ func (w *walk) postalAddress(plan []source) (hash, code string) {
 	postalCode := w.plainText(plan, fieldAddressPostalCode)
 	country := cmp.Or(w.plainText(plan, fieldAddressCountry), w.plainText(plan, fieldShippingCountry))
 	code, _ = ParseCountry(country)
-	return cmp.Or(hashIn(line1+line2+city+postalCode),
-		HashAddress(line1, line2, city, postalCode, cmp.Or(code, country))), code
+	hash = hashIn(line1 + line2 + city + postalCode)
+	if hash == "" || p.isTyped(fieldAddressLine1, line1, hash) || p.isTyped(fieldAddressLine2, line2, hash) {
+		hash = HashAddress(line1, line2, city, postalCode, cmp.Or(code, country))
+	}
+	return hash, code
+}
+
+// isTyped reports whether a line of an address has text that Redact would have replaced. A pseudonym beside it is the
+// shopper's, who must not pass for somebody else. A mapping may add text of its own, so it proves nothing there.
+func (p *Parser) isTyped(f field, line, hash string) bool {
+	path := f.String()
+	if line == "" || line == "["+hash+"]" || cmp.Or(p.mapping.Fields[path], path) != path ||
+		p.mapping.Defaults[path] != "" {
+		return false
+	}
+	object, name, _ := strings.Cut(path, ".")
+	return (&hider{readers: []*Parser{p}}).secretAt(memberName{object, name}) == secretAddress
 }
 
 // readPlain hashes the record's plain addresses. A hash that the shop sends wins, because its earlier events have that
-// one. Errors are stored with the order, so they quote nothing.
-func (e *Event) readPlain(w *walk, plan []source) {
-	if hash, domain := readEmail(e.EmailHash); hash != "" {
-		e.EmailHash, e.EmailDomain = hash, domain
-	}
+// one, even if it is a plain address. Errors are stored with the order, so they quote nothing.
+func (p *Parser) readPlain(e *Event, w *walk, plan []source) {
 	email := w.plainText(plan, fieldEmail)
 	hash, domain := readEmail(email)
 	if e.EmailHash = cmp.Or(e.EmailHash, hash); e.EmailHash == "" && email != "" {
 		e.omit(&Malformed{ReasonBadValue, fieldEmail.String(), "not an email address; send a hash as email_hash"})
 	}
-	e.EmailDomain = cmp.Or(e.EmailDomain, domain, ParseDomain(w.plainText(plan, fieldEmailDomain)))
-	hash, country := w.postalAddress(plan)
+	if e.EmailDomain = cmp.Or(DomainOf(e.EmailHash), domain); e.EmailDomain == "" {
+		e.EmailDomain = ParseDomain(w.plainText(plan, fieldEmailDomain))
+	}
+	hash, country := p.postalAddress(w, plan)
 	if e.ShippingAddressHash = cmp.Or(e.ShippingAddressHash, hash); e.Type.stream() == orders {
 		e.ShippingCountry = cmp.Or(e.ShippingCountry, country)
 	}
@@ -85,7 +102,7 @@ const (
 func (p *Parser) noteSecrets(members []memberName, f field) {
 	s := notSecret
 	switch {
-	case (f == fieldEmail || f == fieldEmailHash) && p.mapping.Values[f.String()] == nil:
+	case f == fieldEmail && p.mapping.Values[f.String()] == nil:
 		s = secretEmail
 	case f >= fieldAddressLine1 && f <= fieldAddressPostalCode:
 		s = secretAddress
@@ -142,7 +159,7 @@ func (p *Parser) addressPseudonym(record []byte) []byte {
 	if p.readType(&e, w) == nil && e.Type.IsAccount() {
 		plan = p.plans[accounts]
 	}
-	if hash, _ := w.postalAddress(plan); hash != "" {
+	if hash, _ := p.postalAddress(w, plan); hash != "" {
 		return []byte(`"[` + hash + `]"`)
 	}
 	return nil

@@ -22,13 +22,21 @@ func hasKim(text string) bool {
 
 func TestPlainAddressesBecomeHashes(t *testing.T) {
 	const email, both = kimsEmail + " example.com", kimsEmail + " example.com " + kimsAddress
+	const kept, typed = "kim@example.com example.com", "[" + kimsAddress + "]"
 	for name, c := range map[string]struct {
 		mapping      Mapping
 		record, want string
 		staysPlain   bool
 	}{
 		"both":          {record: kimsOrder + kimInFull, want: both},
-		"in email_hash": {record: kimsOrder + `"email_hash":"kim\u0040example.com"}`, want: email},
+		"in email_hash": {record: kimsOrder + `"email_hash":"kim\u0040example.com"}`, want: kept, staysPlain: true},
+		"mapped to email_hash": {mapping: Mapping{Fields: map[string]string{"email_hash": "email"}},
+			record: kimsOrder + `"email":"kim@example.com"}`, want: kept, staysPlain: true},
+		"a typed pseudonym as a tag": {record: kimsOrder + `"email":"kim+` + typed + `@example.com"}`, want: email},
+		"a typed pseudonym as a line": {want: HashAddress("Elm St 2", typed, "", "", ""),
+			record: kimsOrder + `"shipping_address":{"line1":"Elm St 2","line2":"` + typed + `"}}`},
+		"a line in another field": {mapping: Mapping{Fields: map[string]string{"region": "shipping_address.line1"}},
+			record: kimsOrder + kimInFull, want: both, staysPlain: true},
 		"own hashes": {record: kimsOrder + `"email_hash":"e","shipping_address_hash":"a",` + kimInFull,
 			want: "e example.com a"},
 		"only a domain": {record: kimsOrder + `"email_domain":"Müller.de"}`, want: "xn--mller-kva.de"},
@@ -86,5 +94,21 @@ func TestCustomFieldsKeepTheNamesOfPlainFields(t *testing.T) {
 	e, err := p.Parse(p.Redact([]byte(record)), 0)
 	if err != nil || len(e.Attributes) != 2 || e.Attributes[1].Value != kimsHome || e.EmailDomain != "a.de" {
 		t.Errorf("%+v, %v", e, err)
+	}
+}
+
+func BenchmarkAddresses(b *testing.B) {
+	for name, rest := range map[string]string{"plain": kimInFull, "hashed": `"email_hash":"` + kimsEmail + `"}`} {
+		p, record := Canonical(), []byte(kimsOrder+rest)
+		b.Run(name+"/parse", func(b *testing.B) {
+			for b.Loop() {
+				_, _ = p.Parse(record, 0)
+			}
+		})
+		b.Run(name+"/redact", func(b *testing.B) {
+			for b.Loop() {
+				p.Redact(record)
+			}
+		})
 	}
 }

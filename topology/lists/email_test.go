@@ -39,3 +39,15 @@ func TestAnEntryMatchesItsAliasesUntilItIsRemoved(t *testing.T) {
 		t.Errorf("left: %v", all.aliases)
 	}
 }
+
+func TestAPlainAddressInEmailHashMatchesEachEntryOnce(t *testing.T) {
+	const plain = "email:Kim@example.com"
+	for _, listed := range []string{plain, "email:" + event.HashEmail("kim@example.com")} {
+		var all Table
+		all.Put(Entry{List: "block", Entity: listed})
+		got := all.Lookup([]string{plain, "email:ann@example.com"}, "", time.Now())
+		if len(got) != 1 || got[0].Entity != plain {
+			t.Errorf("%s: %+v", listed, got)
+		}
+	}
+}

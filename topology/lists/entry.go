@@ -77,7 +77,7 @@ func (e *Entry) AddAliases(entities ...string) {
 
 // AllAliases returns the other entities that the entry matches.
 func (e *Entry) AllAliases() []string {
-	// Earlier versions kept a plain address in email_hash, so rules and cases may have listed one.
+	// A shop may send a plain address as email_hash, so rules and cases may have listed one.
 	if address, isEmail := strings.CutPrefix(e.Entity, "email:"); isEmail && strings.Contains(address, "@") {
 		return []string{"email:" + event.HashEmail(address)}
 	}

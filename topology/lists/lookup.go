@@ -110,6 +110,9 @@ func (t *Table) appendCovering(to []Entry, entity string) []Entry {
 	case "ip":
 		return t.appendNetworks(to, value)
 	case "email":
+		if strings.Contains(value, "@") { // a shop's own email_hash; an entry with this value has the hash as its alias
+			entity = "email:" + event.HashEmail(value)
+		}
 		to = t.appendAliased(to, entity)
 	case "email_domain":
 		for ; strings.Contains(value, "."); _, value, _ = strings.Cut(value, ".") {

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"weir/topology/event"
+	"weir/topology/table"
 )
 
 // aliases maps field names in the rule language to the event fields they refer to.
@@ -38,6 +39,32 @@ func (c *checker) constant(of, literal *expr) error {
 	return nil
 }
 
+// emailHashOf returns the hash of a constant that is compared with an email field, or "" if it isn't an address. Events
+// may have either, since a shop's own email_hash can be a plain address.
+func emailHashOf(of *expr, constant string) string {
+	address := event.Unpaste(constant)
+	if listKinds[of.valuesOf()] != "email" || event.DomainOf(address) == "" {
+		return ""
+	}
+	return event.HashEmail(address)
+}
+
+// equality returns the test for whether the sides of a comparison of strings are equal.
+func equality(e *expr) func(a, b string) bool {
+	of, literal := e.kids[0], e.kids[1]
+	if of.isLiteral() {
+		of, literal = literal, of
+	}
+	hash := emailHashOf(of, literal.str)
+	if hash == "" || !literal.isLiteral() {
+		return func(a, b string) bool { return a == b }
+	}
+	if e.kind != "" {
+		hash = table.UnpackText(table.PackText(hash))
+	}
+	return func(a, b string) bool { return a == b || a == hash || b == hash }
+}
+
 // formedList is the cache key for a list that has been normalized for a field.
 type formedList struct {
 	*list
@@ -67,6 +94,7 @@ func (c *checker) constants(of, in *expr) error {
 		switch def := formed.def; {
 		case err == nil:
 			formed.also(value, formed.texts[text])
+			formed.also(emailHashOf(of, value), formed.texts[text])
 		case def == nil && !c.accepted:
 			return fault(in.at, "%v", err)
 		case def != nil && !def.at.accepted && wrong < maxWrongEntries:

@@ -322,9 +322,10 @@ func (m *maker) compareTexts(e *expr) condFn {
 	var holds func(a, b string) bool
 	switch e.sign {
 	case "==":
-		holds = func(a, b string) bool { return a == b }
+		holds = equality(e)
 	case "!=":
-		holds = func(a, b string) bool { return a != b }
+		equal := equality(e)
+		holds = func(a, b string) bool { return !equal(a, b) }
 	case "contains":
 		holds = strings.Contains
 	case "startsWith":

@@ -112,6 +112,7 @@ func TestExplanationsShowNoPersonalData(t *testing.T) {
 		isHidden                bool
 	}{
 		{`customer == "FR"`, "", "==", true},
+		{`email_domain == "FR"`, "", "==", true},
 		{`"FR" != lower(nickname)`, "", "!=", true},
 		{`customer in ["FR", "DE"]`, "", "in", true},
 		{`last_country != nickname`, lastCountry, "!=", true},

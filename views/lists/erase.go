@@ -70,6 +70,9 @@ func ownedBy(r *erasure.Request) func(entity string) bool {
 			if kind == "ip" {
 				value = event.IPEntity(value)
 			}
+			if kind == "email" && strings.Contains(value, "@") { // a shop's own email_hash, which lists have as a hash
+				own["email:"+event.HashEmail(value)] = true
+			}
 			if erasure.IsHandle(kind) {
 				own[kind+":"+rule.EntityID(value)] = true
 			}
