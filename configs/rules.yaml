@@ -772,10 +772,10 @@ rules:
     action: challenge
     entity: order
     on: payment.attempted
-    when: not known(card) and order_attempts >= 10
+    when: not known(card) and payment.attempts >= 10
     unless: terms.origin != "checkout"
     bands:
-      - when: order_attempts >= 20
+      - when: payment.attempts >= 20
         score: 90
         action: block
         reason: Someone tried twenty or more times to pay for one order. This is typical of card testing.
@@ -1165,7 +1165,7 @@ rules:
     cooldown: 1d
     on: [order.created, payment.attempted]
     when: >
-      (type == "order.created" or device_changed) and standing_fraud_of_device >= 1 and
+      (type == "order.created" or payment.new_device) and standing_fraud_of_device >= 1 and
       20 * standing_fraud_of_device >= monthly_orders_of_device
     unless: terms.origin != "checkout"
     tests:

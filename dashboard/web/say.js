@@ -131,7 +131,7 @@ export function predicate(p) {
   const name = known && (IDS[known[2]] ?? fieldWord(known[2]))
   if (!r && known) what = `${sentence(name)} is ${known[1] ? 'missing' : 'present'}`
   else if (MODEL.test(left)) what = `Model ${MODEL.exec(left)[1]} scores ${seen}`
-  else if (left === 'order_attempts' && p.operator) what = plural(a, 'payment attempt') + ' on one order'
+  else if (left === 'payment.attempts' && p.operator) what = plural(a, 'payment attempt') + ' on one order'
   else if (left === 'order_cards' && p.operator) what = plural(a, 'card') + ' on one order'
   else if (!r) what = p.operator ? `${sentence(fieldWord(left))} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
   else if (r.agg === 'distinct' && !VALUES[r.value]) what = `${seen} ${readingWords(r)}` // no plural to undo

@@ -34,6 +34,7 @@ type field struct {
 
 	otherwise string // the value of a string that is missing, except for known()
 	// unreserved marks a name that users had already been free to use. Their feature or custom field takes precedence.
+	// So a new field that built-in rules read needs a name with a dot, which users can't have taken.
 	unreserved bool
 }
 
@@ -165,8 +166,8 @@ var fields = map[string]field{
 	"dispute.outcome":  entryText(ofPayments, (*table.Entry).GetDisputeOutcome),
 	"decline.reason":   entryText(ofPayments, (*table.Entry).GetDeclineReason),
 
-	evidenceField:    {typ: Text, on: ofPayments, text: fraudEvidence},
-	"device_changed": unreserved(field{typ: Bool, on: ofAll, num: deviceChanged}),
+	evidenceField:        {typ: Text, on: ofPayments, text: fraudEvidence},
+	"payment.new_device": field{typ: Bool, on: ofAll, num: deviceChanged},
 
 	"risk.level": entryText(ofPayments, func(e *table.Entry) string { return e.GetRisk().GetLevel() }),
 	"risk.score": {typ: Number, on: ofPayments, num: func(f *frame) (float64, bool) {
@@ -185,9 +186,9 @@ var fields = map[string]field{
 	"card.country":     cardText((*table.Card).GetCountry),
 	"card.funding":     cardText((*table.Card).GetFunding),
 
-	"saves_card":     unreserved(captureFlag(isSetup)),
-	"order_cards":    unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
-	"order_attempts": unreserved(field{typ: Number, on: ofPayments, num: orderAttempts}),
+	"saves_card":       unreserved(captureFlag(isSetup)),
+	"order_cards":      unreserved(field{typ: Number, on: ofPayments, num: orderCards}),
+	"payment.attempts": field{typ: Number, on: ofPayments, num: orderAttempts},
 
 	"ip":                clientText((*table.Client).GetIp),
 	"device":            clientText((*table.Client).GetDeviceId),
