@@ -66,7 +66,7 @@ func TestACaseShowsItsMoneyMembersAndHistory(t *testing.T) {
 	d := readCases[api.CaseDetail](t, g, "/k-r2")
 	got := fmt.Sprintln(d.Case.ID, d.Case.Status, d.Case.Reopened, d.Case.Verdict.Author, d.Case.Counts,
 		d.Case.AtRisk.Amount, d.Case.Stoppable.Amount, d.Shipped.Amount, d.Shared.Items[0].Entity, d.Members.Items[0].Uses)
-	if want := "k-r0 open true ann {3 3 3 0 map[card:1] map[card:1]} 3000 2000 1000 card:f-r [0]\n"; got != want {
+	if want := "k-r0 open true ann {3 3 3 0 map[card:1] map[card:1] 0} 3000 2000 1000 card:f-r [0]\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if want := []api.CaseDay{{Day: noon.Format(time.DateOnly), Accounts: 3, Orders: 3},
