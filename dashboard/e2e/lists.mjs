@@ -37,6 +37,18 @@ export function lists(at) {
     await close(page)
   })
 
+  test('removing a case’s card says that its fraud still counts', async () => {
+    const { browser, shop } = at()
+    const page = await open(browser, shop.url + '/lists?list=block', { author: 'ana' })
+    await page.click('button:has-text("Add values")')
+    await page.fill('dialog textarea', 'fp_confirmed')
+    await page.fill('dialog input', 'Confirmed as fraud')
+    await page.click('dialog .pri')
+    await page.click('button[aria-label="Remove fp_confirmed"]')
+    await shows(page, 'the notice', text('.toast'), /can still refuse the card while its orders count as fraud/)
+    await close(page)
+  })
+
   test('an entity is blocked from its alert and allowed from its page, with undo', async () => {
     const { browser, shop } = at()
     const alert = (await shop.get('/v1/alerts?kind=customer&limit=1')).alerts[0]

@@ -79,6 +79,7 @@ type Order struct {
 	Declines   int
 	AtRisk     bool
 	Stoppable  bool // at risk and not wholly dispatched, so a hold would stop it
+	Holdable   bool // it would be stoppable if an analyst hadn't accepted it, so a confirmation can still hold it
 	ByOwner    bool // probably placed by the owner of a stolen account, not by the intruder
 	// Verdict is the first of confirmed, open (any undecided status), false_positive and closed that an alert about
 	// the order has. It is false_positive for a cleared order, and empty if no alert is about the order.

@@ -109,6 +109,7 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		}
 		return &c.Members[i]
 	}
+	notFraud := !slices.ContainsFunc(g.alerts, func(in *input) bool { return in.Status != alert.FalsePositive })
 	c.Orders = make([]Order, len(visits))
 	for i, v := range visits {
 		c.Orders[i] = v.Order
@@ -116,7 +117,11 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		m := member(v.person)
 		m.Cleared = v.cleared && (m.Cleared || m.Orders == nil)
 		m.Orders, m.Opened = append(m.Orders, i), cmp.Or(m.Opened, v.opened)
-		if !v.AtRisk {
+		o := &c.Orders[i]
+		if (notFraud || v.released) && !v.fraud && o.State != StateDisputed && !o.IsHeld() {
+			o.Holdable, o.AtRisk, o.Stoppable, o.Risk = o.Stoppable, false, false, 0
+		}
+		if !o.AtRisk {
 			continue
 		}
 		j.addMoney(&c.AtRisk, v.order)

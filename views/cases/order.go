@@ -48,6 +48,8 @@ type order struct {
 	secured  bool // a payment passed 3-D Secure
 	stolen   bool // a card was declined as lost or stolen
 	refused  bool // a payment was declined, and not just for lack of funds, for authentication or by an error
+	fraud    bool // a report of fraud stands against it
+	released bool // and approved since
 	pickup   bool
 	inShop   bool // entered at a till or by staff, so its device isn't the shopper's
 }
@@ -67,6 +69,7 @@ func newOrder(entity string, row *table.Order) *order {
 	o.State, o.RiskStatus = o.readPayments(row), outcome.StatusOf(row)
 	o.BlockedAtCheckout = o.RiskStatus == outcome.Blocked &&
 		outcome.ChangeAt(row, outcome.Ever).Source == assessment.FromAnswer
+	o.fraud, o.released = outcome.Evidence(row) != "", o.RiskStatus == outcome.Approved && outcome.ReleasedAt(row) != 0
 	o.Currency, o.Total = totalOf(row)
 	switch o.State {
 	case StateDeclined, StateRefunded, StateCancelled:
@@ -83,6 +86,9 @@ func newOrder(entity string, row *table.Order) *order {
 	}
 	return o
 }
+
+// StateOf returns an order's state, which is one of the State constants.
+func StateOf(row *table.Order) string { return newOrder("", row).State }
 
 // readPayments notes what happened to the order's payments, and returns its state.
 func (o *order) readPayments(row *table.Order) (state string) {

@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/topology/outcome"
+	"weir/topology/table"
 )
 
 func caseWith(t *testing.T, all []*Case, order string) *Case {
@@ -101,4 +104,26 @@ func TestClearedOrderStaysClearedInAnotherAlertsWindow(t *testing.T) {
 		check(t, "verdicts", []string{c.Orders[0].Verdict, c.Orders[3].Verdict}, []string{status, alert.FalsePositive})
 		check(t, "cleared members", countIf(c.Members, func(m Member) bool { return m.Cleared }), 1)
 	}
+}
+
+func TestAcceptedOrdersAreNotAtRiskUnlessTheyAreFraud(t *testing.T) {
+	s := newScript()
+	s.crowd("r", 4, "card=k1 device=d1")
+	tables := s.run(t)
+	orders := only(t, tables.build(t)).Orders
+	label := func(i int, id string, kind event.Type) {
+		tables.orders[orders[i].ID].Labels = []*table.Entry{{EventId: id, Type: uint32(kind), AtMs: s.now.UnixMilli()}}
+	}
+	expect := func(what, want string) {
+		t.Helper()
+		c := only(t, tables.build(t))
+		holdable := countIf(c.Orders, func(o Order) bool { return o.Holdable })
+		check(t, what, fmt.Sprint(c.AtRisk.Minor, c.Stoppable.Minor, holdable, c.Block), want+" [card:k1 device:d1]")
+	}
+	label(0, outcome.ReleasePrefix+"1", event.OrderLabelledGood)
+	expect("one released", "3000 3000 1")
+	tables.alerts["card:k1"].Alerts[0].Status = alert.FalsePositive
+	expect("not fraud", "0 0 4")
+	label(1, "shop", event.OrderLabelledFraud)
+	expect("one is fraud after all", "1000 1000 3")
 }

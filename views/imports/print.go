@@ -2,15 +2,18 @@ package imports
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 	"unicode"
 
 	"weir/topology/event"
+	"weir/topology/outcome/labelfile"
 	"weir/topology/spelling"
 )
 
@@ -35,8 +38,20 @@ func printTables(w io.Writer, tables []Table) {
 		if len(t.Unread) > 0 {
 			fmt.Fprintf(w, "not read\t%s\n", printable(strings.Join(t.Unread, ", ")))
 		}
+		if i := slices.IndexFunc(t.Unread, marksFraud); i >= 0 {
+			fmt.Fprintf(w, "labels\tif %s marks fraud, pass this file to `weir labels upload` after the import\n",
+				printable(t.Unread[i]))
+		}
 		fmt.Fprintln(w)
 	}
+}
+
+// marksFraud reports whether an upload of labels would take a column as its fraud column. A similar name isn't enough:
+// a file without such a column is read as a list of fraudulent orders.
+func marksFraud(column string) bool {
+	record := fmt.Sprintf(`{"order_id":"1",%q:"false"}`, column)
+	f, err := labelfile.Read(context.Background(), strings.NewReader(record), labelfile.Options{})
+	return err == nil && len(f.Labels) == 1 && !f.OnlyFraud
 }
 
 // Print writes how the files are read, and a sample order.

@@ -32,6 +32,7 @@ type standing struct {
 	wasChallenged bool // the refusal was a challenge; or, if it is unpaid, 3-D Secure failed
 	wasHeld       bool // in time: before it shipped, was disputed or was cancelled
 	suspected     bool // it is fraud only because the shop ended it as such
+	wonBack       bool // the shop won a dispute, and no other about fraud is open or lost
 	cancelledAt   event.UnixMilli
 	refusedBy     []string // the rules behind a recorded refusal, which outlasts the answer
 }
@@ -82,7 +83,7 @@ func earliest(times ...event.UnixMilli) event.UnixMilli {
 func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s standing) {
 	if row.CapturedMinor > 0 &&
 		(row.Terms.GetOrigin() == event.OriginTill || row.Terms.GetShipping() == event.ShippingNone) {
-		return standing{fate: wentThrough} // it was handed over at once
+		return standing{fate: wentThrough, wonBack: isWonBack(row)} // it was handed over at once
 	}
 	c := courseOf(row)
 	status, rules := refusalOf(row, refusal)
@@ -91,7 +92,7 @@ func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s stan
 	isPaid := endedAt == never && (c.approved || b.isPaid(row))
 	switch {
 	case lostAt != never:
-		s.fate, s.wasHeld = wentThrough, b.isHeldAt(row, lostAt-1)
+		s.fate, s.wasHeld, s.wonBack = wentThrough, b.isHeldAt(row, lostAt-1), isWonBack(row)
 	// If a shop reports no approvals, a shopper may have passed a challenge without weir hearing of it.
 	case !c.approved && (status == outcome.Blocked || status == outcome.Challenged && !isPaid):
 		s.fate, s.wasChallenged, s.refusedBy = refused, status == outcome.Challenged, rules
@@ -106,6 +107,16 @@ func (b *basis) standingOf(row *table.Order, refusal *assessment.Record) (s stan
 	}
 	s.suspected = s.fate != wentThrough && isOnlySuspected(row)
 	return s
+}
+
+func isWonBack(row *table.Order) bool {
+	isDispute := func(o outcome.Objection) bool { return o.Source == outcome.Dispute }
+	for _, e := range slices.Backward(row.Entries) {
+		if e.EventType() == event.PaymentDisputeClosed && !e.Undone {
+			return e.DisputeOutcome == event.DisputeWon && !slices.ContainsFunc(outcome.Against(row), isDispute)
+		}
+	}
+	return false
 }
 
 // refusalOf returns the status with which the checkout refused an order, if that still stands, and the rules behind it.

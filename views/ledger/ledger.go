@@ -103,6 +103,18 @@ func (s *Sum) minor() int64 {
 
 func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
 
+// wonBack adds up the flagged and missed fraud whose disputes the shop won.
+func (s *snapshot) wonBack(p period) Sum {
+	var won total
+	orders := s.ordersIn(p)
+	for i := range orders {
+		if o := &orders[i]; o.wonBack && (o.columnOf(nil) == flagged || o.columnOf(nil) == missed) {
+			won.add(o)
+		}
+	}
+	return s.sum(won)
+}
+
 func (s *snapshot) notes(p period, l *Ledger) []Note {
 	notes := []Note{}
 	add := func(applies bool, kind, format string, args ...any) {
@@ -110,6 +122,9 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 			notes = append(notes, Note{kind, fmt.Sprintf(format, args...)})
 		}
 	}
+	won := s.wonBack(p)
+	add(won.Orders > 0, "won_back", "Of the fraud that went through, you won back %s in disputes. That still counts as "+
+		"flagged or missed.", won.text())
 	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.maturity.Now(), "young",
 		"Disputes may still arrive for orders since %s. Until then, they count in a precision only if somebody has "+
 			"judged them.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))

@@ -200,6 +200,27 @@ func TestFraudThatNoRuleCouldSeeIsNotMissed(t *testing.T) {
 	expect(t, "a newer rule", describe(&l.Rules[0].Account), "missed 1 (40.00 EUR)")
 	expect(t, "unjudged", l.Unjudged.cell(), "2 (30.00 EUR)")
 	expect(t, "notes", noteKinds(l), "imported expired")
+	for to, want := range map[string]string{"": "2 fraud, 0 good", "2026-03-23T00:00:00Z": "none"} {
+		var out strings.Builder
+		expect(t, "error", s.ledger("", to, "").Print(&out), nil)
+		expect(t, out.String(), strings.Contains(out.String(), "(UTC): 2 fraud not judged; rules judged "+want), true)
+	}
+}
+
+func TestANoteSaysWhatWasWonBack(t *testing.T) {
+	s := newShop(t, testRules)
+	for id, o := range map[string]struct{ total, results string }{"missed": {"10", "won"}, "flagged": {"300", "won"},
+		"open": {"20", ""}, "lost": {"30", "lost"}, "lost-again": {"40", "won lost"}} {
+		s.order(id, id, o.total+" EUR", 0, "pay ship dispute")
+		for i, result := range strings.Fields(o.results) {
+			s.send(event.PaymentDisputeClosed, id, after(time.Duration(i+1)*time.Hour),
+				fmt.Sprintf(`,"payment_id":"p-%s","dispute":{"outcome":%q}`, id, result))
+		}
+	}
+	l := s.ledger("", "", "")
+	expect(t, "all", describe(&l.All), "flagged 1 (300.00 EUR), missed 4 (100.00 EUR)")
+	expect(t, "notes", fmt.Sprint(l.Notes), "[{won_back Of the fraud that went through, you won back 2 orders, "+
+		"310.00 EUR in disputes. That still counts as flagged or missed.}]")
 }
 
 func TestOrdersAgeWithoutTheWatermark(t *testing.T) {

@@ -80,8 +80,15 @@ func (l *Ledger) Print(out io.Writer) error {
 	}
 	const layout = "2006-01-02 15:04"
 	w, all := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), &l.All
-	fmt.Fprintf(w, "Orders from %s to %s (%s): %d fraud, %d good, %d pending\n\n", l.From.In(zone).Format(layout),
-		l.To.In(zone).Format(layout), zone, l.Orders.Fraud, l.Orders.Good, l.Orders.Pending)
+	counts := fmt.Sprintf("%d fraud, %d good, %d pending", l.Orders.Fraud, l.Orders.Good, l.Orders.Pending)
+	if l.Unjudged.Orders > 0 {
+		if counts = "rules judged " + counts; l.Orders.Total == 0 {
+			counts = "rules judged none"
+		}
+		counts = fmt.Sprintf("%d fraud not judged; %s", l.Unjudged.Orders, counts)
+	}
+	fmt.Fprintf(w, "Orders from %s to %s (%s): %s\n\n", l.From.In(zone).Format(layout), l.To.In(zone).Format(layout),
+		zone, counts)
 	fmt.Fprintf(w, "fraud stopped\t%s\nfraud flagged, but not stopped\t%s\nfraud that failed anyway\t%s\n"+
 		"fraud missed\t%s\ngood orders hit\t%s\nblocked without a label\t%s\n", all.Stopped.text(), all.Flagged.text(),
 		all.Failed.text(), all.Missed.text(), all.Good.text(), all.Blocked.text())

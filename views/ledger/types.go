@@ -144,7 +144,7 @@ type Jump struct {
 
 // Note is a limit of the figures.
 type Note struct {
-	Kind string `json:"kind" enum:"young,imported,expired,dropped,answers,unconverted"`
+	Kind string `json:"kind" enum:"young,imported,expired,dropped,answers,unconverted,won_back"`
 	Text string `json:"text"`
 }
 

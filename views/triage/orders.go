@@ -11,6 +11,7 @@ import (
 	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/table"
+	"weir/views/cases"
 	"weir/views/internal/marks"
 	"weir/views/links"
 	liststore "weir/views/lists"
@@ -32,6 +33,14 @@ type Order struct {
 
 // CanBeStopped reports whether holding the order makes a difference.
 func (o Order) CanBeStopped() bool { return !links.HasLeft(o.Row) && o.Row.CancelledAtMs == 0 }
+
+// isStoppedBy reports whether a decision keeps the order from shipping. Marking it as fraud doesn't, if the shop has
+// already refunded or voided it.
+func (o Order) isStoppedBy(action string) bool {
+	state := cases.StateOf(o.Row)
+	hasEnded := state == cases.StateRefunded || state == cases.StateCancelled
+	return o.CanBeStopped() && (action == marks.Hold || action == marks.Fraud && !hasEnded)
+}
 
 // DecideOrder holds an order, releases it or marks it as fraud, unless an earlier request with the same id has.
 func (s *Service) DecideOrder(ctx context.Context, d *table.Decision, o Order) (Result, error) {
@@ -70,7 +79,7 @@ func unchanged(why string) error { return fmt.Errorf("%w; %s", ErrUnchanged, why
 func (p *plan) addOrder(o Order, isDone bool) error {
 	m := marks.Mark{Order: o.ID, Action: p.base.Action, Decision: p.base.Id, Author: p.base.Author, Reason: p.base.Reason}
 	all := marks.Of(p.lists, o.ID)
-	if p.result.Summary = orderSummary(m.Action, o, isDone); m.Action != marks.Release && o.CanBeStopped() {
+	if p.result.Summary = orderSummary(m.Action, o, isDone); o.isStoppedBy(m.Action) {
 		p.result.Held = 1
 	}
 	standing, isFraud := 0, false
@@ -171,7 +180,7 @@ func orderSummary(action string, o Order, isDone bool) string {
 	switch {
 	case action == marks.Hold:
 		return tense("Holds the order.", "Held the order.")
-	case action == marks.Fraud && o.CanBeStopped():
+	case o.isStoppedBy(action):
 		return tense("Marks the order as fraud and holds it.", "Marked the order as fraud and held it.") + known
 	case action == marks.Fraud:
 		return tense("Marks the order as fraud.", "Marked the order as fraud.") + known

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"weir/topology/alert"
+	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/cases"
@@ -149,4 +150,23 @@ func TestWhatEnforcesAHold(t *testing.T) {
 	expect("[demo shopify] 0")
 	e.Observing = true
 	expect("[] 2")
+}
+
+func TestFraudOnAnOrderThatHasEndedHoldsNothing(t *testing.T) {
+	for name, row := range map[string]*table.Order{"refunded": {CapturedMinor: 100, RefundedMinor: 100},
+		"cancelled": {CancelledAtMs: 1}, "voided": {Entries: []*table.Entry{{Type: uint32(event.PaymentVoided)}}},
+		"half": {CapturedMinor: 100, RefundedMinor: 50}} {
+		w, want := newWorld(t), name == "half"
+		got, err := w.DecideOrder(t.Context(), w.request("fraud").Decision, Order{name, row})
+		if err != nil || strings.Contains(got.Summary, "held it") != want || (got.Held == 1) != want {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestOverturningAFalsePositiveHoldsItsOrders(t *testing.T) {
+	c := &cases.Case{Orders: []cases.Order{{ID: "paid", Holdable: true}, {ID: "shipped"}}}
+	if got := fmt.Sprint(CaseOf(c, nil, true).Hold); got != "[paid]" {
+		t.Errorf("got %s", got)
+	}
 }

@@ -51,7 +51,7 @@ func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 		if !o.ByOwner && o.State != cases.StateUnknown && (o.Verdict != alert.FalsePositive || overturns) {
 			out.Label = append(out.Label, o.ID)
 		}
-		if hold && o.Stoppable {
+		if hold && (o.Stoppable || o.Holdable) {
 			out.Hold = append(out.Hold, o.ID)
 		}
 	}

@@ -10,6 +10,8 @@ import { entityOf, kindNoun } from '../say.js'
 import { hasRole } from '../session.js'
 
 const ENTITY_KINDS = ['card', 'customer', 'email', 'device', 'ip', 'address']
+const CASE_REASON = 'Confirmed as fraud' // see views/triage/entries.go
+const STILL_FRAUD = ', but rules can still refuse the card while its orders count as fraud'
 const TONES: Record<string, string> = { block: 'bad', challenge: 'warn', review: 'warn', allow: 'good' }
 
 export const entriesPath = (list: string) => `/v1/lists/${encodeURIComponent(list)}/entries`
@@ -38,9 +40,11 @@ async function change(run: () => Promise<unknown>, reload: () => void) {
 export function removeEntry(e: api.StoredEntry, reload: () => void) {
   const reason = e.reason?.startsWith('(hidden') ? undefined : e.reason
   const again = { kind: e.kind as api.NewEntries['kind'], values: [e.value], until: e.until ?? undefined, reason }
+  const mayBeFromCase = e.reason === CASE_REASON || reason !== e.reason // some roles see no reasons
+  const note = e.list === 'block' && e.kind === 'card' && mayBeFromCase ? STILL_FRAUD : ''
   return change(async () => {
     await deleteEntry(e)
-    tell(`Removed from the ${e.list} list`, { undo: () => change(() => addEntries(e.list, again), reload) })
+    tell(`Removed from the ${e.list} list${note}`, { undo: () => change(() => addEntries(e.list, again), reload) })
   }, reload)
 }
 

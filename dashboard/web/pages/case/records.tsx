@@ -42,7 +42,7 @@ export function Orders({ of, path, version }: Props) {
     <Panel id="p-orders" title="Orders" span={12} controls={controls} footer={pager}>
       <Asked of={asked}>
         {items.length === 0 ? (
-          <p class="muted">{stoppable ? 'No order is waiting to ship.' : 'This case has no orders.'}</p>
+          <p class="muted">{stoppable ? 'No order at risk is waiting to ship.' : 'This case has no orders.'}</p>
         ) : (
           <Listing titles={['Order', ['Member', 'hide-s'], ['Placed', 'hide-s'], 'Total', 'Risk', ['State', 'hide-s']]}>
             {items.map(o => (

@@ -47,6 +47,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
           <p>
             {plural(ledger.orders.total, 'order')}, {dateOf(Date.parse(ledger.from))} to{' '}
             {dateOf(Date.parse(ledger.to) - 1)}
+            {ledger.unjudged.orders > 0 && `; ${plural(ledger.unjudged.orders, 'fraudulent order')} not judged`}
           </p>
         )}
         <span class="sp" />
