@@ -88,7 +88,7 @@ func newOrder(entity string, row *table.Order) *order {
 }
 
 // StateOf returns an order's state, which is one of the State constants.
-func StateOf(row *table.Order) string { return newOrder("", row).State }
+func StateOf(row *table.Order) string { return new(order).readPayments(row) }
 
 // readPayments notes what happened to the order's payments, and returns its state.
 func (o *order) readPayments(row *table.Order) (state string) {
