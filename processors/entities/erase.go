@@ -2,16 +2,19 @@ package entities
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"weir/topology/erasure"
+	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
 
 // Erase returns a rewrite that deletes a customer's row, and the rows of cards, devices and other entities that only
-// this customer used. In all other rows it replaces the customer with a pseudonym.
+// this customer used. In all other rows it replaces the customer with a pseudonym. Entities that an erased order no
+// longer names also lose its fraud and reviews, because the order could never take them back.
 func Erase(current *rule.Current) erasure.Rewrite {
 	return func(_ logic.Partition, r *erasure.Request, key string, row []byte) (string, []byte, error) {
 		if r.Renamed(key) != key {
@@ -58,6 +61,9 @@ func pseudonymize(r *erasure.Request, plan *rule.Plan, row []byte) ([]byte, erro
 		if rest, err = o.Parse(rest); err != nil {
 			return nil, err
 		}
+		if plan != nil && isObjectionOf(r, &o) && rule.ReadsPersonal(plan.Kind, true) {
+			o.Values = nil
+		}
 		for i := range o.Values {
 			o.Values[i].Bits = packed(o.Values[i].Series, o.Values[i].Bits)
 		}
@@ -73,6 +79,16 @@ func pseudonymize(r *erasure.Request, plan *rule.Plan, row []byte) ([]byte, erro
 		next = o.Append(next)
 	}
 	return next, nil
+}
+
+// isObjectionOf reports whether an observation is the fraud or the review of one of the customer's orders.
+func isObjectionOf(r *erasure.Request, o *table.Observation) bool {
+	if t := event.Type(o.Type); t != event.OrderLabelledFraud && t != event.PaymentReviewOpened || r.Traces == nil {
+		return false
+	}
+	mayBeShortened := strings.Contains(o.OrderID, "#")
+	return r.HasOrder(o.OrderID) || mayBeShortened &&
+		slices.ContainsFunc(r.Traces.Orders, func(id string) bool { return rule.EntityID(id) == o.OrderID })
 }
 
 // valueOf returns the field that a series stores, such as "customer" for "customer of order.created by card". It

@@ -2,6 +2,7 @@ package decide
 
 import (
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/outcome"
@@ -14,10 +15,13 @@ var citedKinds = map[string]outcome.Kind{
 	event.OrderLabelledFraud.String(): outcome.Fraud, event.PaymentReviewOpened.String(): outcome.Pending,
 }
 
-// IsTakenBack reports whether an alert rests on known fraud or open reviews, of which nothing stands anymore. The
-// stream withdraws matches only within their grace, but a dispute takes months. The function "order" returns an order's
-// row, or nil. An order that is missing takes nothing back.
+// IsTakenBack reports whether an alert rests on known fraud, fraud warnings or open reviews, of which nothing stands
+// anymore. The stream withdraws matches only within their grace, but a dispute takes months. The function "order"
+// returns an order's row, or nil. An order that is missing takes nothing back.
 func IsTakenBack(r *rule.Rule, a *table.Alert, order func(id string) *table.Order) bool {
+	if id := warnedOrder(a); id != "" {
+		return isWarningTakenBack(order(id))
+	}
 	if r == nil || !r.ReadsObjections() {
 		return false
 	}
@@ -39,6 +43,31 @@ func IsTakenBack(r *rule.Rule, a *table.Alert, order func(id string) *table.Orde
 	return isTakenBack
 }
 
+func isOnOrder(a *table.Alert) bool { return strings.HasPrefix(a.Entity, table.OrderEntity("")) }
+
+// warnedOrder returns the id of the order that an alert is about, if fraud warnings raised the alert. Otherwise it
+// returns "".
+func warnedOrder(a *table.Alert) (id string) {
+	if !isOnOrder(a) {
+		return ""
+	}
+	for _, f := range slices.Concat(a.First, a.Latest) {
+		if f.Event.GetType() != event.PaymentFraudWarning.String() {
+			return ""
+		}
+		id = f.OrderId
+	}
+	return id
+}
+
+// isWarningTakenBack reports whether an order has had fraud warnings, and none of them stands. A row without any may
+// only be older than the alert.
+func isWarningTakenBack(row *table.Order) bool {
+	isWarning := func(e *table.Entry) bool { return e.EventType() == event.PaymentFraudWarning }
+	stands := func(o outcome.Objection) bool { return o.Source == outcome.FraudWarning }
+	return slices.ContainsFunc(row.GetEntries(), isWarning) && !slices.ContainsFunc(outcome.Against(row), stands)
+}
+
 // hasObjection reports whether any order with the row's id is known as fraud, or has an objection of the given kind.
 func hasObjection(row *table.Order, kind outcome.Kind) bool {
 	fits := func(o outcome.Objection) bool { return o.Kind == kind || o.Kind == outcome.Fraud }
@@ -48,7 +77,7 @@ func hasObjection(row *table.Order, kind outcome.Kind) bool {
 
 // isTakenBack is IsTakenBack for a skimmed alert, whose explanations it has to read first.
 func (w *work) isTakenBack(r *rule.Rule, skimmed *table.Alert) bool {
-	if !r.ReadsObjections() {
+	if !r.ReadsObjections() && !(isOnOrder(skimmed) && isWarningTakenBack(w.row)) {
 		return false
 	}
 	var c table.Case

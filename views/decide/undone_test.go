@@ -31,3 +31,14 @@ func TestAChargebackBlocksItsCardUntilItIsWon(t *testing.T) {
 	w.expect(w.checkout("back", "first-card"), "approve:")
 	w.expect(w.checkout("next", "first-card"), "approve:")
 }
+
+func TestAWinTakesBackAFraudWarning(t *testing.T) {
+	w := newWorld(t, "")
+	w.send(w.order("o"), w.payment("captured", "o", "card"))
+	w.wait(time.Hour)
+	w.send(w.payment("fraud_warning", "o", "card"), w.payment("disputed", "o", "card", `"dispute":{"reason":"fraud"}`))
+	w.wait(time.Hour)
+	w.send(w.payment("dispute_closed", "o", "card", `"dispute":{"outcome":"won"}`))
+	w.wait(time.Minute)
+	w.expect(w.checkout("o", "card"), "approve:")
+}

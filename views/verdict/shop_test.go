@@ -9,6 +9,7 @@ import (
 	"weir/processors/entities"
 	"weir/processors/orders"
 	"weir/topology"
+	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/rule"
@@ -49,6 +50,8 @@ type shop struct {
 	judge   *Judge
 	writer  lines.Writer
 	failure error // of Case
+
+	erasures erasure.Requests
 }
 
 func newShop(t *testing.T, rules string) *shop {
@@ -62,10 +65,10 @@ func newShop(t *testing.T, rules string) *shop {
 	for _, topic := range []string{topology.Orders, topology.Payments, topology.Shipments} {
 		parsers[topic] = event.Canonical()
 	}
-	groups := simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
-		Metrics: metric.NewCurrent(none), Rules: current, UpTo: topology.GroupAlerts})
-	groups[0].Inputs = append([]string{topology.Forwarded}, groups[0].Inputs...) // for risk statuses
 	s := &shop{t: t}
+	groups := simulation.Groups(simulation.Config{Orders: orders.DefaultSettings(), Parsers: parsers,
+		Metrics: metric.NewCurrent(none), Rules: current, Erasures: &s.erasures, UpTo: topology.GroupAlerts})
+	groups[0].Inputs = append([]string{topology.Forwarded}, groups[0].Inputs...) // for risk statuses
 	s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: time.Minute}, groups...)
 	if err != nil {
 		t.Fatal(err)

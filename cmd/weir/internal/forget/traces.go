@@ -238,7 +238,10 @@ func (t *traces) usedHandles(key string, row []byte) {
 	own, others, names := false, false, t.namesCustomer()
 	folded, _ := entities.EachObservation(row, func(o *table.Observation) {
 		isOwn := t.events[eventKey{o.AtMs, o.IDHash}] || names(o)
-		own, others = own || isOwn, others || !isOwn && !t.erased[eventKey{o.AtMs, o.IDHash}]
+		// An order's row has no event for its fraud. If someone else has reused the order's id, otherOrders finds them.
+		_, isErased := t.kept[o.OrderID]
+		isErased = isErased || t.orders[o.OrderID] || t.erased[eventKey{o.AtMs, o.IDHash}]
+		own, others = own || isOwn, others || !isOwn && !isErased
 	})
 	others = others || folded && !t.values[key] // folded events have no owner, so rely on the customer's orders
 	if own {

@@ -237,3 +237,15 @@ func TestValuesSeenOnlyAtTheCheckoutAreTraced(t *testing.T) {
 		t.Errorf("found %s, want %s", got, want)
 	}
 }
+
+func TestOnlyOtherPeoplesFraudMakesACardShared(t *testing.T) {
+	for order, want := range map[string]bool{"own": false, "erased": false, "other": true} {
+		found := &traces{request: &erasure.Request{Customer: "c-7"}, orders: map[string]bool{"own": true},
+			kept: map[string][]string{"erased": nil}, values: map[string]bool{"card:k": true}, sharing: map[string][]string{}}
+		header := []byte{0: 2, 16: 1, 19: 0} // of an entity's row with one observation
+		found.usedHandles("card:k", (&table.Observation{AtMs: 1, OrderID: order}).Append(header))
+		if got := len(found.sharing) > 0; got != want {
+			t.Errorf("%s: shared = %t, want %t", order, got, want)
+		}
+	}
+}
