@@ -269,7 +269,7 @@ func TestWooCommerceLeavesAnotherOrderWithTheSameNumberAlone(t *testing.T) {
 		s.order.Currency, s.order.Total, s.order.Created = c.currency, c.total, placed.Add(c.apart).Format(wooTime)
 		hold.row = orderWithEvent(c.event)
 		if r := s.target.send(t.Context(), hold); r.outcome != c.want || (len(s.notes) > 0) != (c.want == delivered) {
-			t.Errorf("%+v: got %+v and the notes %q", c, r, s.notes)
+			t.Errorf("%+v: got %+v and the notes %v", c, r, s.notes)
 		}
 	}
 }
