@@ -27,6 +27,13 @@ func TestThreeFraudstersFromCheckoutToTheWeeklyReport(t *testing.T) {
 	lifetest.Play(t, "testdata/life/fraudsters", lifetest.OwnEvents, runInLife)
 }
 
+func TestWeirOffersABetterRuleByItself(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/learning", lifetest.OwnEvents, runInLife)
+}
+
 func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
 	longForm(t)
 	t.Parallel()

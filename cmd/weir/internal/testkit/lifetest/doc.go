@@ -9,6 +9,7 @@
 //	risk.go     checks that all routes agree on those orders
 //	holds.go    likewise for the holds webhook
 //	sinks.go    likewise for exports and the lake
+//	learning.go the steps for the weekly search
 //	faults.go   panics in the view server's tasks
 //	shop.go     the shop's orders, attackers and books
 //	weir.go     starts weir and calls its API

@@ -43,6 +43,9 @@ var steps = map[string]func(l *life, rest string){
 	"an analyst marks as fraud":       decideOrders("fraud"),
 	"an analyst undoes that":          (*life).undo,
 	"weir erases the buyer of":        onOrders((*life).erase),
+
+	"the shop sends a history with fraud": (*life).sendLabelledHistory,
+	"weir offers a better rule":           (*life).expectOffer,
 }
 
 func (l *life) take(line string) {
