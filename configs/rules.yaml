@@ -1100,8 +1100,9 @@ rules:
         score: 80
         action: challenge
       # After an account takeover, the owner comes back with the saved card. Unlike the thief, they can pass a challenge.
+      # A payment without an order doesn't say whose account it is, so it may be the owner's.
       - when: >
-          terms.origin == "checkout" and proven_fraud_of_card >= 1 and
+          terms.origin == "checkout" and proven_fraud_of_card >= 1 and known(order_created_at) and
           not (known(victim_of_card) and known(customer) and victim_of_card == customer) and
           not (known(victim_email_of_card) and known(email) and victim_email_of_card == email)
         score: 95

@@ -68,3 +68,10 @@ func TestOnlyTheOwnerOfAnAccountIsSparedTheBlock(t *testing.T) {
 			checkout("12:00", "back", c[1], "card=k") + "want back " + c[2] + " order/fraud_history_card")
 	}
 }
+
+func TestAPaymentWithoutAnOrderMayBeTheVictims(t *testing.T) {
+	shopWithBuiltInRules(t).play(checkout("08:00", "first", "", "card=k") + `
+		09:00 order.labelled_fraud first
+		12:00 payment.failed back amount=9.00 EUR card=k` + checkout("13:00", "other", "", "card=x") + `
+		want back review order/fraud_history_card`)
+}

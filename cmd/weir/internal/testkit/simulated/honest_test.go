@@ -31,6 +31,9 @@ func (s *webhookShop) checkHonestOrders(t *testing.T, planted []shop.Truth) {
 		if actions[v.Action]++; v.Action == assessment.Review || v.Action == assessment.Block {
 			rules[v.Reasons[0].Title]++
 		}
+		if v.Action == assessment.Block {
+			t.Logf("order %s is blocked: %+v", v.OrderID, v.Reasons)
+		}
 	}
 	t.Logf("verdicts on %d honest orders: %v; deciding reasons: %v", len(verdicts), actions, rules)
 	if n := len(verdicts); n == 0 || actions[assessment.Block]*10_000 > n || actions[assessment.Review]*100 > n {
