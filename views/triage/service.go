@@ -14,6 +14,7 @@ import (
 	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/table"
+	"weir/views/internal/marks"
 	liststore "weir/views/lists"
 )
 
@@ -246,12 +247,17 @@ func (s *Service) repetition(d *table.Decision, decided []*table.Alert) *plan {
 	}
 	p.result.Repeated, p.result.Cases, p.result.Alerts = true, len(parts), len(decided)
 	for e := range s.Lists.All() {
-		if parts[e.Decision] && e.Removed {
+		if m, isMark := marks.From(e); isMark {
+			if m.Stands() && parts[m.Decision] {
+				p.labelled[m.Order] = true
+			}
+		} else if parts[e.Decision] && e.Removed {
 			p.result.countRemoved(e)
 		} else if parts[e.Decision] {
 			p.result.countAdded(e)
 		}
 	}
+	p.result.Labelled = len(p.labelled)
 	return p
 }
 
