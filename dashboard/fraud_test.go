@@ -383,8 +383,10 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/orders/o.1%2Fx?event=shipments%2F3%4011", 1280, 860)
 	p.until("its name", heading, "o.1/x")
 	p.until("its state", `document.querySelector('.head .pill').textContent`, "Dispatched")
-	p.until("the timeline", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`, "Order created; Payment captured; Dispatched; Delivery")
-	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`, "+0.1 s; +1 m; +14 m; promised")
+	p.until("the timeline", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`,
+		"Order created; Payment captured; Dispatched; Delivery")
+	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`,
+		"+0.1 s; +1 m; +14 m; promised")
 	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 m")
 	p.until("the event of the address", `document.querySelector('.lrow.sel .tpo').textContent`, "shipments/3@11")
 	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "3 events, 2 duplicates ignored, 1 late")

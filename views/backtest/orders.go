@@ -159,7 +159,8 @@ func (r *run) postpone(record sim.Record, t event.Type, at event.UnixMilli) erro
 		r.Truth.see(record.Key)
 	}
 	r.later.end = max(r.later.end, at)
-	if outcome.CanReportFraud(t) || !t.IsShipment() && record.Key != "" && r.tried.cluster.Row(topology.GroupOrders, record.Key) != nil {
+	if outcome.CanReportFraud(t) ||
+		!t.IsShipment() && record.Key != "" && r.tried.cluster.Row(topology.GroupOrders, record.Key) != nil {
 		record.Value = slices.Clone(record.Value)
 		r.later.records, r.later.bytes = append(r.later.records, record), r.later.bytes+len(record.Value)+len(record.Key)
 	}

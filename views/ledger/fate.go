@@ -120,8 +120,8 @@ func isWonBack(row *table.Order) bool {
 }
 
 // refusalOf returns the status with which the checkout refused an order, if that still stands, and the rules behind it.
-// An order that the bank declined can be blocked too, but weir didn't stop it. The answer stands in for a refusal that
-// the row lacks, as those of earlier versions do.
+// An order that the bank declined can be blocked too, but weir didn't stop it. Rows from earlier versions have no
+// recorded refusal, so it falls back to the checkout's answer.
 func refusalOf(row *table.Order, answer *assessment.Record) (outcome.Status, []string) {
 	for i, c := range slices.Backward(row.Statuses) {
 		status := outcome.Status(c.Status)

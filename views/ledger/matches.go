@@ -30,7 +30,7 @@ func (l *line) isUnchangedSince(at event.UnixMilli) bool {
 	return l.rule != nil && (l.rule.Version == 1 || at >= l.changed)
 }
 
-// action returns what the rule asks for, or "" if it was removed.
+// action returns the rule's action, or "" if the rule was removed.
 func (l *line) action() assessment.Action {
 	if l.rule == nil {
 		return ""

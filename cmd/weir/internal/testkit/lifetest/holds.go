@@ -58,7 +58,7 @@ func (l *life) takeHolds(string) {
 var actionOf = map[outcome.Status]string{outcome.Approved: "approve", outcome.Review: "review",
 	outcome.Challenged: "review", outcome.Held: "block", outcome.Blocked: "block"}
 
-// checkHold verifies that the shop was told to hold an order exactly if it isn't approved. weir repeats a hold only if
+// checkHold verifies that the shop was told to hold all orders except the approved ones. weir repeats a hold only if
 // the verdict rises, so the shop has the first status that had the strictest verdict since the last release.
 func (l *life) checkHold(s *suspect) {
 	got, want := row{outcome.Approved, "approve"}, outcome.Approved
