@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -16,11 +15,12 @@ import (
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // The broker runs on an in-memory network and a fake clock, so its delays take no real time.
 func TestInspectWaitsForASlowBroker(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		var network kfake.VirtualNetwork
 		cluster, err := kfake.NewCluster(kfake.Ports(9092), kfake.ListenFn(network.Listen),
 			kfake.SeedTopics(1, topology.TableOrders))

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/lovoo/goka"
@@ -20,6 +19,7 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/logic"
+	"weir/topology/testkit/tier"
 )
 
 // When a view is notified of a row, it can read that row from the group's store without having its own copy. This still
@@ -114,7 +114,7 @@ func TestViewReadsLentRowsWhenNotified(t *testing.T) {
 
 // Await waits for a table that is being restored, but gives up on one that no group in this process has open.
 func TestViewsWaitForTablesThatRecover(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		lent, began := new(Lent), time.Now()
 		lent.Await(t.Context(), "table", 1)
 		if waited := time.Since(began); waited != lendTimeout {

@@ -20,6 +20,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/decide"
 )
 
@@ -229,7 +230,7 @@ func TestFallbackIsNeverWeakerThanWhatWasFound(t *testing.T) {
 		{cause: assessment.FallbackUnavailable, read: func() error { return errors.New("not recovered") }},
 		{cause: assessment.FallbackTimeout, read: func() error { time.Sleep(time.Hour); return nil }},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		tier.Bubble(t, func(t *testing.T) {
 			w := &world{read: c.read, stale: c.stale,
 				listed: map[string]assessment.Action{"card:bad": assessment.Block, "card:good": assessment.Approve}}
 			for card, want := range map[string]assessment.Action{
@@ -257,7 +258,7 @@ func TestPanicGivesTheFallback(t *testing.T) {
 
 func TestReadingStopsAfterTheTimeout(t *testing.T) {
 	for delay, readsOn := range map[time.Duration]bool{0: true, time.Hour: false} {
-		synctest.Test(t, func(t *testing.T) {
+		tier.Bubble(t, func(t *testing.T) {
 			w := &world{read: func() error { time.Sleep(delay); return nil }}
 			ask(t, w.service(t), Request{Body: attempt("o1", "f1", "1.00")})
 			time.Sleep(2 * delay)
@@ -269,7 +270,7 @@ func TestReadingStopsAfterTheTimeout(t *testing.T) {
 }
 
 func TestOverloadDoesNotQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		stuck := make(chan struct{})
 		s := (&world{read: func() error { <-stuck; return nil }}).service(t)
 		r := Request{Body: attempt("o1", "f1", "1.00")}

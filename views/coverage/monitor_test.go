@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +16,7 @@ import (
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/topology/testkit/ruletest"
+	"weir/topology/testkit/tier"
 	"weir/views/query"
 )
 
@@ -72,7 +72,7 @@ func silentGauges(t *testing.T, m *Monitor) map[string]float64 {
 }
 
 func TestSilenceIsReportedWithoutARequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		m := startMonitor(t, &twoProviders{takes: time.Second}, nil, "stripe", "woocommerce")
 		want := map[string]float64{"adyen": 0, "shopify": 0, "stripe": 0, "woocommerce": 0}
 		for _, after := range []time.Duration{55 * time.Minute, 10 * time.Minute} {
@@ -95,7 +95,7 @@ func TestSilenceIsReportedWithoutARequest(t *testing.T) {
 }
 
 func TestFindingsAreCachedUntilTheyAgeOrTheRulesChange(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		o, rules := &twoProviders{takes: time.Second}, rule.NewCurrent(new(rule.Set))
 		m := startMonitor(t, o, rules)
 		expect := func(passes int32, rules int) {
@@ -116,7 +116,7 @@ func TestFindingsAreCachedUntilTheyAgeOrTheRulesChange(t *testing.T) {
 }
 
 func TestAHugeTableGivesPartialFindings(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		m := startMonitor(t, &twoProviders{takes: time.Hour}, nil, "woocommerce")
 		if _, err := m.Findings(t.Context()); !errors.Is(err, ErrReading) {
 			t.Fatalf("during the first pass: got %v", err)

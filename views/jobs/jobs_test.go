@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/panics"
 )
 
@@ -42,7 +43,7 @@ func TestAPoolLimitsJobsInAllAndByClient(t *testing.T) {
 }
 
 func TestAJobEndsAsItsTaskDoes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		p := newPool(t, 1)
 		for _, c := range []struct {
 			task           Task[int]
@@ -71,7 +72,7 @@ func TestAJobEndsAsItsTaskDoes(t *testing.T) {
 }
 
 func TestAPoolDropsOldJobsButNoRunningOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		p := newPool(t, 2)
 		long, _ := p.Start("ann", 1, 0, untilCancelled)
 		for i := range 2 * maxKept {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"weir/topology/rule"
@@ -85,7 +84,7 @@ func TestCostOfRepeatingLedgerAndCoverage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		time.Sleep(time.Until(monday.Add(365 * days)))
 		s, mix := newShop(t, string(rules)), shop.Mix{}
 		for _, name := range shop.PatternNames() {

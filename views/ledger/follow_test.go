@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/internal/derived"
 	"weir/views/internal/derived/derivedtest"
 )
@@ -40,7 +41,7 @@ func (s *testShop) checkFollower(scanned *Ledger, from, to, ruleID string) {
 }
 
 func TestAnErasedCustomerLeavesTheViews(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		s := newShop(t, testRules)
 		s.order("o", "ann", "100 EUR", 0, "pay dispute")
 		server := s.mirror()

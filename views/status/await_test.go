@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/flow"
 )
 
@@ -57,7 +58,7 @@ func (c *chain) await(ctx context.Context) chan error {
 }
 
 func TestAwaitFollowsAnEventThroughEveryStage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		c := &chain{ends: [2]int64{1, 0}}
 		first := c.await(t.Context())
 		c.change(func() { c.reads[0], c.ends[1] = 1, 1 })
@@ -86,7 +87,7 @@ func TestAwaitFollowsAnEventThroughEveryStage(t *testing.T) {
 }
 
 func TestAwaitLimitsWaitersAndSharesSamples(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		c := &chain{ends: [2]int64{1, 0}}
 		ctx, cancel := context.WithCancel(t.Context())
 		first := c.await(ctx)

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"weir/topology/assessment"
@@ -21,6 +20,7 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/topology/testkit/ruletest"
+	"weir/topology/testkit/tier"
 	"weir/views/coverage"
 	"weir/views/internal/derived"
 	"weir/views/internal/derived/derivedtest"
@@ -205,7 +205,7 @@ func TestFollowingAgreesWithScanning(t *testing.T) {
 	few, other := ruletest.Compile(t, fewRules), ruletest.Compile(t, otherRules)
 	sets := []*rule.Set{few, few, other, other, ruletest.Compile(t, string(shipped))}
 	for seed := range uint64(3) {
-		synctest.Test(t, func(t *testing.T) {
+		tier.Bubble(t, func(t *testing.T) {
 			w := newWorld(t, seed)
 			compare := w.comparer()
 			change := func() {
@@ -239,7 +239,7 @@ func TestFollowingAgreesWithScanning(t *testing.T) {
 }
 
 func TestCoverageRefillsItsSample(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		compare := w.comparer()
 		for n := range 7000 {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/internal/derived"
 	"weir/views/internal/derived/derivedtest"
 )
@@ -41,7 +42,7 @@ type shop struct {
 
 // withShop runs a test in virtual time, on a table of 1,000 orders.
 func withShop(t *testing.T, test func(*testing.T, *shop)) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		s := &shop{derivedtest.Start(t), t, map[derived.Key]int64{}}
 		for n := range 1000 {
 			s.set(n, 1)
@@ -200,7 +201,7 @@ func TestTasksShareTheBudget(t *testing.T) {
 		backlog bool
 		percent int64
 	}{{1, false, 50}, {4, false, 50}, {1, true, 10}} {
-		synctest.Test(t, func(t *testing.T) {
+		tier.Bubble(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Second)
 			defer cancel()
 			budget := &derived.Budget{Backlog: func() bool { return c.backlog }}

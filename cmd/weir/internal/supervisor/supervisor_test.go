@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 func TestFailingTasksRestartWithBackoff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		s := Supervisor{Logger: slog.New(slog.DiscardHandler)}
 		s.Add("buggy", func(context.Context) error { panic("a bug") })
 		s.Add("refused", func(context.Context) error { return errors.New("refused") })
@@ -34,7 +35,7 @@ func TestFailingTasksRestartWithBackoff(t *testing.T) {
 }
 
 func TestFoundationsStopLastAndInReverseOrder(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		began := time.Now()
 		task := func(stopsAt, takes time.Duration, err error) Task {
 			return func(ctx context.Context) error {

@@ -8,12 +8,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"weir/cmd/weir/internal/supervisor"
 	"weir/topology/broker"
 	"weir/topology/statefile"
+	"weir/topology/testkit/tier"
 )
 
 // Command runs one of weir's commands in this process, until it is done or ctx ends.
@@ -70,7 +70,7 @@ func Play(t *testing.T, file, setup string, command Command) {
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	warehouse := newWarehouse(t)
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
 			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
