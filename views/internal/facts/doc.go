@@ -1,0 +1,10 @@
+// Package facts turns orders into three flat tables, orders, items and events, and defines the queries on them. Items
+// and events repeat their order's labels, so no query needs a join.
+//
+//	schema.go  tables and columns
+//	block.go   columns of many rows, and the Source that provides them
+//	query.go   queries and their results
+//
+// The package is pure. Its subpackages keep the tables on disk (store), run queries (scan), express metrics as queries
+// (figures), and explain a change (why).
+package facts

@@ -1,0 +1,85 @@
+package facts
+
+import "time"
+
+// Operator is the comparison in a Condition.
+type Operator string
+
+// The operators, as a where parameter writes them.
+const (
+	Is       Operator = ":"  // any of the values
+	IsNot    Operator = "!:" // none of the values
+	Less     Operator = "<"
+	AtMost   Operator = "<="
+	Greater  Operator = ">"
+	AtLeast  Operator = ">="
+	Contains Operator = "~"
+)
+
+// Condition selects rows. Its values are written as results show them, with (none) for an unknown value.
+type Condition struct {
+	Field    string
+	Operator Operator
+	Values   []string
+}
+
+// Function combines a field's known values over the rows of a group.
+type Function string
+
+// The functions.
+const (
+	Count    Function = "count" // without a field, all rows
+	Sum      Function = "sum"
+	Average  Function = "avg"
+	Min      Function = "min"
+	Max      Function = "max"
+	Distinct Function = "distinct"
+	Quantile Function = "quantile"
+	// Squares adds up the square of each order's sum or, without a field, of its number of rows. That is the variance
+	// of a sum if orders arrive independently.
+	Squares Function = "squares"
+)
+
+// Aggregate is a function of the rows that also pass its own conditions.
+type Aggregate struct {
+	Function Function
+	Field    string
+	Quantile float64
+	Where    []Condition
+}
+
+// Value is a column of a result: an aggregate, or the ratio of two.
+type Value struct {
+	Name string
+	Aggregate
+	Under *Aggregate
+}
+
+// Query filters, groups and sorts the rows of one table.
+type Query struct {
+	Table   Table
+	Time    string // the column that Period and Window apply to; empty for the table's default
+	Period  Period
+	Zone    *time.Location
+	Window  string // as for metrics, such as hour, month or 1d; empty for the whole period
+	Where   []Condition
+	By      []string
+	Values  []Value
+	Sort    []string // fields of By or names of Values; a leading minus sorts in descending order
+	Limit   int      // 0 returns all groups, as far as the budget allows
+	Convert bool     // money is converted to the base currency; otherwise it is grouped by currency
+}
+
+// Group is one row of a Result.
+type Group struct {
+	Start  int64     // of the window, if the query has one
+	Labels []string  // one for each field of Result.By
+	Values []float64 // NaN if unknown; money in minor units
+}
+
+// Result is the answer to a Query.
+type Result struct {
+	By     []string // the query's, followed by currency if money needs it
+	Groups []Group
+	Total  int // the number of groups before the limit
+}

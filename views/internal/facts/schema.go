@@ -1,0 +1,86 @@
+package facts
+
+import (
+	"math"
+	"slices"
+)
+
+// Table identifies one of the three tables.
+type Table uint8
+
+// The tables. Events has a row for each event that metrics count, apart from the order's creation.
+const (
+	Orders Table = iota
+	Items
+	Events
+)
+
+// Tables lists all tables.
+var Tables = [...]Table{Orders, Items, Events}
+
+// String returns the table's name in the API.
+func (t Table) String() string { return [...]string{"orders", "items", "events"}[t] }
+
+// Kind is the type of a column.
+type Kind string
+
+// The kinds. Text and Flag are stored as strings, and the others as integers.
+const (
+	Text     Kind = "text"
+	Flag     Kind = "flag"     // "true" or "false"
+	Number   Kind = "number"   // scaled by the column's Decimals
+	Money    Kind = "money"    // minor units of the row's currency
+	Time     Kind = "time"     // Unix milliseconds
+	Duration Kind = "duration" // milliseconds; results show seconds
+)
+
+// IsText reports whether values of this kind are stored as strings.
+func (k Kind) IsText() bool { return k == Text || k == Flag }
+
+// Missing is an unknown integer, which is not 0. An unknown string is empty.
+const Missing = math.MinInt64
+
+// Every table has these columns.
+const (
+	OrderID   = "order_id"
+	CreatedAt = "created_at" // when the order was placed
+	Currency  = "currency"
+	Position  = "position" // the row's index among its order's rows, so 0 marks the next order
+)
+
+// Column describes a field of a table.
+type Column struct {
+	Name, Help string
+	Kind       Kind
+	Decimals   int
+	Personal   bool // identifies a person, so roles with masks have limited use of it
+	Unique     bool // most orders have a value of their own
+}
+
+// Schema has the stored columns of each table, including the shop's own fields.
+type Schema struct {
+	Columns [len(Tables)][]Column
+}
+
+// Index returns a column's position in the table's rows, or -1.
+func (s *Schema) Index(t Table, name string) int {
+	return slices.IndexFunc(s.Columns[t], func(c Column) bool { return c.Name == name })
+}
+
+// Cell is one value of a row. The column's kind decides which field is used.
+type Cell struct {
+	Text   string
+	Number int64
+}
+
+// Key identifies an order. The id alone doesn't, because shops reuse ids.
+type Key struct {
+	ID        string
+	CreatedAt int64 // the time of its first event if the order itself hasn't arrived
+}
+
+// Fact has one order's rows in each table, with cells in the order of the schema's columns.
+type Fact struct {
+	Key
+	Rows [len(Tables)][][]Cell
+}
