@@ -16,7 +16,8 @@ const (
 	Contains Operator = "~"
 )
 
-// Condition selects rows. Its values are written as results show them, with (none) for an unknown value.
+// Condition selects rows. Its values are written as a Group's labels are: money in major units, durations in seconds,
+// times in RFC 3339, and (none) for an unknown value.
 type Condition struct {
 	Field    string
 	Operator Operator
@@ -72,14 +73,24 @@ type Query struct {
 
 // Group is one row of a Result.
 type Group struct {
-	Start  int64     // of the window, if the query has one
-	Labels []string  // one for each field of Result.By
-	Values []float64 // NaN if unknown; money in minor units
+	Start, End int64     // of the window, if the query has one
+	Labels     []string  // one for each field of Result.By
+	Values     []float64 // NaN if unknown; money in minor units, durations in seconds, times in Unix milliseconds
 }
 
 // Result is the answer to a Query.
 type Result struct {
-	By     []string // the query's, followed by currency if money needs it
-	Groups []Group
-	Total  int // the number of groups before the limit
+	By          []string // the query's, followed by currency if money needs it
+	Kinds       []Kind   // of the values
+	Groups      []Group
+	Total       int         // the number of groups before the limit
+	Approximate bool        // there were too many values for exact quantiles, so they are within 1%
+	Converted   *Conversion // nil unless money was converted
+}
+
+// Conversion says how many of the matching rows a converted result's money includes.
+type Conversion struct {
+	Currency  string
+	Count, Of int64
+	Missing   []string // currencies without a rate on some or all days
 }
