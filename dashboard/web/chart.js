@@ -4,7 +4,7 @@ import { signal } from '@preact/signals'
 import { useEffect, useReducer, useRef } from 'preact/hooks'
 import { html } from './html.js'
 import { markLabels, nice } from './model.js'
-import { clock, day, offset, stamp, wholeDay } from './format.js'
+import { clock, day, fromWall, offset, span, stamp, startOfMonth, wholeDay } from './format.js'
 
 const MINUTE = 60e3, HOUR = 60 * MINUTE, DAY = 24 * HOUR
 const STEPS = [1, 5, 10, 15, 30].map(n => n * MINUTE).concat([1, 2, 3, 6, 12].map(n => n * HOUR), [1, 2, 7, 14, 30, 60, 90, 180, 365].map(n => n * DAY))
@@ -22,7 +22,7 @@ export const parts = top => ({ 1: 5, 1.5: 3, 2: 4, 3: 3, 4: 4, 5: 5, 6: 3, 8: 4 
  * after its clocks change. Windows of a day are labeled with their own dates, in UTC or in the zone.
  */
 export function times({ first, end, step: window }, width) {
-  if (end - first > 400 * DAY) return months(first, end, width)
+  if (end - first > 120 * DAY || window >= 28 * DAY) return months(first, end, width)
   const step = STEPS.find(s => s >= window && s / (end - first) * width >= SPACE) ?? STEPS.at(-1), out = []
   const [zone, name] = window >= DAY ? [() => first % DAY && offset(first), wholeDay] : [offset, day], at = round => round - zone(round - zone(round))
   for (let round = Math.ceil((first + zone(first)) / step) * step; at(round) < end; round += step) {
@@ -32,11 +32,15 @@ export function times({ first, end, step: window }, width) {
   return out
 }
 
-/** Returns the labels of an axis of more than a year, on which a date without its year would be ambiguous. */
+/** Names the month that starts at t, in UTC or in the zone. */
+const monthWord = t => day(t + 2 * DAY, true, { day: undefined })
+
+/** Returns the labels of an axis of several months. They have years, without which a date may be ambiguous. */
 function months(first, end, width) {
   const every = [1, 2, 3, 6, 12, 24, 60].find(n => n * 30 * DAY / (end - first) * width >= SPACE) ?? 120, out = []
-  for (let year = new Date(first).getUTCFullYear(), n = 0, t; (t = Date.UTC(year, n)) < end; n += every)
-    if (t >= first) out.push([t, day(t, true, { day: undefined, timeZone: 'UTC' })])
+  const at = wall => first % DAY ? fromWall(wall) : wall
+  for (let year = new Date(first).getUTCFullYear(), n = 0, t; (t = at(Date.UTC(year, n))) < end; n += every)
+    if (t >= first) out.push([t, monthWord(t)])
   return out
 }
 
@@ -148,7 +152,12 @@ function Cross({ g, wide, values, layers, before, write, marks }) {
         ${marks.filter(k => k.at >= t && k.at < t + line.step).map(k => html`<tr><td colspan="2">${k.word}</td></tr>`)}</tbody></table></div>`}`
 }
 
-export const windowWord = (t, step) => step >= DAY ? stamp(t, step) : `${stamp(t, step)}–${clock(t + step)}`
+/** Names a window. When the clocks change, a day is an hour shorter or longer. */
+export function windowWord(t, step) {
+  const isMonth = step > 27 * DAY && [t, t + step].every(end => startOfMonth(end) === end)
+  if (step > DAY + HOUR) return isMonth ? monthWord(t) : span(t, t + step, DAY)
+  return step >= DAY - HOUR ? stamp(t, DAY) : `${stamp(t, step)}–${clock(t + step)}`
+}
 
 /** The window that the keys have come to, told politely: only by the chart that has the focus. */
 function Said({ of, line, values, before, write }) {

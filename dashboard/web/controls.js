@@ -6,11 +6,13 @@ import { Dialog, words } from './parts.js'
 import { useAsk, query } from './api.js'
 import { RANGES } from './model.js'
 import { sentence } from './say.js'
-import { addFilter, catalogue, choose, dropFilter, filters, fresh, held, local, paused, range, retry, setLocal, setPaused, waiting } from './store.js'
+import { addFilter, catalogue, choose, dropFilter, filters, fresh, held, local, ordersAt, paused, rangeName, retry,
+  setLocal, setPaused, shownSpan, waiting } from './store.js'
+import { route } from './router.js'
 import { shop } from './shop.js'
 import * as f from './format.js'
 
-export const rangeWord = r => r.label ?? f.span(r.from, r.to, 60e3)
+export const rangeWord = r => r.label ?? f.period(r.from, r.to)
 
 export function Updates({ hide }) {
   return html`<div class=${'seg' + (hide ? ' hide-s' : '')} role="group" aria-label="Updates">
@@ -22,22 +24,29 @@ export function Updates({ hide }) {
 
 /** The range: one of the usual, or from and to. */
 export function RangePicker() {
-  const [asking, ask] = useState(false), r = range.value
-  const chosen = e => { if (e.target.value === 'custom') { ask(true); e.target.value = r.from ? 'now' : r.name } else if (e.target.value !== 'now') choose({ range: e.target.value }) }
+  const [asking, ask] = useState(false), { params } = route.value, { last } = ordersAt(), span = shownSpan()
+  const value = params.get('from') || params.get('to') ? 'now' : rangeName()
+  const chosen = e => {
+    const range = e.target.value
+    e.target.value = value // the address decides, and the dialog may be cancelled
+    if (range === 'custom') ask(true)
+    else if (range !== 'now') choose({ range })
+  }
+  const options = list => list.map(r => html`<option value=${r.name}>${r.label}</option>`)
   return html`<label class="btn pick"><${Icon} name="clock" />
-      <select value=${r.from ? 'now' : r.name} onChange=${chosen} aria-label="Time range, ending at the latest processed event">
-        ${r.from && html`<option value="now">${rangeWord(r)}</option>`}${RANGES.map(r => html`<option value=${r.name}>${r.label}</option>`)}<option value="custom">Custom range…</option></select>
-      <${Icon} name="down" size="12" /></label>${asking && html`<${Between} ...${shownRange()} onChoose=${(from, to) => choose({ from, to })} onClose=${() => ask(false)} />`}`
+      <select value=${value} onChange=${chosen} aria-label="Time range">
+        ${value === 'now' && html`<option value="now">${params.get('to') ? rangeWord(span) : 'Custom range'}</option>`}
+        <optgroup label=${last ? 'Up to the last order, ' + f.day(last, true) : 'Recent'}>
+          ${options(RANGES.filter(r => r.ms))}</optgroup>
+        <optgroup label="Calendar">${options(RANGES.filter(r => !r.ms))}</optgroup>
+        <option value="custom">Custom range…</option></select>
+      <${Icon} name="down" size="12" /></label>
+    ${asking && html`<${Between} ...${span} onChoose=${(from, to) => choose({ from, to })} onClose=${() => ask(false)} />`}`
 }
 
 // A field of the browser knows no zone: what it shows is shifted into the person's.
 const asField = t => new Date(t + f.offset(t)).toISOString().slice(0, 16)
 const ofField = text => f.fromWall(Date.parse(text + 'Z'))
-
-function shownRange() {
-  const r = range.value, mark = Date.parse(fresh.peek().meta?.watermark ?? '') || Date.now()
-  return { from: r.from ?? r.start ?? mark - r.ms, to: r.to ?? mark }
-}
 
 /** Asks for a custom range, starting from the given times. */
 export function Between({ from: start, to: end, onChoose, onClose }) {

@@ -116,6 +116,16 @@ export function fromWall(wall) {
 export const shiftDays = (t, n) => fromWall(t + offset(t) + n * DAY)
 /** Returns the start of the day that contains t, or of the nth day after it. */
 export const startOfDay = (t, n = 0) => fromWall((Math.floor((t + offset(t)) / DAY) + n) * DAY)
+/** Returns the start of the month that contains t, or of the nth month after it. */
+export function startOfMonth(t, n = 0) {
+  const wall = new Date(t + offset(t))
+  return fromWall(Date.UTC(wall.getUTCFullYear(), wall.getUTCMonth() + n))
+}
+/** Returns the same day and clock time n months later, or the end of that month if it is too short. */
+export function shiftMonths(t, n) {
+  const [own, other] = [0, n].map(i => startOfMonth(t, i))
+  return Math.min(shiftDays(t, Math.round((other - own) / DAY)), startOfMonth(t, n + 1))
+}
 
 export const clock = t => date(t, { hour: '2-digit', minute: '2-digit' })
 export const day = (t, year = false, more = {}) => date(t, { day: 'numeric', month: 'short', ...(year && { year: 'numeric' }), ...more })
@@ -133,6 +143,12 @@ export function span(from, to, stepMs) {
     day(to - 1, true, from % DAY || !offset(from) ? {} : { timeZone: 'UTC' })
   if (day(from, true) !== day(to, true)) return `${day(from, old)} ${clock(from)} – ${day(to, old)} ${clock(to)}`
   return (day(from, true) === day(Date.now(), true) ? '' : day(from, old) + ' ') + `${clock(from)}–${clock(to)}`
+}
+
+/** Formats a period, without clock times if it consists of whole days. */
+export function period(from, to) {
+  if (startOfDay(from) !== from || startOfDay(to) !== to) return span(from, to, 0)
+  return startOfDay(from, 1) === to ? day(from, true) : `${day(from, yearOf(from) !== yearOf(to - 1))} – ${day(to - 1, true)}`
 }
 
 /** A freshness in words: 0.4 s, 14 s, 3 min, 2 h. */

@@ -26,8 +26,8 @@ function address(path: string, { where, from, to }: Figure, more: object) {
 }
 
 /** Returns the address of the orders that a metric counted, or without a metric, of those created in the period. */
-export const ordersLink = (of: Figure & { state?: string }) =>
-  address('/orders', of, { metric: of.metric, state: of.state })
+export const ordersLink = (of: Figure & { state?: string; source?: string; table?: string }) =>
+  address('/orders', of, { source: of.source, table: of.table, metric: of.metric, state: of.state })
 
 /** Returns the address of a metric's chart. */
 export const exploreLink = (of: Figure & { metric: string; by?: string | string[] }) =>

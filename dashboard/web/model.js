@@ -1,5 +1,5 @@
 // From rows to what the page shows. Pure: no clock, no DOM, no server.
-import { offset, shiftDays, startOfDay, zone } from './format.js'
+import { offset, shiftDays, shiftMonths, startOfDay, startOfMonth, zone } from './format.js'
 
 const QUARTER = 900e3, HOUR = 3600e3, DAY = 86400e3
 
@@ -13,12 +13,33 @@ export const RANGES = [
   { name: '90d', label: 'Last 90 days', window: '1d', ms: 90 * 86400e3 },
   { name: '365d', label: 'Last 365 days', window: '1d', ms: 365 * 86400e3 },
   { name: '1095d', label: 'Last 3 years', window: '1d', ms: 1095 * 86400e3 },
+  { name: 'month', label: 'This month', months: 1, back: 0 },
+  { name: 'last-month', label: 'Last month', months: 1, back: 1 },
+  { name: 'year', label: 'This year', months: 12, back: 0 },
+  { name: 'last-year', label: 'Last year', months: 12, back: 1 },
+  { name: 'all', label: 'All time' },
 ]
 export const STEP = { '1m': 60e3, '1h': 3600e3, '1d': 86400e3 }
 export const STEP_WORD = { '1m': 'minute', '1h': 'hour', '1d': 'day' }
 export const STEP_NAME = { '1m': '1 min windows', '1h': '1 h windows', '1d': '1 day windows' }
 
 export const rangeOf = name => RANGES.find(r => r.name === name) ?? RANGES[0]
+
+/**
+ * Returns the start and end of a named range. `first` is the time of the first order. If orders have stopped, `last` is
+ * that of the last one, and ranges count back from there instead of the watermark.
+ */
+export function spanOf(name, watermark, { first = 0, last = 0 } = {}) {
+  const { ms, months, back } = rangeOf(name), now = last || watermark, midnight = startOfDay(now, 1)
+  if (name === 'all') return [startOfDay(Math.min(first || now, now)), startOfDay(watermark, 1)]
+  if (months) {
+    const n = -(new Date(now + offset(now)).getUTCMonth() % months) - back * months
+    return [startOfMonth(now, n), Math.min(startOfMonth(now, n + months), midnight)]
+  }
+  if (name === 'today' || ms > (last ? DAY : 7 * DAY)) return [startOfDay(now, 1 - ms / DAY), midnight]
+  const unit = ms < DAY ? 60e3 : HOUR, to = floorTo(now, unit) + unit
+  return [to - ms, to]
+}
 
 const KEPT = { '1m': 48 * 3600e3, '1h': 90 * 86400e3, '1d': 7300 * 86400e3 } // as the default metrics are; a shop that keeps less says so in an error
 const MAX_BARS = 400
@@ -36,11 +57,16 @@ const iso = t => new Date(t).toISOString()
  * Returns the range that an address asks for: `from` and `to`, rounded out to windows, or one of RANGES, which end at
  * the watermark. A custom range has `base`, the range to go back to. A range that begins at midnight has `start`. `tz`
  * is set if its windows aren't stored ones, so that the server must build them. With `utcDays`, days are those of UTC.
- * A custom range that spans `keptSince` begins with the next day instead, and has `isCut`.
+ * A custom range that spans `keptSince` begins with the next day instead, and has `isCut`. `orders` is passed to
+ * spanOf. A named range that doesn't slide with the watermark has `from` and `to` too, but no `base`. With
+ * `months`, a range is compared with the same days that many months earlier.
  */
-export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0) {
-  const base = rangeOf(params.get('range') ?? usual), localDays = zone() !== 'UTC' && !utcDays
-  const asked = Date.parse(params.get('from') ?? ''), b = Date.parse(params.get('to') ?? '')
+export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0, orders = {}) {
+  const yearly = params.get('compare') === 'year' && { months: 12 }
+  const base = { ...rangeOf(params.get('range') ?? usual), ...yearly }, localDays = zone() !== 'UTC' && !utcDays
+  const custom = ['from', 'to'].map(name => Date.parse(params.get(name) ?? ''))
+  const isNamed = !(custom[0] < custom[1]) && (!base.ms || orders.last)
+  const [asked, b] = isNamed ? spanOf(base.name, watermark, orders) : custom
   const oldest = floorTo(keptSince, DAY) + DAY, isCut = asked < keptSince && oldest < b, a = isCut ? oldest : asked
   if (!(a < b)) {
     if (base.name === 'today') {
@@ -56,7 +82,9 @@ export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0
   const [from, to] = isLocal && step === DAY ? [startOfDay(a), startOfDay(b - 1, 1)]
     : [floorTo(a + shift, step) - shift, floorTo(b + shift - 1, step) + step - shift]
   const name = minuteOf(from) + '/' + minuteOf(to)
-  return { name, window, ms: roundTo(to - from, step), from, to, base, ...(isLocal && { tz: zone() }), ...(isCut && { isCut }) }
+  return { name, window, ms: roundTo(to - from, step), from, to,
+    ...(isNamed ? { name: base.name, label: base.label, months: base.months } : { base, ...yearly }),
+    ...(isLocal && { tz: zone() }), ...(isCut && { isCut }) }
 }
 
 /** Where the first window of a range begins. */
@@ -66,10 +94,13 @@ function firstOf(range, watermark) {
 }
 
 /** Reports whether a range is compared with a week earlier. Longer ones are compared with the period before. */
-export const isWeekly = range => range.ms <= 7 * DAY + HOUR
+export const isWeekly = range => !range.months && range.ms <= 7 * DAY + HOUR
 
 /** Returns the time that t is compared with. It has the same clock time, even if the clocks changed in between. */
 export function earlier(range, t) {
+  if (range.months && range.window === '1d' && !range.tz) // days of UTC
+    return t + roundTo(shiftMonths(t - offset(t), -range.months) - (t - offset(t)), DAY)
+  if (range.months) return shiftMonths(t, -range.months)
   const days = isWeekly(range) ? 7 : range.ms / DAY
   const byClock = range.window === '1d' ? range.tz : isWeekly(range)
   return byClock ? shiftDays(t, -days) : t - (isWeekly(range) ? 7 * DAY : range.ms)
@@ -143,9 +174,15 @@ export function countedSince(metrics, { metric, filter }, watermark) {
   return isFinite(since) && since > beginOf(filter.from, watermark) ? since : 0
 }
 
-/** label:value conditions of an address, as [label, value]; a comma within a value is %2C. */
-export const conditions = text => (text ?? '').split(',').filter(c => c.indexOf(':') > 0).slice(0, 16).map(c => { const i = c.indexOf(':'); return [c.slice(0, i), c.slice(i + 1).replaceAll('%2C', ',').replaceAll('%25', '%')] })
-export const written = list => list.map(([label, value]) => label + ':' + value.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',')
+/**
+ * Parses the conditions of an address into [label, value]. Any operator but the colon stays at the end of the label:
+ * country!:DE gives country!, and total>=5 gives total>=. A comma within a value is %2C.
+ */
+export const conditions = text => (text ?? '').split(',').map(c => /^([^:<>~]+)(?::|([<>]=?|~))(.*)$/s.exec(c))
+  .filter(Boolean).slice(0, 16)
+  .map(([, label, operator = '', value]) => [label + operator, value.replaceAll('%2C', ',').replaceAll('%25', '%')])
+export const written = list => list.map(([label, value]) =>
+  label + (/[<>=~]$/.test(label) ? '' : ':') + value.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',')
 
 /**
  * The windows to show: `count` of them, up to the one that the watermark (or a row somewhat ahead of it) falls into. Ranges count
@@ -170,7 +207,7 @@ export function timeline(range, watermark, rowSets, since = 0) {
   const startsBefore = starts.map(t => range.tz ? earlier(range, t) : floorTo(earlier(range, t), grain))
   return { step, count, first, last: first + (count - 1) * step, end: startOf(count), starts, closed, watermark,
     startsBefore, grain, isToday: range.name === 'today', established: since > 0 && since < first,
-    beforeWord: isWeekly(range) ? 'A week earlier' : 'Previous period' }
+    beforeWord: isWeekly(range) ? 'A week earlier' : range.months === 12 ? 'A year earlier' : 'Previous period' }
 }
 
 /**

@@ -3,7 +3,8 @@
 // a second.
 import { signal, batch, computed, effect } from '@preact/signals'
 import { SIGN_IN, connect } from './live.js'
-import { conditions, currencyIn, hasPrevious, minuteOf, rangeIn, written } from './model.js'
+import { RANGES, conditions, currencyIn, hasPrevious, minuteOf, rangeIn, rangeOf, spanOf, written } from './model.js'
+import { facts, lastOrder, readFacts, rememberRange, withRange } from './range.js'
 import { startOfDay, zoneBy } from './format.js'
 import { waitingIn } from './flow.js'
 import { go, pageOf, route, set } from './router.js'
@@ -21,7 +22,7 @@ export const currency = signal('')
 /** Whether amounts in all currencies are converted to `currency`, rather than only that one being shown. */
 export const converts = signal(false)
 export const filters = signal([]) // [[label, value]], as the address says
-export const scope = signal('') // the part of the address that the pages over time share
+const scope = signal('') // the currency, filters and comparison that the pages over time share
 export { paused }
 export const held = signal(0)
 export const fresh = signal({ state: 'connecting' })
@@ -66,7 +67,7 @@ const lists = new Set() // of alerts
 const utcDays = signal(null)
 const askedRange = () => ['range', 'from', 'to'].map(name => route.peek().params.get(name)).join()
 
-const REPAINT_MS = 250, ASK_MS = 10_000
+const REPAINT_MS = 250, ASK_MS = 10_000, DAY = 86400e3
 let painted = 0, timer = 0
 function changed(feed) {
   feed.dirty = true
@@ -221,7 +222,7 @@ async function countWaiting() {
 
 /** Changes what the pages over time show: a range, from and to (both or none), a currency, filters. It is the address that changes. */
 export function choose({ range: r, from, to, currency: c, where }) {
-  set({ ...(r && { range: r, from: '', to: '' }), ...(from !== undefined && { from: from && minuteOf(from), to: to && minuteOf(to) }), ...(c !== undefined && { currency: c }), ...(where && { where: written(where) }) }, false)
+  set({ step: '', cursor: '', ...(r && { range: r, from: '', to: '' }), ...(from !== undefined && { from: from && minuteOf(from), to: to && minuteOf(to) }), ...(c !== undefined && { currency: c }), ...(where && { where: written(where) }) }, false)
 }
 export const addFilter = (label, value) => choose({ where: [...filters.value.filter(([l, v]) => l !== label || v !== value), [label, value]] })
 export const dropFilter = (label, value) => choose({ where: filters.value.filter(([l, v]) => l !== label || v !== value) })
@@ -244,9 +245,33 @@ export function compares(r) {
   return !hasNoOrders && hasPrevious(r, watermarkOf(fresh.peek()), openedAt())
 }
 
-const SHARED = ['range', 'from', 'to', 'currency', 'where']
+/** Returns where the orders are, as model.spanOf takes it. Metrics may reach further back than the stored orders. */
+export function ordersAt(watermark = watermarkOf(fresh.peek())) {
+  const stored = Date.parse(facts.value?.first_order ?? ''), counted = openedAt()
+  return { first: stored && !(counted && stored - counted > DAY) ? stored : counted, last: lastOrder(watermark) }
+}
+
+/** Returns the name of the range that a page opens with: its own, unless that has too few orders. */
+function usualRange() {
+  const { first, last } = ordersAt(), own = pageOf(route.value.path[0])?.range, enough = catalogue.value.overview.range
+  if (last) return own ? 'all' : last - first < 7 * DAY ? '7d' : '30d'
+  return !own || rangeOf(enough).ms > rangeOf(own).ms ? enough : own
+}
+
+/** Returns the name of the page's range. `from` and `to` in the address override it. */
+export const rangeName = () => RANGES.find(r => r.name === route.value.params.get('range'))?.name ?? usualRange()
+
+/** Returns the start and end of the page's range, in milliseconds. */
+export function shownSpan() {
+  today.value // ranges move on with the day
+  const [from, to] = ['from', 'to'].map(name => Date.parse(route.value.params.get(name) ?? ''))
+  const [start, end] = spanOf(from ? 'all' : rangeName(), watermarkOf(fresh.peek()), ordersAt())
+  return { from: from || start, to: to || end }
+}
+
+const SHARED = ['currency', 'where', 'compare']
 /** The address of a page over time, with what is shown now. */
-export const overTime = page => '/' + page + scope.value
+export const overTime = page => withRange('/' + page + scope.value)
 
 // The address says what is shown. Pages that show something else leave it as it was.
 function readAddress() {
@@ -254,7 +279,8 @@ function readAddress() {
   if (!answer || !pageOf(path[0])?.overTime) return
   batch(() => {
     today.value // ranges that begin at midnight move on with the day
-    const r = rangeIn(params, answer.range, watermarkOf(fresh.peek()), utcDays.value === askedRange(), keptSince())
+    const r = rangeIn(params, usualRange(), watermarkOf(fresh.peek()), utcDays.value === askedRange(), keptSince(),
+      ordersAt())
     if (JSON.stringify(r) !== JSON.stringify(range.peek())) range.value = r
     readCurrency()
     if (written(filters.peek()) !== written(conditions(params.get('where')))) filters.value = conditions(params.get('where'))
@@ -298,7 +324,7 @@ export async function start() {
   }
   for (let attempt = 0; !catalogue.value; attempt++) {
     try {
-      const [res] = await Promise.all([fetch(at('/v1/metrics')), readShop()])
+      const [res] = await Promise.all([fetch(at('/v1/metrics')), readShop(), readFacts()])
       await known
       if (!session.value) await readSession() // the server was away before
       if (signedOut()) return
@@ -317,8 +343,10 @@ export async function start() {
   let ticks = 0 // a new shop's currency and first payment are shown soon; later changes are rare
   setInterval(() => {
     const isNew = !shop.value.payments || !shop.value.base_currency
-    if (!document.hidden && !paused.value && !signedOut() && (isNew || ++ticks % 15 === 0))
-      readShop().catch(() => {}) // the connection tells that the server is away
+    if (document.hidden || paused.value || signedOut()) return
+    const isDue = ++ticks % 15 === 0
+    if (isDue || isNew) readShop().catch(() => {}) // the connection tells that the server is away
+    if (isDue || !facts.value?.last_order || facts.value.partial) readFacts()
   }, 2000)
   while (!catalogue.value.overview.currency) { // no order yet: ask again until there is one
     await new Promise(done => setTimeout(done, 2000))
@@ -335,6 +363,7 @@ function adopt(body) { catalogue.value = body }
 let reading = null
 /** Reads the catalogue again, for its watermark, currencies and first order. */
 export function readCatalogue() {
+  if (!reading) readFacts()
   reading ??= ask('/v1/metrics').then(({ body }) => adopt(body), () => {}).finally(() => { reading = null })
 }
 
@@ -353,6 +382,12 @@ function begin(body) {
   caseBell = followCases({ status: 'open', limit: '1' }, () => paused.value || countCases())
   adopt(body)
   effect(readAddress)
+  effect(rememberRange)
+  let day = today.peek()
+  today.subscribe(now => { // after a jump of the watermark, an old response would say that orders have stopped
+    if (now !== day) readFacts()
+    day = now
+  })
 }
 
 /**

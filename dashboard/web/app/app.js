@@ -8,6 +8,7 @@ import { Filters, RangePicker, Updates, View } from '../controls.js'
 import { useAsk } from '../api.js'
 import { Notice, Who, askWho, useKeys } from '../notice.js'
 import { catalogue, failure, fresh, held, me, openCases, overTime, paused, range, setPaused, start, waiting } from '../store.js'
+import { hasRange, withRange } from '../range.js'
 import { PAGES } from './pages.js'
 import { hasRole, session, signOut, signedOut } from '../session.js'
 import { DemoBanner } from '../ui/demo.js'
@@ -43,9 +44,9 @@ function Top({ timed, onKeys }) {
   return html`<header class="top">
   <a class="brand" href="/" aria-label="weir, today"><${Mark} /><span>weir</span></a>
   <${Find} commands=${() => commands(onKeys)} compact=${timed} />
-  ${timed && range.value && html`<${RangePicker} />`}
+  ${timed && catalogue.value && html`<${RangePicker} />`}
   <${Updates} hide />
-  ${timed && range.value && html`<span class="vr"></span><${Filters} />`}
+  ${pageOf(route.value.path[0])?.overTime && range.value && html`<span class="vr"></span><${Filters} />`}
   <span class="sp"></span>
   ${!timed && html`<button class="btn ghost sq only-s" aria-pressed=${paused.value} onClick=${() => setPaused(!paused.value)} aria-label=${paused.value ? `Paused, ${held.value} updates pending. Resume` : 'Pause updates'}><${Icon} name=${paused.value ? 'play' : 'pause'} /></button>`}
   <${Chip} onOpen=${() => view(true)} />
@@ -67,7 +68,7 @@ function Account() {
 const Chip = ({ onOpen }) => html`<${Fresh} f=${fresh.value} onOpen=${onOpen} />`
 
 declare(PAGES)
-const addressOf = at => PAGES[at].overTime ? overTime(at.slice(1)) : at
+const addressOf = at => PAGES[at].overTime ? overTime(at.slice(1)) : PAGES[at].range ? withRange(at) : at
 
 /**
  * Returns the number of dead letters that are waiting. Listing them is audited, so they are only counted when their
@@ -160,7 +161,7 @@ function Shell() {
   const pages = Object.entries(PAGES).filter(([, p]) => p.key).map(([at, p]) => ['g ' + p.key, () => go(addressOf(at))])
   useKeys({ '?': () => showKeys(true), p: () => setPaused(!paused.value), ...Object.fromEntries(pages) })
   return html`<a class="skip" href="#main">Skip to content</a>
-      <${Top} timed=${pageOf(page)?.overTime} onKeys=${() => showKeys(true)} />
+      <${Top} timed=${hasRange()} onKeys=${() => showKeys(true)} />
       <${RailAndBanners} page=${pageOf(page)?.under ?? page} />
       <${Page} /><${Notice} /><${Who} />
   ${keys && html`<${Dialog} title="Keyboard shortcuts" onClose=${() => showKeys(false)} wide><dl class="keysheet-l">${KEYS.map(([k, what]) => html`<div>

@@ -1,5 +1,6 @@
 // Every page, by its address. An icon puts it into the navigation; other pages name the entry that they are `under`.
 // After g, its `key` opens it. Pages `overTime` share range, currency and filters. `load` gets a page's script when it is first opened.
+// A page with a `range` shares only the range, and opens with that one until the user chooses another.
 // On phones, only pages marked `phone` are in the bar; the others are under More. A `divider` starts a group.
 // Where people sign in, a page with a `role` is in the navigation of those who have it.
 // `item` loads another page for the addresses that end with an id.
@@ -16,7 +17,8 @@ export const PAGES = {
     load: () => import('./overview.js').then(m => m.Overview),
   },
   '/explore': {
-    title: 'Explore', icon: 'zoom', key: 'e', load: () => import('../pages/explore/explore.js').then(m => m.Explore),
+    title: 'Explore', icon: 'zoom', key: 'e', range: '24h',
+    load: () => import('../pages/explore/explore.js').then(m => m.Explore),
   },
   '/funnel': {
     title: 'Funnel', icon: 'funnel', key: 'n', overTime: true, load: () => import('./funnel.js').then(m => m.Funnel),
@@ -30,7 +32,10 @@ export const PAGES = {
     item: () => import('../pages/case/case.js').then(m => m.Case),
   },
   '/fraud': { title: 'Alerts', under: 'cases', load: () => import('./fraud.js').then(m => m.Fraud) },
-  '/orders': { title: 'Orders', icon: 'box', key: 'd', phone: true, load: () => import('./order.js').then(m => m.Page) },
+  '/orders': {
+    title: 'Orders', icon: 'box', key: 'd', range: 'all', phone: true,
+    load: () => import('./order.js').then(m => m.Page),
+  },
   '/decisions': {
     title: 'Decisions', icon: 'gate', key: 'k',
     load: () => import('../pages/decisions/decisions.js').then(m => m.Decisions),

@@ -1,0 +1,55 @@
+// The time range that pages share, and where the shop's orders are.
+import { signal } from '@preact/signals'
+import { ask, query } from './api.js'
+import { pageOf, route } from './router.js'
+
+export interface Facts {
+  tables: { name: string; fields: { name: string; help: string; kind: string; personal?: boolean }[] }[]
+  figures: { name: string; description: string; kind: string; unit: string; table: string; fields: string[] }[]
+  first_order?: string
+  last_order?: string
+  kept_since?: string
+  partial: boolean
+}
+
+/** The response of GET /v1/facts. store.js keeps it current, and asks for it before any page is drawn. */
+export const facts = signal<Facts | null>(null)
+
+/** Updates `facts`. Pages still show the streaming metrics without it, so a failure only keeps the last response. */
+export async function readFacts() {
+  const answer = await ask('/v1/facts', { signal: AbortSignal.timeout(5000) }).catch(() => null)
+  if (answer && JSON.stringify(answer.body) !== JSON.stringify(facts.peek())) facts.value = answer.body
+}
+
+/** Longer than a quiet weekend. */
+const STOPPED_MS = 3 * 86400e3
+
+/**
+ * Returns the time of the last order if orders have stopped, and otherwise 0. After an import, one late parcel can put
+ * the watermark months after the orders.
+ */
+export function lastOrder(watermark: number) {
+  const last = Date.parse(facts.value?.last_order ?? '')
+  return watermark - last > STOPPED_MS ? last : 0
+}
+
+/** Reports whether the open page has a time range. */
+export function hasRange() {
+  const [name, id] = route.value.path
+  return !!(pageOf(name)?.overTime || pageOf(name)?.range) && !(name === 'orders' && id)
+}
+
+const chosen = signal('')
+
+/** Remembers the address's range for other pages. Looking at the orders behind a number doesn't change it. */
+export function rememberRange() {
+  const { path, params } = route.value
+  const [range, from, to] = ['range', 'from', 'to'].map(name => params.get(name))
+  const search = query({ range, ...(from && to && { from, to }) })
+  const isDetour = path[0] === 'orders' && (!search || params.has('metric') || params.has('table'))
+  if (hasRange() && !isDetour) chosen.value = search
+}
+
+/** Adds the range that the user last chose to an address. */
+export const withRange = (address: string) =>
+  chosen.value ? address + (address.includes('?') ? '&' : '?') + chosen.value : address
