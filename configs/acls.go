@@ -151,6 +151,9 @@ func (a *acls) process() {
 	}
 	if runs[n.In(topology.GroupOrders)] { // the orders group checks for this topic, and uses it if it exists
 		a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpDescribe)
+		if a.Facts.Retention > 0 { // to find the records that are due for deletion
+			a.Allow(client.TopicACL, n.In(topology.Archive), client.OpRead, client.OpDescribeConfigs)
+		}
 		if a.forwards() {
 			a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpRead, client.OpWrite)
 		}

@@ -63,6 +63,7 @@ type Config struct {
 
 	Watermark Watermark `yaml:"watermark"`
 	Orders    Orders    `yaml:"orders"`
+	Facts     Facts     `yaml:"facts"`
 	Aliases   Aliases   `yaml:"aliases"`
 	Metrics   Metrics   `yaml:"metrics"`
 	Rules     Rules     `yaml:"rules"`

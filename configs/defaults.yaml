@@ -38,6 +38,7 @@ attributes: []
 shop:
   time_zone: UTC                # such as Europe/Berlin
   holidays: []                  # dates, such as [2026-12-25, 2027-01-01]
+  dispute_limits: [visa=1.5%, mastercard=1.5%] # as in Visa's VAMP and Mastercard's ECM; your provider's may be lower
 enrich:                         # files that add fields to events; they can be updated while weir runs
   ip_country_file: ""           # such as GeoLite2-Country.mmdb
   card_file: ""                 # CSV with the columns bin, country, brand and type
@@ -89,6 +90,11 @@ watermark:
   idle: 30s
 orders:
   retention: 180d
+
+# Expired orders move to an archive, without cards, devices, addresses and free text.
+facts:
+  retention: 1100d              # 0: no archive
+  keep_customers: false         # true keeps customer ids and guests' email hashes, for cohorts
 
 # Events without an order_id wait until another event links their payment or shipment to an order.
 aliases:

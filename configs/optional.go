@@ -13,6 +13,9 @@ func (c *Config) OptionalTopics() []client.TopicSpec {
 		c.AssessmentsTopic(),
 		c.ListsTopic(),
 	}
+	if c.Facts.Retention > 0 {
+		topics = append(topics, c.ArchiveTopic())
+	}
 	if c.Verdicts.On() {
 		topics = append(topics, c.HoldsTopic())
 	}

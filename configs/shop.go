@@ -12,6 +12,8 @@ import (
 type Shop struct {
 	TimeZone string   `yaml:"time_zone"`
 	Holidays []string `yaml:"holidays"`
+	// DisputeLimits are the highest acceptable dispute rates, such as visa=1.5%. See LimitsByBrand.
+	DisputeLimits []string `yaml:"dispute_limits"`
 	// Currency is enrich.base_currency, or the demo's. It is empty without exchange rates.
 	Currency string `yaml:"-"`
 	// Rate looks up exchange rates against Currency: those of enrich.rates_file, or the demo's. It may be nil.
@@ -34,6 +36,9 @@ func (l *Loaded) loadShop() error {
 		if _, err := time.Parse(time.DateOnly, day); err != nil {
 			return fail("shop.holidays", fmt.Errorf("invalid date %q (example: 2026-12-25)", day))
 		}
+	}
+	if _, err := parseDisputeLimits(l.Shop.DisputeLimits); err != nil {
+		return fail("shop.dispute_limits", err)
 	}
 	if l.Enrich.RatesFile == "" {
 		return nil

@@ -371,8 +371,11 @@ func (c *Config) Graph(inputs []Input) topology.Graph {
 			canonical = append(canonical, in.Topic)
 		}
 	}
-	return topology.Describe(c.Names(), c.Rekeyed, c.Aliases.On, sources...).
-		WithWebhooks(c.Names(), slices.Sorted(maps.Keys(c.WebhookTopics())), canonical)
+	g := topology.Describe(c.Names(), c.Rekeyed, c.Aliases.On, sources...)
+	if c.Facts.Retention > 0 {
+		g = g.WithArchive(c.Names())
+	}
+	return g.WithWebhooks(c.Names(), slices.Sorted(maps.Keys(c.WebhookTopics())), canonical)
 }
 
 // StreamTopics are the topics of the canonical streams, to which weir's own producers write.

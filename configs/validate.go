@@ -180,6 +180,8 @@ func (l *Loaded) checks() []check {
 		{"outcomes.maturity", c.Outcomes.Maturity >= 0, "is negative"},
 		{"orders.retention", c.Orders.Retention >= 24*time.Hour,
 			"is less than 1d; orders would expire before their payments and shipments arrive"},
+		{"facts.retention", c.Facts.Retention == 0 || c.Facts.Retention >= 24*time.Hour,
+			"is less than 1d; use 0 to turn the archive off"},
 		{"aliases.waiting_time", c.Aliases.WaitingTime >= time.Second, "is less than 1s"},
 		{"aliases.waiting_events", c.Aliases.WaitingEvents >= 1, "is less than 1"},
 		{"aliases.waiting_bytes", c.Aliases.WaitingBytes >= 1<<20, "is less than 1MiB"},

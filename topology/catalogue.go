@@ -39,6 +39,8 @@ const (
 	Holds       = "weir-holds"       // verdicts that were delivered to the shop, by order, compacted; exists if needed
 	Learning    = "weir-learning"    // results of the weekly search for rules and a model, compacted; exists if needed
 
+	Archive = "weir-archive" // orders → view server: expired orders by creation time and id, compacted; exists if needed
+
 	Cases      = "weir-cases"       // what webhook receivers were sent about each case, compacted; exists if needed
 	CaseEvents = "weir-case-events" // view server → webhooks: CloudEvents in JSON, key = case id; exists if needed
 )

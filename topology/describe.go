@@ -175,6 +175,21 @@ func (g Graph) WithWebhooks(n Names, topics, events []string) Graph {
 	return g
 }
 
+// WithArchive adds the topic in which the orders group keeps expired orders for the view server.
+func (g Graph) WithArchive(n Names) Graph {
+	topic := n.In(Archive)
+	g.Topics = append(slices.Clip(g.Topics), TopicNode{topic, State, "created/order_id"})
+	g.Server.Follows = append(slices.Clip(g.Server.Follows), topic)
+	g.Groups, g.Edges = slices.Clone(g.Groups), nil
+	for i, group := range g.Groups {
+		if group.Name == n.In(GroupOrders) {
+			g.Groups[i].Writes = append(slices.Clip(group.Writes), topic)
+		}
+	}
+	g.connect()
+	return g
+}
+
 // JSON is the graph for programs.
 func (g Graph) JSON() ([]byte, error) { return json.MarshalIndent(g, "", "  ") }
 

@@ -140,6 +140,7 @@ var otherTopics = []TopicErasure{
 	{Incidents, ReplaceValues},       // marks are free text
 	{IncidentEvents, AwaitRetention}, // they quote marks
 	{Learning, ReplaceValues},        // rules may quote frequent values of custom fields
+	{Archive, ReplaceValues},         // customer ids and email hashes, with facts.keep_customers
 	{DeadLetters, DropRecords},
 	{Audit, AnonymizeRecords},
 	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/cmd/weir/internal/archive"
 	"weir/cmd/weir/internal/forget"
 	"weir/cmd/weir/internal/metricbook"
 	"weir/cmd/weir/internal/pipeline"
@@ -18,6 +19,7 @@ import (
 	"weir/topology/rule"
 	"weir/views/api"
 	"weir/views/books"
+	"weir/views/election"
 	"weir/views/lists"
 	"weir/views/status"
 )
@@ -136,6 +138,20 @@ func (a *app) watchGroups() {
 func runProcessors(ctx context.Context, a *app) error {
 	deps := a.deps()
 	deps.Rebuilds = rebuild.NewTracker(&a.Config, a.log)
+	if slices.Contains(a.Groups, "orders") && !a.Process.StockGoka { // stock goka has no timers
+		var keeper *archive.Keeper
+		err := a.despiteOutages(ctx, func(ctx context.Context) (err error) {
+			keeper, err = archive.Open(ctx, &a.Config, a.log)
+			return err
+		})
+		if ctx.Err() != nil {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		deps.Archive = &keeper.Settings
+		defer election.Background(ctx, keeper.Run)()
+	}
 	runtimes, err := pipeline.Processors(&a.Config, deps)
 	if err != nil {
 		return err

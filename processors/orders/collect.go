@@ -87,6 +87,9 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 			return err
 		}
 	}
+	if err := g.checkArchive(tx); err != nil {
+		return err
+	}
 	if err := g.fillSome(tx); err != nil {
 		return err
 	}

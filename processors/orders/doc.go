@@ -31,6 +31,8 @@
 //	status.go    changes of risk status, which view servers send
 //	rescan.go    checks stored orders against changed rules
 //	deadline.go  when a row needs its timer
+//	archive.go   writes deleted orders to weir-archive, and notes which are missing there
+//	archived.go  the records of that topic; pure
 //	limits.go    how large a row may become
 //	omitted.go   details of an event that could not be read
 //	processor.go reads and writes rows around Step, on Kafka and in the simulator

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lovoo/goka"
+	"github.com/lovoo/goka/codec"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
@@ -39,6 +40,7 @@ type Group struct {
 	Logger   *slog.Logger
 	Erasures *erasure.Requests // nil: none are carried out
 	Rebuilds logic.Rebuilds    // nil if no table was rebuilt
+	Archive  *Archive          // nil: expired orders are only deleted
 	// SendEach sends deltas and observations with every record instead of at the commit: for a plain goka processor,
 	// which has no hooks.
 	SendEach bool
@@ -80,6 +82,9 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 		}
 		if rt.Forwarding() || len(upstream) > 0 {
 			edges = append(edges, l.Forwarded(forwarded))
+		}
+		if g.Archive != nil && g.Archive.Retention > 0 {
+			edges = append(edges, goka.Output(goka.Stream(g.Names.In(topology.Archive)), new(codec.Bytes)))
 		}
 		return edges
 	}

@@ -37,6 +37,7 @@ type processor struct {
 
 	judging  uint64       // hash of the active order rules
 	unjudged atomic.Bool  // a scan after a rule change is pending
+	unnoted  atomic.Bool  // the notes on the archive have to be checked
 	assigned atomic.Int64 // incremented whenever the shards' cached state may be stale
 }
 
@@ -47,6 +48,7 @@ type shard struct {
 	out          Output
 	counting     counting
 	imports      importLog
+	archive      archiveLog
 	importedAt   event.UnixMilli // the watermark at which this transaction counted history; 0 if it didn't
 	historyAt    event.UnixMilli // wall time of the last event that was late on purpose
 	observed     outbox
@@ -59,7 +61,10 @@ func (s *shard) settle(g *processor, p logic.Partition) error {
 	if err := s.counting.settle(g, p); err != nil {
 		return err
 	}
-	return s.imports.load(g, p)
+	if err := s.imports.load(g, p); err != nil {
+		return err
+	}
+	return s.archive.load(g, p, s.imports.row)
 }
 
 // forgetEvents releases the most recent events. Their strings point into fetch buffers, and would keep those in memory.
@@ -221,7 +226,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	}
 	s.open.keep()
 	s.flagHistory(p, in)
-	if err := s.imports.noteDeleted(p, s.out.deleted); err != nil {
+	if err := s.retire(g, p, r.Key, s.out.deleted, row); err != nil {
 		return err
 	}
 	if err := s.collect(p, r.Key); err != nil || !g.SendEach {
@@ -402,7 +407,7 @@ func (g *processor) Timer(p logic.Partition, key string, stored []byte) error {
 		return write(p, key, row)
 	}
 	g.expire(p)
-	if err := s.imports.noteDeleted(p, ordersOf(row)); err != nil {
+	if err := s.retire(g, p, key, ordersOf(row), nil); err != nil {
 		return err
 	}
 	if n := Uncounted(row); n > 0 { // their order never arrived

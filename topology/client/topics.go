@@ -40,6 +40,8 @@ type TopicSpec struct {
 	// Retention and RetentionBytes bound a stream; 0 leaves the cluster's default. RetentionBytes is for one partition.
 	Retention      time.Duration
 	RetentionBytes int64
+	// CompactWithin limits how long replaced records stay in a compacted topic; 0 leaves the cluster's default.
+	CompactWithin time.Duration
 }
 
 const maxReplication = 3
@@ -254,6 +256,9 @@ func (s TopicSpec) Configs(replication int16) map[string]*string {
 	}
 	if s.Retention > 0 {
 		c["retention.ms"] = value(strconv.FormatInt(s.Retention.Milliseconds(), 10))
+	}
+	if s.CompactWithin > 0 {
+		c["max.compaction.lag.ms"] = value(strconv.FormatInt(s.CompactWithin.Milliseconds(), 10))
 	}
 	if s.RetentionBytes > 0 {
 		c["retention.bytes"] = value(strconv.FormatInt(s.RetentionBytes, 10))

@@ -221,7 +221,9 @@ func (s *Source) sample(ctx context.Context, groups []groupView) (*asked, error)
 	}
 	var topics []string
 	for _, t := range s.Graph.Topics {
-		topics = append(topics, t.Name)
+		if t.Name != s.Names.In(topology.Archive) { // older ACLs don't cover it, which would fail the whole request
+			topics = append(topics, t.Name)
+		}
 	}
 	ends, err := s.Admin.ListEndOffsets(ctx, topics...)
 	if err != nil {

@@ -93,6 +93,9 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 		specs = append(specs, client.TopicSpec{Name: t.Name, Partitions: t.Partitions, Replication: replication,
 			Cleanup: t.Cleanup, Retention: time.Duration(t.RetentionMs) * time.Millisecond,
 			RetentionBytes: t.RetentionBytes})
+		if archive := c.Config.ArchiveTopic(); t.Name == archive.Name {
+			specs[len(specs)-1].CompactWithin = archive.CompactWithin
+		}
 	}
 	found, err := existing(ctx, c.Admin, names...)
 	if err != nil {

@@ -115,7 +115,11 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 		return nil, err
 	}
 	var names []string
-	for _, s := range cfg.OptionalTopics() {
+	optional := cfg.OptionalTopics()
+	if cfg.Facts.Retention == 0 { // the archive may have been on before
+		optional = append(optional, cfg.ArchiveTopic())
+	}
+	for _, s := range optional {
 		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() {
 			continue
 		}

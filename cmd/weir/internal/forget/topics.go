@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/erasure"
@@ -57,7 +58,8 @@ func (j *job) stepFor(t topology.TopicErasure) step {
 		return map[string]step{topology.Audit: j.rewriting(anonymizeAudit(j.request), "records anonymized")}[t.Topic]
 	case topology.ReplaceValues:
 		return map[string]step{topology.Lists: j.lists, topology.Incidents: j.ifAllowed(j.marks),
-			topology.Assessments: j.ifAllowed(j.assessments), topology.Learning: j.ifAllowed(j.learned)}[t.Topic]
+			topology.Assessments: j.ifAllowed(j.assessments), topology.Learning: j.ifAllowed(j.learned),
+			topology.Archive: j.ifAllowed(j.archived)}[t.Topic]
 	case topology.AmendRevisions:
 		return map[string]step{topology.Rules: j.book(rulebook.Rules), topology.MetricBook: j.book(rulebook.Metrics),
 			topology.Monitors: j.book(rulebook.Monitors), topology.Panels: j.book(rulebook.Panels)}[t.Topic]
@@ -134,6 +136,18 @@ func (j *job) trimStream(ctx context.Context, topic string, before matches) erro
 
 func (j *job) assessments(ctx context.Context, topic string) error {
 	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record { return assessments.Erase(j.request, record) })
+}
+
+// archived gives the customer's expired orders the same random name as the others, so that cohorts don't change.
+func (j *job) archived(ctx context.Context, topic string) error {
+	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		_, o, err := orders.ParseArchived(record.Key, record.Value)
+		if err != nil || o == nil || !orders.EraseArchived(j.request, o) {
+			return nil
+		}
+		value, _ := o.MarshalVT() // an order that was decoded can be encoded
+		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key, Value: value}
+	})
 }
 
 // learned deletes the results of the weekly search that may quote one of the customer's values.

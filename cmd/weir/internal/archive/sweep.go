@@ -1,0 +1,124 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/processors/orders"
+	"weir/topology/broker"
+	"weir/topology/client"
+	"weir/topology/event"
+)
+
+// Kafka's own retention doesn't fit: it counts from when a record was written, and readers don't see it delete.
+// Sweeps need no lock, because they only remove data. If one races with `weir forget`, a random name may stay until the
+// next sweep.
+
+const (
+	// passBytes limits the memory for the changes of one pass over a partition.
+	passBytes      = 64 << 20
+	recordOverhead = 256
+	sweepTimeout   = 12 * time.Hour
+)
+
+// pass collects the changes that one partition needs. It has to read to the end, because only the last record of each
+// key counts.
+type pass struct {
+	settings  *orders.Archive
+	watermark event.UnixMilli
+	room      int // bytes
+
+	changes   map[string]*kgo.Record
+	keptSince event.UnixMilli
+	resume    int64 // the offset of the first record for which there was no room, or 0
+	isDirty   bool  // some record must go, even if it has been replaced already
+}
+
+func (p *pass) take(r *kgo.Record) {
+	key := string(r.Key)
+	delete(p.changes, key)
+	_, o, err := orders.ParseArchived(r.Key, r.Value)
+	if err != nil || o == nil || p.resume > 0 { // notes stay, and view servers report corrupt records
+		return
+	}
+	var value []byte
+	if end, expired := p.settings.Expired(o, p.watermark); expired {
+		p.keptSince = max(p.keptSince, end)
+	} else if p.settings.KeepCustomers || !orders.DropCustomer(o) {
+		return
+	} else if value, err = o.MarshalVT(); err != nil {
+		return
+	}
+	p.isDirty = true
+	p.changes[key] = &kgo.Record{Topic: r.Topic, Partition: r.Partition, Key: []byte(key), Value: value}
+	if p.room -= 2*len(key) + len(value) + recordOverhead; p.room <= 0 {
+		p.resume = r.Offset + 1
+	}
+}
+
+// sweep deletes the orders that are past facts.retention, and the customers' keys unless the shop keeps them.
+func (k *Keeper) sweep(ctx context.Context, watermark event.UnixMilli) error {
+	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	cl, err := k.kafka.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(kafkaTimeout))
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), k.topic)
+	if err != nil {
+		return err
+	}
+	spans, err := client.NewestSpans(k.topic, starts, ends, math.MaxInt64)
+	if err != nil {
+		return err
+	}
+	changed, isDirty := 0, false
+	for partition, span := range spans {
+		for more := true; more; {
+			p := &pass{settings: &k.Settings, watermark: watermark, room: passBytes, changes: map[string]*kgo.Record{}}
+			if err := k.run(ctx, cl, p, partition, span); err != nil {
+				return err
+			}
+			changed, isDirty = changed+len(p.changes), isDirty || p.isDirty
+			span.From, more = p.resume, 0 < p.resume && p.resume < span.To
+		}
+	}
+	if isEmbedded := k.kafka.Dial != nil; isDirty && isEmbedded {
+		if err := broker.Purge(ctx, cl, k.topic); err != nil && !errors.Is(err, broker.ErrNoPurge) {
+			return err
+		}
+	}
+	if changed > 0 {
+		k.log.Info("archived orders deleted or anonymized", "orders", changed)
+	}
+	return nil
+}
+
+// run reads a span and writes the changes. The note goes first, so no reader takes what remains for complete.
+func (k *Keeper) run(ctx context.Context, cl *kgo.Client, p *pass, partition int32, span client.Span) error {
+	err := client.ReadSpans(ctx, k.kafka, k.topic, map[int32]client.Span{partition: span}, func(rs []*kgo.Record) error {
+		for _, r := range rs {
+			p.take(r)
+		}
+		return nil
+	}, func(int32, int64) {})
+	if err != nil || len(p.changes) == 0 {
+		return err
+	}
+	if p.keptSince > 0 {
+		key, value := orders.ArchiveGap(p.keptSince)
+		note := &kgo.Record{Topic: k.topic, Partition: partition, Key: []byte(key), Value: value}
+		if err := cl.ProduceSync(ctx, note).FirstErr(); err != nil {
+			return err
+		}
+	}
+	return cl.ProduceSync(ctx, slices.Collect(maps.Values(p.changes))...).FirstErr()
+}

@@ -1,0 +1,136 @@
+package orders
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"weir/topology"
+	"weir/topology/event"
+	"weir/topology/logic"
+	"weir/topology/table"
+)
+
+// Archive configures what the group keeps of the orders that it deletes.
+type Archive struct {
+	Retention     time.Duration // after an order's last event; with 0, the group only notes that orders are missing
+	KeepCustomers bool
+	// EmptyAt is a wall-clock time at which the topic had no records, or 0. Whatever was archived before is lost.
+	EmptyAt event.UnixMilli
+	// OnWatermark, if set, is called before each commit on the instance that has the first partition.
+	OnWatermark func(event.UnixMilli)
+}
+
+// Expired reports whether an archived order is past the retention, and returns the end of the day of its last event.
+func (a *Archive) Expired(o *table.Order, watermark event.UnixMilli) (end event.UnixMilli, expired bool) {
+	end = event.UnixMilli((o.LastAtMs/dayMs + 1) * dayMs)
+	return end, a.Retention == 0 || end.Add(a.Retention) <= watermark
+}
+
+// archiveLog is a partition's copy of its row at ArchiveNoteKey.
+type archiveLog struct {
+	note     ArchiveNote
+	isLoaded bool
+	assigned int64 // processor.assigned when the row was read
+}
+
+// load reads the note, and adds to it the orders that were deleted without it: by an earlier version of weir, or
+// together with the archive's topic.
+func (l *archiveLog) load(g *processor, p logic.Partition, imports *table.Imports) error {
+	assigned := g.assigned.Load()
+	if g.Archive == nil || l.isLoaded && l.assigned == assigned {
+		return nil
+	}
+	stored, err := p.Get(ArchiveNoteKey)
+	if err != nil {
+		return err
+	}
+	l.note, _ = ParseArchiveNote([]byte(ArchiveNoteKey), stored)
+	l.isLoaded, l.assigned = true, assigned
+	next := l.note.withDeleted(imports)
+	// A partition that was just added has no events yet. The others have the notes on the orders that it took over.
+	if l.note.Written == 0 && p.Counter(CounterEvents) > 0 {
+		next.TableSince = max(next.TableSince, event.UnixMilli(imports.UntrackedMs))
+	}
+	if next != l.note || l.note.Written < g.Archive.EmptyAt {
+		next.KeptSince = next.TableSince
+	}
+	if next == l.note && next.Written != 0 && next.KeptSince == 0 {
+		return nil
+	}
+	l.note.KeptSince = 0 // repeats the copy, which the archive lacks if it was off
+	return l.save(g, p, next)
+}
+
+// withDeleted returns a note that accounts for all of the partition's deleted orders.
+func (n ArchiveNote) withDeleted(imports *table.Imports) ArchiveNote {
+	n.Days = 0
+	for span := range slices.Chunk(imports.DeletedDays, 2) {
+		n.Days += span[1] - span[0] + 1
+		n.TableSince = max(n.TableSince, event.UnixMilli(span[1]*dayMs)) // a span ends a day after its events
+	}
+	return n
+}
+
+func (l *archiveLog) save(g *processor, p logic.Partition, next ArchiveNote) error {
+	if next.KeptSince > l.note.KeptSince && g.Archive.Retention > 0 {
+		key, value := ArchiveGap(next.KeptSince)
+		p.Emit(topology.Archive, key, value, nil)
+	}
+	next.Written = max(event.UnixMilli(p.Now().UnixMilli()), g.Archive.EmptyAt)
+	l.note = next
+	value, err := json.Marshal(next)
+	if err != nil {
+		return err
+	}
+	return p.Set(ArchiveNoteKey, value)
+}
+
+// retire archives orders in the transaction that deletes them. The row is what remains under their id, or nil.
+func (s *shard) retire(g *processor, p logic.Partition, id string, deleted []*table.Order, row *table.Order) error {
+	if err := s.imports.noteDeleted(p, deleted); err != nil || len(deleted) == 0 || g.Archive == nil {
+		return err
+	}
+	all, next := deleted, s.archive.note.withDeleted(s.imports.row)
+	if row != nil {
+		all = slices.Concat(deleted, ordersOf(row))
+	}
+	for i, o := range deleted {
+		if !slices.ContainsFunc(o.Entries, (*table.Entry).GetCounted) {
+			continue
+		}
+		kept := Archived(o, g.Archive.KeepCustomers)
+		if end, expired := g.Archive.Expired(kept, p.Watermark()); expired {
+			next.KeptSince = max(next.KeptSince, end)
+			continue
+		}
+		value, err := kept.MarshalVT()
+		if err != nil {
+			return err
+		}
+		p.Emit(topology.Archive, archiveKey(id, o, all[i+1:]), value, nil)
+	}
+	if next == s.archive.note {
+		return nil
+	}
+	return s.archive.save(g, p, next)
+}
+
+// checkArchive updates the notes of newly assigned partitions, so that they don't wait for a quiet shop's next event.
+func (g *processor) checkArchive(tx logic.Transaction) error {
+	if g.Archive == nil {
+		return nil
+	}
+	isDue := g.unnoted.Swap(false)
+	for _, p := range tx.Partitions() {
+		if p.Number() == 0 && g.Archive.OnWatermark != nil {
+			g.Archive.OnWatermark(p.Watermark())
+		}
+		if isDue && p.Counter(CounterEvents) > 0 {
+			if err := g.shard(p.Number()).settle(g, p); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
