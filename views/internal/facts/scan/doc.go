@@ -1,0 +1,20 @@
+// Package scan runs queries on the tables of facts, one column of one block at a time. If a query's state outgrows its
+// memory, it makes several passes over the table, each for a range of hashes.
+//
+//	engine.go     Engine, its limits, and the loop over passes
+//	parse.go      the syntax of conditions and values
+//	plan.go       checks a query and binds it to columns
+//	frame.go      the block being read, with its stored and computed columns
+//	fields.go     the fields that a query can name
+//	literal.go    numbers and times as text
+//	calendar.go   windows and parts of dates
+//	customers.go  each customer's first order
+//	money.go      major units and exchange rates
+//	filter.go     conditions
+//	pass.go       aggregates one share of the groups
+//	groups.go     finds each row's group
+//	aggregate.go  the functions
+//	hashes.go     a compact table of hashes
+//	ranking.go    sorts and limits the groups
+//	list.go       the orders behind a query
+package scan

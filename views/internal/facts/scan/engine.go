@@ -1,0 +1,108 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"runtime"
+	"time"
+
+	"weir/views/internal/facts"
+	"weir/views/query"
+)
+
+// The limits of one query.
+const (
+	DefaultMemory  = 128 << 20
+	DefaultTimeout = 30 * time.Second
+
+	maxBy         = 8
+	maxValues     = 64
+	maxConditions = 64
+	maxPasses     = 64 // over groups, and over distinct values
+)
+
+// slots limits how many queries run at once, so that they leave memory and cores for the rest of the process.
+var slots = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/2, 2), 4))
+
+// Engine runs queries. The zero value has the default limits and no exchange rates. An error that the asker can fix is
+// a *query.ParamError.
+type Engine struct {
+	Exchange query.Exchange
+	Memory   int           // bytes per query
+	Timeout  time.Duration // includes the wait for other queries
+}
+
+// stateLimit returns the memory for groups, sets and results. The rest is for the block being read.
+func (e Engine) stateLimit() int { return cmp.Or(e.Memory, DefaultMemory) / 8 * 5 }
+
+// Run answers a query.
+func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (result facts.Result, err error) {
+	p, err := newPlan(src, q, e)
+	if err != nil {
+		return result, err
+	}
+	err = e.admit(ctx, func(ctx context.Context) error {
+		result, err = p.run(ctx)
+		return err
+	})
+	return result, err
+}
+
+// admit waits for a free slot, and runs the work under the deadline.
+func (e Engine) admit(parent context.Context, work func(context.Context) error) error {
+	timeout := cmp.Or(e.Timeout, DefaultTimeout)
+	ctx, cancel := context.WithTimeout(parent, timeout)
+	defer cancel()
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-ctx.Done():
+		return cmp.Or[error](parent.Err(), &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
+			Detail: "the server is busy with other queries; try again shortly"})
+	}
+	err := work(ctx)
+	if errors.Is(err, context.DeadlineExceeded) && parent.Err() == nil {
+		return invalid("from", "the query took longer than %s; use a shorter range, or fewer fields and values",
+			timeout)
+	}
+	return err
+}
+
+// run aggregates all groups. A pass that runs out of memory is repeated with half as many groups or distinct values,
+// and the later passes keep that size.
+func (p *plan) run(ctx context.Context) (facts.Result, error) {
+	groups, valuePasses := share{0, shards}, 1
+	for groups.from < shards {
+		err := newPass(p, groups).run(ctx, valuePasses)
+		width := groups.to - groups.from
+		switch {
+		case err == nil:
+			groups = share{groups.to, groups.to + width}
+		case errors.Is(err, errManyGroups) && width > shards/maxPasses:
+			groups.to -= width / 2
+		case errors.Is(err, errManyValues) && valuePasses < maxPasses:
+			valuePasses *= 2
+		default:
+			return facts.Result{}, err
+		}
+	}
+	p.result.Groups, p.result.Total = p.ranking.groups(), p.ranking.total
+	return p.result, nil
+}
+
+// The ways to run out of memory.
+var (
+	errManyGroups = invalid("by", "the query has too many groups to fit in memory; "+
+		"use a shorter range, a longer window, a filter, or fewer fields")
+	errManyValues = invalid("value", "the query has too many distinct values to fit in memory; "+
+		"use a shorter range or a filter")
+	errManyCustomers = invalid("to", "there are too many customers to find their first orders; "+
+		"use an earlier end, or query the Parquet sink's files")
+)
+
+func invalid(param, format string, args ...any) error {
+	return &query.ParamError{Param: param, Detail: fmt.Sprintf(format, args...), Status: http.StatusUnprocessableEntity}
+}

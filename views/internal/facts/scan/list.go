@@ -1,0 +1,96 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"weir/views/internal/facts"
+)
+
+const defaultPage, maxPage = 50, 200_000
+
+// Page is part of a list of orders. Its last key is the cursor for the next page.
+type Page struct {
+	Keys  []facts.Key
+	Total int // the number of orders on all pages
+	More  bool
+}
+
+// List returns the orders that have a row in the query's period that passes its conditions, newest first. It starts
+// after the given key, unless that is zero.
+func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after facts.Key) (page Page, err error) {
+	if q.Limit < 0 || q.Limit > maxPage {
+		return page, invalid("limit", "must be a number from 1 to %d", maxPage)
+	}
+	f, err := newFrame(src, q, e.stateLimit())
+	if err != nil {
+		return page, err
+	}
+	if q.Table != facts.Orders {
+		orders := f.orderNumbers()
+		f.filters = append(f.filters, func(rows []int32) []int32 {
+			order := orders.numbers()
+			return slices.CompactFunc(rows, func(a, b int32) bool { return order[a] == order[b] })
+		})
+	}
+	if after == (facts.Key{}) {
+		after.CreatedAt = highest
+	}
+	limit := cmp.Or(q.Limit, defaultPage)
+	// Ids take the longest to read, so the first scan finds out which blocks have the page's orders.
+	err = e.admit(ctx, func(ctx context.Context) error {
+		times, total, err := f.newestTimes(ctx, after.CreatedAt, limit+1)
+		if err != nil || total == 0 {
+			return err
+		}
+		keys, err := f.keysAt(ctx, append(times, after.CreatedAt), after, limit+1)
+		page = Page{Keys: keys[:min(len(keys), limit)], Total: total, More: len(keys) > limit}
+		return err
+	})
+	return page, err
+}
+
+// newestTimes returns the last n creation times before a bound, oldest first, and the number of all matching orders.
+func (f *frame) newestTimes(ctx context.Context, before int64, n int) (times []int64, total int, err error) {
+	created := f.stored(facts.CreatedAt)
+	newest := best[int64]{limit: n, compare: func(a, b int64) int { return cmp.Compare(b, a) }}
+	err = f.scan(ctx, func() error {
+		total += len(f.rows)
+		at := created.numbers()
+		for _, r := range slices.Backward(f.rows) {
+			if at[r] < before && newest.wants(at[r]) {
+				newest.add(at[r])
+			}
+		}
+		return nil
+	})
+	slices.Reverse(newest.sorted())
+	return newest.items, total, err
+}
+
+// keysAt returns the first n keys after the cursor, from the blocks that may have one of the ascending creation times.
+func (f *frame) keysAt(ctx context.Context, times []int64, after facts.Key, n int) ([]facts.Key, error) {
+	created, ids := f.stored(facts.CreatedAt), f.stored(facts.OrderID)
+	f.filters = slices.Insert(f.filters, 0, between(created, times[0], after.CreatedAt))
+	f.read.Skip = func(block facts.Period) bool {
+		i, _ := slices.BinarySearch(times, cmp.Or(block.From, lowest))
+		return i == len(times) || times[i] >= cmp.Or(block.To, highest)
+	}
+	newest := best[facts.Key]{limit: n, compare: newestFirst}
+	err := f.scan(ctx, func() error {
+		at, v := created.numbers(), ids.text()
+		for _, r := range f.rows {
+			key := facts.Key{ID: string(v.Entry(v.Codes[r])), CreatedAt: at[r]}
+			if newestFirst(after, key) < 0 && newest.wants(key) {
+				newest.add(key)
+			}
+		}
+		return nil
+	})
+	return newest.sorted(), err
+}
+
+func newestFirst(a, b facts.Key) int {
+	return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), cmp.Compare(b.ID, a.ID))
+}

@@ -1,0 +1,191 @@
+package scan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/topology/window"
+	"weir/views/internal/facts"
+	"weir/views/query"
+)
+
+// majorDecimals is the most decimals that any currency has.
+const majorDecimals = 4
+
+// major binds an amount in major units, so that 100 means 100 euros or 100 yen.
+func (f *frame) major(c *column) *column {
+	def, currency := c.Column, f.stored(facts.Currency)
+	def.Decimals = majorDecimals
+	var scales []struct{ factor, limit int64 }
+	return f.computed("major "+c.Name, def, func(out []int64) {
+		in, v := c.numbers(), currency.text()
+		scales = extend(scales[:0], v.Entries())
+		for _, r := range f.rows {
+			s := &scales[v.Codes[r]]
+			if s.factor == 0 {
+				exponent, _ := event.Exponent(string(v.Entry(v.Codes[r])))
+				s.factor = int64(math.Pow10(majorDecimals - exponent))
+				s.limit = highest / s.factor
+			}
+			if out[r] = in[r]; in[r] != facts.Missing {
+				out[r] = min(max(in[r], -s.limit), s.limit) * s.factor
+			}
+		}
+	})
+}
+
+// converter converts a frame's money to the base currency.
+type converter struct {
+	query.Exchange
+	f       *frame
+	rateIDs *column // each row's index into rates: 0 for the base currency, and unknown without a rate
+	rates   []dayRate
+	ids     map[currencyDay]int64
+	amounts []*column // the columns that are converted
+	missing []string  // sorted currencies of the amounts without a rate
+	err     error     // set if an amount was too large
+}
+
+type currencyDay struct {
+	currency string
+	day      event.UnixMilli
+}
+
+type dayRate struct {
+	currency string
+	rate     event.Rate
+}
+
+func newConverter(f *frame, exchange query.Exchange) *converter {
+	x := &converter{Exchange: exchange, f: f, rates: []dayRate{{}}, ids: map[currencyDay]int64{}}
+	currency, times := f.stored(facts.Currency), f.time()
+	var recent []struct{ from, to, id int64 } // for each code
+	x.rateIDs = f.computed("rate id", facts.Column{}, func(out []int64) {
+		v, at := currency.text(), times.numbers()
+		recent = extend(recent[:0], v.Entries())
+		for _, r := range f.rows {
+			last := &recent[v.Codes[r]]
+			if at[r] < last.from || at[r] >= last.to {
+				last.from, last.to, last.id = x.find(v.Entry(v.Codes[r]), at[r])
+			}
+			out[r] = last.id
+		}
+	})
+	return x
+}
+
+// find returns the id of a currency's rate at a time, and the period in which it applies.
+func (x *converter) find(currency []byte, at int64) (from, to, id int64) {
+	switch {
+	case string(currency) == x.Base:
+		return lowest, highest, 0
+	case x.Rate == nil:
+		return lowest, highest, facts.Missing
+	}
+	day := window.Floor(event.UnixMilli(at), 24*time.Hour)
+	id, ok := x.ids[currencyDay{string(currency), day}]
+	if !ok {
+		code := string(currency)
+		id = facts.Missing
+		if rate, ok := x.Rate(code, day); ok {
+			id, x.rates = int64(len(x.rates)), append(x.rates, dayRate{code, rate})
+		}
+		x.ids[currencyDay{code, day}] = id
+	}
+	return int64(day), int64(day.Add(24 * time.Hour)), id
+}
+
+func (x *converter) convert(minor, rateID int64) int64 {
+	r := x.rates[rateID]
+	base, ok := r.rate.Exchange(minor, r.currency, x.Base)
+	if !ok {
+		x.overflow(rateID)
+	}
+	return base
+}
+
+func (x *converter) overflow(rateID int64) {
+	x.err = invalid("convert", "the total in %s is too large to convert to %s; omit convert", x.rates[rateID].currency,
+		x.Base)
+}
+
+// inBase binds an amount that is converted row by row, for the functions that don't add amounts up.
+func (x *converter) inBase(c *column) *column {
+	def := c.Column
+	def.Name = "converted " + c.Name
+	return x.f.computed(def.Name, def, func(out []int64) {
+		in, ids := c.numbers(), x.rateIDs.numbers()
+		for _, r := range x.f.rows {
+			switch {
+			case in[r] == facts.Missing || ids[r] == facts.Missing:
+				out[r] = facts.Missing
+			case ids[r] == 0:
+				out[r] = in[r]
+			default:
+				out[r] = x.convert(in[r], ids[r])
+			}
+		}
+	})
+}
+
+// leftOut counts the selected rows that have money but no rate, and notes their currencies.
+func (x *converter) leftOut() (n int64) {
+	ids, v := x.rateIDs.numbers(), x.f.stored(facts.Currency).text()
+	noted := make([]bool, v.Entries())
+	for _, r := range x.f.rows {
+		hasMoney := func(c *column) bool { return c.numbers()[r] != facts.Missing && c.numbers()[r] != 0 }
+		if ids[r] != facts.Missing || !slices.ContainsFunc(x.amounts, hasMoney) {
+			continue
+		}
+		if n++; !noted[v.Codes[r]] {
+			noted[v.Codes[r]] = true
+			code := cmp.Or(string(v.Entry(v.Codes[r])), metric.None)
+			if i, found := slices.BinarySearch(x.missing, code); !found {
+				x.missing = slices.Insert(x.missing, i, code)
+			}
+		}
+	}
+	return n
+}
+
+// convertedSum adds up each currency's money by UTC day before converting it, so it rounds exactly as metrics do.
+type convertedSum struct {
+	sum
+	x       *converter
+	foreign map[[2]int32]int64 // by group and rate id
+}
+
+func (a *convertedSum) add(rows, groups []int32) {
+	in, ids := a.of.numbers(), a.x.rateIDs.numbers()
+	for _, r := range rows {
+		t := &a.groups[groups[r]]
+		switch {
+		case in[r] == facts.Missing || ids[r] == facts.Missing:
+			t.unknown = true
+			continue
+		case ids[r] == 0:
+			t.add(in[r])
+		default:
+			key := [2]int32{groups[r], int32(ids[r])}
+			before := a.foreign[key]
+			if a.foreign[key] = before + in[r]; (before+in[r] > before) != (in[r] > 0) {
+				a.x.overflow(ids[r])
+			}
+		}
+		t.count++
+	}
+}
+
+func (a *convertedSum) bytes() int { return a.sum.bytes() + 40*len(a.foreign) }
+
+func (a *convertedSum) value(group int, of *facts.Aggregate) float64 {
+	for key, minor := range a.foreign {
+		a.groups[key[0]].add(a.x.convert(minor, int64(key[1])))
+	}
+	a.foreign = nil
+	return a.sum.value(group, of)
+}

@@ -1,0 +1,146 @@
+package scan
+
+import (
+	"context"
+	"slices"
+)
+
+// batchRows is how many rows are aggregated between checks of memory and time.
+const batchRows = 4096
+
+// pass aggregates the groups of one share.
+type pass struct {
+	*plan
+	grouper          grouper
+	accumulators     []accumulator // one for each input
+	sets             []*distinct
+	distributions    []*quantiles
+	onlySets         bool // an earlier scan has finished the other accumulators
+	matched, leftOut int64
+	batch, subset    []int32
+}
+
+func newPass(p *plan, groups share) *pass {
+	s := &pass{plan: p, grouper: grouper{columns: p.keys, share: groups, offsets: []uint32{0}}}
+	if len(p.keys) == 0 {
+		s.grouper.find(0) // a total exists even without rows
+	}
+	for _, in := range p.inputs {
+		a := in.start()
+		a.grow(s.grouper.len())
+		s.accumulators = append(s.accumulators, a)
+		switch a := a.(type) {
+		case *distinct:
+			s.sets = append(s.sets, a)
+		case *quantiles:
+			s.distributions = append(s.distributions, a)
+		}
+	}
+	if c := p.customers; c != nil {
+		c.sets = slices.DeleteFunc(slices.Clone(s.sets), func(a *distinct) bool { return a.hashes != c.hashes })
+	}
+	return s
+}
+
+// run scans the table once for each share of distinct values, and then adds its groups to the plan's result.
+func (s *pass) run(ctx context.Context, valuePasses int) error {
+	for i := range valuePasses {
+		s.onlySets = i > 0
+		for _, set := range s.sets {
+			set.forget()
+			set.share = share{i * shards / valuePasses, (i + 1) * shards / valuePasses}
+		}
+		if err := s.scan(ctx, func() error { return s.addBlock(ctx) }); err != nil {
+			return err
+		}
+	}
+	if err := s.rank(ctx); err != nil {
+		return err
+	}
+	for _, a := range s.distributions {
+		s.result.Approximate = s.result.Approximate || a.sketchBytes > 0
+	}
+	if c := s.result.Converted; c != nil {
+		c.Count, c.Of, c.Missing = s.matched-s.leftOut, s.matched, s.converter.missing
+		return s.converter.err
+	}
+	return nil
+}
+
+func (s *pass) addBlock(ctx context.Context) error {
+	if s.converter != nil && !s.onlySets {
+		s.matched += int64(len(s.rows))
+		s.leftOut += s.converter.leftOut()
+	}
+	s.grouper.prepare(s.frame)
+	for rows := range slices.Chunk(s.rows, batchRows) {
+		s.batch = s.grouper.assign(s.batch[:0], rows)
+		for i, a := range s.accumulators {
+			if _, isSet := a.(*distinct); s.onlySets && !isSet {
+				continue
+			}
+			s.subset = append(s.subset[:0], s.batch...)
+			for _, keep := range s.inputs[i].filters {
+				s.subset = keep(s.subset)
+			}
+			a.grow(s.grouper.len())
+			a.add(s.subset, s.grouper.ofRow)
+		}
+		if err := s.checkLimits(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkLimits makes room by sketching quantiles if it must. If that isn't enough, the error says what to split.
+func (s *pass) checkLimits(ctx context.Context) error {
+	room := s.limit - s.ranking.bytes
+	if s.customers != nil {
+		room -= s.customers.bytes()
+	}
+	if groups, sets := s.bytes(); groups+sets <= room {
+		return ctx.Err()
+	}
+	for _, a := range s.distributions {
+		if a.valueBytes > room/16/len(s.distributions) {
+			a.compress()
+		}
+	}
+	switch groups, sets := s.bytes(); {
+	case groups+sets <= room/8*7: // with less to spare, every batch would compress again
+		return ctx.Err()
+	case sets > groups:
+		return errManyValues
+	}
+	return errManyGroups
+}
+
+func (s *pass) bytes() (groups, sets int) {
+	for _, a := range s.accumulators {
+		groups += a.bytes()
+	}
+	for _, a := range s.sets {
+		sets += 8 * a.seen.capacity
+	}
+	return groups + s.grouper.bytes(), sets
+}
+
+func (s *pass) rank(ctx context.Context) error {
+	values := make([]float64, len(s.values))
+	for group := range s.grouper.len() {
+		read := func(t *term) float64 { return s.accumulators[t.input].value(group, &t.Aggregate) / t.scale }
+		for i, terms := range s.values {
+			if values[i] = read(&terms[0]); len(terms) > 1 {
+				values[i] = divide(values[i], read(&terms[1]))
+			}
+		}
+		if err := s.ranking.add(ranked{s.grouper.keyOf(group), values}); err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
