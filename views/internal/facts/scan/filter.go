@@ -142,3 +142,28 @@ func known(c *column) filter {
 	}
 	return between(c, lowest, highest)
 }
+
+// anyOf keeps the rows that pass all filters of at least one alternative.
+func (f *frame) anyOf(alternatives [][]filter) filter {
+	var passed []bool
+	var subset []int32
+	return func(rows []int32) []int32 {
+		passed = extend(passed[:0], f.size)
+		for _, filters := range alternatives {
+			subset = passing(subset, rows, filters)
+			for _, r := range subset {
+				passed[r] = true
+			}
+		}
+		return slices.DeleteFunc(rows, func(r int32) bool { return !passed[r] })
+	}
+}
+
+// passing returns a copy of the rows that pass all filters, reusing the buffer.
+func passing(buffer, rows []int32, filters []filter) []int32 {
+	buffer = append(buffer[:0], rows...)
+	for _, keep := range filters {
+		buffer = keep(buffer)
+	}
+	return buffer
+}

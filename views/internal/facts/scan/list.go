@@ -17,13 +17,16 @@ type Page struct {
 	More  bool
 }
 
-// List returns the orders that have a row in the query's period that passes its conditions, newest first. It starts
-// after the given key, unless that is zero.
+// List returns the orders that have a row in the query's period that passes its conditions, newest first. If the query
+// has values, the row must also count towards one of them. The page starts after the given key, unless that is zero.
 func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after facts.Key) (page Page, err error) {
 	if q.Limit < 0 || q.Limit > maxPage {
 		return page, invalid("limit", "must be a number from 1 to %d", maxPage)
 	}
 	f, err := newFrame(src, q, e.stateLimit())
+	if err == nil {
+		err = f.keepCounted(q.Values)
+	}
 	if err != nil {
 		return page, err
 	}
@@ -49,6 +52,28 @@ func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after
 		return err
 	})
 	return page, err
+}
+
+// keepCounted adds a filter for the rows that any of the values' aggregates uses.
+func (f *frame) keepCounted(values []facts.Value) error {
+	var alternatives [][]filter
+	for _, v := range values {
+		for _, a := range aggregates(v) {
+			where := slices.Clip(a.Where)
+			if a.Field != "" && a.Field != facts.OrderID {
+				where = append(where, facts.Condition{Field: a.Field, Operator: facts.IsNot, Values: []string{""}})
+			}
+			filters, err := f.conditions("value", where)
+			if err != nil {
+				return err
+			}
+			alternatives = append(alternatives, filters)
+		}
+	}
+	if len(alternatives) > 0 {
+		f.filters = append(f.filters, f.anyOf(alternatives))
+	}
+	return nil
 }
 
 // newestTimes returns the last n creation times before a bound, oldest first, and the number of all matching orders.

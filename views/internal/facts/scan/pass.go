@@ -79,10 +79,7 @@ func (s *pass) addBlock(ctx context.Context) error {
 			if _, isSet := a.(*distinct); s.onlySets && !isSet {
 				continue
 			}
-			s.subset = append(s.subset[:0], s.batch...)
-			for _, keep := range s.inputs[i].filters {
-				s.subset = keep(s.subset)
-			}
+			s.subset = passing(s.subset, s.batch, s.inputs[i].filters)
 			a.grow(s.grouper.len())
 			a.add(s.subset, s.grouper.ofRow)
 		}
