@@ -25,10 +25,10 @@ metrics:
     labels: [region, country, channel, currency]
 
   - name: customers
-    help: Distinct customers who placed an order.
+    help: Distinct customers who placed an order. Guests count by their email address.
     unit: customers
     on: order.created
-    value: distinct(customer_id)
+    value: distinct(customer)
     labels: [region, country]
 
   - name: items_sold

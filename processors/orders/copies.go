@@ -117,6 +117,11 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 		e.Topic, e.Elsewhere, e.Offset, e.ArrivedAtMs = first.Topic, first.Elsewhere, first.Offset, first.ArrivedAtMs
 		e.Presumed, e.PartId = first.Presumed, cmp.Or(first.PartId, second.PartId)
 	}
+	if statedAmount(e) == statedAmount(other) {
+		e.Breakdown = cmp.Or(first.Breakdown, second.Breakdown)
+	} else {
+		e.Breakdown = first.Breakdown
+	}
 	if !other.NoAmount && other.Currency != "" && (wins || e.NoAmount || isOfOtherSource && e.Currency == "") {
 		e.Currency, e.NoAmount, e.StatedMinor = other.Currency, false, other.StatedMinor
 		if !e.Summary { // see allocateSummaries

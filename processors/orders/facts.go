@@ -104,7 +104,7 @@ func takeFacts(row *table.Order, ev *event.Event, created bool) {
 		item.ProductId, item.Category, item.SellerId = from.ProductID, from.Category, from.SellerID
 		item.Quantity, item.PriceMinor = from.Quantity, from.PriceMinor
 		item.AmountMinor, item.NoPrice = from.AmountMinor, from.NoPrice
-		item.CostMinor, item.HasCost = from.CostMinor, from.HasCost
+		item.CostMinor, item.HasCost, item.Name = from.CostMinor, from.HasCost, from.Name
 	}
 }
 

@@ -142,19 +142,7 @@ func recount(row *table.Order, add func(*metric.Facts)) {
 
 // Counted runs the callback for each metric contribution of one order, without the earlier orders that had its id.
 func Counted(o *table.Order, add func(*metric.Facts)) {
-	for _, e := range o.Entries {
-		if !e.Counted {
-			continue
-		}
-		f := metric.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: o, Entry: e, NoTotal: e.NoTotal}
-		if !e.Undone {
-			add(&f)
-		}
-		if e.Unanswered {
-			f.Unanswered, f.NoTotal = true, false
-			add(&f)
-		}
-	}
+	metric.CountedEvents(o, add)
 	for stage := StageCreated; stage <= StageDelivered; stage <<= 1 {
 		if o.Stages&stage != 0 {
 			add(&metric.Facts{At: event.UnixMilli(o.CreatedAtMs), Order: o, Stage: stageNames[stage]})

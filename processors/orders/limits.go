@@ -8,11 +8,11 @@ import (
 // unless told otherwise, the client sends 1,000,012.
 const maxRowBytes = 640 << 10
 
-// What a row can hold without being measured, which costs as much as encoding it: an entry has at most 15 texts of
-// 1 KiB and 5 KiB of attributes, an item three texts. With maxRaisedBytes both they and maxRowBytes stay below what the
+// What a row can hold without being measured, which costs as much as encoding it: an entry has at most 16 texts of
+// 1 KiB and 5 KiB of attributes, an item four texts. With maxRaisedBytes both they and maxRowBytes stay below what the
 // client sends.
 const (
-	unmeasuredEntries = 32
+	unmeasuredEntries = 30
 	unmeasuredItems   = 16
 )
 
@@ -27,12 +27,13 @@ func overflows(row *table.Order, in *Input) bool {
 	grows := entry + len(in.Record.Topic) + len(ev.ID) + len(ev.Method) + len(ev.PaymentID) + len(ev.DeclineCode) + len(ev.Carrier) + len(ev.ShipmentID) +
 		len(ev.CancelReason) + len(card.Fingerprint) + len(card.BIN) + len(card.Last4) + len(card.Funding) +
 		len(client.IP) + len(client.DeviceID) + len(client.SessionID) + len(client.UserAgent) +
-		len(partID(ev)) + len(ev.CustomerID) + len(ev.EmailHash) + len(ev.EmailDomain)
+		len(partID(ev)) + len(ev.CustomerID) + len(ev.EmailHash) + len(ev.EmailDomain) + len(card.Brand)
 	for _, a := range ev.Attributes {
 		grows += item + len(a.Name) + len(a.Value)
 	}
 	for i := range ev.Items {
-		grows += item + len(ev.Items[i].ProductID) + len(ev.Items[i].Category) + len(ev.Items[i].SellerID)
+		grows += item + len(ev.Items[i].ProductID) + len(ev.Items[i].Category) + len(ev.Items[i].SellerID) +
+			len(ev.Items[i].Name)
 	}
 	return row.SizeVT()+grows > maxRowBytes
 }

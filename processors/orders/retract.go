@@ -60,7 +60,7 @@ func retractFollowers(row *table.Order, payment *table.Entry, out *Output) {
 		return
 	}
 	for _, e := range row.Entries {
-		if e.FollowsPayment() && (e.Reference == payment.Reference || e.Reference == "") {
+		if e.FollowsPayment() && (e.Reference == payment.Reference || e.Reference == "") || e.InheritsBrand(payment) {
 			retract(row, e, out)
 		}
 	}

@@ -351,6 +351,10 @@ func fill(e *table.Entry, in *Input, row *table.Order) {
 	default:
 		e.Reason = ev.CancelReason
 	}
+	if b := &ev.Breakdown; *b != (event.Breakdown{}) {
+		e.Breakdown = &table.Breakdown{TaxMinor: b.Tax.Minor, HasTax: b.Tax.Known, ShippingMinor: b.Shipping.Minor,
+			HasShipping: b.Shipping.Known, DiscountMinor: b.Discount.Minor, HasDiscount: b.Discount.Known}
+	}
 	e.NoAmount = ev.Type.IsPayment() && !ev.HasAmount
 	e.EventId, e.Omitted, e.SnapshotAtMs = ev.ID, omitted(ev), int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))
 	e.Imported, e.TimeAssumed = ev.ImportedAt != 0, ev.TimeAssumed
@@ -369,7 +373,8 @@ func fill(e *table.Entry, in *Input, row *table.Order) {
 // fillPayment keeps what rules ask of a payment, which may have to wait for its order.
 func fillPayment(e *table.Entry, ev *event.Event) {
 	if c := &ev.Card; *c != (event.Card{Expiry: c.Expiry}) { // the expiry isn't stored
-		e.Card = &table.Card{Fingerprint: c.Fingerprint, Bin: c.BIN, Last4: c.Last4, Country: c.Country, Funding: c.Funding}
+		e.Card = &table.Card{Fingerprint: c.Fingerprint, Bin: c.BIN, Last4: c.Last4, Country: c.Country, Funding: c.Funding,
+			Brand: c.Brand}
 	}
 	e.Client = client(&ev.Client)
 	e.CustomerId, e.EmailHash, e.EmailDomain = ev.CustomerID, ev.EmailHash, ev.EmailDomain // see dropPayers

@@ -87,6 +87,9 @@ func isDigits(text string) bool {
 
 // derive fills in the fields of a payment that follow from others, unless the record had them.
 func (e *Event) derive() {
+	if e.Card.Brand != "" {
+		e.Card.Brand = normalBrand(e.Card.Brand)
+	}
 	if e.Card.Expiry != "" && e.Card.Fingerprint == "" {
 		e.Card.Fingerprint = e.Card.derivedFingerprint()
 	}

@@ -36,7 +36,7 @@
 //
 // hash.go hashes email and postal addresses, for all of weir. plain.go reads them from records, and redacts them.
 //
-// written.go reads times as people and exports write them.
+// written.go reads times as people and exports write them. brand.go names card brands.
 //
 // Rules that the canonical shape's description leaves open, and that hold for every shape:
 //

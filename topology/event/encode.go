@@ -24,6 +24,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	}
 	if of == orders || of == payments {
 		w.text("currency", e.Currency)
+		w.breakdown(e)
 	}
 	switch of {
 	case orders:
@@ -59,6 +60,16 @@ func (w *writer) snapshot(e *Event) {
 		w.time("imported_at", e.ImportedAt)
 		w.flag("time_assumed", e.TimeAssumed)
 		w.flag("summary", e.Summary)
+	})
+}
+
+func (w *writer) breakdown(e *Event) {
+	w.object("breakdown", func() {
+		for f := fieldTax; f <= fieldDiscount; f++ {
+			if part := e.part(f); part.Known {
+				w.money(f.String()[len("breakdown."):], part.Minor, e.Currency)
+			}
+		}
 	})
 }
 
@@ -113,6 +124,7 @@ func (w *writer) items(e *Event) {
 func (w *writer) item(item *Item, currency string) {
 	w.dst = append(w.dst, '{')
 	w.text("product_id", item.ProductID)
+	w.text("name", item.Name)
 	w.text("category", item.Category)
 	w.text("seller_id", item.SellerID)
 	w.name("quantity")
@@ -139,6 +151,7 @@ func (w *writer) payment(e *Event) {
 		w.text("country", e.Card.Country)
 		w.text("funding", e.Card.Funding)
 		w.text("expiry", e.Card.Expiry)
+		w.text("brand", e.Card.Brand)
 	})
 	w.text("decline_code", e.DeclineCode)
 	w.text("email_hash", e.EmailHash)

@@ -53,7 +53,7 @@ func anyEvent(t *rapid.T) Event {
 	if of == "payments" {
 		e.PaymentID, e.Method, e.DeclineCode = draw(identity), draw(text), draw(text)
 		e.Card = Card{draw(identity), draw(identity), draw(identity), draw(country), draw(text),
-			draw(rapid.SampledFrom([]string{"", "2030-03"}))}
+			draw(rapid.SampledFrom([]string{"", "2030-03"})), draw(rapid.SampledFrom([]string{"", "visa"}))}
 		e.EmailHash, e.MerchantReference, e.CaptureID = draw(identity), draw(identity), draw(identity)
 		e.DeclineReason, e.DeclineNetworkCode = choice(fieldDeclineReason), draw(text)
 		e.Dispute = Dispute{draw(identity), choice(fieldDisputeReason), choice(fieldDisputeOutcome)}

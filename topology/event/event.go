@@ -97,6 +97,7 @@ type Event struct {
 	Currency    string // ISO 4217, upper case
 	AmountMinor int64  // order total or payment amount, minor units of Currency
 	HasAmount   bool
+	Breakdown   Breakdown // of an order's total or a refund's amount
 
 	// orders
 	Channel, Region, Country, Category, Coupon string
@@ -159,6 +160,17 @@ type Item struct {
 	// CostMinor is what the shop paid for one unit, in the order's currency; see Enricher.
 	CostMinor int64
 	HasCost   bool
+	Name      string // of the product
+}
+
+// Breakdown says what an amount is made of. The amount includes Tax and Shipping, and Discount has been taken off it.
+// Shipping and Discount are without tax.
+type Breakdown struct{ Tax, Shipping, Discount OptionalAmount }
+
+// OptionalAmount is money in the event's currency that may be unknown, which is not 0.
+type OptionalAmount struct {
+	Minor int64
+	Known bool
 }
 
 // Client is where the shopper came from.
@@ -168,6 +180,7 @@ type Client struct{ IP, DeviceID, SessionID, UserAgent string }
 type Card struct {
 	Fingerprint, BIN, Last4, Country, Funding string
 	Expiry                                    string // YYYY-MM
+	Brand                                     string // in lower case, such as visa
 }
 
 // Terms says how an order was placed, and how it is to be paid and delivered. The values are in choice.go.

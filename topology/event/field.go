@@ -91,6 +91,13 @@ const (
 	fieldAddressCity
 	fieldAddressPostalCode
 	fieldAddressCountry
+
+	// Only reports need these details. They are in no FieldSet.
+	fieldTax
+	fieldShipping
+	fieldDiscount
+	fieldCardBrand
+	fieldItemName
 	fields // how many
 )
 
@@ -106,6 +113,7 @@ const (
 	formCurrency
 	formCountry
 	formMoney
+	formPart // money in a Breakdown
 	formQuantity
 	formChoice // one of the values in choices
 	formBool
@@ -272,6 +280,12 @@ var fieldSpecs = [fields]fieldSpec{
 	fieldAddressCity:       {"shipping_address.city", formPlain, withCustomer},
 	fieldAddressPostalCode: {"shipping_address.postal_code", formPlain, withCustomer},
 	fieldAddressCountry:    {"shipping_address.country", formPlain, withCustomer},
+
+	fieldTax:       {"breakdown.tax", formPart, withMoney},
+	fieldShipping:  {"breakdown.shipping", formPart, withMoney},
+	fieldDiscount:  {"breakdown.discount", formPart, withMoney},
+	fieldCardBrand: {"card.brand", formText, ofPayments},
+	fieldItemName:  {"items.name", formText, ofOrderLines},
 }
 
 var fieldsByName = func() map[string]field {
@@ -287,7 +301,9 @@ func (f field) String() string { return fieldSpecs[f].name }
 func (f field) form() form { return fieldSpecs[f].form }
 
 // ofItem tells whether the field belongs to an order's line.
-func (f field) ofItem() bool { return f >= fieldItemProductID && f <= fieldItemPrice }
+func (f field) ofItem() bool {
+	return f >= fieldItemProductID && f <= fieldItemPrice || f == fieldItemName
+}
 
 // required tells whether no event of its streams does without the field.
 func (f field) required() bool { return f <= fieldOrderID }
@@ -390,6 +406,8 @@ func (e *Event) detailText(f field) *string {
 		return &e.Terms.Origin
 	case fieldTermsBuyer:
 		return &e.Terms.Buyer
+	case fieldCardBrand:
+		return &e.Card.Brand
 	case fieldCardExpiry:
 		return &e.Card.Expiry
 	case fieldMerchantReference:
@@ -452,6 +470,11 @@ func (e *Event) flag(f field) *bool {
 		return &e.Summary
 	}
 	panic("event: " + f.String() + " is not a boolean field")
+}
+
+// part returns where an event keeps a field of its breakdown.
+func (e *Event) part(f field) *OptionalAmount {
+	return [...]*OptionalAmount{&e.Breakdown.Tax, &e.Breakdown.Shipping, &e.Breakdown.Discount}[f-fieldTax]
 }
 
 // IsField reports whether events have a field of that name. The shop's own are among them.

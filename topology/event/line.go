@@ -67,6 +67,8 @@ func (p *Parser) readItem(l *line, w *walk, s *source, raw []byte, kind jsonscan
 		l.Category = w.own(text)
 	case fieldItemSellerID:
 		l.SellerID = w.own(text)
+	case fieldItemName:
+		l.Name = w.own(text)
 	}
 	return m
 }

@@ -61,7 +61,7 @@ func oracleReads(t testing.TB, record []byte) (Event, bool) {
 		e.AmountMinor, e.HasAmount = o.money("amount", e.Currency)
 		card := o.inside("card")
 		e.Card = Card{card.text("fingerprint"), card.text("bin"), card.text("last4"),
-			strings.ToUpper(card.text("country")), card.text("funding"), ""}
+			strings.ToUpper(card.text("country")), card.text("funding"), "", card.text("brand")}
 		e.EmailHash = o.text("email_hash")
 		e.derive()
 	case "inventory":

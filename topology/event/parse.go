@@ -489,6 +489,10 @@ func (p *Parser) read(e *Event, w *walk, s *source, raw []byte, kind jsonscan.Ki
 		}
 		e.AmountMinor, e.HasAmount = minor, true
 		e.LooksGrouped = p.amounts.mark == 0 && looksGrouped(raw, kind, *money)
+	case formPart:
+		minor, m := p.readMoney(s, raw, kind, money)
+		*e.part(s.field) = OptionalAmount{max(minor, -minor), m == nil} // discounts and refunds are often negative
+		return m
 	default:
 		return p.readDetail(e, w, s.field, raw, kind)
 	}

@@ -47,7 +47,7 @@ func TestEveryFieldIsRead(t *testing.T) {
 			CancelReason: "none", Client: Client{"10.0.0.1", "d1", "s1", "Mozilla\t5"}}},
 		{fullPayment, Event{ID: "evt-2", Type: PaymentFailed, At: 1767260096000, OrderID: "ord-1", CustomerID: "cust-1", Currency: "EUR", AmountMinor: 25997, HasAmount: true,
 			Client: Client{IP: "10.0.0.2"}, PaymentID: "pay-1", Method: "card", DeclineCode: "do_not_honor",
-			DeclineReason: DeclineDoNotHonor, Card: Card{"f1", "411111", "0042", "US", "credit", ""}}},
+			DeclineReason: DeclineDoNotHonor, Card: Card{"f1", "411111", "0042", "US", "credit", "", ""}}},
 		{fullShipment, Event{ID: "evt-3", Type: ShipmentDelivered, At: 1767260096123, OrderID: "ord-1", Country: "AT", ShipmentID: "shp-1", Carrier: "dhl", ExpectedAt: 1767571200000}},
 	} {
 		got, err := Canonical().Parse([]byte(c.record), clock)

@@ -16,8 +16,8 @@ type span struct {
 }
 
 const (
-	maxSlots     = 136 // places looked at in a record
-	maxLineSlots = 16  // places looked at in an order's line
+	maxSlots     = 141 // places looked at in a record
+	maxLineSlots = 17  // places looked at in an order's line
 )
 
 // walk is one pass over one record: it checks all of the record and notes where the values stand that the tree names.

@@ -10,6 +10,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/table"
 	"weir/topology/window"
 )
 
@@ -243,7 +244,11 @@ func (m *Metric) meaning(d *Definition) string {
 	if m.where != nil {
 		where = m.where.text
 	}
-	text := fmt.Sprintf("%s|%s|%s", m.source, where, d.Value)
+	value := d.Value
+	if countsCustomers(value) {
+		value = "distinct(customer_id)" // a metric keeps its history when it starts to include guests
+	}
+	text := fmt.Sprintf("%s|%s|%s", m.source, where, value)
 	if m.Session != nil {
 		text += fmt.Sprintf("|%s|%s", m.Session.By, m.Session.Window)
 	}
@@ -257,6 +262,12 @@ func (m *Metric) since(d *Definition, began int64) string {
 		return m.meaning(d)
 	}
 	return fmt.Sprintf("%s|began %d", m.meaning(d), began)
+}
+
+// countsCustomers reports whether a value counts customers and guests. The field customer is no label, because an
+// erasure wouldn't find a guest's rows.
+func countsCustomers(value string) bool {
+	return value == "distinct(customer)" && event.AttributeOf("customer") == nil
 }
 
 var call = regexp.MustCompile(`^(distinct|top)\((\w+)(?: by (quantity|count))?\)$`)
@@ -275,6 +286,9 @@ func (m *Metric) compileValue(value string, session bool) error {
 		m.Kind, m.number = Quantiles, age
 	case value == "quantiles(seconds of session)" && session:
 		m.Kind = Quantiles
+	case countsCustomers(value):
+		m.Kind, m.text = Distinct, func(f *Facts, _ *table.Item) string { return CustomerOf(f.Order) }
+		_, err = m.source.text("customer_id")
 	case parts != nil && parts[1] == "distinct" && parts[3] == "":
 		m.Kind = Distinct
 		m.text, err = m.source.text(parts[2])

@@ -8,7 +8,7 @@
 //	document.go     files of declarations: reads them, and lays one over another
 //	definition.go   declarations as YAML has them; compile.go: Definition → Metric and Set, with all kinds of metrics
 //	field.go        what a declaration can name of an event, its order and its items; parcels.go: delivery of all parcels
-//	sources.go      everything that can be counted; needs.go: what events must have for that
+//	stored.go       what metrics have counted of a stored order
 //	attribute.go    the shop's own fields
 //	sources.go      everything that metrics can count; needs.go: what events must have for a metric
 //	plan.go         which metrics an event adds to

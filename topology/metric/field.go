@@ -66,6 +66,7 @@ var itemFields = map[string]textField{
 	"product_id": func(_ *Facts, item *table.Item) string { return item.ProductId },
 	"category":   func(_ *Facts, item *table.Item) string { return item.Category },
 	"seller_id":  func(_ *Facts, item *table.Item) string { return item.SellerId },
+	"product":    func(_ *Facts, item *table.Item) string { return cmp.Or(item.Name, item.ProductId) },
 	"has_cost":   func(_ *Facts, item *table.Item) string { return strconv.FormatBool(item.HasCost) },
 }
 
@@ -76,6 +77,7 @@ var (
 		"currency":     func(f *Facts, _ *table.Item) string { return f.Entry.GetCurrency() },
 		"decline_code": reason,
 
+		"card_brand":      func(f *Facts, _ *table.Item) string { return f.Order.BrandOf(f.Entry) },
 		"decline_reason":  func(f *Facts, _ *table.Item) string { return f.Entry.GetDeclineReason() },
 		"dispute_reason":  func(f *Facts, _ *table.Item) string { return f.Entry.GetDisputeReason() },
 		"dispute_outcome": func(f *Facts, _ *table.Item) string { return f.Entry.GetDisputeOutcome() },
@@ -98,7 +100,7 @@ func paymentTerms(f *Facts, _ *table.Item) string {
 // eventFields are the event fields behind the labels that have another name.
 var eventFields = map[string]string{
 	"decline_reason": "decline.reason", "dispute_reason": "dispute.reason", "dispute_outcome": "dispute.outcome",
-	"payment_terms": "terms.payment", "origin": "terms.origin",
+	"payment_terms": "terms.payment", "origin": "terms.origin", "card_brand": "card.brand",
 }
 
 // eventField returns the name that a label's field has in events.

@@ -38,6 +38,14 @@ func (d *Field) Value(f *Facts, item *table.Item) string {
 	return labelValue(d.get(f, item))
 }
 
+// Text is like Value, but returns "" for an unknown value, and doesn't shorten a long one.
+func (d *Field) Text(f *Facts, item *table.Item) string {
+	if d.applies != nil && !d.applies(f) {
+		return ""
+	}
+	return d.get(f, item)
+}
+
 // Fields returns all fields, including the shop's custom fields. A name is unique within its scope.
 func Fields() []Field {
 	property := func(name string, scope Scope, holds func(*Facts, *table.Item) bool) Field {
@@ -51,6 +59,7 @@ func Fields() []Field {
 		}),
 		property("?total", OfEvent, func(f *Facts, _ *table.Item) bool { return !f.NoTotal }),
 		property("?age", OfEvent, func(f *Facts, _ *table.Item) bool { return f.Order.HasAge(f.Entry) }),
+		property("?customer", OfOrder, func(f *Facts, _ *table.Item) bool { return CustomerOf(f.Order) != "" }),
 		property("?price", OfItem, func(_ *Facts, item *table.Item) bool { return !itemPrice.isUnknown(item) }),
 		property("?margin", OfItem, func(_ *Facts, item *table.Item) bool { return !itemMargin.isUnknown(item) }),
 		property("?quantity", OfItem, func(_ *Facts, item *table.Item) bool { return item.Quantity > 0 }),
@@ -121,6 +130,8 @@ func (m *Metric) Tests(where map[string][]string) []Test {
 		add(name, false, values...)
 	}
 	switch {
+	case m.Kind == Distinct && countsCustomers("distinct("+m.Of+")"):
+		tests = append(tests, Is("?customer", OfOrder, "true"))
 	case m.Kind == Distinct:
 		add(m.Of, true, None)
 	case m.number == baseTotal:

@@ -19,7 +19,8 @@ var (
 	}
 	valueOf = regexp.MustCompile(`^(?:distinct|top)\((\w+)`)
 	// computed fields, and the event field that each needs, if any
-	computed = map[string]string{"on_time": "promised_at", "complete": "", "stage": "", "has_cost": ""}
+	computed = map[string]string{"on_time": "promised_at", "complete": "", "stage": "", "has_cost": "",
+		"customer": "customer_id", "product": "items.product_id", "card_brand": ""}
 )
 
 // Needs returns each metric's requirements, keyed by name. A ratio has the combined requirements of its parts. Labels
@@ -71,6 +72,7 @@ func (d *Definition) needs() Need {
 	}
 	for _, name := range names {
 		input, known := computed[name]
+		known = known && event.AttributeOf(name) == nil
 		switch {
 		case known && input == "":
 		case known:

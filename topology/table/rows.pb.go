@@ -610,6 +610,7 @@ type Item struct {
 	NoPrice       bool                   `protobuf:"varint,7,opt,name=no_price,json=noPrice,proto3" json:"no_price,omitempty"`
 	CostMinor     int64                  `protobuf:"varint,8,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"` // of one unit, if has_cost
 	HasCost       bool                   `protobuf:"varint,9,opt,name=has_cost,json=hasCost,proto3" json:"has_cost,omitempty"`
+	Name          string                 `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"` // of the product
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -702,6 +703,13 @@ func (x *Item) GetHasCost() bool {
 		return x.HasCost
 	}
 	return false
+}
+
+func (x *Item) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 type Client struct {
@@ -814,6 +822,7 @@ type Entry struct {
 	Imported       bool                   `protobuf:"varint,39,opt,name=imported,proto3" json:"imported,omitempty"`                               // the event is history, and no live event has reported it
 	TimeAssumed    bool                   `protobuf:"varint,40,opt,name=time_assumed,json=timeAssumed,proto3" json:"time_assumed,omitempty"`      // at_ms is the time of an earlier step: it says nothing about durations or deadlines
 	Supplied       uint32                 `protobuf:"varint,41,opt,name=supplied,proto3" json:"supplied,omitempty"`                               // of an update: the order's facts that it was the first to give, one bit each
+	Breakdown      *Breakdown             `protobuf:"bytes,42,opt,name=breakdown,proto3" json:"breakdown,omitempty"`                              // of an order's total or a refund's amount
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1139,6 +1148,95 @@ func (x *Entry) GetSupplied() uint32 {
 	return 0
 }
 
+func (x *Entry) GetBreakdown() *Breakdown {
+	if x != nil {
+		return x.Breakdown
+	}
+	return nil
+}
+
+// Breakdown says what an amount is made of. See event.Breakdown.
+type Breakdown struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TaxMinor      int64                  `protobuf:"varint,1,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	HasTax        bool                   `protobuf:"varint,2,opt,name=has_tax,json=hasTax,proto3" json:"has_tax,omitempty"`
+	ShippingMinor int64                  `protobuf:"varint,3,opt,name=shipping_minor,json=shippingMinor,proto3" json:"shipping_minor,omitempty"`
+	HasShipping   bool                   `protobuf:"varint,4,opt,name=has_shipping,json=hasShipping,proto3" json:"has_shipping,omitempty"`
+	DiscountMinor int64                  `protobuf:"varint,5,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
+	HasDiscount   bool                   `protobuf:"varint,6,opt,name=has_discount,json=hasDiscount,proto3" json:"has_discount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Breakdown) Reset() {
+	*x = Breakdown{}
+}
+
+func (x *Breakdown) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Breakdown) ProtoMessage() {}
+
+func (x *Breakdown) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
+func (*Breakdown) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Breakdown) GetTaxMinor() int64 {
+	if x != nil {
+		return x.TaxMinor
+	}
+	return 0
+}
+
+func (x *Breakdown) GetHasTax() bool {
+	if x != nil {
+		return x.HasTax
+	}
+	return false
+}
+
+func (x *Breakdown) GetShippingMinor() int64 {
+	if x != nil {
+		return x.ShippingMinor
+	}
+	return 0
+}
+
+func (x *Breakdown) GetHasShipping() bool {
+	if x != nil {
+		return x.HasShipping
+	}
+	return false
+}
+
+func (x *Breakdown) GetDiscountMinor() int64 {
+	if x != nil {
+		return x.DiscountMinor
+	}
+	return 0
+}
+
+func (x *Breakdown) GetHasDiscount() bool {
+	if x != nil {
+		return x.HasDiscount
+	}
+	return false
+}
+
 // Risk is the payment provider's assessment of a payment. See event.Risk.
 type Risk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1160,7 +1258,7 @@ func (x *Risk) String() string {
 func (*Risk) ProtoMessage() {}
 
 func (x *Risk) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[7]
+	mi := &file_rows_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1271,7 @@ func (x *Risk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Risk.ProtoReflect.Descriptor instead.
 func (*Risk) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{7}
+	return file_rows_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Risk) GetScore() float64 {
@@ -1219,7 +1317,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[8]
+	mi := &file_rows_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1330,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{8}
+	return file_rows_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Checks) GetAddress() string {
@@ -1283,7 +1381,7 @@ func (x *Attribute) String() string {
 func (*Attribute) ProtoMessage() {}
 
 func (x *Attribute) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[9]
+	mi := &file_rows_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1394,7 @@ func (x *Attribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attribute.ProtoReflect.Descriptor instead.
 func (*Attribute) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{9}
+	return file_rows_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Attribute) GetName() string {
@@ -1320,6 +1418,7 @@ type Card struct {
 	Last4         string                 `protobuf:"bytes,3,opt,name=last4,proto3" json:"last4,omitempty"`
 	Country       string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`
 	Funding       string                 `protobuf:"bytes,5,opt,name=funding,proto3" json:"funding,omitempty"`
+	Brand         string                 `protobuf:"bytes,6,opt,name=brand,proto3" json:"brand,omitempty"` // as the event gave it; see Card.Network
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1335,7 +1434,7 @@ func (x *Card) String() string {
 func (*Card) ProtoMessage() {}
 
 func (x *Card) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[10]
+	mi := &file_rows_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1447,7 @@ func (x *Card) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Card.ProtoReflect.Descriptor instead.
 func (*Card) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{10}
+	return file_rows_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Card) GetFingerprint() string {
@@ -1382,6 +1481,13 @@ func (x *Card) GetCountry() string {
 func (x *Card) GetFunding() string {
 	if x != nil {
 		return x.Funding
+	}
+	return ""
+}
+
+func (x *Card) GetBrand() string {
+	if x != nil {
+		return x.Brand
 	}
 	return ""
 }
@@ -1426,7 +1532,7 @@ func (x *Cell) String() string {
 func (*Cell) ProtoMessage() {}
 
 func (x *Cell) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[11]
+	mi := &file_rows_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1545,7 @@ func (x *Cell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cell.ProtoReflect.Descriptor instead.
 func (*Cell) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{11}
+	return file_rows_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Cell) GetCount() int64 {
@@ -1587,7 +1693,7 @@ func (x *Definitions) String() string {
 func (*Definitions) ProtoMessage() {}
 
 func (x *Definitions) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[12]
+	mi := &file_rows_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1706,7 @@ func (x *Definitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definitions.ProtoReflect.Descriptor instead.
 func (*Definitions) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{12}
+	return file_rows_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Definitions) GetMetrics() []*MetricDefinition {
@@ -1635,7 +1741,7 @@ func (x *MetricDefinition) String() string {
 func (*MetricDefinition) ProtoMessage() {}
 
 func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[13]
+	mi := &file_rows_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1754,7 @@ func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricDefinition.ProtoReflect.Descriptor instead.
 func (*MetricDefinition) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{13}
+	return file_rows_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MetricDefinition) GetMetric() string {
@@ -1721,7 +1827,7 @@ func (x *CountedWindow) String() string {
 func (*CountedWindow) ProtoMessage() {}
 
 func (x *CountedWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[14]
+	mi := &file_rows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1840,7 @@ func (x *CountedWindow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedWindow.ProtoReflect.Descriptor instead.
 func (*CountedWindow) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{14}
+	return file_rows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CountedWindow) GetWindow() string {
@@ -1780,7 +1886,7 @@ func (x *SeenEvents) String() string {
 func (*SeenEvents) ProtoMessage() {}
 
 func (x *SeenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[15]
+	mi := &file_rows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1899,7 @@ func (x *SeenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenEvents.ProtoReflect.Descriptor instead.
 func (*SeenEvents) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{15}
+	return file_rows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SeenEvents) GetDay() int64 {
@@ -1843,7 +1949,7 @@ func (x *MetricFill) String() string {
 func (*MetricFill) ProtoMessage() {}
 
 func (x *MetricFill) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[16]
+	mi := &file_rows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +1962,7 @@ func (x *MetricFill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricFill.ProtoReflect.Descriptor instead.
 func (*MetricFill) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{16}
+	return file_rows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MetricFill) GetFilled() []*MetricsFilled {
@@ -1929,7 +2035,7 @@ func (x *MetricsFilled) String() string {
 func (*MetricsFilled) ProtoMessage() {}
 
 func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[17]
+	mi := &file_rows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2048,7 @@ func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsFilled.ProtoReflect.Descriptor instead.
 func (*MetricsFilled) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{17}
+	return file_rows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MetricsFilled) GetBeganMs() int64 {
@@ -1993,7 +2099,7 @@ func (x *Imports) String() string {
 func (*Imports) ProtoMessage() {}
 
 func (x *Imports) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[18]
+	mi := &file_rows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2112,7 @@ func (x *Imports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imports.ProtoReflect.Descriptor instead.
 func (*Imports) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{18}
+	return file_rows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Imports) GetPartitions() int32 {
@@ -2085,7 +2191,7 @@ func (x *TopEntry) String() string {
 func (*TopEntry) ProtoMessage() {}
 
 func (x *TopEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[19]
+	mi := &file_rows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2204,7 @@ func (x *TopEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopEntry.ProtoReflect.Descriptor instead.
 func (*TopEntry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{19}
+	return file_rows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TopEntry) GetValue() string {
@@ -2143,7 +2249,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[20]
+	mi := &file_rows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2262,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{20}
+	return file_rows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Session) GetStartMs() int64 {
@@ -2206,7 +2312,7 @@ func (x *Slice) String() string {
 func (*Slice) ProtoMessage() {}
 
 func (x *Slice) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[21]
+	mi := &file_rows_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2325,7 @@ func (x *Slice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slice.ProtoReflect.Descriptor instead.
 func (*Slice) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{21}
+	return file_rows_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Slice) GetStartMs() int64 {
@@ -2260,7 +2366,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[22]
+	mi := &file_rows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2273,7 +2379,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{22}
+	return file_rows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Mark) GetSource() string {
@@ -2338,7 +2444,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[23]
+	mi := &file_rows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2457,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{23}
+	return file_rows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Marks) GetSources() []*Mark {
@@ -2440,7 +2546,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[24]
+	mi := &file_rows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2559,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{24}
+	return file_rows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Position) GetTopic() string {
@@ -2527,7 +2633,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[25]
+	mi := &file_rows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2540,7 +2646,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{25}
+	return file_rows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Finding) GetRule() string {
@@ -2711,7 +2817,7 @@ func (x *Inputs) String() string {
 func (*Inputs) ProtoMessage() {}
 
 func (x *Inputs) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[26]
+	mi := &file_rows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2724,7 +2830,7 @@ func (x *Inputs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inputs.ProtoReflect.Descriptor instead.
 func (*Inputs) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{26}
+	return file_rows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Inputs) GetValues() []float64 {
@@ -2773,7 +2879,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[27]
+	mi := &file_rows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2892,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{27}
+	return file_rows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Place) GetTopic() string {
@@ -2866,7 +2972,7 @@ func (x *Predicate) String() string {
 func (*Predicate) ProtoMessage() {}
 
 func (x *Predicate) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[28]
+	mi := &file_rows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2985,7 @@ func (x *Predicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Predicate.ProtoReflect.Descriptor instead.
 func (*Predicate) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{28}
+	return file_rows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Predicate) GetText() string {
@@ -2978,7 +3084,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[29]
+	mi := &file_rows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3097,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{29}
+	return file_rows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Case) GetAlerts() []*Alert {
@@ -3085,7 +3191,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[30]
+	mi := &file_rows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3204,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{30}
+	return file_rows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Alert) GetId() string {
@@ -3347,7 +3453,7 @@ func (x *HitRef) String() string {
 func (*HitRef) ProtoMessage() {}
 
 func (x *HitRef) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[31]
+	mi := &file_rows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3360,7 +3466,7 @@ func (x *HitRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitRef.ProtoReflect.Descriptor instead.
 func (*HitRef) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{31}
+	return file_rows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HitRef) GetHit() uint64 {
@@ -3465,7 +3571,7 @@ func (x *Pending) String() string {
 func (*Pending) ProtoMessage() {}
 
 func (x *Pending) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[32]
+	mi := &file_rows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3584,7 @@ func (x *Pending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pending.ProtoReflect.Descriptor instead.
 func (*Pending) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{32}
+	return file_rows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Pending) GetRule() string {
@@ -3556,7 +3662,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[33]
+	mi := &file_rows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3569,7 +3675,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{33}
+	return file_rows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Change) GetSeenAtMs() int64 {
@@ -3656,7 +3762,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[34]
+	mi := &file_rows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3775,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{34}
+	return file_rows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Decision) GetId() string {
@@ -3764,7 +3870,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[35]
+	mi := &file_rows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3777,7 +3883,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{35}
+	return file_rows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Refusal) GetDecision() string {
@@ -3831,7 +3937,7 @@ func (x *Reference) String() string {
 func (*Reference) ProtoMessage() {}
 
 func (x *Reference) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[36]
+	mi := &file_rows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3950,7 @@ func (x *Reference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reference.ProtoReflect.Descriptor instead.
 func (*Reference) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{36}
+	return file_rows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Reference) GetOrderId() string {
@@ -3905,7 +4011,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[37]
+	mi := &file_rows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3918,7 +4024,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{37}
+	return file_rows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Alias) GetOrderId() string {
@@ -3982,7 +4088,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[38]
+	mi := &file_rows_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3995,7 +4101,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{38}
+	return file_rows_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Stray) GetSinceMs() int64 {
@@ -4128,7 +4234,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"ship_by_ms\x18\x03 \x01(\x03R\bshipByMs\x12\x16\n" +
 	"\x06origin\x18\x04 \x01(\tR\x06origin\x12\x14\n" +
-	"\x05buyer\x18\x05 \x01(\tR\x05buyer\"\x93\x02\n" +
+	"\x05buyer\x18\x05 \x01(\tR\x05buyer\"\xa7\x02\n" +
 	"\x04Item\x12\x1d\n" +
 	"\n" +
 	"product_id\x18\x01 \x01(\tR\tproductId\x12\x1a\n" +
@@ -4141,14 +4247,16 @@ const file_rows_proto_rawDesc = "" +
 	"\bno_price\x18\a \x01(\bR\anoPrice\x12\x1d\n" +
 	"\n" +
 	"cost_minor\x18\b \x01(\x03R\tcostMinor\x12\x19\n" +
-	"\bhas_cost\x18\t \x01(\bR\ahasCost\"s\n" +
+	"\bhas_cost\x18\t \x01(\bR\ahasCost\x12\x12\n" +
+	"\x04name\x18\n" +
+	" \x01(\tR\x04name\"s\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x1b\n" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xa3\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xd8\n" +
 	"\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
@@ -4199,7 +4307,15 @@ const file_rows_proto_rawDesc = "" +
 	"\x0esnapshot_at_ms\x18& \x01(\x03R\fsnapshotAtMs\x12\x1a\n" +
 	"\bimported\x18' \x01(\bR\bimported\x12!\n" +
 	"\ftime_assumed\x18( \x01(\bR\vtimeAssumed\x12\x1a\n" +
-	"\bsupplied\x18) \x01(\rR\bsupplied\"O\n" +
+	"\bsupplied\x18) \x01(\rR\bsupplied\x123\n" +
+	"\tbreakdown\x18* \x01(\v2\x15.weir.table.BreakdownR\tbreakdown\"\xd5\x01\n" +
+	"\tBreakdown\x12\x1b\n" +
+	"\ttax_minor\x18\x01 \x01(\x03R\btaxMinor\x12\x17\n" +
+	"\ahas_tax\x18\x02 \x01(\bR\x06hasTax\x12%\n" +
+	"\x0eshipping_minor\x18\x03 \x01(\x03R\rshippingMinor\x12!\n" +
+	"\fhas_shipping\x18\x04 \x01(\bR\vhasShipping\x12%\n" +
+	"\x0ediscount_minor\x18\x05 \x01(\x03R\rdiscountMinor\x12!\n" +
+	"\fhas_discount\x18\x06 \x01(\bR\vhasDiscount\"O\n" +
 	"\x04Risk\x12\x14\n" +
 	"\x05score\x18\x01 \x01(\x01R\x05score\x12\x1b\n" +
 	"\thas_score\x18\x02 \x01(\bR\bhasScore\x12\x14\n" +
@@ -4212,13 +4328,14 @@ const file_rows_proto_rawDesc = "" +
 	"\x0ethree_d_secure\x18\x04 \x01(\tR\fthreeDSecure\"5\n" +
 	"\tAttribute\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\x84\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x9a\x01\n" +
 	"\x04Card\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\tR\vfingerprint\x12\x10\n" +
 	"\x03bin\x18\x02 \x01(\tR\x03bin\x12\x14\n" +
 	"\x05last4\x18\x03 \x01(\tR\x05last4\x12\x18\n" +
 	"\acountry\x18\x04 \x01(\tR\acountry\x12\x18\n" +
-	"\afunding\x18\x05 \x01(\tR\afunding\"\x82\x04\n" +
+	"\afunding\x18\x05 \x01(\tR\afunding\x12\x14\n" +
+	"\x05brand\x18\x06 \x01(\tR\x05brand\"\x82\x04\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -4510,7 +4627,7 @@ func file_rows_proto_rawDescGZIP() []byte {
 	return file_rows_proto_rawDescData
 }
 
-var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_rows_proto_goTypes = []any{
 	(*Order)(nil),            // 0: weir.table.Order
 	(*StatusChange)(nil),     // 1: weir.table.StatusChange
@@ -4519,40 +4636,41 @@ var file_rows_proto_goTypes = []any{
 	(*Item)(nil),             // 4: weir.table.Item
 	(*Client)(nil),           // 5: weir.table.Client
 	(*Entry)(nil),            // 6: weir.table.Entry
-	(*Risk)(nil),             // 7: weir.table.Risk
-	(*Checks)(nil),           // 8: weir.table.Checks
-	(*Attribute)(nil),        // 9: weir.table.Attribute
-	(*Card)(nil),             // 10: weir.table.Card
-	(*Cell)(nil),             // 11: weir.table.Cell
-	(*Definitions)(nil),      // 12: weir.table.Definitions
-	(*MetricDefinition)(nil), // 13: weir.table.MetricDefinition
-	(*CountedWindow)(nil),    // 14: weir.table.CountedWindow
-	(*SeenEvents)(nil),       // 15: weir.table.SeenEvents
-	(*MetricFill)(nil),       // 16: weir.table.MetricFill
-	(*MetricsFilled)(nil),    // 17: weir.table.MetricsFilled
-	(*Imports)(nil),          // 18: weir.table.Imports
-	(*TopEntry)(nil),         // 19: weir.table.TopEntry
-	(*Session)(nil),          // 20: weir.table.Session
-	(*Slice)(nil),            // 21: weir.table.Slice
-	(*Mark)(nil),             // 22: weir.table.Mark
-	(*Marks)(nil),            // 23: weir.table.Marks
-	(*Position)(nil),         // 24: weir.table.Position
-	(*Finding)(nil),          // 25: weir.table.Finding
-	(*Inputs)(nil),           // 26: weir.table.Inputs
-	(*Place)(nil),            // 27: weir.table.Place
-	(*Predicate)(nil),        // 28: weir.table.Predicate
-	(*Case)(nil),             // 29: weir.table.Case
-	(*Alert)(nil),            // 30: weir.table.Alert
-	(*HitRef)(nil),           // 31: weir.table.HitRef
-	(*Pending)(nil),          // 32: weir.table.Pending
-	(*Change)(nil),           // 33: weir.table.Change
-	(*Decision)(nil),         // 34: weir.table.Decision
-	(*Refusal)(nil),          // 35: weir.table.Refusal
-	(*Reference)(nil),        // 36: weir.table.Reference
-	(*Alias)(nil),            // 37: weir.table.Alias
-	(*Stray)(nil),            // 38: weir.table.Stray
-	nil,                      // 39: weir.table.Marks.CountersEntry
-	nil,                      // 40: weir.table.Stray.HeadersEntry
+	(*Breakdown)(nil),        // 7: weir.table.Breakdown
+	(*Risk)(nil),             // 8: weir.table.Risk
+	(*Checks)(nil),           // 9: weir.table.Checks
+	(*Attribute)(nil),        // 10: weir.table.Attribute
+	(*Card)(nil),             // 11: weir.table.Card
+	(*Cell)(nil),             // 12: weir.table.Cell
+	(*Definitions)(nil),      // 13: weir.table.Definitions
+	(*MetricDefinition)(nil), // 14: weir.table.MetricDefinition
+	(*CountedWindow)(nil),    // 15: weir.table.CountedWindow
+	(*SeenEvents)(nil),       // 16: weir.table.SeenEvents
+	(*MetricFill)(nil),       // 17: weir.table.MetricFill
+	(*MetricsFilled)(nil),    // 18: weir.table.MetricsFilled
+	(*Imports)(nil),          // 19: weir.table.Imports
+	(*TopEntry)(nil),         // 20: weir.table.TopEntry
+	(*Session)(nil),          // 21: weir.table.Session
+	(*Slice)(nil),            // 22: weir.table.Slice
+	(*Mark)(nil),             // 23: weir.table.Mark
+	(*Marks)(nil),            // 24: weir.table.Marks
+	(*Position)(nil),         // 25: weir.table.Position
+	(*Finding)(nil),          // 26: weir.table.Finding
+	(*Inputs)(nil),           // 27: weir.table.Inputs
+	(*Place)(nil),            // 28: weir.table.Place
+	(*Predicate)(nil),        // 29: weir.table.Predicate
+	(*Case)(nil),             // 30: weir.table.Case
+	(*Alert)(nil),            // 31: weir.table.Alert
+	(*HitRef)(nil),           // 32: weir.table.HitRef
+	(*Pending)(nil),          // 33: weir.table.Pending
+	(*Change)(nil),           // 34: weir.table.Change
+	(*Decision)(nil),         // 35: weir.table.Decision
+	(*Refusal)(nil),          // 36: weir.table.Refusal
+	(*Reference)(nil),        // 37: weir.table.Reference
+	(*Alias)(nil),            // 38: weir.table.Alias
+	(*Stray)(nil),            // 39: weir.table.Stray
+	nil,                      // 40: weir.table.Marks.CountersEntry
+	nil,                      // 41: weir.table.Stray.HeadersEntry
 }
 var file_rows_proto_depIdxs = []int32{
 	4,  // 0: weir.table.Order.items:type_name -> weir.table.Item
@@ -4563,41 +4681,42 @@ var file_rows_proto_depIdxs = []int32{
 	0,  // 5: weir.table.Order.earlier:type_name -> weir.table.Order
 	6,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
 	1,  // 7: weir.table.Order.statuses:type_name -> weir.table.StatusChange
-	10, // 8: weir.table.Entry.card:type_name -> weir.table.Card
+	11, // 8: weir.table.Entry.card:type_name -> weir.table.Card
 	5,  // 9: weir.table.Entry.client:type_name -> weir.table.Client
-	9,  // 10: weir.table.Entry.attributes:type_name -> weir.table.Attribute
-	7,  // 11: weir.table.Entry.risk:type_name -> weir.table.Risk
-	8,  // 12: weir.table.Entry.checks:type_name -> weir.table.Checks
-	19, // 13: weir.table.Cell.top:type_name -> weir.table.TopEntry
-	20, // 14: weir.table.Cell.sessions:type_name -> weir.table.Session
-	21, // 15: weir.table.Cell.slices:type_name -> weir.table.Slice
-	13, // 16: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	14, // 17: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	17, // 18: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	11, // 19: weir.table.Slice.cell:type_name -> weir.table.Cell
-	22, // 20: weir.table.Marks.sources:type_name -> weir.table.Mark
-	39, // 21: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	24, // 22: weir.table.Marks.inputs:type_name -> weir.table.Position
-	27, // 23: weir.table.Finding.event:type_name -> weir.table.Place
-	28, // 24: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	26, // 25: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	27, // 26: weir.table.Predicate.events:type_name -> weir.table.Place
-	30, // 27: weir.table.Case.alerts:type_name -> weir.table.Alert
-	32, // 28: weir.table.Case.pending:type_name -> weir.table.Pending
-	35, // 29: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	25, // 30: weir.table.Alert.first:type_name -> weir.table.Finding
-	25, // 31: weir.table.Alert.latest:type_name -> weir.table.Finding
-	31, // 32: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	33, // 33: weir.table.Alert.history:type_name -> weir.table.Change
-	25, // 34: weir.table.Pending.parts:type_name -> weir.table.Finding
-	38, // 35: weir.table.Reference.stray:type_name -> weir.table.Stray
-	38, // 36: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	40, // 37: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	10, // 10: weir.table.Entry.attributes:type_name -> weir.table.Attribute
+	8,  // 11: weir.table.Entry.risk:type_name -> weir.table.Risk
+	9,  // 12: weir.table.Entry.checks:type_name -> weir.table.Checks
+	7,  // 13: weir.table.Entry.breakdown:type_name -> weir.table.Breakdown
+	20, // 14: weir.table.Cell.top:type_name -> weir.table.TopEntry
+	21, // 15: weir.table.Cell.sessions:type_name -> weir.table.Session
+	22, // 16: weir.table.Cell.slices:type_name -> weir.table.Slice
+	14, // 17: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	15, // 18: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	18, // 19: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	12, // 20: weir.table.Slice.cell:type_name -> weir.table.Cell
+	23, // 21: weir.table.Marks.sources:type_name -> weir.table.Mark
+	40, // 22: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	25, // 23: weir.table.Marks.inputs:type_name -> weir.table.Position
+	28, // 24: weir.table.Finding.event:type_name -> weir.table.Place
+	29, // 25: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	27, // 26: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	28, // 27: weir.table.Predicate.events:type_name -> weir.table.Place
+	31, // 28: weir.table.Case.alerts:type_name -> weir.table.Alert
+	33, // 29: weir.table.Case.pending:type_name -> weir.table.Pending
+	36, // 30: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	26, // 31: weir.table.Alert.first:type_name -> weir.table.Finding
+	26, // 32: weir.table.Alert.latest:type_name -> weir.table.Finding
+	32, // 33: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	34, // 34: weir.table.Alert.history:type_name -> weir.table.Change
+	26, // 35: weir.table.Pending.parts:type_name -> weir.table.Finding
+	39, // 36: weir.table.Reference.stray:type_name -> weir.table.Stray
+	39, // 37: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	41, // 38: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
@@ -4611,7 +4730,7 @@ func file_rows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rows_proto_rawDesc), len(file_rows_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2,6 +2,9 @@
 // and events repeat their order's labels, so no query needs a join.
 //
 //	schema.go  tables and columns
+//	columns.go what each column means, and where its value comes from; own.go: the shop's own fields
+//	order.go   an order's rows; sales.go: its gross, net and total sales
+//	builder.go turns rows into blocks
 //	block.go   columns of many rows, and the Source that provides them
 //	query.go   queries and their results
 //

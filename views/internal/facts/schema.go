@@ -8,7 +8,8 @@ import (
 // Table identifies one of the three tables.
 type Table uint8
 
-// The tables. Events has a row for each event that metrics count, apart from the order's creation.
+// The tables. Events has a row for each event that metrics count, apart from the order's creation, and one for
+// each sale.
 const (
 	Orders Table = iota
 	Items
@@ -60,6 +61,9 @@ type Column struct {
 // Schema has the stored columns of each table, including the shop's own fields.
 type Schema struct {
 	Columns [len(Tables)][]Column
+
+	shared  int                   // the number of leading columns that all tables have
+	readers [len(Tables)][]reader // one for each column; nil where a row repeats its order's value
 }
 
 // Index returns a column's position in the table's rows, or -1.

@@ -1,0 +1,144 @@
+package facts
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/topology/table"
+)
+
+// Of returns a fact for each order in a row of the orders table, oldest first. The facts share the row's strings.
+func (s *Schema) Of(id string, row *table.Order) []Fact {
+	var all []Fact
+	for _, o := range append(slices.Clip(row.GetEarlier()), row) {
+		if o.GetCreated() || len(o.GetEntries()) > 0 {
+			all = append(all, s.ofOrder(id, o))
+		}
+	}
+	return all
+}
+
+// KeyOf returns the key of one order.
+func KeyOf(id string, o *table.Order) Key {
+	if !o.Created && len(o.Entries) > 0 {
+		return Key{id, o.Entries[0].AtMs}
+	}
+	return Key{id, o.CreatedAtMs}
+}
+
+// IsUnshipped reports whether the shop still owes a paid order its first parcel.
+func IsUnshipped(o *table.Order) bool {
+	shipping := cmp.Or(o.Terms.GetShipping(), event.ShippingRequired)
+	needsParcel := shipping == event.ShippingRequired && o.Terms.GetOrigin() != event.OriginTill
+	isOff := o.CancelledAtMs != 0 || o.RefundedMinor > 0 && o.RefundedMinor >= o.CapturedMinor
+	return o.PaidAtMs != 0 && needsParcel && !isOff && !slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
+		t := event.Type(e.Type)
+		return !e.Undone && t >= event.ShipmentDispatched && t <= event.ShipmentReturned
+	})
+}
+
+// row is what columns read: an order, and the item or event of the current row.
+type row struct {
+	metric.Facts
+	item     *table.Item
+	position int64
+	sales    sales
+
+	key                    Key
+	has                    [math.MaxUint8 + 1]bool // by event type
+	method, brand, carrier string
+	units, disputed        int64
+	soldAt, deliveredAt    int64
+}
+
+func (s *Schema) ofOrder(id string, o *table.Order) Fact {
+	r := summarize(id, o)
+	sale := r.sale()
+	refunds, rest := refundsOf(o, sale)
+	f := Fact{Key: r.key}
+	f.Rows[Items], f.Rows[Events] = make([][]Cell, 0, len(o.Items)), make([][]Cell, 0, len(o.Entries))
+	r.sales = rest
+	s.add(&f, Orders, r)
+	for _, r.item = range o.Items {
+		s.add(&f, Items, r)
+	}
+	metric.CountedEvents(o, func(counted *metric.Facts) {
+		if counted.Type != event.OrderCreated {
+			r.Facts, r.sales = *counted, refunds[counted.Entry]
+			s.add(&f, Events, r)
+		}
+	})
+	if r.soldAt != 0 {
+		r.Facts, r.sales = metric.Facts{Order: o, At: event.UnixMilli(r.soldAt)}, sale
+		s.add(&f, Events, r)
+	}
+	return f
+}
+
+// add appends the current row to a table. The order's own row must come first.
+func (s *Schema) add(f *Fact, t Table, r *row) {
+	cells := make([]Cell, len(s.readers[t]))
+	if t != Orders {
+		copy(cells, f.Rows[Orders][0][:s.shared])
+	}
+	r.position = int64(len(f.Rows[t]))
+	for i, read := range s.readers[t] {
+		if read != nil {
+			cells[i] = read(r)
+		}
+	}
+	f.Rows[t] = append(f.Rows[t], cells)
+}
+
+// summarize works out what an order's events and items add up to. The order's method and brand are those of its
+// largest capture or, until there is one, of its latest payment.
+func summarize(id string, o *table.Order) *row {
+	r := &row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: saleTime(o)}
+	var largest *table.Entry
+	for _, e := range o.Entries {
+		if e.Undone {
+			continue
+		}
+		t := event.Type(e.Type)
+		r.has[t] = true
+		switch {
+		case t.IsShipment():
+			r.carrier = cmp.Or(r.carrier, e.Source)
+		case t == event.PaymentDisputed && e.Currency == o.Currency:
+			r.disputed += e.AmountMinor
+		case t == event.PaymentCaptured && (largest == nil || e.AmountMinor > largest.AmountMinor):
+			largest = e
+			r.paidBy(e)
+		case t.IsPayment() && !e.FollowsPayment() && largest == nil:
+			r.paidBy(e)
+		}
+	}
+	for _, item := range o.Items {
+		r.units += item.Quantity
+	}
+	return r
+}
+
+// paidBy takes the order's method and brand from a payment. A card that was tried with another method is forgotten.
+func (r *row) paidBy(e *table.Entry) {
+	if e.Source != "" && e.Source != r.method {
+		r.method, r.brand = e.Source, ""
+	}
+	r.brand = cmp.Or(r.Order.BrandOf(e), r.brand)
+}
+
+// own returns a sum in the order's currency, which is unknown if the order has none.
+func (r *row) own(minor int64) int64 { return known(minor, r.Order.Currency != "") }
+
+func (r *row) eventType() string {
+	switch {
+	case r.Entry == nil:
+		return Sold
+	case r.Unanswered:
+		return Unanswered
+	}
+	return r.Type.String()
+}

@@ -1,0 +1,124 @@
+package facts
+
+import (
+	"math"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/topology/table"
+)
+
+// sales is what a row adds to the sales report. The zero value is a row that isn't part of it.
+type sales struct {
+	counts                                  bool
+	total, tax, shipping, discount, returns int64
+	parts                                   *table.Breakdown // says which parts are known
+}
+
+func (s *sales) net() int64 { return s.total - s.tax - s.shipping }
+
+func salesColumns() []definition {
+	column := func(name, help string, get func(*sales) int64) definition {
+		return integer(name, Money, help, func(r *row) int64 { return known(get(&r.sales), r.sales.counts) })
+	}
+	return []definition{
+		column("gross_sales", "Goods sold, before discounts and returns",
+			func(s *sales) int64 { return s.net() + s.discount + s.returns }),
+		column("discounts", "Discounts, without tax",
+			func(s *sales) int64 { return known(s.discount, s.parts.GetHasDiscount()) }),
+		column("returns", "Refunds, without tax and shipping", func(s *sales) int64 { return s.returns }),
+		column("net_sales", "Gross sales less discounts and returns", (*sales).net),
+		column("taxes", "Tax charged, less tax refunded", func(s *sales) int64 { return known(s.tax, s.parts.GetHasTax()) }),
+		column("shipping", "Shipping charged, less shipping refunded",
+			func(s *sales) int64 { return known(s.shipping, s.parts.GetHasShipping()) }),
+		column("total_sales", "Net sales plus taxes and shipping", func(s *sales) int64 { return s.total }),
+	}
+}
+
+// saleTime returns when an order's first money arrived, or 0 if it isn't a sale. Waiting for the full total would
+// leave out deposits, and payments that are a cent short.
+func saleTime(o *table.Order) int64 {
+	if !o.Created || o.CancelledAtMs != 0 {
+		return 0
+	}
+	for _, e := range o.Entries {
+		if event.Type(e.Type) == event.PaymentCaptured && !e.Undone && (e.AmountMinor > 0 || e.NoAmount && !e.Summary) {
+			return e.AtMs
+		}
+	}
+	return o.PaidAtMs
+}
+
+// saleTotal returns an order's total before refunds. Some shop systems lower the total with each refund, which must
+// not be subtracted twice.
+func saleTotal(o *table.Order) int64 {
+	if !o.HasTotal(false) {
+		return o.CapturedMinor
+	}
+	return max(o.TotalMinor, min(o.CapturedMinor, o.TotalMinor+o.RefundedMinor))
+}
+
+// sale returns the order's sales before refunds. It uses the latest breakdown of that total, or else scales the latest
+// breakdown of another.
+func (r *row) sale() sales {
+	o := r.Order
+	if r.soldAt == 0 || !o.HasTotal(false) && o.CapturedMinor == 0 {
+		return sales{}
+	}
+	total := saleTotal(o)
+	var best *table.Entry
+	for _, e := range o.Entries {
+		if e.Breakdown == nil || e.Undone || e.Currency != o.Currency || event.Type(e.Type).IsPayment() {
+			continue
+		}
+		if e.AmountMinor == total || e.AmountMinor != 0 && (best == nil || best.AmountMinor != total) {
+			best = e
+		}
+	}
+	b, stated := best.GetBreakdown(), best.GetAmountMinor()
+	return sales{counts: true, total: total, parts: b, tax: share(b.GetTaxMinor(), total, stated),
+		shipping: share(b.GetShippingMinor(), total, stated), discount: share(b.GetDiscountMinor(), total, stated)}
+}
+
+// refundsOf returns what each refund takes off a sale, and what is left of it. A refund of all that is left includes
+// the remaining tax and shipping. Any other has the parts that it states, or else the order's share of tax.
+func refundsOf(o *table.Order, sale sales) (refunds map[*table.Entry]sales, rest sales) {
+	if !sale.counts || o.RefundedMinor == 0 {
+		return nil, sale
+	}
+	refunds, rest = map[*table.Entry]sales{}, sale
+	for _, e := range o.Entries {
+		if event.Type(e.Type) != event.PaymentRefunded || e.Undone || e.Currency != o.Currency {
+			continue
+		}
+		amount, tax, shipping := e.AmountMinor, rest.tax, rest.shipping
+		if amount < rest.total {
+			tax, shipping = share(rest.tax, amount, rest.total), min(shipping, e.Breakdown.GetShippingMinor())
+			if e.Breakdown.GetHasTax() {
+				tax = min(rest.tax, e.Breakdown.TaxMinor)
+			}
+		}
+		goods := amount - tax - shipping
+		refunds[e] = sales{counts: true, total: -amount, tax: -tax, shipping: -shipping, returns: goods, parts: sale.parts}
+		rest.total, rest.tax, rest.shipping = rest.total-amount, rest.tax-tax, rest.shipping-shipping
+		rest.returns += goods
+	}
+	return refunds, rest
+}
+
+// itemRefund estimates how much of an item's amount was refunded, because refunds don't name items.
+func (r *row) itemRefund() int64 {
+	amount, isKnown := metric.ItemAmount(r.item)
+	if refunded := r.Order.RefundedMinor; refunded > 0 {
+		return known(share(amount, refunded, max(refunded, saleTotal(r.Order))), isKnown)
+	}
+	return known(0, isKnown)
+}
+
+// share returns amount × part / whole, rounded.
+func share(amount, part, whole int64) int64 {
+	if part == whole || whole == 0 {
+		return amount
+	}
+	return int64(math.Round(float64(amount) * float64(part) / float64(whole)))
+}
