@@ -23,6 +23,11 @@ type Answer struct {
 	Meta   Meta        `json:"meta"`
 
 	Converted *Converted `json:"converted,omitempty" doc:"with convert: the base currency, and how many events had a rate"`
+
+	Source    string     `json:"source,omitempty" doc:"with source: what answered, stream or facts"`
+	KeptSince *time.Time `json:"kept_since,omitempty" doc:"if facts answered: older orders may have been deleted"`
+	Compared  *Compared  `json:"compared,omitempty" doc:"with source and compare: the earlier period"`
+	Warnings  []string   `json:"warnings,omitempty" doc:"reasons why the values may be incomplete or inexact"`
 }
 
 // Series is the points of one label set, oldest first.
@@ -30,6 +35,7 @@ type Series struct {
 	Labels   map[string]string `json:"labels"`
 	Exponent *int              `json:"exponent,omitempty" doc:"decimal places of the currency, for money"`
 	Points   []Point           `json:"points"`
+	Name     string            `json:"name,omitempty" doc:"if facts answered by product_id: the product's name"`
 }
 
 // Point is the value of one window.

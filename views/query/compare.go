@@ -22,6 +22,12 @@ type Previous struct {
 	Change *float64  `json:"change" doc:"delta as a fraction of this value; null if this value is zero or null"`
 }
 
+// Compared is the period that an answer is compared with.
+type Compared struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
 func (q *Query) parseCompare(text string) error {
 	switch {
 	case text == "":
@@ -152,10 +158,15 @@ func compare(series, earlier []Series, by []string, counterpart func(Point) time
 			if !ok {
 				continue
 			}
-			p.Previous = &Previous{Start: was.Start, End: was.End, Value: was.Value, Count: was.Count}
-			p.Previous.Delta, p.Previous.Change = difference(p.Value, was.Value)
+			p.CompareWith(was)
 		}
 	}
+}
+
+// CompareWith sets the point's counterpart in an earlier period, and the difference between them.
+func (p *Point) CompareWith(earlier Point) {
+	p.Previous = &Previous{Start: earlier.Start, End: earlier.End, Value: earlier.Value, Count: earlier.Count}
+	p.Previous.Delta, p.Previous.Change = difference(p.Value, earlier.Value)
 }
 
 // difference is a − b in the form of the values, and as a share of b.

@@ -3,11 +3,26 @@ package query
 import (
 	"cmp"
 	"maps"
+	"math"
+	"net/url"
 	"slices"
 	"strings"
 
 	"weir/topology/metric"
 )
+
+// Prefer makes a query with top keep the given series apart, whatever their size, so that two periods can be compared.
+// The largest other series fill any remaining places. Call it before the query runs.
+func (q *Query) Prefer(series []Series) {
+	for _, s := range series {
+		tokens := make([]string, len(q.By))
+		for i, label := range q.By {
+			tokens[i] = escapeLabel(s.Labels[label])
+		}
+		q.preferred = append(q.preferred, strings.Join(tokens, ","))
+		q.key += "&prefer=" + url.QueryEscape(strings.Join(tokens, ","))
+	}
+}
 
 // keepGreatest leaves the n greatest series over the whole range, of each currency where there are several, and merges the others into
 // one whose labels are (other): merged, not added up, so that distinct counts and quantiles stay true.
@@ -43,6 +58,9 @@ func (t *Table) greatest(n int, only []string) (kept []string, others map[string
 		for label, g := range groups {
 			weights[label] += t.weight(g)
 		}
+	}
+	for _, label := range t.q.preferred {
+		weights[label] = math.MaxInt64
 	}
 	labels := make([]string, 0, len(weights))
 	for label := range weights {

@@ -89,6 +89,16 @@ func (c *Catalogue) Parse(name string, params url.Values) (*Query, error) {
 	return q, nil
 }
 
+// ParseShape reads the parameters quantiles and top for a metric that isn't in a catalogue, split by the given labels.
+// The result only carries these settings, and can't be run. Errors are *ParamError.
+func ParseShape(m *metric.Metric, by []string, params url.Values) (*Query, error) {
+	q := &Query{Def: m, By: by}
+	if err := q.parseQuantiles(params); err != nil {
+		return nil, err
+	}
+	return q, once("top", q.parseTop)(params)
+}
+
 func one(params url.Values, name string) (string, error) {
 	v := params[name]
 	if len(v) > 1 {

@@ -31,6 +31,7 @@ type Query struct {
 	catalogue *Catalogue
 	converts  bool     // money of all currencies is added up in the base currency
 	exchange  Exchange // set by Run
+	preferred []string // see Prefer
 }
 
 // term is one metric that the query reads.
