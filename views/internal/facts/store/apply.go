@@ -1,0 +1,246 @@
+package store
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/views/internal/facts"
+)
+
+// Change replaces what the store has from one row of the orders table, or from one record of the archive. Without
+// facts and keys, it is a deletion.
+type Change struct {
+	ID        string
+	Partition int32  // of the row
+	Archive   string // the key of the archived record; empty for a row
+	Facts     []facts.Fact
+	Keys      [][]byte // for Snapshot.Keys; no other id may have the same key
+	OldKeys   [][]byte // set by Apply to the keys that were replaced
+}
+
+// Apply stores changes and a checkpoint atomically. A nil checkpoint keeps the previous one.
+func (s *Store) Apply(changes []Change, checkpoint []byte) error {
+	return s.ApplyEach(func(yield func(*Change) bool) {
+		for i := 0; i < len(changes) && yield(&changes[i]); i++ {
+		}
+	}, checkpoint)
+}
+
+// ApplyEach is like Apply, but needs only one change's facts at a time. A large batch fills the overlays before it is
+// committed, so most of its orders go straight to files.
+func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint []byte) error {
+	return s.edit(func(e *edit) error {
+		for c := range changes {
+			if err := e.update(c.ID, func(all []origin) []origin { return e.replace(all, c) }); err != nil {
+				return err
+			}
+			if e.added >= overlayBytes {
+				if err := e.trimOverlays(s.overlayOrders); err != nil {
+					return err
+				}
+			}
+		}
+		if checkpoint != nil {
+			e.batch[checkpointKey] = checkpoint
+		}
+		return e.trimOverlays(s.overlayOrders)
+	})
+}
+
+// update changes the origins of an id, and then decides which copy of each order counts.
+func (e *edit) update(id string, change func([]origin) []origin) (err error) {
+	key := directoryPrefix + id
+	before, ok := e.batch[key]
+	if !ok {
+		if before, err = e.db.Get(key); err != nil {
+			return err
+		}
+	}
+	origins := decodeOrigins(before)
+	for _, o := range origins {
+		for _, s := range o.orders {
+			if _, ok := locate(e.segments, s.place()); !ok {
+				return fmt.Errorf("%w: an order's segment is missing", ErrDamaged)
+			}
+		}
+	}
+	origins = change(origins)
+	after := encodeOrigins(origins)
+	if bytes.Equal(before, after) {
+		return nil
+	}
+	e.batch[key], e.changesRows = after, true
+	for _, o := range origins {
+		for _, s := range o.orders {
+			m := visible
+			if slices.ContainsFunc(origins, func(b origin) bool { return b.rank < o.rank && b.indexOf(s.createdAt) >= 0 }) {
+				m = hidden
+			}
+			e.mark(s.place(), m)
+		}
+	}
+	return nil
+}
+
+// replace applies a change to the origins of its id.
+func (e *edit) replace(origins []origin, c *Change) []origin {
+	next := origin{rank: int64(c.Partition), archive: c.Archive, keys: c.Keys}
+	if c.Archive != "" {
+		next.rank = archived
+	}
+	at := slices.IndexFunc(origins, func(o origin) bool { return o.rank == next.rank && o.archive == next.archive })
+	if at < 0 {
+		at, origins = len(origins), append(origins, origin{})
+	}
+	old := origins[at]
+	for i := range c.Facts {
+		next.orders = append(next.orders, e.put(&c.Facts[i], &old))
+	}
+	for _, s := range old.orders {
+		e.remove(s.place())
+	}
+	origins[at], c.OldKeys = next, old.keys
+	for _, key := range old.keys {
+		if !slices.ContainsFunc(origins, func(o origin) bool { return hasKey(o.keys, key) }) {
+			e.batch[indexPrefix+string(key)] = nil
+		}
+	}
+	for _, key := range next.keys {
+		if !hasKey(old.keys, key) {
+			e.batch[indexPrefix+string(key)] = []byte{}
+		}
+	}
+	return origins
+}
+
+func hasKey(keys [][]byte, key []byte) bool {
+	return slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) })
+}
+
+// put stores an order. If it can keep the place of its previous version, that version is taken out of old.
+func (e *edit) put(f *facts.Fact, old *origin) stored {
+	e.encoded = appendFact(e.encoded[:0], e.schema, f)
+	s := stored{createdAt: f.CreatedAt, serial: -1, hash: xxhash.Sum64(e.encoded)}
+	if i := old.indexOf(f.CreatedAt); i >= 0 {
+		previous := old.orders[i]
+		if previous.hash == s.hash || e.segmentOf(previous.place()).isOverlay() {
+			s.serial, old.orders = previous.serial, slices.Delete(old.orders, i, i+1)
+		}
+		if previous.hash == s.hash {
+			return s
+		}
+	}
+	if s.serial < 0 {
+		s.serial = e.nextSerial(spanOf(f.CreatedAt))
+	}
+	data := bytes.Clone(e.encoded)
+	e.setOverlay(s.place(), data)
+	e.batch[s.place().key(overlayPrefix)], e.added = data, e.added+len(data)
+	return s
+}
+
+func (e *edit) nextSerial(span int64) int64 {
+	if i, _ := locate(e.segments, place{span, math.MaxInt64}); i > 0 && e.segments[i-1].Span == span {
+		return e.segments[i-1].To
+	}
+	return 0
+}
+
+// setOverlay puts an encoded fact into its span's overlay, which it creates or extends as needed.
+func (e *edit) setOverlay(p place, data []byte) {
+	i, _ := locate(e.segments, place{p.Span, math.MaxInt64})
+	if i > 0 && e.segments[i-1].Span == p.Span && e.segments[i-1].isOverlay() {
+		i--
+	} else {
+		e.segments = slices.Insert(e.segments, i, &segment{Span: p.Span, From: p.Serial, To: p.Serial})
+	}
+	g := e.writable(i)
+	for ; g.To <= p.Serial; g.To++ {
+		g.overlay = append(g.overlay, nil)
+	}
+	g.overlay[p.Serial-g.From] = data
+}
+
+func (e *edit) remove(p place) {
+	if !e.segmentOf(p).isOverlay() {
+		e.mark(p, dead)
+		return
+	}
+	e.mark(p, visible)
+	e.setOverlay(p, nil)
+	e.dropOverlayKey(p)
+}
+
+// dropOverlayKey deletes an overlay's order from LevelDB. One that this edit added needs no tombstone.
+func (e *edit) dropOverlayKey(p place) {
+	if _, wasCommitted := locate(e.current.segments, p); wasCommitted {
+		e.batch[p.key(overlayPrefix)] = nil
+	} else {
+		delete(e.batch, p.key(overlayPrefix))
+	}
+}
+
+func (e *edit) mark(p place, m mark) {
+	i, _ := locate(e.segments, p)
+	if e.segments[i].markOf(p.Serial) == m {
+		return
+	}
+	e.writable(i).setMark(p.Serial, m)
+	if m == visible {
+		e.batch[p.key(markPrefix)] = nil
+	} else {
+		e.batch[p.key(markPrefix)] = []byte{byte(m)}
+	}
+}
+
+func (e *edit) segmentOf(p place) *segment {
+	i, _ := locate(e.segments, p)
+	return e.segments[i]
+}
+
+// writable returns a copy of a segment that no snapshot sees.
+func (e *edit) writable(i int) *segment {
+	if e.segments[i].version != e.version {
+		g := *e.segments[i]
+		g.overlay, g.marks, g.version = slices.Clone(g.overlay), slices.Clone(g.marks), e.version
+		e.segments[i] = &g
+	}
+	return e.segments[i]
+}
+
+// Expire deletes the archived orders that were created before a time. Orders that still have a row stay.
+func (s *Store) Expire(ctx context.Context, before int64) error {
+	snap := s.Snapshot()
+	defer snap.Close()
+	read := facts.Read{Table: facts.Orders, Columns: []string{facts.OrderID, facts.CreatedAt},
+		Skip: func(created facts.Period) bool { return created.From >= before }}
+	return snap.Scan(ctx, read, func(b *facts.Block) error {
+		return s.edit(func(e *edit) error {
+			for _, row := range b.Rows {
+				if b.Vectors[1].Numbers[row] >= before {
+					continue
+				}
+				id := string(b.Vectors[0].Entry(b.Vectors[0].Codes[row]))
+				if err := e.update(id, func(all []origin) []origin { return e.expire(all, before) }); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+}
+
+func (e *edit) expire(origins []origin, before int64) []origin {
+	for _, o := range origins {
+		if o.rank == archived && !slices.ContainsFunc(o.orders, func(s stored) bool { return s.createdAt >= before }) {
+			e.replace(origins, &Change{Archive: o.archive})
+		}
+	}
+	return origins
+}

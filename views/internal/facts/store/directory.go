@@ -1,0 +1,79 @@
+package store
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"slices"
+)
+
+// archived is the rank of archived orders, which count only if no row has them.
+const archived = math.MaxInt32
+
+// origin is a row or an archived record, with what the store has made of it. The directory lists the origins of each
+// id. Nearly always, there is one origin with one order.
+type origin struct {
+	rank    int64  // a row's partition. Of an order's copies, the one with the lowest rank counts.
+	archive string // an archived record's key
+	orders  []stored
+	keys    [][]byte
+}
+
+type stored struct {
+	createdAt, serial int64
+	hash              uint64 // of the encoded fact, to skip changes that don't affect it
+}
+
+func (s stored) place() place { return place{spanOf(s.createdAt), s.serial} }
+
+func (o *origin) indexOf(createdAt int64) int {
+	return slices.IndexFunc(o.orders, func(s stored) bool { return s.createdAt == createdAt })
+}
+
+// encodeOrigins returns nil if all origins are empty.
+func encodeOrigins(origins []origin) (out []byte) {
+	number := func(n int64) { out = binary.AppendVarint(out, n) }
+	for _, o := range origins {
+		if len(o.orders)+len(o.keys) == 0 {
+			continue
+		}
+		out = slices.Grow(out, 32+48*len(o.keys))
+		number(o.rank)
+		number(int64(len(o.archive)))
+		out = append(out, o.archive...)
+		number(int64(len(o.orders)))
+		for _, s := range o.orders {
+			number(s.createdAt)
+			number(s.serial)
+			number(int64(s.hash))
+		}
+		number(int64(len(o.keys)))
+		for _, key := range o.keys {
+			number(int64(len(key)))
+			out = append(out, key...)
+		}
+	}
+	return out
+}
+
+// decodeOrigins trusts its input, because LevelDB has verified the checksum.
+func decodeOrigins(data []byte) (origins []origin) {
+	in := bytes.NewBuffer(data)
+	number := func() int64 {
+		n, size := binary.Varint(in.Bytes())
+		in.Next(size)
+		return n
+	}
+	for in.Len() > 0 {
+		o := origin{rank: number(), archive: string(in.Next(int(number())))}
+		for range number() {
+			o.orders = append(o.orders, stored{number(), number(), uint64(number())})
+		}
+		o.keys = make([][]byte, number())
+		for i := range o.keys {
+			o.keys[i] = in.Next(int(number()))
+		}
+		origins = append(origins, o)
+	}
+	return origins
+}

@@ -1,0 +1,19 @@
+// Package store keeps the tables of facts on disk, as Parquet files and a LevelDB database.
+//
+// Orders are grouped into spans of 32 creation days. Within its span, each version of an order gets the next serial
+// number, and a segment has a range of those numbers. A span's last segment is its overlay, which is in memory and in
+// LevelDB until it is worth writing as files. Files never change: a replaced order is only marked as dead, and a later
+// merge drops it. So a change costs the same however old its order is, and a merge needn't update the directory.
+//
+// One LevelDB batch changes the directory, the overlays, the marks, the list of segments and the caller's checkpoint.
+// After a crash, files that aren't in the list are deleted.
+//
+//	store.go      opening, committing, and deleting unused files
+//	apply.go      changes, and which copy of an order counts
+//	directory.go  where the orders with an id are
+//	segment.go    segments and their marks
+//	overlay.go    the format of orders that aren't in files yet
+//	parquet.go    the format of the files
+//	merge.go      writing, merging and purging segments
+//	snapshot.go   scans
+package store
