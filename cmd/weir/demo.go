@@ -52,6 +52,9 @@ func (a *app) openDemo(now time.Time) (err error) {
 	if a.runsDemo() && !a.isGiven("orders.retention") {
 		a.Orders.Retention = demo.Retention
 	}
+	if a.runsDemo() && !a.isGiven("facts.retention") {
+		a.Facts.Retention = demo.Retention
+	}
 	if a.Shop.Rate == nil && (a.Shop.Currency == "" || a.Shop.Currency == demo.BaseCurrency) {
 		a.Shop.Currency, a.Shop.Rate = demo.BaseCurrency, demo.Rate
 	}

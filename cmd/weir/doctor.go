@@ -70,6 +70,7 @@ func (a *app) doctorConfig() (*doctor.Config, error) {
 	c := &doctor.Config{Kafka: a.Kafka, Specs: specs, Version: buildVersion(), MaxFuture: a.MaxFuture,
 		ExactlyOnce: a.Guarantee == string(engine.ExactlyOnce),
 		ACLsOf:      []string{configs.ACLsOfProcess, configs.ACLsOfServe}}
+	c.Archive, c.ArchiveOff = a.ArchiveTopic(), a.Facts.Retention == 0
 	if c.Names = a.Names(); a.Rules.File != configs.RulesOff {
 		c.Rules = a.newestRules
 	}

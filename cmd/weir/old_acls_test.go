@@ -16,7 +16,7 @@ import (
 	"weir/topology/testkit/tier"
 )
 
-// TestWeirRunsWithACLsThatPredateDecisions denies the topics of lists, answers and holds.
+// TestWeirRunsWithACLsThatPredateDecisions denies the topics of lists, answers, holds and expired orders.
 func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
@@ -35,7 +35,8 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		kmsg.ACLResourceTypeTransactionalId} {
 		acls = append(acls, kfake.ACL{Resource: resource, Name: "*", Pattern: kmsg.ACLResourcePatternTypeLiteral,
 			Operation: kmsg.ACLOperationAll, Allow: true})
-		for _, name := range []string{topology.Lists, topology.Assessments, topology.Holds, topology.Learning} {
+		for _, name := range []string{topology.Lists, topology.Assessments, topology.Holds, topology.Learning,
+			topology.Archive} {
 			acls = append(acls, kfake.ACL{Resource: resource, Name: name, Pattern: kmsg.ACLResourcePatternTypePrefixed,
 				Operation: kmsg.ACLOperationAll})
 		}
@@ -73,6 +74,9 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		!strings.Contains(got.body, "weir topics acls") {
 		t.Errorf("adding to a list: %s", got)
 	}
+	process.says(`level=WARN msg="expired orders are not archived`)
+	succeeds("no access to "+topology.Archive, "upgrade", "check")
+	serve.keptUp()
 	process.says(`level=WARN msg="cannot read lists`)
 	serve.says(`level=WARN msg="cannot read lists`)
 	serve.says(`level=WARN msg="no orders are held`)

@@ -149,7 +149,9 @@ func runProcessors(ctx context.Context, a *app) error {
 		} else if err != nil {
 			return err
 		}
-		deps.Archive = &keeper.Settings
+		if deps.Archive = &keeper.Settings; a.demo != nil {
+			deps.Archive.OrdersSince = a.demo.OrdersSince
+		}
 		defer election.Background(ctx, keeper.Run)()
 	}
 	runtimes, err := pipeline.Processors(&a.Config, deps)

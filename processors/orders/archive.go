@@ -17,6 +17,8 @@ type Archive struct {
 	KeepCustomers bool
 	// EmptyAt is a wall-clock time at which the topic had no records, or 0. Whatever was archived before is lost.
 	EmptyAt event.UnixMilli
+	// OrdersSince, if set, returns the time before which metrics have orders that the group never saw, as in the demo.
+	OrdersSince func() event.UnixMilli
 	// OnWatermark, if set, is called before each commit on the instance that has the first partition.
 	OnWatermark func(event.UnixMilli)
 }
@@ -121,13 +123,24 @@ func (g *processor) checkArchive(tx logic.Transaction) error {
 	if g.Archive == nil {
 		return nil
 	}
-	isDue := g.unnoted.Swap(false)
+	isDue, since := g.unnoted.Swap(false), event.UnixMilli(0)
+	if g.Archive.OrdersSince != nil {
+		since = g.Archive.OrdersSince()
+	}
 	for _, p := range tx.Partitions() {
 		if p.Number() == 0 && g.Archive.OnWatermark != nil {
 			g.Archive.OnWatermark(p.Watermark())
 		}
-		if isDue && p.Counter(CounterEvents) > 0 {
-			if err := g.shard(p.Number()).settle(g, p); err != nil {
+		s := g.shard(p.Number())
+		if !isDue && since <= s.archive.note.KeptSince || p.Counter(CounterEvents) == 0 {
+			continue
+		}
+		if err := s.settle(g, p); err != nil {
+			return err
+		}
+		if next := s.archive.note; since > next.KeptSince {
+			next.KeptSince, next.TableSince = since, max(since, next.TableSince)
+			if err := s.archive.save(g, p, next); err != nil {
 				return err
 			}
 		}

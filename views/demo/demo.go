@@ -106,6 +106,14 @@ func eventsFrom(now time.Time) time.Time { return now.Add(-recent).Truncate(time
 // Opened returns the start of the shop's history.
 func (s *Shop) Opened() time.Time { return s.snapshot().Opened }
 
+// OrdersSince returns the time from which all orders are sent as events. Earlier ones may exist only in metrics.
+func (s *Shop) OrdersSince() event.UnixMilli {
+	if rows := s.snapshot().Rows; rows != nil {
+		return event.UnixMilli(rows.To.UnixMilli())
+	}
+	return 0
+}
+
 // IsLegacy reports whether an earlier version created the shop.
 func (s *Shop) IsLegacy() bool { return s.snapshot().Rows == nil }
 

@@ -5,6 +5,7 @@
 //	doctor.go   the checks and their order
 //	cluster.go  brokers, transactions, clocks
 //	topics.go   topics, partitions, replicas, ACLs
+//	archive.go  the topic of expired orders
 //	groups.go   running instances and their lag
 //	unjudged.go whether fraud rules judge fresh events
 //	remote.go   whether the instances answer view servers

@@ -53,6 +53,9 @@ type Config struct {
 	// Remote is nil unless remote tables are configured.
 	Remote *remote.Client
 	Names  topology.Names
+	// Archive is the topic of expired orders. It isn't checked if it has no name.
+	Archive    client.TopicSpec
+	ArchiveOff bool
 	// Rules reads the current rules. It is nil if fraud detection is off.
 	Rules func(context.Context) (*rule.Set, error)
 }
@@ -97,7 +100,7 @@ func (c *Config) Upgrade(ctx context.Context, adm *kadm.Client) []Check {
 	if err != nil {
 		return []Check{failed("instances", client.Diagnose(c.Kafka, err))}
 	}
-	return append([]Check{replaces(lags, c.Version), c.created(ctx, adm)}, c.acls(ctx)...)
+	return slices.Concat([]Check{replaces(lags, c.Version), c.created(ctx, adm)}, c.archive(ctx, adm), c.acls(ctx))
 }
 
 // failed returns the result of a check that couldn't run. A client.Error supplies its own cause and remedy.

@@ -30,6 +30,7 @@ func (c *Config) topics(ctx context.Context, adm *kadm.Client) []Check {
 		return checks // no topic exists, so there is nothing else to check
 	}
 	checks = append(checks, settings(client.CheckTopics(ctx, adm, c.Specs)))
+	checks = append(checks, c.archive(ctx, adm)...)
 	if own, err := client.Describe(ctx, adm, internalTopics...); err == nil { // most users aren't allowed to see them
 		infos = append(infos, own...)
 	}
