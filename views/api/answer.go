@@ -37,6 +37,7 @@ const (
 	ageHeader       = "Weir-Age" // Age is for caches: it says that an answer is not from the origin
 	partialHeader   = "Weir-Partial"
 	skippedHeader   = "Weir-Skipped-Rows"
+	warningHeader   = "Weir-Warning"
 )
 
 // answer holds the answer to one GET until it is known what becomes of it.
@@ -106,6 +107,7 @@ func noteAnswer(ctx huma.Context, status string, v any) (any, error) {
 				a.meta = &m
 			}
 		}
+		addWarnings(a.Header(), body)
 	}
 	if a.format == contentCSV || a.format == contentExcel || a.format == contentNDJSON {
 		if a.table = tableOf(v); a.table != nil {
@@ -113,6 +115,16 @@ func noteAnswer(ctx huma.Context, status string, v any) (any, error) {
 		}
 	}
 	return v, nil
+}
+
+// addWarnings repeats the warnings of a body in headers, because a table has no other place for them.
+func addWarnings(h http.Header, body reflect.Value) {
+	if f := body.FieldByName("Warnings"); f.IsValid() {
+		warnings, _ := f.Interface().([]string)
+		for _, text := range warnings {
+			h.Add(warningHeader, text)
+		}
+	}
 }
 
 func (a *answer) finish(r *http.Request) {

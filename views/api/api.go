@@ -121,6 +121,9 @@ type Deps struct {
 	Finder         Finder        // nil: nothing can be searched here
 	OrderList      OrderLister   // nil: orders can't be listed
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
+
+	Facts         OpenFacts          // nil: only streaming metrics are answered
+	DisputeLimits map[string]float64 // by card brand
 }
 
 const promPattern = "/prometheus/"
@@ -130,6 +133,7 @@ type server struct {
 	overview overview
 	replies  replies
 	recent   queryCache
+	results  resultCache
 	wasReady atomic.Bool
 	roles    map[string]access.Role // that routes need, by pattern
 	actions  map[string]string      // what the audit log calls operations, by pattern; those that are missing don't go there
@@ -278,6 +282,7 @@ func (s *server) register(a huma.API) {
 	route(a, access.Viewer, huma.Operation{OperationID: "get-order", Method: http.MethodGet, Path: "/v1/orders/{id}", Tags: []string{"orders"},
 		Summary: "Get an order with its state and event timeline", Errors: []int{404, 503}}, s.getOrder)
 	s.registerOrderList(a)
+	s.registerFacts(a)
 	s.registerRules(a)
 	s.registerCoverage(a)
 	s.registerLedger(a)

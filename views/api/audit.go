@@ -14,6 +14,10 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/access"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
+	"weir/views/internal/facts/scan"
+	"weir/views/personal"
 )
 
 // AuditLog stores records of who viewed or changed what.
@@ -158,12 +162,34 @@ func searchedFor(filter map[string][]string) []string {
 			about = append(about, "alert:"+text+"…")
 		}
 	}
-	for _, condition := range filter["where"] {
-		if id, found := strings.CutPrefix(condition, "customer_id:"); found {
+	about = append(about, askedAbout(filter)...)
+	return about[:min(len(about), maxSearched)]
+}
+
+// askedAbout returns the customers that a question names. For any other filter or split on a personal field, it returns
+// the field's name.
+func askedAbout(params map[string][]string) (about []string) {
+	var q facts.Query
+	q.Where, _ = scan.ParseWhere(params["where"]) // an invalid question shows nothing
+	for _, text := range params["value"] {
+		if v, err := scan.ParseValue(text); err == nil {
+			q.Values = append(q.Values, v)
+		}
+	}
+	fields := figures.Names(params["by"])
+	_, conditions := figures.Parts(q)
+	for _, c := range conditions {
+		if c.Operator != facts.Is || c.Field != "customer" && c.Field != "customer_id" {
+			fields = append(fields, c.Field)
+			continue
+		}
+		for _, id := range c.Values {
 			about = append(about, "customer:"+id)
 		}
 	}
-	return about[:min(len(about), maxSearched)]
+	return append(about, slices.DeleteFunc(fields, func(field string) bool {
+		return field != "customer" && !personal.IsLabel(field) && !personal.IsLabel(strings.TrimPrefix(field, "own_"))
+	})...)
 }
 
 func newAuditRecord(r *http.Request, who access.Identity) access.Deed {
@@ -306,7 +332,7 @@ func aboutPath(r *http.Request) string {
 		kind = given
 	}
 	id := ""
-	for _, name := range []string{"id", "name", "job"} {
+	for _, name := range []string{"id", "name", "job", "table"} {
 		id += r.PathValue(name)
 	}
 	switch offset := r.PathValue("offset"); {

@@ -115,6 +115,9 @@ func (d describer) get(op *huma.Operation) {
 		headers[caughtUpHeader] = text("meta.caught_up_at: the response includes everything sent before this time")
 		headers[ageHeader] = text("seconds since the later of meta.as_of and meta.caught_up_at")
 	}
+	if d.has(ok, "warnings") {
+		headers[warningHeader] = text("one header for each entry of warnings")
+	}
 	if takes(op, "format") {
 		headers[nextHeader] = text("cursor for the next page, in CSV and NDJSON responses")
 		line := "one JSON object per line"

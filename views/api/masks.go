@@ -41,8 +41,11 @@ var maskings = declare(
 	impersonal[query.Point](), // mayQuery rejects top lists of personal data
 	impersonal[query.Converted](),
 	impersonal[Shop](),
-	shows[query.Answer]("Metric Kind Unit Window Zone"),
-	edits("Labels", func(m *personal.Mask, s *query.Series) { s.Labels = maskLabels(m, s.Labels) }),
+	shows[query.Answer]("Metric Kind Unit Window Zone Source Warnings"),
+	impersonal[factCatalogueOutput](),
+	impersonal[factRowsOutput](), // mayAsk rejects queries that would show personal data
+	impersonal[liveOutput](),     // proposeMetric rejects conditions on personal data
+	edits("Labels Name", func(m *personal.Mask, s *query.Series) { s.Labels = maskLabels(m, s.Labels) }),
 	edits("Labels", func(m *personal.Mask, r *query.Row) { r.Labels = maskLabels(m, r.Labels) }),
 
 	impersonal[Money](),

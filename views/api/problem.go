@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -22,6 +23,12 @@ func (s *server) problem(err error) error {
 			where = "path.name"
 		}
 		return huma.NewError(p.Status, p.Param+": "+p.Detail, &huma.ErrorDetail{Message: p.Detail, Location: where})
+	}
+	if errors.As(err, new(huma.StatusError)) {
+		return err
+	}
+	if errors.Is(err, context.Canceled) { // the client has gone, so there is nothing to log
+		return huma.Error503ServiceUnavailable("the request was cancelled")
 	}
 	var stale *query.NotReadyError
 	if errors.As(err, &stale) {

@@ -73,6 +73,9 @@ func writeCSV(out io.Writer, t tabular, excel bool) {
 	names := slices.DeleteFunc(slices.Clone(t.columns()), func(name string) bool {
 		return excel && strings.HasSuffix(name, "exponent")
 	})
+	for i, name := range names {
+		names[i] = csvtext.Harmless(name) // a question names its own columns
+	}
 	names[0] = mark + names[0]
 	if w.Write(names) != nil {
 		return

@@ -18,6 +18,8 @@ func tableOf(v any) tabular {
 	switch v := v.(type) {
 	case *query.Answer:
 		return metricTable{v}
+	case FactRows:
+		return v.table()
 	case AlertList:
 		return listTable[search.Summary]{v.Next, alertColumns, v.Alerts, alertCells}
 	case CaseList:

@@ -16,6 +16,7 @@ const (
 	MaxPoints    = 11_000
 	MaxRows      = 1_000_000 // rows of the table that one query may read
 	MaxTop       = 100
+	maxExactTop  = 1000
 	maxQuantiles = 16
 	maxWhere     = 32
 	// WindowAll merges the whole range into one point.
@@ -214,9 +215,13 @@ func (q *Query) parseTop(text string) error {
 		return nil
 	}
 	n, err := strconv.Atoi(text)
+	limit := MaxTop
+	if q.catalogue == nil { // see ParseShape; no sketch limits it
+		limit = maxExactTop
+	}
 	switch {
-	case err != nil || n < 1 || n > MaxTop:
-		return wrong("top", "must be a number from 1 to %d", MaxTop)
+	case err != nil || n < 1 || n > limit:
+		return wrong("top", "must be a number from 1 to %d", limit)
 	case q.Def.Kind == metric.Top:
 		q.TopN = n
 	case len(q.Def.Labels) == 0:

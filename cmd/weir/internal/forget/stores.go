@@ -43,7 +43,7 @@ var stores = []store{
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing
 		views.feeds views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
-		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
+		views/api.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile cmd/weir/connect.go cmd/weir/tokens.go
 		cmd/weir/internal/pipeline/signin.go views/doctor/folder.go views/imports/folder.go`,

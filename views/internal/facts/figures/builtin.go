@@ -5,30 +5,33 @@ import (
 	"weir/views/internal/facts"
 )
 
+const refund = "payment.refunded"
+
 var (
 	sold, declined, unshipped = flag("sold"), flag("declined"), flag("unshipped")
 
-	productSales = term(facts.Items, facts.Sum, "amount", sold)
+	productSales = itemsSold("amount")
 	returning    = customers(flag("created"), is("customer_type", "returning"))
 )
 
 // builtIn lists the figures that only facts can answer. Most depend on an order's current state, which a stream of
 // events doesn't have.
 var builtIn = []Figure{
-	count("paid_orders", "Orders that count as sales, by the date of the order.", sold),
-	money("gross_sales", "Value of the items sold, before discounts and returns.", "gross_sales", sold),
-	money("discounts", "Discounts on the orders sold.", "discounts", sold),
-	money("returns", "Refunds of the orders sold, by the date of the order.", "returns", sold),
-	money("net_sales", "Gross sales minus discounts and returns.", "net_sales", sold),
-	money("taxes", "Taxes on the orders sold.", "taxes", sold),
-	money("shipping", "Shipping charged on the orders sold.", "shipping", sold),
-	money("total_sales", "Net sales plus taxes and shipping.", "total_sales", sold),
+	{Name: "paid_orders", Help: "Orders that were paid at least in part and not cancelled, by the day of payment.",
+		Kind: metric.Count, Unit: "orders", Over: events(facts.Sold)},
+	sales("gross_sales", "Value of the goods sold, before discounts and returns.", facts.Sold),
+	sales("discounts", "Discounts on the orders sold.", facts.Sold),
+	sales("returns", "Value of the goods refunded, by the day of the refund.", refund),
+	sales("net_sales", "Gross sales minus discounts and returns.", facts.Sold, refund),
+	sales("taxes", "Taxes charged, minus those refunded.", facts.Sold, refund),
+	sales("shipping", "Shipping charged, minus shipping refunded.", facts.Sold, refund),
+	sales("total_sales", "Net sales plus taxes and shipping.", facts.Sold, refund),
 
 	{Name: "product_sales", Help: "Value of the items sold.", Kind: metric.Sum, Unit: metric.Money, Over: productSales},
 	{Name: "units_sold", Help: "Units in the orders sold.", Kind: metric.Sum, Unit: "items",
-		Over: term(facts.Items, facts.Sum, "quantity", sold)},
+		Over: itemsSold("quantity")},
 	rate("product_refund_rate", "Refunds as a share of product sales. An order's refunds are split by line amounts.",
-		term(facts.Items, facts.Sum, "refunded_amount", sold), productSales),
+		itemsSold("refunded_amount"), productSales),
 
 	{Name: "returning_customers", Help: "Customers, including guests, who placed an order that wasn't their first.",
 		Kind: metric.Distinct, Unit: "customers", Over: returning},
@@ -66,6 +69,19 @@ func count(name, help string, where ...facts.Condition) Figure {
 func money(name, help, field string, where ...facts.Condition) Figure {
 	return Figure{Name: name, Help: help, Kind: metric.Sum, Unit: metric.Money,
 		Over: term(facts.Orders, facts.Sum, field, where...)}
+}
+
+// sales returns the figure that adds up the column of the same name over sales or refunds, each at its own time.
+func sales(name, help string, types ...string) Figure {
+	return Figure{Name: name, Help: help, Kind: metric.Sum, Unit: metric.Money,
+		Over: term(facts.Events, facts.Sum, name, is("type", types...), sold)}
+}
+
+// itemsSold adds up a column of items at the time of the sale, so that products and sales cover the same orders.
+func itemsSold(field string) []Term {
+	terms := term(facts.Items, facts.Sum, field, sold)
+	terms[0].Time = "sold_at"
+	return terms
 }
 
 func rate(name, help string, over, under []Term) Figure {

@@ -4,4 +4,14 @@
 //	figure.go     figures and their terms
 //	translate.go  from a streaming metric to a figure
 //	builtin.go    the figures that aren't streaming metrics
+//	answer.go     requests, and the choice between the stream and the facts
+//	stream.go     answers from the streaming metrics
+//	series.go     answers from the facts
+//	tally.go      from the results of terms to the value of a point
+//	products.go   product names and exact top lists
+//	reader.go     queries on one snapshot, and their warnings
+//	gaps.go       warnings about data that the shop doesn't send
+//	period.go     ranges, and the earlier periods that they compare with
+//	compare.go    pairs the points of two periods
+//	live.go       from a question to the definition of a streaming metric
 package figures

@@ -5,6 +5,7 @@ import (
 
 	"weir/topology/metric"
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/scan"
 )
 
 // Figure is the sum of the terms in Over, divided by the sum of those in Under if there are any.
@@ -57,6 +58,22 @@ func All(set *metric.Set) (all []Figure) {
 
 // Terms returns the terms of Over, followed by those of Under.
 func (f Figure) Terms() []Term { return slices.Concat(f.Over, f.Under) }
+
+// Fields returns the names of the fields that the figure can be split and filtered by.
+func (f Figure) Fields(schema *facts.Schema) (names []string) {
+	if f.Over[0].Stage != "" {
+		names = append(names, stageLabel)
+	}
+	terms, tables := f.Terms(), map[string]int{}
+	for _, t := range terms {
+		for _, c := range scan.Fields(schema, t.Table) {
+			if tables[c.Name]++; tables[c.Name] == len(terms) {
+				names = append(names, c.Name)
+			}
+		}
+	}
+	return names
+}
 
 // Where returns the figure with the conditions added to each term. A condition on the funnel's stage selects terms
 // instead, so the result may have none.
@@ -112,10 +129,7 @@ func known(field string) facts.Condition {
 
 // term returns a list with one term, on the table's default time.
 func term(table facts.Table, function facts.Function, field string, where ...facts.Condition) []Term {
-	t := Term{Table: table, Time: facts.CreatedAt}
+	t := Term{Table: table, Time: scan.DefaultTime(table)}
 	t.Aggregate = facts.Aggregate{Function: function, Field: field, Where: where}
-	if table == facts.Events {
-		t.Time = "at"
-	}
 	return []Term{t}
 }

@@ -57,10 +57,10 @@ func termsOf(m *metric.Metric) (terms []Term) {
 	on, perItem := strings.CutSuffix(m.On, ", each item")
 	a, ok := aggregateOf(m, on)
 	switch {
-	case !ok:
+	case !ok || usesRenamed(m, a):
 	case on == "funnel":
 		for _, stage := range stages {
-			terms = append(terms, term(facts.Orders, facts.Count, "", flag(stage))...)
+			terms = append(terms, term(facts.Orders, facts.Count, "", flag("created"), flag(stage))...)
 			terms[len(terms)-1].Stage = stage
 		}
 	case on == "order.created" && perItem:
@@ -77,6 +77,15 @@ func termsOf(m *metric.Metric) (terms []Term) {
 		terms[i].Quantile = a.Quantile
 	}
 	return filter(terms, a.Where...)
+}
+
+// usesRenamed reports whether a metric uses a custom field whose name means something else in the tables.
+func usesRenamed(m *metric.Metric, a facts.Aggregate) bool {
+	fields := append(slices.Clone(m.Labels), m.Of)
+	for _, c := range a.Where {
+		fields = append(fields, c.Field)
+	}
+	return slices.ContainsFunc(fields, func(name string) bool { return facts.ColumnOf(name) != name })
 }
 
 // aggregateOf returns a metric's value and condition. The metric's tests reveal which number it reads, because each

@@ -1,0 +1,130 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/topology/metric"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
+	"weir/views/internal/facts/scan"
+	"weir/views/personal"
+	"weir/views/query"
+)
+
+// This file has what all routes that read the facts share: the snapshot, the parameters, and the check of roles.
+
+// OpenFacts returns a snapshot of the facts, and the function that releases it.
+type OpenFacts func(context.Context) (source facts.Source, release func(), err error)
+
+// factReader is one request's access to the facts.
+type factReader struct {
+	*figures.Reader
+	Engine scan.Engine
+	Close  func()
+}
+
+// openFacts returns a reader on the current facts, which the caller must close. Errors are problems.
+func (s *server) openFacts(ctx context.Context) (*factReader, error) {
+	if s.Facts == nil {
+		return nil, huma.Error503ServiceUnavailable("this server has no store of facts; only streaming metrics work here")
+	}
+	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	source, release, err := s.Facts(ctx)
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	engine := scan.Engine{Exchange: exchange}
+	cached := func(ctx context.Context, q facts.Query) (facts.Result, error) {
+		return s.results.run(ctx, engine, source, q)
+	}
+	return &factReader{&figures.Reader{Source: source, Scan: cached}, engine, release}, nil
+}
+
+// FactFilter has the parameters that select rows of facts.
+type FactFilter struct {
+	Where []string `query:"where,explode" doc:"a condition such as country:DE, country!:DE, total>=100 or product~mug, with money in major units. Several values for one field are alternatives; otherwise all conditions must hold" example:"country:DE"`
+	From  string   `query:"from" doc:"RFC 3339, a date, now-30d (now is the watermark of the metrics) or wall-1h (the server's clock)" example:"now-30d"`
+	To    string   `query:"to" doc:"exclusive; same formats as from"`
+	Zone  string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and windows; defaults to the shop's" example:"Europe/Madrid"`
+}
+
+// factQuery returns the query for a filter, after checking that the user may ask it. Errors are problems.
+func (s *server) factQuery(ctx context.Context, schema *facts.Schema, t facts.Table, in FactFilter) (facts.Query, error) {
+	q, err := s.parseFilter(ctx, in)
+	if q.Table = t; err == nil {
+		err = s.mayAsk(ctx, schema, &q)
+	}
+	return q, err
+}
+
+func (s *server) parseFilter(ctx context.Context, in FactFilter) (q facts.Query, err error) {
+	if q.Zone, err = query.ParseZone(cmp.Or(in.Zone, s.Catalogue.Shop.Location().String())); err != nil {
+		return q, wrongField("query.tz", err.Error(), nil)
+	}
+	if q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, s.Metrics.Progress().Watermark, s.Now()); err != nil {
+		return q, s.problem(err)
+	}
+	q.Where, err = s.factConditions(ctx, in.Where)
+	return q, err
+}
+
+// factConditions parses the parameter where. Masks stay as they were sent, so that mayAsk can tell them from guesses.
+func (s *server) factConditions(ctx context.Context, where []string) ([]facts.Condition, error) {
+	if hides(ctx) {
+		where = sentParams(ctx)["where"]
+	}
+	conditions, err := scan.ParseWhere(where)
+	if err != nil {
+		return nil, s.problem(err)
+	}
+	return conditions, nil
+}
+
+// mayAsk checks a query for a user who sees masks, and replaces its masks with their values, so call it only once. Such
+// a user may count the values of a personal field and compare them with masks. Anything else could reveal them.
+func (s *server) mayAsk(ctx context.Context, schema *facts.Schema, q *facts.Query) error {
+	if !hides(ctx) {
+		return nil
+	}
+	aggregates, conditions := figures.Parts(*q)
+	shown := append(slices.Clone(q.By), q.Time) // a query can only sort by what it shows
+	for _, a := range aggregates {
+		if a.Function != facts.Count && a.Function != facts.Distinct {
+			shown = append(shown, a.Field)
+		}
+	}
+	for _, c := range conditions {
+		if isPersonal(schema, c.Field) && !revealCondition(personal.From(ctx), c) {
+			shown = append(shown, c.Field)
+		}
+	}
+	if i := slices.IndexFunc(shown, func(field string) bool { return isPersonal(schema, field) }); i >= 0 {
+		return huma.Error403Forbidden(shown[i] + " is personal data: " + s.needsPersonalData(ctx).Error())
+	}
+	return nil
+}
+
+func isPersonal(schema *facts.Schema, field string) bool {
+	return slices.ContainsFunc(facts.Tables[:], func(t facts.Table) bool {
+		i := schema.Index(t, field)
+		return i >= 0 && schema.Columns[t][i].Personal
+	})
+}
+
+// revealCondition replaces the masks among a condition's values. It returns false unless the condition only tests for
+// equality with masks or with (none).
+func revealCondition(mask *personal.Mask, c facts.Condition) bool {
+	for i, sent := range c.Values {
+		if c.Values[i] = mask.Reveal(sent, new(bool)); sent != metric.None && mask.Hide(c.Values[i]) != sent {
+			return false
+		}
+	}
+	return c.Operator == facts.Is || c.Operator == facts.IsNot
+}

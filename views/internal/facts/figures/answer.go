@@ -1,0 +1,179 @@
+package figures
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"strings"
+	"time"
+
+	"weir/topology/metric"
+	"weir/views/internal/facts"
+	"weir/views/query"
+)
+
+// The values of the source parameter.
+const (
+	Auto   = "auto"
+	Facts  = "facts"
+	Stream = "stream"
+)
+
+// Sources answers questions about figures from the streaming metrics or from the facts.
+type Sources struct {
+	Catalogue *query.Catalogue
+	Progress  query.Progress // of the metrics
+	Now       time.Time
+	// Stream runs a query on the metrics. Its results may be shared.
+	Stream func(*query.Query) (*query.Answer, error)
+	// FirstOrder returns when the metrics counted their first order, or nil.
+	FirstOrder func() (*time.Time, error)
+	// Facts is called only if the facts are needed, because opening them can wait.
+	Facts func() (*Reader, error)
+}
+
+// Request asks for a figure.
+type Request struct {
+	Name, Source string
+	Params       url.Values        // as for query.Catalogue.Parse
+	Where        []facts.Condition // the parameter where, parsed
+	// Annotate, if set, adds normal ranges to the stream's answer. Only the stream has them, so it is then preferred.
+	Annotate func(*query.Query, url.Values, *query.Answer) (*query.Answer, error)
+}
+
+// question is a parsed request.
+type question struct {
+	Sources
+	Request
+	metric          *metric.Metric // nil if only facts have the figure
+	figure          Figure
+	hasFigure       bool
+	window, compare string
+	windows         windows // nil for the whole range, and for windows that overlap
+	zone            *time.Location
+	by              []string
+	period          facts.Period
+	moves           bool  // the period's start is relative
+	newest          int64 // how far the data reaches
+}
+
+func (q *question) time(at int64) time.Time { return time.UnixMilli(at).In(q.zone) }
+
+// Names returns the names in a parameter that can be repeated or comma-separated, without duplicates.
+func Names(lists []string) []string {
+	return addOnce(nil, strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' || r == ' ' })...)
+}
+
+func (s Sources) parse(req Request) (*question, error) {
+	get := req.Params.Get
+	q := &question{Sources: s, Request: req, metric: s.Catalogue.Get(req.Name), window: cmp.Or(get("window"), "day"),
+		compare: get("compare"), by: Names(req.Params["by"]), newest: Newest(s.Progress, s.Now)}
+	q.figure, q.hasFigure = Lookup(s.Catalogue.Set(), req.Name)
+	if q.metric != nil {
+		q.window = cmp.Or(get("window"), q.metric.Windows[0].Name)
+	}
+	var err error
+	if q.zone, err = query.ParseZone(get("tz")); err != nil {
+		return nil, invalid("tz", "%s", err)
+	}
+	if q.period, err = ParsePeriod(get("from"), get("to"), q.zone, s.Progress.Watermark, s.Now); err != nil {
+		return nil, err
+	}
+	from, _ := query.ParseBound("from", get("from"))
+	q.moves = from.Moves()
+	if q.windows, _ = parseWindows(q.window, q.zone); q.windows != nil { // each source reports an unknown window
+		if q.moves {
+			q.period.From = q.windows(q.period.From).From
+		}
+		q.period = facts.Period{From: q.windows.ceil(q.period.From), To: q.windows.ceil(q.period.To)}
+	}
+	switch {
+	case q.compare != "" && q.compare != Previous && q.compare != Year:
+		return nil, invalid("compare", "unknown value %.64q; use %s or %s", q.compare, Previous, Year)
+	case q.compare != "" && from.Open():
+		return nil, invalid("compare", "requires from; a range without a start has no earlier period")
+	}
+	return q, nil
+}
+
+// Newest returns the time up to which the shop's data reaches. For a shop that has only imported files, that is the end
+// of its imports, wherever the watermark is.
+func Newest(p query.Progress, now time.Time) int64 {
+	imported := p.Imports.GetImportedToMs()
+	if imported != 0 && p.Imports.GetLiveMs() == 0 {
+		return imported
+	}
+	return cmp.Or(max(int64(p.Watermark), min(imported, now.UnixMilli())), now.UnixMilli())
+}
+
+// Answer answers a request from the source that it names. With Auto, that is the stream if its answer is exact, and
+// otherwise the facts. If those don't cover the range, the stream's estimate is the better answer.
+func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error) {
+	q, err := s.parse(req)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.metric != nil && !q.hasFigure && req.Source == Facts:
+		return nil, invalid("source", "the stored orders don't have what %s counts; use source=stream", req.Name)
+	case q.metric == nil && q.hasFigure && req.Source == Stream:
+		return nil, invalid("source", "%s isn't a streaming metric; use source=facts", req.Name)
+	case q.hasFigure && (q.metric == nil || req.Source == Facts):
+		return q.fromFacts(ctx)
+	}
+	stream := &streamed{question: q}
+	a, err := stream.answer()
+	switch {
+	case req.Source == Stream || !q.hasFigure:
+	case errors.As(err, new(*query.ParamError)):
+		return q.fromFacts(ctx)
+	case err == nil && stream.inexact && req.Annotate == nil:
+		return q.improve(ctx, a), nil
+	}
+	return a, err
+}
+
+// improve returns the facts' answer if they cover its range and can give one, and otherwise the stream's estimate.
+func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.Answer {
+	r, err := q.Facts()
+	if err != nil {
+		return estimate
+	}
+	from := q.since(estimate)
+	if counted := estimate.Meta.Since; counted != nil {
+		from = max(from, counted.UnixMilli())
+	}
+	if r.covers(from) {
+		if exact, err := q.fromFacts(ctx); err == nil {
+			return exact
+		}
+	}
+	return estimate
+}
+
+// since returns the earliest time that an answer is about.
+func (q *question) since(a *query.Answer) int64 {
+	if a.Compared != nil {
+		return a.Compared.From.UnixMilli()
+	}
+	return q.period.From
+}
+
+func (q *question) fromFacts(ctx context.Context) (*query.Answer, error) {
+	r, err := q.Facts()
+	if err != nil {
+		return nil, err
+	}
+	read := func(p part) (*query.Answer, error) { return q.readFacts(ctx, r, p) }
+	a, err := read(part{period: q.period, window: q.window})
+	if extent := r.Source.Extent(); err == nil && q.compare != "" {
+		c := comparison{question: q, read: read, period: q.period, first: max(extent.First, extent.KeptSince),
+			last: max(q.newest, min(extent.Last, q.Now.UnixMilli()))}
+		a, err = c.addTo(a)
+	}
+	if err != nil {
+		return nil, err
+	}
+	a.Warnings = addOnce(a.Warnings, r.Warnings...)
+	return a, q.nameProducts(ctx, r, a, facts.Period{From: q.since(a), To: q.period.To})
+}

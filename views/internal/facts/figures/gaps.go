@@ -1,0 +1,89 @@
+package figures
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"weir/topology/metric"
+	"weir/views/internal/facts"
+)
+
+const (
+	noPayments  = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
+	noShipments = "weir has received no shipments, so it can't tell which orders are still to be shipped."
+	noBreakdown = "Gross and net sales include taxes and shipping for orders that don't state them."
+	noCustomers = "Some orders have no customer, so customer figures leave them out. They came without a customer id " +
+		"or email, or were archived without facts.keep_customers."
+)
+
+// checkGaps warns if a query's result looks complete, but depends on something that the shop doesn't send or keep.
+func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
+	used := wordsOf(q)
+	uses := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(used, word) })
+	}
+	none := func(flags ...string) bool {
+		found, failure := r.anyOrder(ctx, flags)
+		err = errors.Join(err, failure)
+		return !found && r.Source.Extent().Last != 0 && !r.Source.Extent().Partial
+	}
+	lacks := func(field string, period facts.Period, of facts.Condition) bool {
+		result, failure := r.Scan(ctx, facts.Query{Period: period, Where: []facts.Condition{of, is(field, metric.None)}})
+		err = errors.Join(err, failure)
+		return failure == nil && result.Groups[0].Values[0] > 0
+	}
+	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && none("sold", "declined") {
+		r.Warn(noPayments)
+	}
+	if uses("unshipped") && none("dispatched", "delivered") {
+		r.Warn(noShipments)
+	}
+	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
+		r.Warn(noBreakdown)
+	}
+	history := uses("customer_type", "first_order_month", "months_since_first_order")
+	if history {
+		q.Period.From = 0 // any earlier order may be a customer's first
+	}
+	if (history || uses("customer", "customer_id")) && lacks("customer", q.Period, flag("created")) {
+		r.Warn(noCustomers)
+	}
+	if since := r.Source.Extent().KeptSince; history && since != 0 {
+		r.Warn("Customers whose earlier orders are all from before %s may count as new.", date(since, q.Zone))
+	}
+	return err
+}
+
+// wordsOf returns the fields that a query uses, and the types of events that it selects.
+func wordsOf(q facts.Query) []string {
+	aggregates, conditions := Parts(q)
+	words := slices.Clone(q.By)
+	for _, a := range aggregates {
+		words = append(words, a.Field)
+	}
+	for _, c := range conditions {
+		if words = append(words, c.Field); c.Field == "type" {
+			words = append(words, c.Values...)
+		}
+	}
+	return words
+}
+
+var errFound = errors.New("found an order")
+
+// anyOrder reports whether any order has one of the flags. Unlike a query, it stops at the first.
+func (r *Reader) anyOrder(ctx context.Context, flags []string) (bool, error) {
+	err := r.Source.Scan(ctx, facts.Read{Columns: flags, Time: facts.CreatedAt}, func(b *facts.Block) error {
+		for _, v := range b.Vectors {
+			if slices.ContainsFunc(b.Rows, func(row int32) bool { return string(v.Entry(v.Codes[row])) == "true" }) {
+				return errFound
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, errFound) {
+		return true, nil
+	}
+	return false, err
+}

@@ -1,0 +1,85 @@
+package figures
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/views/internal/facts"
+)
+
+// Reader runs the queries of one request on one snapshot, and collects the reasons to doubt their results.
+type Reader struct {
+	Source   facts.Source
+	Scan     func(context.Context, facts.Query) (facts.Result, error) // its results may be shared
+	Warnings []string
+}
+
+// Run runs a query and notes its warnings.
+func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
+	result, err := r.Scan(ctx, q)
+	if err != nil {
+		return result, err
+	}
+	extent := r.Source.Extent()
+	if extent.Partial {
+		r.Warn("weir is still loading the orders, so some are missing.")
+	}
+	if q.Period.From < extent.KeptSince {
+		r.Warn("Orders from before %s may have been deleted, so the range is incomplete.", date(extent.KeptSince, q.Zone))
+	}
+	if c := result.Converted; c != nil && len(c.Missing) > 0 {
+		r.Warn("%s", noRate(c.Missing))
+	}
+	if result.Approximate {
+		r.Warn("Quantiles are estimates, within 1%%.")
+	}
+	return result, r.checkGaps(ctx, q)
+}
+
+// Warn adds a warning, unless the reader already has it.
+func (r *Reader) Warn(format string, args ...any) {
+	r.Warnings = addOnce(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+func addOnce(list []string, more ...string) []string {
+	for _, text := range more {
+		if !slices.Contains(list, text) {
+			list = append(slices.Clip(list), text)
+		}
+	}
+	return list
+}
+
+func noRate(currencies []string) string {
+	return "Money in " + strings.Join(currencies, ", ") + " is left out where it has no exchange rate."
+}
+
+func date(at int64, zone *time.Location) string {
+	if zone == nil {
+		zone = time.UTC
+	}
+	return time.UnixMilli(at).In(zone).Format(time.DateOnly)
+}
+
+// covers reports whether the snapshot has all orders from the given time on.
+func (r *Reader) covers(from int64) bool {
+	extent := r.Source.Extent()
+	return !extent.Partial && from >= extent.KeptSince
+}
+
+// Parts returns a query's aggregates, and all its conditions, including those of the aggregates.
+func Parts(q facts.Query) (aggregates []facts.Aggregate, conditions []facts.Condition) {
+	for _, v := range q.Values {
+		if aggregates = append(aggregates, v.Aggregate); v.Under != nil {
+			aggregates = append(aggregates, *v.Under)
+		}
+	}
+	conditions = slices.Clone(q.Where)
+	for _, a := range aggregates {
+		conditions = append(conditions, a.Where...)
+	}
+	return aggregates, conditions
+}

@@ -1,0 +1,294 @@
+package figures
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/views/internal/facts"
+	"weir/views/query"
+)
+
+// reading collects a figure's series for one period from the facts. Each term is one query.
+type reading struct {
+	*question
+	reader    *Reader
+	figure    Figure
+	shape     *query.Query
+	query     facts.Query // what all terms share; By has the series' labels
+	series    map[string]*series
+	converted *query.Converted
+}
+
+type series struct {
+	labels map[string]string
+	points map[facts.Period][]tally // by window; one tally for each term
+}
+
+// keyOf returns a string that identifies a series and sorts by its labels.
+func keyOf(labels map[string]string) string {
+	var key strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		key.WriteString(labels[name] + "\x00")
+	}
+	return key.String()
+}
+
+// readFacts answers the question for one period from the facts.
+func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*query.Answer, error) {
+	r := &reading{question: q, reader: reader, figure: q.figure.Where(q.Where), series: map[string]*series{},
+		query: facts.Query{Period: part.period, Zone: q.zone, Window: part.window, By: q.by}}
+	if q.figure.hasMoney(reader.Source.Schema()) {
+		r.query.By = addOnce(q.by, facts.Currency)
+		r.query.Convert = q.Params.Get("convert") == "true"
+		r.query.RatedOnly = r.query.Convert
+	}
+	var err error
+	def := &metric.Metric{Name: q.Name, Kind: r.figure.Kind, Labels: []string{"country"}} // the example in errors
+	if r.shape, err = query.ParseShape(def, r.query.By, q.Params); err != nil {
+		return nil, err
+	}
+	for i, t := range r.figure.Terms() {
+		if err := r.addTerm(ctx, i, t); err != nil {
+			return nil, err
+		}
+	}
+	if r.shape.SeriesN > 0 {
+		r.keepLargest(part.prefer)
+		if err := r.recountOthers(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return r.answer()
+}
+
+func (f Figure) hasMoney(schema *facts.Schema) bool {
+	return slices.ContainsFunc(f.Terms(), func(t Term) bool {
+		i := schema.Index(t.Table, t.Field)
+		return t.Function == facts.Sum && i >= 0 && schema.Columns[t.Table][i].Kind == facts.Money
+	})
+}
+
+// queryOf returns the query for a term. It doesn't group by labels that are the same for all its rows.
+func (r *reading) queryOf(t Term) facts.Query {
+	q := r.query
+	q.Table, q.Time, q.Where, q.Values = t.Table, t.Time, t.Where, valuesOf(t, r.shape.Quantiles)
+	q.By = slices.DeleteFunc(slices.Clone(q.By), func(name string) bool {
+		return name == stageLabel && t.Stage != "" || name == facts.Currency && q.Convert
+	})
+	if r.figure.Of != "" {
+		q.By = addOnce(q.By, r.figure.Of)
+	}
+	return q
+}
+
+// addTerm runs the query of the figure's ith term, and adds its groups to the series.
+func (r *reading) addTerm(ctx context.Context, i int, t Term) error {
+	result, err := r.reader.Run(ctx, r.queryOf(t))
+	if err != nil {
+		return err
+	}
+	r.noteConversion(result.Converted, i >= len(r.figure.Over) || r.figure.Kind != metric.Ratio)
+	incomplete := false
+	unknown := slices.Contains(r.reader.Warnings, noShipments) && t.Where[0].Field == unshipped.Field
+	for _, g := range result.Groups {
+		c := tallyOf(g.Values)
+		if c.rows == 0 {
+			continue
+		}
+		incomplete = incomplete || c.known < c.rows
+		if unknown {
+			c.value = math.NaN()
+		}
+		if of := slices.Index(result.By, r.figure.Of); of >= 0 && g.Labels[of] != metric.None {
+			c.top = []query.TopEntry{{Value: g.Labels[of], Count: int64(c.value)}}
+		}
+		r.tallies(r.labelsOf(t, result.By, g), facts.Period{From: g.Start, To: g.End})[i].merge(c, t)
+	}
+	if incomplete && t.Function == facts.Sum {
+		r.reader.Warn("Some orders have no value for %s, so the figure leaves them out.", t.Field)
+	}
+	return nil
+}
+
+func (r *reading) labelsOf(t Term, by []string, g facts.Group) map[string]string {
+	labels := make(map[string]string, len(r.query.By))
+	for _, name := range r.query.By {
+		switch at := slices.Index(by, name); {
+		case at >= 0:
+			labels[name] = g.Labels[at]
+		case name == stageLabel:
+			labels[name] = t.Stage
+		default:
+			labels[name] = r.converted.Currency
+		}
+	}
+	return labels
+}
+
+// noteConversion adds a term's conversion to the answer's. As for metrics, a ratio counts only its denominator.
+func (r *reading) noteConversion(c *facts.Conversion, counts bool) {
+	if c == nil {
+		return
+	}
+	if r.converted == nil {
+		r.converted = &query.Converted{Currency: c.Currency, Missing: []string{}}
+	}
+	if r.converted.Missing = addOnce(r.converted.Missing, c.Missing...); counts {
+		r.converted.Count += c.Count
+		r.converted.Of += c.Of
+	}
+}
+
+// tallies returns the tallies of a point, which it creates if necessary.
+func (r *reading) tallies(labels map[string]string, window facts.Period) []tally {
+	key := keyOf(labels)
+	if r.series[key] == nil {
+		r.series[key] = &series{labels, map[facts.Period][]tally{}}
+	}
+	points := r.series[key].points
+	if points[window] == nil {
+		points[window] = make([]tally, len(r.figure.Over)+len(r.figure.Under))
+	}
+	return points[window]
+}
+
+// weight returns what series are ranked by: sums and distinct counts by their value, and the rest by their rows.
+func (r *reading) weight(s *series) (weight float64) {
+	for _, tallies := range s.points {
+		for i, c := range tallies {
+			switch kind := r.figure.Kind; {
+			case kind == metric.Sum || kind == metric.Distinct:
+				weight += c.value
+			case kind != metric.Ratio || i >= len(r.figure.Over):
+				weight += c.known
+			}
+		}
+	}
+	return weight
+}
+
+// keepLargest keeps the preferred series and then the largest, up to the limit for each currency. It merges the rest
+// into (other).
+func (r *reading) keepLargest(prefer []query.Series) {
+	weights, taken, terms := map[string]float64{}, map[string]int{}, r.figure.Terms()
+	for key, s := range r.series {
+		if !isOther(s.labels) {
+			weights[key] = r.weight(s)
+		}
+	}
+	for _, s := range prefer {
+		if delete(weights, keyOf(s.Labels)); !isOther(s.Labels) {
+			taken[s.Labels[facts.Currency]]++
+		}
+	}
+	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), strings.Compare(a, b)) }
+	for _, key := range slices.SortedFunc(maps.Keys(weights), largestFirst) {
+		s := r.series[key]
+		if taken[s.labels[facts.Currency]]++; taken[s.labels[facts.Currency]] <= r.shape.SeriesN {
+			continue
+		}
+		delete(r.series, key)
+		for name := range s.labels {
+			if name != facts.Currency {
+				s.labels[name] = metric.Other
+			}
+		}
+		for window, tallies := range s.points {
+			into := r.tallies(s.labels, window)
+			for i, c := range tallies {
+				into[i].merge(c, terms[i])
+			}
+		}
+	}
+}
+
+func isOther(labels map[string]string) bool {
+	return slices.Contains(slices.Collect(maps.Values(labels)), metric.Other)
+}
+
+// recountOthers queries the distinct counts and quantiles of (other), which can't be added up. Conditions can exclude
+// the kept series only if they differ in one field; otherwise these values stay unknown.
+func (r *reading) recountOthers(ctx context.Context) error {
+	by := slices.DeleteFunc(slices.Clone(r.by), func(name string) bool { return name == facts.Currency })
+	for _, other := range r.series {
+		for i, t := range r.figure.Terms() {
+			if len(by) != 1 || t.adds() || !isOther(other.labels) {
+				continue
+			}
+			q := r.queryOf(t)
+			q.By, q.Where = nil, slices.Concat(q.Where, r.rest(by[0], other.labels[facts.Currency]))
+			result, err := r.reader.Scan(ctx, q)
+			if err != nil {
+				return err
+			}
+			for _, g := range result.Groups {
+				r.tallies(other.labels, facts.Period{From: g.Start, To: g.End})[i] = tallyOf(g.Values)
+			}
+		}
+	}
+	return nil
+}
+
+// rest returns the conditions for the rows in a currency, if any, that belong to none of the kept series.
+func (r *reading) rest(field, currency string) (where []facts.Condition) {
+	var kept []string
+	for _, s := range r.series {
+		if s.labels[facts.Currency] == currency && !isOther(s.labels) {
+			kept = append(kept, s.labels[field])
+		}
+	}
+	if slices.Sort(kept); kept != nil {
+		where = append(where, facts.Condition{Field: field, Operator: facts.IsNot, Values: kept})
+	}
+	if currency != "" && !r.query.Convert {
+		where = append(where, is(facts.Currency, currency))
+	}
+	return where
+}
+
+func (r *reading) answer() (*query.Answer, error) {
+	f, extent := r.figure, r.reader.Source.Extent()
+	a := &query.Answer{Metric: f.Name, Kind: f.Kind, Unit: f.Unit, Window: r.query.Window, Series: []query.Series{},
+		Meta: r.Progress.Meta(), Converted: r.converted, Source: Facts}
+	if a.Meta.Partial = extent.Partial; a.Window != query.WindowAll {
+		a.Zone = r.zone.String()
+	}
+	if extent.KeptSince != 0 {
+		a.KeptSince = query.Known(r.time(extent.KeptSince))
+	}
+	whole := facts.Period{From: cmp.Or(r.query.Period.From, extent.First),
+		To: cmp.Or(r.query.Period.To, max(extent.Last, r.newest)+1)}
+	byStart, points := func(a, b facts.Period) int { return cmp.Compare(a.From, b.From) }, 0
+	for _, key := range slices.Sorted(maps.Keys(r.series)) {
+		s := r.series[key]
+		if points += len(s.points); points > query.MaxPoints {
+			return nil, errTooManyPoints
+		}
+		out := query.Series{Labels: s.labels}
+		if f.Unit == metric.Money {
+			out.Exponent = query.Exponent(s.labels[facts.Currency])
+		}
+		for _, window := range slices.SortedFunc(maps.Keys(s.points), byStart) {
+			out.Points = append(out.Points, r.place(f.point(s.points[window], r.shape), cmp.Or(window, whole)))
+		}
+		a.Series = append(a.Series, out)
+	}
+	return a, nil
+}
+
+var errTooManyPoints = invalid("by", "the result has more than %d points; use top, a shorter range, a coarser window "+
+	"or fewer fields", query.MaxPoints)
+
+// place returns the point with its window. Figures that aren't metrics follow the orders' state, so they are never
+// final.
+func (q *question) place(p query.Point, window facts.Period) query.Point {
+	p.Start, p.End = q.time(window.From), q.time(window.To)
+	p.Final = q.metric != nil && event.UnixMilli(window.To).Add(q.metric.Grace) <= q.Progress.Watermark
+	return p
+}

@@ -1,0 +1,123 @@
+package figures
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"time"
+
+	"weir/topology/metric"
+	"weir/views/query"
+)
+
+// streamed answers a question from the streaming metrics, and finds out whether the facts could do better.
+type streamed struct {
+	*question
+	inexact bool
+}
+
+func (s *streamed) answer() (*query.Answer, error) {
+	params := maps.Clone(s.Params)
+	compares := s.compare != "" && (s.windows != nil || s.window == query.WindowAll) // else the windows overlap
+	if compares {
+		params.Del("compare")
+	}
+	q, a, err := s.run(params, nil)
+	if err == nil && s.Annotate != nil {
+		a, err = s.Annotate(q, params, a)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// The stream rounds a range to its windows. A relative range may move, but a given time is meant exactly.
+	if finest := q.Def.Windows[0].Advance.Milliseconds(); !s.moves && s.window == query.WindowAll {
+		s.inexact = s.inexact || s.period.From%finest != 0 || s.period.To%finest != 0
+	}
+	if !compares {
+		return a, nil
+	}
+	return s.compared(q, a)
+}
+
+// run returns a shallow copy of the stream's answer, with its warnings.
+func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, *query.Answer, error) {
+	q, err := s.Catalogue.Parse(s.Name, params)
+	if err != nil {
+		return nil, nil, err
+	}
+	if q.SeriesN > 0 {
+		q.Prefer(prefer)
+	}
+	shared, err := s.Stream(q)
+	if err != nil {
+		return nil, nil, err
+	}
+	a := *shared
+	a.Source, a.Warnings = Stream, s.doubts(q, shared)
+	s.inexact = s.inexact || len(a.Warnings) > 0
+	if c := a.Converted; c != nil && len(c.Missing) > 0 {
+		a.Warnings = append(a.Warnings, noRate(c.Missing))
+	}
+	return q, &a, nil
+}
+
+// doubts returns the reasons why the stream's answer may differ from an exact count.
+func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
+	if a.Kind == metric.Distinct || a.Kind == metric.Quantiles || a.Kind == metric.Top {
+		warnings = append(warnings, "These values are estimates.")
+	}
+	if a.Meta.Partial || a.Meta.Skipped > 0 {
+		warnings = append(warnings, "Some of the metric's data is still loading or is damaged, so values may be too low.")
+	}
+	if since := a.Meta.Since; since != nil {
+		warnings = append(warnings, "The metric is complete only from "+date(since.UnixMilli(), s.zone)+".")
+	}
+	if q.SeriesN == 0 && slices.ContainsFunc(a.Series, func(s query.Series) bool { return isOther(s.Labels) }) {
+		warnings = append(warnings, "The metric has more series than its max_series, so some are merged into (other).")
+	}
+	return warnings
+}
+
+// compared adds the earlier period. Fine windows expire first, so its bounds are rounded as little as still possible.
+func (s *streamed) compared(q *query.Query, a *query.Answer) (*query.Answer, error) {
+	c := comparison{question: s.question, read: s.read, period: s.period, last: s.newest}
+	if plan, _ := q.Plan(s.Progress, s.Now); s.windows == nil { // the query has run, so its range is valid
+		if c.period.From = int64(plan.From); c.period.To != 0 {
+			c.period.To = int64(plan.To)
+		}
+	}
+	first, err := s.FirstOrder()
+	if err != nil {
+		return nil, err
+	} else if first != nil && s.hasFigure {
+		c.first = first.UnixMilli()
+	}
+	for _, grain := range []string{"1m", "15m", "hour", "day"} {
+		if w := calendar(grain, time.UTC)(0); w.To < q.Def.Windows[0].Advance.Milliseconds() && grain != "day" {
+			continue // the metric has no such fine windows
+		}
+		c.grain = calendar(grain, s.zone)
+		var out *query.Answer
+		out, err = c.addTo(a)
+		if refusal, ok := query.IsParam(err); ok {
+			err = invalid("compare", "cannot read the earlier period: %s", refusal.Detail)
+			continue
+		}
+		if err == nil && (grain == "hour" || grain == "day") {
+			s.inexact = true
+			out.Warnings = addOnce(out.Warnings, "The earlier period is rounded to whole "+grain+"s.")
+		}
+		return out, err
+	}
+	return nil, err
+}
+
+func (s *streamed) read(p part) (*query.Answer, error) {
+	params := maps.Clone(s.Params)
+	params.Del("compare")
+	params.Set("window", p.window)
+	params.Set("from", s.time(p.period.From).Format(time.RFC3339))
+	params.Set("to", s.time(p.period.To).Format(time.RFC3339))
+	_, a, err := s.run(params, p.prefer)
+	return a, err
+}
