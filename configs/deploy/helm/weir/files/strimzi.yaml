@@ -354,6 +354,21 @@ spec:
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
+  name: "weir-archive"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-archive"
+  partitions: 8
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    max.compaction.lag.ms: "604800000"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
   name: "weir-learning"
   labels:
     strimzi.io/cluster: "kafka"
@@ -392,6 +407,8 @@ spec:
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-archive", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-assessments", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
@@ -466,6 +483,8 @@ spec:
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-archive", patternType: literal}
+        operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
@@ -544,6 +563,8 @@ spec:
         operations: [Read]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-archive", patternType: literal}
+        operations: [Read]
       - resource: {type: topic, name: "weir-assessments", patternType: literal}
         operations: [Read, Write, Create, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
