@@ -23,6 +23,7 @@ import (
 	"weir/topology/metric/sketch"
 	"weir/topology/table"
 	"weir/views"
+	"weir/views/internal/tasks"
 	"weir/views/query"
 	"weir/views/query/querytest"
 )
@@ -151,16 +152,18 @@ func (e *ears) heard(key string) int {
 func (k *kafka) open(dir string) (v *views.Views, l *ears, stop func()) {
 	k.t.Helper()
 	copies := new(engine.Copies)
-	v = views.Open(views.Deps{Brokers: k.brokers, Names: k.names, Copies: copies, Count: k.count, Entity: plainEntity, Options: func(_ context.Context, name string, _ int) ([]goka.ViewOption, func()) {
+	deps := views.Deps{Brokers: k.brokers, Names: k.names, Copies: copies, Count: k.count, Entity: plainEntity, Options: func(_ context.Context, name string, _ int) ([]goka.ViewOption, func()) {
 		return engine.ViewOptions(engine.ViewConfig{Kafka: client.Config{Brokers: k.brokers}, DataDir: dir, Copies: copies}, name)
-	}})
+	}}
+	deps.Kafka, deps.FactsDir = client.Config{Brokers: k.brokers}, dir+"/facts"
+	v = views.Open(deps)
 	l = &ears{keys: map[string]int{}, changed: make(chan struct{}, 1)}
 	v.Metrics.Subscribe(l)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := v.Run(ctx); err != nil {
+		if err := tasks.Together(ctx, v.Run, v.Facts.Run); err != nil {
 			k.t.Error(err)
 		}
 	}()

@@ -198,6 +198,7 @@ func (e *eraser) erase(p logic.Partition, rows, bytes *int) (done bool, err erro
 	finished := true
 	if files, ok := p.(purger); r.Purge && ok {
 		finished, err = files.Purge(r.ID, r.InKey)
+		finished = e.requests.purgeOthers(r.ID) && finished
 	} else if !r.Purge && e.rewrite != nil {
 		finished, err = e.eraseBatch(p, r, &at, rows, bytes)
 	}

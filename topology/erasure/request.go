@@ -147,7 +147,19 @@ func Parse(data []byte) (*Request, error) {
 }
 
 // Requests holds the pending erasure requests. The zero value is empty.
-type Requests struct{ list atomic.Pointer[[]*Request] }
+type Requests struct {
+	list  atomic.Pointer[[]*Request]
+	purge atomic.Pointer[func(id string) bool]
+}
+
+// AlsoPurge adds files of this process that no group owns. The groups call purge with a request's id, and don't report
+// the request as finished until it returns true. It must not block.
+func (s *Requests) AlsoPurge(purge func(id string) (done bool)) { s.purge.Store(&purge) }
+
+func (s *Requests) purgeOthers(id string) (done bool) {
+	purge := s.purge.Load()
+	return purge == nil || (*purge)(id)
+}
 
 // Set replaces the pending requests.
 func (s *Requests) Set(list []*Request) { s.list.Store(&list) }

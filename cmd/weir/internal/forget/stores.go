@@ -29,7 +29,7 @@ type store struct {
 }
 
 var stores = []store{
-	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go`},
+	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go views/internal/facts/store`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
 		topology/erasure.Requests views/internal/derived cmd/weir/internal/rules.NoiseWatch
@@ -38,7 +38,7 @@ var stores = []store{
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
-		views/verdict/push.Recorder`},
+		views.Facts views/internal/facts/store views/verdict/push.Recorder`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing

@@ -181,6 +181,7 @@ func (w *wiring) serveTables() error {
 	served.KafkaAway = func() bool { return w.status.KafkaAway() || deps.Groups.Blocked() }
 	w.register(hubStats, &status.Tables{Views: tables}, status.Lags{Source: w.status})
 	w.tasks.AddFoundation("tables", tables.Run)
+	w.serveFacts()
 	w.tasks.Add("live push", w.hub.Run)
 	w.tasks.Add("status", w.status.Follow)
 	return nil
@@ -276,8 +277,8 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 		return len(found[table].Partitions), err
 	}
 	return views.Open(views.Deps{Brokers: cfg.Kafka.Brokers, Names: cfg.Names(), Logger: deps.Logger, Copies: copies, Aliases: cfg.Aliases.On,
-		Tracer: deps.Tracer,
-		Count:  count, Entity: views.ReadEntities(deps.Rules),
+		Tracer: deps.Tracer, Kafka: cfg.Kafka, FactsDir: filepath.Join(cfg.ViewsDir(), "facts"),
+		Count: count, Entity: views.ReadEntities(deps.Rules),
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
 				Copies: copies, Thrifty: cfg.Kafka.Dial != nil, SeedFrom: deps.Remote, Context: ctx}

@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"iter"
 	"math"
@@ -22,6 +21,7 @@ type Change struct {
 	Facts     []facts.Fact
 	Keys      [][]byte // for Snapshot.Keys; no other id may have the same key
 	OldKeys   [][]byte // set by Apply to the keys that were replaced
+	Replaced  bool     // set by Apply if the store had other facts or keys from this row or record
 }
 
 // Apply stores changes and a checkpoint atomically. A nil checkpoint keeps the previous one.
@@ -29,15 +29,15 @@ func (s *Store) Apply(changes []Change, checkpoint []byte) error {
 	return s.ApplyEach(func(yield func(*Change) bool) {
 		for i := 0; i < len(changes) && yield(&changes[i]); i++ {
 		}
-	}, checkpoint)
+	}, func() ([]byte, error) { return checkpoint, nil })
 }
 
 // ApplyEach is like Apply, but needs only one change's facts at a time. A large batch fills the overlays before it is
 // committed, so most of its orders go straight to files.
-func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint []byte) error {
+func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint func() ([]byte, error)) error {
 	return s.edit(func(e *edit) error {
 		for c := range changes {
-			if err := e.update(c.ID, func(all []origin) []origin { return e.replace(all, c) }); err != nil {
+			if err := e.update(c); err != nil {
 				return err
 			}
 			if e.added >= overlayBytes {
@@ -46,16 +46,18 @@ func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint []byte) error {
 				}
 			}
 		}
-		if checkpoint != nil {
-			e.batch[checkpointKey] = checkpoint
+		if data, err := checkpoint(); err != nil {
+			return err
+		} else if data != nil {
+			e.batch[checkpointKey] = data
 		}
 		return e.trimOverlays(s.overlayOrders)
 	})
 }
 
 // update changes the origins of an id, and then decides which copy of each order counts.
-func (e *edit) update(id string, change func([]origin) []origin) (err error) {
-	key := directoryPrefix + id
+func (e *edit) update(c *Change) (err error) {
+	key := directoryPrefix + c.ID
 	before, ok := e.batch[key]
 	if !ok {
 		if before, err = e.db.Get(key); err != nil {
@@ -70,7 +72,7 @@ func (e *edit) update(id string, change func([]origin) []origin) (err error) {
 			}
 		}
 	}
-	origins = change(origins)
+	origins = e.replace(origins, c)
 	after := encodeOrigins(origins)
 	if bytes.Equal(before, after) {
 		return nil
@@ -99,6 +101,7 @@ func (e *edit) replace(origins []origin, c *Change) []origin {
 		at, origins = len(origins), append(origins, origin{})
 	}
 	old := origins[at]
+	previous := slices.Clone(old.orders)
 	for i := range c.Facts {
 		next.orders = append(next.orders, e.put(&c.Facts[i], &old))
 	}
@@ -106,9 +109,10 @@ func (e *edit) replace(origins []origin, c *Change) []origin {
 		e.remove(s.place())
 	}
 	origins[at], c.OldKeys = next, old.keys
+	c.Replaced = len(previous) > 0 && !slices.Equal(previous, next.orders)
 	for _, key := range old.keys {
 		if !slices.ContainsFunc(origins, func(o origin) bool { return hasKey(o.keys, key) }) {
-			e.batch[indexPrefix+string(key)] = nil
+			e.batch[indexPrefix+string(key)], c.Replaced = nil, true
 		}
 	}
 	for _, key := range next.keys {
@@ -212,35 +216,4 @@ func (e *edit) writable(i int) *segment {
 		e.segments[i] = &g
 	}
 	return e.segments[i]
-}
-
-// Expire deletes the archived orders that were created before a time. Orders that still have a row stay.
-func (s *Store) Expire(ctx context.Context, before int64) error {
-	snap := s.Snapshot()
-	defer snap.Close()
-	read := facts.Read{Table: facts.Orders, Columns: []string{facts.OrderID, facts.CreatedAt},
-		Skip: func(created facts.Period) bool { return created.From >= before }}
-	return snap.Scan(ctx, read, func(b *facts.Block) error {
-		return s.edit(func(e *edit) error {
-			for _, row := range b.Rows {
-				if b.Vectors[1].Numbers[row] >= before {
-					continue
-				}
-				id := string(b.Vectors[0].Entry(b.Vectors[0].Codes[row]))
-				if err := e.update(id, func(all []origin) []origin { return e.expire(all, before) }); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-	})
-}
-
-func (e *edit) expire(origins []origin, before int64) []origin {
-	for _, o := range origins {
-		if o.rank == archived && !slices.ContainsFunc(o.orders, func(s stored) bool { return s.createdAt >= before }) {
-			e.replace(origins, &Change{Archive: o.archive})
-		}
-	}
-	return origins
 }

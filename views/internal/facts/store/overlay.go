@@ -15,6 +15,10 @@ func appendFact(out []byte, schema *facts.Schema, f *facts.Fact) []byte {
 		out = binary.AppendUvarint(append(out, 0, 0, 0, 0), uint64(len(rows)))
 		for c := 0; c < len(schema.Columns[t]) && len(rows) > 0; c++ {
 			last, isText := len(rows)-1, schema.Columns[t][c].Kind.IsText()
+			if c >= len(rows[0]) { // an extra column without a value
+				out = appendCell(out, &facts.Cell{Number: facts.Missing}, isText, 1)
+				continue
+			}
 			for last > 0 && rows[last-1][c] == rows[last][c] {
 				last--
 			}

@@ -39,7 +39,7 @@ func (n *Snapshot) Close() {
 }
 
 // Schema implements facts.Source.
-func (n *Snapshot) Schema() *facts.Schema { return n.store.schema }
+func (n *Snapshot) Schema() *facts.Schema { return n.store.public }
 
 // Extent implements facts.Source.
 func (n *Snapshot) Extent() facts.Extent {
@@ -115,7 +115,7 @@ func (n *Snapshot) Scan(ctx context.Context, r facts.Read, each func(*facts.Bloc
 func (n *Snapshot) scan(ctx context.Context, segments []*segment, r facts.Read, each func(*facts.Block) error) error {
 	wanted := make([]wantedColumn, len(r.Columns))
 	for i, name := range r.Columns {
-		if wanted[i] = (wantedColumn{n.Schema().Index(r.Table, name), i}); wanted[i].column < 0 {
+		if wanted[i] = (wantedColumn{n.store.schema.Index(r.Table, name), i}); wanted[i].column < 0 {
 			return fmt.Errorf("table %s has no column %q", r.Table, name)
 		}
 	}
@@ -127,7 +127,7 @@ func (n *Snapshot) scan(ctx context.Context, segments []*segment, r facts.Read, 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if !g.mayMatch(n.Schema(), &r) || r.Skip != nil && r.Skip(g.created(n.Schema())) {
+		if !g.mayMatch(n.store.schema, &r) || r.Skip != nil && r.Skip(g.created(n.store.schema)) {
 			continue
 		}
 		err := n.store.noteDamage(n.store.readBlock(g, r.Table, wanted, m))

@@ -47,6 +47,9 @@ type Config struct {
 	Schema  *facts.Schema
 	Content string // whatever else the facts and keys depend on; if it changes, the store is emptied
 	Logger  *slog.Logger
+	// Extra columns follow the schema's in the orders table. Scans can read them, but queries don't know them. A row
+	// may end before them.
+	Extra []facts.Column
 	// OverlayOrders and SegmentOrders replace the default limits, so that tests get merges with few orders.
 	OverlayOrders, SegmentOrders int
 }
@@ -54,7 +57,7 @@ type Config struct {
 // Store keeps the tables in a folder. It is safe for concurrent use.
 type Store struct {
 	dir                          string
-	schema                       *facts.Schema
+	schema, public               *facts.Schema // with and without the extra columns
 	format                       []byte
 	log                          *slog.Logger
 	overlayOrders, segmentOrders int
@@ -82,11 +85,13 @@ type state struct {
 // Open opens or creates a store. One that is damaged, or has other columns, is emptied, and so has no checkpoint.
 func Open(cfg Config) (s *Store, err error) {
 	start := uint64(time.Now().UnixMicro()) // so that versions don't repeat after reopening
-	s = &Store{dir: cfg.Dir, schema: cfg.Schema, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
+	s = &Store{dir: cfg.Dir, public: cfg.Schema, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 		overlayOrders: cmp.Or(cfg.OverlayOrders, overlayOrders), segmentOrders: cmp.Or(cfg.SegmentOrders, segmentOrders),
 		format: fmt.Appendln(nil, layout, cfg.Content), current: &state{version: start, rowsVersion: start},
 		snapshots: map[*Snapshot]bool{}, unused: map[string]uint64{}}
-	for t, columns := range cfg.Schema.Columns {
+	s.schema = &facts.Schema{Columns: cfg.Schema.Columns}
+	s.schema.Columns[facts.Orders] = slices.Concat(cfg.Schema.Columns[facts.Orders], cfg.Extra)
+	for t, columns := range s.schema.Columns {
 		for _, c := range columns {
 			s.format = fmt.Appendln(s.format, t, c.Name, c.Kind, c.Decimals)
 		}
@@ -114,7 +119,8 @@ func (s *Store) reopen(end func() error) error {
 	if err := end(); err != nil {
 		return err
 	}
-	db, err := engine.OpenLocal(filepath.Join(s.dir, "index"), s.log)
+	// One folder higher, engine.StoredTables would take it for a partition of a table.
+	db, err := engine.OpenLocal(filepath.Join(s.dir, "index", "db"), s.log)
 	if err == nil {
 		s.db = db
 	}

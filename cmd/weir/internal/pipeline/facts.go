@@ -1,0 +1,11 @@
+package pipeline
+
+// serveFacts adds the store of facts, and the questions that it answers.
+func (w *wiring) serveFacts() {
+	facts := w.tables.Facts
+	w.served.Facts, w.served.DisputeLimits = facts.Source, w.cfg.Shop.LimitsByBrand()
+	if w.deps.Erasures != nil {
+		w.deps.Erasures.AlsoPurge(facts.Purge)
+	}
+	w.tasks.AddFoundation("facts", facts.Run)
+}

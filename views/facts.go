@@ -1,0 +1,179 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"weir/topology/event"
+	rows "weir/topology/table"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/store"
+	"weir/views/internal/tasks"
+	"weir/views/query"
+)
+
+// Raise one of these when the same row yields other facts or keys than before. Stores are then rebuilt.
+const (
+	factsVersion = 1
+	keysVersion  = 1
+)
+
+const (
+	factsWait   = 2 * time.Second // how long a request waits for the store to catch up
+	hopelessLag = 200_000         // with so many records to go, it doesn't wait at all
+)
+
+// Facts keeps the store of facts in step with the changelog of orders and the archive. It reads both from Kafka, so it
+// needs no copy of the orders table.
+type Facts struct {
+	orders *Orders
+	log    *slog.Logger
+
+	// These are optional, and set before Run. They apply to rows, not to archived orders.
+	extra   []facts.Column                                 // see store.Config.Extra
+	extraOf func(o *rows.Order, position int) []facts.Cell // position is 0 for the oldest order with the id
+	keysOf  func(id string, row *rows.Order) [][]byte
+	changed func([]store.Change) // called after each commit; nil means that anything may have changed
+
+	progress    atomic.Pointer[factsProgress]
+	hurry       chan struct{} // somebody waits for the feed
+	purgeWanted atomic.Pointer[string]
+	rebuilds    atomic.Int64
+}
+
+// factsProgress is what the feed last reported. It is never modified.
+type factsProgress struct {
+	store                 *store.Store // nil until the store is known to match the topics
+	next                  []int64      // by partition of the changelog
+	lag                   int64
+	isComplete            bool
+	tableRuns             int64 // the orders view's runs when the topics were last checked
+	keptSince, tableSince event.UnixMilli
+	purged                string
+	outdated              chan struct{} // closed by the next report
+}
+
+func newFacts(o *Orders) *Facts {
+	f := &Facts{orders: o, log: o.deps.Logger, hurry: make(chan struct{}, 1)}
+	f.progress.Store(&factsProgress{outdated: make(chan struct{})})
+	o.toFacts = make(chan struct{}, 1)
+	return f
+}
+
+func (f *Facts) report(p factsProgress) {
+	p.outdated = make(chan struct{})
+	close(f.progress.Swap(&p).outdated)
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// Run opens the store in Deps.FactsDir, and feeds it until ctx ends.
+func (f *Facts) Run(ctx context.Context) (err error) {
+	if f.orders.deps.FactsDir == "" {
+		return errors.New("the store of facts has no folder; set Deps.FactsDir")
+	}
+	schema := facts.NewSchema()
+	s, err := store.Open(store.Config{Dir: f.orders.deps.FactsDir, Schema: schema, Extra: f.extra, Logger: f.log,
+		Content: fmt.Sprint(factsVersion, keysVersion)})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		f.report(factsProgress{})
+		err = errors.Join(err, s.Close())
+	}()
+	feed := &factsFeed{Facts: f, store: s, schema: schema, purger: newFactsPurger()}
+	return tasks.Together(ctx, feed.run, feed.runPurges)
+}
+
+// Peek returns what the store has now. The caller must close the snapshot.
+func (f *Facts) Peek() (*store.Snapshot, error) {
+	p := f.progress.Load()
+	if p.store == nil {
+		return nil, &query.NotReadyError{Table: "the store of facts", Why: "it is starting"}
+	}
+	snap := p.store.Snapshot()
+	snap.Partial = !p.isComplete || !f.progress.Load().isComplete // a rebuild may have started meanwhile
+	snap.KeptSince = int64(p.keptSince)
+	return snap, nil
+}
+
+// Snapshot is like Peek, but first waits briefly until the store has everything that the orders table shows. If that
+// takes too long, the snapshot is partial.
+func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
+	isCurrent := f.await(ctx)
+	snap, err := f.Peek()
+	if err == nil && !isCurrent {
+		snap.Partial = true
+	}
+	return snap, err
+}
+
+// Source is Snapshot for callers that don't know the store.
+func (f *Facts) Source(ctx context.Context) (source facts.Source, release func(), err error) {
+	snap, err := f.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return snap, snap.Close, nil
+}
+
+func (f *Facts) await(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, factsWait)
+	defer cancel()
+	for visible, runs := f.orders.Visible(), f.orders.runs.Load(); ; {
+		p := f.progress.Load()
+		if p.isComplete && p.tableRuns >= runs && p.behind(visible) == 0 && p.store.Damage() == nil {
+			return true
+		}
+		if signal(f.hurry); p.lag > hopelessLag {
+			return false
+		}
+		select {
+		case <-p.outdated:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// behind returns how many records the store lacks up to the given offsets of the changelog.
+func (p *factsProgress) behind(offsets []int64) (records int64) {
+	for partition, offset := range offsets {
+		if partition < len(p.next) {
+			offset -= p.next[partition]
+		}
+		records += max(0, offset)
+	}
+	return records
+}
+
+// ArchivedBefore returns a time after all events that have left the orders table, or 0 if none have.
+func (f *Facts) ArchivedBefore() event.UnixMilli { return f.progress.Load().tableSince }
+
+// FactsStatus describes the store of facts.
+type FactsStatus struct {
+	store.Stats
+	Complete   bool // it has caught up since it was opened or emptied
+	LagRecords int64
+	Rebuilds   int64 // since the server started
+}
+
+// Status returns the store's size and progress.
+func (f *Facts) Status() FactsStatus {
+	p := f.progress.Load()
+	s := FactsStatus{Complete: p.isComplete, Rebuilds: f.rebuilds.Load()}
+	if p.store != nil {
+		s.Stats, s.LagRecords = p.store.Stats(), max(p.lag, p.behind(f.orders.Visible()))
+	}
+	return s
+}

@@ -1,0 +1,355 @@
+package views
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology"
+	"weir/topology/client"
+	"weir/topology/retry"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/store"
+	"weir/views/sink"
+)
+
+// The feed works in rounds, and fetches nothing in between. The more orders changed in a round, the longer it rests, so
+// that it stores an order once for several events. A waiting request ends the rest.
+const (
+	factsMinRest       = 50 * time.Millisecond
+	factsRestPerChange = 25 * time.Millisecond
+	factsMaxRest       = 3 * time.Second
+	factsIdleRest      = 10 * time.Second // while the orders table doesn't change; the archive still might
+	factsCheckEvery    = time.Minute      // for topics that are new, grown or replaced
+	factsPollWait      = time.Second
+	factsAdminWait     = 30 * time.Second
+	factsFetchBytes    = 1 << 20
+)
+
+// errFactsKafka marks the errors that the feed retries itself, while the store goes on answering.
+var errFactsKafka = errors.New("reading from Kafka")
+
+// factsFeed is the state of the goroutine that feeds the store.
+type factsFeed struct {
+	*Facts
+	store  *store.Store
+	schema *facts.Schema
+	purger factsPurger
+
+	admin              *kadm.Client
+	consumer           *kgo.Client
+	at                 factsCheckpoint
+	batch              factsBatch
+	isComplete         bool
+	tableRuns          int64
+	checkedAt, savedAt time.Time
+	warnedAt, deniedAt time.Time
+	applied            int // changes in this round
+}
+
+func (f *factsFeed) run(ctx context.Context) error {
+	for pause := factsMinRest; ; pause = min(2*pause, factsPollWait) {
+		switch err := f.follow(ctx); {
+		case ctx.Err() != nil:
+			return nil
+		case errors.Is(err, errFactsOutdated) || errors.Is(err, store.ErrDamaged):
+			f.log.Warn("rebuilding the store of facts", "reason", err)
+			f.rebuilds.Add(1)
+			f.report(factsProgress{})
+			if f.isComplete, err = false, f.store.Reset(); err != nil {
+				return err
+			}
+		case errors.Is(err, errFactsKafka):
+			if time.Since(f.warnedAt) > factsCheckEvery {
+				f.warnedAt = time.Now()
+				f.log.Warn("cannot update the store of facts; retrying", "error", client.Diagnose(f.orders.deps.Kafka, err))
+			}
+		case !errors.Is(err, errMissing): // the orders view reports that
+			return err
+		}
+		retry.Pause(ctx, pause)
+	}
+}
+
+// follow continues from the stored checkpoint until ctx ends or something fails.
+func (f *factsFeed) follow(ctx context.Context) error {
+	f.at, f.batch, f.checkedAt = factsCheckpoint{}, factsBatch{}, time.Time{}
+	saved, err := f.store.Checkpoint()
+	if err != nil {
+		return err
+	}
+	if saved != nil && json.Unmarshal(saved, &f.at) != nil {
+		return fmt.Errorf("%w: its checkpoint is unreadable", errFactsOutdated)
+	}
+	cl, err := f.orders.deps.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	defer f.closeConsumer()
+	for f.admin = kadm.NewClient(cl); ctx.Err() == nil; f.rest(ctx) {
+		if err := f.round(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *factsFeed) rest(ctx context.Context) {
+	wait := func(d time.Duration, changed <-chan struct{}) (isHurried bool) {
+		select {
+		case <-f.hurry:
+			return true
+		case <-time.After(d):
+		case <-changed:
+		case <-ctx.Done():
+		}
+		return false
+	}
+	if !wait(min(factsMinRest+time.Duration(f.applied)*factsRestPerChange, factsMaxRest), nil) {
+		wait(factsIdleRest, f.orders.toFacts)
+	}
+}
+
+// round stores everything that the orders table shows, or that is otherwise known to be in the topics.
+func (f *factsFeed) round(ctx context.Context) error {
+	if err := f.store.Damage(); err != nil {
+		return err
+	}
+	purgeID, isPurgeDue := f.duePurge()
+	f.applied = 0
+	if isPurgeDue || f.tableRuns != f.orders.runs.Load() || time.Since(f.checkedAt) > factsCheckEvery {
+		if err := f.check(ctx); err != nil {
+			return err
+		}
+	}
+	for partition, offset := range f.orders.Visible() {
+		if p := f.at.position(f.orders.table, int32(partition)); p != nil {
+			p.End = max(p.End, offset)
+		}
+	}
+	if err := f.drain(ctx); err != nil {
+		return err
+	}
+	if f.batch.needsArchive { // or expired orders would vanish until the next round
+		if err := f.check(ctx); err != nil {
+			return err
+		}
+		if err := f.drain(ctx); err != nil {
+			return err
+		}
+	}
+	f.batch.needsArchive = false
+	err := f.commit(ctx, f.at.lag() == 0)
+	if err == nil && isPurgeDue && f.at.lag() == 0 {
+		f.startPurge(purgeID)
+	}
+	return err
+}
+
+// check compares the checkpoint with the topics as they are now, and finds their ends.
+func (f *factsFeed) check(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), factsAdminWait) // goes past the client's cache
+	defer cancel()
+	now, runs := time.Now().Round(0), f.orders.runs.Load() // the monotonic clock stops during sleep
+	changelog, err := sink.Partitions(ctx, f.admin, []string{f.orders.table})
+	if err != nil {
+		return fmt.Errorf("%w: %w", errFactsKafka, err)
+	}
+	var archive []sink.Partition
+	if now.Sub(f.deniedAt) > factsCheckEvery {
+		archive, err = sink.Partitions(ctx, f.admin, []string{f.archiveTopic()})
+	}
+	if client.IsDenied(err) {
+		f.noteDenied()
+	} else if err != nil {
+		return fmt.Errorf("%w: %w", errFactsKafka, err)
+	}
+	changed, err := f.at.match(slices.Concat(changelog, archive), now)
+	if err != nil {
+		return err
+	}
+	if len(changelog) == 0 {
+		return errMissing
+	}
+	if f.checkedAt, f.tableRuns = now, runs; !changed && f.consumer != nil {
+		return nil
+	}
+	if f.isComplete = f.isComplete && (!changed || f.at.lag() < batchOrders); len(f.batch.rows) == 0 {
+		f.publish()
+	}
+	return f.openConsumer()
+}
+
+func (f *factsFeed) archiveTopic() string { return f.orders.deps.Names.In(topology.Archive) }
+
+// noteDenied leaves the archive out for a while, so that ACLs from before an upgrade keep working.
+func (f *factsFeed) noteDenied() {
+	if f.deniedAt.IsZero() {
+		f.log.Warn("not allowed to read the archive; leaving out expired orders (`weir topics acls` prints the ACLs)",
+			"topic", f.archiveTopic())
+	}
+	f.deniedAt = time.Now()
+}
+
+func (f *factsFeed) openConsumer() (err error) {
+	f.closeConsumer()
+	from := map[string]map[int32]kgo.Offset{}
+	for _, p := range f.at.Positions {
+		if from[p.Topic] == nil {
+			from[p.Topic] = map[int32]kgo.Offset{}
+		}
+		from[p.Topic][p.Partition.Partition] = kgo.NewOffset().At(p.Next)
+	}
+	kafka := f.orders.deps.Kafka
+	f.consumer, err = kafka.Client(kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxWait(kafka.FetchWait()),
+		kgo.FetchMaxBytes(factsFetchBytes), kgo.FetchMaxPartitionBytes(factsFetchBytes/4))
+	return err
+}
+
+func (f *factsFeed) closeConsumer() {
+	if f.consumer != nil {
+		f.consumer.Close()
+		f.consumer = nil
+	}
+}
+
+// drain reads each partition up to its End, or until no more records arrive.
+func (f *factsFeed) drain(ctx context.Context) error {
+	var noWait context.Context // nil returns only what has already arrived
+	fetches := f.consumer.PollFetches(noWait)
+	fetches.EachPartition(func(fetched kgo.FetchTopicPartition) {
+		if p := f.at.position(fetched.Topic, fetched.Partition); p != nil && fetched.Err == nil {
+			p.End = max(p.End, fetched.LastStableOffset)
+		}
+	})
+	for lag, movedAt := f.at.lag(), time.Now(); ; {
+		if err := cmp.Or(ctx.Err(), f.take(ctx, fetches)); err != nil || f.at.lag() == 0 {
+			return err
+		}
+		if left := f.at.lag(); left < lag {
+			lag, movedAt = left, time.Now()
+		} else if time.Since(movedAt) >= factsPollWait {
+			signal(f.hurry)
+			return f.skipEmptyEnds(ctx)
+		}
+		poll, cancel := context.WithTimeout(ctx, factsPollWait)
+		fetches = f.consumer.PollFetches(poll)
+		cancel()
+	}
+}
+
+// skipEmptyEnds moves to the end of each partition whose last records were compacted away, and so will never arrive.
+func (f *factsFeed) skipEmptyEnds(ctx context.Context) error {
+	if err := f.check(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, factsAdminWait)
+	defer cancel()
+	for _, p := range f.at.Positions {
+		if p.Next >= p.End {
+			continue
+		}
+		rest := map[int32]client.Span{p.Partition.Partition: {From: p.Next, To: p.End}}
+		err := client.ReadSpans(ctx, f.orders.deps.Kafka, p.Topic, rest, func(records []*kgo.Record) error {
+			if len(records) > 0 {
+				return errors.New("the records are only slow to arrive")
+			}
+			return nil
+		}, func(int32, int64) {})
+		if err != nil {
+			continue
+		}
+		if err := errors.Join(p.skipTo(p.End, time.Now()), f.openConsumer()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// take adds fetched records to the batch, which it commits whenever it is full.
+func (f *factsFeed) take(ctx context.Context, fetches kgo.Fetches) error {
+	var p *factsPosition
+	now := time.Now().Round(0)
+	for r := range fetches.RecordsAll() {
+		if p == nil || p.Partition.Partition != r.Partition || p.Topic != r.Topic {
+			p = f.at.position(r.Topic, r.Partition)
+		}
+		if r.Offset != p.Next {
+			if err := p.skipTo(r.Offset, now); err != nil {
+				return err
+			}
+		}
+		if p.Next++; r.Timestamp.After(p.SeenAt) && r.Timestamp.Before(now) {
+			p.SeenAt = r.Timestamp
+		}
+		if f.collect(r); f.batch.isFull() {
+			if err := f.commit(ctx, false); err != nil {
+				return err
+			}
+		}
+	}
+	for _, e := range fetches.Errors() {
+		switch {
+		case e.Topic == "": // the poll's timeout
+			continue
+		case client.IsDenied(e.Err) && e.Topic == f.archiveTopic():
+			f.noteDenied()
+		case errors.As(e.Err, new(*kgo.ErrDataLoss)):
+			return fmt.Errorf("%w: %w", errFactsOutdated, e.Err)
+		case !errors.Is(e.Err, kerr.OffsetOutOfRange) && !client.TopicGone(e.Err):
+			return fmt.Errorf("%w: topic %s: %w", errFactsKafka, e.Topic, e.Err)
+		}
+		f.closeConsumer()
+		return f.check(ctx)
+	}
+	return nil
+}
+
+// commit stores the batch, tells those who wait for it, and then does the merges that are due.
+func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
+	changes, err := f.apply()
+	if err != nil {
+		return err
+	}
+	wasComplete := f.isComplete
+	f.isComplete = wasComplete || isCaughtUp
+	f.publish()
+	switch {
+	case f.changed == nil:
+	case f.isComplete != wasComplete:
+		f.changed(nil)
+	case wasComplete && len(changes) > 0:
+		f.changed(changes)
+	}
+	for more := f.applied > 0; more && err == nil; {
+		if err = ctx.Err(); err == nil {
+			more, err = f.store.Merge()
+		}
+	}
+	return err
+}
+
+// publish reports the checkpoint as stored, so the batch must be empty.
+func (f *factsFeed) publish() {
+	p := factsProgress{store: f.store, lag: f.at.lag(), isComplete: f.isComplete, tableRuns: f.tableRuns,
+		keptSince: f.at.KeptSince, tableSince: f.at.TableSince, purged: f.at.PurgeID}
+	for _, at := range f.at.Positions {
+		if at.Topic == f.orders.table {
+			p.next = append(p.next, at.Next)
+		}
+	}
+	if len(p.next) == len(f.at.Positions) { // without the archive
+		p.keptSince = max(p.keptSince, p.tableSince)
+	}
+	f.report(p)
+}
