@@ -69,6 +69,9 @@ type Query struct {
 	Sort    []string // fields of By or names of Values; a leading minus sorts in descending order
 	Limit   int      // 0 returns all groups, as far as the budget allows
 	Convert bool     // money is converted to the base currency; otherwise it is grouped by currency
+	// RatedOnly, with Convert, leaves rows without an exchange rate out of all values. It is for a count that the money
+	// of another query is divided by.
+	RatedOnly bool
 }
 
 // Group is one row of a Result.

@@ -32,7 +32,7 @@ var slots = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/2, 2), 4))
 type Engine struct {
 	Exchange query.Exchange
 	Memory   int           // bytes per query
-	Timeout  time.Duration // includes the wait for other queries
+	Timeout  time.Duration // for the scan, and also for the wait before it
 }
 
 // stateLimit returns the memory for groups, sets and results. The rest is for the block being read.
@@ -54,15 +54,17 @@ func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (resul
 // admit waits for a free slot, and runs the work under the deadline.
 func (e Engine) admit(parent context.Context, work func(context.Context) error) error {
 	timeout := cmp.Or(e.Timeout, DefaultTimeout)
-	ctx, cancel := context.WithTimeout(parent, timeout)
-	defer cancel()
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
-	case <-ctx.Done():
-		return cmp.Or[error](parent.Err(), &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
-			Detail: "the server is busy with other queries; try again shortly"})
+	case <-parent.Done():
+		return parent.Err()
+	case <-time.After(timeout):
+		return &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
+			Detail: "the server is busy with other queries; try again shortly"}
 	}
+	ctx, cancel := context.WithTimeout(parent, timeout)
+	defer cancel()
 	err := work(ctx)
 	if errors.Is(err, context.DeadlineExceeded) && parent.Err() == nil {
 		return invalid("from", "the query took longer than %s; use a shorter range, or fewer fields and values",

@@ -132,13 +132,13 @@ func (x *converter) inBase(c *column) *column {
 	})
 }
 
-// leftOut counts the selected rows that have money but no rate, and notes their currencies.
+// leftOut counts the selected rows without a rate, and notes their currencies. It ignores rows with nothing to convert.
 func (x *converter) leftOut() (n int64) {
 	ids, v := x.rateIDs.numbers(), x.f.stored(facts.Currency).text()
 	noted := make([]bool, v.Entries())
 	for _, r := range x.f.rows {
 		hasMoney := func(c *column) bool { return c.numbers()[r] != facts.Missing && c.numbers()[r] != 0 }
-		if ids[r] != facts.Missing || !slices.ContainsFunc(x.amounts, hasMoney) {
+		if ids[r] != facts.Missing || x.amounts != nil && !slices.ContainsFunc(x.amounts, hasMoney) {
 			continue
 		}
 		if n++; !noted[v.Codes[r]] {

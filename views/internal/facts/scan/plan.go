@@ -54,7 +54,7 @@ func newPlan(src facts.Source, q facts.Query, e Engine) (*plan, error) {
 	}
 	p := &plan{frame: f, result: facts.Result{By: slices.Clone(q.By)}}
 	money := slices.ContainsFunc(q.Values, p.usesMoney)
-	if money && q.Convert {
+	if q.Convert && (money || q.RatedOnly) {
 		p.converter, p.result.Converted = newConverter(f, e.Exchange), &facts.Conversion{Currency: e.Exchange.Base}
 	}
 	if (money && !q.Convert || slices.ContainsFunc(q.By, p.isMoney)) && !slices.Contains(q.By, facts.Currency) {
@@ -64,7 +64,7 @@ func newPlan(src facts.Source, q facts.Query, e Engine) (*plan, error) {
 		return nil, err
 	}
 	for _, v := range q.Values {
-		if err := p.bindValue(v); err != nil {
+		if err := p.bindValue(v, q.Convert && (q.RatedOnly || p.usesMoney(v))); err != nil {
 			return nil, err
 		}
 	}
@@ -108,11 +108,11 @@ func (p *plan) bindKeys(window string) (err error) {
 	return nil
 }
 
-func (p *plan) bindValue(v facts.Value) error {
+// bindValue adds a value. With ratedOnly, its counts leave out the same rows as converted money does.
+func (p *plan) bindValue(v facts.Value, ratedOnly bool) error {
 	var terms []term
 	for _, a := range aggregates(v) {
-		// A count that converted money is divided by must leave out the same rows.
-		t, err := p.bindTerm(a, p.converter != nil && p.usesMoney(v) && !p.readsMoney(a))
+		t, err := p.bindTerm(a, ratedOnly && !p.readsMoney(a))
 		if err != nil {
 			return err
 		}
