@@ -17,7 +17,10 @@ export function cell(v) {
   if (typeof v === 'string') s = CONVERTED.test(s) ? `="${s}"` : /^[=+\-@\t\r\n]/.test(s) ? "'" + s : s
   return /[",\n\r]/.test(s) ? '"' + s.replaceAll('"', '""') + '"' : s
 }
-export function csv({ head, rows }) {
+export function csv({ head, rows, warnings = [] }) {
   const columns = head.map(column)
+  if (warnings.length) // in a column of their own, so that they stay with the numbers and break no sum
+    return csv({ head: [...head, 'Warning'],
+      rows: rows.map((row, i) => [...row.slice(0, head.length), i ? null : [...new Set(warnings)].join(' ')]) })
   return [columns.map(c => cell(c.word)), ...rows.map(row => columns.map((c, i) => cell(c.time && row[i] != null ? new Date(row[i]).toISOString() : row[i])))].map(r => r.join(',')).join('\r\n') + '\r\n'
 }

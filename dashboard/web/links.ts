@@ -1,5 +1,6 @@
 // Addresses of the pages that a figure leads to: its orders, and its metric.
 import { query } from './api.js'
+import { isLocal } from './format.js'
 import { written } from './model.js'
 
 /** Values by label. An event must have one of the values of each label. */
@@ -21,7 +22,13 @@ const conditions = (where: Where = {}) =>
   Object.entries(where).flatMap(([label, values]) => [values ?? []].flat().map(value => written([[label, value]])))
 
 function address(path: string, { where, from, to }: Figure, more: object) {
-  const search = query({ ...more, where: conditions(where), from: time(from), to: time(to) })
+  const search = query({
+    ...more,
+    where: conditions(where),
+    from: time(from),
+    to: time(to),
+    tz: isLocal() ? 'local' : '',
+  })
   return search ? `${path}?${search}` : path
 }
 

@@ -30,7 +30,7 @@ export function download(name, texts, type) {
 }
 
 /** Saves a table. The byte order mark tells Excel that it is UTF-8. */
-function save(table) {
+export function save(table) {
   const t = table(), time = new Date().toISOString().slice(0, 16).replace(':', '')
   download(`weir-${t.name}-${time}.csv`, ['\ufeff', csv(t)], 'text/csv;charset=utf-8')
 }

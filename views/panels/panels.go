@@ -32,7 +32,7 @@ type Panel struct {
 	Metric   string   `yaml:"metric" json:"metric" doc:"may have been removed since the panel was saved"`
 	Where    []string `yaml:"where" json:"where" doc:"label:value filters, as in metric queries"`
 	By       []string `yaml:"by" json:"by" doc:"up to two labels; the panel lists their worst values"`
-	Compare  string   `yaml:"compare" json:"compare,omitempty" enum:"normal,previous,week,none"`
+	Compare  string   `yaml:"compare" json:"compare,omitempty" enum:"normal,previous,week,year,none"`
 	Quantile string   `yaml:"quantile" json:"quantile,omitempty" enum:"0.5,0.9,0.95,0.99"`
 	Worse    string   `yaml:"worse" json:"worse,omitempty" enum:"up,down" doc:"the direction that is bad"`
 }
@@ -41,7 +41,7 @@ type Panel struct {
 func Parse(file string, yaml []byte, catalogue *query.Catalogue) (rulebook.Document, error) {
 	return rulebook.ParseEntries(rulebook.Panels, file, yaml, func(p *Panel) (string, error) {
 		return p.ID, errors.Join(p.checkTitle(), p.checkQuery(catalogue),
-			oneOf("compare", p.Compare, "normal", "previous", "week", "none"),
+			oneOf("compare", p.Compare, "normal", "previous", "week", "year", "none"),
 			oneOf("quantile", p.Quantile, "0.5", "0.9", "0.95", "0.99"),
 			oneOf("worse", p.Worse, "up", "down"))
 	})

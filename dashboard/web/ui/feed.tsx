@@ -36,8 +36,8 @@ export const totalOf = ({ total }: api.ListedOrder) => (!total || total.unknown 
  * Polls a list of orders. While the mouse or the keyboard focus is in the element that gets the `hold` props, rows keep
  * their places and only their contents change. `isHeld` says that the list has changed in the meantime.
  */
-export function useOrders(path: string) {
-  const answer = useAsk(path, { every: 2000 })
+export function useOrders(path: string, every = 2000) {
+  const answer = useAsk(path, { every, version: every })
   const list: api.OrderList | null = answer.data
   const [pointed, setPointed] = useState(false)
   const box = useRef<HTMLDivElement>(null)

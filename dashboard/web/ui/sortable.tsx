@@ -32,6 +32,11 @@ export function sorted<R>(rows: R[], columns: Column<R>[], sort: string) {
   })
 }
 
+/** Draws a value's size against the largest in its column. */
+export const Bar = ({ share }: { share: number }) => (
+  <i class="metric-bar" style={{ width: `${Math.max(0, 100 * share)}%` }} />
+)
+
 interface Props<R> {
   columns: Column<R>[]
   rows: R[]

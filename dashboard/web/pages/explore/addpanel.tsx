@@ -1,31 +1,18 @@
-// The button and dialog that add the current view to the team's panels.
+// The dialog that adds the current view to the team's panels.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
+import { h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { Dialog } from '../../parts.js'
+import { withRange } from '../../range.js'
 import { go, route } from '../../router.js'
 import { reasonOf, save } from '../../ui/metric/saved.js'
-import { titleOf, valueWord, whereParam } from '../../ui/metric/view.js'
+import { isLive, titleOf, valueWord, whereParam } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 
 const MAX_TITLE = 80
 
-export function AddPanel({ view }: { view: View }) {
-  const [asking, setAsking] = useState(false)
-  return (
-    <>
-      <button class="btn pri s" aria-haspopup="dialog" onClick={() => setAsking(true)}>
-        <Icon name="plus" size="12" />
-        Add to dashboard
-      </button>
-      {asking && <Form view={view} onClose={() => setAsking(false)} />}
-    </>
-  )
-}
-
-function Form({ view, onClose }: { view: View; onClose: () => void }) {
+export function AddPanel({ view, onClose }: { view: View; onClose: () => void }) {
   const { metric, where, worse } = view
   // The default depends on the range, so the comparison is saved only if the user chose it.
   const compare = route.value.params.has('compare') ? view.compare : ''
@@ -46,7 +33,7 @@ function Form({ view, onClose }: { view: View; onClose: () => void }) {
     }
     onClose()
     tell(`Added “${title.trim()}” to Overview`)
-    go('/overview#team-panels', false)
+    go(withRange('/overview') + '#team-panels', false)
   }
   return (
     <Dialog title="Add to dashboard" onClose={onClose}>
@@ -63,7 +50,7 @@ function Form({ view, onClose }: { view: View; onClose: () => void }) {
             />
           </span>
         </label>
-        {view.by.length > 0 && (
+        {view.by.length > 0 && isLive(view, view.by) && (
           <div>
             <label class="radio">
               <input type="checkbox" checked={withRows} onChange={e => setWithRows(e.currentTarget.checked)} />

@@ -11,6 +11,7 @@ export function Values({ name, version }: { name: string; version: number }) {
   const catalogue: api.MetricsOutputBody | null = useCatalogue(version).data
   const metric = catalogue?.metrics.find(m => m.name === name)
   if (!catalogue || !metric) return null
+  const view = viewIn(metric, new URLSearchParams())
   const explore = (
     <a class="btn s" href={to('explore', name)}>
       Explore
@@ -18,14 +19,8 @@ export function Values({ name, version }: { name: string; version: number }) {
   )
   return (
     <div class="metric-values">
-      <MetricChart
-        id="p-values"
-        title="Over time"
-        view={viewIn(metric, new URLSearchParams())}
-        catalogue={catalogue}
-        controls={explore}
-      >
-        {chart => <Entries chart={chart} limit={5} />}
+      <MetricChart id="p-values" title="Over time" view={view} catalogue={catalogue} controls={explore}>
+        {chart => <Entries view={view} chart={chart} limit={5} />}
       </MetricChart>
     </div>
   )

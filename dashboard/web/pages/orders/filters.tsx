@@ -1,16 +1,17 @@
-// The search field, the time range and the filter chips.
+// The search field and the filter chips.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
-import { Between } from '../../controls.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Dialog } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { sentence } from '../../say.js'
-import { catalogue, present } from '../../store.js'
+import { catalogue } from '../../store.js'
+import { facts } from '../../range.js'
+import { filterWord, titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
-import { STATES, type Selection, labelWord, metricWord, select } from './selection.js'
+import { STATES, type Selection, labelWord, select } from './selection.js'
 
 /** Searches while the user types. Enter opens the order with exactly that id, if there is one. */
 export function Search({ q }: { q: string }) {
@@ -50,49 +51,6 @@ export function Search({ q }: { q: string }) {
   )
 }
 
-const RANGES = {
-  '': 'Any time',
-  'now-1h': 'Last hour',
-  'now-24h': 'Last 24 h',
-  'now-7d': 'Last 7 days',
-  'now-30d': 'Last 30 days',
-}
-
-export function Range({ of, list }: { of: Selection; list: api.OrderList | null }) {
-  const [asking, setAsking] = useState(false)
-  const value = !of.to && of.from in RANGES ? of.from : 'chosen'
-  const end = list?.to ? Date.parse(list.to) : present()
-  const iso = (t: number) => new Date(t).toISOString()
-  function choose(field: HTMLSelectElement) {
-    if (field.value !== 'ask') return select({ from: field.value, to: '' })
-    field.value = value
-    setAsking(true)
-  }
-  return (
-    <>
-      <label class="btn pick">
-        <Icon name="clock" />
-        <select aria-label="Time range" value={value} onChange={e => choose(e.currentTarget)}>
-          {value === 'chosen' && <option value="chosen">Custom range</option>}
-          {Object.entries(RANGES).map(([from, word]) => (
-            <option value={from}>{word}</option>
-          ))}
-          <option value="ask">Choose a range…</option>
-        </select>
-        <Icon name="down" size="12" />
-      </label>
-      {asking && (
-        <Between
-          from={list?.from ? Date.parse(list.from) : end - 86400e3}
-          to={end}
-          onChoose={(from: number, to: number) => select({ from: iso(from), to: iso(to) })}
-          onClose={() => setAsking(false)}
-        />
-      )}
-    </>
-  )
-}
-
 interface ChoiceProps {
   of: Selection
   field: 'risk_status' | 'outcome'
@@ -129,15 +87,20 @@ function Chip({ text, without }: { text: string; without: Partial<Selection> }) 
 }
 
 export function Chips({ of }: { of: Selection }) {
+  // Without the figure, its filters still need its table.
+  const tableOf = (name: string) => (of.source && facts.value?.figures.find(one => one.name === name)?.table) || ''
   const [asking, setAsking] = useState(false)
   return (
     <>
-      {of.metric && <Chip text={`Metric: ${metricWord(of.metric)}`} without={{ metric: '' }} />}
+      {of.metric && <Chip text={`Metric: ${titleOf(of.metric)}`} without={{ metric: '', table: tableOf(of.metric) }} />}
       {of.state.map(state => (
         <Chip text={sentence(state)} without={{ state: of.state.filter(s => s !== state) }} />
       ))}
       {of.where.map(c => (
-        <Chip text={`${labelWord(c[0])}: ${c[1]}`} without={{ where: of.where.filter(other => other !== c) }} />
+        <Chip
+          text={filterWord([c[0].replace(/_id$/, ''), c[1]])}
+          without={{ where: of.where.filter(other => other !== c) }}
+        />
       ))}
       <button class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
         <Icon name="plus" size="12" />
@@ -160,7 +123,9 @@ function useValues(label: string): string[] {
 function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => void }) {
   const [label, setLabel] = useState('') // empty for the state
   const sources: api.MetricSource[] = useAsk('/v1/metric-sources').data?.sources ?? []
-  const labels = [...new Set(sources.flatMap(s => s.labels))].sort()
+  const table = facts.value?.figures.find(one => one.name === current.metric)?.table ?? (current.table || 'orders')
+  const fields = facts.value?.tables.find(t => t.name === table)?.fields.filter(one => one.kind === 'text') ?? []
+  const labels = [...new Set(current.source ? fields.map(one => one.name) : sources.flatMap(s => s.labels))].sort()
   const values = useValues(label)
   function add(e: Event) {
     e.preventDefault()

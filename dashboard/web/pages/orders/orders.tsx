@@ -7,17 +7,23 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
+import { facts } from '../../range.js'
+import { present } from '../../store.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
-import { Chips, Choice, Range, Search } from './filters.js'
+import { Chips, Choice, Search } from './filters.js'
 import { type Selection, describe, search, select, selection } from './selection.js'
 
 const MAX_EXPORTED = 50_000
 
+/** Returns how often to refresh the list. The orders behind a number need a scan, and a closed past rarely changes. */
+const paceOf = ({ source, to }: Selection) =>
+  !source || facts.value?.partial ? undefined : Date.parse(to) <= present() ? 0 : 30_000
+
 /** Shows the list. `recent` has the ids of the orders that were last opened in this browser. */
 export function Orders({ recent }: { recent: string[] }) {
   const chosen = selection()
-  const { answer, list, orders, hold, isHeld } = useOrders(`/v1/orders?${search(chosen)}`)
+  const { answer, list, orders, hold, isHeld } = useOrders(`/v1/orders?${search(chosen)}`, paceOf(chosen))
   const isFiltered = search(chosen) !== ''
   const showAll = (
     <a class="btn s" href="/orders">
@@ -39,7 +45,6 @@ export function Orders({ recent }: { recent: string[] }) {
       </div>
       <div class="orders-tools">
         <Search q={chosen.q} />
-        <Range of={chosen} list={list} />
         <Choice of={chosen} field="risk_status" name="Risk status" badges={RISK} />
         <Choice of={chosen} field="outcome" name="Outcome" badges={OUTCOMES} />
         <Chips of={chosen} />
@@ -67,8 +72,11 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
   const notes = [
     list.meta.partial &&
       'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
+    ...(list.warnings ?? []).map(sentenceOf),
+    list.orders.some(o => o.archived) && 'Archived orders have no page: only their figures are kept.',
     of.metric && 'An order is listed once, even if several of its events or items count.',
     list.kept_since &&
+      !of.source &&
       list.from &&
       `Orders with no event since ${f.day(Date.parse(list.kept_since), true)} have expired. Metrics still count them.`,
   ]
@@ -145,9 +153,15 @@ function Table({ orders }: { orders: api.ListedOrder[] }) {
           {orders.map(o => (
             <tr key={keyOf(o)}>
               <td>
-                <a class="link mono ell id" href={to('orders', o.id)} title={o.id}>
-                  {o.id}
-                </a>
+                {o.archived ? (
+                  <span class="mono ell id" title={o.id + ' (archived)'}>
+                    {o.id}
+                  </span>
+                ) : (
+                  <a class="link mono ell id" href={to('orders', o.id)} title={o.id}>
+                    {o.id}
+                  </a>
+                )}
                 <span class="below sm muted ell">{created(o)}</span>
               </td>
               <td>

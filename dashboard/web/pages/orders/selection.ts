@@ -5,49 +5,69 @@ import * as f from '../../format.js'
 import { conditions, written } from '../../model.js'
 import { go, route } from '../../router.js'
 import { plural, sentence } from '../../say.js'
+import { ordersAt, shownSpan } from '../../store.js'
+import { OPERATORS, titleOf } from '../../ui/metric/view.js'
 
 export interface Selection {
   q: string
+  /** With source=facts, the rows of a figure or a table select the orders. */
+  source: string
+  table: string
+  value: string
+  time: string
   metric: string
   state: string[]
   risk_status: string[]
   outcome: string[]
   where: [label: string, value: string][]
+  range: string
   from: string
   to: string
   cursor: string
 }
 
-export const STATES = ['paid', 'unpaid', 'dispatched', 'delivered', 'cancelled', 'refunded', 'disputed']
+export const STATES = ['paid', 'unpaid', 'unshipped', 'dispatched', 'delivered', 'cancelled', 'refunded', 'disputed']
 
 export function selection(): Selection {
   const { params } = route.value
   const one = (name: string) => params.get(name) ?? ''
   return {
     q: one('q'),
+    source: one('source'),
+    table: one('table'),
+    value: one('value'),
+    time: one('time'),
     metric: one('metric'),
     state: params.getAll('state').filter(Boolean),
     risk_status: params.getAll('risk_status').filter(Boolean),
     outcome: params.getAll('outcome').filter(Boolean),
     where: params.getAll('where').flatMap(conditions) as Selection['where'],
+    range: one('range'),
     from: one('from'),
     to: one('to'),
     cursor: one('cursor'),
   }
 }
 
-/** Returns the query string, which is the same for the page and the API. */
-export const search = (s: Selection, more = {}) => query({ ...s, where: s.where.map(c => written([c])), ...more })
+const encode = (s: Selection, more: object) => query({ ...s, where: s.where.map(c => written([c])), ...more })
+
+/** Returns the API's query string, in which a named range is resolved to times. */
+export function search(s: Selection, more = {}) {
+  const { from, to } = shownSpan()
+  const isNamed = s.range && s.range !== 'all' && !s.from && !s.to
+  // A running range stays open, because the newest orders are ahead of the watermark.
+  const isOver = s.range.startsWith('last-') || ordersAt().last
+  const times = isNamed && { from: new Date(from).toISOString(), to: isOver ? new Date(to).toISOString() : '' }
+  return encode(s, { range: '', ...times, tz: s.source && f.zone(), ...more })
+}
 
 /** Changes the selection, and returns to its first page unless the change has a cursor. */
 export function select(change: Partial<Selection>, replace = false) {
-  const text = search({ ...selection(), cursor: '', ...change }, { tz: route.value.params.get('tz') })
+  const text = encode({ ...selection(), cursor: '', ...change }, { tz: route.value.params.get('tz') })
   go(text ? `/orders?${text}` : '/orders', replace)
 }
 
 export const labelWord = (label: string) => sentence(label.replace(/_id$/, ''))
-
-export const metricWord = (name: string) => (/^(gmv|aov)$/.test(name) ? name.toUpperCase() : sentence(name))
 
 const all = new Intl.ListFormat('en')
 
@@ -62,13 +82,18 @@ export function describe(s: Selection, list: api.OrderList) {
   const values = new Map<string, string[]>()
   for (const field of ['risk_status', 'outcome'] as const) if (s[field].length) values.set(field, s[field])
   for (const [label, value] of s.where) values.set(label, [...(values.get(label) ?? []), value])
-  const details = [...values].map(([label, some]) => `${labelWord(label).toLowerCase()} ${some.join(' or ')}`)
+  const details = [...values].map(([label, some]) => {
+    const [field, operator = ''] = label.split(/([!<>=~]+)$/)
+    return `${labelWord(field).toLowerCase()}${operator && ' that ' + OPERATORS[operator]} ${some.join(' or ')}`
+  })
   if (s.q) details.push(`“${s.q}” in the order id or as the customer`)
   const when = period(list)
   const what = [
     list.meta.partial && 'At least',
     plural(list.total, [s.state.filter(state => state !== 'created').join(', '), 'order'].join(' ').trim()),
-    s.metric ? `counted in “${metricWord(s.metric)}”` : when && 'created',
+    s.metric
+      ? `counted in “${titleOf(s.metric)}”`
+      : when && (s.table === 'events' || s.time ? 'with a matching event' : 'created'),
     when,
   ]
   return what.filter(Boolean).join(' ') + (details.length ? `, with ${all.format(details)}` : '')

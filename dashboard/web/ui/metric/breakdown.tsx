@@ -1,22 +1,25 @@
-// A metric by one or two labels, worst first. Each row filters, and links to its orders.
-import type { ComponentChildren, RefObject } from 'preact'
+// A figure by one or two fields, as a sortable table. A row's name filters, and its numbers link to their orders.
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { Fragment, h } from '../../html.js'
-import { Asked, Panel, State, useStill } from '../../parts.js'
+import { h } from '../../html.js'
+import { Asked, Panel, State } from '../../parts.js'
 import { sentence } from '../../say.js'
-import { Change, comparisonWord, inFile } from './chart.js'
-import { loadFigures, useLoaded } from './load.js'
+import { Bar, Sortable, sorted } from '../sortable.js'
+import type { Column } from '../sortable.js'
+import { Behind, Change, Warnings, comparisonWord, inFile } from './chart.js'
+import { MAX_ROWS, loadFigures, useLoaded } from './load.js'
+import type { Get } from './load.js'
 import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
 import { rank } from './ranking.js'
 import type { Row } from './ranking.js'
-import { formatOf, isAverage, titleOf, valueWord } from './view.js'
+import { formatOf, isAdditive, isAverage, isLive, titleOf, valueWord } from './view.js'
 import type { Filter, View } from './view.js'
 
 const FIRST_ROWS = 12
-const MAX_ROWS = 500 // on the page; the file has all
+const WEEKDAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday']
 
 /** Returns the view's filters, narrowed to one row. */
 const filtersOf = (view: View, row: Row): Filter[] => [
@@ -24,15 +27,13 @@ const filtersOf = (view: View, row: Row): Filter[] => [
   ...view.by.map((label): Filter => [label, row.labels[label]]),
 ]
 
-type Load = Parameters<typeof loadFigures>
-
 /** Finds each row's most common reason for an unsuccessful payment. Returns null for other metrics. */
-async function loadReasons(get: Load[0], view: View, period: Period, catalogue: api.MetricsOutputBody) {
+async function loadReasons(get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) {
   if (view.metric.name !== 'payment_success_rate') return null
   const reasons = new Map<string, { word: string; count: number }>()
   for (const metric of catalogue.metrics.filter(m => /^payments_(failed|unanswered)$/.test(m.name))) {
     if (!view.metric.labels.every(label => metric.labels.includes(label))) continue
-    const by = [...view.by, ...metric.labels.filter(label => label === 'decline_code')]
+    const by = [...new Set([...view.by, ...metric.labels.filter(label => label === 'decline_code')])]
     const { figures } = await loadFigures(get, { ...view, metric, compare: 'none' }, period, catalogue, by)
     for (const { labels, count } of figures) {
       const word = metric.name === 'payments_failed' ? valueWord(labels.decline_code ?? '(none)') : 'no answer'
@@ -44,172 +45,208 @@ async function loadReasons(get: Load[0], view: View, period: Period, catalogue: 
 
 const keyOf = (view: View, labels: Row['labels']) => JSON.stringify(view.by.map(label => labels[label]))
 
-async function loadRows(get: Load[0], view: View, period: Period, catalogue: api.MetricsOutputBody) {
-  const [{ figures }, total, reasons] = await Promise.all([
+const nameOf = (view: View, { labels, name }: Row) =>
+  view.by.map(label => (label === 'product_id' && name) || valueWord(labels[label])).join(' · ')
+
+async function loadRows(get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) {
+  const [loaded, total, reasons] = await Promise.all([
     loadFigures(get, view, period, catalogue, view.by),
     isAverage(view) ? loadFigures(get, { ...view, compare: 'none' }, period, catalogue, []) : null,
     loadReasons(get, view, period, catalogue),
   ])
-  const rows = rank(view, figures, total?.figures[0].value ?? null).filter(r => r.count || r.base)
-  return { rows, reasons, compared: rows.some(r => r.base != null) }
+  const rows = rank(view, loaded.figures, total?.figures[0].value ?? null).filter(r => r.count || r.base)
+  return { ...loaded, rows, reasons, compared: rows.some(r => r.base != null) }
 }
 
 type Rows = Awaited<ReturnType<typeof loadRows>> & { period: Period }
 
-interface TableProps {
+interface Props {
   view: View
-  data: Rows
-  limit: number
+  catalogue: api.MetricsOutputBody
   /** Returns the address that shows only a row's events. */
   narrow: (where: Filter[]) => string
 }
 
-function Table({ view, data: { rows, reasons, compared, period }, limit, narrow }: TableProps) {
-  const [box, shown] = useStill(rows, (r: Row) => keyOf(view, r.labels), limit, JSON.stringify([view, limit])) as [
-    RefObject<HTMLDivElement>,
-    Row[],
-  ]
+function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] {
   const ordersOf = useOrdersLink(view)
-  return (
-    <div class="scroll" ref={box}>
-      <table class="tbl flush metric-rows">
-        <thead>
-          <tr>
-            <th scope="col">{view.by.map(sentence).join(' · ')}</th>
-            <th scope="col" class="r">
-              Value
-            </th>
-            {compared && (
-              <>
-                <th scope="col" class="r hide-s">
-                  {comparisonWord(view)}
-                </th>
-                <th scope="col" class="r">
-                  Change
-                </th>
-              </>
-            )}
-            {reasons && (
-              <th scope="col" class="hide-s">
-                Most common error
-              </th>
-            )}
-            <th scope="col" class="r">
-              Events
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          {shown.map(row => {
-            const format = formatOf(view.metric, row)
-            const name = view.by.map(label => valueWord(row.labels[label])).join(' · ')
-            const reason = reasons?.get(keyOf(view, row.labels))
-            const count = f.number(row.count)
-            const orders = row.count > 0 && ordersOf(period, filtersOf(view, row))
-            return (
-              <tr key={keyOf(view, row.labels)}>
-                <td class="ell">
-                  <a class="plain" href={narrow(filtersOf(view, row))} title={'Filter by ' + name}>
-                    <bdi>{name}</bdi>
-                  </a>
-                </td>
-                <td class={'r b' + (row.few ? ' muted' : row.clear && row.loss > 0 ? ' bad' : '')}>
-                  {format(row.value)}
-                </td>
-                {compared && (
-                  <>
-                    <td class="r muted hide-s">{format(row.base)}</td>
-                    <td class="r">
-                      {row.few ? <span class="muted sm">too few</span> : <Change view={view} row={row} />}
-                    </td>
-                  </>
-                )}
-                {reasons && (
-                  <td class="sm hide-s">
-                    <bdi>{reason?.word}</bdi> {reason && <span class="muted">× {f.number(reason.count)}</span>}
-                  </td>
-                )}
-                <td class="r">
-                  {orders ? (
-                    <a class="link" href={orders} aria-label={`${count} events: show the orders of ${name}`}>
-                      {count}
-                    </a>
-                  ) : (
-                    count
-                  )}
-                </td>
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
-    </div>
-  )
+  if (!data) return []
+  const { rows, reasons, compared, period, earlier, answer } = data
+  const orders = (row: Row) => row.count > 0 && ordersOf(period, filtersOf(view, row))
+  const reasonOf = (row: Row) => reasons?.get(keyOf(view, row.labels))
+  const isComparable = view.metric.unit !== 'money' || !view.by.includes('currency')
+  const most = rows.reduce((most, r) => Math.max(most, r.value ?? 0), 0)
+  // The answer also has the rest of a list that was cut.
+  const sum = answer.series.reduce((sum, s) => sum + Number(s.points[0]?.value ?? 0), 0)
+  const hasShares = isComparable && isAdditive(view.metric) && !view.by.includes('stage') && sum > 0
+  const columns: (Column<Row> | false | null)[] = [
+    {
+      name: 'name',
+      word: view.by.map(sentence).join(' · '),
+      text: true,
+      value: row => (view.by[0] === 'weekday' ? WEEKDAYS.indexOf(row.labels.weekday) : '') + nameOf(view, row),
+      cell: row => (
+        <a class="plain" href={narrow(filtersOf(view, row))} title={'Filter by ' + nameOf(view, row)}>
+          {isComparable && most > 0 && <Bar share={(row.value ?? 0) / most} />}
+          <bdi>{nameOf(view, row)}</bdi>
+        </a>
+      ),
+    },
+    {
+      name: 'value',
+      word: 'Value',
+      value: row => row.value,
+      cell: row => (
+        <span class={'b' + (row.few ? ' muted' : row.clear && row.loss > 0 ? ' bad' : '')}>
+          <Behind href={orders(row)}>{formatOf(view.metric, row)(row.value)}</Behind>
+        </span>
+      ),
+    },
+    hasShares && {
+      name: 'share',
+      word: 'Share',
+      minor: true,
+      value: row => row.value,
+      cell: row => row.value != null && <span class="muted">{f.percent(row.value / sum)}%</span>,
+    },
+    compared && {
+      name: 'before',
+      word: comparisonWord(view),
+      minor: true,
+      value: row => row.base,
+      cell: row => (
+        <span class="muted">
+          <Behind href={!!row.baseCount && !earlier!.rough && ordersOf(earlier!, filtersOf(view, row))}>
+            {formatOf(view.metric, row)(row.base)}
+          </Behind>
+        </span>
+      ),
+    },
+    compared && {
+      name: 'change',
+      word: 'Change',
+      value: ({ value, base, few }) =>
+        few || value == null || base == null
+          ? null
+          : (value - base) / (view.metric.unit === 'ratio' ? 1 : Math.abs(base) || 1e-9),
+      cell: row => (row.few ? <span class="muted sm">too few</span> : <Change view={view} row={row} />),
+    },
+    reasons && {
+      name: 'error',
+      word: 'Most common error',
+      text: true,
+      minor: true,
+      value: row => reasonOf(row)?.word,
+      cell: row =>
+        reasonOf(row) && (
+          <span class="sm">
+            <bdi>{reasonOf(row)!.word}</bdi> <span class="muted">× {f.number(reasonOf(row)!.count)}</span>
+          </span>
+        ),
+    },
+    view.metric.kind !== 'count' && {
+      name: 'events',
+      word: 'Events',
+      minor: compared,
+      value: row => row.count,
+      cell: row => (
+        <span class="muted">
+          <Behind href={orders(row)}>{f.number(row.count)}</Behind>
+        </span>
+      ),
+    },
+  ]
+  return columns.filter(c => !!c)
 }
 
-function fileOf(view: View, rows: Row[]) {
+function fileOf(view: View, rows: Row[], warnings: string[]) {
   const isMoney = view.metric.unit === 'money' && !view.by.includes('currency')
+  const isNamed = rows.some(r => r.name)
   return {
     name: [view.metric.name, 'by', ...view.by].join('-'),
+    warnings,
     head: [
       ...view.by.map(sentence),
+      ...(isNamed ? ['Name'] : []),
       ...(isMoney ? ['Currency'] : []),
       ...[titleOf(view.metric.name), view.compare === 'none' ? 'Comparison' : comparisonWord(view), 'Events'],
     ],
     rows: rows.map(r => [
       ...view.by.map(label => r.labels[label]),
+      ...(isNamed ? [r.name] : []),
       ...(isMoney ? [r.currency] : []),
       ...[inFile(view, r.exponent, r.value), inFile(view, r.exponent, r.base), r.count],
     ]),
   }
 }
 
-interface Props {
-  view: View
-  catalogue: api.MetricsOutputBody
-  narrow: TableProps['narrow']
-}
-
 /** Shows the worst rows only, without a frame. */
-export function WorstRows({ view, catalogue, narrow }: Props) {
-  const loaded = useLoaded(view, catalogue, loadRows)
+export function WorstRows(props: Props) {
+  const loaded = useLoaded(props.view, props.catalogue, loadRows)
+  const columns = useColumns(props, loaded.data).filter(c => c.name !== 'share')
+  const rows = loaded.data?.rows ?? []
   return (
     <Asked of={loaded} height={80}>
-      {!!loaded.data?.rows.length && <Table view={view} data={loaded.data} limit={5} narrow={narrow} />}
+      {rows.length > 0 && <Sortable columns={columns} rows={rows} keyOf={r => keyOf(props.view, r.labels)} limit={5} />}
     </Asked>
   )
 }
 
-export function Breakdown({ view, catalogue, narrow, choice }: Props & { choice?: ComponentChildren }) {
+interface PanelProps extends Props {
+  choice?: ComponentChildren
+  /** A column's name, after a minus for descending order, or `worst`. */
+  sort?: string | null
+  onSort: (sort: string) => void
+}
+
+export function Breakdown({ view: asked, catalogue, narrow, choice, sort: chosen, onSort }: PanelProps) {
+  // Only the stream knows what is normal.
+  const view = asked.compare === 'normal' && !isLive(asked, asked.by) ? { ...asked, compare: 'week' } : asked
   const loaded = useLoaded(view, catalogue, loadRows)
-  const [limit, setLimit] = useState(FIRST_ROWS)
+  const [isOpen, setOpen] = useState(false)
   const { data } = loaded
-  const more = Math.min(MAX_ROWS, data?.rows.length ?? 0) - limit
-  const order = data?.compared ? 'worst first' : isAverage(view) ? 'worst first, against the total' : 'largest first'
+  const columns = useColumns({ view, catalogue, narrow }, data)
+  const rows = data?.rows ?? []
+  const more = Math.min(MAX_ROWS, rows.length) - FIRST_ROWS
+  const isSequence = /^(hour_of_day|weekday|month|first_order_month|months_since_first_order)$/.test(view.by[0])
+  const isRanked = isAverage(view) || (data?.compared && view.compare === 'normal') || view.by.includes('currency')
+  const sort = chosen || (isSequence ? 'name' : isRanked ? 'worst' : '-value')
+  const cut = `Only the ${MAX_ROWS} largest rows are listed and sorted. Add a filter to see others.`
+  const warnings = [...(data?.warnings ?? []), ...(data?.isCut ? [cut] : [])]
+  const worst = (data?.compared || isAverage(view)) && (
+    <button class="btn s" aria-pressed={sort === 'worst'} onClick={() => onSort(sort === 'worst' ? '-value' : 'worst')}>
+      Worst first
+    </button>
+  )
   return (
     <Panel
       id="p-breakdown"
       title="Breakdown"
-      choice={choice}
-      what={data && order}
       span={12}
+      controls={worst}
+      choice={choice}
+      strip={<Warnings of={warnings} />}
       of={[{ ready: !!data }]}
-      table={() => fileOf(view, data!.rows)}
+      table={() => fileOf(view, sorted(rows, columns, sort), warnings)}
     >
       <Asked of={loaded}>
-        {data?.rows.length ? (
-          <Table view={view} data={data} limit={limit} narrow={narrow} />
+        {rows.length ? (
+          <Sortable
+            columns={columns}
+            rows={rows}
+            keyOf={r => keyOf(view, r.labels)}
+            limit={isOpen ? MAX_ROWS : FIRST_ROWS}
+            sort={sort}
+            onSort={onSort}
+          />
         ) : (
           <State icon="inbox" title="No events in this range" />
         )}
-        {more > 0 && (
-          <button class="btn s" onClick={() => setLimit(MAX_ROWS)}>
+        {more > 0 && !isOpen && (
+          <button class="btn s metric-more" onClick={() => setOpen(true)}>
             Show {more} more
           </button>
         )}
-        {limit === MAX_ROWS && data && data.rows.length > limit && (
-          <p class="muted sm">The CSV file has all {f.number(data.rows.length)} rows.</p>
-        )}
+        {isOpen && rows.length > MAX_ROWS && <p class="muted sm">The CSV file has all {f.number(rows.length)} rows.</p>}
       </Asked>
     </Panel>
   )

@@ -5,11 +5,13 @@ import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, Delta, Panel, State, points, relative } from '../../parts.js'
+import { Asked, Delta, Panel, State, points, relative, sentenceOf } from '../../parts.js'
+import { windowWord } from '../../chart.js'
 import { BandChart } from '../band.js'
 import { coverageNote } from '../../shop.js'
 import { loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
+import { useOrdersLink } from './orders.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
 import { judge } from './ranking.js'
@@ -18,8 +20,31 @@ import { COMPARISONS, QUANTILES, formatOf, isAverage, titleOf } from './view.js'
 import type { View } from './view.js'
 
 export const comparisonWord = (view: View) => COMPARISONS[view.compare as keyof typeof COMPARISONS]
-export const spanWord = ({ from, to, step, watermark }: Period) =>
-  f.span(from, Math.max(from + 1, Math.min(to, watermark)), step.ms)
+export const spanWord = ({ from, to, until, step }: Period) =>
+  until === to && step.ms < 86400e3 ? f.period(from, to) : f.span(from, Math.max(from + 1, until), step.ms)
+
+/** Shows a number as a link to its orders, if they can be listed. */
+export const Behind = ({ href, children }: { href?: string | false; children: ComponentChildren }) =>
+  href ? (
+    <a class="plain" href={href} title="Show these orders">
+      {children}
+    </a>
+  ) : (
+    <>{children}</>
+  )
+
+/** Shows what a reader must know in order not to misread a panel. */
+export function Warnings({ of = [] }: { of?: unknown[] }) {
+  const text = [...new Set(of)].filter(Boolean).map(sentenceOf).join(' ')
+  return text ? (
+    <div class="strip info metric-caveats">
+      <Icon name="warn" size="14" />
+      {text}
+    </div>
+  ) : null
+}
+
+type OrdersOf = ReturnType<typeof useOrdersLink>
 
 /** Shows how far a value is from its base. Only differences that chance doesn't explain get a colour. */
 export function Change({ view, row: { value, base, clear } }: { view: View; row: Row }) {
@@ -34,9 +59,12 @@ export function Change({ view, row: { value, base, clear } }: { view: View; row:
 export const inFile = (view: View, exponent: number, value: unknown) =>
   value == null ? null : view.metric.unit === 'money' ? f.major(Math.round(Number(value)), exponent) : Number(value)
 
-function tableOf(view: View, { points, figures: [total] }: Chart) {
+function tableOf(view: View, { points, warnings, figures: [total] }: Chart, ordersOf: OrdersOf) {
   const isMoney = view.metric.unit === 'money'
   const write = (v: number) => formatOf(view.metric, total)(isMoney ? v * 10 ** total.exponent : v)
+  const link = (v: number, [from, to]: number[]) => (
+    <Behind href={!!v && ordersOf({ from, to }, view.where)}>{write(v)}</Behind>
+  )
   const columns: [string, unknown[]][] = [
     [titleOf(view.metric.name), points.map(p => p.value)],
     ['Normal from', points.map(p => p.normal?.low)],
@@ -47,10 +75,11 @@ function tableOf(view: View, { points, figures: [total] }: Chart) {
   const unit = isMoney ? ` (${total.currency})` : view.metric.unit === 'seconds' ? ' (seconds)' : ''
   return {
     name: view.metric.name,
+    warnings,
     head: [
       { word: 'From', time: true },
       { word: 'To', time: true },
-      ...used.map(([word]) => ({ word: word + unit, r: true, write })),
+      ...used.map(([word], i) => ({ word: word + unit, r: true, write: i ? write : link })),
     ],
     rows: points.map((p, i) => [
       Date.parse(p.start),
@@ -61,10 +90,11 @@ function tableOf(view: View, { points, figures: [total] }: Chart) {
 }
 
 /** Lists what a reader must know in order not to misread the figures. */
-function caveatsOf(view: View, { answer: { meta }, period }: Chart & { period: Period }) {
+function caveatsOf(view: View, { answer: { meta, source }, warnings, period }: Chart & { period: Period }) {
   const cohorts = view.metric.labels.includes('stage')
   return [
-    meta.partial && 'Some partitions are recovering, so these numbers may be too low.',
+    ...warnings,
+    meta.partial && source !== 'facts' && 'Some partitions are recovering, so these numbers may be too low.',
     meta.counted_since && `Counting started ${f.moment(Date.parse(meta.counted_since))}. Earlier values are missing.`,
     overlaps(view.metric) &&
       `This metric’s windows overlap, so figures cover only the last ${period.step.word} window.`,
@@ -76,23 +106,51 @@ function caveatsOf(view: View, { answer: { meta }, period }: Chart & { period: P
 const eventsWord = (metric: string) =>
   /^(item|margin)/.test(metric) ? 'items' : /revenue|refund|dispute/.test(metric) ? 'payments' : 'orders'
 
-function Total({ view, chart }: { view: View; chart: Chart }) {
+interface TotalProps {
+  view: View
+  chart: Chart & { period: Period }
+  ordersOf: OrdersOf
+  children?: ComponentChildren
+}
+
+/** Names the window with the highest value. */
+function Peak({ view, chart: { points, figures }, ordersOf }: TotalProps) {
+  const peak = points.reduce((a, b) => (Number(b.value) > Number(a.value) ? b : a))
+  const [from, to] = [peak.start, peak.end].map(Date.parse)
+  if (isAverage(view) || overlaps(view.metric) || points.length < 3 || !(Number(peak.value) > 0)) return null
+  return (
+    <span class="metric-peak muted sm">
+      Highest:{' '}
+      <Behind href={ordersOf({ from, to }, view.where)}>{formatOf(view.metric, figures[0])(Number(peak.value))}</Behind>
+      , {windowWord(from, to - from)}
+    </span>
+  )
+}
+
+function Total({ view, chart, ordersOf, children }: TotalProps) {
   const { earlier, figures } = chart
   const row = judge(view, figures[0])
   const format = formatOf(view.metric, row)
   const against = row.normal
     ? `normally ${format(row.normal.low)} to ${format(row.normal.high)}`
     : earlier
-      ? `${earlier.rough ? 'about ' : ''}${format(row.base)} in ${f.span(earlier.from, earlier.to, 0)}`
+      ? `${earlier.rough ? 'about ' : ''}${format(row.base)} in ${f.period(earlier.from, earlier.to)}`
       : ({ normal: 'no normal range for this period', none: '' }[view.compare] ?? 'no earlier period to compare with')
   const coverage = coverageNote(chart.answer, eventsWord(view.metric.name))
   return (
     <p class="metric-total">
-      <b>{format(row.value)}</b>
+      <b>
+        <Behind href={row.count > 0 && ordersOf(chart.period, view.where)}>{format(row.value)}</Behind>
+      </b>
       {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
       {coverage && <span class="pill warn">{coverage}</span>}
       <Change view={view} row={row} />
-      {!overlaps(view.metric) && <span class="muted sm">{against}</span>}
+      {!overlaps(view.metric) && (
+        <span class="muted sm">
+          <Behind href={earlier && !earlier.rough && ordersOf(earlier, view.where)}>{against}</Behind>
+        </span>
+      )}
+      {children}
     </p>
   )
 }
@@ -107,31 +165,34 @@ interface Props {
   span?: number
   controls?: ComponentChildren
   footer?: ComponentChildren
-  /** A caveat of the caller's own. */
-  note?: string
+  /** Caveats of the caller's own. */
+  note?: string | string[]
   onPick?: (from: number, to: number) => void
+  /** Shown beside the total. */
+  beside?: (chart: Chart) => ComponentChildren
+  /** Shown between the total and the chart. */
+  above?: (chart: Chart) => ComponentChildren
   /** Shown below the chart. */
-  children?: (chart: Chart) => ComponentChildren
+  children?: (chart: Chart & { period: Period }) => ComponentChildren
 }
 
-export function MetricChart({ view, catalogue, note, onPick, children, span = 12, ...panel }: Props) {
+export function MetricChart({ view, catalogue, note, onPick, beside, above, children, span = 12, ...panel }: Props) {
   const loaded = useLoaded({ ...view, by: [] }, catalogue, loadChart)
   const marks = useAsk('/v1/marks', { every: 60_000 }).data?.marks
   const chart = loaded.data
   const period = periodOf(view, watermarkOf(catalogue, view))
   const when = period && `${spanWord(period)}, ${period.step.tz === 'UTC' ? 'UTC' : f.zoneWord()}`
-  const caveats = [note, ...(chart ? caveatsOf(view, chart) : [])].filter(Boolean).join(' ')
-  const strip = caveats && (
-    <div class="strip info metric-caveats">
-      <Icon name="warn" size="14" />
-      {caveats}
-    </div>
-  )
+  const ordersOf = useOrdersLink(view)
+  const strip = <Warnings of={[note, chart && caveatsOf(view, chart)].flat()} />
   // A sliding window has one value and no history.
   const hasHistory = view.metric.windows.find(w => w.name === chart?.period.step.name)?.kind !== 'sliding'
   const body = chart && (
     <>
-      <Total view={view} chart={chart} />
+      <Total view={view} chart={chart} ordersOf={ordersOf}>
+        {beside?.(chart)}
+        {span === 12 && <Peak view={view} chart={chart} ordersOf={ordersOf} />}
+      </Total>
+      {above?.(chart)}
       {!chart.figures[0].count && <p class="muted sm">No events in this range.</p>}
       {hasHistory && (
         <BandChart
@@ -154,7 +215,7 @@ export function MetricChart({ view, catalogue, note, onPick, children, span = 12
       span={span}
       strip={strip}
       of={[{ ready: !!chart }]}
-      table={() => tableOf(view, chart!)}
+      table={() => tableOf(view, chart!, ordersOf)}
     >
       {period ? (
         <Asked of={loaded} height={240}>

@@ -14,7 +14,7 @@ import { MetricChart } from './chart.js'
 import { Entries } from './entries.js'
 import { iso, useCatalogue } from './load.js'
 import { remove } from './saved.js'
-import { filterWord, viewIn, whereParam } from './view.js'
+import { fieldOf, fieldsOf, filterWord, viewIn, whereParam } from './view.js'
 import type { Filter } from './view.js'
 
 export function Grid({ panels }: { panels: api.Panel[] }) {
@@ -64,12 +64,12 @@ function One({ panel, catalogue }: { panel: api.Panel; catalogue: api.MetricsOut
 
   // The page's filters apply too, unless the metric lacks their label or the panel filters on it.
   const shared = filters.value as Filter[]
-  const applies = ([label]: Filter) => metric.labels.includes(label) && !own.some(([l]) => l === label)
+  const applies = (one: Filter) => fieldsOf(metric).includes(fieldOf(one)) && !own.some(([l]) => l === one[0])
   const ignored = shared.filter(one => !applies(one) && !own.some(o => o.join() === one.join()))
-  const r = range.value as unknown as { name: string; from?: number; to: number }
+  const r = range.value as unknown as { name: string; base?: object; from: number; to: number }
   const { compare, quantile, worse } = panel
   const params = {
-    ...(r.from ? { from: iso(r.from), to: iso(r.to) } : { range: r.name }),
+    ...(r.base ? { from: iso(r.from), to: iso(r.to) } : { range: r.name }),
     ...{ where: whereParam([...own, ...shared.filter(applies)]), by: panel.by.join(','), compare, quantile, worse },
   }
   const view = viewIn(metric, new URLSearchParams(query(params)))
@@ -95,7 +95,7 @@ function One({ panel, catalogue }: { panel: api.Panel; catalogue: api.MetricsOut
     >
       {chart => (
         <>
-          <Entries chart={chart} limit={5} />
+          <Entries view={view} chart={chart} limit={5} />
           {panel.by.length > 0 && (
             <WorstRows view={view} catalogue={catalogue} narrow={w => address({ where: whereParam(w), by: '' })} />
           )}

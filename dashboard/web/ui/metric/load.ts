@@ -1,22 +1,76 @@
 // Loads a view's chart and figures from the query API, and keeps them current.
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { signal } from '@preact/signals'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import type { Point } from '../band.js'
+import { facts } from '../../range.js'
+import { route } from '../../router.js'
+import { catalogue as known, ordersAt, present, rangeName } from '../../store.js'
 import { shop } from '../../shop.js'
 import { coverOf, cutAt, hasStepAt, overlaps, periodOf, shiftOf } from './period.js'
 import type { Period, Step } from './period.js'
 import type { Figure } from './ranking.js'
-import { isAdditive, isAverage, mayHaveMoney, whereParam } from './view.js'
-import type { Currency, View } from './view.js'
+import { isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
+import type { Currency, Metric, View } from './view.js'
 
 const REFRESH_MS = 10_000
 const DEADLINE_MS = 30_000
 const TOP_ENTRIES = 100
+const DAY = 86400e3
+/** The most rows that a breakdown by a field of the facts asks for. A shop may have a million customers. */
+export const MAX_ROWS = 500
 
-/** Polls the list of metrics. Its watermark moves the ranges, and each response makes the views load again. */
-export const useCatalogue = (version?: unknown) => useAsk('/v1/metrics', { every: REFRESH_MS, version })
+export interface Catalogue extends api.MetricsOutputBody {
+  metrics: Metric[]
+}
+
+/** Adds what the facts can answer to the list of streaming metrics. */
+function withFacts(c: api.MetricsOutputBody): Catalogue {
+  const { figures = [], first_order, kept_since } = facts.value ?? {}
+  const orders = ordersAt(Date.parse(c.meta.watermark ?? '') || undefined)
+  const first = Date.parse(first_order ?? '')
+  const storedSince = Math.max(Date.parse(kept_since ?? '') || 0, first > orders.first ? first : 0)
+  const others = figures
+    .filter(one => !c.metrics.some(m => m.name === one.name))
+    .map(one => ({ ...one, labels: [], windows: [], derived: false, factsOnly: true }) as Metric)
+  const metrics = [...c.metrics, ...others].map((m: Metric) => {
+    const figure = m.factsOnly || !overlaps(m) ? figures.find(one => one.name === m.name) : undefined
+    return { ...m, orders, ...(figure && { table: figure.table, fields: figure.fields, storedSince }) }
+  })
+  return { ...c, metrics }
+}
+
+/** The list of metrics after this tab has added one. It stands in until the next poll. */
+export const added = signal<api.MetricsOutputBody | null>(null)
+
+/** Polls the list of figures. Its watermark moves the ranges, and each response lets the views load again. */
+export function useCatalogue(version?: unknown) {
+  const answer = useAsk('/v1/metrics', { every: REFRESH_MS, version })
+  useEffect(() => void (added.value = null), [answer.data])
+  const list = added.value ?? answer.data
+  const data = useMemo(() => list && withFacts(list), [list, facts.value, known.value])
+  return { ...answer, data }
+}
+
+/** Returns the address's parameters, with the page's usual range if they name none. */
+export function pageParams() {
+  const params = new URLSearchParams(route.value.params)
+  params.set('range', rangeName())
+  return params
+}
+
+/** Returns how long an answer from the facts is good for. Long ranges cost more, and change more slowly. */
+const refreshOf = ({ from, to }: { from: number; to: number }, now: number) =>
+  to <= now ? Infinity : to - from <= 2 * DAY ? 30_000 : to - from <= 32 * DAY ? 120_000 : 600_000
+
+/** Asks a question of the facts like useAsk, and again as often as its range warrants. */
+export function useFacts(path: string | null, range: { from: number; to: number }) {
+  const every = refreshOf(range, present())
+  const { first_order, partial } = facts.value ?? {}
+  return useAsk(path, { every: isFinite(every) ? every : 0, version: `${first_order} ${partial}` })
+}
 
 /** Returns the watermark. It is unknown just after an import, when the clock would make an old range look expired. */
 export const watermarkOf = (c: api.MetricsOutputBody, view: View) =>
@@ -40,17 +94,19 @@ interface Request {
 
 function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: Request) {
   const { metric } = view
+  const rows = isLive(view, by) || !by.length ? '' : MAX_ROWS
   const params = {
+    source: metric.table ? 'auto' : '',
     window,
     from: iso(from),
     to: iso(to),
-    tz: tz ?? (normal ? f.zone() : ''),
+    tz: tz ?? (normal || !isLive(view, by) ? f.zone() : ''),
     where: whereParam(view.where),
     by: by.join(','),
     convert: mayHaveMoney(metric) && !onlyCurrency(view) && !by.includes('currency') ? true : '',
     normal: normal || '',
     quantiles: metric.kind === 'quantiles' ? view.quantile : '',
-    top: metric.kind === 'top' ? (window === 'all' && !by.length ? TOP_ENTRIES : 1) : '',
+    top: metric.kind === 'top' ? (window === 'all' && !by.length ? TOP_ENTRIES : 1) : rows,
   }
   return `/v1/metrics/${metric.name}?` + query(params)
 }
@@ -69,7 +125,7 @@ export function figuresPath(view: View, period: Period, by: string[]) {
   return pathOf(view, { from: last, to: last + step.ms, window: step.name, by })
 }
 
-type Get = (path: string) => Promise<api.Answer>
+export type Get = (path: string) => Promise<api.Answer>
 const numeric = (value: Point['value'] | undefined) => (value == null ? null : Number(value))
 
 function currencyOf(view: View, series?: api.Series): Currency {
@@ -78,12 +134,14 @@ function currencyOf(view: View, series?: api.Series): Currency {
 }
 
 /** Returns the earlier period up to the same point as the present one has reached, or null if there is none. */
-function earlierOf(view: View, period: Period, catalogue: api.MetricsOutputBody) {
-  if (!['previous', 'week'].includes(view.compare) || overlaps(view.metric)) return null
+export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
+  if (['normal', 'none'].includes(view.compare) || overlaps(view.metric)) return null
   const shift = shiftOf(view.compare, period)
-  const [from, to] = [shift(period.from), shift(Math.min(period.to, period.watermark))]
-  // Everything has grown since a period in which the shop was open only in part.
-  if (from < Date.parse(catalogue.overview.since ?? '')) return null
+  const [from, to] = [shift(period.from), shift(period.until)]
+  // Everything has grown since a period in which the shop was open only in part. In a month, some hours don't matter.
+  const opened = view.metric.orders?.first || Date.parse(catalogue.overview.since ?? '')
+  if (from < opened - (to - from > 27 * DAY ? DAY : 0)) return null
+  if (!isLive(view, by) && from < view.metric.storedSince!) return null
   const cover = coverOf(view.metric, from, to, period.watermark)
   return cover && { shift, from, to, cover }
 }
@@ -91,6 +149,9 @@ function earlierOf(view: View, period: Period, catalogue: api.MetricsOutputBody)
 export interface Figures {
   figures: Figure[]
   answer: api.Answer
+  warnings: string[]
+  /** Only the largest MAX_ROWS figures are listed. */
+  isCut: boolean
   /** The earlier period, if the figures are compared with one. `rough` means that its ends are prorated. */
   earlier?: { from: number; to: number; rough: boolean }
 }
@@ -103,38 +164,46 @@ export async function loadFigures(
   catalogue: api.MetricsOutputBody,
   by: string[],
 ) {
-  const earlier = earlierOf(view, period, catalogue)
+  const earlier = earlierOf(view, period, catalogue, by)
   const excess = isAverage(view) ? [] : (earlier?.cover.excess ?? [])
   const [answer, before, ...ends] = await Promise.all([
     get(figuresPath(view, period, by)),
     ...(earlier ? [earlier.cover, ...excess] : []).map(({ from, to }) => get(pathOf(view, { from, to, by }))),
   ])
   const keyOf = (s: api.Series) => JSON.stringify(by.map(label => s.labels[label]))
-  const index = (a?: api.Answer) => new Map(a?.series.map(s => [keyOf(s), s]))
+  const isRest = (s: api.Series) => !isLive(view, by) && by.some(label => s.labels[label] === '(other)')
+  const index = (a?: api.Answer) => new Map(a?.series.filter(s => !isRest(s)).map(s => [keyOf(s), s]))
+  // A row that is missing from a list that was cut is unknown, not 0.
+  const [isCut, wasCut] = [answer, before].map(a => !!a?.series.some(isRest))
   const compared = earlier && !before.meta.counted_since
   const [now, past, edges] = [index(answer), index(compared ? before : undefined), ends.map(index)]
   const nothing = isAverage(view) ? null : 0
-  const keys = by.length ? [...new Set([...now.keys(), ...past.keys()])] : ['[]']
+  const keys = by.length ? [...new Set([...now.keys(), ...(isCut ? [] : past.keys())])] : ['[]']
   const figures = keys.map((key): Figure => {
     const series = now.get(key) ?? past.get(key)
     const [p, was] = [now, past].map(all => all.get(key)?.points[0])
     const figure = {
       ...currencyOf(view, series),
       labels: series?.labels ?? {},
-      value: numeric(p?.value) ?? nothing,
+      name: series?.name,
+      value: p?.count ? numeric(p.value) : (numeric(p?.value) ?? nothing),
       count: p?.count ?? 0,
       top: p?.top,
     }
-    if (!compared) return { ...figure, base: p?.normal?.mid ?? null, normal: p?.normal }
+    if (!compared || (wasCut && !was)) return { ...figure, base: p?.normal?.mid ?? null, normal: p?.normal }
     const outside = (of: 'value' | 'count') =>
       edges.reduce((sum, edge, i) => sum + Number(edge.get(key)?.points[0][of] ?? 0) * excess[i].share, 0)
-    const [value, count] = [numeric(was?.value) ?? nothing, was?.count ?? 0]
+    const [value, count] = [numeric(was?.value) ?? (was?.count ? null : nothing), was?.count ?? 0]
     const baseCount = count - outside('count')
     // A distinct count can't be split, so it shrinks with the events behind it.
     const base = value && (isAdditive(view.metric) ? value - outside('value') : (value * baseCount) / (count || 1))
     return { ...figure, base, baseCount }
   })
-  const out: Figures = { figures, answer }
+  const { storedSince = 0 } = view.metric
+  const warnings = [...(answer.warnings ?? []), ...((compared && before.warnings) || [])]
+  if (answer.source === 'facts' && period.from < storedSince && !answer.kept_since)
+    warnings.push(`Only orders since ${f.stamp(storedSince, 0)} are stored, so earlier ones are missing here.`)
+  const out: Figures = { figures, answer, warnings, isCut }
   if (compared) {
     const rough = earlier.cover.excess.length > 0 && cutAt(view.metric, earlier.from, period.watermark) > 60e3
     out.earlier = { from: earlier.from, to: earlier.to, rough }
@@ -164,18 +233,23 @@ export async function loadChart(
   ])
   const index = (a?: api.Answer) => new Map(a?.series[0]?.points.map(p => [Date.parse(p.start), p]))
   const [present, past] = [index(now), index(before)]
-  const since = Date.parse(now.meta.counted_since ?? '') || 0
+  const since = (now.source === 'facts' ? view.metric.storedSince : Date.parse(now.meta.counted_since ?? '')) || 0
   // A window without a row had no events, unless it is in the future or older than the metric.
   const empty = (start: number) => (isAverage(view) || start > watermark || start < since ? null : 0)
   const points = bounds.slice(0, -1).map((start, i): Point => {
     const p = present.get(start)
-    const previous = drawn && total.earlier && { value: past.get(drawn(start))?.value ?? empty(drawn(start)) }
+    // The 31st has no counterpart in a shorter month.
+    const then = drawn && total.earlier && drawn(start) < drawn(bounds[i + 1]) ? drawn(start) : null
+    const previous = then ? { value: past.get(then)?.value ?? empty(then) } : undefined
     // Several overlapping windows are open at once, and would look like a fall.
     const hidden = overlaps(view.metric) && start + lengthOf(view, step) > watermark
-    const value = hidden ? null : (p?.value ?? empty(start))
+    const value = hidden ? null : p?.count ? p.value : (p?.value ?? empty(start))
     return { ...p, start: iso(start), end: iso(bounds[i + 1]), value, previous }
   })
-  return { ...total, points }
+  // After an import, all time ends with months in which nothing happened but a late parcel.
+  const last = view.range === 'all' && !view.from && view.metric.orders?.last
+  while (last && points.length > 1 && !points.at(-1)!.count && bounds[points.length - 1] > last) points.pop()
+  return { ...total, points, warnings: [...total.warnings, ...(now.warnings ?? [])] }
 }
 
 export interface Loaded<T> {
@@ -184,39 +258,69 @@ export interface Loaded<T> {
   stale?: boolean
 }
 
+/** What a view remembers between loads. */
+interface Memory {
+  running?: AbortController
+  /** The answers that the last load used, and when each expires. */
+  answers: Map<string, { answer: api.Answer; expires: number }>
+  /** When the next load is due. If any answer came from the stream, that is at once. */
+  due: number
+}
+
+/** Reports whether the server would refuse the same request again. */
+const isRefusal = (error: { status?: number }) => [400, 403, 422].includes(error.status ?? 0)
+
 /**
- * Loads something about a view, and again with each new catalogue. While it reloads the same view, the last result
- * stays. The result has the form that `Asked` takes.
+ * Loads something about a view. Answers from the stream are loaded again with each new catalogue, and those from the
+ * facts only once they expire. While it reloads the same view, the last result stays. The result has the form that
+ * `Asked` takes.
  */
 export function useLoaded<T>(
   view: View,
   catalogue: api.MetricsOutputBody,
   load: (get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) => Promise<T>,
 ): Loaded<T> {
-  const key = JSON.stringify([view, f.zone()])
+  const key = JSON.stringify([{ ...view, metric: view.metric.name }, f.zone()])
   const [state, setState] = useState<Loaded<T> & { key?: string }>({})
-  const running = useRef<AbortController | null>(null)
-  useEffect(
-    () => () => {
-      running.current?.abort()
-      running.current = null
-    },
-    [key],
-  )
+  const period = periodOf(view, watermarkOf(catalogue, view))
+  const version = [key, period?.to, facts.value?.first_order, view.metric.orders?.last]
+  const memory = useMemo((): Memory => ({ answers: new Map(), due: 0 }), version)
+  useEffect(() => () => memory.running?.abort(), [memory])
   useEffect(() => {
-    const period = periodOf(view, watermarkOf(catalogue, view))
-    if (running.current || !period) return
-    const mine = (running.current = new AbortController())
+    if (memory.running || !period || Date.now() < memory.due) return
+    const mine = (memory.running = new AbortController())
     const signal = AbortSignal.any([mine.signal, AbortSignal.timeout(DEADLINE_MS)])
-    const finish = (next: (was: Loaded<T>) => Loaded<T>) => {
-      if (running.current !== mine) return
-      running.current = null
+    const answers: Memory['answers'] = new Map()
+    const get = async (path: string) => {
+      let kept = memory.answers.get(path)
+      if (!kept || kept.expires <= Date.now()) {
+        const answer = (await ask(path, { signal })).body
+        const to = Date.parse(new URLSearchParams(path.split('?')[1]).get('to')!)
+        const lasts = path.startsWith('/v1/facts/')
+          ? !answer.partial
+          : answer.source === 'facts' && !answer.meta.partial
+        kept = {
+          answer,
+          expires: lasts ? Date.now() + refreshOf({ ...period, to: to || Infinity }, period.watermark) : 0,
+        }
+      }
+      answers.set(path, kept)
+      return kept.answer
+    }
+    const finish = (due: number, next: (was: Loaded<T>) => Loaded<T>) => {
+      if (mine.signal.aborted) return
+      Object.assign(memory, { running: undefined, answers, due })
       setState(was => ({ ...next(was.key === key ? was : {}), key }))
     }
-    load(async path => (await ask(path, { signal })).body, view, period, catalogue).then(
-      data => finish(() => ({ data: { ...data, period } })),
-      error => finish(({ data }) => ({ data, error, stale: !!data })),
+    load(get, view, period, catalogue).then(
+      data => finish(Math.min(...[...answers.values()].map(a => a.expires)), () => ({ data: { ...data, period } })),
+      error =>
+        finish(isRefusal(error) ? Date.now() + refreshOf(period, 0) : 0, ({ data }) => ({
+          data,
+          error,
+          stale: !!data,
+        })),
     )
-  }, [key, catalogue])
+  }, [memory, catalogue])
   return state.key === key ? state : {}
 }

@@ -4,7 +4,6 @@ import { useAsk } from '../../api.js'
 import { ordersLink } from '../../links.js'
 import { shop } from '../../shop.js'
 import { overlaps } from './period.js'
-import type { Period } from './period.js'
 import { byLabel } from './view.js'
 import type { Filter, View } from './view.js'
 
@@ -19,13 +18,19 @@ function countsOrders(definitions: api.Definition[], name: string): boolean {
 
 /** Returns a function that gives the address of a figure's orders, or '' if they can't be listed. */
 export function useOrdersLink({ metric }: View) {
-  const definitions: api.Definition[] = useAsk('/v1/metric-definitions').data?.metrics ?? []
-  const possible = !overlaps(metric) && countsOrders(definitions, metric.name)
+  const definitions: api.Definition[] = useAsk(metric.table ? null : '/v1/metric-definitions').data?.metrics ?? []
+  const possible = metric.table || (!overlaps(metric) && countsOrders(definitions, metric.name))
   // Without rates, an amount covers only the base currency.
   const covered = metric.unit === 'money' && !shop.value.rates ? { currency: shop.value.base_currency } : {}
   // The values that were merged into (other) aren't known.
-  return ({ from, to }: Period, where: Filter[]) =>
+  return ({ from, to }: { from: number; to: number }, where: Filter[]) =>
     possible && !where.some(([, value]) => value === '(other)')
-      ? ordersLink({ metric: metric.name, from, to, where: { ...covered, ...byLabel(where) } })
+      ? ordersLink({
+          source: metric.table && 'facts',
+          metric: metric.name,
+          from,
+          to,
+          where: { ...covered, ...byLabel(where) },
+        })
       : ''
 }

@@ -1,9 +1,9 @@
 // Resolves a view's range to the windows that the metric still keeps, in the zone that times are shown in. Pure.
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { RANGES } from '../../model.js'
+import { earlier, rangeOf, spanOf } from '../../model.js'
 import { isAverage } from './view.js'
-import type { View } from './view.js'
+import type { Metric, View } from './view.js'
 
 const MINUTE = 60e3
 const QUARTER = 15 * MINUTE
@@ -27,6 +27,10 @@ export interface Step {
 export interface Period {
   from: number
   to: number
+  /** How far the period has run. */
+  until: number
+  /** The length of a calendar period, even if it is still running. */
+  months?: number
   /** The start of each window, and the end of the last. */
   bounds: number[]
   step: Step
@@ -36,19 +40,23 @@ export interface Period {
 }
 
 const floor = (t: number, ms: number) => Math.floor(t / ms) * ms
-const tumbling = (m: api.MetricInfo) => m.windows.filter(w => w.kind === 'tumbling')
+const tumbling = (m: Metric) => m.windows.filter(w => w.kind === 'tumbling')
 
 /** Reports whether all of a metric's windows overlap, so that the API can't add them up. */
-export const overlaps = (m: api.MetricInfo) => tumbling(m).length === 0
+export const overlaps = (m: Metric) => tumbling(m).length === 0
+
+/** Reports whether a window can be read at time t. Once the stream has dropped hours and days, the facts have them. */
+const isKept = (m: Metric, w: api.WindowInfo, t: number, watermark: number) =>
+  t >= watermark - w.kept_seconds * 1000 || (w.length_seconds >= 3600 && t >= (m.storedSince ?? Infinity))
 
 /** Returns the length of the finest window that is still kept at time t, or Infinity if there is none. */
-function grainAt(m: api.MetricInfo, t: number, watermark: number) {
-  const kept = tumbling(m).filter(w => t >= watermark - w.kept_seconds * 1000)
+function grainAt(m: Metric, t: number, watermark: number) {
+  const kept = tumbling(m).filter(w => isKept(m, w, t, watermark))
   return Math.min(...kept.map(w => w.length_seconds * 1000))
 }
 
 /** Returns the finest unit at which a range can start or end at time t. Counts and sums also keep quarter hours. */
-export function cutAt(m: api.MetricInfo, t: number, watermark: number) {
+export function cutAt(m: Metric, t: number, watermark: number) {
   const grain = grainAt(m, t, watermark)
   return grain === HOUR && ['count', 'sum', 'ratio'].includes(m.kind) ? QUARTER : grain
 }
@@ -64,9 +72,9 @@ export function startOf({ name, ms, tz }: Step, t: number, n = 0): number {
 }
 
 /** Lists the steps in which a metric can be shown from a given time, finest first. */
-function stepsOf(m: api.MetricInfo, from: number, watermark: number): Step[] {
+function stepsOf(m: Metric, from: number, watermark: number): Step[] {
   const stored = (overlaps(m) ? m.windows : tumbling(m))
-    .filter(w => from >= watermark - w.kept_seconds * 1000)
+    .filter(w => isKept(m, w, from, watermark))
     .map(w => ({
       name: w.name,
       word: f.durationText(w.length_seconds).replace(/ m$/, ' min'),
@@ -90,49 +98,58 @@ function stepsOf(m: api.MetricInfo, from: number, watermark: number): Step[] {
 }
 
 /** Returns the range that a view asks for. Named ranges end with the window that contains the watermark. */
-function rangeOf(view: View, watermark: number): [from: number, to: number] {
+function askedOf(view: View, watermark: number): number[] {
   if (view.from) return [view.from, view.to ?? floor(Math.max(view.from, watermark), MINUTE) + MINUTE]
-  if (view.range === 'today') return [f.startOfDay(watermark), f.startOfDay(watermark, 1)]
-  const ms = RANGES.find(r => r.name === view.range)?.ms ?? DAY
-  if (ms > 7 * DAY) return [f.startOfDay(watermark, 1 - ms / DAY), f.startOfDay(watermark, 1)]
-  const unit = ms < DAY ? MINUTE : HOUR // stored windows, as on Overview
-  const to = floor(watermark, unit) + unit
-  return [to - ms, to]
+  return spanOf(view.range, watermark, view.metric.orders)
+}
+
+/** Returns the number of months in a period that consists of whole ones, or that is a running month or year. */
+function monthsOf(view: View, from: number, to: number) {
+  const { months } = rangeOf(view.range)
+  if (months && !view.from) return months
+  if (f.startOfMonth(from) !== from) return undefined
+  if (f.startOfMonth(to) === to) return Math.round((to - from) / (30.44 * DAY))
+  return months && to < f.startOfMonth(from, months) ? months : undefined
 }
 
 /** Rounds a view's range out to whole windows, and cuts off what is no longer kept. Returns null if nothing is. */
 export function periodOf(view: View, watermark: number): Period | null {
   const m = view.metric
-  const [start, end] = rangeOf(view, watermark)
+  const [start, end] = askedOf(view, watermark)
   const [longest] = [...(overlaps(m) ? m.windows : tumbling(m))].sort((a, b) => b.kept_seconds - a.kept_seconds)
   const every = longest.every_seconds * 1000
-  const first = Math.max(start, floor(watermark - longest.kept_seconds * 1000, every) + every)
+  const oldest = floor(watermark - longest.kept_seconds * 1000, every) + every
+  const first = isKept(m, longest, floor(start, every), watermark) ? start : Math.max(start, oldest)
+  const months = monthsOf(view, start, end)
+  const isAll = !view.from && view.range === 'all'
   const points = (s: Step) => (end - first) / s.ms
   const fitting = first < end ? stepsOf(m, first, watermark).filter(s => points(s) <= MAX_POINTS) : []
-  const steps = fitting.filter((s, i) => i === 0 || points(s) > 1)
+  // Whole weeks would add days of other months.
+  const steps = fitting.filter((s, i) => i === 0 || (points(s) > 1 && !(months && s.name === 'week')))
+  const finest = (months || isAll) && end - first > 3 * DAY ? DAY : 0
   // An average needs many events per point. Quarter hours are the default only where hours would be too few.
-  const readable = steps.filter(s => points(s) <= (s.ms === QUARTER ? 48 : isAverage(view) ? 200 : AUTO_POINTS))
+  const readable = steps.filter(
+    s => s.ms >= finest && points(s) <= (s.ms === QUARTER ? 48 : isAverage(view) ? 200 : AUTO_POINTS),
+  )
   // The points of a total must add up to it. Those of an average don't, so they may reach beyond the range.
   const free = (s: Step) => isAverage(view) && s.ms < DAY && [first, end].every(t => t % cutAt(m, t, watermark) === 0)
-  const exact = (s: Step) => free(s) || startOf(s, first) === first
+  const exact = (s: Step) => isAll || free(s) || startOf(s, first) === first
   const step =
     steps.find(s => s.name === view.step) ?? readable.find(exact) ?? steps.find(exact) ?? readable[0] ?? steps[0]
   if (!step) return null
   const bounds = [startOf(step, first)]
   while (bounds.at(-1)! < end) bounds.push(startOf(step, first, bounds.length))
   const [from, to] = free(step) ? [first, end] : [bounds[0], bounds.at(-1)!]
-  return { from, to, bounds, step, steps, watermark }
+  const until = Math.min(watermark, months && step.name === 'month' ? end : to)
+  return { from, to, until, months, bounds, step, steps, watermark }
 }
 
 /** Returns a function that maps a time of the period to its counterpart in the earlier one. */
-export function shiftOf(compare: string, { from, to, step, bounds }: Period): (t: number) => number {
+export function shiftOf(compare: string, { from, to, step, bounds, months }: Period): (t: number) => number {
   const byDays = (days: number) => (t: number) => (step.tz === 'UTC' ? t - days * DAY : f.shiftDays(t, -days))
   if (compare === 'week') return byDays(7)
-  if (step.name === 'month')
-    return t => {
-      const n = 1 - bounds.length
-      return Math.min(startOf(step, t, n) + t - startOf(step, t), startOf(step, t, n + 1))
-    }
+  const back = compare === 'year' ? 12 : (months ?? (step.name === 'month' ? bounds.length - 1 : 0))
+  if (back) return t => earlier({ months: back, window: '1d', tz: step.tz !== 'UTC' }, t)
   const wholeDays = (to + f.offset(to) - from - f.offset(from)) / DAY
   return Number.isInteger(wholeDays) ? byDays(wholeDays) : t => t - (to - from)
 }
@@ -141,7 +158,7 @@ export function shiftOf(compare: string, { from, to, step, bounds }: Period): (t
  * Returns the stored windows that cover a range, or null if they have expired. Each excess is a window at one end, with
  * the share of it that lies outside the range.
  */
-export function coverOf(m: api.MetricInfo, from: number, to: number, watermark: number) {
+export function coverOf(m: Metric, from: number, to: number, watermark: number) {
   const [head, tail] = [cutAt(m, from, watermark), cutAt(m, to, watermark)]
   const cover = { from: floor(from, head), to: Math.ceil(to / tail) * tail }
   if (!(cover.from < cover.to) || cutAt(m, cover.from, watermark) > head) return null
@@ -153,5 +170,5 @@ export function coverOf(m: api.MetricInfo, from: number, to: number, watermark: 
 }
 
 /** Reports whether a metric still has windows of the given step at time t. */
-export const hasStepAt = (m: api.MetricInfo, step: Step, t: number, watermark: number) =>
+export const hasStepAt = (m: Metric, step: Step, t: number, watermark: number) =>
   startOf(step, t) === t && stepsOf(m, t, watermark).some(s => s.name === step.name && s.tz === step.tz)

@@ -6,6 +6,8 @@ import type { Currency, View } from './view.js'
 /** A metric's value over a whole period, for one combination of labels. */
 export interface Figure extends Currency {
   labels: Record<string, string>
+  /** The product's name, if the labels have its id. */
+  name?: string
   value: number | null
   /** The number of events behind the value. */
   count: number

@@ -4,10 +4,23 @@ import * as f from '../../format.js'
 import { RANGES, conditions, written } from '../../model.js'
 import { sentence } from '../../say.js'
 
+/** A condition. Any operator but the colon is at the end of the label, as in total>=. */
 export type Filter = [label: string, value: string]
 
+/** A streaming metric, or a figure that only the facts answer. */
+export interface Metric extends api.MetricInfo {
+  factsOnly?: boolean
+  /** The table of facts that can answer it, if any, and the fields that it can be split and filtered by there. */
+  table?: string
+  fields?: string[]
+  /** The time from which the facts have all orders. */
+  storedSince?: number
+  /** Where the shop's orders are: see model.spanOf. */
+  orders?: { first: number; last: number }
+}
+
 export interface View {
-  metric: api.MetricInfo
+  metric: Metric
   /** The name of one of RANGES. It applies unless `from` and `to` are set. */
   range: string
   from?: number
@@ -22,10 +35,17 @@ export interface View {
   worse: string
 }
 
-export const COMPARISONS = { normal: 'Normal', previous: 'Previous period', week: 'A week earlier', none: 'Nothing' }
+export const COMPARISONS = {
+  normal: 'Normal',
+  previous: 'Previous period',
+  week: 'A week earlier',
+  year: 'A year earlier',
+  none: 'Nothing',
+}
 export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99': 'p99' }
 
-const BAD_WORD = /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|unanswered|declin|error|(late|returns?)(_|$))/
+const BAD_WORD =
+  /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|unanswered|unshipped|declin|error|(late|returns?)(_|$))/
 
 /** Guesses the bad direction from the metric's name, its unit and the filters. Users can override it. */
 function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
@@ -33,9 +53,19 @@ function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
   return late || BAD_WORD.test(name) || (unit === 'seconds' && !name.includes('session')) ? 'up' : 'down'
 }
 
+export const fieldOf = ([label]: Filter) => label.replace(/[!<>=~]+$/, '')
+export const fieldsOf = (m: Metric) => [...new Set([...m.labels, ...(m.fields ?? [])])]
+
+/** Reports whether a streaming metric has all the labels that a question needs. */
+export const isLive = ({ metric, where }: Pick<View, 'metric' | 'where'>, by: string[] = []) =>
+  !metric.factsOnly && [...where.map(([label]) => label), ...by].every(label => metric.labels.includes(label))
+
 /** Picks the labels that usually locate a problem, leaving out those that are filtered to one value. */
-function usualBreakdown({ labels }: api.MetricInfo, where: Filter[]) {
-  const free = labels.filter(l => l !== 'currency' && where.filter(([label]) => label === l).length !== 1)
+function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filter[]) {
+  const usual = table === 'items' ? ['product'] : name === 'dispute_rate' ? ['card_brand'] : ['region', 'channel']
+  const isFree = (l: string) => l !== 'currency' && where.filter(([label]) => label === l).length !== 1
+  const free = (factsOnly ? usual : labels).filter(isFree)
+  if (name === 'time_to_deliver' && free.includes('carrier') && free.includes('region')) return ['carrier', 'region']
   if (free.includes('country') && free.includes('method')) return ['country', 'method']
   const first = ['stage', 'carrier', 'decline_code', 'country'].find(l => free.includes(l)) ?? free[0]
   return first ? [first] : []
@@ -46,23 +76,40 @@ export const isAverage = ({ metric }: View) => metric.kind === 'ratio' || metric
 
 /** Reports whether the values of adjacent windows add up. */
 export const isAdditive = (m: api.MetricInfo) => ['count', 'sum', 'top'].includes(m.kind)
-export const hasNormal = (m: api.MetricInfo) => ['count', 'sum', 'ratio'].includes(m.kind)
-export const mayHaveMoney = (m: api.MetricInfo) =>
-  m.unit === 'money' || (m.kind === 'ratio' && m.labels.includes('currency'))
+export const hasNormal = (view: Pick<View, 'metric' | 'where'>) =>
+  isLive(view) && ['count', 'sum', 'ratio'].includes(view.metric.kind)
+export const mayHaveMoney = (m: Metric) =>
+  m.unit === 'money' || (m.kind === 'ratio' && (m.labels.includes('currency') || m.table === 'items'))
+
+/** Facts can be cut at any minute of any day. */
+const FACT_WINDOWS = Object.entries({ '1m': 60, '1h': 3600 }).map(([name, s]): api.WindowInfo => ({
+  name,
+  kind: 'tumbling',
+  length_seconds: s,
+  every_seconds: s,
+  kept_seconds: 2e9,
+}))
 
 /** Reads a view from the parameters of an address. Invalid choices fall back to their defaults. */
-export function viewIn(metric: api.MetricInfo, params: URLSearchParams): View {
+export function viewIn(metric: Metric, params: URLSearchParams): View {
   const oneOf = (name: string, choices: string[]) => choices.find(c => c === params.get(name))
   const where = conditions(params.getAll('where').join(',')) as Filter[]
   const [from, to] = ['from', 'to'].map(name => Date.parse(params.get(name) ?? ''))
-  const by = [...new Set(params.getAll('by').flatMap(list => list.split(',')))].filter(l => metric.labels.includes(l))
-  const comparisons = Object.keys(COMPARISONS).filter(c => c !== 'normal' || hasNormal(metric))
-  const range = params.get('range') ?? '24h'
-  const length = from > 0 ? to - from : (RANGES.find(r => r.name === range)?.ms ?? 0)
+  const by = [...new Set(params.getAll('by').flatMap(list => list.split(',')))].filter(l =>
+    fieldsOf(metric).includes(l),
+  )
+  const comparisons = Object.keys(COMPARISONS).filter(c => c !== 'normal' || hasNormal({ metric, where }))
+  const range =
+    oneOf(
+      'range',
+      RANGES.map(r => r.name),
+    ) ?? '24h'
+  const length = from > 0 ? to - from : (RANGES.find(r => r.name === range)?.ms ?? Infinity)
   // A long range starts before its normal range was learned, and overlaps the same range a week earlier.
-  const usual = length > 8 * 86400e3 ? 'previous' : hasNormal(metric) ? 'normal' : 'week'
+  const recent = comparisons.includes('normal') ? 'normal' : 'week'
+  const usual = range === 'all' && !from ? 'none' : length > 8 * 86400e3 || metric.orders?.last ? 'previous' : recent
   return {
-    metric,
+    metric: metric.table && !isLive({ metric, where }) ? { ...metric, windows: FACT_WINDOWS } : metric,
     range,
     ...(from > 0 && !(to <= from) && { from, to: to || undefined }),
     step: params.get('step') ?? '',
@@ -85,7 +132,21 @@ export const byLabel = (where: Filter[]): Record<string, string[]> =>
 export const titleOf = (name: string): string => (/^(gmv|aov)$/.test(name) ? name.toUpperCase() : sentence(name))
 
 export const valueWord = (value: string) => ({ '(none)': 'Unknown', '(other)': 'Others' })[value] ?? value
-export const filterWord = ([label, value]: Filter) => `${sentence(label)}: ${valueWord(value)}`
+
+export const OPERATORS: Record<string, string> = {
+  '': 'is',
+  '!': 'is not',
+  '~': 'contains',
+  '>=': 'is at least',
+  '>': 'is above',
+  '<=': 'is at most',
+  '<': 'is below',
+}
+
+export function filterWord(filter: Filter) {
+  const operator = filter[0].slice(fieldOf(filter).length)
+  return `${sentence(fieldOf(filter))}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(filter[1])}`
+}
 
 export interface Currency {
   currency: string

@@ -1,0 +1,97 @@
+// The first page of Explore: some common questions, and all figures by topic.
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { State } from '../../parts.js'
+import { withRange } from '../../range.js'
+import { go, route, set, to } from '../../router.js'
+import { fieldsOf, titleOf } from '../../ui/metric/view.js'
+import type { Metric } from '../../ui/metric/view.js'
+import { SearchField } from '../../ui/search.js'
+
+const QUESTIONS = [
+  ['Revenue by payment method', 'revenue', 'method'],
+  ['Best products', 'product_sales', 'product'],
+  ['Best customers', 'total_sales', 'customer'],
+  ['Sales by seller', 'product_sales', 'seller_id'],
+  ['Busiest hours', 'orders', 'hour_of_day'],
+  ['Slowest carriers', 'time_to_deliver', 'carrier,region', '-value'],
+  ['On-time deliveries by region', 'on_time_rate', 'region'],
+]
+
+/** A figure belongs to the last topic that matches its name. */
+const TOPICS = Object.entries({
+  Sales: /order|sales|revenue|gmv|aov|funnel|conversion|cancel|discount|returns|taxes|shipping/,
+  Products: /product|item|units|margin/,
+  Customers: /customer|lifetime|session|login|account/,
+  Payments: /pay|refunds|^refund|dispute|decline|recover/,
+  Delivery: /ship(?!ping)|deliver|on_time/,
+})
+const topicOf = (m: Metric) => TOPICS.filter(([, names]) => names.test(m.name)).at(-1)?.[0] ?? 'Other'
+
+export function Choice({ metrics, missing }: { metrics: Metric[]; missing?: string }) {
+  const q = route.value.params.get('q') ?? ''
+  const words = q.toLowerCase().split(/[\s_]+/)
+  const textOf = (m: Metric) => [m.name, m.description, ...m.labels].join(' ').toLowerCase()
+  const inName = (m: Metric) => Number(words.every(word => m.name.includes(word)))
+  const shown = metrics.filter(m => words.every(word => textOf(m).includes(word))).sort((a, b) => inName(b) - inName(a))
+  const topics = q ? ['Matches'] : [...TOPICS.map(([topic]) => topic), 'Other']
+  const questions = QUESTIONS.filter(
+    ([text, name, by]) =>
+      words.every(word => text.toLowerCase().includes(word)) &&
+      metrics.some(m => m.name === name && by.split(',').every(field => fieldsOf(m).includes(field))),
+  )
+  const addressOf = (m: Metric) => withRange(to('explore', m.name))
+  return (
+    <>
+      <div class="head">
+        <h1>Explore</h1>
+        <p>Choose a figure, then split and filter it by any field</p>
+        <span class="sp"></span>
+        <SearchField
+          label="Search metrics"
+          value={q}
+          onSearch={q => set({ q })}
+          onKeyDown={e => e.key === 'Enter' && shown[0] && go(addressOf(shown[0]), false)}
+        />
+      </div>
+      {missing && (
+        <div class="strip warn panel" role="status">
+          <Icon name="warn" size="14" />
+          <span>
+            There is no metric <bdi class="mono">{missing}</bdi>. It may have been removed.
+          </span>
+        </div>
+      )}
+      <nav class="chips wrap explore-questions" aria-label="Common questions">
+        {questions.map(([text, name, by, sort]) => (
+          <a class="chip on" href={withRange(`${to('explore', name)}?by=${by}${sort ? '&sort=' + sort : ''}`)}>
+            {text}
+          </a>
+        ))}
+      </nav>
+      {topics.map(topic => {
+        const some = shown.filter(m => q || topicOf(m) === topic)
+        return (
+          some.length > 0 && (
+            <section key={topic}>
+              <h2 class="team-head">{topic}</h2>
+              <div class="options">
+                {some.map(m => (
+                  <a class="option" key={m.name} href={addressOf(m)}>
+                    <b class="b">{titleOf(m.name)}</b>
+                    <span class="muted sm">{m.description}</span>
+                  </a>
+                ))}
+              </div>
+            </section>
+          )
+        )
+      })}
+      {shown.length + questions.length === 0 && (
+        <State icon="inbox" title="No matching metrics">
+          You can search by name, description or label.
+        </State>
+      )}
+    </>
+  )
+}

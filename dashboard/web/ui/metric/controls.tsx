@@ -1,0 +1,126 @@
+// The controls of Explore and the reports. Each of them changes the address, and nothing else.
+import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
+import { query } from '../../api.js'
+import { h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { go, route, to } from '../../router.js'
+import { shop } from '../../shop.js'
+import { lazy } from '../lazy.js'
+import { iso, onlyCurrency } from './load.js'
+import { overlaps } from './period.js'
+import type { Period } from './period.js'
+import { COMPARISONS, QUANTILES, fieldsOf, filterWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
+import type { Filter, View } from './view.js'
+import type { ComponentChildren } from 'preact'
+
+const AddFilter = lazy(() => import('./addfilter.js').then(m => m.AddFilter))
+
+type Changes = Record<string, string | string[]>
+
+/** Returns this page's address with some parameters changed. An empty value removes one. */
+export function addressWith(changes: Changes, page = to(...route.value.path)) {
+  const { params } = route.value
+  const kept = Object.fromEntries([...params.keys()].map(name => [name, params.getAll(name)]))
+  const search = query({ ...kept, ...changes })
+  return page + (search && '?' + search)
+}
+
+export const change = (changes: Changes) => go(addressWith(changes), false)
+export const zoom = (from: number, to: number) => change({ range: '', from: iso(from), to: iso(to), step: '' })
+const filter = (where: Filter[]) => change({ where: whereParam(where) })
+
+interface PickProps {
+  label: string
+  value: string
+  options?: string[][]
+  onPick: (value: string) => void
+  /** More options. */
+  children?: ComponentChildren
+}
+
+export const Pick = ({ label, value, options = [], onPick, children }: PickProps) => (
+  <label class="btn s pick">
+    <span class="muted">{label}</span>
+    <select aria-label={label} value={value} onChange={e => onPick(e.currentTarget.value)}>
+      {options.map(([value, word]) => (
+        <option value={value}>{word}</option>
+      ))}
+      {children}
+    </select>
+    <Icon name="down" size="12" />
+  </label>
+)
+
+interface Props {
+  view: View
+  /** With a period, the user can choose its step. */
+  period?: Period | null
+  catalogue: api.MetricsOutputBody
+}
+
+export function Controls({ view, period, catalogue }: Props) {
+  const { metric, where } = view
+  const [asking, setAsking] = useState(false)
+  const currencies = new Set([...catalogue.overview.currencies.map(c => c.currency), onlyCurrency(view)])
+  currencies.delete('')
+  const { base_currency: base, rates } = shop.value
+  const others = where.filter(([label]) => label !== 'currency')
+  return (
+    <div class="chips wrap explore-controls" role="group" aria-label="Comparison and filters">
+      {period && period.steps.length > 1 && (
+        <Pick
+          label="Step"
+          value={period.step.name}
+          options={period.steps.map(s => [s.name, s.word])}
+          onPick={step => change({ step })}
+        />
+      )}
+      {!overlaps(metric) && (
+        <Pick
+          label="Compare with"
+          value={view.compare}
+          options={Object.entries(COMPARISONS).filter(([name]) => name !== 'normal' || hasNormal(view))}
+          onPick={compare => change({ compare })}
+        />
+      )}
+      {metric.kind === 'quantiles' && (
+        <Pick
+          label="Quantile"
+          value={view.quantile}
+          options={Object.entries(QUANTILES)}
+          onPick={quantile => change({ quantile })}
+        />
+      )}
+      {mayHaveMoney(metric) && currencies.size > 1 && (
+        <Pick
+          label="Currency"
+          value={onlyCurrency(view)}
+          options={[['', rates ? `All, in ${base}` : `Base (${base})`], ...[...currencies].map(c => [c, c + ' only'])]}
+          onPick={currency => filter(currency ? [...others, ['currency', currency]] : others)}
+        />
+      )}
+      {where.map(one => (
+        <span class="chip on" key={one.join(':')}>
+          <bdi class="ell">{filterWord(one)}</bdi>
+          <button aria-label={'Remove filter ' + filterWord(one)} onClick={() => filter(where.filter(w => w !== one))}>
+            <Icon name="x" size="12" />
+          </button>
+        </span>
+      ))}
+      {fieldsOf(metric).length > 0 && (
+        <button class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
+          <Icon name="plus" size="12" />
+          Filter
+        </button>
+      )}
+      {asking && (
+        <AddFilter
+          view={view}
+          onAdd={one => filter([...where.filter(w => w.join() !== one.join()), one])}
+          onClose={() => setAsking(false)}
+        />
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,48 @@
+// The fields that a figure can be split and filtered by, as the options of a menu.
+import { Fragment, h } from '../../html.js'
+import { facts } from '../../range.js'
+import { sentence } from '../../say.js'
+import { fieldsOf } from './view.js'
+import type { Metric } from './view.js'
+
+/** Returns a field's description, if the facts have it. */
+export const fieldIn = (metric: Metric, name: string) =>
+  facts.value?.tables.find(t => t.name === metric.table)?.fields.find(f => f.name === name)
+
+const GROUPS = ['Order', 'Customer', 'Product', 'Payment', 'Delivery', 'Time', 'Yes or no', 'Amounts']
+const TOPICS = {
+  Customer: /^customer|first_order|^country$|^region$/,
+  Product: /^(product|seller|category)/,
+  Payment: /^(method|card_|payment_|decline_|dispute_|currency)/,
+  Delivery: /^(carrier|on_time)/,
+  Time: /^(hour_of_day|weekday|month)$/,
+}
+
+function groupOf(name: string, kind = 'text') {
+  const topic = Object.entries(TOPICS).find(([, names]) => names.test(name))?.[0]
+  return topic ?? { text: 'Order', flag: 'Yes or no', time: 'Time', duration: 'Time' }[kind] ?? 'Amounts'
+}
+
+/** Lists the fields by topic. A `split` leaves out amounts and times, of which nearly every order has its own. */
+export function FieldOptions({ metric, split, except }: { metric: Metric; split?: boolean; except?: string }) {
+  const kindOf = (name: string) => fieldIn(metric, name)?.kind
+  const fields = fieldsOf(metric)
+    .filter(name => name !== except && !(split && /money|time|duration/.test(kindOf(name) ?? '')))
+    .sort()
+  return (
+    <>
+      {GROUPS.map(group => {
+        const names = fields.filter(name => groupOf(name, kindOf(name)) === group)
+        return (
+          names.length > 0 && (
+            <optgroup label={group}>
+              {names.map(name => (
+                <option value={name}>{sentence(name)}</option>
+              ))}
+            </optgroup>
+          )
+        )
+      })}
+    </>
+  )
+}
