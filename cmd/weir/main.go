@@ -15,7 +15,7 @@
 //	access.go     API tokens and the certificate of the view server
 //	up.go, connect*.go, process.go, serve.go, generate.go, replay.go, mapping*.go, topics.go, topology.go, doctor.go,
 //	upgrade.go, inspect.go, rules*.go, tokens.go, audit.go, forget.go, webhooks.go, dead_letters.go, sink.go, export.go,
-//	import.go, backup.go, health.go, plan.go, config.go, version.go, bench.go, verdicts.go, labels.go
+//	import.go, backup.go, health.go, plan.go, config.go, version.go, bench.go, verdicts.go, labels.go, query*.go
 package main
 
 import (
@@ -191,7 +191,7 @@ var commandGroups = []struct {
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
 	{"Manage rules, metrics and alerts", constructors{newRules, newModel, newMetrics, newMonitors, newLabels,
 		newWebhooks, newVerdicts}},
-	{"Export data", constructors{newTableExport, newFeatures, newSink}},
+	{"Query and export data", constructors{newQuery, newTableExport, newFeatures, newSink}},
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},
 	{"Back up and upgrade", constructors{newBackup, newRestore, newUpgrade}},

@@ -1,0 +1,181 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/views/api"
+	"weir/views/query"
+)
+
+// queryWithin leaves room for a figure that needs several scans, each with the server's own deadline.
+const queryWithin = 3 * time.Minute
+
+var (
+	queryTables  = []string{"orders", "items", "events"}
+	queryFormats = []string{"text", "csv", "json"}
+)
+
+// queryFlags are passed on as the parameters of the same name. Some apply only to a table or only to a figure.
+var queryFlags = []struct{ name, only, help string }{
+	{"by", "", "group by these comma-separated `fields`"},
+	{"where", "", "filter by a `condition` such as country:DE or 'total>=100'; can be repeated"},
+	{"from", "", "start of the range: a date, a `time`, or now-30d"},
+	{"to", "", "end of the range, exclusive: a date or a `time`"},
+	{"window", "", "also group by this `unit`: hour, day, week, month, quarter or year"},
+	{"tz", "", "time `zone` for dates and windows (default: the shop's)"},
+	{"value", "table", "for a table: a `column` such as 'sum(total)'; can be repeated (default count)"},
+	{"time", "table", "for a table: the `field` that the range and window apply to"},
+	{"sort", "table", "for a table: sort by these `columns`; -count sorts in descending order"},
+	{"limit", "table", "for a table: maximum `number` of rows (default 1000)"},
+	{"top", "figure", "for a figure: show this `number` of the largest groups, and merge the rest"},
+	{"compare", "figure", "for a figure: compare with an earlier `period`: previous or year"},
+	{"quantiles", "figure", "for a figure of durations: comma-separated `numbers` from 0 to 1"},
+}
+
+// queryCommand holds the flags of weir query.
+type queryCommand struct {
+	*app
+	params          url.Values
+	format          string
+	fields, convert bool
+}
+
+func newQuery(sys system) *cobra.Command {
+	q := queryCommand{params: url.Values{}}
+	c := command(sys, &cobra.Command{
+		Use:   "query [FIGURE | TABLE]",
+		Short: "Ask a question about the stored orders",
+		Long: long(`Splits and filters a figure such as net_sales by any field, or computes your own values from the
+tables orders, items and events. Without an argument, it lists the figures.`,
+			`It asks the view server (--server). Money is in major units, except in JSON. If the answer may be
+incomplete, a warning on standard error says why. docs/questions.md has more examples.`),
+		Example: `  weir query net_sales --window month --from 2026-01-01 --compare year
+  weir query product_sales --by product --top 10
+  weir query orders --by country --value count --value 'avg(total)' --sort -count
+  weir query items --fields`,
+		Args: cobra.MaximumNArgs(1),
+	}, func(ctx context.Context, a *app, args []string) error {
+		ctx, cancel := context.WithTimeout(ctx, queryWithin)
+		defer cancel()
+		q.app = a
+		return q.run(ctx, append(args, "")[0])
+	})
+	for _, f := range queryFlags {
+		c.Flags().Func(f.name, f.help, func(text string) error { q.params.Add(f.name, text); return nil })
+	}
+	c.Flags().BoolVar(&q.convert, "convert", false, "convert money to the base currency")
+	c.Flags().BoolVar(&q.fields, "fields", false, "list the fields of the figure or table")
+	c.Flags().StringVar(&q.format, formatFlag, "text", "output format")
+	offerChoices(c, c.Flags().Lookup(formatFlag), queryFormats)
+	return c
+}
+
+func (q *queryCommand) run(ctx context.Context, name string) error {
+	if err := q.check(name); err != nil {
+		return &usageError{err}
+	}
+	if q.convert {
+		q.params.Set("convert", "true")
+	}
+	switch {
+	case name == "" || q.fields:
+		return q.list(ctx, name)
+	case !slices.Contains(queryTables, name):
+		return q.askFigure(ctx, name)
+	}
+	var rows api.FactRows
+	if err := q.get(ctx, "/v1/facts/"+name+"?"+q.params.Encode(), &rows); err != nil {
+		return err
+	}
+	return q.print(rows, rowsGrid(&rows), rows.Warnings)
+}
+
+func (q *queryCommand) check(name string) error {
+	if !slices.Contains(queryFormats, q.format) {
+		return fmt.Errorf("unknown format %q; use text, csv or json", q.format)
+	}
+	if name == "" && (len(q.params) > 0 || q.fields) {
+		return errors.New("missing figure or table; `weir query` lists them")
+	}
+	for _, f := range queryFlags {
+		if q.params.Has(f.name) && f.only != "" && (f.only == "table") != slices.Contains(queryTables, name) {
+			return fmt.Errorf("--%s applies only to a %s; orders, items and events are the tables", f.name, f.only)
+		}
+	}
+	return nil
+}
+
+func (q *queryCommand) get(ctx context.Context, path string, into any) error {
+	body, err := q.getFromServer(ctx, path, "or pass its address with --server")
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(body, into); err != nil {
+		return fmt.Errorf("invalid response: %w; check that the server runs the same version of weir", err)
+	}
+	return nil
+}
+
+func (q *queryCommand) askFigure(ctx context.Context, name string) error {
+	var shop api.Shop
+	if err := q.get(ctx, "/v1/shop", &shop); err != nil {
+		return err
+	}
+	for param, usual := range map[string]string{"source": "auto", "window": query.WindowAll, "tz": shop.TimeZone} {
+		q.params.Set(param, cmp.Or(q.params.Get(param), usual))
+	}
+	var answer query.Answer
+	if err := q.get(ctx, "/v1/metrics/"+url.PathEscape(name)+"?"+q.params.Encode(), &answer); err != nil {
+		return err
+	}
+	return q.print(answer, answerGrid(&answer), answer.Warnings)
+}
+
+// list prints the tables and figures, or the fields of one of them.
+func (q *queryCommand) list(ctx context.Context, name string) error {
+	var all api.FactCatalogue
+	if err := q.get(ctx, "/v1/facts", &all); err != nil {
+		return err
+	}
+	if name == "" {
+		return q.print(all, figuresGrid(&all), nil)
+	}
+	figure := api.FigureInfo{Table: name}
+	if i := slices.IndexFunc(all.Figures, func(f api.FigureInfo) bool { return f.Name == name }); i >= 0 {
+		figure = all.Figures[i]
+	}
+	i := slices.IndexFunc(all.Tables, func(t api.FactTable) bool { return t.Name == figure.Table })
+	if i < 0 {
+		return fmt.Errorf("there is no figure or table %q; `weir query` lists them", name)
+	}
+	fields := slices.DeleteFunc(all.Tables[i].Fields, func(f api.FactField) bool {
+		return figure.Fields != nil && !slices.Contains(figure.Fields, f.Name)
+	})
+	cells := grid{{"field", "kind", "description"}}
+	for _, f := range fields {
+		cells = append(cells, []any{f.Name, f.Kind, f.Help})
+	}
+	return q.print(fields, cells, nil)
+}
+
+func (q *queryCommand) print(body any, cells grid, warnings []string) error {
+	for _, text := range warnings {
+		fmt.Fprintln(q.err, "warning:", printable(text))
+	}
+	switch q.format {
+	case "json":
+		return printJSON(q.app, body)
+	case "csv":
+		return cells.writeCSV(q.out)
+	}
+	return cells.writeText(q.out)
+}
