@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+
+	"weir/topology/event"
 )
 
 // The embedded metric declarations.
@@ -24,6 +26,9 @@ func (c *Config) MetricsFile() (name string, data []byte, err error) {
 		}
 		if err == nil && c.Topics.Products != "" {
 			data, err = with(data, metricsProducts)
+		}
+		if event.AttributeOf("customer") != nil { // the name means the custom field
+			data = bytes.ReplaceAll(data, []byte("distinct(customer)"), []byte("distinct(customer_id)"))
 		}
 		return "built-in " + MetricsDefault, data, err
 	}

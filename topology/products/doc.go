@@ -4,6 +4,6 @@
 //	product.go parses a product record
 //	table.go   Table, the current product catalog
 //
-// Table implements event.Enricher: it adds the cost to an order's items, and the category where it is missing. Both are
+// Table implements event.Enricher: it adds the cost to an order's items, and a missing name or category. These are
 // stored in the order's row, so a new cost affects only later orders and a restart changes nothing.
 package products

@@ -79,6 +79,9 @@ func (t *Table) Enrich(e *event.Event) {
 		if !ok {
 			continue
 		}
+		if item.Name == "" {
+			item.Name = p.Name
+		}
 		if item.Category == "" {
 			item.Category = p.Category
 		}

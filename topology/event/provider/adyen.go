@@ -272,6 +272,9 @@ func (i *adyenItem) record(t event.Type) record {
 		Country: cmp.Or(i.Data["cardIssuingCountry"], i.Data["issuerCountry"]),
 		Funding: text(strings.ToLower(string(i.Data["fundingSource"])))}
 	if c != (card{}) {
+		if brand, _, _ := strings.Cut(string(i.PaymentMethod), "_"); slices.Contains(adyenBrands, brand) {
+			c.Brand = text(brand)
+		}
 		r.Card = &c
 	}
 	return r
@@ -294,3 +297,6 @@ func (i *adyenItem) fingerprint() text {
 	}
 	return accountFingerprint("bank", text(event.HashText(account)))
 }
+
+// adyenBrands are the payment methods that are card brands. A wallet adds a suffix, as in visa_applepay.
+var adyenBrands = []string{"visa", "mc", "amex", "discover", "diners", "jcb", "cup", "maestro", "cartebancaire"}

@@ -18,7 +18,8 @@ type record struct {
 	Time    text   `json:"time,omitempty"`
 	OrderID text   `json:"order_id,omitempty"`
 
-	Snapshot snapshot `json:"snapshot,omitzero"`
+	Snapshot  snapshot  `json:"snapshot,omitzero"`
+	Breakdown breakdown `json:"breakdown,omitzero"`
 
 	CustomerID          text    `json:"customer_id,omitempty"`
 	Currency            text    `json:"currency,omitempty"`
@@ -61,6 +62,12 @@ type snapshot struct {
 	TakenAt text `json:"taken_at"`
 }
 
+type breakdown struct {
+	Tax      text `json:"tax,omitempty"`
+	Shipping text `json:"shipping,omitempty"`
+	Discount text `json:"discount,omitempty"`
+}
+
 type terms struct {
 	Payment  text `json:"payment,omitempty"`
 	Shipping text `json:"shipping,omitempty"`
@@ -99,6 +106,7 @@ type checks struct {
 
 type item struct {
 	ProductID text `json:"product_id,omitempty"`
+	Name      text `json:"name,omitempty"`
 	Quantity  text `json:"quantity,omitempty"`
 	Price     text `json:"price,omitempty"`
 }
@@ -116,6 +124,7 @@ type card struct {
 	Expiry      text `json:"expiry,omitempty"`
 	Country     text `json:"country,omitempty"`
 	Funding     text `json:"funding,omitempty"`
+	Brand       text `json:"brand,omitempty"`
 }
 
 // newRecord creates a record, joining the id parts with colons. The parts must be the same in every webhook that
@@ -126,6 +135,9 @@ func newRecord(t event.Type, at, order text, id ...text) record {
 
 // asUpdate turns an order.created into an order.updated with the same facts, which fill in what the order lacks.
 func (r record) asUpdate(at, total text, id ...text) record {
+	if toMinor(total, r.Currency) != toMinor(r.Total, r.Currency) {
+		r.Breakdown = breakdown{}
+	}
 	r.ID, r.Type, r.Time, r.Total = string(join(id)), event.OrderUpdated.String(), at, total
 	return r
 }

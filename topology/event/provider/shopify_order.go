@@ -24,6 +24,10 @@ type shopifyOrder struct {
 	CurrentPriceSet shopifyMoney `json:"current_total_price_set"`
 	Outstanding     text         `json:"total_outstanding"` // negative if the shop owes the customer money
 	Rounding        shopifyMoney `json:"total_cash_rounding_payment_adjustment_set"`
+	Tax             text         `json:"total_tax"`
+	TaxSet          shopifyMoney `json:"total_tax_set"`
+	Discounts       text         `json:"total_discounts"`
+	DiscountsSet    shopifyMoney `json:"total_discounts_set"`
 	TaxesIncluded   text         `json:"taxes_included"`
 	FinancialStatus text         `json:"financial_status"`
 	PaymentTerms    *struct{}    `json:"payment_terms"`
@@ -41,10 +45,10 @@ type shopifyOrder struct {
 		CreatedAt text `json:"created_at"`
 		State     text `json:"state"`
 	} `json:"customer"`
-	Billing       shopifyAddress `json:"billing_address"`
-	Shipping      shopifyAddress `json:"shipping_address"`
-	ShippingLines []struct{}     `json:"shipping_lines"`
-	Items         []shopifyItem  `json:"line_items"`
+	Billing       shopifyAddress        `json:"billing_address"`
+	Shipping      shopifyAddress        `json:"shipping_address"`
+	ShippingLines []shopifyShippingLine `json:"shipping_lines"`
+	Items         []shopifyItem         `json:"line_items"`
 	DiscountCodes []struct {
 		Code text `json:"code"`
 	} `json:"discount_codes"`
@@ -54,6 +58,7 @@ type shopifyOrder struct {
 
 type shopifyItem struct {
 	item
+	Title            text         `json:"title"` // the name without the variant
 	PriceSet         shopifyMoney `json:"price_set"`
 	RequiresShipping text         `json:"requires_shipping"`
 }
@@ -132,9 +137,9 @@ func (o *shopifyOrder) created() record {
 	if r.Terms.Buyer != event.BuyerGuest { // Shopify creates a customer for each guest at checkout
 		r.CustomerCreatedAt = o.Customer.CreatedAt
 	}
-	r.Currency, r.Total, r.Channel = o.Currency, o.TotalPrice, o.SourceName
+	r.Currency, r.Total, r.Channel, r.Breakdown = o.Currency, o.TotalPrice, o.SourceName, o.breakdown()
 	for _, line := range o.Items {
-		line.Price = line.PriceSet.or(line.Price)
+		line.Price, line.Name = line.PriceSet.or(line.Price), cmp.Or(line.Title, line.Name)
 		r.Items = append(r.Items, line.item)
 	}
 	r.BillingCountry, r.ShippingCountry = o.Billing.CountryCode, o.Shipping.CountryCode

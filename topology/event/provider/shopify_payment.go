@@ -29,6 +29,7 @@ type shopifyTransaction struct {
 	ProcessedAt text `json:"processed_at"`
 	Details     struct {
 		BIN    text `json:"credit_card_bin"`
+		Brand  text `json:"credit_card_company"`
 		Number text `json:"credit_card_number"` // •••• •••• •••• 4242
 		Month  text `json:"credit_card_expiration_month"`
 		Year   text `json:"credit_card_expiration_year"`
@@ -117,7 +118,7 @@ func (t *shopifyTransaction) record(kind event.Type) record {
 	}
 	d := &t.Details
 	if last4 := d.Number[max(0, len(d.Number)-4):]; d.BIN != "" || last4 != "" {
-		r.Card = &card{BIN: d.BIN, Last4: last4, Expiry: cardExpiry(d.Month, d.Year)}
+		r.Card = &card{BIN: d.BIN, Last4: last4, Expiry: cardExpiry(d.Month, d.Year), Brand: d.Brand}
 	}
 	r.Checks = avsResults[d.AVS]
 	r.Checks.CVC = cvvResults[d.CVV]
@@ -159,6 +160,9 @@ type shopifyRefund struct {
 func (f *shopifyRefund) records(s *Settings) (records []record) {
 	for i := range f.Transactions {
 		records = append(records, f.Transactions[i].records(s)...)
+	}
+	for i := range records {
+		records[i].Breakdown.Tax = f.taxOf(&records[i])
 	}
 	return records
 }

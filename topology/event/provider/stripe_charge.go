@@ -47,6 +47,7 @@ type stripeCard struct {
 	Fingerprint text `json:"fingerprint"`
 	BIN         text `json:"iin"` // not in Stripe's public specification; most accounts don't get it
 	Last4       text `json:"last4"`
+	Brand       text `json:"brand"`
 	Month       text `json:"exp_month"`
 	Year        text `json:"exp_year"`
 	Country     text `json:"country"`

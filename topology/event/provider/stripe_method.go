@@ -41,7 +41,7 @@ func (m *stripeMethod) UnmarshalJSON(raw []byte) error {
 // card returns what identifies the method, or nil.
 func (m *stripeMethod) card() *card {
 	if used := cmp.Or(m.Card, m.Present, m.Interac); used != (stripeCard{}) {
-		return &card{Fingerprint: used.Fingerprint, BIN: used.BIN, Last4: used.Last4,
+		return &card{Fingerprint: used.Fingerprint, BIN: used.BIN, Last4: used.Last4, Brand: used.Brand,
 			Expiry: cardExpiry(used.Month, used.Year), Country: used.Country, Funding: used.Funding}
 	}
 	if m.account == "" {

@@ -19,6 +19,9 @@ type wooOrder struct {
 	Status            text `json:"status"`
 	Currency          text `json:"currency"`
 	Total             text `json:"total"`
+	Tax               text `json:"total_tax"`
+	ShippingTotal     text `json:"shipping_total"`
+	Discount          text `json:"discount_total"`
 	Created           text `json:"date_created_gmt"`
 	Modified          text `json:"date_modified_gmt"`
 	Paid              text `json:"date_paid_gmt"`
@@ -47,13 +50,17 @@ type wooOrder struct {
 		Key   text `json:"key"`
 		Value text `json:"value"`
 	} `json:"meta_data"`
-	Items   []item `json:"line_items"`
+	Items []struct {
+		item
+		Parent text `json:"parent_name"` // of a variation: the product that its id stands for
+	} `json:"line_items"`
 	Coupons []struct {
 		Code text `json:"code"`
 	} `json:"coupon_lines"`
 	Refunds []struct {
 		ID    text `json:"id"`
 		Total text `json:"total"` // negative
+		Tax   text `json:"total_tax"`
 	} `json:"refunds"`
 }
 
@@ -129,7 +136,13 @@ func (o *wooOrder) record(t event.Type, at text, fact ...text) record {
 
 func (o *wooOrder) created() record {
 	r := o.record(event.OrderCreated, o.Created, "created")
-	r.Currency, r.Total, r.Items, r.Channel = o.Currency, rounded(o.Total, o.Currency), o.Items, o.CreatedVia
+	r.Currency, r.Total, r.Channel = o.Currency, rounded(o.Total, o.Currency), o.CreatedVia
+	r.Breakdown = breakdown{rounded(o.Tax, o.Currency), rounded(o.ShippingTotal, o.Currency),
+		rounded(o.Discount, o.Currency)}
+	for _, line := range o.Items {
+		line.Name = cmp.Or(line.Parent, line.Name)
+		r.Items = append(r.Items, line.item)
+	}
 	if o.CustomerID != "0" {
 		r.CustomerID = o.CustomerID
 	}
@@ -274,7 +287,7 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 	}
 	for _, refund := range o.Refunds {
 		r := payment(event.PaymentRefunded, o.Modified, refund.Total, "refund", refund.ID)
-		r.PaymentID, r.RefundID = "", refund.ID
+		r.PaymentID, r.RefundID, r.Breakdown.Tax = "", refund.ID, rounded(refund.Tax, o.Currency)
 		records = append(records, r)
 	}
 	return records

@@ -78,6 +78,10 @@ func (t *table) findColumns() {
 			return c.score(field)
 		})
 	}
+	t.find("items.name", func(c *column) float64 {
+		isName := in(spelling.Fold(c.name), "productname itemname producttitle itemtitle lineitemname")
+		return when(isName && !t.isTaken(c) && t.fields["items.product_id"] != nil, 1)
+	})
 	t.replaceCashier()
 	t.replaceSparseID()
 	for field := range strings.FieldsSeq(payerFields) {

@@ -11,7 +11,7 @@ import (
 	"weir/topology/sheet/join"
 )
 
-const lineFields = "items.id items.product_id items.quantity items.category items.seller_id"
+const lineFields = "items.id items.product_id items.name items.quantity items.category items.seller_id"
 
 // payerFields are read only from columns with exactly these names, since a wrong guess would link strangers.
 const payerFields = `card.fingerprint card.bin card.last4 card.country card.funding client.ip client.device_id
@@ -26,7 +26,7 @@ var plainFields = map[string]string{
 	join.Payments:  "order_id payment_id customer_id currency method decline_code refunded_at " + payerFields,
 	join.Refunds:   "order_id payment_id refund_id currency",
 	join.Shipments: "order_id shipment_id carrier dispatched_at delivered_at returned_at",
-	join.Products:  "items.product_id items.category items.seller_id",
+	join.Products:  "items.product_id items.name items.category items.seller_id",
 	join.Customers: "customer_id email country region customer_created_at",
 }
 

@@ -245,7 +245,7 @@ func (c *collector) addProduct(r *row) {
 	if !r.has("items.price", "items.total") {
 		r.add("currency", product.text("currency"))
 	}
-	for _, field := range []string{"items.price", "items.category", "items.seller_id"} {
+	for _, field := range []string{"items.price", "items.category", "items.seller_id", "items.name"} {
 		r.add(field, product.text(field))
 	}
 }

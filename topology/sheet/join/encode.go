@@ -78,6 +78,7 @@ func (f *fact) appendJSON(dst []byte, order string, importedAt time.Time) []byte
 		w.text("amount", formatMinor(f.amount, f.currency))
 	}
 	values := slices.DeleteFunc(slices.Clone(f.from.values), func(v value) bool { return !f.takes(v.field) })
+	values = append(values, f.breakdown...)
 	slices.SortFunc(values, func(a, b value) int { return strings.Compare(a.field, b.field) })
 	for _, v := range values {
 		if form := formOf(v.field); form == formTime || form == formDeadline {
@@ -138,6 +139,9 @@ func (w *writer) items(items []item, currency string) {
 	for _, i := range items {
 		line := writer{dst: append(w.dst, separator, '{')}
 		line.text("product_id", i.product)
+		if i.name != i.product {
+			line.text("name", i.name)
+		}
 		line.text("category", i.category)
 		line.text("seller_id", i.seller)
 		line.name("quantity")

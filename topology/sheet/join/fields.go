@@ -79,6 +79,9 @@ var eventFields = func() map[string]map[string]bool {
 		if names["email_hash"] {
 			names["email_domain"] = true
 		}
+		if names["card.bin"] {
+			names["card.brand"] = true
+		}
 		all[t.Stream()] = names
 	}
 	return all
@@ -86,7 +89,8 @@ var eventFields = func() map[string]map[string]bool {
 
 // Fields returns the keys that Mapping.Columns may have.
 func Fields() []string {
-	names := append(slices.Collect(maps.Keys(ownFields)), "time", "order_id", "currency", "total", "amount")
+	names := append(slices.Collect(maps.Keys(ownFields)), "time", "order_id", "currency", "total", "amount",
+		"items.name")
 	for _, stream := range eventFields {
 		names = slices.AppendSeq(names, maps.Keys(stream))
 	}

@@ -63,12 +63,41 @@ func discounted(r *row, amount decimal.Decimal) decimal.Decimal {
 	return plus(amount, off.CopySign(amount).Neg())
 }
 
+// breakdown returns the fields that say what the order's total is made of, as far as its rows have them.
+func (o *order) breakdown() (parts []value) {
+	for _, part := range []string{"discount", "shipping", "tax"} {
+		isKnown := slices.ContainsFunc(o.rows, func(r *row) bool { return r.has(part) })
+		amount := largest(o.rows, part)
+		for _, r := range o.lines {
+			own, ok := r.part("items." + part)
+			amount, isKnown = plus(amount, own), isKnown || ok
+		}
+		if isKnown && o.hasTotal && !amount.IsNeg() {
+			parts = append(parts, value{field: "breakdown." + part, text: formatMinor(toMinor(amount, o.currency), o.currency)})
+		}
+	}
+	return parts
+}
+
+// part returns a line's discount, shipping or tax, and whether the line has it.
+func (r *row) part(field string) (decimal.Decimal, bool) {
+	if field != "items.discount" {
+		return r.decimal(field), r.has(field)
+	}
+	if r.has("items.price") && r.has(field, "items.discount_rate", "items.discount_percent") {
+		gross, err := r.decimal("items.price").Mul(r.quantity())
+		return plus(gross, r.decimal("items.total").Neg()), err == nil
+	}
+	return r.decimal(field).Abs(), r.has(field)
+}
+
 // item is a line of an order.created.
 type item struct {
 	product, category, seller string
 	quantity                  decimal.Decimal
 	amount                    int64 // in minor units
 	hasAmount                 bool
+	name                      string
 }
 
 // itemsOf converts lines to items. It carries the rounding error from line to line, so the items add up to the lines'
@@ -83,7 +112,7 @@ func itemsOf(lines []*row, currency string) (items []item) {
 		exact = plus(exact, r.decimal("items.total"))
 		soFar := toMinor(exact, currency)
 		items = append(items, item{r.text("items.product_id"), r.text("items.category"), r.text("items.seller_id"),
-			r.quantity(), soFar - before, r.has("items.total")})
+			r.quantity(), soFar - before, r.has("items.total"), r.text("items.name")})
 		before = soFar
 	}
 	return items

@@ -44,6 +44,7 @@ type fact struct {
 	hasAmount bool
 	from      *row // has its other fields
 	items     []item
+	breakdown []value
 }
 
 // joinOrder turns the rows of one order into its facts, and marks the rows that it doesn't use. The result doesn't
@@ -315,7 +316,7 @@ func (o *order) create() {
 	}
 	o.facts = append(o.facts, fact{event: event.OrderCreated, name: "created", at: o.placed.at,
 		isAssumed: !o.head.has("created_at") || o.rows == nil, currency: o.currency, amount: toMinor(o.total, o.currency),
-		hasAmount: o.hasTotal, from: o.head, items: items})
+		hasAmount: o.hasTotal, from: o.head, items: items, breakdown: o.breakdown()})
 	o.balance(o.currency)
 }
 

@@ -39,7 +39,7 @@ func packedItems(header []string) func(cell cells) []map[string]string {
 			}
 			if quantity != "" {
 				items = append(items, map[string]string{"items.product_id": cmp.Or(id, sku, name),
-					"items.quantity": quantity, "items.total": total})
+					"items.quantity": quantity, "items.total": total, "items.name": name})
 			}
 		}
 		for _, g := range groups {

@@ -15,7 +15,7 @@ func (s *Schema) Of(id string, row *table.Order) []Fact {
 	var all []Fact
 	for _, o := range append(slices.Clip(row.GetEarlier()), row) {
 		if o.GetCreated() || len(o.GetEntries()) > 0 {
-			all = append(all, s.ofOrder(id, o))
+			all = append(all, s.OfOrder(id, o))
 		}
 	}
 	return all
@@ -54,7 +54,8 @@ type row struct {
 	soldAt, deliveredAt    int64
 }
 
-func (s *Schema) ofOrder(id string, o *table.Order) Fact {
+// OfOrder returns the fact of one order, without the earlier orders that had its id.
+func (s *Schema) OfOrder(id string, o *table.Order) Fact {
 	r := summarize(id, o)
 	sale := r.sale()
 	refunds, rest := refundsOf(o, sale)

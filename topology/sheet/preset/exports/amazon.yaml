@@ -57,6 +57,7 @@
         carrier: carrier
         items.id: order-item-id
         items.product_id: sku | asin
+        items.name: product-name
         items.quantity: quantity
         items.total: "{item-price} - {discount on items} | no charge"
         items.shipping: "{shipping-price} + {gift-wrap-price} - {discount on shipping}"
@@ -133,6 +134,7 @@
         currency: marketplace's currency
         channel: channel name
         items.product_id: sku
+        items.name: description
         items.quantity: quantity
         items.total: product sales
         items.shipping: "{shipping credits} + {gift wrap credits} + {promotional rebates} + {Regulatory Fee}"

@@ -29,6 +29,7 @@
         shipping_country: Ship Country
         items.id: Transaction ID
         items.product_id: Listing ID | SKU | Item Name
+        items.name: Item Name
         items.quantity: Quantity
         items.price: Price
         items.total: Item Total

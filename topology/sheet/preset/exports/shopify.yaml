@@ -72,6 +72,7 @@
         terms.payment: payment terms
         terms.origin: origin
         items.product_id: Lineitem sku | Lineitem name
+        items.name: Lineitem name
         items.quantity: Lineitem quantity
         items.price: Lineitem price
       values:

@@ -21,6 +21,7 @@
     order_total: [Order Total Amount, Order Total, total]
     refunded_total: [Order Refund Amount]
     shipping_total: [Order Shipping Amount]
+    discount_total: [cart_discount, Cart Discount Amount]
     tax_total: [Order Total Tax Amount]
     order_currency: [Currency]
     payment_method: [Payment Method]
@@ -68,6 +69,8 @@
       - {where: {payment state: [paid]}, except: {refunds so far: *zero}, of: [refunds so far]}
       - {where: {payment state: [paid], status: [refunded, wc-refunded]}, of: [order_total]}
     refund time: [{except: {amount refunded: [""]}, call: packed_date, of: [refund_items]}] # the newest is first
+    # Without a total, the lines are added up, and their prices may already be reduced.
+    amount off: [{except: {order_total: [""]}, of: [discount_total]}]
     customer: [{except: {customer_id: ["0"]}, of: [customer_id]}]
     buyer:
       - {where: {customer_id: ["0"]}, value: guest}
@@ -89,6 +92,7 @@
         total: order_total
         shipping: shipping_total
         tax: tax_total
+        discount: amount off
         refunded: amount refunded
         refunded_at: refund time
         method: payment_method | payment_method_title
@@ -106,6 +110,7 @@
         terms.payment: payment terms
         terms.buyer: buyer
         items.product_id: item_product_id | item_sku | item_name
+        items.name: item_name
         items.quantity: item_quantity
         items.price: item_price
       statuses:
