@@ -7,6 +7,7 @@
 //
 //	column.go     tables, columns and values
 //	orders.go     the orders table
+//	facts.go      the tables of facts, for Parquet files
 //	alerts.go     the alerts and decisions tables
 //	assessments.go the assessments table
 //	metrics.go    the metrics table

@@ -62,10 +62,6 @@ func OrderRow(id string, o *table.Order, updated time.Time) Row {
 		items = append(items, item{Clean(it.ProductId), Clean(it.Category), Clean(it.SellerId), it.Quantity,
 			majorIf(!it.NoPrice, it.PriceMinor, o.Currency)})
 	}
-	attributes := map[string]string{}
-	for _, a := range o.AttributeValues() {
-		attributes[a.Name] = Clean(a.Value)
-	}
 	var known any
 	if kind := outcome.Labelled(o, outcome.Ever).Kind; kind != outcome.Pending {
 		known = string(kind)
@@ -79,13 +75,28 @@ func OrderRow(id string, o *table.Order, updated time.Time) Row {
 		text(o.ShippingCountry),
 		instant(o.PromisedAtMs), instant(o.PaidAtMs), instant(o.DispatchedAtMs), instant(metric.DeliveredAt(o)),
 		instant(o.CancelledAtMs),
-		instant(o.LastAtMs), asJSON(items), asJSON(attributes), at(updated), string(outcome.StatusOf(o)), known}
+		instant(o.LastAtMs), asJSON(items), attributesJSON(o), at(updated), string(outcome.StatusOf(o)), known}
+}
+
+func attributesJSON(o *table.Order) any {
+	attributes := map[string]string{}
+	for _, a := range o.AttributeValues() {
+		attributes[a.Name] = Clean(a.Value)
+	}
+	return asJSON(attributes)
 }
 
 // EarlierOrderRows returns the rows for older orders that had the same id as o. The order time is appended to their
 // ids, as in 1001@2026-05-01T09:30:00Z. This keeps order_id unique, and the plain id refers to the same order as in the
 // API.
 func EarlierOrderRows(id string, o *table.Order, updated time.Time) (rows []Row) {
+	for i, name := range earlierIDs(id, o) {
+		rows = append(rows, OrderRow(name, o.Earlier[i], updated))
+	}
+	return rows
+}
+
+func earlierIDs(id string, o *table.Order) (names []string) {
 	same := 0 // counts orders created in the same millisecond
 	for i, earlier := range o.Earlier {
 		name := id + "@" + time.UnixMilli(earlier.CreatedAtMs).UTC().Format(time.RFC3339Nano)
@@ -94,7 +105,7 @@ func EarlierOrderRows(id string, o *table.Order, updated time.Time) (rows []Row)
 		} else {
 			same = 1
 		}
-		rows = append(rows, OrderRow(name, earlier, updated))
+		names = append(names, name)
 	}
-	return rows
+	return names
 }

@@ -40,7 +40,7 @@ type Found struct {
 	// Formerly lists the previous values of the row's first key column.
 	Formerly []string
 	// Removed is true if the row is no longer valid. Only its key and times are then set. This applies only to metric
-	// rows.
+	// rows and FactTables.
 	Removed bool
 }
 
@@ -79,6 +79,9 @@ func (s *Scanner) Partitions(ctx context.Context, t *Table) ([]Partition, error)
 	if t == Assessments {
 		return Partitions(ctx, s.Admin, []string{s.Names.In(topology.Assessments)})
 	}
+	if t.HasOrders() {
+		t = Orders
+	}
 	topic := s.Names.In(map[*Table]string{Orders: topology.TableOrders, Metrics: topology.TableMetrics,
 		Alerts: topology.TableAlerts, Decisions: topology.TableAlerts}[t])
 	partitions, err := Partitions(ctx, s.Admin, []string{topic})
@@ -94,7 +97,7 @@ func (s *Scanner) Partitions(ctx context.Context, t *Table) ([]Partition, error)
 func (s *Scanner) Read(ctx context.Context, t *Table, p Partition, since int64, fn func(*Found) error) error {
 	for only := map[string]bool(nil); ; {
 		in := &partitionScan{Scanner: s, table: t, only: only, newest: map[string]int64{},
-			deleted: map[string]int64{}, halves: map[string][]byte{}, fn: fn}
+			deleted: map[string]int64{}, halves: map[string][]byte{}, fn: fn, facts: newFactRows(t)}
 		if err := in.run(ctx, p, since); err != nil {
 			return err
 		}
@@ -134,6 +137,7 @@ type partitionScan struct {
 	halves    map[string][]byte // cells of metric rows whose other half hasn't been read yet
 	unchanged map[string][]byte // halves last written before the scanned range
 	fn        func(*Found) error
+	facts     *factRows
 }
 
 const done = -1
@@ -253,6 +257,13 @@ func (s *partitionScan) record(r *kgo.Record) error {
 }
 
 func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
+	if s.facts != nil {
+		var o table.Order
+		if err := o.UnmarshalVT(r.Value); err != nil {
+			return nil, err
+		}
+		return s.facts.found(key, &o, r.Timestamp), nil
+	}
 	switch s.table {
 	case Orders:
 		var o table.Order

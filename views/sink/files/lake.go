@@ -87,7 +87,7 @@ type position struct {
 
 // lakeFormats holds the version of each table's row format. Increase a version to rebuild that table's rows.
 var lakeFormats = map[*sink.Table]int{sink.Orders: 3, sink.Metrics: 2, sink.Alerts: 3, sink.Decisions: 2,
-	sink.Assessments: 1}
+	sink.Assessments: 1, sink.FactTables[0]: 1, sink.FactTables[1]: 1, sink.FactTables[2]: 1}
 
 const (
 	renameWindow = 90 * 24 * time.Hour // how long after its start an alert's id can change: the longest cooldown
@@ -173,7 +173,8 @@ func (l *Lake) update(ctx context.Context, now time.Time) (err error) {
 	until := window.Floor(event.UnixMilli(now.UnixMilli()), Lengths[l.cfg.Partition]).Time()
 	erasing := &erasureState{Erasures: sink.NewErasures(l.cfg.Metrics.Load())}
 	unsaved := map[string]*tableProgress{}
-	for i, t := range sink.Tables {
+	tables := slices.Concat(sink.Tables, sink.FactTables)
+	for i, t := range tables {
 		content := fmt.Sprint(lakeFormats[t])
 		if t == sink.Metrics {
 			fingerprint, err := l.metrics.Fingerprint()
@@ -192,7 +193,7 @@ func (l *Lake) update(ctx context.Context, now time.Time) (err error) {
 		}
 		// An erasure applies what it learns from orders to decisions, so it must restart from the first table after a
 		// failure. Save progress only after the last table.
-		if erasing.allFiles && i < len(sink.Tables)-1 {
+		if erasing.allFiles && i < len(tables)-1 {
 			continue
 		}
 		if err := l.save(unsaved); err != nil {

@@ -67,7 +67,7 @@ func (p *Partitions) merge(name string, s *spill, w Writer) (changed bool, err e
 	}
 	return changed || len(m.newest) > 0, s.read(func(n int, row sink.Row) error {
 		key := keyOf(p.table, row)
-		if m.newest[key] != n {
+		if n < m.newest[key] {
 			return nil
 		}
 		p.keep(key)
@@ -85,16 +85,18 @@ func (p *Partitions) keep(keys ...string) {
 type merger struct {
 	*Partitions
 	gone       map[string]bool
-	newest     map[string]int    // index of the newest new row for each key
+	newest     map[string]int    // for each key, the index at which its newest rows start
 	successors map[string]string // by key, the Table.Succession string of each new row that may replace another key
 }
 
 func (m *merger) note(n int, row sink.Row) error {
 	key := keyOf(m.table, row)
-	m.newest[key] = n
+	if !m.table.Continues(row) {
+		m.newest[key] = n
+	}
 	m.erasures.Observe(m.table, row)
 	// Include rows that still name the customer, because weir may update such a row after the lake has anonymized it.
-	if m.table != sink.Orders && m.erasures.Concerns(m.table, row) {
+	if !m.table.HasOrders() && m.erasures.Concerns(m.table, row) {
 		m.successors[key], _ = m.table.Succession(row)
 	}
 	return nil
