@@ -32,6 +32,9 @@ func (m *Metric) Reading(s Shape) Reading {
 	return r
 }
 
+// Lacks reports whether the rows were counted without the metric's label at this index.
+func (r *Reading) Lacks(label int) bool { return r.from[label] < 0 }
+
 // Values appends a row's label values to the given slice, in the order of the metric's current labels. The values may
 // be escaped, as they are in the key, or unescaped, as ParseKey returns them.
 func (r *Reading) Values(into, values []string) []string {

@@ -76,6 +76,13 @@ func (s *server) queryMetric(ctx context.Context, in *metricInput) (*metricOutpu
 	if err != nil {
 		return nil, s.problem(err)
 	}
+	if answer.Unsplit { // the stored orders have the label that the rows lack
+		auto := *in
+		auto.Source = figures.Auto
+		if split, err := s.queryFigure(ctx, &auto); err == nil {
+			return split, nil
+		}
+	}
 	if q.Def.Kind == metric.Top {
 		answer = s.withExactTops(ctx, in, answer)
 	}

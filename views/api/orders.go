@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -309,8 +310,8 @@ func factsOf(row *table.Order, nameOf func(product string) string) *Facts {
 		f.Terms = &Terms{t.Payment, t.Shipping, instant(t.ShipByMs), t.Origin, t.Buyer}
 	}
 	for _, it := range row.Items {
-		f.Items = append(f.Items, Item{it.ProductId, nameOf(it.ProductId), it.Category, it.SellerId, it.Quantity,
-			moneyIf(!it.NoPrice, it.PriceMinor, row.Currency)})
+		f.Items = append(f.Items, Item{it.ProductId, cmp.Or(nameOf(it.ProductId), it.Name), it.Category, it.SellerId,
+			it.Quantity, moneyIf(!it.NoPrice, it.PriceMinor, row.Currency)})
 	}
 	return f
 }

@@ -28,6 +28,9 @@ type Answer struct {
 	KeptSince *time.Time `json:"kept_since,omitempty" doc:"if facts answered: older orders may have been deleted"`
 	Compared  *Compared  `json:"compared,omitempty" doc:"with source and compare: the earlier period"`
 	Warnings  []string   `json:"warnings,omitempty" doc:"reasons why the values may be incomplete or inexact"`
+
+	// Unsplit means that some rows were counted before the metric had a label that the query uses.
+	Unsplit bool `json:"-"`
 }
 
 // Series is the points of one label set, oldest first.
@@ -170,6 +173,7 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 		return nil, nil, err
 	}
 	a.Meta.Skipped += t.skipped
+	a.Unsplit = a.Unsplit || t.unsplit
 	if q.converts {
 		a.Converted = t.coverage.addTo(a.Converted, q.exchange.Base)
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,7 @@ type Table struct {
 	groups   int
 	maxRows  int
 	skipped  int     // rows that cannot be read
+	unsplit  bool    // see Answer.Unsplit
 	uncut    Segment // the latest of the plan's cuts for which a row had no subtotals
 	coverage coverage
 	kept     map[string]string // see keep
@@ -221,6 +223,8 @@ func (in *scan) row(key string, value []byte) error {
 	if err != nil || !in.reader.Counts(reading, in.lastStart) {
 		return err
 	}
+	in.table.unsplit = in.table.unsplit || slices.ContainsFunc(in.term.by, reading.Lacks) ||
+		slices.ContainsFunc(in.term.conds, func(c condition) bool { return reading.Lacks(c.label) })
 	in.values = reading.Values(in.values[:0], in.tokens)
 	if !in.term.matches(in.values) {
 		return nil

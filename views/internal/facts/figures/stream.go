@@ -69,6 +69,9 @@ func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
 	if a.Meta.Partial || a.Meta.Skipped > 0 {
 		warnings = append(warnings, "Some of the metric's data is still loading or is damaged, so values may be too low.")
 	}
+	if a.Unsplit {
+		warnings = append(warnings, "A label was added to the metric later, so its earlier values are unknown.")
+	}
 	if since := a.Meta.Since; since != nil {
 		warnings = append(warnings, "The metric is complete only from "+date(since.UnixMilli(), s.zone)+".")
 	}
