@@ -1,0 +1,48 @@
+package archive
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/processors/orders"
+	"weir/topology/table"
+)
+
+func TestSweepWithLittleMemoryNeverRevivesAnOlderRecord(t *testing.T) {
+	const day = 24 * 3600 * 1000
+	rng, settings := rand.New(rand.NewPCG(1, 2)), &orders.Archive{Retention: 10 * 24 * time.Hour}
+	var log []*kgo.Record
+	got, want := map[string]string{}, map[string]string{}
+	for offset := range int64(300) {
+		key := fmt.Sprint("1/o", rng.IntN(80))
+		o := &table.Order{LastAtMs: rng.Int64N(20 * day), CustomerId: []string{"", "ann"}[rng.IntN(2)]}
+		value, _ := o.MarshalVT()
+		kept, _ := (&table.Order{LastAtMs: o.LastAtMs}).MarshalVT()
+		if rng.IntN(5) == 0 {
+			value = nil
+		}
+		if value == nil || o.LastAtMs < 10*day {
+			kept = nil
+		}
+		log = append(log, &kgo.Record{Offset: offset, Key: []byte(key), Value: value})
+		got[key], want[key] = string(value), string(kept)
+	}
+	for from, more := int64(0), true; more; {
+		p := &pass{settings: settings, watermark: 20 * day, room: 2000, changes: map[string]*kgo.Record{}}
+		for _, r := range log[from:] {
+			p.take(r)
+		}
+		for key, r := range p.changes {
+			got[key] = string(r.Value)
+		}
+		from, more = p.resume, p.resume > 0
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
