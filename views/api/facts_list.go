@@ -27,6 +27,9 @@ func (s *server) registerFacts(a huma.API) {
 	route(a, access.Viewer, huma.Operation{OperationID: "propose-metric", Method: http.MethodGet,
 		Path: "/v1/metrics/{name}/definition", Tags: tags, Errors: []int{404, 422},
 		Summary: "Get the definition that turns a question into a streaming metric"}, s.proposeMetric)
+	route(a, access.Viewer, huma.Operation{OperationID: "explain-change", Method: http.MethodGet,
+		Path: "/v1/metrics/{name}/why", Tags: tags, Errors: []int{404, 422, 503},
+		Summary: "Explain how a figure changed between two periods"}, s.explainChange)
 }
 
 // FactCatalogue is the response body of GET /v1/facts.

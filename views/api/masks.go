@@ -44,6 +44,7 @@ var maskings = declare(
 	shows[query.Answer]("Metric Kind Unit Window Zone Source Warnings"),
 	impersonal[factCatalogueOutput](),
 	impersonal[factRowsOutput](), // mayAsk rejects queries that would show personal data
+	impersonal[whyOutput](),      // no slice is by a personal field
 	impersonal[liveOutput](),     // proposeMetric rejects conditions on personal data
 	edits("Labels Name", func(m *personal.Mask, s *query.Series) { s.Labels = maskLabels(m, s.Labels) }),
 	edits("Labels", func(m *personal.Mask, r *query.Row) { r.Labels = maskLabels(m, r.Labels) }),

@@ -43,7 +43,7 @@ func keyOf(labels map[string]string) string {
 func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*query.Answer, error) {
 	r := &reading{question: q, reader: reader, figure: q.figure.Where(q.Where), series: map[string]*series{},
 		query: facts.Query{Period: part.period, Zone: q.zone, Window: part.window, By: q.by}}
-	if q.figure.hasMoney(reader.Source.Schema()) {
+	if q.figure.HasMoney(reader.Source.Schema()) {
 		r.query.By = addOnce(q.by, facts.Currency)
 		r.query.Convert = q.Params.Get("convert") == "true"
 		r.query.RatedOnly = r.query.Convert
@@ -67,7 +67,8 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 	return r.answer()
 }
 
-func (f Figure) hasMoney(schema *facts.Schema) bool {
+// HasMoney reports whether the figure adds up money, and so depends on the currency.
+func (f Figure) HasMoney(schema *facts.Schema) bool {
 	return slices.ContainsFunc(f.Terms(), func(t Term) bool {
 		i := schema.Index(t.Table, t.Field)
 		return t.Function == facts.Sum && i >= 0 && schema.Columns[t.Table][i].Kind == facts.Money

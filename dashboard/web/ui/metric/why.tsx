@@ -1,0 +1,83 @@
+// Explains a figure's change in a sentence, and charts what each cause added to it.
+import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
+import { useAsk } from '../../api.js'
+import * as f from '../../format.js'
+import { h } from '../../html.js'
+import { Asked, points } from '../../parts.js'
+import { sentence } from '../../say.js'
+import { Warnings } from './chart.js'
+import { filterWord, formatOf } from './view.js'
+
+interface Props {
+  figure: string
+  params: URLSearchParams
+  onSlice: (field: string, value: string) => void
+}
+
+const PARTS = { orders: 'Number of orders', basket: 'Amount per order', mix: 'Mix', rate: 'Rate' }
+
+function Effects({ of, onSlice }: { of: api.WhyOutputBody } & Pick<Props, 'onSlice'>) {
+  const { before, after, unit, currency = '', parts, slices } = of
+  if (before == null || after == null || before === after) return null
+  const format = formatOf({ unit } as api.MetricInfo, { currency, exponent: f.exponentOf(currency) })
+  const effects = [0, after - before, ...[...parts, ...slices].map(cause => cause.effect)]
+  const low = Math.min(...effects)
+  const width = (effect: number) => `${(100 * Math.abs(effect)) / (Math.max(...effects) - low)}%`
+  const row = (name: ComponentChildren, effect: number, detail = '') => (
+    <tr>
+      <th scope="row">
+        {name}
+        <div class="muted sm">{detail}</div>
+      </th>
+      <td class="why-bar" aria-hidden="true">
+        <i
+          class={effect < 0 ? 'down' : ''}
+          style={{ marginLeft: width(Math.min(effect, 0) - low), width: width(effect) }}
+        />
+      </td>
+      <td>{(effect < 0 ? '−' : '+') + (unit === 'ratio' ? points(effect) : format(Math.abs(effect)))}</td>
+    </tr>
+  )
+  const field = sentence(slices[0]?.field ?? '').toLowerCase()
+  const details: Record<string, string> = { mix: `Shifts from one ${field} to another`, rate: `Within each ${field}` }
+  return (
+    <table aria-label="What each cause added to the change">
+      <tbody>
+        {row(<b class="b">Whole change</b>, after - before, `${format(before)} → ${format(after)}`)}
+        {parts.map(part => row(PARTS[part.name], part.effect, details[part.name]))}
+      </tbody>
+      <tbody class="why-slices">
+        {slices.map(s =>
+          row(
+            <button class="link" onClick={() => onSlice(s.field, s.value)}>
+              <bdi>{filterWord([s.field, s.value])}</bdi>
+            </button>,
+            s.effect,
+            `${format(s.before)} → ${format(s.after)}`,
+          ),
+        )}
+      </tbody>
+    </table>
+  )
+}
+
+export function Why({ figure, params, onSlice }: Props) {
+  const asked = useAsk(`/v1/metrics/${figure}/why?${params}`)
+  const answer = asked.data as api.WhyOutputBody | undefined
+  return (
+    <Asked of={asked} missing="weir can’t explain this figure">
+      {answer && (
+        <div class="metric-why">
+          <Warnings of={answer.warnings} />
+          <p class="why-sentence">{answer.sentence}</p>
+          <Effects of={answer} onSlice={onSlice} />
+          <p class="muted sm">
+            Compared with {[answer.compared.from, answer.compared.to].map(t => f.stamp(Date.parse(t), 0)).join(' to ')}.
+            {answer.slices.length > 1 && ' An order can be in several of these groups.'}
+          </p>
+        </div>
+      )}
+    </Asked>
+  )
+}

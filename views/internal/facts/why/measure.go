@@ -1,0 +1,176 @@
+package why
+
+import (
+	"context"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
+	"weir/views/query"
+)
+
+// measurer runs the queries that an analysis needs.
+type measurer struct {
+	Question
+	reader      *figures.Reader
+	kind        metric.Kind
+	over, under []figures.Term
+	currency    string
+}
+
+// newMeasurer writes the figure as a ratio of sums. Quantiles can't be split, so their average stands in for them.
+func newMeasurer(r *figures.Reader, q Question) *measurer {
+	m := &measurer{Question: q, reader: r, kind: metric.Count, over: slices.Clone(q.Figure.Over), under: q.Figure.Under}
+	if len(m.under) > 0 {
+		m.kind = metric.Ratio
+		return m
+	}
+	for i, t := range m.over {
+		switch t.Function {
+		case facts.Quantile:
+			m.kind, m.over[i].Function, t.Function = metric.Ratio, facts.Sum, facts.Count
+			m.Figure.Name = "average_" + q.Figure.Name
+			m.under = append(m.under, t)
+		case facts.Sum:
+			m.kind = metric.Sum
+			t.Aggregate = facts.Aggregate{Function: facts.Distinct, Field: facts.OrderID, Where: t.Rows()}
+			if selects(t, facts.Sold) { // the refund of an earlier sale isn't one more order
+				t.Where = append(t.Where, facts.Condition{Field: "type", Operator: facts.Is, Values: []string{facts.Sold}})
+			}
+			m.under = append(m.under, t)
+		}
+	}
+	return m
+}
+
+// selects reports whether a term counts a type of event with the given prefix.
+func selects(t figures.Term, prefix string) bool {
+	return slices.ContainsFunc(t.Where, func(c facts.Condition) bool {
+		return c.Field == "type" && slices.ContainsFunc(c.Values, func(v string) bool { return strings.HasPrefix(v, prefix) })
+	})
+}
+
+func (m *measurer) measure(ctx context.Context) (*analysis, error) {
+	total, err := m.read(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	a := &analysis{name: m.Figure.Name, unit: m.Figure.Unit, kind: m.kind, total: total[""],
+		byField: map[string]map[string]change{}}
+	for _, field := range m.fields() {
+		byValue, err := m.read(ctx, field)
+		if err != nil {
+			return nil, err
+		}
+		if len(byValue) > 1 {
+			a.byField[field] = byValue
+		}
+	}
+	return a, nil
+}
+
+// fields returns the fields that all terms have and that could be a cause.
+func (m *measurer) fields() (names []string) {
+	if len(m.over) == 0 {
+		return nil
+	}
+	schema := m.reader.Source.Schema()
+	for _, c := range schema.Columns[m.over[0].Table] {
+		lacks := func(t figures.Term) bool { return schema.Index(t.Table, c.Name) < 0 }
+		if m.mayBeCause(c) && !slices.ContainsFunc(m.Figure.Terms(), lacks) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// mayBeCause rules out people, and what becomes of an order later: recent orders always differ from older ones in that.
+func (m *measurer) mayBeCause(c facts.Column) bool {
+	switch c.Name {
+	case "type", "risk_status", "on_time", "dispute_outcome", "product_id":
+		return false
+	case "carrier":
+		return selects(m.over[0], "shipment.")
+	case "decline_code", "decline_reason", "dispute_reason", "cancel_reason":
+		return m.kind != metric.Ratio // only one side of a rate has a reason
+	}
+	return !c.Personal && !c.Unique && (c.Kind == facts.Text || c.Kind == facts.Flag && event.AttributeOf(c.Name) != nil)
+}
+
+// read returns the figure for each value of a field. Without a field, it returns the total under the empty string.
+func (m *measurer) read(ctx context.Context, field string) (map[string]change, error) {
+	byValue := map[string]change{}
+	for i, t := range slices.Concat(m.over, m.under) {
+		for n, period := range []facts.Period{m.Before, m.After} {
+			err := m.readTerm(ctx, t, period, field, func(value string, s sum) {
+				c := byValue[value]
+				r := []*ratio{&c.before, &c.after}[n]
+				if i < len(m.over) {
+					r.over = r.over.plus(s)
+				}
+				if i >= len(m.over) || m.kind == metric.Count {
+					r.under = r.under.plus(s)
+				}
+				byValue[value] = c
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return byValue, nil
+}
+
+func (m *measurer) readTerm(ctx context.Context, t figures.Term, p facts.Period, field string,
+	add func(value string, s sum),
+) error {
+	convert := m.Convert && m.Figure.HasMoney(m.reader.Source.Schema())
+	q := facts.Query{Table: t.Table, Time: t.Time, Period: p, Zone: m.Zone, Where: t.Rows(), Values: valuesOf(t),
+		Convert: convert, RatedOnly: convert}
+	run := m.reader.Run
+	if field != "" {
+		q.By, run = []string{field}, m.reader.Scan // the total has the same warnings
+	}
+	result, err := run(ctx, q)
+	if err != nil {
+		return err
+	}
+	if result.Converted != nil {
+		m.currency = result.Converted.Currency
+	}
+	for _, g := range result.Groups {
+		s := sum{g.Values[0], g.Values[len(g.Values)-1]}
+		switch {
+		case math.IsNaN(s.value):
+		case field != "":
+			add(g.Labels[0], s)
+		case len(g.Labels) == 0:
+			add("", s)
+		case m.currency == "" || m.currency == g.Labels[0]: // the engine has grouped the money by currency
+			m.currency = g.Labels[0]
+			add("", s)
+		default:
+			return &query.ParamError{Param: "convert", Status: http.StatusUnprocessableEntity,
+				Detail: "the orders have several currencies; add convert=true, or where=currency:" + m.currency}
+		}
+	}
+	return nil
+}
+
+// valuesOf returns a term's value and its sum of squares. Each distinct value counts once, so there they are the same.
+func valuesOf(t figures.Term) []facts.Value {
+	if t.Function == facts.Count {
+		t.Field = ""
+	}
+	values := []facts.Value{{Name: "value", Aggregate: facts.Aggregate{Function: t.Function, Field: t.Field}}}
+	if t.Function == facts.Distinct {
+		return values
+	}
+	squares := facts.Aggregate{Function: facts.Squares, Field: t.Field}
+	return append(values, facts.Value{Name: "squares", Aggregate: squares})
+}
