@@ -78,6 +78,7 @@ func (l *lookup) ByEmail(hash string, limit int) (customers, orders []string, er
 		return nil, nil, nil
 	}
 	uses, _ := l.links.Orders("email:"+hash, links.Span{}, emailOrders)
+	l.partial = l.partial || l.links.Err() != nil
 	for _, use := range uses {
 		row, _, err := l.Orders.Get(use.Order)
 		if err != nil {
@@ -167,6 +168,9 @@ func (l *lookup) describeEntity(r *SearchResult) error {
 	var alerts, orders []string
 	if l.links != nil {
 		newest, total := l.links.Orders(entity, links.Span{}, caseClues)
+		if err := l.links.Err(); err != nil {
+			return err
+		}
 		if r.Orders = &total; total > 0 {
 			r.At = instant(newest[0].AtMs)
 		}

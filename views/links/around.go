@@ -63,7 +63,7 @@ func (x *Index) Around(entity string, rows Rows) (s Surroundings, err error) {
 		err = x.addSharers(entity, &s, people, rows)
 	}
 	s.People = people.sorted(x)
-	return s, err
+	return s, cmp.Or(err, x.Err())
 }
 
 // addSharers adds the people who use one of a customer's things. Sharing an IP address says too little.

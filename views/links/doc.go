@@ -6,7 +6,8 @@
 //	facts.go     placeholders, orders from tills, and parcels that haven't left
 //	index.go     stores orders and finds them
 //	postings.go  the sorted set behind the index
+//	backed.go    an index whose data is kept elsewhere
 //	around.go    an entity's people, and what else they use
 //
-// The package does no I/O. views.OrderList keeps an index up to date.
+// The package does no I/O. views.OrderList provides an index that is backed by keys on disk.
 package links

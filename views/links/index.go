@@ -16,6 +16,9 @@ type Index struct {
 	postings postings // sorted by key, then as Use.Compare sorts; an order is also listed under its own id
 	records  []record // by the order's number
 	free     []uint32 // unused numbers
+
+	backend Backend // if set, it replaces the fields above
+	err     error
 }
 
 // Use is one order of an entity.
@@ -128,6 +131,9 @@ func (x *Index) find(k Key, s Span) [][]posting {
 // Orders returns up to limit orders of an entity, newest first, and how many the span has in all. It stays fast for
 // an entity with a million orders.
 func (x *Index) Orders(entity string, s Span, limit int) (uses []Use, total int) {
+	if x.backend != nil {
+		return x.askBackend(entity, s, limit)
+	}
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	for _, run := range x.find(KeyOf(entity), s) {

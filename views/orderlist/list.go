@@ -25,6 +25,13 @@ func (x *Index) List(ctx context.Context, f *Filter, after *Key, limit int, rows
 	each func(id string, o *table.Order),
 ) (Result, error) {
 	keys, total := x.scan(f, after, limit+1)
+	return f.readPage(ctx, keys, total, limit, rows, each)
+}
+
+// readPage passes the orders of the first keys to the callback, unless they no longer match.
+func (f *Filter) readPage(ctx context.Context, keys []Key, total, limit int, rows Rows,
+	each func(id string, o *table.Order),
+) (Result, error) {
 	r := Result{Total: total}
 	if len(keys) > limit {
 		keys, r.Next = keys[:limit], &keys[limit-1]

@@ -53,5 +53,5 @@ func (s *source) OrdersOf(entity string, limit int) ([]string, error) {
 	for i, u := range uses {
 		ids[i] = u.Order
 	}
-	return ids, nil
+	return ids, s.links.Err()
 }
