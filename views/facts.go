@@ -110,7 +110,7 @@ func (f *Facts) Peek() (*store.Snapshot, error) {
 // Snapshot is like Peek, but first waits briefly until the store has everything that the orders table shows. If that
 // takes too long, the snapshot is partial.
 func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
-	isCurrent := f.await(ctx)
+	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag)
 	snap, err := f.Peek()
 	if err == nil && !isCurrent {
 		snap.Partial = true
@@ -127,15 +127,16 @@ func (f *Facts) Source(ctx context.Context) (source facts.Source, release func()
 	return snap, snap.Close, nil
 }
 
-func (f *Facts) await(ctx context.Context) bool {
+// awaitOffsets waits briefly for the store to reach offsets in the changelog, unless its lag is above maxLag.
+func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64) bool {
 	ctx, cancel := context.WithTimeout(ctx, factsWait)
 	defer cancel()
-	for visible, runs := f.orders.Visible(), f.orders.runs.Load(); ; {
+	for runs := f.orders.runs.Load(); ; {
 		p := f.progress.Load()
-		if p.isComplete && p.tableRuns >= runs && p.behind(visible) == 0 && p.store.Damage() == nil {
+		if p.isComplete && p.tableRuns >= runs && p.behind(offsets) == 0 && p.store.Damage() == nil {
 			return true
 		}
-		if signal(f.hurry); p.lag > hopelessLag {
+		if signal(f.hurry); p.lag > maxLag {
 			return false
 		}
 		select {

@@ -128,7 +128,7 @@ func (f *factsFeed) describe(c *store.Change, row *rows.Order) {
 		return
 	}
 	if f.keysOf != nil {
-		c.Keys = f.keysOf(c.ID, row)
+		c.Keys, c.IsWaiting = f.keysOf(c.ID, row), !row.Created
 	}
 	rest := c.Facts
 	for position, o := range append(slices.Clip(row.Earlier), row) {

@@ -323,13 +323,11 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	}
 	wasComplete := f.isComplete
 	f.isComplete = wasComplete || isCaughtUp
-	f.publish()
-	switch {
-	case f.changed == nil:
-	case f.isComplete != wasComplete:
+	if f.changed != nil && wasComplete && len(changes) > 0 {
+		f.changed(changes) // first, so that whoever waits for the store finds them in its feed
+	}
+	if f.publish(); f.changed != nil && f.isComplete != wasComplete {
 		f.changed(nil)
-	case wasComplete && len(changes) > 0:
-		f.changed(changes)
 	}
 	for more := f.applied > 0; more && err == nil; {
 		if err = ctx.Err(); err == nil {

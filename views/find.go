@@ -34,15 +34,27 @@ func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []
 		prefix = rule.EntityID(prefix)
 		add(v.Entities.keys(kind+":", prefix, limit))
 		add(v.Alerts.keys(kind+":", prefix, limit))
-		x, partial, failure := v.List.indexes(ctx)
-		if add(nil, failure); failure == nil {
-			add(x.names.IDs(kind, prefix, limit, &x.links), nil)
-		}
-		complete = complete && !partial
+		found, hasAll, failure := v.List.entityIDs(ctx, kind, prefix, limit)
+		add(found, failure)
+		complete = complete && hasAll
 	}
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	return ids[:min(len(ids), limit)], complete, err
+}
+
+// entityIDs returns the first ids of a kind that start with prefix and have orders, and whether the links are complete.
+func (l *OrderList) entityIDs(ctx context.Context, kind, prefix string, limit int) ([]string, bool, error) {
+	_, complete, err := l.peekLinks(ctx) // a search asks for six kinds, and has already waited for Links
+	if err != nil {
+		return nil, false, err
+	}
+	if l.stored != nil {
+		ids, err := l.stored.keys.IDs(kind, prefix, limit)
+		return ids, complete, err
+	}
+	x, partial, err := l.indexes(ctx)
+	return x.names.IDs(kind, prefix, limit, &x.links), !partial, err
 }
 
 // keys returns the first keys that start with head and then prefix, without the head. A missing table has none.

@@ -10,9 +10,23 @@ import (
 	"weir/views/links"
 )
 
-// Links returns the index of each entity's orders. The first call starts building it and waits up to a second. While
-// complete is false, orders may be missing. Don't keep the index: a rebuild replaces it.
+// Links returns the index of each entity's orders, after waiting briefly for it to catch up with the table. While
+// complete is false, orders may be missing. Don't keep the index: ask again for each request.
 func (l *OrderList) Links(ctx context.Context) (index *links.Index, complete bool, err error) {
+	isCurrent := l.stored == nil || l.ready() == nil && l.stored.reaches(ctx, l.orders.Visible())
+	index, complete, err = l.peekLinks(ctx)
+	return index, complete && isCurrent, err
+}
+
+// peekLinks is like Links, but doesn't wait for the store.
+func (l *OrderList) peekLinks(ctx context.Context) (index *links.Index, complete bool, err error) {
+	if err := l.ready(); err != nil {
+		return nil, false, err
+	}
+	if l.stored != nil {
+		index, complete = l.stored.links()
+		return index, complete, nil
+	}
 	x, partial, err := l.indexes(ctx)
 	if err != nil {
 		return nil, false, err

@@ -15,11 +15,14 @@ import (
 	"weir/views/query"
 )
 
-// OrderList keeps the indexes of the orders table. It costs nothing until somebody first asks for a list or for links.
+// OrderList finds orders by filter and by entity. A server reads them from the store of facts. Only a program that
+// opens the views without Deps.FactsDir gets indexes in memory, which are built when it first asks for a list or links.
 type OrderList struct {
 	orders *Orders
-	index  *derived.Handle[rows.Order, *orderIndexes]
 	feeds  sync.Map // the open *LinkFeed
+
+	stored *storedOrders // if set, the following are unused
+	index  *derived.Handle[rows.Order, *orderIndexes]
 	start  sync.Once
 }
 
@@ -72,9 +75,13 @@ func (o *Orders) isHome(key derived.Key) bool {
 // firstWait is how long the first requests wait for a complete index, before they get a partial answer.
 const firstWait = time.Second
 
-func newOrderList(o *Orders, reader *derived.Reader[rows.Order]) *OrderList {
+func newOrderList(o *Orders, f *Facts, reader *derived.Reader[rows.Order]) *OrderList {
 	l := &OrderList{orders: o}
-	l.index = derived.Follow(reader, "orders by field and entity", derived.Live, l.newIndexes)
+	if o.deps.FactsDir != "" {
+		l.stored = newStoredOrders(l, f)
+	} else {
+		l.index = derived.Follow(reader, "orders by field and entity", derived.Live, l.newIndexes)
+	}
 	return l
 }
 
@@ -82,14 +89,36 @@ func newOrderList(o *Orders, reader *derived.Reader[rows.Order]) *OrderList {
 func (l *OrderList) List(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
 	each func(id string, o *rows.Order),
 ) (orderlist.Result, error) {
+	if err := l.ready(); err != nil {
+		return orderlist.Result{}, err
+	}
+	list, source := l.listFromMemory, &readableOrders{orders: l.orders}
+	if l.stored != nil {
+		list = l.stored.list
+	}
+	r, err := list(ctx, f, after, limit, source, each)
+	r.Total, r.Partial = r.Total+source.skipped, r.Partial || source.skipped > 0
+	return r, err
+}
+
+func (l *OrderList) listFromMemory(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
+	source orderlist.Rows, each func(id string, o *rows.Order),
+) (orderlist.Result, error) {
 	x, partial, err := l.indexes(ctx)
 	if err != nil {
 		return orderlist.Result{}, err
 	}
-	source := &readableOrders{orders: l.orders}
 	r, err := x.list.List(ctx, f, after, limit, source, each)
-	r.Total, r.Partial = r.Total+source.skipped, partial || source.skipped > 0
+	r.Partial = partial
 	return r, err
+}
+
+// ready returns an error until the orders table can be read.
+func (l *OrderList) ready() error {
+	if ok, _ := l.orders.recovered(); !ok {
+		return l.orders.incomplete()
+	}
+	return nil
 }
 
 // readableOrders skips the orders that can't be read at the moment, so that a list still shows the others.
@@ -109,9 +138,6 @@ func (r *readableOrders) Get(id string) (*rows.Order, int32, error) {
 
 // indexes returns the current indexes, and starts building them if nobody has asked before.
 func (l *OrderList) indexes(ctx context.Context) (x *orderIndexes, partial bool, err error) {
-	if ok, _ := l.orders.recovered(); !ok {
-		return nil, true, l.orders.incomplete()
-	}
 	l.start.Do(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), firstWait)
 		defer cancel()

@@ -57,7 +57,7 @@ var maskings = declare(
 	shows[Order]("OrderID Status RiskStatus CaseID"),
 	impersonal[RiskChange](),
 	shows[OrderSummary]("OrderID Status Country RiskStatus"),
-	shows[OrderList](""),
+	shows[OrderList]("Warnings"),
 	impersonal[orderTotalsOutput](), // order ids and amounts
 	impersonal[countedOutput](),
 	shows[ListedOrder]("ID State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),

@@ -19,6 +19,7 @@ import (
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/internal/facts/figures"
 	"weir/views/orderlist"
 	"weir/views/personal"
 	"weir/views/query"
@@ -42,6 +43,9 @@ type OrderList struct {
 	To         *time.Time    `json:"to,omitempty" doc:"end of the range that was searched"`
 	KeptSince  *time.Time    `json:"kept_since,omitempty" doc:"orders without an event since then have expired, though metrics still count them. Only set if the range starts earlier"`
 	Meta       query.Meta    `json:"meta"`
+	Warnings   []string      `json:"warnings,omitempty" doc:"reasons why the list may be incomplete or misleading"`
+
+	showsArchive bool // an export has the column archived
 }
 
 // ListedOrder is an order in a list.
@@ -63,14 +67,15 @@ type ListedOrder struct {
 	Attributes  []Attribute `json:"attributes,omitempty" doc:"custom fields"`
 
 	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
-	Outcome    outcome.Kind   `json:"outcome" enum:"pending,fraud,good"`
+	Outcome    outcome.Kind   `json:"outcome" enum:"pending,fraud,good,unknown" doc:"unknown only with source=facts, for an order that has no row"`
+	Archived   bool           `json:"archived,omitempty" doc:"the order has expired, and only its facts are kept"`
 }
 
 type orderListInput struct {
 	From   string   `query:"from" maxLength:"64" doc:"RFC 3339, a date, now-1h or wall-1h. It applies to the order's creation or, with metric, to the metric's events" example:"now-1h"`
 	To     string   `query:"to" maxLength:"64" doc:"same formats as from; exclusive"`
 	Zone   string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and now/1d in from and to; default UTC" example:"Europe/Madrid"`
-	State  []string `query:"state,explode" maxItems:"8" doc:"created, paid, unpaid, dispatched, delivered, cancelled, refunded or disputed. A delivered order is still paid. Repeat it to require several"`
+	State  []string `query:"state,explode" maxItems:"9" doc:"created, paid, unpaid, unshipped, dispatched, delivered, cancelled, refunded or disputed. A delivered order is still paid. Repeat it to require several"`
 	Where  []string `query:"where,explode" doc:"label:value filter, as in metric queries; any label or custom field works" example:"country:DE"`
 	Metric string   `query:"metric" maxLength:"128" doc:"lists the orders whose events this metric counted"`
 	Q      string   `query:"q" maxLength:"1024" doc:"part of an order id, or a whole customer id"`
@@ -80,16 +85,23 @@ type orderListInput struct {
 	RiskStatus []string `query:"risk_status,explode" maxItems:"5" doc:"approved, review, challenged, held or blocked"`
 	Outcome    []string `query:"outcome,explode" maxItems:"3" doc:"pending, fraud or good"`
 
+	Source string   `query:"source" doc:"facts lists exactly the orders behind a figure or a query of /v1/facts, including archived ones. Then metric is any figure, and where is as in /v1/facts"`
+	Table  string   `query:"table" doc:"with source=facts, instead of metric: orders (the default), items or events"`
+	Time   string   `query:"time" doc:"with table: the field that from and to apply to"`
+	Value  []string `query:"value,explode" maxItems:"16" doc:"with table: an order must count towards one of these values" example:"count(if paid:true)"`
+
 	Formats
 	Freshness
 }
+
+func (in *orderListInput) isExport() bool { return in.Format != "" && in.Format != "json" }
 
 type orderListOutput struct{ Body OrderList }
 
 func (s *server) registerOrderList(a huma.API) {
 	route(a, access.Viewer, huma.Operation{OperationID: "list-orders", Method: http.MethodGet, Path: "/v1/orders",
 		Tags: []string{"orders"}, Summary: "List orders, newest first", Errors: []int{503},
-		Description: "While the server builds its index, meta.partial is true and orders may be missing."}, s.listOrders)
+		Description: "While the store of facts catches up, meta.partial is true and orders may be missing."}, s.listOrders)
 }
 
 func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderListOutput, error) {
@@ -100,9 +112,8 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	if err := in.enough(progress, s.Now()); err != nil {
 		return nil, err
 	}
-	isExport := in.Format != "" && in.Format != "json"
 	limit := cmp.Or(in.Limit, defaultOrders)
-	if isExport {
+	if in.isExport() {
 		limit = cmp.Or(in.Limit, maxExportedOrders)
 	} else if limit > maxOrders {
 		return nil, wrongField("query.limit", "must be at most 1,000; for more, use format=csv or ndjson", limit)
@@ -111,61 +122,104 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.orderQuery(ctx, in, progress.Watermark)
-	if err != nil {
-		return nil, err
+	list := s.listFromRows
+	if in.Source == figures.Facts {
+		list = s.listFromFacts
 	}
-	waiting, cancel := context.WithTimeout(ctx, outcomeWithin)
-	defer cancel()
-	q.RiskStatuses, q.Outcomes = in.RiskStatus, in.Outcome
-	needsAge := slices.ContainsFunc(q.Outcomes, func(kind string) bool { return kind != string(outcome.Fraud) })
-	if needsAge {
-		q.Maturity = s.Labels.CurrentMaturity(waiting)
-	}
-	filter, err := q.Compile()
-	if err != nil {
-		return nil, s.problem(err)
-	}
-	out := OrderList{Orders: []ListedOrder{}, From: instant(int64(q.From)), To: instant(int64(q.To)),
-		Meta: progress.Meta()}
-	customers := slices.Clone(q.Where["customer_id"])
-	result, err := s.OrderList.List(ctx, filter, after, limit, func(id string, o *table.Order) {
-		listed := listedOrder(id, o)
-		if listed.Outcome = outcome.Current(o, q.Maturity).Kind; !needsAge {
-			listed.Outcome = s.Labels.Outcome(waiting, o, s.Now()).Kind
-		}
-		out.Orders = append(out.Orders, listed)
-		if o.CustomerId == q.Customer && q.Customer != "" && !slices.Contains(customers, q.Customer) {
-			customers = append(customers, q.Customer)
-		}
-	})
-	result.Partial = result.Partial || needsAge && s.Labels != nil && q.Maturity.After == 0 // still being estimated
+	out, err := list(ctx, in, after, limit)
+	isPartial := out.Meta.Partial
 	switch {
 	case ctx.Err() != nil:
 		return nil, huma.Error503ServiceUnavailable("the request was cancelled")
 	case err != nil:
-		return nil, s.problem(err)
-	case result.Partial && isExport: // a file can't say that it is incomplete
+		return nil, err
+	case isPartial && in.isExport(): // a file can't say that it is incomplete
 		return nil, tryAgain(huma.Error503ServiceUnavailable(
 			"orders are still being indexed, or some can't be read; try again in a moment"))
+	}
+	out.Meta = progress.Meta()
+	out.Meta.Partial = out.Meta.Partial || isPartial
+	return &orderListOutput{out}, nil
+}
+
+// listFromRows lists orders that are still in the orders table.
+func (s *server) listFromRows(ctx context.Context, in *orderListInput, after *orderlist.Key, limit int) (
+	out OrderList, err error,
+) {
+	watermark := s.Orders.Progress().Watermark
+	q, err := s.orderQuery(ctx, in, watermark)
+	if err != nil {
+		return out, err
+	}
+	q.RiskStatuses, q.Outcomes = in.RiskStatus, in.Outcome
+	outcomeOf := s.shownOutcomes(ctx, in)
+	needsAge := slices.ContainsFunc(q.Outcomes, func(kind string) bool { return kind != string(outcome.Fraud) })
+	if needsAge {
+		waiting, cancel := context.WithTimeout(ctx, outcomeWithin)
+		defer cancel()
+		q.Maturity = s.Labels.CurrentMaturity(waiting)
+		outcomeOf = func(o *table.Order) outcome.Kind { return outcome.Current(o, q.Maturity).Kind }
+	}
+	filter, err := q.Compile()
+	if err != nil {
+		return out, s.problem(err)
+	}
+	out = OrderList{Orders: []ListedOrder{}, From: instant(int64(q.From)), To: instant(int64(q.To))}
+	result, err := s.OrderList.List(ctx, filter, after, limit, func(id string, o *table.Order) {
+		listed := listedOrder(id, o)
+		listed.Outcome = outcomeOf(o)
+		out.Orders = append(out.Orders, listed)
+	})
+	if err != nil {
+		return out, s.problem(err)
+	}
+	auditOrderList(ctx, out.Orders, q.Customer, slices.Clone(q.Where["customer_id"]))
+	out.Total, out.NextCursor = result.Total, orderCursor(result.Next)
+	out.Meta.Partial = result.Partial || needsAge && s.Labels != nil && q.Maturity.After == 0 // still being estimated
+	if kept := watermark.Add(-s.OrderRetention); s.OrderRetention > 0 && q.From < kept {
+		out.KeptSince = instant(int64(kept))
+	}
+	if slices.Contains(q.States, "unshipped") {
+		out.Warnings = s.unshippedWarnings(ctx)
+	}
+	return out, nil
+}
+
+// shownOutcomeWithin is how long a page that only shows outcomes waits for the shop's maturity. That is enough to
+// survey a small shop. A large one takes minutes, so waiting longer would only delay its first list.
+const shownOutcomeWithin = 200 * time.Millisecond
+
+// shownOutcomes returns a function that finds the outcomes for a list that doesn't filter by them.
+func (s *server) shownOutcomes(ctx context.Context, in *orderListInput) func(*table.Order) outcome.Kind {
+	within := shownOutcomeWithin
+	if in.isExport() {
+		within = outcomeWithin
+	}
+	return func(o *table.Order) outcome.Kind {
+		waiting, cancel := context.WithTimeout(ctx, within) // counts from the survey's start, so waits don't add up
+		defer cancel()
+		return s.Labels.Outcome(waiting, o, s.Now()).Kind
+	}
+}
+
+// auditOrderList records whom a list singled out: the customers in its filters, and the one that its search found.
+func auditOrderList(ctx context.Context, orders []ListedOrder, searched string, customers []string) {
+	isFound := func(o ListedOrder) bool { return o.CustomerID == searched }
+	if searched != "" && !slices.Contains(customers, searched) && slices.ContainsFunc(orders, isFound) {
+		customers = append(customers, searched)
 	}
 	for i, id := range customers {
 		customers[i] = "customer:" + id
 	}
 	setAuditDetail(ctx, "", customers...)
-	out.Total, out.NextCursor = result.Total, orderCursor(result.Next)
-	out.Meta.Partial = out.Meta.Partial || result.Partial
-	if kept := progress.Watermark.Add(-s.OrderRetention); s.OrderRetention > 0 && q.From < kept {
-		out.KeptSince = instant(int64(kept))
-	}
-	return &orderListOutput{out}, nil
 }
 
 // orderQuery reads the request's filters.
 func (s *server) orderQuery(ctx context.Context, in *orderListInput, watermark event.UnixMilli) (
 	*orderlist.Query, error,
 ) {
-	q, where := &orderlist.Query{States: in.State, PartOfID: in.Q, Customer: in.Q}, in.Where
+	q, where := &orderlist.Query{States: in.State}, in.Where
+	q.PartOfID, q.Customer = orderSearch(ctx, in.Q)
 	if hides(ctx) {
 		where = sentParams(ctx)["where"]
 	}
@@ -214,11 +268,19 @@ func (s *server) revealOrderQuery(ctx context.Context, q *orderlist.Query) error
 			}
 		}
 	}
-	q.PartOfID, q.Customer = sentParams(ctx).Get("q"), ""
-	if plain, isMask := reveal(q.PartOfID); isMask {
-		q.PartOfID, q.Customer = "", plain
-	}
 	return nil
+}
+
+// orderSearch returns what the parameter q may match. A user who sees masks finds a customer only by their mask.
+func orderSearch(ctx context.Context, text string) (partOfID, customer string) {
+	if !hides(ctx) {
+		return text, text
+	}
+	mask, sent := personal.From(ctx), sentParams(ctx).Get("q")
+	if plain := mask.Reveal(sent, new(bool)); mask.Hide(plain) == sent {
+		return "", plain
+	}
+	return sent, ""
 }
 
 func (s *server) setCreationRange(q *orderlist.Query, in *orderListInput, watermark event.UnixMilli) error {
@@ -310,10 +372,14 @@ func (l OrderList) table() tabular {
 	columns := []string{"id", "created_at", "state", "total", "currency", "exponent", "customer_id", "country",
 		"region", "channel", "method", "decline_code", "carrier", "failed", "refunded", "disputed"}
 	columns = slices.Concat(columns, attributeColumns(), []string{"risk_status", "outcome"})
+	if l.showsArchive {
+		columns = append(columns, "archived")
+	}
 	return listTable[ListedOrder]{l.NextCursor, columns, l.Orders,
 		func(o *ListedOrder) []any {
 			return slices.Concat([]any{o.ID, o.CreatedAt, o.State}, moneyCells(o.Total),
 				[]any{o.CustomerID, o.Country, o.Region, o.Channel, o.Method, o.DeclineCode, o.Carrier, o.Failed,
-					o.Refunded, o.Disputed}, attributeCells(o.Attributes), []any{string(o.RiskStatus), string(o.Outcome)})
+					o.Refunded, o.Disputed}, attributeCells(o.Attributes),
+				[]any{string(o.RiskStatus), string(o.Outcome), o.Archived})[:len(columns)]
 		}}
 }

@@ -220,6 +220,9 @@ func (s *server) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 			detail += fmt.Sprintf(" in the %d of %d partitions that are recovered; try again", progress.Present, progress.Expected)
 			return nil, tryAgain(huma.Error503ServiceUnavailable(detail))
 		}
+		if s.isArchived(in.ID) {
+			detail += " any more: it is archived, so it still counts in figures, but its details have expired"
+		}
 		return nil, s.notFound(detail, in.ID, progress)
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeWithin)

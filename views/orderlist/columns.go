@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/processors/orders"
+	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/internal/facts"
@@ -52,7 +53,8 @@ func listValue(v string) string {
 func NewColumns(schema *facts.Schema) *Columns {
 	return &Columns{slices.DeleteFunc(metric.Fields(), func(d metric.Field) bool {
 		i := schema.Index(facts.Orders, d.Name)
-		return d.Scope == metric.OfOrder && i >= 0 && schema.Columns[facts.Orders][i].Kind == facts.Text
+		isRenamed := event.AttributeOf(d.Name) != nil && facts.ColumnOf(d.Name) != d.Name
+		return d.Scope == metric.OfOrder && i >= 0 && schema.Columns[facts.Orders][i].Kind.IsText() && !isRenamed
 	})}
 }
 
@@ -70,7 +72,7 @@ func (c *Columns) All() []facts.Column {
 		{Name: timesColumn, Kind: facts.Text, Unique: true}}
 	for _, d := range c.fields {
 		name, _ := c.columnOf(d.Name, d.Scope)
-		all = append(all, facts.Column{Name: name, Kind: facts.Text, Unique: d.Name == "product_id"})
+		all = append(all, facts.Column{Name: name, Kind: facts.Text})
 	}
 	return all
 }

@@ -14,6 +14,7 @@ import (
 	"weir/topology/outcome"
 	"weir/topology/spelling"
 	"weir/topology/table"
+	"weir/views/internal/facts"
 	"weir/views/links"
 	"weir/views/query"
 )
@@ -46,6 +47,7 @@ var states = []struct {
 	{"cancelled", func(o *table.Order) bool { return o.CancelledAtMs != 0 }},
 	{"refunded", func(o *table.Order) bool { return Last(o, event.PaymentRefunded) != nil }},
 	{"disputed", func(o *table.Order) bool { return Last(o, event.PaymentDisputed) != nil }},
+	{"unshipped", facts.IsUnshipped},
 }
 
 // Last returns the order's latest event of a type that still counts, or nil.

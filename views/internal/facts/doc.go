@@ -9,5 +9,5 @@
 //	query.go   queries and their results
 //
 // The package is pure. Its subpackages keep the tables on disk (store), run queries (scan), express metrics as queries
-// (figures), and explain a change (why).
+// (figures), list the orders behind them (behind), and explain a change (why).
 package facts

@@ -23,6 +23,18 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 	if err != nil {
 		return result, err
 	}
+	err = r.Check(ctx, q)
+	if c := result.Converted; c != nil && len(c.Missing) > 0 {
+		r.Warn("%s", noRate(c.Missing))
+	}
+	if result.Approximate {
+		r.Warn("Quantiles are estimates, within 1%%.")
+	}
+	return result, err
+}
+
+// Check notes the warnings that don't depend on a query's result.
+func (r *Reader) Check(ctx context.Context, q facts.Query) error {
 	extent := r.Source.Extent()
 	if extent.Partial {
 		r.Warn("weir is still loading the orders, so some are missing.")
@@ -30,13 +42,7 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 	if q.Period.From < extent.KeptSince {
 		r.Warn("Orders from before %s may have been deleted, so the range is incomplete.", date(extent.KeptSince, q.Zone))
 	}
-	if c := result.Converted; c != nil && len(c.Missing) > 0 {
-		r.Warn("%s", noRate(c.Missing))
-	}
-	if result.Approximate {
-		r.Warn("Quantiles are estimates, within 1%%.")
-	}
-	return result, r.checkGaps(ctx, q)
+	return r.checkGaps(ctx, q)
 }
 
 // Warn adds a warning, unless the reader already has it.

@@ -20,7 +20,9 @@ type Change struct {
 	Archive   string // the key of the archived record; empty for a row
 	Facts     []facts.Fact
 	Keys      [][]byte // for Snapshot.Keys; no other id may have the same key
-	OldKeys   [][]byte // set by Apply to the keys that were replaced
+	IsWaiting bool     // the row lacks the order itself, so its keys don't count while another partition has that
+	OldKeys   [][]byte // set by Apply to the id's keys before the change
+	NewKeys   [][]byte // and after it
 	Replaced  bool     // set by Apply if the store had other facts or keys from this row or record
 }
 
@@ -92,7 +94,7 @@ func (e *edit) update(c *Change) (err error) {
 
 // replace applies a change to the origins of its id.
 func (e *edit) replace(origins []origin, c *Change) []origin {
-	next := origin{rank: int64(c.Partition), archive: c.Archive, keys: c.Keys}
+	next := origin{rank: int64(c.Partition), archive: c.Archive, keys: c.Keys, isWaiting: c.IsWaiting}
 	if c.Archive != "" {
 		next.rank = archived
 	}
@@ -108,15 +110,18 @@ func (e *edit) replace(origins []origin, c *Change) []origin {
 	for _, s := range old.orders {
 		e.remove(s.place())
 	}
-	origins[at], c.OldKeys = next, old.keys
-	c.Replaced = len(previous) > 0 && !slices.Equal(previous, next.orders)
-	for _, key := range old.keys {
-		if !slices.ContainsFunc(origins, func(o origin) bool { return hasKey(o.keys, key) }) {
-			e.batch[indexPrefix+string(key)], c.Replaced = nil, true
+	c.OldKeys = indexedKeys(origins)
+	origins[at] = next
+	c.NewKeys = indexedKeys(origins)
+	c.Replaced = len(previous) > 0 && !slices.Equal(previous, next.orders) ||
+		slices.ContainsFunc(old.keys, func(key []byte) bool { return !hasKey(next.keys, key) })
+	for _, key := range c.OldKeys {
+		if !hasKey(c.NewKeys, key) {
+			e.batch[indexPrefix+string(key)] = nil
 		}
 	}
-	for _, key := range next.keys {
-		if !hasKey(old.keys, key) {
+	for _, key := range c.NewKeys {
+		if !hasKey(c.OldKeys, key) {
 			e.batch[indexPrefix+string(key)] = []byte{}
 		}
 	}

@@ -13,10 +13,33 @@ const archived = math.MaxInt32
 // origin is a row or an archived record, with what the store has made of it. The directory lists the origins of each
 // id. Nearly always, there is one origin with one order.
 type origin struct {
-	rank    int64  // a row's partition. Of an order's copies, the one with the lowest rank counts.
-	archive string // an archived record's key
-	orders  []stored
-	keys    [][]byte
+	rank      int64  // a row's partition. Of an order's copies, the one with the lowest rank counts.
+	archive   string // an archived record's key
+	orders    []stored
+	keys      [][]byte
+	isWaiting bool // see Change
+}
+
+// indexedKeys returns the keys of an id that Snapshot.Keys finds.
+func indexedKeys(origins []origin) (keys [][]byte) {
+	hasOrder := slices.ContainsFunc(origins, func(o origin) bool {
+		return o.archive == "" && len(o.orders) > 0 && !o.isWaiting
+	})
+	for _, o := range origins {
+		if !o.isWaiting || !hasOrder {
+			keys = append(keys, o.keys...)
+		}
+	}
+	return keys
+}
+
+// IsArchived reports whether the store has an archived order with the id. If it can't be read, the answer is false.
+func (s *Store) IsArchived(id string) bool {
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	data, err := s.db.Get(directoryPrefix + id)
+	isArchived := func(o origin) bool { return o.archive != "" }
+	return s.noteDamage(err) == nil && slices.ContainsFunc(decodeOrigins(data), isArchived)
 }
 
 type stored struct {
@@ -41,6 +64,11 @@ func encodeOrigins(origins []origin) (out []byte) {
 		number(o.rank)
 		number(int64(len(o.archive)))
 		out = append(out, o.archive...)
+		if o.isWaiting {
+			number(1)
+		} else {
+			number(0)
+		}
 		number(int64(len(o.orders)))
 		for _, s := range o.orders {
 			number(s.createdAt)
@@ -65,7 +93,7 @@ func decodeOrigins(data []byte) (origins []origin) {
 		return n
 	}
 	for in.Len() > 0 {
-		o := origin{rank: number(), archive: string(in.Next(int(number())))}
+		o := origin{rank: number(), archive: string(in.Next(int(number()))), isWaiting: number() == 1}
 		for range number() {
 			o.orders = append(o.orders, stored{number(), number(), uint64(number())})
 		}

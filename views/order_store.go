@@ -1,0 +1,110 @@
+package views
+
+import (
+	"context"
+	"slices"
+
+	rows "weir/topology/table"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/store"
+	"weir/views/internal/linkkeys"
+	"weir/views/links"
+	"weir/views/orderlist"
+)
+
+// storedOrders answers lists, links and searches from the store of facts.
+type storedOrders struct {
+	owner   *OrderList
+	facts   *Facts
+	columns *orderlist.Columns
+	keys    linkkeys.Finder
+}
+
+// newStoredOrders makes the store keep the columns for lists and the keys for links. Call it before the store runs.
+func newStoredOrders(owner *OrderList, f *Facts) *storedOrders {
+	s := &storedOrders{owner: owner, facts: f, columns: orderlist.NewColumns(facts.NewSchema())}
+	s.keys.Walk = s.walk
+	f.extra, f.extraOf, f.keysOf, f.changed = s.columns.All(), s.columns.Cells, linkkeys.Of, s.changed
+	return s
+}
+
+func (s *storedOrders) walk(from, to []byte, each func(key []byte) bool) error {
+	snap, err := s.facts.Peek()
+	if err != nil {
+		return err
+	}
+	defer snap.Close()
+	return snap.Keys(from, to, each)
+}
+
+// changed passes the store's changes on to the feeds. With nil, anything may have changed.
+func (s *storedOrders) changed(changes []store.Change) {
+	if changes == nil {
+		s.keys.Reset()
+		s.owner.eachFeed(func(f *LinkFeed) { f.orders.NoteAll() })
+		return
+	}
+	for _, c := range changes {
+		if !slices.EqualFunc(c.OldKeys, c.NewKeys, slices.Equal) {
+			s.keys.Changed(slices.Concat(c.OldKeys, c.NewKeys))
+		}
+	}
+	s.owner.eachFeed(func(f *LinkFeed) {
+		var touched []links.Key
+		for _, c := range changes {
+			touched = touched[:0]
+			for _, key := range slices.Concat(c.OldKeys, c.NewKeys) {
+				touched = append(touched, links.KeyOf(linkkeys.Entity(key)))
+			}
+			f.note(c.ID, touched)
+		}
+		f.orders.Signal()
+	})
+}
+
+// reaches waits briefly for the store to reach offsets in the changelog, and reports whether it did. It doesn't wait
+// for a backlog.
+func (s *storedOrders) reaches(ctx context.Context, offsets []int64) bool {
+	return s.facts.awaitOffsets(ctx, offsets, backlogRecords)
+}
+
+// hurry ends the store's rest if it lacks something that the table shows. It returns the table's offsets.
+func (s *storedOrders) hurry() []int64 {
+	visible := s.owner.orders.Visible()
+	if s.facts.progress.Load().behind(visible) > 0 {
+		signal(s.facts.hurry)
+	}
+	return visible
+}
+
+func (s *storedOrders) list(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
+	source orderlist.Rows, each func(id string, o *rows.Order),
+) (orderlist.Result, error) {
+	isCurrent := s.reaches(ctx, s.owner.orders.Visible())
+	snap, err := s.facts.Peek()
+	if err != nil { // the store is starting
+		return orderlist.Result{Partial: true}, nil
+	}
+	defer snap.Close()
+	r, err := s.columns.List(ctx, snap, f, after, limit, source, each)
+	r.Partial = snap.Partial || !isCurrent
+	return r, err
+}
+
+// links returns the links as they are now, and whether the store has been filled and has no backlog.
+func (s *storedOrders) links() (index *links.Index, complete bool) {
+	p := s.facts.progress.Load()
+	if p.store == nil {
+		return new(links.Index), false
+	}
+	return links.Backed(s.keys.Orders), p.isComplete && p.lag <= backlogRecords
+}
+
+// IsArchived reports whether the archive is known to have an order with the id.
+func (l *OrderList) IsArchived(id string) bool {
+	if l.stored == nil {
+		return false
+	}
+	s := l.stored.facts.progress.Load().store
+	return s != nil && s.IsArchived(id)
+}
