@@ -37,6 +37,7 @@ export const query = params => {
 /**
  * Asks a path now and then every `every` ms, while somebody looks and updates are not held. After a failure it waits at least 5 s.
  * told(answer) hears each answer, told(null, error) each failure. Returns {load: asks at once, end}.
+ * told may return {every} to change the interval.
  */
 export function keepAsking(path, every, told) {
   let timer = 0, stop = null
@@ -46,7 +47,7 @@ export function keepAsking(path, every, told) {
     const mine = stop = new AbortController()
     const [answer, error] = await ask(path, { signal: mine.signal }).then(a => [a, null], e => [null, e])
     if (mine !== stop) return
-    told(answer, error)
+    every = told(answer, error)?.every ?? every
     const wait = error && error.status !== 404 ? Math.max(every, 5000) : every
     if (wait) timer = setTimeout(function due() { document.hidden || paused.value ? timer = setTimeout(due, 1000) : load() }, wait)
   }

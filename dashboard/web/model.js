@@ -45,7 +45,12 @@ const KEPT = { '1m': 48 * 3600e3, '1h': 90 * 86400e3, '1d': 7300 * 86400e3 } // 
 const MAX_BARS = 400
 
 /** The window in which a span of time is best seen: the finest that is kept that long and does not draw more bars than can be told apart. */
-export const windowFor = (from, to, watermark) => Object.keys(STEP).find(w => (to - from) / STEP[w] <= MAX_BARS && watermark - from <= KEPT[w]) ?? '1d'
+export const windowFor = (from, to, watermark, stored) =>
+  Object.keys(STEP).find(w => (to - from) / STEP[w] <= MAX_BARS && isKept(w, from, watermark, stored)) ?? '1d'
+
+/** Reports whether a window can be read at time t. The facts have every hour since `stored`. */
+export const isKept = (window, t, watermark, stored = Infinity) =>
+  watermark - t <= KEPT[window] || (window === '1h' && t >= stored)
 
 /** A time as the address writes it: to the minute, in UTC. */
 export const minuteOf = t => new Date(t).toISOString().slice(0, 16) + 'Z'
@@ -76,7 +81,7 @@ export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0
     if (base.window !== '1d' || !localDays) return base
     return { ...base, start: startOfDay(watermark, 1 - base.ms / DAY), tz: zone() }
   }
-  const window = windowFor(a, b, watermark), step = STEP[window]
+  const window = windowFor(a, b, watermark, orders.stored), step = STEP[window]
   const isLocal = !!(a % step || b % step) && (step === DAY ? localDays : step === HOUR && offset(a) % HOUR !== 0)
   const shift = isLocal ? offset(a) : 0
   const [from, to] = isLocal && step === DAY ? [startOfDay(a), startOfDay(b - 1, 1)]
@@ -110,9 +115,9 @@ export function earlier(range, t) {
  * Whether the earlier period is shown too: not where it would reach past what is kept, nor where it begins before the
  * shop's first order (since; 0: unknown), because every shop has grown since a period that it was open for in part.
  */
-export function hasPrevious(range, watermark, since = 0) {
+export function hasPrevious(range, watermark, since = 0, stored = Infinity) {
   const first = earlier(range, firstOf(range, watermark))
-  return first >= since && watermark - first <= KEPT[range.window === '1d' ? '1d' : '1h']
+  return first >= since && isKept(range.window === '1d' ? '1d' : '1h', first, watermark, stored)
 }
 
 /** As a relative time of the query API. */
@@ -161,7 +166,7 @@ export function queries(range, line) {
 }
 
 /** When a range begins, as bounds wrote it. */
-function beginOf(from, watermark) {
+export function beginOf(from, watermark) {
   if (!from.startsWith('now-')) return Date.parse(from)
   const step = STEP[from.split('/')[1]] ?? 1
   return Math.floor((watermark - parseInt(from.slice(4)) * 1000) / step) * step

@@ -3,7 +3,8 @@
 // a second.
 import { signal, batch, computed, effect } from '@preact/signals'
 import { SIGN_IN, connect } from './live.js'
-import { RANGES, conditions, currencyIn, hasPrevious, minuteOf, rangeIn, rangeOf, spanOf, written } from './model.js'
+import { RANGES, beginOf, conditions, currencyIn, hasPrevious, isKept, minuteOf, rangeIn, rangeOf, spanOf,
+  written } from './model.js'
 import { facts, lastOrder, readFacts, rememberRange, withRange } from './range.js'
 import { startOfDay, zoneBy } from './format.js'
 import { waitingIn } from './flow.js'
@@ -81,7 +82,7 @@ function paint() {
     for (const f of paused.value ? unfilled() : [...Object.values(feeds), ...lists]) {
       if (!f.sub || !f.dirty) continue
       Object.assign(f, { rows: new Map(f.sub.rows), ready: f.sub.ready || f.ready, error: f.sub.error, meta: f.sub.meta, dirty: false })
-      f.converted = f.sub.converted
+      Object.assign(f, { converted: f.sub.converted, warnings: f.sub.warnings })
       if (f.error?.status === 422 && f.filter?.window === 'day' && !f.optional) utcDays.value = askedRange()
       if (f.error?.param === 'from' && !f.optional) readCatalogue() // an import may have moved the watermark by years
     }
@@ -109,8 +110,21 @@ function spend(n) {
   return wait
 }
 
-/** Reports whether a query can only be polled: the largest series, converted money, and windows of a time zone. */
-const isPolled = filter => filter.top || filter.convert || filter.tz
+/** Reports whether a query can only be polled: the largest series, converted money, a zone's windows, or facts. */
+const isPolled = filter => filter.top || filter.convert || filter.tz || filter.source
+
+const startOf = filter => beginOf(filter.from ?? '', watermarkOf(fresh.peek()))
+
+/**
+ * Returns the fields that a query can be filtered by, and its source. The facts stand in for labels that the metric
+ * lacks and for hours that it no longer keeps, unless they begin later than the query.
+ */
+export function sourceFor({ name, labels = [] } = {}, filter, chosen) {
+  const from = startOf(filter), figure = from >= ordersAt().stored && facts.value.figures.find(f => f.name === name)
+  if (!figure) return { fields: labels }
+  const isLive = chosen.every(([label]) => labels.includes(label)) && isKept('1h', from, watermarkOf(fresh.peek()))
+  return { fields: [...labels, ...figure.fields], source: !isLive && 'auto' }
+}
 
 /** Polls a query, and looks like a subscription to it. */
 function polled({ metric, filter, every = ASK_MS }, told) {
@@ -119,15 +133,19 @@ function polled({ metric, filter, every = ASK_MS }, told) {
     if (answer) {
       const { series, meta, converted } = answer.body, rows = series.flatMap(({ points, ...s }) => points.map(p => ({ ...s, ...p })))
       Object.assign(sub, { rows: new Map(rows.entries()), ready: true, error: null, meta, converted })
+      sub.warnings = answer.body.source === 'facts' ? answer.body.warnings ?? [] : null
     } else if (error.status) sub.error = error.problem // that the server is away is told by the connection
     told()
+    // The facts are scanned for each request, so they are asked less often.
+    const isScan = answer && sub.warnings && !sub.meta.partial, isRecent = present() - startOf(filter) < 2 * DAY
+    return { every: !isScan ? every : isRecent ? 30_000 : 600_000 }
   })
   return sub
 }
 
 /**
  * Subscribes to these metrics, and to no others: [{name, metric, filter, interval, except}]. Their rows are then in
- * feeds[name]. The address's filters apply too, except for the label `except` and labels that the metric doesn't have;
+ * feeds[name]. The address's filters apply too, except for the label `except` and labels that no source has;
  * `ignored` lists the latter. Equal subscriptions continue. New ones may wait, because the server limits their rate.
  * With `every`, a metric is polled at that interval instead. An `optional` one may fail without spoiling the page.
  */
@@ -137,8 +155,11 @@ export function follow(list) {
   for (const name of Object.keys(feeds)) delete feeds[name]
   for (const { name, metric, filter, except, interval = 250, every, optional } of list) {
     const m = catalogue.value.metrics.find(m => m.name === metric), chosen = filters.value.filter(([label]) => label !== except)
-    const where = [...filter.where ?? [], ...chosen.filter(([label]) => m?.labels.includes(label))], ignored = [...new Set(chosen.map(([label]) => label).filter(label => !m?.labels.includes(label)))]
-    const asked = where.length ? { ...filter, where: where.map(c => written([c])) } : filter, key = JSON.stringify([metric, asked, interval])
+    const { fields, source } = sourceFor(m, filter, chosen)
+    const where = [...filter.where ?? [], ...chosen.filter(([label]) => fields.includes(label))]
+    const ignored = [...new Set(chosen.map(([label]) => label).filter(label => !fields.includes(label)))]
+    const asked = { ...filter, ...(where.length && { where: where.map(c => written([c])) }), ...(source && { source }) }
+    const key = JSON.stringify([metric, asked, interval])
     const applied = [...new Set(chosen.map(([label]) => label))].filter(label => !ignored.includes(label))
     const same = before[name]?.key === key && (optional || !before[name].error)
     feeds[name] = same ? Object.assign(before[name], { ignored, applied })
@@ -242,13 +263,18 @@ export const openedAt = () => Date.parse(catalogue.value.overview.since ?? '') |
 /** Whether the pages over time compare a range with an earlier one. */
 export function compares(r) {
   const hasNoOrders = !openedAt() && catalogue.value.metrics.some(m => m.name === 'orders')
-  return !hasNoOrders && hasPrevious(r, watermarkOf(fresh.peek()), openedAt())
+  return !hasNoOrders && hasPrevious(r, watermarkOf(fresh.peek()), openedAt(), ordersAt().stored)
 }
 
-/** Returns where the orders are, as model.spanOf takes it. Metrics may reach further back than the stored orders. */
+/**
+ * Returns where the orders are, as model.spanOf takes it. Metrics may reach further back than the facts, which have
+ * all orders since `stored`.
+ */
 export function ordersAt(watermark = watermarkOf(fresh.peek())) {
-  const stored = Date.parse(facts.value?.first_order ?? ''), counted = openedAt()
-  return { first: stored && !(counted && stored - counted > DAY) ? stored : counted, last: lastOrder(watermark) }
+  const oldest = Date.parse(facts.value?.first_order ?? ''), counted = openedAt()
+  const first = oldest && !(counted && oldest - counted > DAY) ? oldest : counted
+  const stored = oldest ? Math.max(Date.parse(facts.value.kept_since ?? '') || 0, oldest > first ? oldest : 0) : Infinity
+  return { first, last: lastOrder(watermark), stored }
 }
 
 /** Returns the name of the range that a page opens with: its own, unless that has too few orders. */

@@ -5,8 +5,9 @@ import { State, Strip, copy } from './parts.js'
 import { Filters, rangeWord } from './controls.js'
 import { tell, useKeys } from './notice.js'
 import {
-  catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, openedAt, range
+  catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, openedAt, range, sourceFor
 } from './store.js'
+import { route, set } from './router.js'
 import { exploreLink, ordersLink } from './links.js'
 import { coverageNote, onlyNote, shop } from './shop.js'
 import * as m from './model.js'
@@ -41,9 +42,9 @@ export function feedList(v) {
 /** Returns the parameters that put money into the page's currency. */
 export const inMoney = v => converts.value ? { convert: true } : v.cur ? { where: [['currency', v.cur]] } : {}
 
-/** Returns the rows of a feed's earlier period, or null if they are unknown or lack rates that the range has. */
+/** Returns the rows of a feed's earlier period, or null if they are unknown or differ in their rates or filters. */
 export function rowsBefore(name) {
-  const feed = feeds[name + 'Before'], missing = one => String(one?.converted?.missing ?? '')
+  const feed = feeds[name + 'Before'], missing = one => String([one?.converted?.missing, one?.ignored])
   return feed?.ready && !feed.error && missing(feed) === missing(feeds[name]) ? feed.rows : null
 }
 
@@ -57,13 +58,13 @@ export function leftOut(name, v, what = 'orders') {
   return onlyNote(v.cur, events(rows.filter(r => r.labels.currency === v.cur)), events(rows), what)
 }
 
-/** Returns the filters that a metric has labels for, with `more`, in the form that links take. */
-function whereOf(metric, more = {}) {
-  const labels = catalogue.value.metrics.find(one => one.name === metric)?.labels ?? [], where = {}
-  for (const [label, value] of filters.value) if (labels.includes(label)) (where[label] ??= []).push(value)
-  return { ...where, ...more }
+/** Describes a figure as links take it, with the filters that apply to it and `more`. */
+function linkTo(v, metric, more, from = v.line.first, to = v.line.end) {
+  const known = catalogue.value.metrics.find(one => one.name === metric), where = {}
+  const { fields, source } = sourceFor(known, v.ask.total, filters.value)
+  for (const [label, value] of filters.value) if (fields.includes(label)) (where[label] ??= []).push(value)
+  return { metric, where: { ...where, ...more }, from, to, source: source ? 'facts' : '' }
 }
-const linkTo = (v, metric, more, from = v.line.first, to = v.line.end) => ({ metric, where: whereOf(metric, more), from, to })
 /** Returns the address of the orders behind a figure: in the whole range, or between `from` and `to`. */
 export const ordersOf = (...of) => ordersLink(linkTo(...of))
 /** Returns the address of a metric in Explore, with the page's range and filters. */
@@ -82,16 +83,20 @@ export function filtersOf(list) {
 /** The strip of a panel that shows these feeds. */
 export function strip(...names) {
   const shown = names.map(n => feeds[n]).filter(Boolean), mark = Date.parse(fresh.value.meta?.watermark ?? '') || Date.now()
+  const warnings = [...new Set(shown.flatMap(f => f.warnings ?? []))].join(' ')
+  if (warnings && fresh.value.state === 'live' && !filtersOf(shown).ignored.length)
+    return html`<div class="strip info" title=${warnings}><${Icon} name="warn" size="14" />
+      <span class="ell">${warnings}</span></div>`
   return html`<${Strip} f=${fresh.value} ...${filtersOf(shown)}
-    since=${Math.max(0, ...shown.map(f => m.countedSince(catalogue.value.metrics, f, mark)))} />`
+    since=${Math.max(0, ...shown.map(f => f.warnings ? 0 : m.countedSince(catalogue.value.metrics, f, mark)))} />`
 }
 
 /** zoom(from, to) goes to a part of the range, zoom() back to where it came from. Escape goes back too. */
 export function useZoom() {
   // Charts count in days of 24 hours, which is an hour off after a clock change.
   const exact = t => range.value.tz && range.value.window === '1d' ? f.startOfDay(t + 12 * 3600e3) : t
-  const zoom = (from, to) => { if (from != null) { if (to - from >= 2 * 60e3) choose({ from: exact(from), to: exact(to) }) } else if (range.value.from) choose({ from: '', to: '' }) }
-  useKeys(range.value.from ? { Escape: () => zoom() } : {})
+  const zoom = (from, to) => { if (from != null) { if (to - from >= 2 * 60e3) choose({ from: exact(from), to: exact(to) }) } else if (range.value.base) choose({ from: '', to: '' }) }
+  useKeys(range.value.base ? { Escape: () => zoom() } : {})
   return zoom
 }
 
@@ -106,13 +111,22 @@ function permalink({ line }) {
 export function PageHead({ title, v }) {
   const [from, until] = m.elapsed(v.line), step = v.line.step
   const zone = step === m.STEP['1d'] && !v.r.tz && f.zone() !== 'UTC' ? 'in UTC days' : f.zoneWord()
-  const before = m.isWeekly(v.r) ? 'a week earlier' : f.span(m.earlier(v.r, from), m.earlier(v.r, until), step)
+  const before = m.isWeekly(v.r) ? 'a week earlier' : v.r.months === 12 ? 'a year earlier'
+    : f.span(m.earlier(v.r, from), m.earlier(v.r, until), step)
   const link = async () => tell(await copy(permalink(v)) ? 'Link copied' : 'Couldn’t copy the link. Copy it from the address bar.')
-  return html`<div class="head"><h1>${title}</h1><p>${f.span(from, until, step)} ${zone}${v.previous && `, compared with ${before}`}${v.r.isCut && '. Earlier days are no longer kept'}</p><span class="sp"></span>
-    ${v.r.from && html`<button class="btn s" onClick=${() => choose({ from: '', to: '' })} title="Shortcut: Esc"><${Icon} name="zoom" size="12" />Back to ${rangeWord(v.r.base).toLowerCase()}</button>`}
+  return html`<div class="head wrap"><h1>${title}</h1><p>${f.span(from, until, step)} ${zone}${v.previous ? `, compared with ${before}` : isYearly() && '. No data for a year earlier'}${v.r.isCut && '. Earlier days are no longer kept'}</p><span class="sp"></span>
+    ${v.r.base && html`<button class="btn s" onClick=${() => choose({ from: '', to: '' })} title="Shortcut: Esc"><${Icon} name="zoom" size="12" />Back to ${rangeWord(v.r.base).toLowerCase()}</button>`}
     <span class="only-s"><${Filters} wrap /></span><span class="only-m hide-s"><${Filters} bare /></span>
-    <${CurrencyPicker} /><button class="btn s hide-s" onClick=${link}><${Icon} name="link" size="12" />Copy link</button></div>`
+    <${ComparePicker} /><${CurrencyPicker} /><button class="btn s hide-s" onClick=${link}><${Icon} name="link" size="12" />Copy link</button></div>`
 }
+
+const isYearly = () => route.value.params.get('compare') === 'year'
+
+const ComparePicker = () => html`<label class="btn s pick"><span class="muted">Compare with</span>
+  <select aria-label="Compare with" value=${isYearly() ? 'year' : ''} onChange=${e => set({ compare: e.target.value }, false)}>
+    <option value="">${m.isWeekly({ ms: range.value.ms, months: m.rangeOf(range.value.name).months })
+      ? 'A week earlier' : 'Previous period'}</option>
+    <option value="year">A year earlier</option></select><${Icon} name="down" size="12" /></label>`
 
 function CurrencyPicker() {
   const { rates, base_currency: base } = shop.value, all = [...new Set([...currencies().keys(), base])].filter(Boolean)
@@ -140,8 +154,9 @@ const sentenceCase = s => s[0].toUpperCase() + s.slice(1)
 
 /** What was looked at, and one way on. */
 export function Empty({ v, what }) {
-  const known = catalogue.value.overview.currencies.length > 0, longer = !v.r.from && m.RANGES[m.RANGES.findIndex(r => r.name === v.r.name) + 1]
-  const action = v.r.from ? html`<button class="btn s" onClick=${() => choose({ from: '', to: '' })}>Back to ${rangeWord(v.r.base).toLowerCase()}</button>` : known && longer && html`<button class="btn s" onClick=${() => choose({ range: longer.name })}>Show ${longer.label.toLowerCase()}</button>`
+  const known = catalogue.value.overview.currencies.length > 0, next = m.RANGES[m.RANGES.findIndex(r => r.name === v.r.name) + 1]
+  const longer = next && (next.ms ? next : m.rangeOf('all'))
+  const action = v.r.base ? html`<button class="btn s" onClick=${() => choose({ from: '', to: '' })}>Back to ${rangeWord(v.r.base).toLowerCase()}</button>` : known && longer && html`<button class="btn s" onClick=${() => choose({ range: longer.name })}>Show ${longer.label.toLowerCase()}</button>`
   if (known && !v.mark) return html`<${State} icon="clock" title="Finding the newest events">This takes up to a minute after an import. The charts will then end at the latest event.<//>`
-  return html`<${State} icon="inbox" title=${`${what} in this range`} action=${action}>${known ? `Time ranges end at the latest processed event, ${f.stamp(v.mark, 0)} ${f.zoneWord()}.` : 'Waiting for the first event. Send events to the orders, payments and shipments topics, or replay a file.'}<//>`
+  return html`<${State} icon="inbox" title=${`${what} in this range`} action=${action}>${known ? `The latest processed event is from ${f.stamp(v.mark, 0)} ${f.zoneWord()}.` : 'Waiting for the first event. Send events to the orders, payments and shipments topics, or replay a file.'}<//>`
 }

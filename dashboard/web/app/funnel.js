@@ -8,14 +8,18 @@ import {
   Count, PageHead, Empty, legend, chartTable, feedList, inMoney, leftOut, ordersOf, rowsBefore, rowsOf, seriesOf, strip,
   useZoom, viewOf
 } from '../time.js'
-import { aged, again, feeds, filters, follow, followAlerts, frames, fresh, overTime, present, unfollow } from '../store.js'
+import { aged, again, feeds, filters, follow, followAlerts, frames, fresh, ordersAt, overTime, present,
+  unfollow } from '../store.js'
 import { comparing } from '../queue.js'
 import { route, set, to } from '../router.js'
 import { entityOf } from '../say.js'
+import { lazy } from '../ui/lazy.js'
 import { useMarks } from './marks.js'
 import { shop } from '../shop.js'
 import * as m from '../model.js'
 import * as f from '../format.js'
+
+const Between = lazy(() => import('../pages/funnel/between.js').then(m => m.Between))
 
 const one = rows => rows?.values().next().value
 const signed = (v, text) => v != null && Math.abs(v) >= 0.0005 ? (v > 0 ? '+' : '−') + text : ''
@@ -72,12 +76,12 @@ function wanted(v) {
 export function Funnel() {
   frames.value // repaint
   const v = viewOf(Date.parse(fresh.peek().meta?.watermark ?? '') || Date.now(), 'series'), list = wanted(v)
-  useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value])])
+  useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value, ordersAt().stored])])
   useEffect(() => unfollow, [])
   const zoom = useZoom(), marks = useMarks()
   return html`<main class=${'main' + (aged.value ? ' aged' : '')} id="main" tabindex="-1"><${PageHead} title="Funnel" v=${v} />
     <div class="grid"><${Stages} v=${v} /><${Times} /></div>
-    <div class="grid"><${Over} v=${v} zoom=${zoom} marks=${marks} /><${Between} v=${v} /></div>
+    <div class="grid"><${Over} v=${v} zoom=${zoom} marks=${marks} /><${Between} /></div>
     <div class="grid">${LEAKS.map(l => html`<${Leak} key=${l.rule} ...${l} />`)}</div></main>`
 }
 
@@ -137,33 +141,21 @@ function Over({ v, zoom, marks }) {
     <//><//>`
 }
 
-const WAITS = [['paid', 'Not paid', 'card'], ['dispatched', 'Paid, not dispatched', 'box'], ['delivered', 'Dispatched, not delivered', 'truck']]
-/** Orders between two stages: on their way, or lost. */
-function Between({ v }) {
-  const steps = stepsOf(v), created = steps[0].count
-  const list = WAITS.map(([stage, word, icon]) => { const i = steps.findIndex(s => s.stage === stage), n = Math.max(0, steps[i - 1].count - steps[i].count); return { word, icon, n, share: created ? n / created : null, value: estimate(n, v) } })
-  return html`<${Panel} id="p-between" title="Between stages" what="right now" height=${272} strip=${strip('funnel')}
-      of=${[feeds.funnel]} table=${() => ({ name: 'between-stages', head: ['Status', { word: 'Orders', r: true, write: x => f.number(x) }, { word: 'Share of created', r: true, write: percent }, { word: `Estimated value (${v.cur})`, r: true, write: (_, row) => f.moneyText(row[4], v.cur, v.exponent) }], rows: list.map(w => [w.word, w.n, w.share, f.major(w.value, v.exponent), w.value]) })}>
-    <${Stateful} feeds=${[feeds.funnel]} retry=${again} empty=${created === 0 && html`<${Empty} v=${v} what="No orders" />`}>
-      <ul class="waits">${list.map(w => html`<li key=${w.word}><${Icon} name=${w.icon} /><span class="col"><span class="ell">${w.word}</span><span class="sm muted">${f.percent(w.share)} % of created</span></span><span class="col r"><b class="b">${f.number(w.n)}</b><span class="sm muted">≈ ${f.moneyText(w.value, v.cur, v.exponent)}</span></span></li>`)}</ul>
-    <//><//>`
-}
-
 // Orders that a rule found stuck. Their alerts end when the order moves on. The rules ship with the product; where one is not in force
 // its list stays empty.
 const LEAKS = [
-  { rule: 'authorized_not_captured', title: 'Authorized, not captured', none: 'No authorized payments are overdue for capture.' },
-  { rule: 'paid_not_shipped', title: 'Paid, not dispatched', none: 'No paid orders are overdue for dispatch.' },
-  { rule: 'shipped_before_paid', title: 'Dispatched before payment', none: 'No unpaid orders were dispatched.' },
+  { rule: 'authorized_not_captured', title: 'Alerts: not captured' },
+  { rule: 'paid_not_shipped', title: 'Alerts: late dispatch' },
+  { rule: 'shipped_before_paid', title: 'Alerts: sent unpaid' },
 ]
 const LEAK_ROWS = 5, LEAK_LIMIT = 100
 
-function Leak({ rule, title, none }) {
+function Leak({ rule, title }) {
   const feed = useRef(null), now = present()
   useEffect(() => { feed.current = followAlerts({ rule, status: ['open', 'acknowledged'], resolved: 'exclude', sort: 'risk', limit: String(LEAK_LIMIT) }, 1000); return () => feed.current.close() }, [])
   const list = feed.current, all = list?.ready ? [...list.rows.values()].sort(comparing('risk')) : [], [box, shown] = useStill(all, a => a.id, LEAK_ROWS)
   const body = list?.error ? html`<${State} icon=${list.error.status === 503 ? 'inbox' : 'warn'} title=${list.error.status === 503 ? 'Alerts aren’t available yet' : 'Couldn’t load alerts'}>${sentenceOf(list.error.detail)} Retrying automatically.<//>`
-    : !list?.ready ? html`<div class="sk c"></div>` : all.length === 0 ? html`<${State} icon="check" title="No affected orders" action=${html`<a class="btn s" href=${to('rules', rule)}>View rule</a>`}>${none}<//>`
+    : !list?.ready ? html`<div class="sk c"></div>` : all.length === 0 ? html`<${State} icon="inbox" title="No open alerts" action=${html`<a class="btn s" href=${to('rules', rule)}>View rule</a>`}>Rules don’t judge imported orders.<//>`
     : html`<ul class="al">${shown.map(a => { const { kind, id } = entityOf(a.entity); return html`<li key=${a.id}><${Severity} of=${a.severity} /><span class="col"><a class="ell plain mono" href=${kind === 'order' ? to('orders', id) : to('fraud', a.id)}>${id}</a><a class="sm muted ell plain" href=${to('fraud', a.id)}>View alert</a></span><span class="col r"><span class="b" title=${f.exact(a.at_risk)}>${a.at_risk ? f.moneyText(a.at_risk.amount, a.at_risk.currency, a.at_risk.exponent) : '–'}</span><span class="sm muted">${f.ago(a.started, now)}</span></span></li>` })}</ul>`
   return html`<${Panel} id=${'p-' + rule} title=${title} what=${all.length ? `${all.length}${all.length === LEAK_LIMIT ? ' or more' : ''} open, highest value first` : ''} height=${272} controls=${all.length > LEAK_ROWS && html`<a class="link sm" href=${'/fraud?rule=' + rule}>View all</a>`}
     table=${all.length > 0 && (() => ({ name: rule, head: ['Order', 'Severity', { word: 'At risk', r: true, write: (_, row) => f.exact(row[5]) }, 'Currency', { word: 'Since', time: true }], rows: all.map(a => [entityOf(a.entity).id, a.severity, a.at_risk && f.major(a.at_risk.amount, a.at_risk.exponent), a.at_risk?.currency, Date.parse(a.started), a.at_risk]) }))}><div ref=${box}>${body}</div><//>`

@@ -14,7 +14,7 @@ import { FunnelPanel, followFunnel } from './funnel.js'
 import { Logins, loginMetrics } from '../pages/overview/logins.js'
 import {
   addFilter, aged, again, converts, dropFilter, feeds, filters, follow, followAlerts, frames, fresh, hasFilter, open,
-  present, state, unfollow
+  ordersAt, present, state, unfollow
 } from '../store.js'
 import { comparing } from '../queue.js'
 import { route, set, to } from '../router.js'
@@ -80,7 +80,7 @@ function look() {
 export function Overview() {
   frames.value // repaint
   const newest = useRef(null), top = topBy(), v = look(), list = wanted(v, top)
-  useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value])])
+  useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value, ordersAt().stored])])
   useEffect(() => {
     newest.current = followAlerts({ status: 'open', resolved: 'exclude', sort: 'newest', limit: '5' }, 500)
     return () => { unfollow(); newest.current.close() }

@@ -30,7 +30,8 @@ export function Tiles({ v }) {
   /** Compares two amounts. No percentage describes a rise from nothing. */
   const change = ([now, was] = []) => {
     if (was == null) return NO_COMPARISON
-    if (was === 0 && now !== 0) return { note: m.isWeekly(v.r) ? 'none a week earlier' : 'none in the period before' }
+    if (was === 0 && now !== 0) return { note: m.isWeekly(v.r) || v.r.months === 12
+      ? 'none ' + line.beforeWord.toLowerCase() : 'none in the period before' }
     const c = was ? (now - was) / Math.abs(was) : 0
     return { delta: { v: c, text: relative(c) } }
   }

@@ -4,6 +4,7 @@ import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { written } from '../../model.js'
+import { facts, lastOrder } from '../../range.js'
 import { sentence } from '../../say.js'
 import { catalogue, fresh } from '../../store.js'
 import { shop } from '../../shop.js'
@@ -44,8 +45,12 @@ export const sales = () =>
 /** Keeps a metric query current, with money in the base currency. It asks nothing if the metric isn't defined. */
 export function useMetric(metric: string | null, params: object, every: number, labels: Labels = {}) {
   const where = Object.entries(labels).map(condition => written([condition]))
-  const search = query({ ...params, where, convert: true })
-  const asked = useAsk(metric && definition(metric) ? `/v1/metrics/${metric}?${search}` : null, { every })
+  // The metrics may no longer have the hours of the last order's day.
+  const source = lastOrder(watermark.value) ? 'auto' : ''
+  const search = query({ ...params, where, convert: true, source })
+  const asked = useAsk(metric && definition(metric) ? `/v1/metrics/${metric}?${search}` : null, {
+    every: source ? 10 * every : every,
+  })
   const answer: api.Answer | null = asked.data
   const points = answer?.series[0]?.points ?? []
   const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
@@ -58,10 +63,13 @@ export function useDay(): Day | null {
   const now = watermark.value
   const recent = useMetric('orders', { window: 'all', from: 'now-48h' }, 30e3)
   const dormant = recent.value === 0
-  const hours = useMetric(dormant ? 'orders' : null, { window: '1h' }, 0)
-  if (!now || (dormant && !hours.answer && !hours.asked.error)) return null
-  const newest = dormant ? hours.points.filter(p => Number(p.value) > 0).at(-1) : undefined
-  const at = newest ? Math.min(now, Date.parse(newest.start)) : now
+  const last = Date.parse(facts.value?.last_order ?? '')
+  // Without the facts, only the hours that the metric still keeps can tell when the last order was placed.
+  const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' }, 0)
+  if (!now || (dormant && !last && !hours.answer && !hours.asked.error)) return null
+  const counted = Date.parse(hours.points.filter(p => Number(p.value) > 0).at(-1)?.start ?? '')
+  const newest = dormant ? last || counted : recent.answer ? 0 : lastOrder(now)
+  const at = newest ? Math.min(now, newest) : now
   const [start, end] = [f.startOfDay(at), f.startOfDay(at, 1)]
   return { start, end, now: Math.min(now, end), past: !!newest || Date.now() - now > HOUR }
 }

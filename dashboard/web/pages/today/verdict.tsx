@@ -109,7 +109,7 @@ function OnlyHistory({ day }: { day: Day }) {
   const from = Math.max(f.startOfDay(openedAt()), f.startOfDay(day.start, -364))
   return (
     <>
-      That is the latest day with data, so this page shows it instead of today.{' '}
+      That is the latest day with orders, so this page shows it instead of today.{' '}
       <a class="link" href={'/overview?' + query({ from: iso(Math.min(from, day.start)), to: iso(day.end) })}>
         See the history
       </a>

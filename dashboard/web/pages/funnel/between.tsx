@@ -1,0 +1,123 @@
+// The orders that are between two stages of the funnel, counted from the stored orders.
+import type * as api from 'weir/api'
+import { query, useAsk } from '../../api.js'
+import * as f from '../../format.js'
+import { h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { written } from '../../model.js'
+import { Asked, Panel, State } from '../../parts.js'
+import { facts } from '../../range.js'
+import { shop } from '../../shop.js'
+import { converts, currency, filters } from '../../store.js'
+import { Count } from '../../time.js'
+
+const WAITS = [
+  { name: 'unpaid', word: 'Not paid', icon: 'card', where: 'paid:false,dispatched:false', needs: ['payments'] },
+  {
+    name: 'unshipped',
+    word: 'Paid, not shipped',
+    icon: 'box',
+    where: 'unshipped:true',
+    needs: ['payments', 'shipments'],
+  },
+  {
+    name: 'owing',
+    word: 'Dispatched, not paid',
+    icon: 'warn',
+    where: 'dispatched:true,paid:false',
+    needs: ['payments', 'shipments'],
+  },
+  {
+    name: 'underway',
+    word: 'Dispatched, not delivered',
+    icon: 'truck',
+    where: 'dispatched:true,delivered:false',
+    needs: ['deliveries'],
+  },
+].map(w => ({ ...w, where: w.name === 'unshipped' ? w.where : w.where + ',created:true,cancelled:false' }))
+
+const RECEIVED =
+  '/v1/facts/orders?' +
+  query({ value: ['dispatches=count(if dispatched:true)', 'deliveries=count(if delivered:true)'] })
+const REFRESH_MS = 120_000
+
+/** Ignores the page's range, because the orders that have waited longest matter most. */
+export function Between() {
+  const { last_order, partial, tables } = facts.value ?? {}
+  const fields = tables?.find(t => t.name === 'orders')?.fields ?? []
+  const where = (filters.value as string[][])
+    .filter(([label]) => fields.some(one => one.name === label))
+    .map(c => written([c]))
+  const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])
+  const path = '/v1/facts/orders?' + query({ value, where, convert: converts.value })
+  const answer = useAsk(last_order ? path : null, { every: REFRESH_MS, version: partial })
+  const received = useAsk(last_order ? RECEIVED : null, { version: partial })
+  const { dispatches, deliveries } = received.data?.rows[0]?.values ?? {}
+  const has: Record<string, boolean> = {
+    payments: shop.value.payments,
+    shipments: dispatches || deliveries,
+    deliveries,
+  }
+  const { rows = [], warnings = [] }: Partial<api.FactRows> = answer.data ?? {}
+  const [code, exponent] = [currency.value, f.exponentOf(currency.value)]
+  const own = rows.find(row => converts.value || row.currency === code)?.values
+  const list = WAITS.map(w => {
+    const n = rows.reduce((sum, row) => sum + Number(row.values[w.name]), 0)
+    const amount = own ? own[w.name + '_value'] : 0
+    return { ...w, n, amount, isPart: n > Number(own?.[w.name] ?? 0), missing: w.needs.find(need => !has[need]) }
+  })
+  const table = () => ({
+    name: 'between-stages',
+    warnings,
+    head: [
+      'Status',
+      { word: 'Orders', r: true },
+      { word: `Value (${code}${converts.value ? '' : ' orders only'})`, r: true },
+    ],
+    rows: list.filter(w => !w.missing).map(w => [w.word, w.n, w.amount && f.major(w.amount, exponent)]),
+  })
+  return (
+    <Panel
+      id="p-between"
+      title="Between stages"
+      what="orders of any date"
+      footer={warnings.join(' ')}
+      of={[{ ready: !!answer.data }]}
+      table={table}
+    >
+      {last_order ? (
+        <Asked of={received.data ? answer : received}>
+          <ul class="waits">
+            {list.map(w => (
+              <li key={w.name}>
+                <Icon name={w.icon} />
+                <span class="ell">{w.word}</span>
+                {w.missing ? (
+                  <span class="sm muted">no {w.missing} received</span>
+                ) : (
+                  <span class="col r">
+                    <b class="b">
+                      <Count
+                        n={w.n}
+                        href={
+                          '/orders?' +
+                          query({ source: 'facts', table: 'orders', where: [...where, ...w.where.split(',')] })
+                        }
+                      />
+                    </b>
+                    <span class="sm muted">
+                      {f.moneyText(w.amount, code, exponent)}
+                      {w.isPart && ` (${code} only)`}
+                    </span>
+                  </span>
+                )}
+              </li>
+            ))}
+          </ul>
+        </Asked>
+      ) : (
+        <State icon="inbox" title={facts.value ? 'No stored orders' : 'Couldn’t load the stored orders'} />
+      )}
+    </Panel>
+  )
+}
