@@ -23,9 +23,13 @@ type example struct {
 }
 
 var examples = map[string]example{
-	"query-metric": {paths: []string{"/v1/metrics/{metric}", "/v1/metrics/by_buyer?where=buyer_name:{buyer}"}},
-	"get-verdict":  {paths: []string{"/v1/orders/o-1/verdict"}},
-	"get-order":    {paths: []string{"/v1/orders/o-1"}},
+	"query-metric": {paths: []string{"/v1/metrics/{metric}", "/v1/metrics/by_buyer?where=buyer_name:{buyer}",
+		"/v1/metrics/gmv?source=facts&where=customer:{customer}", "/v1/metrics/gmv?source=auto&by=customer,buyer_name"}},
+	"query-facts": {paths: []string{"/v1/facts/events?by=type&value=distinct(customer)&where=buyer_name:{buyer}",
+		"/v1/facts/orders?by=customer,buyer_name"}},
+	"propose-metric": {paths: []string{"/v1/metrics/revenue/definition?by=channel"}},
+	"get-verdict":    {paths: []string{"/v1/orders/o-1/verdict"}},
+	"get-order":      {paths: []string{"/v1/orders/o-1"}},
 	"list-orders": {paths: []string{"/v1/orders", "/v1/orders?limit=1", "/v1/orders?q={customer}",
 		"/v1/orders?where=customer_id:{customer}", "/v1/orders?metric=by_buyer&where=buyer_name:{buyer}"}},
 	"decide": {paths: []string{"/v1/decide", "/v1/decide?dry_run=true"},
@@ -190,7 +194,7 @@ var subscriptions = map[string][]string{
 
 // refusedWithMasks matches the requests that are forbidden for masked roles, because their responses can't be masked.
 var refusedWithMasks = regexp.MustCompile(`/v1/dead-letters|/v1/rules/(preview|suggest)|/v1/learning|` +
-	`/v1/models/train|metrics/(by_customer|top_)`)
+	`/v1/models/train|metrics/(by_customer|top_)|by=customer,buyer_name`)
 
 // webhookSecret is shared by all providers. It is hexadecimal because Adyen requires that.
 const webhookSecret = "00112233445566778899aabbccddeeff"

@@ -17,6 +17,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/access"
+	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/checkout"
@@ -124,6 +125,8 @@ type Deps struct {
 
 	Facts         OpenFacts          // nil: only streaming metrics are answered
 	DisputeLimits map[string]float64 // by card brand
+	// ArchivedBefore returns a time after all orders that only the archive has; it may be nil.
+	ArchivedBefore func() event.UnixMilli
 }
 
 const promPattern = "/prometheus/"

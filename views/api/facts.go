@@ -44,7 +44,11 @@ func (s *server) openFacts(ctx context.Context) (*factReader, error) {
 	cached := func(ctx context.Context, q facts.Query) (facts.Result, error) {
 		return s.results.run(ctx, engine, source, q)
 	}
-	return &factReader{&figures.Reader{Source: source, Scan: cached}, engine, release}, nil
+	reader := &figures.Reader{Source: source, Scan: cached, RebuiltAt: int64(s.Orders.Progress().RebuiltAt)}
+	if s.ArchivedBefore != nil {
+		reader.ArchivedBefore = int64(s.ArchivedBefore())
+	}
+	return &factReader{reader, engine, release}, nil
 }
 
 // FactFilter has the parameters that select rows of facts.

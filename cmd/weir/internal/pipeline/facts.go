@@ -4,6 +4,7 @@ package pipeline
 func (w *wiring) serveFacts() {
 	facts := w.tables.Facts
 	w.served.Facts, w.served.DisputeLimits = facts.Source, w.cfg.Shop.LimitsByBrand()
+	w.served.ArchivedBefore = facts.ArchivedBefore
 	if w.deps.Erasures != nil {
 		w.deps.Erasures.AlsoPurge(facts.Purge)
 	}

@@ -55,6 +55,17 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	return err
 }
 
+// checkArchived warns if a query reads one of the shop's text fields from a time when only the archive has orders.
+func (r *Reader) checkArchived(q facts.Query) {
+	for _, c := range r.Source.Schema().Columns[q.Table] {
+		isOwn := c.Personal && c.Name != "customer" && c.Name != "customer_id"
+		if isOwn && q.Period.From < r.ArchivedBefore && slices.Contains(wordsOf(q), c.Name) {
+			r.Warn("The archive keeps no free text, so orders from before %s may lack %s.",
+				date(r.ArchivedBefore, q.Zone), c.Name)
+		}
+	}
+}
+
 // wordsOf returns the fields that a query uses, and the types of events that it selects.
 func wordsOf(q facts.Query) []string {
 	aggregates, conditions := Parts(q)

@@ -10,11 +10,14 @@ import (
 	"weir/views/internal/facts"
 )
 
-// Reader runs the queries of one request on one snapshot, and collects the reasons to doubt their results.
+// Reader runs the queries of one request on one snapshot, and collects the reasons to doubt their results. Results
+// may be shared, so callers must not modify them.
 type Reader struct {
-	Source   facts.Source
-	Scan     func(context.Context, facts.Query) (facts.Result, error) // its results may be shared
-	Warnings []string
+	Source         facts.Source
+	Scan           func(context.Context, facts.Query) (facts.Result, error)
+	RebuiltAt      int64 // when the orders table was rebuilt, or 0
+	ArchivedBefore int64 // only the archive may have older orders
+	Warnings       []string
 }
 
 // Run runs a query and notes its warnings.
@@ -24,6 +27,10 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 		return result, err
 	}
 	err = r.Check(ctx, q)
+	if q.Period.From < r.RebuiltAt {
+		r.Warn("The orders were rebuilt on %s, so older ones may be missing.", date(r.RebuiltAt, q.Zone))
+	}
+	r.checkArchived(q)
 	if c := result.Converted; c != nil && len(c.Missing) > 0 {
 		r.Warn("%s", noRate(c.Missing))
 	}
@@ -73,7 +80,7 @@ func date(at int64, zone *time.Location) string {
 // covers reports whether the snapshot has all orders from the given time on.
 func (r *Reader) covers(from int64) bool {
 	extent := r.Source.Extent()
-	return !extent.Partial && from >= extent.KeptSince
+	return !extent.Partial && from >= max(extent.KeptSince, r.RebuiltAt)
 }
 
 // Parts returns a query's aggregates, and all its conditions, including those of the aggregates.
