@@ -19,6 +19,8 @@ import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
 import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
+import { questions } from './questions.mjs'
+import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
 import { Shop } from './shop.mjs'
 import { storybook } from './storybook.mjs'
@@ -50,5 +52,7 @@ risk(at)
 demo(at)
 hour(at)
 importing(at)
+questions(at)
+reports(at)
 learn(at)
 storybook(at)

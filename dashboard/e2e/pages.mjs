@@ -17,6 +17,8 @@ export async function pages(shop) {
     { name: 'today', path: '/' },
     { name: 'overview', path: '/overview?range=1h' },
     { name: 'funnel', path: '/funnel?range=1h' },
+    { name: 'reports', path: '/reports/sales' },
+    { name: 'reports-customers', path: '/reports/customers' },
     { name: 'monitors', path: '/monitors' },
     { name: 'monitor-new', path: '/monitors/new' },
     { name: 'explore', path: '/explore' },

@@ -16,6 +16,10 @@ export const PAGES = {
     title: 'Overview', icon: 'home', key: 'o', overTime: true, phone: true,
     load: () => import('./overview.js').then(m => m.Overview),
   },
+  '/reports': {
+    title: 'Reports', icon: 'table', key: 's', range: '30d',
+    load: () => import('../pages/reports/reports.js').then(m => m.Reports),
+  },
   '/explore': {
     title: 'Explore', icon: 'zoom', key: 'e', range: '24h',
     load: () => import('../pages/explore/explore.js').then(m => m.Explore),

@@ -1,0 +1,246 @@
+// Fifteen questions of an operations lead, each answered in at most five clicks from the home page. The expected
+// figures are computed here, from the events.
+import { after, before, describe, test } from 'node:test'
+import assert from 'node:assert/strict'
+import { BLACK_FRIDAY, bookshop } from './bookshop.mjs'
+import { open, shows, text, tile } from './browser.mjs'
+import { Shop, until } from './shop.mjs'
+
+const MAX_CLICKS = 5, DAY = 86400e3
+
+const events = bookshop()
+const ofType = type => events.filter(e => e.type === type)
+const [orders, captures, refunds, disputes, parcels] =
+  ['order.created', 'payment.captured', 'payment.refunded', 'payment.disputed', 'shipment.delivered'].map(ofType)
+const withEvent = type => (ids => e => ids.has(e.order_id))(new Set(ofType(type).map(e => e.order_id)))
+const [isPaid, isRefunded, isDeclined, isShipped] =
+  ['payment.captured', 'payment.refunded', 'payment.failed', 'shipment.dispatched'].map(withEvent)
+const orderOf = e => orders.find(o => o.order_id === e.order_id)
+const customerOf = o => o.customer_id ?? o.email_hash
+const lines = orders.filter(isPaid).flatMap(o => o.items.map(item => ({ ...item, order_id: o.order_id })))
+const unshipped = orders.filter(o => isPaid(o) && !isShipped(o) && !isRefunded(o))
+
+const sum = (list, of) => list.reduce((n, e) => n + Math.round(100 * of(e)), 0) / 100
+const totalOf = list => sum(list, o => o.total)
+const valueOf = list => sum(list, line => line.price * line.quantity)
+const salesOf = keep => sum(captures.filter(keep), e => e.amount) - sum(refunds.filter(keep), e => e.amount)
+const between = (from, to) => e => e.time >= from && e.time < to
+const groups = (list, key) => [...new Set(list.map(key))].map(name => [name, list.filter(e => key(e) === name)])
+/** Returns [name, value] for each group, largest first. */
+const ranked = (list, key, value) => groups(list, key).map(([name, own]) => [name, value(own)]).sort((a, b) => b[1] - a[1])
+const customers = groups(orders.filter(customerOf), customerOf).map(([, own]) => own)
+
+const euros = n => n.toLocaleString('en-GB', { style: 'currency', currency: 'EUR' })
+const percent = (share, minimumFractionDigits = 1) =>
+  share.toLocaleString('en-GB', { style: 'percent', minimumFractionDigits })
+const count = list => list.length.toLocaleString('en-GB')
+
+const panel = id => `[aria-labelledby=p-${id}]`
+/** Returns the expression for the first rows of a table: each one's name and one of its columns. */
+const rowsOf = (id, n, column) => `[...document.querySelectorAll('${panel(id)} tbody tr')].slice(0, ${n})
+  .map(row => row.cells[0].textContent + ': ' + row.cells[${column}]?.textContent).join('; ')`
+
+export function questions(at) {
+  describe('an operations lead asks', () => {
+    let shop, page, clicks
+    before(async () => {
+      shop = await Shop.empty()
+      await shop.send(events.map(e => JSON.stringify(e)))
+      await until('the orders are stored, and event time has passed them', async () => {
+        const { rows, partial } = await shop.get('/v1/facts/events?where=type:shipment.delivered')
+        const { meta } = await shop.get('/v1/metrics')
+        return [!partial && rows[0].values.count === parcels.length && meta.watermark > '2026-03', [rows, meta]]
+      })
+      page = await open(at().browser)
+    })
+    after(async () => {
+      await page?.context().close()
+      await shop?.close()
+    })
+
+    const spend = n => assert.ok((clicks += n) <= MAX_CLICKS, `this takes ${clicks} clicks`)
+    const click = (selector, options) => (spend(1), page.click(selector, options))
+    const choose = (menu, label) => (spend(2), page.selectOption(`select[aria-label="${menu}"]`, { label }))
+    const report = async name => {
+      await click('.rail a[title=Reports]')
+      if (name !== 'Sales') await click(`.reports-tabs a:text-is("${name}")`)
+    }
+    const tileIs = (label, want) => shows(page, label, tile(label), want)
+    const tableIs = (id, rows, write, column = 1) => shows(page, 'the table ' + id, rowsOf(id, rows.length, column),
+      rows.map(([name, value]) => `${name}: ${write(value)}`).join('; '))
+    const listed = async link => (await shop.get('/v1' + await page.getAttribute(link, 'href'))).total
+    const question = (name, answer) => test(name, async () => {
+      clicks = 0
+      await page.goto(shop.url)
+      await answer()
+      assert.deepEqual(page.wrong.splice(0), [], 'errors in the browser')
+    })
+
+    question('What did we sell, and by which payment method?', async () => {
+      await report('Sales')
+      await tileIs('Total sales', euros(salesOf(() => true)))
+      await tileIs('Net sales', euros(sum(orders.filter(o => isPaid(o) && !isRefunded(o)),
+        o => o.total - o.breakdown.tax - o.breakdown.shipping)))
+      await tableIs('how', ranked(captures, e => e.method, ([{ method }]) => salesOf(e => e.method === method)), euros)
+      assert.equal(await listed(panel('how') + ' td a'), captures.filter(e => e.method === 'card').length)
+    })
+
+    question('Which carrier is slowest in which region?', async () => {
+      const hours = e => (Date.parse(e.time) - Date.parse(orderOf(e).time)) / 3600e3
+      const median = list => list.map(hours).sort((a, b) => a - b)[list.length >> 1]
+      const [[name, want]] = ranked(parcels, e => `${e.carrier} · ${orderOf(e).region}`, median)
+      await report('Delivery')
+      const row = await shows(page, 'the slowest', rowsOf('slowest', 1, 1), new RegExp(`^${name}: `))
+      const [d, h = 0] = row.match(/\d+/g).map(Number)
+      assert.ok(Math.abs(24 * d + h - want) < 2, `${row}, but the median is ${want} h`) // the page cuts off minutes
+    })
+
+    question('Where do we miss the promised date?', async () => {
+      const onTime = list => list.filter(e => e.time <= orderOf(e).promised_at).length / list.length
+      await report('Delivery')
+      await tileIs('On time', percent(onTime(parcels)))
+      await tableIs('late', ranked(parcels, e => orderOf(e).region, onTime).reverse(), percent)
+    })
+
+    question('How does this month compare with last month, and last year?', async () => {
+      const soFar = month => euros(salesOf(between(month + '-01', month + '-16')))
+      await report('Sales')
+      await choose('Time range', 'This month')
+      await tileIs('Total sales', soFar('2025-12'))
+      await shows(page, 'last month', text('.tile .d a'), soFar('2025-11'))
+      await choose('Compare with', 'A year earlier')
+      await shows(page, 'last year', text('.tile .d a'), soFar('2024-12'))
+    })
+
+    question('Why did sales change?', async () => {
+      await report('Sales')
+      await choose('Time range', 'Last month')
+      await click('button:text("Why did it change?")')
+      await shows(page, 'the cause', text('.why-slices button'), 'Channel: marketplace')
+      await shows(page, 'its effect', text('.why-slices td:last-child'),
+        '+' + euros(salesOf(e => e.time.startsWith('2025-11') && orderOf(e).channel === 'marketplace')))
+    })
+
+    question('What are our best products?', async () => {
+      await report('Products')
+      await tableIs('products', ranked(lines, l => l.name, valueOf).slice(0, 10), euros)
+      await click('th button:text("Units sold")')
+      await tableIs('products', ranked(lines, l => l.name, own => sum(own, l => l.quantity)).slice(0, 3), String, 2)
+    })
+
+    question('How many declined orders were paid after all?', async () => {
+      const declined = orders.filter(isDeclined), recovered = declined.filter(isPaid)
+      await report('Payments')
+      await tileIs('Recovered orders', count(recovered))
+      await tileIs('Recovery rate', percent(recovered.length / declined.length))
+      await tileIs('Recovered sales', euros(totalOf(recovered)))
+    })
+
+    question('What did each seller sell?', async () => {
+      await report('Products')
+      await click('.seg button:text("Seller")')
+      await tableIs('products', ranked(lines, l => l.seller_id, valueOf), euros)
+    })
+
+    question('Who are our best customers?', async () => {
+      const kept = orders.filter(o => customerOf(o) && isPaid(o) && !isRefunded(o))
+      await report('Customers')
+      await tableIs('best', ranked(kept, customerOf, totalOf).slice(0, 5), euros)
+      await tileIs('Lifetime value', euros(totalOf(kept) / customers.filter(own => own.some(isPaid)).length))
+    })
+
+    question('Is our dispute rate near the card networks’ limits?', async () => {
+      const inNovember = list => list.filter(e => e.card && e.time.startsWith('2025-11'))
+      const rates = ranked(inNovember(captures), e => e.card.brand,
+        own => inNovember(disputes).filter(e => e.card.brand === own[0].card.brand).length / own.length)
+        .filter(([, rate]) => rate > 0)
+      const standing = rate => rate > 0.015 ? 'Over' : rate >= 0.75 * 0.015 ? 'Near' : 'Below'
+      assert.ok(rates.some(([brand]) => brand !== 'amex'), 'no brand with a limit has a dispute')
+      await report('Payments')
+      await choose('Time range', 'Last month')
+      await tableIs('disputes', rates, rate => percent(rate, 2))
+      await tableIs('disputes', rates.map(([brand, rate]) =>
+        [brand, brand === 'amex' ? 'Not set' : standing(rate) + ' 1.50%']), String, 4)
+    })
+
+    question('How many customers come back?', async () => {
+      await report('Customers')
+      await tileIs('Customers', count(customers))
+      await tileIs('Returning customers', count(customers.filter(own => own.length > 1)))
+      await shows(page, 'the warning', text(panel('chart') + ' .strip'), /no customer/)
+    })
+
+    question('How do monthly cohorts buy again?', async () => {
+      const inMonth = month => o => o.time.startsWith(month)
+      const cohort = customers.filter(own => inMonth('2025-10')(own[0]))
+      const again = month => cohort.filter(own => own.some(inMonth(month))).length / cohort.length
+      await report('Customers')
+      await tableIs('cohorts', [['Oct 2025', cohort]], count)
+      await tableIs('cohorts', [['Oct 2025', again('2025-11')]], percent, 2)
+      await tableIs('cohorts', [['Oct 2025', again('2025-12')]], percent, 3)
+      assert.equal(await listed('.reports-cohorts td:nth-child(3) a'), cohort.flat().filter(inMonth('2025-11')).length)
+    })
+
+    question('Which products get refunded?', async () => {
+      await report('Products')
+      await click('th button:text("Refund rate")')
+      const rates = ranked(lines, l => l.name, own => valueOf(own.filter(isRefunded)) / valueOf(own))
+      await tableIs('products', rates.slice(0, 5), percent, 4)
+    })
+
+    question('Which paid orders haven’t shipped?', async () => {
+      await report('Delivery')
+      await tileIs('Paid, not shipped', count(unshipped))
+      await tileIs('Value not shipped', euros(totalOf(unshipped)))
+      await click('.tile .v a')
+      await shows(page, 'the orders', `[...document.querySelectorAll('main tbody tr')]
+        .map(row => /o-\\d+/.exec(row.innerText)).sort().join()`, unshipped.map(o => o.order_id).sort().join())
+    })
+
+    question('Which hour of Black Friday was busiest?', async () => {
+      const friday = orders.filter(between('2025-11-28', '2025-11-29'))
+      const [[hour, n]] = ranked(friday, o => o.time.slice(11, 13), own => own.length)
+      await click('.rail a[title=Explore]')
+      await click('.option:has(b:text-is("Orders"))')
+      await choose('Time range', 'Last month')
+      await shows(page, 'November', text('.metric-total > b'), count(orders.filter(between('2025-11', '2025-12'))))
+      const { width } = await page.locator('.band-chart').boundingBox()
+      const share = (BLACK_FRIDAY + DAY / 2 - Date.parse('2025-11-01')) / (30 * DAY)
+      await click('.band-chart', { position: { x: share * width, y: 100 } })
+      await shows(page, 'the busiest hour', text('.metric-peak'), new RegExp(`Highest: ${n}, 28 Nov 2025 ${hour}:00`))
+    })
+
+    // The reports spell out their values, so that one request can answer many.
+    test('each tile equals the figure of the same name', async () => {
+      await page.goto(shop.url + '/reports?range=last-month&where=region:west')
+      for (const name of ['Sales', 'Products', 'Customers', 'Payments', 'Delivery']) {
+        await page.click(`.reports-tabs a:text-is("${name}")`)
+        await page.waitForSelector('.tile .v a')
+        for (const label of await page.locator('.tile .cover[href*="figure="]').allTextContents()) {
+          await page.dispatchEvent(`.tile .cover:text-is("${label}")`, 'click')
+          await shows(page, 'the chart', text('#p-chart'), label)
+          await shows(page, label, text('.metric-total > b'), await page.evaluate(tile(label)))
+        }
+      }
+    })
+
+    question('Today and Funnel start from the last order, and agree with the reports', async () => {
+      const revenue = euros(sum(captures.filter(between('2025-12-15', '2025-12-16')), e => e.amount))
+      await shows(page, 'the verdict', text('h1'), `Revenue was ${revenue} on 15 Dec 2025`)
+      await click('.rail a[title=Funnel]')
+      await shows(page, 'paid and not shipped', text('.waits li:nth-child(2) a'), count(unshipped))
+      assert.equal(await listed('.waits li:nth-child(2) a'), unshipped.length)
+    })
+
+    question('Overview has the hours of an old day, filters every tile, and compares with a year earlier', async () => {
+      await page.goto(shop.url + '/overview?from=2025-11-28T00:00Z&to=2025-11-29T00:00Z&where=channel:web&compare=year')
+      await page.waitForSelector(panel('hours') + ' .heat')
+      const friday = orders.filter(between('2025-11-28', '2025-11-29')).filter(o => o.channel === 'web')
+      await shows(page, 'the funnel', text('.fun .st a'), count(friday))
+      assert.equal(await listed('.fun .st a'), friday.length)
+      await shows(page, 'the heading', text('.head p'), /compared with a year earlier$/)
+      assert.match(await page.textContent('main'), /Orders per hour/)
+      assert.doesNotMatch(await page.textContent('main'), /be filtered|but not by|ouldn’t load/)
+    })
+  })
+}

@@ -1,0 +1,45 @@
+// Reports say what they can't know: here, to a viewer in a shop that sends only bare orders, in two currencies.
+import test from 'node:test'
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { close, open, shows, text, tile } from './browser.mjs'
+import { Shop } from './shop.mjs'
+
+const SECRET = 'a-secret-for-the-viewer-of-this-test-shop'
+
+export function reports(at) {
+  test('reports explain missing data, other currencies and hidden customers', async t => {
+    const shop = await Shop.empty()
+    t.after(() => shop.close())
+    await shop.send(['EUR', 'EUR', 'USD'].map((currency, i) => JSON.stringify({ id: 'e-' + i, type: 'order.created',
+      time: `2026-03-0${i + 1}T10:00:00Z`, order_id: 'o-' + i, customer_id: 'kim', total: '10.00', currency })))
+    await shop.crash()
+    shop.settings.WEIR_ACCESS_TOKENS_FILE = join(shop.folder, 'tokens')
+    writeFileSync(shop.settings.WEIR_ACCESS_TOKENS_FILE, `vic viewer ${SECRET}\n`, { mode: 0o600 })
+    await shop.start()
+
+    const page = await open(at().browser)
+    await page.request.post(shop.url + '/v1/session', { data: { token: SECRET }, headers: { Origin: shop.url } })
+    await page.goto(shop.url + '/reports?from=2026-03-01T00:00Z&to=2026-03-04T00:00Z')
+    await shows(page, 'the order value', tile('Order value'), '€20.00')
+    await shows(page, 'what is missing', text('main'), /received no payments.*USD/)
+    await page.selectOption('select[aria-label=Currency]', 'USD')
+    await shows(page, 'the dollars', tile('Order value'), 'US$10.00')
+
+    const reasons = { Products: /without their items/, Payments: /no captured payments/, Delivery: /no shipments/ }
+    for (const [name, reason] of Object.entries(reasons)) {
+      await page.click(`.reports-tabs a:text-is("${name}")`)
+      await shows(page, name, text('main .state'), reason)
+      assert.equal(await page.locator('.tile').count(), 0)
+    }
+
+    await page.click('.reports-tabs a:text-is("Customers")')
+    await shows(page, 'returning customers', tile('Returning customers'), '1')
+    await shows(page, 'the cohort', text('.reports-cohorts td'), '1')
+    await shows(page, 'best customers', text('[aria-labelledby=p-best] .state'), /^Your role can’t view this/)
+    assert.doesNotMatch(await page.content(), /kim/)
+    page.wrong = page.wrong.filter(line => !/\b403\b/.test(line))
+    await close(page)
+  })
+}

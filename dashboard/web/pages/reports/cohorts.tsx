@@ -1,0 +1,91 @@
+// The share of each month's new customers who ordered again in each later month.
+import * as f from '../../format.js'
+import { h } from '../../html.js'
+import { Asked, Panel } from '../../parts.js'
+import { facts } from '../../range.js'
+import { Behind } from '../../ui/metric/chart.js'
+import type { Filter, View } from '../../ui/metric/view.js'
+import { measureOf } from './measures.js'
+import { fileOf } from './split.js'
+import { Value, ordersOf, useAnswers, valueOf } from './values.js'
+import type { Scope } from './values.js'
+
+const MONTHS = 12
+const SHADES = 3
+const BY = ['first_order_month', 'months_since_first_order']
+const CUSTOMERS = measureOf('customers')
+
+const labelOf = (t: number) => new Date(t + f.offset(t)).toISOString().slice(0, 7)
+
+export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
+  // A filter on orders could match a customer's second order but not the first, which would give shares over 100%.
+  const view: View = {
+    ...scope.view,
+    range: 'all',
+    from: undefined,
+    to: undefined,
+    step: '',
+    compare: 'none',
+    where: [],
+  }
+  const last = Date.parse(facts.value!.last_order!)
+  const span = { from: f.startOfMonth(last, 1 - MONTHS), to: f.startOfMonth(last, 1) }
+  const loaded = useAnswers({ ...scope, view }, span, ask => ask([CUSTOMERS], span, { by: BY.join(), limit: 10_000 }))
+  const { rows = [], warnings = [] } = loaded.data ?? {}
+  const counts = new Map(rows.map(row => [BY.map(field => row.labels[field]).join(), valueOf(CUSTOMERS, row)]))
+  const cohorts = Array.from({ length: MONTHS }, (_, i) => {
+    const start = f.startOfMonth(span.from, i)
+    const [size, ...later] = Array.from({ length: MONTHS - i }, (_, n) => counts.get(`${labelOf(start)},${n}`) ?? 0)
+    return { start, size, shares: later.map(n => n / size) }
+  }).filter(c => c.size)
+  const most = Math.max(...cohorts.flatMap(c => c.shares)) || 1
+  const slice = (start: number, n: number): Filter[] => [
+    [BY[0], labelOf(start)],
+    [BY[1], String(n)],
+  ]
+  const note = 'The range and the filters don’t apply here. The last month of each row may be incomplete.'
+  return (
+    <Panel
+      id="p-cohorts"
+      title="Cohorts"
+      what="share of new customers who ordered again"
+      span={12}
+      of={[{ ready: !!loaded.data }]}
+      footer={[note, ...warnings.filter(w => !said.includes(w))].join(' ')}
+      table={() => fileOf(view, BY, [CUSTOMERS], rows, warnings)}
+    >
+      <Asked of={loaded}>
+        <div class="scroll">
+          <table class="reports-cohorts">
+            <thead>
+              <tr>
+                <th scope="col">First order</th>
+                <th scope="col">Customers</th>
+                {cohorts[0]?.shares.map((_, i) => (
+                  <th scope="col">Month {i + 1}</th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {cohorts.map(({ start, size, shares }) => (
+                <tr key={start}>
+                  <th scope="row">{f.day(start, true, { day: undefined })}</th>
+                  <td class="b">
+                    <Value view={view} of={CUSTOMERS} value={size} span={span} slice={slice(start, 0)} />
+                  </td>
+                  {shares.map((share, i) => (
+                    <td style={{ background: `var(--h${Math.ceil((SHADES * share) / most)})` }}>
+                      <Behind href={share > 0 && ordersOf(view, CUSTOMERS, span, slice(start, i + 1))}>
+                        {f.percent(share)}%
+                      </Behind>
+                    </td>
+                  ))}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      </Asked>
+    </Panel>
+  )
+}

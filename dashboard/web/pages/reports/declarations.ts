@@ -1,0 +1,169 @@
+// What each report shows. Pure.
+import type { Name, Need } from './measures.js'
+
+/** A table of measures, which must all come from one table of facts. */
+export interface Split {
+  id: string
+  title: string
+  /** The fields to choose from, by their headings. */
+  by: Record<string, string>
+  /** The first one sorts the rows. Without it, the table is left out. */
+  columns: Name[]
+  ascending?: boolean
+  /** Uses `!:`, because an equality would be an alternative to the user's filter on the same field. */
+  where?: string
+  span?: number
+  note?: string
+}
+
+export interface Report {
+  title: string
+  /** The chart shows one of them. */
+  tiles: Name[]
+  /** A sum, line by line. */
+  statement?: [sign: string, name: Name][]
+  cohorts?: boolean
+  splits: Split[]
+  /** What to say if the shop doesn't send something. */
+  without: Partial<Record<Need, string>>
+}
+
+const PLACES = { Country: 'country', Region: 'region' }
+
+export const REPORTS: Record<string, Report> = {
+  sales: {
+    title: 'Sales',
+    tiles: ['total_sales', 'net_sales', 'paid_orders', 'aov'],
+    statement: [
+      ['', 'gross_sales'],
+      ['−', 'discounts'],
+      ['−', 'returns'],
+      ['=', 'net_sales'],
+      ['+', 'shipping'],
+      ['+', 'taxes'],
+      ['=', 'total_sales'],
+    ],
+    splits: [
+      {
+        id: 'how',
+        title: 'How people buy',
+        by: { 'Payment method': 'method', Channel: 'channel', Coupon: 'coupon' },
+        columns: ['total_sales', 'paid_orders'],
+      },
+      { id: 'places', title: 'Where they buy', by: PLACES, columns: ['total_sales', 'paid_orders'] },
+    ],
+    without: {
+      payments: 'weir has received no payments, so it can’t tell what was sold. This report shows all orders placed.',
+    },
+  },
+  products: {
+    title: 'Products',
+    tiles: ['product_sales', 'units_sold', 'product_refund_rate'],
+    splits: [
+      {
+        id: 'products',
+        title: 'Best sellers',
+        span: 12,
+        by: { Product: 'product,product_id', Category: 'category', Seller: 'seller_id' },
+        columns: ['product_sales', 'units_sold', 'product_refunds', 'product_refund_rate'],
+        note: 'Refunds don’t name items, so an order’s refunds are split by line amounts.',
+      },
+    ],
+    without: {
+      items: 'Your orders came without their items, so weir doesn’t know which products were sold.',
+      payments: 'weir has received no payments, so this report includes unpaid orders.',
+      refunds: 'weir has received no refunds, so there are no refund rates.',
+    },
+  },
+  customers: {
+    title: 'Customers',
+    tiles: ['customers', 'returning_customers', 'returning_customer_rate', 'lifetime_value'],
+    cohorts: true,
+    splits: [
+      {
+        id: 'best',
+        title: 'Best customers',
+        by: { Customer: 'customer' },
+        columns: ['spent', 'orders'],
+        where: 'customer!:(none)',
+      },
+      {
+        id: 'types',
+        title: 'New and returning',
+        by: { Type: 'customer_type' },
+        columns: ['customers', 'orders', 'spent'],
+        where: 'customer!:(none)',
+        note: 'A customer who placed both a first and a later order in this range is in both rows.',
+      },
+    ],
+    without: {
+      customers: 'Your stored orders have no customer id or email, so weir can’t tell who came back.',
+      payments: 'weir has received no payments, so there is no lifetime value.',
+    },
+  },
+  payments: {
+    title: 'Payments',
+    tiles: ['revenue', 'declined_orders', 'recovered_orders', 'recovery_rate', 'recovered_sales'],
+    splits: [
+      {
+        id: 'disputes',
+        title: 'Disputes',
+        span: 12,
+        by: { 'Card brand': 'card_brand' },
+        columns: ['dispute_rate', 'disputes_opened', 'payments_captured'],
+        note: 'Card networks judge each calendar month. Set the limits in your contract as shop.dispute_limits.',
+      },
+      {
+        id: 'methods',
+        title: 'Payments',
+        by: { Method: 'method', Country: 'country' },
+        columns: ['revenue', 'payments_captured', 'payment_success_rate'],
+      },
+      {
+        id: 'declines',
+        title: 'Declines',
+        by: { Reason: 'decline_reason', Code: 'decline_code', Method: 'method' },
+        columns: ['payments_failed'],
+      },
+    ],
+    without: {
+      payments: 'weir has received no captured payments. Connect your payment provider, or import its export.',
+      declines: 'weir has received no declined payments, so there is no recovery rate.',
+      disputes: 'weir has received no disputes, so there is no dispute rate.',
+    },
+  },
+  delivery: {
+    title: 'Delivery',
+    tiles: ['unshipped_orders', 'unshipped_value', 'time_to_ship', 'time_to_deliver', 'on_time_rate'],
+    splits: [
+      {
+        id: 'slowest',
+        title: 'Slowest deliveries',
+        by: { 'Carrier and region': 'carrier,region', Carrier: 'carrier' },
+        columns: ['time_to_deliver', 'deliveries'],
+      },
+      {
+        id: 'late',
+        title: 'Promised dates',
+        by: { Region: 'region', Country: 'country', Carrier: 'carrier' },
+        columns: ['on_time_rate', 'late_deliveries'],
+        ascending: true,
+      },
+      {
+        id: 'waiting',
+        title: 'Waiting longest',
+        span: 12,
+        by: { Order: 'order_id' },
+        columns: ['unshipped_since', 'unshipped_value'],
+        ascending: true,
+        where: 'unshipped!:false',
+        note: 'Paid and not shipped, whenever they were ordered.',
+      },
+    ],
+    without: {
+      shipments: 'weir has received no shipments, so it can’t tell which orders are still waiting.',
+      payments: 'weir has received no payments, so it can’t tell which orders are ready to ship.',
+      deliveries: 'weir has received no deliveries, so there are no delivery times.',
+    },
+  },
+}

@@ -1,0 +1,182 @@
+// Draws any of the declared reports: tiles, a chart of the chosen tile, and tables.
+import { query } from '../../api.js'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Asked, State } from '../../parts.js'
+import { facts } from '../../range.js'
+import { go, route, set, to } from '../../router.js'
+import { lazy } from '../../ui/lazy.js'
+import { MetricChart, Warnings } from '../../ui/metric/chart.js'
+import { Controls, addressWith, zoom } from '../../ui/metric/controls.js'
+import { iso, pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
+import type { Catalogue, Figures } from '../../ui/metric/load.js'
+import { periodOf } from '../../ui/metric/period.js'
+import { viewIn, whereParam } from '../../ui/metric/view.js'
+import type { Filter, Metric } from '../../ui/metric/view.js'
+import { REPORTS } from './declarations.js'
+import type { Report } from './declarations.js'
+import { NEEDS, available } from './measures.js'
+import type { Has, Measure, Need } from './measures.js'
+import { Statement, Tile, useTotals } from './totals.js'
+import type { Scope } from './values.js'
+
+const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
+const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
+const Why = lazy(() => import('../../ui/metric/why.js').then(m => m.Why))
+
+const SHARED = ['range', 'from', 'to', 'compare', 'where', 'tz']
+const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(need => need.join('=')) })
+
+/** Returns an address with this page's range, comparison and filters. */
+function carry(path: string, changes = {}) {
+  const search = query({
+    ...Object.fromEntries(SHARED.map(name => [name, route.value.params.getAll(name)])),
+    ...changes,
+  })
+  return path + (search && '?' + search)
+}
+
+const Nothing = ({ title, children }: { title: string; children: string }) => (
+  <section class="panel pad">
+    <State icon="inbox" title={title} height={240}>
+      {children}
+    </State>
+  </section>
+)
+
+export function Reports({ id }: { id?: string }) {
+  const name = id || 'sales'
+  const answer = useCatalogue()
+  const received = useFacts(facts.value?.last_order ? RECEIVED : null, { from: 0, to: Infinity })
+  const has: Has = need =>
+    need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
+  return (
+    <main class="main reports" id="main" tabIndex={-1}>
+      <div class="head">
+        <h1>Reports</h1>
+      </div>
+      <nav class="reports-tabs" aria-label="Reports">
+        {Object.entries(REPORTS).map(([key, { title }]) => (
+          <a href={carry(to('reports', key))} aria-current={key === name ? 'page' : undefined} data-stay>
+            {title}
+          </a>
+        ))}
+      </nav>
+      {!Object.keys(REPORTS).includes(name) ? (
+        <Nothing title="This report doesn’t exist">Choose one of those above.</Nothing>
+      ) : !facts.value ? (
+        <Nothing title="Couldn’t load the stored orders">Retrying automatically.</Nothing>
+      ) : !facts.value.last_order || !facts.value.figures.length ? (
+        <Nothing title={facts.value.partial ? 'Loading the orders' : 'No orders yet'}>
+          Reports appear as soon as weir has your orders.
+        </Nothing>
+      ) : (
+        <Asked of={answer.data ? received : answer} height={300}>
+          {answer.data && received.data && <One key={name} report={REPORTS[name]} catalogue={answer.data} has={has} />}
+        </Asked>
+      )}
+    </main>
+  )
+}
+
+/** Returns a figure that stands for the whole report. It has money, and only the fields that every table has. */
+function commonFigure(catalogue: Catalogue): Metric {
+  const [first, ...others] = facts.value!.tables.map(table => table.fields.map(field => field.name))
+  const fields = first.filter(name => others.every(names => names.includes(name)))
+  return { ...catalogue.metrics.find(m => m.factsOnly)!, unit: 'money', fields }
+}
+
+function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue; has: Has }) {
+  const view = viewIn(commonFigure(catalogue), pageParams())
+  const scope = { view, catalogue, has }
+  const tiles = available(report.tiles, has)
+  const lines = has('payments') ? report.statement : undefined
+  const totals = useTotals(
+    scope,
+    available([...new Set([...report.tiles, ...(lines ?? []).map(line => line[1])])], has),
+  )
+  const missing = Object.entries(report.without).flatMap(([need, text]) => (has(need as Need) ? [] : text))
+  if (!tiles.length) return <Nothing title="No data for this report">{missing[0]}</Nothing>
+
+  const charted = tiles.filter(m => !m.allTime && catalogue.metrics.some(one => one.name === m.name))
+  const current = charted.find(m => m.name === route.value.params.get('figure')) ?? charted[0]
+  const hrefOf = (m: Measure) =>
+    m.allTime ? carry(to('explore', m.name), { range: 'all', from: '', to: '' }) : addressWith({ figure: m.name })
+  const said = totals.data?.warnings ?? []
+  return (
+    <>
+      <Controls view={view} period={periodOf(view, watermarkOf(catalogue, view))} catalogue={catalogue} />
+      <Warnings of={current ? missing : [...missing, ...said]} />
+      <Asked of={totals.error ? totals : { data: true }}>
+        <div class="reports-tiles">
+          {tiles.map(m => (
+            <Tile key={m.name} view={view} of={m} totals={totals} href={hrefOf(m)} isCurrent={m === current} />
+          ))}
+        </div>
+      </Asked>
+      <div class="grid">
+        {current && <Chart scope={scope} of={current} span={lines ? 8 : 12} warnings={said} />}
+        {lines && <Statement scope={scope} lines={lines} totals={totals} />}
+        {report.cohorts && <Cohorts scope={scope} said={said} />}
+        {report.splits
+          .filter(split => available([split.columns[0]], has).length)
+          .map(split => (
+            <SplitTable key={split.id} scope={scope} split={split} said={said} />
+          ))}
+      </div>
+    </>
+  )
+}
+
+function Chart({ scope, of, span, warnings }: { scope: Scope; of: Measure; span: number; warnings: string[] }) {
+  // The stream may reach further back than the facts, or estimate, and would then disagree with the tile.
+  const metric = { ...scope.catalogue.metrics.find(m => m.name === of.name)!, factsOnly: true }
+  const view = viewIn(metric, pageParams())
+  const explore = (changes = {}) =>
+    carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
+  const footer = (
+    <>
+      <span class="sp">{metric.description}</span>
+      <a class="link nw" href={explore()}>
+        Open in Explore
+      </a>
+    </>
+  )
+  const period = periodOf(view, watermarkOf(scope.catalogue, view))
+  const isAsked = route.value.params.has('why')
+  const button = ({ earlier }: Figures) =>
+    earlier &&
+    !['distinct', 'quantiles'].includes(metric.kind) && (
+      <button class="btn s" aria-expanded={isAsked} onClick={() => set({ why: isAsked ? '' : '1' })}>
+        Why did it change?
+      </button>
+    )
+  const why = (chart: Figures) => {
+    if (!isAsked || !period || !button(chart)) return null
+    const params = query({
+      from: iso(period.from),
+      to: iso(period.to),
+      before_from: iso(chart.earlier!.from),
+      before_to: iso(chart.earlier!.to),
+      where: whereParam(view.where),
+      tz: f.zone(),
+    })
+    const narrow = (...slice: Filter) =>
+      go(explore({ where: whereParam([...view.where.filter(w => w[0] !== slice[0]), slice]) }), false)
+    return <Why figure={of.name} params={new URLSearchParams(params)} onSlice={narrow} />
+  }
+  return (
+    <MetricChart
+      id="p-chart"
+      title={of.title}
+      view={view}
+      catalogue={scope.catalogue}
+      span={span}
+      note={warnings}
+      footer={footer}
+      onPick={zoom}
+      beside={button}
+      above={why}
+    />
+  )
+}

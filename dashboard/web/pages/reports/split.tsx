@@ -1,0 +1,161 @@
+// A report's table: several measures by a field that the user can choose.
+import { useState } from 'preact/hooks'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { conditions } from '../../model.js'
+import { Asked, Panel, State } from '../../parts.js'
+import { facts } from '../../range.js'
+import { route, set } from '../../router.js'
+import { Behind } from '../../ui/metric/chart.js'
+import { valueWord } from '../../ui/metric/view.js'
+import type { Filter, View } from '../../ui/metric/view.js'
+import { Bar, Sortable, sorted } from '../../ui/sortable.js'
+import type { Column } from '../../ui/sortable.js'
+import type { Split } from './declarations.js'
+import { available } from './measures.js'
+import type { Measure } from './measures.js'
+import { Value, currencyOf, ordersOf, useAnswers, valueOf } from './values.js'
+import type { Row, Scope, Span } from './values.js'
+
+const FIRST_ROWS = 10
+const MAX_ROWS = 500
+/** A dispute rate is near its limit from this share of it. */
+const NEAR = 0.75
+
+const limitOf = (row: Row): number | undefined =>
+  new Map(Object.entries(facts.value?.dispute_limits ?? {})).get(row.labels.card_brand)
+
+const LIMIT: Column<Row> = {
+  name: 'limit',
+  word: 'Limit',
+  value: limitOf,
+  cell(row) {
+    const [limit, rate] = [limitOf(row), row.values.dispute_rate]
+    if (!limit || rate == null) return <span class="muted">{limit ? f.percent(limit, 2) + '%' : 'Not set'}</span>
+    const used = Number(rate) / limit
+    const [tone, word] =
+      used >= 1 ? ['bad', used > 1 ? 'Over' : 'At'] : used >= NEAR ? ['warn', 'Near'] : ['good', 'Below']
+    return <span class={'pill ' + tone}>{`${word} ${f.percent(limit, 2)}%`}</span>
+  },
+}
+
+function columnsOf(
+  view: View,
+  word: string,
+  by: string[],
+  measures: Measure[],
+  rows: Row[],
+  span: Span,
+): Column<Row>[] {
+  const [first] = measures
+  const slice = (row: Row) => by.map((field): Filter => [field, row.labels[field]])
+  // The id only keeps products of the same name apart.
+  const nameOf = (row: Row) =>
+    by
+      .filter(field => field !== 'product_id')
+      .map(field => valueWord(row.labels[field]))
+      .join(' · ')
+  const size = (row: Row) => (first.unit === 'time' ? 0 : Math.max(0, valueOf(first, row) ?? 0))
+  const most = Math.max(...rows.map(size))
+  const name = (row: Row) => (
+    <Behind href={ordersOf(view, first, span, slice(row))}>
+      {most > 0 && <Bar share={size(row) / most} />}
+      <bdi title={row.labels.product_id}>{nameOf(row)}</bdi>
+    </Behind>
+  )
+  return [
+    { name: by[0], word, text: true, value: nameOf, cell: name },
+    ...measures.map((m, i): Column<Row> => ({
+      name: m.name,
+      word: m.title,
+      minor: i > 0 && i < measures.length - 1,
+      value: row => valueOf(m, row),
+      cell: row => (
+        <span class={i ? '' : 'b'}>
+          <Value view={view} of={m} value={valueOf(m, row)} span={span} slice={slice(row)} />
+        </span>
+      ),
+    })),
+    ...(first.name === 'dispute_rate' ? [LIMIT] : []),
+  ]
+}
+
+/** Returns rows in the form that Panel saves as CSV. Money is in major units there. */
+export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[], warnings: string[]) {
+  const { currency, exponent } = currencyOf(view)
+  const units: Record<string, string> = { money: ` (${currency})`, seconds: ' (seconds)' }
+  const cell = (m: Measure, value: number | null) => (value && m.unit === 'money' ? f.major(value, exponent) : value)
+  return {
+    name: [measures[0].name, ...by].join('-'),
+    warnings,
+    head: [...by, ...measures.map(m => ({ word: m.title + (units[m.unit] ?? ''), r: true, time: m.unit === 'time' }))],
+    rows: rows.map(row => [...by.map(field => row.labels[field]), ...measures.map(m => cell(m, valueOf(m, row)))]),
+  }
+}
+
+/** `said` has the warnings that the page already shows. */
+export function SplitTable({ scope, split, said }: { scope: Scope; split: Split; said: string[] }) {
+  const choices = Object.entries(split.by)
+  const [word, fields] = choices.find(([, fields]) => fields === route.value.params.get(split.id)) ?? choices[0]
+  const by = fields.split(',')
+  const measures = available(split.columns, scope.has)
+  const view = {
+    ...scope.view,
+    compare: 'none',
+    where: [...scope.view.where, ...(conditions(split.where) as Filter[])],
+  }
+  const usual = (split.ascending ? '' : '-') + measures[0].name
+  const [chosen, setSort] = useState('')
+  const sort = ['limit', by[0], ...measures.map(m => m.name)].includes(chosen.replace('-', '')) ? chosen : usual
+  const [limit, setLimit] = useState(FIRST_ROWS)
+  // The server sorts too, because it may have more rows than it returns.
+  const asked = { by: fields, sort: sort.endsWith('limit') ? usual : sort, limit: MAX_ROWS }
+  const loaded = useAnswers({ ...scope, view }, [asked, measures], (ask, period) => ask(measures, period, asked))
+  const { data } = loaded
+  const rows = data?.rows.filter(row => measures.some(m => valueOf(m, row))) ?? []
+  const columns = data ? columnsOf(view, word, by, measures, rows, data.period) : []
+  const warnings = data?.warnings ?? []
+  const choice = choices.length > 1 && (
+    <div class="seg s" role="group" aria-label={split.title + ', by'}>
+      {choices.map(([word, value]) => (
+        <button aria-pressed={value === fields} onClick={() => set({ [split.id]: value })}>
+          {word}
+        </button>
+      ))}
+    </div>
+  )
+  return (
+    <Panel
+      id={'p-' + split.id}
+      title={split.title}
+      span={split.span ?? 6}
+      controls={choice}
+      of={[{ ready: !!data }]}
+      footer={[split.note, ...warnings.filter(w => !said.includes(w))].join(' ').trim()}
+      table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}
+    >
+      <Asked of={loaded}>
+        {rows.length ? (
+          <>
+            <Sortable
+              key={fields}
+              columns={columns}
+              rows={rows}
+              keyOf={row => JSON.stringify(row.labels)}
+              limit={limit}
+              sort={sort}
+              onSort={setSort}
+            />
+            {rows.length > limit && (
+              <button class="btn s metric-more" onClick={() => setLimit(MAX_ROWS)}>
+                Show {rows.length - limit} more
+              </button>
+            )}
+          </>
+        ) : (
+          <State icon="inbox" title={measures[0].allTime ? 'No such orders' : 'None in this range'} height={120} />
+        )}
+      </Asked>
+    </Panel>
+  )
+}
