@@ -1,0 +1,136 @@
+package views_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"weir/processors/orders"
+	"weir/topology"
+	"weir/topology/table"
+	"weir/views"
+	"weir/views/internal/facts"
+)
+
+func soldTo(id, customer string) row {
+	data, err := (&table.Order{Created: true, CreatedAtMs: noon.UnixMilli(), CustomerId: customer}).MarshalVT()
+	if err != nil {
+		panic(err)
+	}
+	return row{topology.TableOrders, id, -1, data}
+}
+
+func archivedAs(r row) row {
+	return row{topology.Archive, fmt.Sprint(noon.UnixMilli(), "/", r.key), -1, r.value}
+}
+
+func tombstoneOf(id string) row { return row{topology.TableOrders, id, -1, nil} }
+
+// storedFacts lists the orders as id=customer, or says why it can't.
+func storedFacts(t *testing.T, v *views.Views) string {
+	snap, err := v.Facts.Snapshot(t.Context())
+	if err != nil {
+		return err.Error()
+	}
+	defer snap.Close()
+	var all []string
+	err = snap.Scan(t.Context(), facts.Read{Columns: []string{facts.OrderID, "customer"}}, func(b *facts.Block) error {
+		id, customer := &b.Vectors[0], &b.Vectors[1]
+		for _, i := range b.Rows {
+			all = append(all, fmt.Sprintf("%s=%s", id.Entry(id.Codes[i]), customer.Entry(customer.Codes[i])))
+		}
+		return nil
+	})
+	if slices.Sort(all); err != nil || snap.Extent().Partial {
+		return "partial"
+	}
+	return strings.Join(all, " ")
+}
+
+func awaitFacts(t *testing.T, v *views.Views, want string) {
+	t.Helper()
+	until(t, fmt.Sprintf("the facts %.60s", want), func() bool { return storedFacts(t, v) == want })
+}
+
+func TestFactsFollowTheTableAndTheArchive(t *testing.T) {
+	t.Parallel()
+	k, dir := startKafka(t), t.TempDir()
+	k.createTables()
+	k.write(soldTo("a", "ann"), soldTo("b", "bob"), row{topology.TableOrders, "corrupt", -1, []byte{255}})
+	v, _, stop := k.open(dir)
+	awaitFacts(t, v, "a=ann b=bob")
+
+	k.create(topology.Archive)
+	k.write(tombstoneOf("a"), archivedAs(soldTo("a", "")), archivedAs(soldTo("b", "")))
+	awaitFacts(t, v, "a= b=bob")
+	k.write(tombstoneOf("b"))
+	awaitFacts(t, v, "a= b=")
+
+	stop()
+	key, gap := orders.ArchiveGap(1234)
+	k.write(soldTo("c", "cy"), archivedAs(tombstoneOf("a")), row{topology.Archive, key, 0, gap})
+	v, _, _ = k.open(dir)
+	awaitFacts(t, v, "b= c=cy")
+	snap, err := v.Facts.Peek()
+	if err != nil || snap.KeptSince != 1234 || v.Facts.Status().Rebuilds != 0 {
+		t.Fatalf("after a restart: %+v, %+v, %v", snap, v.Facts.Status(), err)
+	}
+	snap.Close()
+
+	k.write(archivedAs(soldTo("b", "forgotten")))
+	until(t, "the purge", func() bool { return v.Facts.Purge("request-1") })
+	if got := storedFacts(t, v); got != "b=forgotten c=cy" {
+		t.Errorf("the purge didn't catch up first: %s", got)
+	}
+}
+
+func TestFactsHaveWhatTheTableShows(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	v, _, _ := k.open(t.TempDir())
+	until(t, "the tables", func() bool { ok, _ := v.Ready(); return ok })
+	for _, customer := range strings.Fields("ann bob cy dee eve") {
+		before := v.Orders.Visible()
+		k.write(soldTo("a", customer))
+		until(t, "the row", func() bool { return !slices.Equal(before, v.Orders.Visible()) })
+		if got := storedFacts(t, v); got != "a="+customer && got != "partial" {
+			t.Errorf("the table has %s, but the facts are %s", customer, got)
+		}
+	}
+}
+
+func TestFactsAreRebuiltAfterDamageAndForANewTopic(t *testing.T) {
+	t.Parallel()
+	k, dir := startKafka(t), t.TempDir()
+	k.createTables()
+	var rows []row
+	var want []string
+	for id := 1000; id < 6000; id++ {
+		rows, want = append(rows, soldTo(fmt.Sprint(id), "ann")), append(want, fmt.Sprint(id, "=ann"))
+	}
+	k.write(rows...)
+	v, _, _ := k.open(dir)
+	awaitFacts(t, v, strings.Join(want, " "))
+
+	files, _ := filepath.Glob(filepath.Join(dir, "facts", "orders-*"))
+	if err := os.Truncate(files[0], 0); err != nil {
+		t.Fatal(err)
+	}
+	awaitFacts(t, v, strings.Join(want, " "))
+
+	topic := k.names.In(topology.TableOrders)
+	if _, err := kadm.NewClient(k.cl).DeleteTopic(t.Context(), topic); err != nil {
+		t.Fatal(err)
+	}
+	k.create(topology.TableOrders)
+	awaitFacts(t, v, "")
+	if got := v.Facts.Status(); got.Rebuilds != 2 {
+		t.Errorf("status %+v, want two rebuilds", got)
+	}
+}
