@@ -163,10 +163,11 @@ func (f *Facts) ArchivedBefore() event.UnixMilli { return f.progress.Load().tabl
 
 // FactsStatus describes the store of facts.
 type FactsStatus struct {
-	store.Stats
-	Complete   bool // it has caught up since it was opened or emptied
-	LagRecords int64
-	Rebuilds   int64 // since the server started
+	Complete     bool // it has caught up since it was opened or emptied
+	LagRecords   int64
+	Orders       int
+	SegmentBytes int64
+	Rebuilds     int64 // since the server started
 }
 
 // Status returns the store's size and progress.
@@ -174,7 +175,8 @@ func (f *Facts) Status() FactsStatus {
 	p := f.progress.Load()
 	s := FactsStatus{Complete: p.isComplete, Rebuilds: f.rebuilds.Load()}
 	if p.store != nil {
-		s.Stats, s.LagRecords = p.store.Stats(), max(p.lag, p.behind(f.orders.Visible()))
+		stats := p.store.Stats()
+		s.Orders, s.SegmentBytes, s.LagRecords = stats.Orders, stats.Bytes, max(p.lag, p.behind(f.orders.Visible()))
 	}
 	return s
 }

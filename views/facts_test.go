@@ -115,7 +115,7 @@ func TestFactsAreRebuiltAfterDamageAndForANewTopic(t *testing.T) {
 		rows, want = append(rows, soldTo(fmt.Sprint(id), "ann")), append(want, fmt.Sprint(id, "=ann"))
 	}
 	k.write(rows...)
-	v, _, _ := k.open(dir)
+	v, _, stop := k.open(dir)
 	awaitFacts(t, v, strings.Join(want, " "))
 
 	files, _ := filepath.Glob(filepath.Join(dir, "facts", "orders-*"))
@@ -124,13 +124,15 @@ func TestFactsAreRebuiltAfterDamageAndForANewTopic(t *testing.T) {
 	}
 	awaitFacts(t, v, strings.Join(want, " "))
 
+	stop()
 	topic := k.names.In(topology.TableOrders)
 	if _, err := kadm.NewClient(k.cl).DeleteTopic(t.Context(), topic); err != nil {
 		t.Fatal(err)
 	}
 	k.create(topology.TableOrders)
+	v, _, _ = k.open(dir)
 	awaitFacts(t, v, "")
-	if got := v.Facts.Status(); got.Rebuilds != 2 {
-		t.Errorf("status %+v, want two rebuilds", got)
+	if got := v.Facts.Status(); got.Rebuilds != 1 {
+		t.Errorf("status %+v, want one rebuild", got)
 	}
 }

@@ -61,6 +61,7 @@ var procedures = map[string]string{
 	"runbook: WeirProviderSilent":       "TestSilence TestReplayReadsWebhooks",
 	"runbook: WeirRuleShareJumped":      "TestRunbookForRulesAndWebhooks TestJumpsAreLoggedOnceAndExported",
 	"runbook: WeirRowsDamaged":          "TestRunbookForDamagedFolders TestDamagedRowsCostOnlyThemselves",
+	"runbook: WeirFactsIncomplete":      "TestFactsAreRebuiltAfterDamageAndForANewTopic",
 	"runbook: WeirSinkFails":            "TestRunbookForSinks",
 	"runbook: WeirSinkSkipsRows":        "TestRunbookForSinks",
 	"runbook: WeirAuditRecordsUnstored": "TestWithoutKafkaRecordsGoToTheProcessLog",

@@ -144,6 +144,18 @@ tests:
           - {labels: '{alertname="WeirWebhooksBehind"}', value: 1}
           - {labels: '{alertname="WeirWebhooksFail"}', value: 1}
 
+  - name: a store of facts that catches up, and one that doesn't
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x60'}
+      - {series: 'weir_facts_complete{instance="s"}', values: '0x10 1x50'}
+      - {series: 'weir_facts_complete{instance="t"}', values: '0x60'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="WeirFactsIncomplete"}', value: 1}
+
   - name: a shop that is down, then refuses a hold, and then no leader
     interval: 1m
     input_series:

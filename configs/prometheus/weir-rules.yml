@@ -141,6 +141,15 @@ groups:
           description: 'They are missing from its responses. Its log lists them.'
           runbook: 'docs/runbook.md#weirrowsdamaged'
 
+      - alert: WeirFactsIncomplete
+        expr: weir_facts_complete == 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The store of facts on {{ $labels.instance }} is incomplete'
+          description: 'Lists of orders, reports and questions are partial until it has caught up.'
+          runbook: 'docs/runbook.md#weirfactsincomplete'
+
       - alert: WeirSinkFails
         expr: sum by (instance) (increase(weir_sink_failures_total[15m])) > 0
         for: 20m # a single failure keeps the expression true for 15m

@@ -34,8 +34,18 @@ type Status struct {
 	Unjudged   []Unjudged       `json:"unjudged,omitempty" doc:"why fraud rules don't judge fresh events"`
 	Rules      *RulesStatus     `json:"rules,omitempty" doc:"the rule revision that this server uses; absent if rules are off"`
 	Tasks      []TaskStatus     `json:"tasks,omitempty" doc:"the background tasks of this view server"`
+	Facts      *FactsStatus     `json:"facts,omitempty" doc:"the store of facts of this view server"`
 	Version    string           `json:"version"`
 	Time       time.Time        `json:"time"`
+}
+
+// FactsStatus describes a view server's store of facts.
+type FactsStatus struct {
+	Complete     bool  `json:"complete" doc:"it has caught up since the start or the last rebuild"`
+	LagRecords   int64 `json:"lag_records" doc:"records that it has yet to read"`
+	Orders       int   `json:"orders" doc:"stored orders, including archived ones"`
+	SegmentBytes int64 `json:"segment_bytes" doc:"the size of its Parquet files"`
+	Rebuilds     int64 `json:"rebuilds" doc:"rebuilds since the server opened the store; its log has the reasons"`
 }
 
 // TaskStatus is one background task of the view server.

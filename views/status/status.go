@@ -149,6 +149,7 @@ func (s *Source) ask(ctx context.Context) (api.Status, error) {
 		}
 	}
 	st.Warnings = append(s.rebuildWarnings(), st.Warnings...)
+	st.Facts = new(api.FactsStatus(s.Views.Facts.Status()))
 	st.Orphans = st.Counters[orders.CounterWaiting]
 	st.Strays = st.Counters[aliases.CounterWaiting]
 	st.Duplicates = st.Counters[orders.CounterDuplicates]

@@ -35,6 +35,13 @@ var (
 	viewPartitions = prometheus.NewDesc("weir_view_partitions",
 		"Partitions of a table that the view server has restored (present), and their total (expected).",
 		[]string{"table", "state"}, nil)
+
+	factsComplete = prometheus.NewDesc("weir_facts_complete",
+		"1 if the store of facts has caught up since the start or its last rebuild.", nil, nil)
+	factsLag      = prometheus.NewDesc("weir_facts_lag_records", "Lag of the store of facts, in records.", nil, nil)
+	factsOrders   = prometheus.NewDesc("weir_facts_orders", "Orders in the store of facts.", nil, nil)
+	factsBytes    = prometheus.NewDesc("weir_facts_segment_bytes", "Size of the facts' Parquet files.", nil, nil)
+	factsRebuilds = prometheus.NewDesc("weir_facts_rebuilds_total", "Rebuilds of the store of facts.", nil, nil)
 )
 
 // watched are counters of what should not happen: they are told as 0 before the first time, so that an increase from nothing is seen.
@@ -48,7 +55,8 @@ var watched = map[string][]string{
 
 // Describe implements prometheus.Collector.
 func (s *Tables) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{exactCount, viewLag, viewWatermark, viewPartitions, viewDamaged} {
+	for _, d := range []*prometheus.Desc{exactCount, viewLag, viewWatermark, viewPartitions, viewDamaged,
+		factsComplete, factsLag, factsOrders, factsBytes, factsRebuilds} {
 		out <- d
 	}
 }
@@ -58,6 +66,15 @@ func (s *Tables) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
+	facts, complete := s.Views.Facts.Status(), 0.0
+	if facts.Complete {
+		complete = 1
+	}
+	gauge(factsComplete, complete)
+	gauge(factsLag, float64(facts.LagRecords))
+	gauge(factsOrders, float64(facts.Orders))
+	gauge(factsBytes, float64(facts.SegmentBytes))
+	out <- prometheus.MustNewConstMetric(factsRebuilds, prometheus.CounterValue, float64(facts.Rebuilds))
 	for _, g := range groupViews(s.Views) {
 		p := g.view.Progress()
 		for name, n := range exactCounts(g, p) {

@@ -83,7 +83,7 @@ func (e *edit) update(c *Change) (err error) {
 	for _, o := range origins {
 		for _, s := range o.orders {
 			m := visible
-			if slices.ContainsFunc(origins, func(b origin) bool { return b.rank < o.rank && b.indexOf(s.createdAt) >= 0 }) {
+			if slices.ContainsFunc(origins, func(b origin) bool { return b.hides(&o, s.createdAt) }) {
 				m = hidden
 			}
 			e.mark(s.place(), m)
@@ -135,7 +135,8 @@ func hasKey(keys [][]byte, key []byte) bool {
 // put stores an order. If it can keep the place of its previous version, that version is taken out of old.
 func (e *edit) put(f *facts.Fact, old *origin) stored {
 	e.encoded = appendFact(e.encoded[:0], e.schema, f)
-	s := stored{createdAt: f.CreatedAt, serial: -1, hash: xxhash.Sum64(e.encoded)}
+	s := stored{createdAt: f.CreatedAt, serial: -1, events: int64(len(f.Rows[facts.Events])),
+		hash: xxhash.Sum64(e.encoded)}
 	if i := old.indexOf(f.CreatedAt); i >= 0 {
 		previous := old.orders[i]
 		if previous.hash == s.hash || e.segmentOf(previous.place()).isOverlay() {

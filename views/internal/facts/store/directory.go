@@ -7,13 +7,13 @@ import (
 	"slices"
 )
 
-// archived is the rank of archived orders, which count only if no row has them.
+// archived is the rank of archived orders, which is after all partitions.
 const archived = math.MaxInt32
 
 // origin is a row or an archived record, with what the store has made of it. The directory lists the origins of each
 // id. Nearly always, there is one origin with one order.
 type origin struct {
-	rank      int64  // a row's partition. Of an order's copies, the one with the lowest rank counts.
+	rank      int64  // a row's partition, or archived
 	archive   string // an archived record's key
 	orders    []stored
 	keys      [][]byte
@@ -44,6 +44,7 @@ func (s *Store) IsArchived(id string) bool {
 
 type stored struct {
 	createdAt, serial int64
+	events            int64
 	hash              uint64 // of the encoded fact, to skip changes that don't affect it
 }
 
@@ -51,6 +52,23 @@ func (s stored) place() place { return place{spanOf(s.createdAt), s.serial} }
 
 func (o *origin) indexOf(createdAt int64) int {
 	return slices.IndexFunc(o.orders, func(s stored) bool { return s.createdAt == createdAt })
+}
+
+// weight counts an origin's orders of one creation time, and their events.
+func (o *origin) weight(createdAt int64) (n int64) {
+	for _, s := range o.orders {
+		if s.createdAt == createdAt {
+			n += 1 + s.events
+		}
+	}
+	return n
+}
+
+// hides reports whether this origin's copy of an order counts instead of another's. The one with more events wins,
+// because a rebuilt table may have only part of an archived order. Archived records are all different orders.
+func (o *origin) hides(other *origin, createdAt int64) bool {
+	lead := o.weight(createdAt) - other.weight(createdAt)
+	return o.rank != other.rank && (lead > 0 || lead == 0 && o.rank < other.rank)
 }
 
 // encodeOrigins returns nil if all origins are empty.
@@ -73,6 +91,7 @@ func encodeOrigins(origins []origin) (out []byte) {
 		for _, s := range o.orders {
 			number(s.createdAt)
 			number(s.serial)
+			number(s.events)
 			number(int64(s.hash))
 		}
 		number(int64(len(o.keys)))
@@ -95,7 +114,7 @@ func decodeOrigins(data []byte) (origins []origin) {
 	for in.Len() > 0 {
 		o := origin{rank: number(), archive: string(in.Next(int(number()))), isWaiting: number() == 1}
 		for range number() {
-			o.orders = append(o.orders, stored{number(), number(), uint64(number())})
+			o.orders = append(o.orders, stored{number(), number(), number(), uint64(number())})
 		}
 		o.keys = make([][]byte, number())
 		for i := range o.keys {

@@ -77,14 +77,20 @@ func (m model) apply(changes []Change) {
 	}
 }
 
+// facts returns the first of each order's fullest copies.
 func (m model) facts() (all []facts.Fact) {
-	owners := map[facts.Key]string{}
+	best, most := map[facts.Key][]facts.Fact{}, map[facts.Key]int{}
 	for _, name := range slices.Sorted(maps.Keys(m)) {
+		own, rows := map[facts.Key][]facts.Fact{}, map[facts.Key]int{}
 		for _, f := range m[name].Facts {
-			if owner, ok := owners[f.Key]; !ok || owner == name {
-				owners[f.Key], all = name, append(all, f)
+			own[f.Key] = append(own[f.Key], f)
+			if rows[f.Key] += 1 + len(f.Rows[facts.Events]); rows[f.Key] > most[f.Key] {
+				best[f.Key], most[f.Key] = own[f.Key], rows[f.Key]
 			}
 		}
+	}
+	for _, copies := range best {
+		all = append(all, copies...)
 	}
 	return all
 }

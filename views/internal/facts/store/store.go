@@ -19,7 +19,7 @@ import (
 )
 
 // layout is the version of the stored formats. A store with another one is emptied.
-const layout = 1
+const layout = 2
 
 // The keys in LevelDB.
 const (

@@ -1,7 +1,6 @@
 package lifetest
 
 import (
-	"encoding/json"
 	"maps"
 	"net/url"
 	"os"
@@ -23,6 +22,7 @@ func (l *life) check() {
 	time.Sleep(settleTime)
 	l.checkStatus()
 	l.checkBooks()
+	l.checkFacts()
 	l.checkAlerts()
 	l.checkIncidents()
 	l.checkBlockList()
@@ -63,24 +63,8 @@ func (l *life) checkBooks() {
 		metrics = append(metrics, "orders")
 	}
 	for _, metric := range metrics {
-		var answer struct {
-			Meta   struct{ Partial bool }
-			Series []struct {
-				Labels struct{ Currency string }
-				Points []struct {
-					Start time.Time
-					Value json.Number
-				}
-			}
-		}
-		if l.weir.get("/v1/metrics/"+metric+"?window=1d&by=currency&from=now-60d", &answer); answer.Meta.Partial {
-			l.Errorf("%s is partial", metric)
-		}
-		for _, s := range answer.Series {
-			for _, p := range s.Points {
-				amount, _ := p.Value.Int64() // a day without a value counts as 0
-				missing[entry{metric, l.shop.dayOf(p.Start), s.Labels.Currency}] -= amount
-			}
+		for key, amount := range l.daily(metric, "") {
+			missing[key] -= amount
 		}
 	}
 	for key, amount := range missing {

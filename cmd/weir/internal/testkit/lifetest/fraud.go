@@ -167,4 +167,7 @@ func (l *life) undo(string) {
 func (l *life) erase(s *suspect) {
 	must(l.T, l.weir.run(l.Context(), nil, "forget", "customer", s.buyer(), "--author=owner"))
 	s.isErased = true
+	if files := l.filesOfFactsWith(s.buyer()); files != nil {
+		l.Errorf("%s is still in %v", s.buyer(), files)
+	}
 }
