@@ -29,8 +29,8 @@ export function explore(at) {
     assert.deepEqual([2, 3].map(i => lines.reduce((sum, line) => sum + Number(line[i]), 0)), [now, before])
 
     const [{ labels: { channel }, points: [{ count: inChannel }] }] = series
-    const link = await page.getAttribute(`.metric-rows tr:has(bdi:text-is("${channel}")) a.link`, 'href')
-    assert.equal(decodeURIComponent(link), `/orders?metric=orders&where=channel:${channel}&${HOURS}`)
+    const link = await page.getAttribute(`.metric-rows tr:has(bdi:text-is("${channel}")) td.r a`, 'href')
+    assert.equal(decodeURIComponent(link), `/orders?source=facts&metric=orders&where=channel:${channel}&${HOURS}`)
     await page.click(`.metric-rows bdi:text-is("${channel}")`)
     await shows(page, 'the filtered total', total, String(inChannel))
     await page.click('text=Copy as curl')
@@ -86,6 +86,10 @@ export function explore(at) {
         const [from, to] = ['from', 'to'].map(name => Date.parse(new URL(path, location).searchParams.get(name)))
         return { meta: {}, series: [{ labels: {}, points: [{ value: (to - from) / 60e3, count: (to - from) / 60e3 }] }] }
       }
+      const before = (now, params, compare) => {
+        const r = period('Europe/Paris', now, params)
+        return [r.from, r.until].map(p.shiftOf(compare, r)).map(iso).join(' ')
+      }
       const week = 'range=today&compare=week'
       return {
         outage: order(rate, 0.9, { tiny: [0, 1, 0.94, 20], large: [0.93, 2000, 0.94, 2000], fine: [1, 30, 0.9, 30], outage: [0, 7, 0.94, 200] }),
@@ -99,6 +103,10 @@ export function explore(at) {
         tooOld: span(period('Europe/Paris', '2026-03-10T09:00Z', 'range=365d')),
         expired: period('UTC', '2026-03-10T09:00Z', 'from=2020-01-01&to=2020-02-01'),
         prorated: (await loadFigures(steady, view('orders', 'count', '', week), period('UTC', '2026-03-10T09:05Z', week), { overview: {} }, [])).figures[0].base,
+        runningMonth: before('2026-04-10T09:00Z', 'range=month', 'previous'),
+        shorterMonth: before('2026-03-31T09:00Z', 'range=month', 'previous'),
+        wholeMonth: before('2026-03-10T09:00Z', 'range=last-month', 'previous'),
+        leapYear: before('2025-03-10T09:00Z', 'range=last-month', 'year'),
         command: curl("http://weir/?where=a:it's $HOME `x`", true),
       }
     })
@@ -107,6 +115,8 @@ export function explore(at) {
       outage: 'outage!,large,fine,tiny', learning: 'outage!,fine', gone: 'gone!,halved,grew!', upIsBad: 'rose!,fell!',
       kolkata: '2026-03-09T18:30 24 × hour Asia/Kolkata', shortDay: '2026-03-28T23:00 23 × 1h undefined', weekEarlier: '2026-03-23T13:00',
       tooOld: '2025-03-10T00:00 366 × day UTC', likeOverview: '2026-03-03T10:00 168 × 1h undefined', expired: null, prorated: 9 * 60 + 5,
+      runningMonth: '2026-02-28T23:00 2026-03-10T10:00', shorterMonth: '2026-01-31T23:00 2026-02-28T23:00',
+      wholeMonth: '2025-12-31T23:00 2026-01-31T23:00', leapYear: '2024-01-31T23:00 2024-02-29T23:00',
     })
     const words = execFileSync('sh', ['-c', command.replace('curl', 'printf "%s\\n"')], { env: { WEIR_TOKEN: 't' }, encoding: 'utf8' })
     assert.deepEqual(words.trim().split('\n').slice(-2), ['Authorization: Bearer t', "http://weir/?where=a:it's $HOME `x`"])

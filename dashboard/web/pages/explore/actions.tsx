@@ -53,6 +53,8 @@ export type Purpose = 'live' | 'alert' | 'panel'
 export function Actions({ view, period }: { view: View; period: Period | null }) {
   const [purpose, setPurpose] = useState<Purpose | null>(null)
   const { metric } = view
+  // Figures that follow the orders' state, such as net sales, can't be counted from a stream of events.
+  const may = (role: string) => hasRole(role) && !metric.factsOnly
   const close = () => setPurpose(null)
   const button = (of: Purpose, icon: string, word: string) => (
     <button class={of === 'panel' ? 'btn pri s' : 'btn s'} aria-haspopup="dialog" onClick={() => setPurpose(of)}>
@@ -70,9 +72,9 @@ export function Actions({ view, period }: { view: View; period: Period | null })
   return (
     <>
       {period && <Share view={view} period={period} />}
-      {hasRole('admin') && !isLive(view, view.by) && button('live', 'bolt', 'Keep this live')}
-      {hasRole('analyst') && metric.kind !== 'top' && button('alert', 'bell', 'Alert me')}
-      {hasRole('analyst') && button('panel', 'plus', 'Add to dashboard')}
+      {may('admin') && !isLive(view, view.by) && button('live', 'bolt', 'Keep this live')}
+      {may('analyst') && metric.kind !== 'top' && button('alert', 'bell', 'Alert me')}
+      {may('analyst') && button('panel', 'plus', 'Add to dashboard')}
       {purpose && dialog(purpose)}
     </>
   )
