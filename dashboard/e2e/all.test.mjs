@@ -8,6 +8,7 @@ import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
 import { find } from './find.mjs'
 import { guards } from './guards.mjs'
+import { history } from './history.mjs'
 import { hour } from './hour.mjs'
 import { importing } from './import.mjs'
 import { learn } from './learn.mjs'
@@ -50,6 +51,7 @@ live(at)
 casePage(at)
 risk(at)
 demo(at)
+history(at)
 hour(at)
 importing(at)
 questions(at)

@@ -23,6 +23,7 @@ export async function pages(shop) {
     { name: 'monitor-new', path: '/monitors/new' },
     { name: 'explore', path: '/explore' },
     { name: 'explore-metric', path: '/explore/payment_success_rate?range=6h&compare=previous' },
+    { name: 'explore-facts', path: '/explore/net_sales?range=today&by=channel&compare=previous' },
     { name: 'cases', path: '/cases' },
     { name: 'findings', path: '/cases?tab=operations' },
     { name: 'case', path: '/cases/' + cases[0].id },

@@ -28,10 +28,9 @@ export interface Catalogue extends api.MetricsOutputBody {
 
 /** Adds what the facts can answer to the list of streaming metrics. */
 function withFacts(c: api.MetricsOutputBody): Catalogue {
-  const { figures = [], first_order, kept_since } = facts.value ?? {}
+  const { figures = [] } = facts.value ?? {}
   const orders = ordersAt(Date.parse(c.meta.watermark ?? '') || undefined)
-  const first = Date.parse(first_order ?? '')
-  const storedSince = Math.max(Date.parse(kept_since ?? '') || 0, first > orders.first ? first : 0)
+  const storedSince = isFinite(orders.stored) ? orders.stored : 0
   const others = figures
     .filter(one => !c.metrics.some(m => m.name === one.name))
     .map(one => ({ ...one, labels: [], windows: [], derived: false, factsOnly: true }) as Metric)
@@ -96,7 +95,7 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
   const { metric } = view
   const rows = isLive(view, by) || !by.length ? '' : MAX_ROWS
   const params = {
-    source: metric.table ? 'auto' : '',
+    source: metric.factsOnly ? 'facts' : metric.table ? 'auto' : '',
     window,
     from: iso(from),
     to: iso(to),
@@ -144,6 +143,24 @@ export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutp
   if (!isLive(view, by) && from < view.metric.storedSince!) return null
   const cover = coverOf(view.metric, from, to, period.watermark)
   return cover && { shift, from, to, cover }
+}
+
+/** Returns the parameters that ask why a view's total changed, or null if the facts have nothing to compare it with. */
+export function whyParams(view: View, period: Period, catalogue: api.MetricsOutputBody) {
+  // The normal range isn't a period. The closest one is the same hours a week earlier.
+  const comparisons = { normal: ['week', 'previous'], none: ['previous'] }[view.compare] ?? [view.compare]
+  const earlier = comparisons
+    .map(compare => earlierOf({ ...view, compare }, period, catalogue))
+    .find(one => one && one.from >= (view.metric.storedSince ?? Infinity))
+  if (!earlier) return null
+  const times = {
+    from: iso(period.from),
+    to: iso(period.to),
+    before_from: iso(earlier.from),
+    before_to: iso(earlier.to),
+  }
+  const convert = mayHaveMoney(view.metric) && !onlyCurrency(view) ? true : ''
+  return new URLSearchParams(query({ ...times, tz: f.zone(), where: whereParam(view.where), convert }))
 }
 
 export interface Figures {
