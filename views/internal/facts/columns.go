@@ -98,6 +98,7 @@ func (l labels) ofOrder() []definition {
 		l.column(metric.OfOrder, "origin", "How the order was placed"),
 		l.column(metric.OfOrder, "payment_terms", "When the order is to be paid"),
 		l.column(metric.OfOrder, "category", "Category of the order"),
+		text("main_category", "Category of the order, or else of its largest item", (*row).mainCategory),
 		l.column(metric.OfOrder, "customer_id", "Customer id").ofPerson(),
 		text("customer", "Customer id or, for a guest, the email hash",
 			func(r *row) string { return metric.CustomerOf(r.Order) }).ofPerson(),

@@ -143,3 +143,14 @@ func (r *row) eventType() string {
 	}
 	return r.Type.String()
 }
+
+// mainCategory gives orders a category in shops that send categories only with items.
+func (r *row) mainCategory() string {
+	category, largest := "", int64(math.MinInt64)
+	for _, item := range r.Order.Items {
+		if amount, _ := metric.ItemAmount(item); item.Category != "" && amount > largest {
+			category, largest = item.Category, amount
+		}
+	}
+	return cmp.Or(r.Order.Category, category)
+}

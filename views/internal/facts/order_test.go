@@ -82,6 +82,11 @@ func TestEventsKeepTheirOwnMethod(t *testing.T) {
 		"shipment.dispatched paypal ? dhl ? 180000", "order.sold paypal ? dhl ? ?")
 }
 
+func TestTheLargestItemGivesTheMainCategory(t *testing.T) {
+	rows := story(t, `order.created "items":[{"category":"toys","price":"5"},{"category":"books","price":"6"}]`)
+	expect(t, rows, facts.Items, "category main_category", "toys books", "books books")
+}
+
 func TestOrdersThatShareAnID(t *testing.T) {
 	rows := story(t, `order.created "total":"10","customer_id":"ann"`, `order.created "customer_id":"bob"`)
 	expect(t, rows, facts.Orders, "order_id customer total", "1 bob ?", "1 ann 1000")
