@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"weir/topology"
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/links"
@@ -66,5 +67,26 @@ func TestOrderListFollowsTheTable(t *testing.T) {
 	}
 	if uses, _ := index.Orders("customer:c-2", links.Span{}, 9); fmt.Sprint(uses) != "[{o-6 6} {o-5 5} {o-4 4}]" {
 		t.Errorf("the customer's orders are %v", uses)
+	}
+}
+
+// Producers that partition differently leave an order's payments in a row of their own.
+func TestAnOrderInTwoPartitionsIsLinkedOnce(t *testing.T) {
+	k := startKafka(t)
+	k.createTables()
+	v, _, _ := k.open(t.TempDir())
+	paid := &table.Entry{Type: uint32(event.PaymentCaptured), AtMs: 9, CustomerId: "c"}
+	payment, _ := (&table.Order{Entries: []*table.Entry{paid}}).MarshalVT()
+	order, _ := (&table.Order{Created: true, CreatedAtMs: 5, CustomerId: "c"}).MarshalVT()
+	for _, step := range []struct {
+		partition int32
+		value     []byte
+		want      string
+	}{{0, payment, "[{o 9}] 1"}, {1, order, "[{o 5}] 1"}, {1, nil, "[{o 9}] 1"}, {0, nil, "[] 0"}} {
+		k.write(row{topology.TableOrders, "o", step.partition, step.value})
+		until(t, "the links "+step.want, func() bool {
+			index, complete, _ := v.List.Links(t.Context())
+			return complete && fmt.Sprint(index.Orders("customer:c", links.Span{}, 9)) == step.want
+		})
 	}
 }

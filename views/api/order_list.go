@@ -173,7 +173,11 @@ func (s *server) listFromRows(ctx context.Context, in *orderListInput, after *or
 	if err != nil {
 		return out, s.problem(err)
 	}
-	auditOrderList(ctx, out.Orders, q.Customer, slices.Clone(q.Where["customer_id"]))
+	var about []string
+	for _, id := range q.Where["customer_id"] {
+		about = append(about, "customer:"+id)
+	}
+	auditOrderList(ctx, out.Orders, q.Customer, about)
 	out.Total, out.NextCursor = result.Total, orderCursor(result.Next)
 	out.Meta.Partial = result.Partial || needsAge && s.Labels != nil && q.Maturity.After == 0 // still being estimated
 	if kept := watermark.Add(-s.OrderRetention); s.OrderRetention > 0 && q.From < kept {
@@ -202,16 +206,13 @@ func (s *server) shownOutcomes(ctx context.Context, in *orderListInput) func(*ta
 	}
 }
 
-// auditOrderList records whom a list singled out: the customers in its filters, and the one that its search found.
-func auditOrderList(ctx context.Context, orders []ListedOrder, searched string, customers []string) {
+// auditOrderList records whom a list's filters are about, and the customer that its search found.
+func auditOrderList(ctx context.Context, orders []ListedOrder, searched string, about []string) {
 	isFound := func(o ListedOrder) bool { return o.CustomerID == searched }
-	if searched != "" && !slices.Contains(customers, searched) && slices.ContainsFunc(orders, isFound) {
-		customers = append(customers, searched)
+	if searched != "" && !slices.Contains(about, "customer:"+searched) && slices.ContainsFunc(orders, isFound) {
+		about = append(about, "customer:"+searched)
 	}
-	for i, id := range customers {
-		customers[i] = "customer:" + id
-	}
-	setAuditDetail(ctx, "", customers...)
+	setAuditDetail(ctx, "", about...)
 }
 
 // orderQuery reads the request's filters.

@@ -128,14 +128,3 @@ func (s *Selection) searches() (either [][]facts.Condition) {
 	}
 	return either
 }
-
-// Customers returns the customers that the conditions ask for, for the audit log.
-func (s *Selection) Customers() (ids []string) {
-	_, conditions := figures.Parts(s.Query)
-	for _, c := range conditions {
-		if c.Operator == facts.Is && (c.Field == "customer_id" || c.Field == "customer") {
-			ids = append(ids, c.Values...)
-		}
-	}
-	return ids
-}

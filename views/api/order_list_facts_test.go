@@ -1,0 +1,110 @@
+package api_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+	"testing"
+
+	"weir/topology/access"
+	"weir/topology/event"
+	"weir/topology/testkit/eventtest"
+	"weir/views/api"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/factstest"
+	"weir/views/personal"
+)
+
+func (l *orderLister) IsArchived(id string) bool { return id == "old" }
+
+// openWithArchivedOrder serves three orders, of which "old" has only its facts. Viewers see masks.
+func openWithArchivedOrder(t *testing.T) (*guarded, *auditLog) {
+	eventtest.Declare(t, event.Attribute{Name: "weight", Type: event.AttributeNumber})
+	line := func(kind, order string, day int) string {
+		return fmt.Sprintf(`{"id":"%[1]s%[2]s","type":%[1]q,"order_id":%[2]q,"time":"2025-12-%02[3]dT10:00:00Z",`+
+			`"customer_id":"SECRET-%[2]s","currency":"EUR","total":"5","amount":"5","attributes":{"weight":1.5}}`,
+			kind, order, day)
+	}
+	rows := factstest.Rows{}.Add(t, line("order.created", "old", 1), line("payment.captured", "old", 9),
+		line("order.created", "paid", 2), line("payment.captured", "paid", 2), line("order.created", "open", 3))
+	mask, err := personal.New("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	log := new(auditLog)
+	g := openGuarded(t, func(d *api.Deps) {
+		d.Privacy, d.Audit = &api.Privacy{Mask: mask, Least: access.Analyst}, &api.Auditor{Log: log}
+		d.Facts = func(context.Context) (facts.Source, func(), error) { return rows.Source(), func() {}, nil }
+	})
+	maps.Copy(g.orders.rows, rows)
+	delete(g.orders.rows, "old")
+	return g, log
+}
+
+func TestListOrdersBehindFacts(t *testing.T) {
+	g, _ := openWithArchivedOrder(t)
+	first, _ := g.listOrders(access.Analyst, "source=facts&limit=1")
+	for params, want := range map[string]string{
+		"":                                  "3: open paid old",
+		"cursor=" + first.NextCursor:        "3: paid old",
+		"metric=paid_orders":                "2: paid old",
+		"metric=revenue&from=2025-12-05":    "1: old",
+		"metric=funnel&where=stage:paid":    "2: paid old",
+		"time=paid_at&to=2025-12-05":        "1: paid",
+		"value=count(if+paid:false)":        "1: open",
+		"table=events&where=amount>=5":      "2: paid old",
+		"table=events&where=amount>5":       "0:",
+		"state=unpaid&risk_status=approved": "1: open",
+		"state=unshipped&q=o":               "1: old",
+		"q=SECRET-paid":                     "1: paid",
+
+		"metric=nothing": "422", "table=carts": "422", "where=colour:red": "422", "where=country:(other)": "422",
+		"outcome=good": "422", "state=lost": "422", "metric=orders&table=items": "422", "value=sum(": "422",
+	} {
+		if _, got := g.listOrders(access.Analyst, "source=facts&"+params); got != want {
+			t.Errorf("%s: got %q, want %q", params, got, want)
+		}
+	}
+	csv := g.as(access.Analyst, http.MethodGet, "/v1/orders?source=facts&state=unshipped&format=csv", "")
+	want := "paid,2025-12-02T10:00:00Z,paid,500,EUR,2,SECRET-paid,,,,,,,false,false,false,1.5,approved,pending,false\n" +
+		"old,2025-12-01T10:00:00Z,paid,500,EUR,2,SECRET-old,,,,,,,false,false,false,1.5,approved,unknown,true\n"
+	if !strings.HasSuffix(csv.Body.String(), ",archived\n"+want) || csv.Header().Get("Weir-Warning") == "" {
+		t.Errorf("export: got %v\n%s", csv.Header(), csv.Body)
+	}
+	if list, got := g.listOrders(access.Viewer, "state=unshipped"); got != "1: paid" ||
+		!strings.Contains(fmt.Sprint(list.Warnings), "no shipments") {
+		t.Errorf("unshipped orders in a shop without shipments: got %q with the warnings %q", got, list.Warnings)
+	}
+}
+
+func TestListsFromFactsAreMaskedAndAudited(t *testing.T) {
+	g, audit := openWithArchivedOrder(t)
+	list, _ := g.listOrders(access.Viewer, "source=facts&q=old")
+	mask := list.Orders[0].CustomerID
+	audit.take()
+	for i, params := range []string{"where=customer:" + mask, "value=count(if+customer:" + mask + ")", "q=" + mask} {
+		if _, got := g.listOrders(access.Viewer, "source=facts&"+params); got != "1: old" {
+			t.Errorf("%s: got %q", params, got)
+		}
+		// The same record is written only once.
+		if got, want := audit.take(), []string{"viewer search customer:SECRET-old done", "", ""}[i]; got != want {
+			t.Errorf("%s: the audit record is %q, want %q", params, got, want)
+		}
+	}
+	for params, want := range map[string]string{
+		"q=SECRET-old": "0:", "where=customer:SECRET-old": "403", "metric=orders&where=customer_id~SEC": "403",
+		"value=count(if+customer:SECRET-old)": "403",
+	} {
+		if _, got := g.listOrders(access.Viewer, "source=facts&"+params); got != want {
+			t.Errorf("%s: got %q, want %q", params, got, want)
+		}
+	}
+	for _, format := range []string{"json", "csv"} {
+		body := g.as(access.Viewer, http.MethodGet, "/v1/orders?source=facts&format="+format, "").Body.String()
+		if strings.Contains(body, "SECRET") || !strings.Contains(body, mask) || !strings.Contains(body, "archived") {
+			t.Errorf("%s: got %s", format, body)
+		}
+	}
+}
