@@ -176,7 +176,13 @@ func askedAbout(params map[string][]string) (about []string) {
 			q.Values = append(q.Values, v)
 		}
 	}
-	fields := figures.Names(params["by"])
+	q.By = figures.Names(params["by"])
+	return querySubjects(q)
+}
+
+// querySubjects is askedAbout for a parsed query, in which mayAsk may have revealed masks.
+func querySubjects(q facts.Query) (about []string) {
+	fields := slices.Clone(q.By)
 	_, conditions := figures.Parts(q)
 	for _, c := range conditions {
 		if c.Operator != facts.Is || c.Field != "customer" && c.Field != "customer_id" {

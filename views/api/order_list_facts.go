@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"net/url"
 	"slices"
 	"strconv"
 
@@ -58,7 +57,7 @@ func (s *server) listFromFacts(ctx context.Context, in *orderListInput, after *o
 	if err := s.describeOrders(ctx, in, r.Source, page.Keys, &out); err != nil {
 		return out, s.problem(err)
 	}
-	auditOrderList(ctx, out.Orders, selection.Customer, askedAbout(url.Values{"where": in.Where, "value": in.Value}))
+	auditOrderList(ctx, out.Orders, selection.Customer, querySubjects(selection.Query))
 	return out, nil
 }
 

@@ -24,7 +24,7 @@ func openWithArchivedOrder(t *testing.T) (*guarded, *auditLog) {
 	eventtest.Declare(t, event.Attribute{Name: "weight", Type: event.AttributeNumber})
 	line := func(kind, order string, day int) string {
 		return fmt.Sprintf(`{"id":"%[1]s%[2]s","type":%[1]q,"order_id":%[2]q,"time":"2025-12-%02[3]dT10:00:00Z",`+
-			`"customer_id":"SECRET-%[2]s","currency":"EUR","total":"5","amount":"5","attributes":{"weight":1.5}}`,
+			`"customer_id":"SECRET-%[2]s","currency":"EUR","total":"5","amount":"5","weight":1.5}`,
 			kind, order, day)
 	}
 	rows := factstest.Rows{}.Add(t, line("order.created", "old", 1), line("payment.captured", "old", 9),
