@@ -97,6 +97,9 @@ func (c *comparison) addTo(current *query.Answer) (*query.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(pairs)*len(a.Series) > query.MaxRows {
+		return nil, errTooManyPoints
+	}
 	for i, s := range a.Series {
 		a.Series[i].Points = c.join(&a, s, pairs, before)
 	}

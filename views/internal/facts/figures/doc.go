@@ -7,6 +7,7 @@
 //	answer.go     requests, and the choice between the stream and the facts
 //	stream.go     answers from the streaming metrics
 //	series.go     answers from the facts
+//	largest.go    the largest series, and (other)
 //	tally.go      from the results of terms to the value of a point
 //	products.go   product names and exact top lists
 //	reader.go     queries on one snapshot, and their warnings

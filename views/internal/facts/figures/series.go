@@ -48,21 +48,23 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 		r.query.Convert = q.Params.Get("convert") == "true"
 		r.query.RatedOnly = r.query.Convert
 	}
+	for _, t := range r.figure.Terms() { // labels such as total are in the row's currency
+		if slices.ContainsFunc(q.by, func(name string) bool { return isMoney(reader.Source.Schema(), t.Table, name) }) {
+			r.query.By, r.query.Convert = addOnce(q.by, facts.Currency), false
+		}
+	}
 	var err error
 	def := &metric.Metric{Name: q.Name, Kind: r.figure.Kind, Labels: []string{"country"}} // the example in errors
 	if r.shape, err = query.ParseShape(def, r.query.By, q.Params); err != nil {
 		return nil, err
 	}
-	for i, t := range r.figure.Terms() {
-		if err := r.addTerm(ctx, i, t); err != nil {
-			return nil, err
-		}
-	}
 	if r.shape.SeriesN > 0 {
-		r.keepLargest(part.prefer)
-		if err := r.recountOthers(ctx); err != nil {
-			return nil, err
-		}
+		err = r.readLargest(ctx, part.prefer)
+	} else {
+		err = r.addTerms(ctx, "")
+	}
+	if err != nil {
+		return nil, err
 	}
 	return r.answer()
 }
@@ -70,9 +72,13 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 // HasMoney reports whether the figure adds up money, and so depends on the currency.
 func (f Figure) HasMoney(schema *facts.Schema) bool {
 	return slices.ContainsFunc(f.Terms(), func(t Term) bool {
-		i := schema.Index(t.Table, t.Field)
-		return t.Function == facts.Sum && i >= 0 && schema.Columns[t.Table][i].Kind == facts.Money
+		return t.Function == facts.Sum && isMoney(schema, t.Table, t.Field)
 	})
+}
+
+func isMoney(schema *facts.Schema, t facts.Table, field string) bool {
+	i := schema.Index(t, field)
+	return i >= 0 && schema.Columns[t][i].Kind == facts.Money
 }
 
 // queryOf returns the query for a term. It doesn't group by labels that are the same for all its rows.
@@ -88,11 +94,34 @@ func (r *reading) queryOf(t Term) facts.Query {
 	return q
 }
 
+// maxGroups limits the memory of one term's series, before any are merged into (other).
+const maxGroups = 50_000
+
+var errTooManyGroups = invalid("by", "the result has more than %d groups; use top with a single field, a shorter "+
+	"range or a coarser window", maxGroups)
+
+// addTerms adds the rows that pass the conditions to the series. If merged names a field, its label is (other).
+func (r *reading) addTerms(ctx context.Context, merged string, where ...facts.Condition) error {
+	for i, t := range r.figure.Where(where).Terms() {
+		q := r.queryOf(t)
+		if q.By = without(q.By, merged); r.figure.Of == "" { // a top list's entries are small
+			q.Limit = maxGroups
+		}
+		if err := r.addTerm(ctx, i, t, q); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // addTerm runs the query of the figure's ith term, and adds its groups to the series.
-func (r *reading) addTerm(ctx context.Context, i int, t Term) error {
-	result, err := r.reader.Run(ctx, r.queryOf(t))
+func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) error {
+	result, err := r.reader.Run(ctx, q)
 	if err != nil {
 		return err
+	}
+	if result.Total > len(result.Groups) {
+		return errTooManyGroups
 	}
 	r.noteConversion(result.Converted, i >= len(r.figure.Over) || r.figure.Kind != metric.Ratio)
 	incomplete := false
@@ -125,8 +154,10 @@ func (r *reading) labelsOf(t Term, by []string, g facts.Group) map[string]string
 			labels[name] = g.Labels[at]
 		case name == stageLabel:
 			labels[name] = t.Stage
-		default:
+		case name == facts.Currency:
 			labels[name] = r.converted.Currency
+		default:
+			labels[name] = metric.Other
 		}
 	}
 	return labels
@@ -157,100 +188,6 @@ func (r *reading) tallies(labels map[string]string, window facts.Period) []tally
 		points[window] = make([]tally, len(r.figure.Over)+len(r.figure.Under))
 	}
 	return points[window]
-}
-
-// weight returns what series are ranked by: sums and distinct counts by their value, and the rest by their rows.
-func (r *reading) weight(s *series) (weight float64) {
-	for _, tallies := range s.points {
-		for i, c := range tallies {
-			switch kind := r.figure.Kind; {
-			case kind == metric.Sum || kind == metric.Distinct:
-				weight += c.value
-			case kind != metric.Ratio || i >= len(r.figure.Over):
-				weight += c.known
-			}
-		}
-	}
-	return weight
-}
-
-// keepLargest keeps the preferred series and then the largest, up to the limit for each currency. It merges the rest
-// into (other).
-func (r *reading) keepLargest(prefer []query.Series) {
-	weights, taken, terms := map[string]float64{}, map[string]int{}, r.figure.Terms()
-	for key, s := range r.series {
-		if !isOther(s.labels) {
-			weights[key] = r.weight(s)
-		}
-	}
-	for _, s := range prefer {
-		if delete(weights, keyOf(s.Labels)); !isOther(s.Labels) {
-			taken[s.Labels[facts.Currency]]++
-		}
-	}
-	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), strings.Compare(a, b)) }
-	for _, key := range slices.SortedFunc(maps.Keys(weights), largestFirst) {
-		s := r.series[key]
-		if taken[s.labels[facts.Currency]]++; taken[s.labels[facts.Currency]] <= r.shape.SeriesN {
-			continue
-		}
-		delete(r.series, key)
-		for name := range s.labels {
-			if name != facts.Currency {
-				s.labels[name] = metric.Other
-			}
-		}
-		for window, tallies := range s.points {
-			into := r.tallies(s.labels, window)
-			for i, c := range tallies {
-				into[i].merge(c, terms[i])
-			}
-		}
-	}
-}
-
-func isOther(labels map[string]string) bool {
-	return slices.Contains(slices.Collect(maps.Values(labels)), metric.Other)
-}
-
-// recountOthers queries the distinct counts and quantiles of (other), which can't be added up. Conditions can exclude
-// the kept series only if they differ in one field; otherwise these values stay unknown.
-func (r *reading) recountOthers(ctx context.Context) error {
-	by := slices.DeleteFunc(slices.Clone(r.by), func(name string) bool { return name == facts.Currency })
-	for _, other := range r.series {
-		for i, t := range r.figure.Terms() {
-			if len(by) != 1 || t.adds() || !isOther(other.labels) {
-				continue
-			}
-			q := r.queryOf(t)
-			q.By, q.Where = nil, slices.Concat(q.Where, r.rest(by[0], other.labels[facts.Currency]))
-			result, err := r.reader.Scan(ctx, q)
-			if err != nil {
-				return err
-			}
-			for _, g := range result.Groups {
-				r.tallies(other.labels, facts.Period{From: g.Start, To: g.End})[i] = tallyOf(g.Values)
-			}
-		}
-	}
-	return nil
-}
-
-// rest returns the conditions for the rows in a currency, if any, that belong to none of the kept series.
-func (r *reading) rest(field, currency string) (where []facts.Condition) {
-	var kept []string
-	for _, s := range r.series {
-		if s.labels[facts.Currency] == currency && !isOther(s.labels) {
-			kept = append(kept, s.labels[field])
-		}
-	}
-	if slices.Sort(kept); kept != nil {
-		where = append(where, facts.Condition{Field: field, Operator: facts.IsNot, Values: kept})
-	}
-	if currency != "" && !r.query.Convert {
-		where = append(where, is(facts.Currency, currency))
-	}
-	return where
 }
 
 func (r *reading) answer() (*query.Answer, error) {
