@@ -45,6 +45,9 @@ func (s *server) openFacts(ctx context.Context) (*factReader, error) {
 		return s.results.run(ctx, engine, source, q)
 	}
 	reader := &figures.Reader{Source: source, Scan: cached, RebuiltAt: int64(s.Orders.Progress().RebuiltAt)}
+	if s.Orders.Progress().CatchingUp(s.Now()) {
+		reader.Warn(figures.CatchingUp)
+	}
 	if s.ArchivedBefore != nil {
 		reader.ArchivedBefore = int64(s.ArchivedBefore())
 	}

@@ -71,6 +71,8 @@ func (s *server) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 	if err := s.mayAsk(ctx, r.Source.Schema(), &q); err != nil {
 		return nil, err
 	}
+	subjects := querySubjects(q) // with masks revealed
+	setAuditDetail(ctx, "", subjects[:min(len(subjects), maxSearched)]...)
 	result, err := r.Run(ctx, q)
 	if err != nil {
 		return nil, s.problem(err)

@@ -117,7 +117,7 @@ func (s *server) proposeMetric(ctx context.Context, in *liveInput) (*liveOutput,
 	set := s.Catalogue.Set()
 	figure, ok := figures.Lookup(set, in.Name)
 	if !ok && set.Lookup(in.Name) == nil {
-		return nil, huma.Error404NotFound("there is no figure " + in.Name + "; GET /v1/facts lists them")
+		return nil, s.problem(figures.NotFound(set, in.Name))
 	}
 	where, err := s.factConditions(ctx, in.Where)
 	if err != nil {

@@ -38,7 +38,8 @@ type Request struct {
 	Name, Source string
 	Params       url.Values        // as for query.Catalogue.Parse
 	Where        []facts.Condition // the parameter where, parsed
-	// Annotate, if set, adds normal ranges to the stream's answer. Only the stream has them, so it is then preferred.
+	// Annotate, if set, adds normal ranges to the stream's answer. The facts have none, so Auto then accepts
+	// that the stream rounds the range.
 	Annotate func(*query.Query, url.Values, *query.Answer) (*query.Answer, error)
 }
 
@@ -114,11 +115,13 @@ func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error)
 	switch {
 	case err != nil:
 		return nil, err
-	case q.metric != nil && !q.hasFigure && req.Source == Facts:
+	case q.metric == nil && !q.hasFigure:
+		return nil, NotFound(s.Catalogue.Set(), req.Name)
+	case !q.hasFigure && req.Source == Facts:
 		return nil, invalid("source", "the stored orders don't have what %s counts; use source=stream", req.Name)
-	case q.metric == nil && q.hasFigure && req.Source == Stream:
+	case q.metric == nil && req.Source == Stream:
 		return nil, invalid("source", "%s isn't a streaming metric; use source=facts", req.Name)
-	case q.hasFigure && (q.metric == nil || req.Source == Facts):
+	case q.metric == nil || req.Source == Facts:
 		return q.fromFacts(ctx)
 	}
 	stream := &streamed{question: q}
@@ -127,7 +130,7 @@ func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error)
 	case req.Source == Stream || !q.hasFigure:
 	case errors.As(err, new(*query.ParamError)):
 		return q.fromFacts(ctx)
-	case err == nil && stream.inexact && req.Annotate == nil:
+	case err == nil && (stream.inexact || stream.rounded && req.Annotate == nil):
 		return q.improve(ctx, a), nil
 	}
 	return a, err

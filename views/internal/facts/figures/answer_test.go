@@ -76,6 +76,11 @@ func TestAutoUsesTheStreamOnlyIfItIsExact(t *testing.T) {
 			t.Errorf("%s is answered by %s, want %s", question, got, want)
 		}
 	}
+	behind := s.sources()
+	behind.Progress.Waiting, behind.Progress.CaughtUpAt = 1000, s.now.Add(-time.Minute)
+	if a := must(behind.Answer(t.Context(), request(figures.Auto, "gmv"))); len(a.Warnings) != 1 {
+		t.Errorf("in a backlog, the warnings are %q", a.Warnings)
+	}
 	s.facts.Reach.KeptSince = s.facts.Reach.Last
 	s.warns(figures.Auto, "customers", "estimates")
 	s.warns(figures.Auto, "gmv?by=weekday", "before 2026-03-03 may have been deleted")

@@ -1,11 +1,15 @@
 package figures
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 
 	"weir/topology/metric"
+	"weir/topology/spelling"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/scan"
+	"weir/views/query"
 )
 
 // Figure is the sum of the terms in Over, divided by the sum of those in Under if there are any.
@@ -54,6 +58,16 @@ func All(set *metric.Set) (all []Figure) {
 		}
 	}
 	return all
+}
+
+// NotFound returns the error for an unknown figure.
+func NotFound(set *metric.Set, name string) error {
+	var names []string
+	for _, f := range All(set) {
+		names = append(names, f.Name)
+	}
+	return &query.ParamError{Param: "name", Status: http.StatusNotFound, Detail: fmt.Sprintf(
+		"there is no figure %q; `weir query` and GET /v1/facts list them%s", name, spelling.Suggest(name, names))}
 }
 
 // Terms returns the terms of Over, followed by those of Under.

@@ -20,6 +20,9 @@ type Reader struct {
 	Warnings       []string
 }
 
+// CatchingUp is the warning for an answer given while events are queued.
+const CatchingUp = "weir is catching up, so some events aren't counted yet."
+
 // Run runs a query and notes its warnings.
 func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 	result, err := r.Scan(ctx, q)

@@ -13,7 +13,8 @@ import (
 // streamed answers a question from the streaming metrics, and finds out whether the facts could do better.
 type streamed struct {
 	*question
-	inexact bool
+	inexact bool // the values are estimated or incomplete
+	rounded bool // the range had to be moved to the bounds of stored windows
 }
 
 func (s *streamed) answer() (*query.Answer, error) {
@@ -31,7 +32,7 @@ func (s *streamed) answer() (*query.Answer, error) {
 	}
 	// The stream rounds a range to its windows. A relative range may move, but a given time is meant exactly.
 	if finest := q.Def.Windows[0].Advance.Milliseconds(); !s.moves && s.window == query.WindowAll {
-		s.inexact = s.inexact || s.period.From%finest != 0 || s.period.To%finest != 0
+		s.rounded = s.period.From%finest != 0 || s.period.To%finest != 0
 	}
 	if !compares {
 		return a, nil
@@ -55,6 +56,9 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 	a := *shared
 	a.Source, a.Warnings = Stream, s.doubts(q, shared)
 	s.inexact = s.inexact || len(a.Warnings) > 0
+	if s.Progress.CatchingUp(s.Now) {
+		a.Warnings = append(a.Warnings, CatchingUp)
+	}
 	if c := a.Converted; c != nil && len(c.Missing) > 0 {
 		a.Warnings = append(a.Warnings, noRate(c.Missing))
 	}
@@ -107,7 +111,7 @@ func (s *streamed) compared(q *query.Query, a *query.Answer) (*query.Answer, err
 			continue
 		}
 		if err == nil && (grain == "hour" || grain == "day") {
-			s.inexact = true
+			s.rounded = true
 			out.Warnings = addOnce(out.Warnings, "The earlier period is rounded to whole "+grain+"s.")
 		}
 		return out, err
