@@ -53,7 +53,7 @@ export function bookshop(seed = 61) {
     add('shipment.dispatched', Math.round((6 + 20 * random()) * HOUR), parcel)
     add('shipment.delivered', Math.round(days * DAY), parcel)
     if (random() < (lines[0].name === 'Brass lamp' ? 0.3 : 0.04)) add('payment.refunded', 9 * DAY, payment)
-    else if (card && random() < 0.02) add('payment.disputed', 12 * DAY, payment)
+    else if (card && random() < 0.02) add('payment.disputed', 12 * DAY, { ...payment, card: undefined })
   }
 
   const during = (start, ms) => start + Math.floor(random() * ms)

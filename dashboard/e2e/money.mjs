@@ -54,14 +54,16 @@ export function money(at) {
     await close(page)
   })
 
-  test('a phone can add a filter, and panels say which filters apply', async () => {
+  test('a phone can add a filter, and every panel of orders applies it', async () => {
     const { browser, shop } = at()
     const page = await open(browser, shop.url + '/overview?range=24h&where=method:card', { width: 360, height: 780 })
     await page.click('.head .chip.add:visible')
     await page.selectOption('dialog select', 'country')
     await page.selectOption('dialog select[name=value]', 'FR')
     await page.click('dialog .pri')
-    await shows(page, 'the note', text('[aria-labelledby=p-funnel] .strip'), /Filtered by country, but not by method\./)
+    await shows(page, 'the funnel', `document.querySelector('.fun .st a').href`, /method%3Acard.*country%3AFR/)
+    await agrees(page, 'its orders', text('.fun .st a'),
+      async () => String((await shop.get('/v1/orders?' + await paramsOf(page, '.fun .st a'))).total))
     await fits(page, 'the overview with two filters')
     await close(page)
   })

@@ -3,7 +3,7 @@
 import { after, before, describe, test } from 'node:test'
 import assert from 'node:assert/strict'
 import { BLACK_FRIDAY, bookshop } from './bookshop.mjs'
-import { open, shows, text, tile } from './browser.mjs'
+import { QUICK, open, shows, text, tile } from './browser.mjs'
 import { Shop, until } from './shop.mjs'
 
 const MAX_CLICKS = 5, DAY = 86400e3
@@ -16,6 +16,7 @@ const withEvent = type => (ids => e => ids.has(e.order_id))(new Set(ofType(type)
 const [isPaid, isRefunded, isDeclined, isShipped] =
   ['payment.captured', 'payment.refunded', 'payment.failed', 'shipment.dispatched'].map(withEvent)
 const orderOf = e => orders.find(o => o.order_id === e.order_id)
+const brandOf = e => captures.find(c => c.order_id === e.order_id).card.brand
 const customerOf = o => o.customer_id ?? o.email_hash
 const lines = orders.filter(isPaid).flatMap(o => o.items.map(item => ({ ...item, order_id: o.order_id })))
 const unshipped = orders.filter(o => isPaid(o) && !isShipped(o) && !isRefunded(o))
@@ -27,7 +28,8 @@ const salesOf = keep => sum(captures.filter(keep), e => e.amount) - sum(refunds.
 const between = (from, to) => e => e.time >= from && e.time < to
 const groups = (list, key) => [...new Set(list.map(key))].map(name => [name, list.filter(e => key(e) === name)])
 /** Returns [name, value] for each group, largest first. */
-const ranked = (list, key, value) => groups(list, key).map(([name, own]) => [name, value(own)]).sort((a, b) => b[1] - a[1])
+const ranked = (list, key, value) =>
+  groups(list, key).map(([name, own]) => [name, value(own)]).sort((a, b) => b[1] - a[1])
 const customers = groups(orders.filter(customerOf), customerOf).map(([, own]) => own)
 
 const euros = n => n.toLocaleString('en-GB', { style: 'currency', currency: 'EUR' })
@@ -44,13 +46,15 @@ export function questions(at) {
   describe('an operations lead asks', () => {
     let shop, page, clicks
     before(async () => {
-      shop = await Shop.empty()
+      // By default, event time waits 30 seconds for quiet partitions.
+      shop = await Shop.empty(QUICK ? { WEIR_WATERMARK_IDLE: '3s' } : {})
       await shop.send(events.map(e => JSON.stringify(e)))
       await until('the orders are stored, and event time has passed them', async () => {
         const { rows, partial } = await shop.get('/v1/facts/events?where=type:shipment.delivered')
         const { meta } = await shop.get('/v1/metrics')
         return [!partial && rows[0].values.count === parcels.length && meta.watermark > '2026-03', [rows, meta]]
       })
+      await until('the first order is archived', async () => (await fetch(shop.url + '/v1/orders/o-1')).status === 404)
       page = await open(at().browser)
     })
     after(async () => {
@@ -150,9 +154,9 @@ export function questions(at) {
     })
 
     question('Is our dispute rate near the card networks’ limits?', async () => {
-      const inNovember = list => list.filter(e => e.card && e.time.startsWith('2025-11'))
-      const rates = ranked(inNovember(captures), e => e.card.brand,
-        own => inNovember(disputes).filter(e => e.card.brand === own[0].card.brand).length / own.length)
+      const inNovember = list => list.filter(e => e.method === 'card' && e.time.startsWith('2025-11'))
+      const rates = ranked(inNovember(captures), brandOf,
+        own => inNovember(disputes).filter(e => brandOf(e) === brandOf(own[0])).length / own.length)
         .filter(([, rate]) => rate > 0)
       const standing = rate => rate > 0.015 ? 'Over' : rate >= 0.75 * 0.015 ? 'Near' : 'Below'
       assert.ok(rates.some(([brand]) => brand !== 'amex'), 'no brand with a limit has a dispute')
@@ -233,13 +237,15 @@ export function questions(at) {
     })
 
     question('Overview has the hours of an old day, filters every tile, and compares with a year earlier', async () => {
-      await page.goto(shop.url + '/overview?from=2025-11-28T00:00Z&to=2025-11-29T00:00Z&where=channel:web&compare=year')
+      const day = 'from=2025-11-28T00:00Z&to=2025-11-29T00:00Z'
+      const mainCategory = o => ranked(o.items, item => item, valueOf)[0][0].category
+      await page.goto(`${shop.url}/overview?${day}&where=category:books&compare=year`)
       await page.waitForSelector(panel('hours') + ' .heat')
-      const friday = orders.filter(between('2025-11-28', '2025-11-29')).filter(o => o.channel === 'web')
+      const friday = orders.filter(between('2025-11-28', '2025-11-29')).filter(o => mainCategory(o) === 'books')
       await shows(page, 'the funnel', text('.fun .st a'), count(friday))
       assert.equal(await listed('.fun .st a'), friday.length)
       await shows(page, 'the heading', text('.head p'), /compared with a year earlier$/)
-      assert.match(await page.textContent('main'), /Orders per hour/)
+      assert.match(await page.textContent('main'), /Items per hour/)
       assert.doesNotMatch(await page.textContent('main'), /be filtered|but not by|ouldn’t load/)
     })
   })

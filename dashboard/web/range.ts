@@ -1,19 +1,11 @@
 // The time range that pages share, and where the shop's orders are.
 import { signal } from '@preact/signals'
+import type * as api from 'weir/api'
 import { ask, query } from './api.js'
 import { pageOf, route } from './router.js'
 
-export interface Facts {
-  tables: { name: string; fields: { name: string; help: string; kind: string; personal?: boolean }[] }[]
-  figures: { name: string; description: string; kind: string; unit: string; table: string; fields: string[] }[]
-  first_order?: string
-  last_order?: string
-  kept_since?: string
-  partial: boolean
-}
-
 /** The response of GET /v1/facts. store.js keeps it current, and asks for it before any page is drawn. */
-export const facts = signal<Facts | null>(null)
+export const facts = signal<api.FactCatalogue | null>(null)
 
 /** Updates `facts`. Pages still show the streaming metrics without it, so a failure only keeps the last response. */
 export async function readFacts() {

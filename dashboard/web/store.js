@@ -115,15 +115,20 @@ const isPolled = filter => filter.top || filter.convert || filter.tz || filter.s
 
 const startOf = filter => beginOf(filter.from ?? '', watermarkOf(fresh.peek()))
 
+/** Adapts a filter to whole orders. Most shops send categories only with their items. */
+export const forOrders = ([label, value]) => [label === 'category' ? 'main_category' : label, value]
+
 /**
- * Returns the fields that a query can be filtered by, and its source. The facts stand in for labels that the metric
- * lacks and for hours that it no longer keeps, unless they begin later than the query.
+ * Returns a query's source, the conditions for the chosen filters, and the labels that it must ignore. The facts stand
+ * in for labels that the metric lacks and for hours that it no longer keeps, unless they begin later than the query.
  */
 export function sourceFor({ name, labels = [] } = {}, filter, chosen) {
   const from = startOf(filter), figure = from >= ordersAt().stored && facts.value.figures.find(f => f.name === name)
-  if (!figure) return { fields: labels }
-  const isLive = chosen.every(([label]) => labels.includes(label)) && isKept('1h', from, watermarkOf(fresh.peek()))
-  return { fields: [...labels, ...figure.fields], source: !isLive && 'auto' }
+  const isLabel = ([label]) => labels.includes(label)
+  const usable = chosen.filter(c => isLabel(c) || (figure && figure.fields.includes(c[0])))
+  const isLive = !figure || (usable.every(isLabel) && isKept('1h', from, watermarkOf(fresh.peek())))
+  return { source: !isLive && 'auto', where: usable.map(c => isLabel(c) || figure.table === 'items' ? c : forOrders(c)),
+    ignored: [...new Set(chosen.filter(c => !usable.includes(c)).map(([label]) => label))] }
 }
 
 /** Polls a query, and looks like a subscription to it. */
@@ -155,9 +160,7 @@ export function follow(list) {
   for (const name of Object.keys(feeds)) delete feeds[name]
   for (const { name, metric, filter, except, interval = 250, every, optional } of list) {
     const m = catalogue.value.metrics.find(m => m.name === metric), chosen = filters.value.filter(([label]) => label !== except)
-    const { fields, source } = sourceFor(m, filter, chosen)
-    const where = [...filter.where ?? [], ...chosen.filter(([label]) => fields.includes(label))]
-    const ignored = [...new Set(chosen.map(([label]) => label).filter(label => !fields.includes(label)))]
+    const { source, ignored, where: own } = sourceFor(m, filter, chosen), where = [...filter.where ?? [], ...own]
     const asked = { ...filter, ...(where.length && { where: where.map(c => written([c])) }), ...(source && { source }) }
     const key = JSON.stringify([metric, asked, interval])
     const applied = [...new Set(chosen.map(([label]) => label))].filter(label => !ignored.includes(label))

@@ -61,8 +61,8 @@ export function leftOut(name, v, what = 'orders') {
 /** Describes a figure as links take it, with the filters that apply to it and `more`. */
 function linkTo(v, metric, more, from = v.line.first, to = v.line.end) {
   const known = catalogue.value.metrics.find(one => one.name === metric), where = {}
-  const { fields, source } = sourceFor(known, v.ask.total, filters.value)
-  for (const [label, value] of filters.value) if (fields.includes(label)) (where[label] ??= []).push(value)
+  const { source, where: own } = sourceFor(known, v.ask.total, filters.value)
+  for (const [label, value] of own) (where[label] ??= []).push(value)
   return { metric, where: { ...where, ...more }, from, to, source: source ? 'facts' : '' }
 }
 /** Returns the address of the orders behind a figure: in the whole range, or between `from` and `to`. */

@@ -36,7 +36,7 @@ function stepsOf(v) {
   return m.funnel(feeds.funnel?.rows, rowsBefore('funnel'), Object.fromEntries(young))
 }
 
-const placed = v => `orders from ${v.line.isToday ? 'today' : v.r.label ? 'the ' + v.r.label.toLowerCase() : 'this range'}` +
+const placed = v => `orders from ${v.line.isToday ? 'today' : !v.r.from ? 'the ' + v.r.label.toLowerCase() : 'this range'}` +
   (shop.value.payments ? '' : '; no payments received')
 const Reached = ({ v, stage, n }) => html`<${Count} n=${n} href=${ordersOf(v, 'funnel', { stage })} />`
 const ordersColumn = v => ({ word: 'Orders', r: true, write: (n, [label]) => html`<${Reached} v=${v} stage=${label.toLowerCase()} n=${n} />` })
@@ -155,7 +155,7 @@ function Leak({ rule, title }) {
   useEffect(() => { feed.current = followAlerts({ rule, status: ['open', 'acknowledged'], resolved: 'exclude', sort: 'risk', limit: String(LEAK_LIMIT) }, 1000); return () => feed.current.close() }, [])
   const list = feed.current, all = list?.ready ? [...list.rows.values()].sort(comparing('risk')) : [], [box, shown] = useStill(all, a => a.id, LEAK_ROWS)
   const body = list?.error ? html`<${State} icon=${list.error.status === 503 ? 'inbox' : 'warn'} title=${list.error.status === 503 ? 'Alerts aren’t available yet' : 'Couldn’t load alerts'}>${sentenceOf(list.error.detail)} Retrying automatically.<//>`
-    : !list?.ready ? html`<div class="sk c"></div>` : all.length === 0 ? html`<${State} icon="inbox" title="No open alerts" action=${html`<a class="btn s" href=${to('rules', rule)}>View rule</a>`}>Rules don’t judge imported orders.<//>`
+    : !list?.ready ? html`<div class="sk c"></div>` : all.length === 0 ? html`<${State} icon="inbox" title="No open alerts" action=${html`<a class="btn s" href=${to('rules', rule)}>View rule</a>`}>Rules skip imported orders. “Between stages” counts all orders.<//>`
     : html`<ul class="al">${shown.map(a => { const { kind, id } = entityOf(a.entity); return html`<li key=${a.id}><${Severity} of=${a.severity} /><span class="col"><a class="ell plain mono" href=${kind === 'order' ? to('orders', id) : to('fraud', a.id)}>${id}</a><a class="sm muted ell plain" href=${to('fraud', a.id)}>View alert</a></span><span class="col r"><span class="b" title=${f.exact(a.at_risk)}>${a.at_risk ? f.moneyText(a.at_risk.amount, a.at_risk.currency, a.at_risk.exponent) : '–'}</span><span class="sm muted">${f.ago(a.started, now)}</span></span></li>` })}</ul>`
   return html`<${Panel} id=${'p-' + rule} title=${title} what=${all.length ? `${all.length}${all.length === LEAK_LIMIT ? ' or more' : ''} open, highest value first` : ''} height=${272} controls=${all.length > LEAK_ROWS && html`<a class="link sm" href=${'/fraud?rule=' + rule}>View all</a>`}
     table=${all.length > 0 && (() => ({ name: rule, head: ['Order', 'Severity', { word: 'At risk', r: true, write: (_, row) => f.exact(row[5]) }, 'Currency', { word: 'Since', time: true }], rows: all.map(a => [entityOf(a.entity).id, a.severity, a.at_risk && f.major(a.at_risk.amount, a.at_risk.exponent), a.at_risk?.currency, Date.parse(a.started), a.at_risk]) }))}><div ref=${box}>${body}</div><//>`

@@ -11,7 +11,7 @@ import {
   strip, useZoom, viewOf
 } from '../time.js'
 import { FunnelPanel, followFunnel } from './funnel.js'
-import { Logins, loginMetrics } from '../pages/overview/logins.js'
+import { Logins, hasLogins, loginMetrics } from '../pages/overview/logins.js'
 import {
   addFilter, aged, again, converts, dropFilter, feeds, filters, follow, followAlerts, frames, fresh, hasFilter, open,
   ordersAt, present, state, unfollow
@@ -54,7 +54,10 @@ function wanted(v, top) {
   both('deliveries', 'deliveries', 'bars', { by: 'on_time' })
   add('ship', 'time_to_ship', { ...ask.sketchBars, quantiles }, 1000)
   both('shipAll', 'time_to_ship', 'sketchTotal', { quantiles }, 1000)
-  for (const name of loginMetrics()) both(name, name, 'bars', {}, 1000)
+  for (const name of loginMetrics(v)) {
+    if (hasLogins(v, v.line.startsBefore[0])) both(name, name, 'bars', {}, 1000)
+    else add(name, name, ask.bars, 1000)
+  }
   followFunnel({ add, both }, v)
   both('top', topMetric(top), 'total', { by: top + ',currency', ...money }, 250, top)
   const hours = r.to ? m.bounds({ from: hourAfter(r.to) - HOURS * 3600e3, to: hourAfter(r.to) }) : { from: m.back(HOURS * 3600e3) }

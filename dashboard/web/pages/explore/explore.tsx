@@ -1,5 +1,4 @@
 // Explore shows any figure over time and by any field. Without a figure, it offers a choice of them.
-import { useState } from 'preact/hooks'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, State } from '../../parts.js'
@@ -8,7 +7,8 @@ import { to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Controls, change, zoom } from '../../ui/metric/controls.js'
-import { pageParams, useCatalogue, watermarkOf, whyParams } from '../../ui/metric/load.js'
+import { useWhy } from '../../ui/metric/explain.js'
+import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -19,7 +19,6 @@ import { Actions } from './actions.js'
 const Choice = lazy(() => import('./choice.js').then(m => m.Choice))
 const Entries = lazy(() => import('../../ui/metric/entries.js').then(m => m.Entries))
 const Split = lazy(() => import('./split.js').then(m => m.Split))
-const Why = lazy(() => import('../../ui/metric/why.js').then(m => m.Why))
 
 export function Explore({ id }: { id?: string }) {
   const answer = useCatalogue()
@@ -40,14 +39,6 @@ export function Explore({ id }: { id?: string }) {
   )
 }
 
-/** Explains the change as it was when the user asked. That takes many scans, so it doesn't follow the watermark. */
-function Explanation({ view, params }: { view: View; params: URLSearchParams }) {
-  const [asked] = useState(params)
-  const narrow = (field: string, value: string) =>
-    change({ where: whereParam([...view.where.filter(([label]) => label !== field), [field, value]]) })
-  return <Why figure={view.metric.name} params={asked} onSlice={narrow} />
-}
-
 function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
@@ -55,14 +46,7 @@ function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
   const canZoom = period && period.step.ms > 60e3
   const ordersOf = useOrdersLink(view)
   const orders = period && ordersOf(period, view.where)
-  const [explains, setExplains] = useState(false)
-  const why = period && whyParams(view, period, catalogue)
-  const question = JSON.stringify([metric.name, view.range, view.from, view.to, view.step, view.where, view.compare])
-  const whyButton = why && (
-    <button class="btn s" aria-expanded={explains} onClick={() => setExplains(!explains)}>
-      Why did it change?
-    </button>
-  )
+  const why = useWhy(view, catalogue, change)
   const links = period && (
     <>
       {orders && (
@@ -106,8 +90,7 @@ function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
             title="Over time"
             view={view}
             catalogue={catalogue}
-            beside={() => whyButton}
-            above={() => why && explains && <Explanation key={question} view={view} params={why} />}
+            {...why}
             footer={links}
             onPick={canZoom ? zoom : undefined}
           >

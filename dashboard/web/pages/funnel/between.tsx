@@ -8,7 +8,7 @@ import { written } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { shop } from '../../shop.js'
-import { converts, currency, filters } from '../../store.js'
+import { converts, currency, filters, forOrders } from '../../store.js'
 import { Count } from '../../time.js'
 
 const WAITS = [
@@ -45,7 +45,8 @@ const REFRESH_MS = 120_000
 export function Between() {
   const { last_order, partial, tables } = facts.value ?? {}
   const fields = tables?.find(t => t.name === 'orders')?.fields ?? []
-  const where = (filters.value as string[][])
+  const where = (filters.value as [string, string][])
+    .map(forOrders)
     .filter(([label]) => fields.some(one => one.name === label))
     .map(c => written([c]))
   const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])

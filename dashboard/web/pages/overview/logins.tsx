@@ -14,8 +14,13 @@ const METRICS: Record<string, [title: string, span: number]> = {
 }
 
 /** Returns the names of the metrics that the overview must subscribe to for these charts. */
-export const loginMetrics = () => Object.keys(METRICS).filter(name => hasMetric(name))
+export const loginMetrics = (v: Shared['v']) =>
+  hasLogins(v, v.line.first) ? Object.keys(METRICS).filter(name => hasMetric(name)) : []
 const hasMetric = (name: string) => catalogue.value.metrics.some((one: api.MetricInfo) => one.name === name)
+
+/** Reports whether the range's windows are still kept at time t. The facts can't stand in: they have no logins. */
+export const hasLogins = ({ r, line }: Shared['v'], t: number) =>
+  m.isKept(r.window === '1d' ? '1d' : '1h', t, line.watermark)
 
 interface Shared {
   v: { line: ReturnType<typeof m.timeline>; previous: boolean; r: { name: string; window: keyof typeof m.STEP_NAME } }
@@ -23,7 +28,7 @@ interface Shared {
 }
 
 export function Logins({ v, zoom }: Shared) {
-  const shown = loginMetrics()
+  const shown = loginMetrics(v)
   if (!shown.length) return null
   return (
     <div class="grid">

@@ -84,13 +84,15 @@ export const REPORTS: Record<string, Report> = {
         id: 'best',
         title: 'Best customers',
         by: { Customer: 'customer' },
-        columns: ['spent', 'orders'],
+        columns: ['spent', 'orders', 'aov'],
+        span: 12,
         where: 'customer!:(none)',
       },
       {
         id: 'types',
         title: 'New and returning',
         by: { Type: 'customer_type' },
+        span: 12,
         columns: ['customers', 'orders', 'spent'],
         where: 'customer!:(none)',
         note: 'A customer who placed both a first and a later order in this range is in both rows.',
@@ -111,7 +113,7 @@ export const REPORTS: Record<string, Report> = {
         span: 12,
         by: { 'Card brand': 'card_brand' },
         columns: ['dispute_rate', 'disputes_opened', 'payments_captured'],
-        note: 'Card networks judge each calendar month. Set the limits in your contract as shop.dispute_limits.',
+        note: 'Card networks judge each calendar month. The limits come from the setting shop.dispute_limits.',
       },
       {
         id: 'methods',
@@ -134,7 +136,7 @@ export const REPORTS: Record<string, Report> = {
   },
   delivery: {
     title: 'Delivery',
-    tiles: ['unshipped_orders', 'unshipped_value', 'time_to_ship', 'time_to_deliver', 'on_time_rate'],
+    tiles: ['unshipped_orders', 'unshipped_value', 'on_time_rate', 'time_to_ship', 'time_to_deliver'],
     splits: [
       {
         id: 'slowest',

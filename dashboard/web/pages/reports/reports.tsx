@@ -1,18 +1,18 @@
 // Draws any of the declared reports: tiles, a chart of the chosen tile, and tables.
 import { query } from '../../api.js'
-import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, State } from '../../parts.js'
 import { facts } from '../../range.js'
-import { go, route, set, to } from '../../router.js'
+import { go, route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { MetricChart, Warnings } from '../../ui/metric/chart.js'
 import { Controls, addressWith, zoom } from '../../ui/metric/controls.js'
-import { iso, pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
-import type { Catalogue, Figures } from '../../ui/metric/load.js'
+import { useWhy } from '../../ui/metric/explain.js'
+import { pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
+import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
-import { viewIn, whereParam } from '../../ui/metric/view.js'
-import type { Filter, Metric } from '../../ui/metric/view.js'
+import { viewIn } from '../../ui/metric/view.js'
+import type { Metric } from '../../ui/metric/view.js'
 import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
 import { NEEDS, available } from './measures.js'
@@ -22,7 +22,6 @@ import type { Scope } from './values.js'
 
 const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
 const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
-const Why = lazy(() => import('../../ui/metric/why.js').then(m => m.Why))
 
 const SHARED = ['range', 'from', 'to', 'compare', 'where', 'tz']
 const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(need => need.join('=')) })
@@ -82,7 +81,8 @@ export function Reports({ id }: { id?: string }) {
 /** Returns a figure that stands for the whole report. It has money, and only the fields that every table has. */
 function commonFigure(catalogue: Catalogue): Metric {
   const [first, ...others] = facts.value!.tables.map(table => table.fields.map(field => field.name))
-  const fields = first.filter(name => others.every(names => names.includes(name)))
+  // Unlike main_category, category means something else in each table.
+  const fields = first.filter(name => name !== 'category' && others.every(names => names.includes(name)))
   return { ...catalogue.metrics.find(m => m.factsOnly)!, unit: 'money', fields }
 }
 
@@ -142,29 +142,7 @@ function Chart({ scope, of, span, warnings }: { scope: Scope; of: Measure; span:
       </a>
     </>
   )
-  const period = periodOf(view, watermarkOf(scope.catalogue, view))
-  const isAsked = route.value.params.has('why')
-  const button = ({ earlier }: Figures) =>
-    earlier &&
-    !['distinct', 'quantiles'].includes(metric.kind) && (
-      <button class="btn s" aria-expanded={isAsked} onClick={() => set({ why: isAsked ? '' : '1' })}>
-        Why did it change?
-      </button>
-    )
-  const why = (chart: Figures) => {
-    if (!isAsked || !period || !button(chart)) return null
-    const params = query({
-      from: iso(period.from),
-      to: iso(period.to),
-      before_from: iso(chart.earlier!.from),
-      before_to: iso(chart.earlier!.to),
-      where: whereParam(view.where),
-      tz: f.zone(),
-    })
-    const narrow = (...slice: Filter) =>
-      go(explore({ where: whereParam([...view.where.filter(w => w[0] !== slice[0]), slice]) }), false)
-    return <Why figure={of.name} params={new URLSearchParams(params)} onSlice={narrow} />
-  }
+  const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
   return (
     <MetricChart
       id="p-chart"
@@ -175,8 +153,7 @@ function Chart({ scope, of, span, warnings }: { scope: Scope; of: Measure; span:
       note={warnings}
       footer={footer}
       onPick={zoom}
-      beside={button}
-      above={why}
+      {...why}
     />
   )
 }

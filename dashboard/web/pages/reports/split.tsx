@@ -1,11 +1,12 @@
 // A report's table: several measures by a field that the user can choose.
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { conditions } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { route, set } from '../../router.js'
+import { sentence } from '../../say.js'
 import { Behind } from '../../ui/metric/chart.js'
 import { valueWord } from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
@@ -21,6 +22,14 @@ const FIRST_ROWS = 10
 const MAX_ROWS = 500
 /** A dispute rate is near its limit from this share of it. */
 const NEAR = 0.75
+
+const BLANKS: Record<string, string> = { coupon: 'No coupon', card_brand: 'Unknown, or no card' }
+
+/** Formats a label. weir's own codes become words, while the shop's values stay as they were sent. */
+function wordOf(field: string, value: string) {
+  if (value === '(none)') return BLANKS[field] ?? valueWord(value)
+  return ['customer_type', 'decline_reason'].includes(field) ? sentence(value) : value
+}
 
 const limitOf = (row: Row): number | undefined =>
   new Map(Object.entries(facts.value?.dispute_limits ?? {})).get(row.labels.card_brand)
@@ -53,7 +62,7 @@ function columnsOf(
   const nameOf = (row: Row) =>
     by
       .filter(field => field !== 'product_id')
-      .map(field => valueWord(row.labels[field]))
+      .map(field => wordOf(field, row.labels[field]))
       .join(' · ')
   const size = (row: Row) => (first.unit === 'time' ? 0 : Math.max(0, valueOf(first, row) ?? 0))
   const most = Math.max(...rows.map(size))
@@ -108,10 +117,14 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
   const [chosen, setSort] = useState('')
   const sort = ['limit', by[0], ...measures.map(m => m.name)].includes(chosen.replace('-', '')) ? chosen : usual
   const [limit, setLimit] = useState(FIRST_ROWS)
-  // The server sorts too, because it may have more rows than it returns.
-  const asked = { by: fields, sort: sort.endsWith('limit') ? usual : sort, limit: MAX_ROWS }
+  // The server must sort if it has more rows than it returns.
+  const [isCut, setCut] = useState(false)
+  const asked = { by: fields, sort: isCut && !sort.endsWith('limit') ? sort : usual, limit: MAX_ROWS }
   const loaded = useAnswers({ ...scope, view }, [asked, measures], (ask, period) => ask(measures, period, asked))
   const { data } = loaded
+  useEffect(() => {
+    if (data) setCut(data.total > data.rows.length)
+  }, [data])
   const rows = data?.rows.filter(row => measures.some(m => valueOf(m, row))) ?? []
   const columns = data ? columnsOf(view, word, by, measures, rows, data.period) : []
   const warnings = data?.warnings ?? []

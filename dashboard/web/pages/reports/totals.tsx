@@ -19,7 +19,9 @@ export function useTotals(scope: Scope, measures: Measure[]) {
       const group = measures.filter(m => groupOf(m) === key)
       const spans = earlier && !group[0].allTime ? [period, earlier] : [period]
       const answers = await Promise.all(spans.map(span => ask(group, span)))
-      for (const m of group) values[m.name] = answers.map(a => valueOf(m, a.rows[0]))
+      // Old orders lose their customers, which doesn't mean that there were none.
+      const known = answers.filter((a, i) => i === 0 || a.rows[0]?.values.customers !== 0)
+      for (const m of group) values[m.name] = known.map(a => valueOf(m, a.rows[0]))
       return answers.flatMap(a => a.warnings ?? [])
     }
     const warnings = await Promise.all([...new Set(measures.map(groupOf))].map(load))
