@@ -203,8 +203,7 @@ func (a *quantiles) add(rows, groups []int32) {
 	}
 }
 
-// bytes counts values twice, because a slice that grows is briefly in memory twice.
-func (a *quantiles) bytes() int { return a.state.bytes() + 2*a.valueBytes + a.sketchBytes }
+func (a *quantiles) bytes() int { return a.state.bytes() + a.valueBytes + a.sketchBytes }
 
 // compress sketches the groups that are large enough to get smaller that way.
 func (a *quantiles) compress() {

@@ -20,7 +20,7 @@ const (
 
 	maxBy         = 8
 	maxValues     = 64
-	maxConditions = 64
+	maxConditions = 512
 	maxPasses     = 64 // over groups, and over distinct values
 )
 

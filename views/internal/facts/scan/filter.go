@@ -11,11 +11,16 @@ import (
 // filter moves the rows that pass to the front, and returns them.
 type filter func(rows []int32) []int32
 
+var errManyConditions = invalid("where", "at most %d conditions are allowed", maxConditions)
+
 func isEquality(op facts.Operator) bool { return op == facts.Is || op == facts.IsNot }
 
 func isNone(value string) bool { return value == metric.None || value == "" }
 
 func (f *frame) conditions(param string, where []facts.Condition) ([]filter, error) {
+	if f.tests += len(where); f.tests > maxConditions {
+		return nil, errManyConditions
+	}
 	filters := make([]filter, len(where))
 	for i, cond := range where {
 		c, err := f.label(param, cond.Field)

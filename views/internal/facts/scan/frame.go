@@ -17,6 +17,7 @@ type frame struct {
 	zone      *time.Location
 	columns   map[string]*column
 	filters   []filter
+	tests     int        // conditions so far, including those of aggregates
 	customers *customers // nil unless the query needs first orders
 	limit     int        // bytes of state
 

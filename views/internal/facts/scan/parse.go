@@ -58,7 +58,7 @@ func parseConditions(param string, texts []string) (where []facts.Condition, err
 		case i >= 0 && isEquality(operator):
 			where[i].Values = append(where[i].Values, value)
 		case len(where) == maxConditions:
-			return nil, invalid(param, "at most %d conditions are allowed", maxConditions)
+			return nil, errManyConditions
 		default:
 			where = append(where, facts.Condition{Field: field, Operator: operator, Values: []string{value}})
 		}

@@ -8,6 +8,9 @@ import (
 // batchRows is how many rows are aggregated between checks of memory and time.
 const batchRows = 4096
 
+// blockBytes is how much memory a block's columns may take before they count as state.
+const blockBytes = 24 << 20
+
 // pass aggregates the groups of one share.
 type pass struct {
 	*plan
@@ -92,7 +95,7 @@ func (s *pass) addBlock(ctx context.Context) error {
 
 // checkLimits makes room by sketching quantiles if it must. If that isn't enough, the error says what to split.
 func (s *pass) checkLimits(ctx context.Context) error {
-	room := s.limit - s.ranking.bytes
+	room := s.limit - s.ranking.bytes - max(0, 8*s.size*len(s.columns)-blockBytes)
 	if s.customers != nil {
 		room -= s.customers.bytes()
 	}
@@ -113,14 +116,16 @@ func (s *pass) checkLimits(ctx context.Context) error {
 	return errManyGroups
 }
 
+// bytes counts the largest slice twice, because it is briefly in memory twice when it grows.
 func (s *pass) bytes() (groups, sets int) {
+	largest := cap(s.grouper.keys)
 	for _, a := range s.accumulators {
-		groups += a.bytes()
+		groups, largest = groups+a.bytes(), max(largest, a.bytes())
 	}
 	for _, a := range s.sets {
 		sets += 8 * a.seen.capacity
 	}
-	return groups + s.grouper.bytes(), sets
+	return groups + largest + s.grouper.bytes(), sets
 }
 
 func (s *pass) rank(ctx context.Context) error {
