@@ -25,8 +25,9 @@ type workloadFlag string
 func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
-	if !slices.Contains([]string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchAll}, text) {
-		return errors.New("must be w, rekeyed, default, shop, history, fleet or all (see weir bench --help)")
+	known := []string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchQuestions, benchAll}
+	if !slices.Contains(known, text) {
+		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions or all (see weir bench --help)")
 	}
 	*w = workloadFlag(text)
 	return nil
@@ -49,6 +50,9 @@ reach the clients, and what each connection costs.`,
 			`With --config history, it replays a year of a shop's orders into weir up, and needs no cluster. With
 --config fleet, four instances process a shop's orders, and two view servers read them from the instances. It looks up
 every order, then random ones during a rolling restart. --orders sets the size of both.`,
+			`With --config questions, it runs six queries on five million stored orders (--orders), and compares answers
+and CPU time with DuckDB's on the same files. It needs python3 with the duckdb package, and no cluster. With --data,
+the orders are kept for the next run.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092
@@ -68,6 +72,9 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		}
 		if a.Bench.Clients > 0 && workload != benchAll {
 			return a.inBenchDir(func(binary, dir string) error { return runBenchClients(ctx, a, binary, dir) })
+		}
+		if workload == benchQuestions {
+			return a.inBenchDir(func(_, dir string) error { return runBenchQuestions(ctx, a, dir) })
 		}
 		if workload == benchHistory {
 			return a.inBenchDir(func(binary, dir string) error { return runBenchHistory(ctx, a, binary, dir) })
@@ -90,7 +97,7 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
 		"shop (realistic shop events with the built-in metrics and rules), "+
 		"history (a year of orders into weir up), fleet (order lookups on four instances and two view servers), "+
-		"all (every performance goal, in one table)")
+		"questions (queries on stored orders, against DuckDB), all (every other performance goal, in one table)")
 	return c
 }
 

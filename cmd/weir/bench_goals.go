@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"weir/cmd/weir/internal/bench"
+	"weir/views"
 )
 
 const (
@@ -19,6 +20,9 @@ const (
 	benchMetric  = "gross"   // the workload W metric that the latency test subscribes to
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
+
+	benchQuestions  = "questions" // --config value: queries on the store of facts
+	benchFactOrders = 5_000_000   // its orders, unless --orders is set
 )
 
 // runBenchGoals measures all performance goals, and prints the results as a table.
@@ -70,6 +74,18 @@ func runBenchFleet(ctx context.Context, a *app, binary, dir string) error {
 	}
 	fmt.Fprintf(a.out, "FLEET %s\n\n", f)
 	return f.Goals().Print(a.out)
+}
+
+// runBenchQuestions keeps its orders in the data folder if one was chosen, because loading them takes minutes.
+func runBenchQuestions(ctx context.Context, a *app, dir string) error {
+	orders := benchFactOrders
+	if a.isGiven("bench.orders") {
+		orders = a.Bench.Orders
+	}
+	if a.isGiven("data_dir") {
+		dir = filepath.Join(a.DataDir, "bench-questions")
+	}
+	return views.BenchFacts(ctx, dir, orders, cpuTime, a.out)
 }
 
 func writePlot(path string, goals *bench.Goals) error {

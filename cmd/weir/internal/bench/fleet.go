@@ -37,16 +37,17 @@ type Fleet struct {
 // ServerCost is what a view server takes.
 type ServerCost struct {
 	Ready     time.Duration // from its start with an empty folder until /readyz succeeds
-	Bytes     int64         // in its folder at the end
+	Bytes     int64         // in its folder at the end, apart from the store of facts
+	FactBytes int64         // in that store, which every view server has
 	PeakBytes int64         // of memory
 }
 
-func (f Fleet) perOrder(c ServerCost) int64 { return c.Bytes / int64(max(f.Orders, 1)) }
+func (f Fleet) perOrder(bytes int64) int64 { return bytes / int64(max(f.Orders, 1)) }
 
 func (f Fleet) String() string {
 	server := func(c ServerCost) string {
-		return fmt.Sprintf("ready_s=%.1f bytes_per_order=%d peak_mb=%d",
-			c.Ready.Seconds(), f.perOrder(c), c.PeakBytes>>20)
+		return fmt.Sprintf("ready_s=%.1f bytes_per_order=%d fact_bytes_per_order=%d peak_mb=%d",
+			c.Ready.Seconds(), f.perOrder(c.Bytes), f.perOrder(c.FactBytes), c.PeakBytes>>20)
 	}
 	return fmt.Sprintf("instances=%d servers=%d orders=%d\nEVERY_ORDER %s\nRESTART %s\nREMOTE %s\nCOPYING %s",
 		fleetInstances, fleetServers, f.Orders, f.Every, f.Restart, server(f.Remote), server(f.Copying))
@@ -286,7 +287,9 @@ func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 		if c == copying {
 			cost = &r.Copying
 		}
-		cost.Bytes = max(cost.Bytes, folderBytes(r.o.Data("serve", r.prefix, c.listen)))
+		dir := r.o.Data("serve", r.prefix, c.listen)
+		facts := folderBytes(filepath.Join(dir, "views", "facts"))
+		cost.Bytes, cost.FactBytes = max(cost.Bytes, folderBytes(dir)-facts), max(cost.FactBytes, facts)
 		cost.PeakBytes = max(cost.PeakBytes, peak)
 	}
 	return nil

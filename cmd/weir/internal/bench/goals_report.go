@@ -23,6 +23,9 @@ const (
 	rowOther
 )
 
+// noGoal marks a row that is only reported.
+const noGoal = "-"
+
 // goal is one row of the table.
 type goal struct {
 	section            section
@@ -64,7 +67,9 @@ func (g *Goals) Print(w io.Writer) error {
 	slices.SortStableFunc(g.rows, func(a, b goal) int { return cmp.Compare(a.section, b.section) })
 	for _, r := range g.rows {
 		reached := "yes"
-		if !r.reached {
+		if r.goal == noGoal {
+			reached = noGoal
+		} else if !r.reached {
 			reached = "no"
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.what, r.result, r.goal, reached)

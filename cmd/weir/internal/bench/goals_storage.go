@@ -78,10 +78,14 @@ func (f Fleet) Goals() *Goals {
 
 func (g *Goals) addFleet(f Fleet) {
 	share := float64(f.Remote.Bytes) / float64(f.Copying.Bytes)
-	g.add(rowFleet, "a view server's disk",
+	g.add(rowFleet, "a view server's disk, without its facts",
 		fmt.Sprintf("%d bytes per order, %.2f × the %d with copies",
-			f.perOrder(f.Remote), share, f.perOrder(f.Copying)),
+			f.perOrder(f.Remote.Bytes), share, f.perOrder(f.Copying.Bytes)),
 		fmt.Sprintf("%g ×", goalServerDisk), share <= goalServerDisk)
+	whole := float64(f.Remote.Bytes+f.Remote.FactBytes) / float64(f.Copying.Bytes+f.Copying.FactBytes)
+	g.add(rowFleet, "a view server's facts on disk",
+		fmt.Sprintf("%d more bytes per order; in all, %.2f × the disk with copies",
+			f.perOrder(f.Remote.FactBytes), whole), noGoal, false)
 	g.add(rowFleet, "a new view server is ready",
 		fmt.Sprintf("%.1f s; %.1f s with copies", f.Remote.Ready.Seconds(), f.Copying.Ready.Seconds()),
 		fmt.Sprintf("%g s", goalServerReady.Seconds()), f.Remote.Ready <= goalServerReady)

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
+)
+
+func TestBenchAnswersQuestionsAsDuckDBDoes(t *testing.T) {
+	tier.Integration(t)
+	python := os.Getenv("WEIR_TEST_PYTHON")
+	if python == "" {
+		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python with duckdb")
+	}
+	t.Parallel()
+	r := weir(t, invocation{args: []string{"bench", "--config", "questions", "--orders", "5000", "--data", t.TempDir()},
+		env: []string{"PATH=" + filepath.Dir(python) + string(os.PathListSeparator) + os.Getenv("PATH")}})
+	if r.code != 0 || !regexp.MustCompile(`(?s) 5000 orders.*all answers are equal`).MatchString(r.out) {
+		t.Errorf("exit code %d:\n%s%s", r.code, r.out, r.err)
+	}
+}
