@@ -186,6 +186,7 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'EqualDuckDB' ./views/internal/facts/scan
 
 .PHONY: life
 life: ## run a small shop for 48 hours of virtual time; SETUP is events, stripe, woocommerce, shopify,adyen and so on

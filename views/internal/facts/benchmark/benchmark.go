@@ -98,7 +98,8 @@ func (r run) askAll(ctx context.Context, src facts.Source) error {
 		}
 		ratio := ours / theirs
 		product *= ratio
-		r.row(q.name, fmt.Sprintf("%.3f s of CPU, %.2f × DuckDB's %.3f s; %d MB of heap", ours, ratio, theirs, peak>>20),
+		r.row(q.name,
+			fmt.Sprintf("%.3f s of CPU, %.2f × DuckDB's %.3f s; %d MB of heap", ours, ratio, theirs, peak>>20),
 			fmt.Sprintf("%g ×; %d MB", goalEach, scan.DefaultMemory>>20),
 			ratio <= goalEach && peak <= scan.DefaultMemory)
 	}

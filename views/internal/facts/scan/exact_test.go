@@ -237,8 +237,8 @@ func (h *history) correct() {
 		case 2:
 			delete(h.live, id)
 		case 3:
-			e.Type, e.OrderID, e.At, e.CustomerID = event.OrderCreated, e.ID, event.UnixMilli(o.CreatedAtMs), o.CustomerId
-			e.Currency = pick(h.random, "JPY", "KWD", "CHF")
+			e.Type, e.OrderID, e.At = event.OrderCreated, e.ID, event.UnixMilli(o.CreatedAtMs)
+			e.CustomerID, e.Currency = o.CustomerId, pick(h.random, "JPY", "KWD", "CHF")
 			h.live.Apply(e)
 			h.changed[e.OrderID] = true
 		}
@@ -308,9 +308,10 @@ func (h *history) crash() {
 func dieDuringMerge(dir string) {
 	s := openStore(dir)
 	before := segmentFiles(dir)
+	isOld := func(file string) bool { return slices.Contains(before, file) }
 	go func() {
 		for {
-			if len(slices.DeleteFunc(segmentFiles(dir), func(f string) bool { return slices.Contains(before, f) })) > 1 {
+			if len(slices.DeleteFunc(segmentFiles(dir), isOld)) > 1 {
 				must(0, must(os.FindProcess(os.Getpid())).Kill())
 			}
 		}
