@@ -31,9 +31,9 @@ const (
 func expireOrders(t *testing.T, cl *kgo.Client) {
 	t.Helper()
 	line := func(kind, order, customer string, daysAgo int) []byte {
-		return fmt.Appendf(nil, `{"id":"%[1]s-%[2]s","type":%[1]q,"order_id":%[2]q,"customer_id":%[3]q,"time":%[4]d,`+
+		return fmt.Appendf(nil, `{"id":"%[1]s-%[2]s","type":%[1]q,"order_id":%[2]q,"customer_id":%[3]q,"time":%[4]q,`+
 			`"currency":"EUR","total":"5","amount":"5","coupon":"coupon-of-%[2]s"}`,
-			kind, order, customer, time.Now().AddDate(0, 0, -daysAgo).UnixMilli())
+			kind, order, customer, time.Now().AddDate(0, 0, -daysAgo).Format(time.RFC3339))
 	}
 	sendKeyed(t, cl, [][]byte{
 		line("order.created", "oldest", "cus_cyd99", 60), line("order.created", "older", "cus_bob88", 20),
@@ -158,7 +158,8 @@ func TestArchiveSurvivesRepartitionAndRestore(t *testing.T) {
 	process = start(t, "process", settings(second), "process", "--data", t.TempDir())
 	serve := startServe(t, settings(second))
 	expireOrders(t, dial(t, second)) // the shop resends its events
-	serve.settled(12)
+	serve.awaitText("/v1/status", `"events":12`)
+	serve.awaitText("/v1/facts/orders?from=2000-01-01T00:00:00Z", `"count":4`)
 	if since := process.awaitArchive(dial(t, second), allArchived); since != 0 {
 		t.Errorf("nothing is missing, but the archive is complete only since %v", since.Time())
 	}
