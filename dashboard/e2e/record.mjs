@@ -31,6 +31,7 @@ async function settle(shop) {
   await waitFor(shop, '/v1/incidents', a => Date.parse(watermark) - Date.parse(a.checked_at) < 60_000)
   for (const path of ['/v1/orders', '/v1/cases', '/v1/findings'])
     await waitFor(shop, path, ({ meta }) => !meta.partial && meta.watermark === watermark)
+  await waitFor(shop, '/v1/facts', a => a.last_order && !a.partial)
   await waitFor(shop, '/v1/coverage', a => !a.sample.partial)
   await waitFor(shop, '/v1/ledger', a => a.orders.total > 0)
   await waitFor(shop, '/v1/status/lag', a => a.points.length > 0)

@@ -22,6 +22,7 @@ const ONE = /^\/v1\/(orders|customers|entities|alerts|rules|metric-definitions|c
 
 function empty(body, path) {
   if (path === '/v1/metrics') return { ...body, overview: { ...body.overview, currency: '', currencies: [] } }
+  if (path === '/v1/facts') return { ...body, first_order: null, last_order: null }
   if (path === '/v1/topology' || path === '/v1/rules/vocabulary') return body
   if (path === '/v1/metric-definitions') return { ...body, metrics: [] }
   return ONE.test(path) ? [NOT_FOUND, 404] : none(body)

@@ -114,7 +114,7 @@ export function Chips({ of }: { of: Selection }) {
 /** Returns the values that a metric has seen for a label. */
 function useValues(label: string): string[] {
   const metrics: api.MetricInfo[] = catalogue.value?.metrics ?? []
-  const metric = metrics.find(m => ['count', 'sum'].includes(m.kind) && m.labels.includes(label))
+  const metric = metrics.find(m => ['count', 'sum'].includes(m.kind) && m.labels?.includes(label))
   const answer = useAsk(metric ? `/v1/metrics/${metric.name}?${query({ window: 'all', by: label })}` : null)
   const series: api.Series[] = answer.data?.series ?? []
   return [...new Set(series.map(s => s.labels[label] ?? ''))].filter(v => v !== '(other)').sort()

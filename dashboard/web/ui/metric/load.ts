@@ -36,7 +36,13 @@ function withFacts(c: api.MetricsOutputBody): Catalogue {
     .map(one => ({ ...one, labels: [], windows: [], derived: false, factsOnly: true }) as Metric)
   const metrics = [...c.metrics, ...others].map((m: Metric) => {
     const figure = m.factsOnly || !overlaps(m) ? figures.find(one => one.name === m.name) : undefined
-    return { ...m, orders, ...(figure && { table: figure.table, fields: figure.fields, storedSince }) }
+    // A metric without labels has null.
+    return {
+      ...m,
+      labels: m.labels ?? [],
+      orders,
+      ...(figure && { table: figure.table, fields: figure.fields, storedSince }),
+    }
   })
   return { ...c, metrics }
 }
