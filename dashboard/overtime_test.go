@@ -193,7 +193,7 @@ func TestBrowserShowsTheFunnel(t *testing.T) {
 	p.until("what is ordered, as an estimate because the dollars have no rate", `String(/^≈ €/.test(`+row("Created", 5)+`))`, "true")
 	p.until("what later stages are worth, as an estimate", `String(/^≈ €/.test(`+row("Delivered", 5)+`))`, "true")
 	p.until("leaks", `[...document.querySelectorAll('h2')].map(e => e.textContent).slice(-3).join()`,
-		"Authorized, not captured,Paid, not dispatched,Dispatched before payment")
+		"Alerts: not captured,Alerts: late dispatch,Alerts: sent unpaid")
 	created := p.eval(row("Created", 2))
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("funnel", w.Name, head.Truncate(w.Length), "created", "eu-west", "DE"), 5000, 0)

@@ -55,7 +55,7 @@ export function questions(at) {
         return [!partial && rows[0].values.count === parcels.length && meta.watermark > '2026-03', [rows, meta]]
       })
       await until('the first order is archived', async () => (await fetch(shop.url + '/v1/orders/o-1')).status === 404)
-      page = await open(at().browser)
+      page = await open(at().browser, shop.url)
     })
     after(async () => {
       await page?.context().close()
@@ -75,7 +75,8 @@ export function questions(at) {
     const listed = async link => (await shop.get('/v1' + await page.getAttribute(link, 'href'))).total
     const question = (name, answer) => test(name, async () => {
       clicks = 0
-      await page.goto(shop.url)
+      // Only a reload forgets a chosen range.
+      await (/range=|from=/.test(page.url()) ? page.goto(shop.url) : page.click('.brand'))
       await answer()
       assert.deepEqual(page.wrong.splice(0), [], 'errors in the browser')
     })

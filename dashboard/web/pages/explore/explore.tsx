@@ -12,7 +12,7 @@ import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
-import { fieldOf, fieldsOf, titleOf, viewIn, whereParam } from '../../ui/metric/view.js'
+import { fieldOf, fieldsOf, titleOf, viewIn } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 import { Actions } from './actions.js'
 

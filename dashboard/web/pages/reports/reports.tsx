@@ -3,11 +3,10 @@ import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, State } from '../../parts.js'
 import { facts } from '../../range.js'
-import { go, route, to } from '../../router.js'
+import { route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
-import { MetricChart, Warnings } from '../../ui/metric/chart.js'
-import { Controls, addressWith, zoom } from '../../ui/metric/controls.js'
-import { useWhy } from '../../ui/metric/explain.js'
+import { Warnings } from '../../ui/metric/notes.js'
+import { Controls, addressWith } from '../../ui/metric/controls.js'
 import { pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -18,8 +17,8 @@ import type { Report } from './declarations.js'
 import { NEEDS, available } from './measures.js'
 import type { Has, Measure, Need } from './measures.js'
 import { Statement, Tile, useTotals } from './totals.js'
-import type { Scope } from './values.js'
 
+const Chart = lazy(() => import('./chart.js').then(m => m.Chart))
 const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
 const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
 
@@ -115,7 +114,7 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
         </div>
       </Asked>
       <div class="grid">
-        {current && <Chart scope={scope} of={current} span={lines ? 8 : 12} warnings={said} />}
+        {current && <Chart scope={scope} of={current} span={lines ? 8 : 12} warnings={said} carry={carry} />}
         {lines && <Statement scope={scope} lines={lines} totals={totals} />}
         {report.cohorts && <Cohorts scope={scope} said={said} />}
         {report.splits
@@ -125,35 +124,5 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
           ))}
       </div>
     </>
-  )
-}
-
-function Chart({ scope, of, span, warnings }: { scope: Scope; of: Measure; span: number; warnings: string[] }) {
-  // The stream may reach further back than the facts, or estimate, and would then disagree with the tile.
-  const metric = { ...scope.catalogue.metrics.find(m => m.name === of.name)!, factsOnly: true }
-  const view = viewIn(metric, pageParams())
-  const explore = (changes = {}) =>
-    carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
-  const footer = (
-    <>
-      <span class="sp">{metric.description}</span>
-      <a class="link nw" href={explore()}>
-        Open in Explore
-      </a>
-    </>
-  )
-  const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
-  return (
-    <MetricChart
-      id="p-chart"
-      title={of.title}
-      view={view}
-      catalogue={scope.catalogue}
-      span={span}
-      note={warnings}
-      footer={footer}
-      onPick={zoom}
-      {...why}
-    />
   )
 }

@@ -4,13 +4,13 @@ import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
-import { Asked, Delta, Panel, State, points, relative, sentenceOf } from '../../parts.js'
+import { Asked, Delta, Panel, State, points, relative } from '../../parts.js'
 import { windowWord } from '../../chart.js'
 import { BandChart } from '../band.js'
 import { coverageNote } from '../../shop.js'
 import { loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
+import { Behind, Warnings } from './notes.js'
 import { useOrdersLink } from './orders.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
@@ -22,27 +22,6 @@ import type { View } from './view.js'
 export const comparisonWord = (view: View) => COMPARISONS[view.compare as keyof typeof COMPARISONS]
 export const spanWord = ({ from, to, until, step }: Period) =>
   until === to && step.ms < 86400e3 ? f.period(from, to) : f.span(from, Math.max(from + 1, until), step.ms)
-
-/** Shows a number as a link to its orders, if they can be listed. */
-export const Behind = ({ href, children }: { href?: string | false; children: ComponentChildren }) =>
-  href ? (
-    <a class="plain" href={href} title="Show these orders">
-      {children}
-    </a>
-  ) : (
-    <>{children}</>
-  )
-
-/** Shows what a reader must know in order not to misread a panel. */
-export function Warnings({ of = [] }: { of?: unknown[] }) {
-  const text = [...new Set(of)].filter(Boolean).map(sentenceOf).join(' ')
-  return text ? (
-    <div class="strip info metric-caveats">
-      <Icon name="warn" size="14" />
-      {text}
-    </div>
-  ) : null
-}
 
 type OrdersOf = ReturnType<typeof useOrdersLink>
 

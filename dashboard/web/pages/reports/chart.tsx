@@ -1,0 +1,49 @@
+// The chart of a report's chosen tile.
+import { Fragment, h } from '../../html.js'
+import { go, to } from '../../router.js'
+import { MetricChart } from '../../ui/metric/chart.js'
+import { zoom } from '../../ui/metric/controls.js'
+import { useWhy } from '../../ui/metric/explain.js'
+import { pageParams } from '../../ui/metric/load.js'
+import { viewIn } from '../../ui/metric/view.js'
+import type { Measure } from './measures.js'
+import type { Scope } from './values.js'
+
+interface Props {
+  scope: Scope
+  of: Measure
+  span: number
+  warnings: string[]
+  /** Adds the page's range, comparison and filters to an address. */
+  carry: (path: string, changes: object) => string
+}
+
+export function Chart({ scope, of, span, warnings, carry }: Props) {
+  // The stream may reach further back than the facts, or estimate, and would then disagree with the tile.
+  const metric = { ...scope.catalogue.metrics.find(m => m.name === of.name)!, factsOnly: true }
+  const view = viewIn(metric, pageParams())
+  const explore = (changes = {}) =>
+    carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
+  const footer = (
+    <>
+      <span class="sp">{metric.description}</span>
+      <a class="link nw" href={explore()}>
+        Open in Explore
+      </a>
+    </>
+  )
+  const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
+  return (
+    <MetricChart
+      id="p-chart"
+      title={of.title}
+      view={view}
+      catalogue={scope.catalogue}
+      span={span}
+      note={warnings}
+      footer={footer}
+      onPick={zoom}
+      {...why}
+    />
+  )
+}
