@@ -44,9 +44,9 @@ var queryFlags = []struct{ name, only, help string }{
 // queryCommand holds the flags of weir query.
 type queryCommand struct {
 	*app
-	params          url.Values
-	format          string
-	fields, convert bool
+	params               url.Values
+	format               string
+	fields, convert, why bool
 }
 
 func newQuery(sys system) *cobra.Command {
@@ -73,6 +73,7 @@ incomplete, a warning on standard error says why. docs/questions.md has more exa
 		c.Flags().Func(f.name, f.help, func(text string) error { q.params.Add(f.name, text); return nil })
 	}
 	c.Flags().BoolVar(&q.convert, "convert", false, "convert money to the base currency")
+	c.Flags().BoolVar(&q.why, "why", false, "explain how the figure changed against the earlier period; needs --from")
 	c.Flags().BoolVar(&q.fields, "fields", false, "list the fields of the figure or table")
 	c.Flags().StringVar(&q.format, formatFlag, "text", "output format")
 	offerChoices(c, c.Flags().Lookup(formatFlag), queryFormats)
@@ -89,6 +90,8 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 	switch {
 	case name == "" || q.fields:
 		return q.list(ctx, name)
+	case q.why:
+		return q.explain(ctx, name)
 	case !slices.Contains(queryTables, name):
 		return q.askFigure(ctx, name)
 	}
@@ -103,11 +106,15 @@ func (q *queryCommand) check(name string) error {
 	if !slices.Contains(queryFormats, q.format) {
 		return fmt.Errorf("unknown format %q; use text, csv or json", q.format)
 	}
-	if name == "" && (len(q.params) > 0 || q.fields) {
+	if name == "" && (len(q.params) > 0 || q.fields || q.why) {
 		return errors.New("missing figure or table; `weir query` lists them")
 	}
 	for _, f := range queryFlags {
-		if q.params.Has(f.name) && f.only != "" && (f.only == "table") != slices.Contains(queryTables, name) {
+		switch {
+		case !q.params.Has(f.name):
+		case q.why && !slices.Contains([]string{"where", "from", "to", "tz", "compare"}, f.name):
+			return fmt.Errorf("--why can't be combined with --%s", f.name)
+		case !q.why && f.only != "" && (f.only == "table") != slices.Contains(queryTables, name):
 			return fmt.Errorf("--%s applies only to a %s; orders, items and events are the tables", f.name, f.only)
 		}
 	}
@@ -138,6 +145,22 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 		return err
 	}
 	return q.print(answer, answerGrid(&answer), answer.Warnings)
+}
+
+// explain prints the sentence that says why a figure changed, or in JSON the whole explanation.
+func (q *queryCommand) explain(ctx context.Context, name string) error {
+	var body json.RawMessage
+	if err := q.get(ctx, "/v1/metrics/"+url.PathEscape(name)+"/why?"+q.params.Encode(), &body); err != nil {
+		return err
+	}
+	var why struct {
+		Sentence string
+		Warnings []string
+	}
+	if err := json.Unmarshal(body, &why); err != nil {
+		return err
+	}
+	return q.print(body, grid{{why.Sentence}}, why.Warnings)
 }
 
 // list prints the tables and figures, or the fields of one of them.

@@ -69,6 +69,7 @@ func (r *running) printsAnswers(token string) {
 		{args: "product_sales --by product --format csv", out: "EUR,'=Pot,100.00 EUR,Mug,21.00"},
 		{args: "orders --value sum(total) --format json", out: `"sum(total)": "12100"`},
 		{args: "orders --by channel --sort -count --limit 1", out: "web 2", err: "warning: Only the first 1 of 2"},
+		{args: "orders --why --from now-1d --format json", out: `"after": 3`},
 		{args: "", out: "net_sales sum"},
 		{args: "items --fields", out: "seller_id text"},
 		{args: "orders --by contry", err: "country", code: 1},

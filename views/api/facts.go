@@ -63,7 +63,8 @@ type FactFilter struct {
 }
 
 // factQuery returns the query for a filter, after checking that the user may ask it. Errors are problems.
-func (s *server) factQuery(ctx context.Context, schema *facts.Schema, t facts.Table, in FactFilter) (facts.Query, error) {
+func (s *server) factQuery(ctx context.Context, schema *facts.Schema, t facts.Table,
+	in FactFilter) (facts.Query, error) {
 	q, err := s.parseFilter(ctx, in)
 	if q.Table = t; err == nil {
 		err = s.mayAsk(ctx, schema, &q)

@@ -26,8 +26,7 @@ type Term struct {
 	Table facts.Table
 	Time  string // the column that places a row in time
 	facts.Aggregate
-	Negative bool
-	Stage    string // the term's value of the label stage, if it is part of a funnel
+	Stage string // the term's value of the label stage, if it is part of a funnel
 }
 
 // stageLabel is the funnel's label. It isn't a column, because an order is in several stages at once.

@@ -67,15 +67,11 @@ func (t *tally) merge(other tally, of Term) {
 // sum adds up the tallies of some terms. It is NaN if a term has rows, but none of them has a value.
 func sum(terms []Term, tallies []tally) (value float64, count int64) {
 	for i, t := range terms {
-		switch c := tallies[i]; {
-		case c.rows > 0 && c.known == 0 && t.Function != facts.Count:
-			value = math.NaN()
-		case t.Negative:
-			value -= c.value
-		default:
-			value += c.value
+		c := tallies[i]
+		if c.rows > 0 && c.known == 0 && t.Function != facts.Count {
+			c.value = math.NaN()
 		}
-		count += int64(tallies[i].known)
+		value, count = value+c.value, count+int64(c.known)
 	}
 	return value, count
 }
