@@ -35,7 +35,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 		return fmt.Errorf("%s: plan.core_hour must not be negative", a.Origin("plan.core_hour"))
 	}
 	l := capacity.Load{OrdersPerDay: a.Plan.OrdersPerDay, EventsPerOrder: a.Plan.EventsPerOrder, Peak: a.Plan.Peak,
-		Orders: a.Orders.Retention, Streams: a.Topics.Retention, Replicas: a.Topics.Replication,
+		Orders: a.Orders.Retention, Facts: a.Facts.Retention, Streams: a.Topics.Retention, Replicas: a.Topics.Replication,
 		Standby: a.Standby, RecoverAhead: a.RecoverAhead, RemoteTables: a.Serve.Tables == configs.TablesRemote}
 	if l.Replicas == 0 {
 		l.Replicas = declaredReplicas
@@ -72,11 +72,11 @@ func plan(_ context.Context, a *app, _ []string) error {
 	return printPlanNotes(a, l, p)
 }
 
-// printPlanNotes prints the memory for the indexes, and the settings that would make large disks smaller.
+// printPlanNotes prints the disk for the facts, and the settings that would make large disks smaller.
 func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 	const largeDiskGB = 20
-	fmt.Fprintf(a.out, "\nIn each weir serve, %s of the memory is for lists of orders, search and cases.\n",
-		size(p.IndexMB/1000))
+	fmt.Fprintf(a.out, "\nIn each weir serve, %s of the disk is for reports, lists of orders and search.\n",
+		size(p.FactsGB))
 	l.RemoteTables, l.Standby, l.RecoverAhead = true, false, false
 	least, err := capacity.For(l)
 	if err != nil {

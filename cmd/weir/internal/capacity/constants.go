@@ -23,8 +23,12 @@ const (
 	StoredBytes = 1_300
 	// AlertBytes is the alerts' part of that, which is all that a view server with remote tables copies of an order.
 	AlertBytes = 100
-	// IndexBytes is the memory that an order takes in a view server's indexes.
-	IndexBytes = 340
+	// FactBytes is the size of an order's facts on a view server's disk. KeyBytes is the size of its keys for links and
+	// search, which are deleted when it expires.
+	FactBytes = 480
+	KeyBytes  = 490
+	// ArchiveBytes is the compressed size of an expired order in Kafka.
+	ArchiveBytes = 180
 
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
 	// uses while it copies the tables.

@@ -25,6 +25,7 @@ type Load struct {
 	EventsPerOrder float64
 	Peak           float64       // peak rate, as a multiple of the average
 	Orders         time.Duration // retention of orders
+	Facts          time.Duration // retention of their facts; 0 without an archive
 	Streams        time.Duration // retention of events in Kafka
 	Replicas       int
 	Standby        bool // whether every instance keeps a copy of all tables
@@ -42,7 +43,9 @@ type Plan struct {
 	Serve      Instances `json:"serve"`
 	Kafka      Brokers   `json:"kafka"`
 
-	// IndexMB is the part of a view server's memory that holds the indexes for lists of orders, search and cases.
+	// FactsGB is the part of a view server's disk that the store of facts takes.
+	FactsGB float64 `json:"facts_gb_each"`
+	// IndexMB is always 0, because the indexes of orders are on disk. Scripts may still read it.
 	IndexMB float64 `json:"index_mb_each"`
 }
 
@@ -83,14 +86,17 @@ func For(l Load) (Plan, error) {
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
-	p.IndexMB = orders * IndexBytes / 1e6
-	p.Serve = Instances{servers, leastCores, ServerMB + p.IndexMB, stored * uncompacted}
+	p.Serve = Instances{servers, leastCores, ServerMB, stored * uncompacted}
 	if l.RemoteTables {
 		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
 	}
+	archived := l.OrdersPerDay * days(max(0, l.Facts-l.Orders))
+	p.FactsGB = ((orders+archived)*FactBytes + orders*KeyBytes) / 1e9 * uncompacted
+	p.Serve.DiskGB += p.FactsGB
 	replicas := float64(l.Replicas)
 	p.Kafka.WriteMBPerSecond = p.PeakPerSecond * (SourceBytes + OwnBytes) * replicas / 1e6
 	p.Kafka.DiskGB = (daily*days(l.Streams)*(SourceBytes+OwnBytes)/1e9 + stored*uncompacted) * replicas
+	p.Kafka.DiskGB += archived * ArchiveBytes / 1e9 * replicas
 	return p, nil
 }
 

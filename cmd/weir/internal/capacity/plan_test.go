@@ -57,12 +57,23 @@ func TestStandbysAndJoiningInstancesKeepAllTables(t *testing.T) {
 	}
 }
 
-func TestRemoteTablesNeedATenthOfTheDisk(t *testing.T) {
+func TestRemoteTablesNeedLittleMoreDiskThanTheFacts(t *testing.T) {
 	l := shop(5e6)
 	copied, _ := For(l)
 	l.RemoteTables = true
-	if remote, err := For(l); err != nil || remote.Serve.DiskGB > copied.Serve.DiskGB/10 {
+	if remote, err := For(l); err != nil || remote.Serve.DiskGB-remote.FactsGB > copied.Serve.DiskGB/10 {
 		t.Errorf("%.0f GB instead of %.0f GB, %v", remote.Serve.DiskGB, copied.Serve.DiskGB, err)
+	}
+}
+
+func TestHistoryTakesDiskButNoMemory(t *testing.T) {
+	l := shop(5e6)
+	short, _ := For(l)
+	l.Facts = 4 * l.Orders
+	long, err := For(l)
+	if err != nil || long.Serve.MemoryMB != ServerMB || long.Process != short.Process ||
+		long.Serve.DiskGB <= short.Serve.DiskGB || long.Kafka.DiskGB <= short.Kafka.DiskGB {
+		t.Errorf("with an archive: %+v, without: %+v, %v", long, short, err)
 	}
 }
 
@@ -85,7 +96,8 @@ func TestConstantsMatchTheManual(t *testing.T) {
 	for figure, constant := range map[string]bool{
 		"view server | 25.9 µs": LiveMicros == 25.9, "backlog of W | 6.3 µs": BacklogMicros == 6.3,
 		"events | 18.5 µs": ShopMicros == 18.5, "on disk | 1,300 |": StoredBytes == 1300,
-		"its alerts | 100 |": AlertBytes == 100, "in memory | 340 |": IndexBytes == 340,
+		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
+		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "up to 450 MB": ServerMB == 450,
 	} {
