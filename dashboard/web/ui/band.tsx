@@ -37,6 +37,8 @@ export interface BandProps {
   limit?: number
   /** The name of the dashed line, which shows each point's `previous`. */
   previous?: string
+  /** Shades the area under the line. */
+  filled?: boolean
   compact?: boolean
   /** Called with the bounds of the window that the user chose, in milliseconds. */
   onPick?: (from: number, to: number) => void
@@ -226,6 +228,8 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
     ),
   )
   const anchor = (at: number) => (at < 24 ? 'start' : at > right - 20 ? 'end' : 'middle')
+  // A day or a month is named below its point, and a time at its moment.
+  const tick = (t: number) => x(step >= DAY && Math.round(step / DAY) !== 7 ? t + step / 2 : t)
   const visible = (t: number) => t >= first && t < end
   return (
     <svg viewBox={`0 0 ${right + RIGHT} ${base + BOTTOM}`} aria-hidden="true">
@@ -242,7 +246,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         </>
       ))}
       {times({ first, end, step }, (right - left) * 1.3).map(([t, text]) => (
-        <text x={x(t)} y={base + 16} text-anchor={anchor(x(t))}>
+        <text x={tick(t)} y={base + 16} text-anchor={anchor(tick(t))}>
           {text}
         </text>
       ))}
@@ -256,6 +260,9 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         class="band-normal"
         d={area(slots.map(s => (s.normal ? [xy(s, s.normal.high)!, xy(s, s.normal.low)!] : null)))}
       />
+      {props.filled && (
+        <path class="band-fill" d={area(drawn.map(s => (s.value == null ? null : [xy(s, s.value)!, xy(s, 0)!])))} />
+      )}
       <path fill={`url(#${hatch})`} d={missing} />
       <path class="lg-dash" fill="none" d={line(slots.map(s => xy(s, s.before)))} />
       {limit != null && <path class="band-limit" d={`M${left} ${y(limit)}H${right}`} />}

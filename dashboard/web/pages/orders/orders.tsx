@@ -46,7 +46,7 @@ export function Orders({ recent }: { recent: string[] }) {
       <div class="orders-tools">
         <Search q={chosen.q} />
         <Choice of={chosen} field="risk_status" name="Risk status" badges={RISK} />
-        <Choice of={chosen} field="outcome" name="Outcome" badges={OUTCOMES} />
+        {!chosen.source && <Choice of={chosen} field="outcome" name="Outcome" badges={OUTCOMES} />}
         <Chips of={chosen} />
       </div>
       {chosen.q && <Customers prefix={chosen.q} />}

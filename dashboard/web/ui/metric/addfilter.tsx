@@ -68,7 +68,7 @@ export function AddFilter({ view: { metric }, onAdd, onClose }: Props) {
             <FieldOptions metric={metric} />
           </select>
         </label>
-        {field?.help && <p class="muted sm">{sentenceOf(field.help)}</p>}
+        {field?.help.includes(' ') && <p class="muted sm">{sentenceOf(field.help)}</p>}
         {operators.length > 1 && (
           <label>
             Condition

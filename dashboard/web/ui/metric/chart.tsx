@@ -110,10 +110,11 @@ function Total({ view, chart, ordersOf, children }: TotalProps) {
   const { earlier, figures } = chart
   const row = judge(view, figures[0])
   const format = formatOf(view.metric, row)
+  const isDay = earlier && f.period(earlier.from, earlier.to) === f.day(earlier.from, true)
   const against = row.normal
     ? `normally ${format(row.normal.low)} to ${format(row.normal.high)}`
     : earlier
-      ? `${earlier.rough ? 'about ' : ''}${format(row.base)} in ${f.period(earlier.from, earlier.to)}`
+      ? `${earlier.rough ? 'about ' : ''}${format(row.base)} ${isDay ? 'on' : 'in'} ${f.period(earlier.from, earlier.to)}`
       : ({ normal: 'no normal range for this period', none: '' }[view.compare] ?? 'no earlier period to compare with')
   const coverage = coverageNote(chart.answer, eventsWord(view.metric.name))
   return (
@@ -179,6 +180,7 @@ export function MetricChart({ view, catalogue, note, onPick, beside, above, chil
           format={formatOf(view.metric, chart.figures[0])}
           label={`${titleOf(view.metric.name)} over time, ${spanWord(chart.period)}`}
           additive={!isAverage(view) && !overlaps(view.metric)}
+          filled={!isAverage(view) && !chart.points.some(p => p.normal)}
           previous={comparisonWord(view)}
           marks={marks?.length ? marks : undefined}
           onPick={onPick}
