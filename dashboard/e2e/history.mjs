@@ -8,13 +8,25 @@ import { Shop, until } from './shop.mjs'
 
 const PRODUCTS = ['Teapot', 'Kettle', 'Teapot', '=Mug', 'Teapot', 'Kettle', 'Spoon']
 const DAYS = {
-  '2024-02-01': 2, '2024-03-05': 6, '2024-03-25': 3, '2025-02-04': 9, '2025-02-20': 4, '2025-03-03': 20, '2025-03-10': 5,
+  '2024-02-01': 2,
+  '2024-03-05': 6,
+  '2024-03-25': 3,
+  '2025-02-04': 9,
+  '2025-02-20': 4,
+  '2025-03-03': 20,
+  '2025-03-10': 5,
 }
 // Tokyo is nine hours ahead, so the first orders of a day belong to the day before in UTC.
-const ORDERS = Object.entries(DAYS).flatMap(([day, n]) => Array.from({ length: n }, (_, i) => ({
-  id: `${day}-${i}`, day, time: Date.parse(day + 'T00:30+09:00') + Math.min(i, 14) * 3600e3,
-  total: 10 + i, coupon: i % 3 ? 'SPRING' : 'VIP', product: PRODUCTS[i % PRODUCTS.length],
-})))
+const ORDERS = Object.entries(DAYS).flatMap(([day, n]) =>
+  Array.from({ length: n }, (_, i) => ({
+    id: `${day}-${i}`,
+    day,
+    time: Date.parse(day + 'T00:30+09:00') + Math.min(i, 14) * 3600e3,
+    total: 10 + i,
+    coupon: i % 3 ? 'SPRING' : 'VIP',
+    product: PRODUCTS[i % PRODUCTS.length],
+  })),
+)
 const MARCH = ORDERS.filter(o => o.day.startsWith('2025-03'))
 const on = day => ORDERS.filter(o => o.day === day)
 const euros = orders => '€' + orders.reduce((sum, o) => sum + o.total, 0).toFixed(2)
@@ -22,113 +34,158 @@ const euros = orders => '€' + orders.reduce((sum, o) => sum + o.total, 0).toFi
 const event = (type, { id, time }, fields) =>
   JSON.stringify({ id: type + id, type, order_id: id, time: new Date(time), ...fields })
 const eventsOf = o => [
-  event('order.created', o, { currency: 'EUR', total: o.total.toFixed(2), coupon: o.coupon,
-    items: [{ product_id: 'p' + PRODUCTS.indexOf(o.product), name: o.product, quantity: 1, price: o.total.toFixed(2) }] }),
+  event('order.created', o, {
+    currency: 'EUR',
+    total: o.total.toFixed(2),
+    coupon: o.coupon,
+    items: [{ product_id: 'p' + PRODUCTS.indexOf(o.product), name: o.product, quantity: 1, price: o.total.toFixed(2) }],
+  }),
   event('payment.captured', o, { currency: 'EUR', amount: o.total.toFixed(2), method: 'card' }),
 ]
 
-const TOTAL = text('.metric-total > b'), RANGE = '[aria-label="Time range"]'
+const TOTAL = text('.metric-total > b'),
+  RANGE = '[aria-label="Time range"]'
 const ROWS = `[...document.querySelector('.metric-rows tbody').rows]
   .map(r => r.cells[0].innerText + ' ' + r.cells[1].innerText).join()`
 const LISTED = `[...document.querySelectorAll('.order-table .id')].map(a => a.textContent).sort().join()`
-const idsOf = orders => orders.map(o => o.id).sort().join()
+const idsOf = orders =>
+  orders
+    .map(o => o.id)
+    .sort()
+    .join()
 
-export const history = at => describe('Explore on a long history', () => {
-  let shop
-  const visit = path => open(at().browser, shop.url + path, { author: 'ana' })
-  before(async () => {
-    shop = await Shop.empty(
-      { WEIR_SHOP_TIME_ZONE: 'Asia/Tokyo', WEIR_ORDERS_RETENTION: '1000d', WEIR_WATERMARK_IDLE: '1s' })
-    const parcel = event('shipment.delivered', { ...ORDERS.at(-1), time: Date.parse('2025-08-15') }, { carrier: 'dhl' })
-    await shop.send([...ORDERS.flatMap(eventsOf), parcel])
-    await until('the watermark follows the parcel', async () => (await shop.get('/v1/metrics')).meta.watermark > '2025-08')
-    await until('the facts are complete', async () => !(await shop.get('/v1/facts')).partial)
-  })
-  after(() => shop?.close())
-
-  test('one range starts at the orders, holds across pages, and is compared with the same days', async () => {
-    const page = await visit('/explore/revenue')
-    await shows(page, 'all time', TOTAL, euros(ORDERS))
-    await page.selectOption(RANGE, 'month')
-    await shows(page, 'the month of the last order', TOTAL, euros(MARCH))
-    await shows(page, 'the month before', text('.metric-total'), new RegExp(euros(on('2025-02-04')) + ' in 1 Feb – 10 Feb'))
-    await page.selectOption('[aria-label="Compare with"]', 'year')
-    await shows(page, 'the year before', text('.metric-total'), new RegExp(euros(on('2024-03-05')) + ' in .* 2024'))
-    await page.click('.rail [title=Orders]')
-    await shows(page, 'the month’s orders', LISTED, idsOf(MARCH))
-    await page.click('.rail [title=Funnel]')
-    assert.equal(await page.inputValue(RANGE), 'month')
-    await page.click('.rail [title=Explore]')
-    await page.click('.option:has(b:text-is("Orders"))')
-    await shows(page, 'another figure', TOTAL, String(MARCH.length))
-    await page.focus('.band-chart')
-    for (const key of ['End', 'Home', 'ArrowRight', 'ArrowRight', 'Enter']) await page.keyboard.press(key)
-    await shows(page, 'the hours of an old day', text('.metric-peak'), 'Highest: 6, 3 Mar 2025 14:00–15:00')
-    await close(page)
-  })
-
-  test('a figure is split, filtered, sorted and saved by any field, and leads to its orders', async () => {
-    const page = await visit('/explore/total_sales?range=month')
-    const large = coupon => MARCH.filter(o => o.total >= 20 && o.coupon === coupon)
-    const rows = ['SPRING', 'VIP'].map(coupon => `${coupon} ${euros(large(coupon))}`)
-    await page.selectOption('[aria-label=By]', 'coupon')
-    await page.click('.explore .chip.add')
-    await page.selectOption('dialog [name=label]', 'total_sales')
-    await page.fill('dialog input[name=value]', '20')
-    await page.keyboard.press('Enter')
-    await shows(page, 'the rows', ROWS, rows.join())
-    await page.click('th button:text-is("Value")')
-    await shows(page, 'the smallest first', ROWS, rows.reverse().join())
-    const [file] = await Promise.all([page.waitForEvent('download'), page.click('[aria-label="Save Breakdown as CSV"]')])
-    assert.match(readFileSync(await file.path(), 'utf8'), new RegExp(`\nVIP,EUR,${Number(euros(large('VIP')).slice(1))},`))
-    assert.deepEqual(await accessible(page, 'a breakdown'), [])
-    await page.click('.metric-rows td.r a')
-    await shows(page, 'the row’s orders', LISTED, idsOf(large('VIP')))
-
-    await page.click('.rail [title=Explore]')
-    await page.click('.option:has(b:text-is("Top products"))')
-    const sold = name => MARCH.filter(o => o.product === name)
-    await shows(page, 'the best sellers', ROWS, [...new Set(PRODUCTS)].map(name => `${name} ${sold(name).length}`).join())
-    await page.click('.metric-entries td.r a')
-    await shows(page, 'the best seller’s orders', LISTED, idsOf(sold('Teapot')))
-    await close(page)
-  })
-
-  test('a closed past is scanned once, and its warnings reach the page and the file', async () => {
-    const page = await open(at().browser)
-    let scans = 0
-    await page.clock.install()
-    await page.route('**/v1/metrics/net_sales?*', async route => {
-      scans++
-      await route.fulfill({ json: { ...await (await route.fetch()).json(), warnings: ['Some are missing.'] } })
+export const history = at =>
+  describe('Explore on a long history', () => {
+    let shop
+    const visit = path => open(at().browser, shop.url + path, { author: 'ana' })
+    before(async () => {
+      shop = await Shop.empty({
+        WEIR_SHOP_TIME_ZONE: 'Asia/Tokyo',
+        WEIR_ORDERS_RETENTION: '1000d',
+        WEIR_WATERMARK_IDLE: '1s',
+      })
+      const parcel = event(
+        'shipment.delivered',
+        { ...ORDERS.at(-1), time: Date.parse('2025-08-15') },
+        { carrier: 'dhl' },
+      )
+      await shop.send([...ORDERS.flatMap(eventsOf), parcel])
+      await until(
+        'the watermark follows the parcel',
+        async () => (await shop.get('/v1/metrics')).meta.watermark > '2025-08',
+      )
+      await until('the facts are complete', async () => !(await shop.get('/v1/facts')).partial)
     })
-    await page.goto(shop.url + '/explore/net_sales?range=month&by=none')
-    await shows(page, 'the warning', text('.metric-caveats'), 'Some are missing.')
-    await drawn(page)
-    const first = scans
-    await Promise.all([page.waitForResponse('**/v1/metrics').then(r => r.finished()), page.clock.fastForward('15:00')])
-    const [file] = await Promise.all([page.waitForEvent('download'), page.click('[aria-label="Save Over time as CSV"]')])
-    assert.match(readFileSync(await file.path(), 'utf8'), /,Warning\r\n.*,Some are missing\.\r\n/)
-    assert.equal(scans, first)
-    await close(page)
-  })
+    after(() => shop?.close())
 
-  test('“Why did it change?” explains the same two figures', async () => {
-    const page = await visit('/explore/revenue?range=month')
-    const [response] = await Promise.all([page.waitForResponse(/\/why\?/), page.click('text=Why did it change?')])
-    for (const orders of [MARCH, on('2025-02-04')])
-      assert.match(await response.text(), new RegExp(`\\b${euros(orders).replace(/\D/g, '')}\\b`))
-    await close(page)
-  })
+    test('one range starts at the orders, holds across pages, and is compared with the same days', async () => {
+      const page = await visit('/explore/revenue')
+      await shows(page, 'all time', TOTAL, euros(ORDERS))
+      await page.selectOption(RANGE, 'month')
+      await shows(page, 'the month of the last order', TOTAL, euros(MARCH))
+      await shows(
+        page,
+        'the month before',
+        text('.metric-total'),
+        new RegExp(euros(on('2025-02-04')) + ' in 1 Feb – 10 Feb'),
+      )
+      await page.selectOption('[aria-label="Compare with"]', 'year')
+      await shows(page, 'the year before', text('.metric-total'), new RegExp(euros(on('2024-03-05')) + ' in .* 2024'))
+      await page.click('.rail [title=Orders]')
+      await shows(page, 'the month’s orders', LISTED, idsOf(MARCH))
+      await page.click('.rail [title=Funnel]')
+      assert.equal(await page.inputValue(RANGE), 'month')
+      await page.click('.rail [title=Explore]')
+      await page.click('.option:has(b:text-is("Orders"))')
+      await shows(page, 'another figure', TOTAL, String(MARCH.length))
+      await page.focus('.band-chart')
+      for (const key of ['End', 'Home', 'ArrowRight', 'ArrowRight', 'Enter']) await page.keyboard.press(key)
+      await shows(page, 'the hours of an old day', text('.metric-peak'), 'Highest: 6, 3 Mar 2025 14:00–15:00')
+      await close(page)
+    })
 
-  test('Alert me first keeps a question live, with its past', async () => {
-    const page = await visit('/explore/orders?where=coupon:VIP'), want = ORDERS.filter(o => o.coupon === 'VIP').length
-    await page.click('text=Alert me')
-    await page.click('text=Add metric and continue')
-    await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), /orders vip/i)
-    await shows(page, 'the new metric', TOTAL, String(want))
-    await until('the stream has the past', async () =>
-      (await shop.get('/v1/metrics/orders_vip?window=all')).series[0].points[0].count === want)
-    await close(page)
+    test('a figure is split, filtered, sorted and saved by any field, and leads to its orders', async () => {
+      const page = await visit('/explore/total_sales?range=month')
+      const large = coupon => MARCH.filter(o => o.total >= 20 && o.coupon === coupon)
+      const rows = ['SPRING', 'VIP'].map(coupon => `${coupon} ${euros(large(coupon))}`)
+      await page.selectOption('[aria-label=By]', 'coupon')
+      await page.click('.explore .chip.add')
+      await page.selectOption('dialog [name=label]', 'total_sales')
+      await page.fill('dialog input[name=value]', '20')
+      await page.keyboard.press('Enter')
+      await shows(page, 'the rows', ROWS, rows.join())
+      await page.click('th button:text-is("Value")')
+      await shows(page, 'the smallest first', ROWS, rows.reverse().join())
+      const [file] = await Promise.all([
+        page.waitForEvent('download'),
+        page.click('[aria-label="Save Breakdown as CSV"]'),
+      ])
+      assert.match(
+        readFileSync(await file.path(), 'utf8'),
+        new RegExp(`\nVIP,EUR,${Number(euros(large('VIP')).slice(1))},`),
+      )
+      assert.deepEqual(await accessible(page, 'a breakdown'), [])
+      await page.click('.metric-rows td.r a')
+      await shows(page, 'the row’s orders', LISTED, idsOf(large('VIP')))
+
+      await page.click('.rail [title=Explore]')
+      await page.click('.option:has(b:text-is("Top products"))')
+      const sold = name => MARCH.filter(o => o.product === name)
+      await shows(
+        page,
+        'the best sellers',
+        ROWS,
+        [...new Set(PRODUCTS)].map(name => `${name} ${sold(name).length}`).join(),
+      )
+      await page.click('.metric-entries td.r a')
+      await shows(page, 'the best seller’s orders', LISTED, idsOf(sold('Teapot')))
+      await close(page)
+    })
+
+    test('a closed past is scanned once, and its warnings reach the page and the file', async () => {
+      const page = await open(at().browser)
+      let scans = 0
+      await page.clock.install()
+      await page.route('**/v1/metrics/net_sales?*', async route => {
+        scans++
+        await route.fulfill({ json: { ...(await (await route.fetch()).json()), warnings: ['Some are missing.'] } })
+      })
+      await page.goto(shop.url + '/explore/net_sales?range=month&by=none')
+      await shows(page, 'the warning', text('.metric-caveats'), 'Some are missing.')
+      await drawn(page)
+      const first = scans
+      await Promise.all([
+        page.waitForResponse('**/v1/metrics').then(r => r.finished()),
+        page.clock.fastForward('15:00'),
+      ])
+      const [file] = await Promise.all([
+        page.waitForEvent('download'),
+        page.click('[aria-label="Save Over time as CSV"]'),
+      ])
+      assert.match(readFileSync(await file.path(), 'utf8'), /,Warning\r\n.*,Some are missing\.\r\n/)
+      assert.equal(scans, first)
+      await close(page)
+    })
+
+    test('“Why did it change?” explains the same two figures', async () => {
+      const page = await visit('/explore/revenue?range=month')
+      const [response] = await Promise.all([page.waitForResponse(/\/why\?/), page.click('text=Why did it change?')])
+      for (const orders of [MARCH, on('2025-02-04')])
+        assert.match(await response.text(), new RegExp(`\\b${euros(orders).replace(/\D/g, '')}\\b`))
+      await close(page)
+    })
+
+    test('Alert me first keeps a question live, with its past', async () => {
+      const page = await visit('/explore/orders?where=coupon:VIP'),
+        want = ORDERS.filter(o => o.coupon === 'VIP').length
+      await page.click('text=Alert me')
+      await page.click('text=Add metric and continue')
+      await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), /orders vip/i)
+      await shows(page, 'the new metric', TOTAL, String(want))
+      await until(
+        'the stream has the past',
+        async () => (await shop.get('/v1/metrics/orders_vip?window=all')).series[0].points[0].count === want,
+      )
+      await close(page)
+    })
   })
-})

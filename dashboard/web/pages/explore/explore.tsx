@@ -14,8 +14,8 @@ import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
 import { fieldOf, fieldsOf, titleOf, viewIn } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
-import { Actions } from './actions.js'
 
+const Actions = lazy(() => import('./actions.js').then(m => m.Actions))
 const Choice = lazy(() => import('./choice.js').then(m => m.Choice))
 const Entries = lazy(() => import('../../ui/metric/entries.js').then(m => m.Entries))
 const Split = lazy(() => import('./split.js').then(m => m.Split))

@@ -20,14 +20,8 @@ const WHY = {
   panel: 'A panel needs a live metric, and this view is computed from the stored orders.',
 }
 
-interface Proposal {
-  name: string
-  reason: string
-  definitions: { name: string; yaml: string }[]
-}
-
 /** Adds the proposed metrics, and returns the last one once the server lists it. */
-async function add({ name, definitions }: Proposal, author: string): Promise<api.MetricInfo> {
+async function add({ name, definitions }: api.LiveOutputBody, author: string): Promise<api.MetricInfo> {
   for (const { name, yaml } of definitions) {
     await ask(`/v1/metric-definitions/${name}`, {
       method: 'PUT',
@@ -46,7 +40,7 @@ async function add({ name, definitions }: Proposal, author: string): Promise<api
 export function KeepLive({ view, purpose, onClose }: { view: View; purpose: Purpose; onClose: () => void }) {
   const by = purpose === 'alert' ? '' : view.by.join()
   const answer = useAsk(`/v1/metrics/${view.metric.name}/definition?` + query({ by, where: whereParam(view.where) }))
-  const proposal: Proposal | null = answer.data
+  const proposal: api.LiveOutputBody | null = answer.data
   const [saving, setSaving] = useState(false)
   const [problem, setProblem] = useState('')
   const isPossible = proposal && !proposal.reason
@@ -58,7 +52,7 @@ export function KeepLive({ view, purpose, onClose }: { view: View; purpose: Purp
     try {
       const metric = await add(proposal!, author)
       // The other filters are now part of the definition.
-      const where = whereParam(view.where.filter(([label]) => metric.labels.includes(label)))
+      const where = whereParam(view.where.filter(([label]) => metric.labels?.includes(label)))
       if (purpose === 'live') onClose()
       go(addressWith({ where, by, worse: view.worse }, to('explore', metric.name)), false)
       tell(`“${titleOf(metric.name)}” is live. weir is counting its past.`)

@@ -214,7 +214,7 @@ export function Breakdown({ view: asked, catalogue, narrow, choice, sort: chosen
   const cut = `Only the ${MAX_ROWS} largest rows are listed and sorted. Add a filter to see others.`
   const warnings = [...(data?.warnings ?? []), ...(data?.isCut ? [cut] : [])]
   if (rows.length && view.metric.table !== 'items' && rows.every(r => r.labels.category === '(none)'))
-    warnings.push('These orders have no category of their own. For their items’ categories, explore Product sales.')
+    warnings.push('These orders have no category of their own. Choose Main category to use their largest item’s.')
   const worst = (data?.compared || isAverage(view)) && (
     <button class="btn s" aria-pressed={sort === 'worst'} onClick={() => onSort(sort === 'worst' ? '-value' : 'worst')}>
       Worst first

@@ -12,7 +12,7 @@ export const fieldIn = (metric: Metric, name: string) =>
 const GROUPS = ['Order', 'Customer', 'Product', 'Payment', 'Delivery', 'Time', 'Yes or no', 'Amounts']
 const TOPICS = {
   Customer: /^customer|first_order|^country$|^region$/,
-  Product: /^(product|seller|category)/,
+  Product: /^(product|seller|(main_)?category)/,
   Payment: /^(method|card_|payment_|decline_|dispute_|currency)/,
   Delivery: /^(carrier|on_time)/,
   Time: /^(hour_of_day|weekday|month)$/,
