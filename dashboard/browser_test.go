@@ -137,7 +137,8 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	put("funnel", 2, 10, 0, "paid", "eu", "DE")
 	p.until("the funnel after ten payments", `[...document.querySelectorAll('.fun b')].map(e => e.textContent)[2]`, "910")
 
-	p.eval(`document.querySelector('.head select').value = 'USD'; document.querySelector('.head select').dispatchEvent(new Event('change', { bubbles: true }))`)
+	p.eval(`document.querySelector('.head [aria-label^=Currency]').value = 'USD'
+		document.querySelector('.head [aria-label^=Currency]').dispatchEvent(new Event('change', { bubbles: true }))`)
 	p.until("dollars apart from euros", tileOf("Revenue"), "$420.00")
 	p.until("the choice in the address", `new URLSearchParams(location.search).get('currency')`, "USD")
 

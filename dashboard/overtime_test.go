@@ -139,7 +139,8 @@ func TestBrowserFiltersAllPanels(t *testing.T) {
 	p.eval(`document.querySelector('dialog select[name=value]').value = 'us'; document.querySelector('dialog form .pri').click()`)
 	p.until("the region in the address", address("where"), "region:us")
 	p.until("its dollars", `String(/^\$\d/.test(`+tileOf("Revenue")+`))`, "true")
-	p.eval(`document.querySelector('.head select').value = 'EUR'; document.querySelector('.head select').dispatchEvent(new Event('change', { bubbles: true }))`)
+	p.eval(`document.querySelector('.head [aria-label^=Currency]').value = 'EUR'
+		document.querySelector('.head [aria-label^=Currency]').dispatchEvent(new Event('change', { bubbles: true }))`)
 	p.until("no euros there", `document.querySelector('[aria-labelledby=p-revenue] .state b')?.textContent`,
 		"No payments captured in EUR in this range")
 	p.noErrors()
@@ -294,7 +295,7 @@ func TestBrowserShowsALargeShop(t *testing.T) {
 	p.until("the period before", `String(!!document.querySelector('`+revenue+` .lg-dash[d^=M]'))`, "true")
 	p.until("the greatest categories", `[...document.querySelectorAll('.heat text[x="0"]')].map(e => e.textContent).join()`,
 		"c000,c001,c002,c003,c004,c005,c006")
-	p.until("all currencies", `String(document.querySelectorAll('.head select option').length)`, "17")
+	p.until("all currencies", `String(document.querySelectorAll('.head [aria-label^=Currency] option').length)`, "17")
 
 	p.eval(`document.querySelector('.chip.add').click()`)
 	p.until("the question", `String(!!document.querySelector('dialog select'))`, "true")

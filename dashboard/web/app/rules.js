@@ -13,12 +13,14 @@ import { LearnButtons } from '../pages/rules/learn.js'
 import { AtCheckout, Jumps, LedgerOfAll, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
 import { Models } from '../pages/rules/models.js'
 import { Noise } from '../pages/rules/noise.js'
-import { Preview } from '../pages/rules/preview.js'
+import { lazy } from '../ui/lazy.js'
 import { ask, query, useAsk } from '../api.js'
 import { route, set, to } from '../router.js'
 import { present } from '../store.js'
 import * as f from '../format.js'
 import { RULE_STATE, STATUS, plural, sentence } from '../say.js'
+
+const Preview = lazy(() => import('../pages/rules/preview.js').then(m => m.Preview))
 
 export function Rules() {
   const [, id] = route.value.path, from = route.value.params.get('case')

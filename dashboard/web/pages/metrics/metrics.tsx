@@ -13,8 +13,10 @@ import { route, set, to } from '../../router.js'
 import { eventWord, plural, sentence } from '../../say.js'
 import { titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
-import { Values } from './values.js'
+import { lazy } from '../../ui/lazy.js'
 import { labelsIn, partOf, withLabels } from './metrictext.js'
+
+const Values = lazy(() => import('./values.js').then(m => m.Values))
 
 const METRICS: Subject = {
   one: 'metric',

@@ -16,7 +16,7 @@ export const Behind = ({ href, children }: { href?: string | false; children: Co
 
 /** Shows what a reader must know in order not to misread a panel. */
 export function Warnings({ of = [] }: { of?: unknown[] }) {
-  const text = [...new Set(of)].filter(Boolean).map(sentenceOf).join(' ')
+  const text = [...new Set(of)].filter(Boolean).map(sentenceOf).join(' ').replaceAll('Weir ', 'weir ')
   return text ? (
     <div class="strip info metric-caveats">
       <Icon name="warn" size="14" />
