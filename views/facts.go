@@ -91,7 +91,7 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 		f.report(factsProgress{})
 		err = errors.Join(err, s.Close())
 	}()
-	feed := &factsFeed{Facts: f, store: s, schema: schema, purger: newFactsPurger()}
+	feed := &factsFeed{Facts: f, store: s, schema: schema.Recycling(), purger: newFactsPurger()}
 	return tasks.Together(ctx, feed.run, feed.runPurges)
 }
 

@@ -25,7 +25,8 @@ type factsBatch struct {
 	rows         []batchRow
 	index        map[batchKey]int
 	bytes        int
-	needsArchive bool // orders have left the table
+	cells        []facts.Cell // reused for each order's row with the extra columns
+	needsArchive bool         // orders have left the table
 }
 
 type batchKey struct {
@@ -93,7 +94,6 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 		}
 	}
 	err = f.store.ApplyEach(each, func() ([]byte, error) { return json.Marshal(&f.at) })
-	f.applied += len(f.batch.rows)
 	f.batch, f.savedAt = factsBatch{needsArchive: f.batch.needsArchive}, time.Now()
 	return changes, err
 }
@@ -107,8 +107,9 @@ func (f *factsFeed) changeOf(r batchRow) store.Change {
 		c.Archive = r.key
 		c.ID, row, err = orders.ParseArchived([]byte(r.key), r.value)
 	} else if r.value != nil {
-		row = new(rows.Order)
-		err = row.UnmarshalVTUnsafe(r.value) // the batch never changes the value again
+		row = rows.OrderFromVTPool()
+		defer row.ReturnToVTPool() // facts share only its strings
+		err = row.UnmarshalVT(r.value)
 	}
 	if err == nil && row != nil {
 		err = panics.AsError(func() error {
@@ -130,11 +131,13 @@ func (f *factsFeed) describe(c *store.Change, row *rows.Order) {
 	if f.keysOf != nil {
 		c.Keys, c.IsWaiting = f.keysOf(c.ID, row), !row.Created
 	}
-	rest := c.Facts
+	rest, wide := c.Facts, f.batch.cells[:0]
 	for position, o := range append(slices.Clip(row.Earlier), row) {
 		if f.extraOf != nil && len(rest) > 0 && rest[0].Key == facts.KeyOf(c.ID, o) {
-			cells := &rest[0].Rows[facts.Orders][0]
-			*cells, rest = slices.Concat(*cells, f.extraOf(o, position)), rest[1:]
+			cells, from := &rest[0].Rows[facts.Orders][0], len(wide)
+			wide = append(append(wide, *cells...), f.extraOf(o, position)...)
+			*cells, rest = wide[from:], rest[1:]
 		}
 	}
+	f.batch.cells = wide
 }

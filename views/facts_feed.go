@@ -21,17 +21,14 @@ import (
 	"weir/views/sink"
 )
 
-// The feed works in rounds, and fetches nothing in between. The more orders changed in a round, the longer it rests, so
-// that it stores an order once for several events. A waiting request ends the rest.
+// The feed works in rounds, and fetches nothing in between, so that it stores an order once for several events. A
+// waiting request ends the rest, and so does a backlog.
 const (
-	factsMinRest       = 50 * time.Millisecond
-	factsRestPerChange = 25 * time.Millisecond
-	factsMaxRest       = 3 * time.Second
-	factsIdleRest      = 10 * time.Second // while the orders table doesn't change; the archive still might
-	factsCheckEvery    = time.Minute      // for topics that are new, grown or replaced
-	factsPollWait      = time.Second
-	factsAdminWait     = 30 * time.Second
-	factsFetchBytes    = 1 << 20
+	factsRest       = 10 * time.Second
+	factsCheckEvery = time.Minute // for topics that are new, grown or replaced
+	factsPollWait   = time.Second
+	factsAdminWait  = 30 * time.Second
+	factsFetchBytes = 1 << 20
 )
 
 // errFactsKafka marks the errors that the feed retries itself, while the store goes on answering.
@@ -52,11 +49,10 @@ type factsFeed struct {
 	tableRuns          int64
 	checkedAt, savedAt time.Time
 	warnedAt, deniedAt time.Time
-	applied            int // changes in this round
 }
 
 func (f *factsFeed) run(ctx context.Context) error {
-	for pause := factsMinRest; ; pause = min(2*pause, factsPollWait) {
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, factsPollWait) {
 		switch err := f.follow(ctx); {
 		case ctx.Err() != nil:
 			return nil
@@ -104,18 +100,17 @@ func (f *factsFeed) follow(ctx context.Context) error {
 }
 
 func (f *factsFeed) rest(ctx context.Context) {
-	wait := func(d time.Duration, changed <-chan struct{}) (isHurried bool) {
+	for end := time.After(factsRest); f.tableRuns == f.orders.runs.Load(); {
 		select {
+		case <-f.orders.toFacts:
+			if f.progress.Load().behind(f.orders.Visible()) < batchOrders {
+				continue
+			}
 		case <-f.hurry:
-			return true
-		case <-time.After(d):
-		case <-changed:
+		case <-end:
 		case <-ctx.Done():
 		}
-		return false
-	}
-	if !wait(min(factsMinRest+time.Duration(f.applied)*factsRestPerChange, factsMaxRest), nil) {
-		wait(factsIdleRest, f.orders.toFacts)
+		return
 	}
 }
 
@@ -125,7 +120,6 @@ func (f *factsFeed) round(ctx context.Context) error {
 		return err
 	}
 	purgeID, isPurgeDue := f.duePurge()
-	f.applied = 0
 	if isPurgeDue || f.tableRuns != f.orders.runs.Load() || time.Since(f.checkedAt) > factsCheckEvery {
 		if err := f.check(ctx); err != nil {
 			return err
@@ -317,6 +311,7 @@ func (f *factsFeed) take(ctx context.Context, fetches kgo.Fetches) error {
 
 // commit stores the batch, tells those who wait for it, and then does the merges that are due.
 func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
+	hasRows := len(f.batch.rows) > 0
 	changes, err := f.apply()
 	if err != nil {
 		return err
@@ -329,7 +324,7 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	if f.publish(); f.changed != nil && f.isComplete != wasComplete {
 		f.changed(nil)
 	}
-	for more := f.applied > 0; more && err == nil; {
+	for more := hasRows; more && err == nil; {
 		if err = ctx.Err(); err == nil {
 			more, err = f.store.Merge()
 		}

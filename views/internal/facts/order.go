@@ -12,6 +12,9 @@ import (
 
 // Of returns a fact for each order in a row of the orders table, oldest first. The facts share the row's strings.
 func (s *Schema) Of(id string, row *table.Order) []Fact {
+	if s.cells != nil {
+		s.cells = s.cells[:0]
+	}
 	var all []Fact
 	for _, o := range append(slices.Clip(row.GetEarlier()), row) {
 		if o.GetCreated() || len(o.GetEntries()) > 0 {
@@ -81,7 +84,7 @@ func (s *Schema) OfOrder(id string, o *table.Order) Fact {
 
 // add appends the current row to a table. The order's own row must come first.
 func (s *Schema) add(f *Fact, t Table, r *row) {
-	cells := make([]Cell, len(s.readers[t]))
+	cells := s.newCells(len(s.readers[t]))
 	if t != Orders {
 		copy(cells, f.Rows[Orders][0][:s.shared])
 	}

@@ -64,6 +64,25 @@ type Schema struct {
 
 	shared  int                   // the number of leading columns that all tables have
 	readers [len(Tables)][]reader // one for each column; nil where a row repeats its order's value
+	cells   []Cell                // see Recycling
+}
+
+// Recycling returns a copy of the schema for one goroutine. Each call of its Of overwrites the cells of the previous
+// one, which saves most of the allocations.
+func (s *Schema) Recycling() *Schema {
+	own := *s
+	own.cells = make([]Cell, 0, 2048)
+	return &own
+}
+
+func (s *Schema) newCells(n int) []Cell {
+	from := len(s.cells)
+	if from+n > cap(s.cells) {
+		return make([]Cell, n)
+	}
+	s.cells = s.cells[:from+n]
+	clear(s.cells[from:])
+	return slices.Clip(s.cells[from:])
 }
 
 // Index returns a column's position in the table's rows, or -1.

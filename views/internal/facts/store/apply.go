@@ -62,7 +62,7 @@ func (e *edit) update(c *Change) (err error) {
 	key := directoryPrefix + c.ID
 	before, ok := e.batch[key]
 	if !ok {
-		if before, err = e.db.Get(key); err != nil {
+		if before, err = e.committedOrigins(key); err != nil {
 			return err
 		}
 	}
@@ -80,6 +80,9 @@ func (e *edit) update(c *Change) (err error) {
 		return nil
 	}
 	e.batch[key], e.changesRows = after, true
+	if isAfter(key, e.lastID) {
+		e.lastID, e.batch[lastIDKey] = key, []byte(key)
+	}
 	for _, o := range origins {
 		for _, s := range o.orders {
 			m := visible

@@ -124,3 +124,41 @@ func decodeOrigins(data []byte) (origins []origin) {
 	}
 	return origins
 }
+
+const cacheBytes = 2 << 20 // for each of the two generations
+
+// directoryCache spares most searches of LevelDB, because orders mostly change while they are new, and ids mostly rise.
+type directoryCache struct {
+	newer, older map[string][]byte
+	bytes        int    // of newer
+	lastID       string // no key of the directory is after this one
+}
+
+// isAfter compares ids as numbers compare: a longer one is later.
+func isAfter(a, b string) bool { return len(a) > len(b) || len(a) == len(b) && a > b }
+
+func (c *directoryCache) update(batch map[string][]byte, lastID string) {
+	c.lastID = lastID
+	for key, value := range batch {
+		if key[:1] != directoryPrefix {
+			continue
+		}
+		if c.newer == nil || c.bytes > cacheBytes {
+			c.newer, c.older, c.bytes = map[string][]byte{}, c.newer, 0
+		}
+		const entryBytes = 64
+		c.newer[key], c.bytes = value, c.bytes+entryBytes+len(key)+cap(value)
+		delete(c.older, key)
+	}
+}
+
+func (e *edit) committedOrigins(key string) ([]byte, error) {
+	value, ok := e.cache.newer[key]
+	if !ok {
+		value, ok = e.cache.older[key]
+	}
+	if ok || isAfter(key, e.cache.lastID) {
+		return value, nil
+	}
+	return e.db.Get(key)
+}

@@ -19,7 +19,7 @@ import (
 )
 
 // layout is the version of the stored formats. A store with another one is emptied.
-const layout = 2
+const layout = 3
 
 // The keys in LevelDB.
 const (
@@ -27,6 +27,7 @@ const (
 	directoryPrefix = "d" // id → origins
 	formatKey       = "f"
 	indexPrefix     = "k" // one of Change.Keys → nothing
+	lastIDKey       = "l" // see directoryCache
 	markPrefix      = "m" // place → mark
 	overlayPrefix   = "o" // place → encoded fact
 	segmentPrefix   = "s" // first place → segment
@@ -66,6 +67,7 @@ type Store struct {
 
 	// The locks are taken in this order. Replacing db, current or isClosed also takes editMu.
 	editMu    sync.Mutex
+	cache     directoryCache
 	dbMu      sync.RWMutex
 	db        *engine.Local
 	mu        sync.Mutex
@@ -133,7 +135,8 @@ func (e *edit) load() error {
 	if err == nil && format != nil && !bytes.Equal(format, e.format) {
 		return errFormat
 	}
-	e.batch[formatKey] = e.format
+	lastID, idErr := e.db.Get(lastIDKey)
+	e.batch[formatKey], e.lastID, err = e.format, string(lastID), cmp.Or(err, idErr)
 	each := func(prefix string, isValid func(p place, value []byte) bool) {
 		scanErr := e.db.Scan(prefix, after(prefix), false, func(key, value []byte) bool {
 			if err == nil && !isValid(placeOf(key), value) {
@@ -223,6 +226,7 @@ type edit struct {
 	version           uint64
 	batch             map[string][]byte
 	written, replaced []*segment
+	lastID            string
 	changesRows       bool
 	added             int // bytes added to overlays since they were last trimmed
 	encoded           []byte
@@ -235,13 +239,16 @@ func (s *Store) edit(change func(*edit) error) error {
 		return errClosed
 	}
 	e := &edit{Store: s, segments: slices.Clone(s.current.segments), version: s.current.version + 1,
-		batch: map[string][]byte{}}
+		batch: map[string][]byte{}, lastID: s.cache.lastID}
 	err := change(e)
 	if err == nil && len(e.batch) == 0 && slices.Equal(e.segments, s.current.segments) {
 		return nil
 	}
 	if err == nil {
 		err = s.db.Write(e.batch)
+	}
+	if err == nil {
+		s.cache.update(e.batch, e.lastID)
 	}
 	s.mu.Lock()
 	unused := e.written
@@ -285,6 +292,7 @@ func (s *Store) Damage() error {
 func (s *Store) Reset() error {
 	return s.edit(func(e *edit) error {
 		e.segments, e.replaced, e.changesRows, e.batch[formatKey] = nil, e.segments, true, s.format
+		s.cache, e.lastID = directoryCache{}, ""
 		s.damage.Store(nil)
 		return s.reopen(s.db.Remove)
 	})
