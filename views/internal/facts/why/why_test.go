@@ -78,13 +78,13 @@ func orders(list string) (all []order) {
 func TestExplanations(t *testing.T) {
 	for _, c := range []struct{ name, figure, before, after, sentence, parts string }{
 		{"a channel stops", "revenue", "300 channel=web 10, 100 channel=app 10", "300 channel=web 10",
-			"Revenue fell by 25%: the number of orders fell by 25%, and the amount per order stayed the same. " +
+			"Revenue fell by 25.0%: the number of orders fell by 25.0%, and the amount per order stayed the same. " +
 				"Channel app stands out: there it fell to zero, and elsewhere it stayed the same.",
 			"orders -100000 basket 0"},
 		{"baskets grow in one region", "net_sales", "100 region=n 10, 100 region=s 10", "100 region=n 10, 100 region=s 20",
-			"Region s stands out: there it rose by 100%", "orders 0 basket 100000"},
+			"Region s stands out: there it rose by 100.0%", "orders 0 basket 100000"},
 		{"everything doubles", "orders", "300 region=n 10, 50 region=s 10", "600 region=n 10, 100 region=s 10",
-			"Orders rose by 100%. Nothing stands out: no group", ""},
+			"Orders rose by 100.0%. Nothing stands out: no group", ""},
 		{"a few more orders", "orders", "30 region=n 10, 5 region=s 10", "31 region=n 10, 9 region=s 10",
 			"could be chance", ""},
 		{"a new coupon", "orders", "200 coupon= 10", "200 coupon= 10, 300 coupon=SALE 10",
@@ -95,7 +95,7 @@ func TestExplanations(t *testing.T) {
 			"100 method=card 10, 50 method=pix 10, 50 method=pix 10 declined",
 			"fell from 100.0% to 75.0%. Method pix stands out: there it fell from 100.0% to 50.0%", "mix 0 rate -0.25"},
 		{"a cheap channel grows", "aov", "300 channel=web 50, 100 channel=app 10", "300 channel=web 50, 300 channel=app 10",
-			"AOV fell by 25%. Channel app stands out: the figure is lower there than elsewhere, and its share rose " +
+			"AOV fell by 25.0%. Channel app stands out: the figure is lower there than elsewhere, and its share rose " +
 				"from 25.0% to 50.0%.", "mix -1000 rate 0"},
 		{"quantiles", "time_to_pay", "5 region=n 10", "5 region=n 10", "Average time to pay didn't change.", ""},
 		{"the first week", "revenue", "", "50 region=n 10", "The stored orders begin on 2025-01-08", ""},

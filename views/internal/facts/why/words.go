@@ -98,8 +98,10 @@ func relative(before, after float64) string {
 		return verb(before, after) + " to zero"
 	case before < 0 || after < 0: // a percentage would mislead
 		return verb(before, after)
+	case math.Abs(after/before-1) < 0.0005:
+		return "hardly changed"
 	}
-	return verb(before, after) + " by " + spelling.Percent(math.Abs(after/before-1))
+	return fmt.Sprintf("%s by %.1f%%", verb(before, after), 100*math.Abs(after/before-1))
 }
 
 func verb(before, after float64) string {
