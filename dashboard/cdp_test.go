@@ -85,6 +85,9 @@ func (b *browser) read() {
 				c <- answer{m.Result, m.Error}
 				delete(b.wait, m.ID)
 			}
+		case m.Method == "Log.entryAdded" && strings.Contains(string(m.Params), `/v1/facts"`) &&
+			strings.Contains(string(m.Params), "status of 503"):
+			// These tests' servers have no store of facts, and say so. The pages must work without it.
 		case m.Method == "Runtime.exceptionThrown", m.Method == "Log.entryAdded" && strings.Contains(string(m.Params), `"level":"error"`),
 			m.Method == "Runtime.consoleAPICalled" && strings.Contains(string(m.Params), `"type":"error"`):
 			b.bad = append(b.bad, string(m.Params))
