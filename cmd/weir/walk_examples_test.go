@@ -24,11 +24,11 @@ type example struct {
 
 var examples = map[string]example{
 	"query-metric": {paths: []string{"/v1/metrics/{metric}", "/v1/metrics/by_buyer?where=buyer_name:{buyer}",
-		"/v1/metrics/gmv?source=facts&where=customer:{customer}", "/v1/metrics/gmv?source=auto&by=customer,buyer_name"}},
+		"/v1/metrics/orders?source=facts&where=customer:{customer}", "/v1/metrics/orders?source=auto&by=customer,buyer_name"}},
 	"query-facts": {paths: []string{"/v1/facts/events?by=type&value=distinct(customer)&where=buyer_name:{buyer}",
 		"/v1/facts/orders?by=customer,buyer_name"}},
 	"explain-change": {paths: []string{"/v1/metrics/orders/why?from=now-1d"}},
-	"propose-metric": {paths: []string{"/v1/metrics/revenue/definition?by=channel"}},
+	"propose-metric": {paths: []string{"/v1/metrics/orders/definition?by=channel"}},
 	"get-verdict":    {paths: []string{"/v1/orders/o-1/verdict"}},
 	"get-order":      {paths: []string{"/v1/orders/o-1"}},
 	"list-orders": {paths: []string{"/v1/orders", "/v1/orders?limit=1", "/v1/orders?q={customer}",
