@@ -5,7 +5,9 @@
 //
 //	case.go       what a case consists of
 //	joiner.go     keeps cases up to date, and rebuilds only what a change can affect
-//	memo.go       caches results, and tracks what each was computed from
+//	memo.go       caches facts, and tracks what each result was computed from
+//	watch.go      finds the results that a change affects
+//	recent.go     reads orders through a bounded cache
 //	order.go      what is kept of an order
 //	sharing.go    tells people from shared ids, and personal things from hubs
 //	footprint.go  finds the orders of an alert, and what it may be joined by

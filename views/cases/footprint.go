@@ -11,6 +11,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/table"
+	"weir/views/links"
 )
 
 // The typologies that joining depends on.
@@ -24,7 +25,7 @@ const (
 type input struct {
 	*Alert
 	evidence
-	footprint *footprint
+	footprint *footprint // only while its region is built
 	region    *region
 	removed   bool
 	history   uint64 // see hashOfHistory
@@ -140,12 +141,10 @@ func isThing(entity string) bool {
 
 // footprint is the orders of an alert, and what it may be joined by.
 type footprint struct {
-	run
 	alert  *input
 	visits []visit // each order once
 	// loose is set if the alert is about something that strangers share, so that it joins none of them.
 	loose bool
-	nodes []*node // of everything that it may have in common with another alert
 }
 
 // visit is an order in a footprint.
@@ -157,39 +156,31 @@ type visit struct {
 	links   []string // the cards, devices, addresses and email addresses that it may be joined by
 }
 
-func (f *footprint) expire(j *Joiner) { j.untraced = append(j.untraced, f.alert) }
-
 func (f *footprint) hasOnePerson() bool {
 	isOther := func(v visit) bool { return v.person != f.visits[0].person }
 	return len(f.visits) > 0 && !slices.ContainsFunc(f.visits, isOther)
 }
 
-// trace gives an alert a new footprint.
-func (j *Joiner) trace(in *input) {
-	f := &footprint{alert: in}
-	f.owner, in.footprint = f, f
-	j.track(&f.run, func() {
-		f.visits = j.visitsOf(in)
-		j.markFirm(f)
-		j.findLinks(f)
-	})
-	register := func(entity string) {
-		n := j.node(entity)
-		if last := len(n.footprints) - 1; last < 0 || n.footprints[last] != f {
-			n.footprints = appendLive(n.footprints, f, func(f *footprint) bool { return f.stale })
-			f.nodes = append(f.nodes, n)
-		}
-	}
-	register(in.Entity)
+// trace returns an alert's footprint.
+func (j *Joiner) trace(in *input) *footprint {
+	f := &footprint{alert: in, visits: j.visitsOf(in)}
+	j.markFirm(f)
+	j.findLinks(f)
+	return f
+}
+
+// joinKeys returns a key for everything that the alert may have in common with another. Keys may repeat.
+func (f *footprint) joinKeys() []links.Key {
+	keys := []links.Key{itsRegion.of(f.alert.Entity)}
 	for _, v := range f.visits {
-		register(v.entity)
-		if v.firm {
-			register(v.person)
+		if keys = append(keys, itsRegion.of(v.entity)); v.firm {
+			keys = append(keys, itsRegion.of(v.person))
 		}
 		for _, entity := range v.links {
-			register(entity)
+			keys = append(keys, itsRegion.of(entity))
 		}
 	}
+	return keys
 }
 
 // isHub reports whether an alert's entity is shared by strangers. IP addresses, products and the like always are.

@@ -76,7 +76,7 @@ func (j *Joiner) join(alerts []*input) []*group {
 	}
 	groups := attach(firm, roots(loose))
 	for _, g := range groups {
-		slices.SortFunc(g.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
+		slices.SortFunc(g.alerts, compareInputs)
 	}
 	return groups
 }
@@ -195,7 +195,7 @@ func joinEpisodes(groups []*group) {
 func roots(groups []*group) []*group {
 	groups = slices.DeleteFunc(groups, func(g *group) bool { return g.parent != nil })
 	for _, g := range groups {
-		slices.SortFunc(g.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
+		slices.SortFunc(g.alerts, compareInputs)
 		g.visits = map[string]visit{}
 		for _, in := range g.alerts {
 			for _, v := range in.footprint.visits {

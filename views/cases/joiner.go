@@ -29,37 +29,47 @@ type Options struct {
 
 // Joiner keeps cases up to date. It isn't safe for concurrent use.
 //
-// It works in three steps. Each caches its results, and repeats only those whose inputs have changed:
+// It works in three steps:
 //
 //	orders ─► facts about people and things ─► each alert's footprint ─► the cases of each region
+//
+// Between updates, a region keeps only the keys of what it has read and of what it may be joined by. When one of those
+// is touched, the region goes through all steps again.
 type Joiner struct {
 	source  Source
 	options Options
 	alerts  map[string][]*input // by entity
 
-	nodes     map[links.Key]*node
-	nodeLimit int // the cache is rebuilt at this size, to drop what no alert needs any more
-	current   *run
-	err       error // the first read that failed in this update
+	watches        watches
+	brief, lasting map[links.Key]*memo
+	recent         recent
+	current        *reads
+	err            error // the first read that failed in this update
 
-	expired  []interface{ settle(*Joiner) }
-	untraced []*input  // alerts that need a new footprint
+	recentBytes, manyOrders, manyChanges int // the constants, except in tests
+
+	expired  []*memo
+	added    []*input  // alerts that have no region yet
 	outdated []*region // regions that need new cases
 }
 
 // region is a set of alerts that have nothing in common with other alerts. It has one or more cases.
 type region struct {
-	run
-	alerts    []*input
-	caseIDs   []string
-	dissolved bool
+	watch   *watch
+	alerts  []*input
+	caseIDs []string
 }
 
-const minNodeLimit = 1 << 18
+// manyChanges is the number of new alerts and outdated regions from which an update trims the cache as it goes. A
+// smaller update trims only at its end, so that large cases that keep changing don't evict each other.
+const manyChanges = 256
 
 // NewJoiner returns a Joiner without alerts.
 func NewJoiner(source Source, options Options) *Joiner {
-	return &Joiner{source: source, options: options, alerts: map[string][]*input{}, nodes: map[links.Key]*node{}}
+	j := &Joiner{source: source, alerts: map[string][]*input{}, recentBytes: recentBytes, manyOrders: manyOrders,
+		manyChanges: manyChanges}
+	j.Reset(options)
+	return j
 }
 
 // Build returns the cases of all rows of the alerts table, sorted by id.
@@ -93,22 +103,19 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 			in = old
 			delete(gone, a.Id)
 		} else {
-			j.untraced = append(j.untraced, in)
+			j.added = append(j.added, in)
 		}
 		after = append(after, in)
 	}
 	for _, in := range gone {
 		in.removed = true
-		if in.footprint != nil {
-			in.footprint.stale = true
-		}
 		in.region.expire(j)
 	}
 	if j.alerts[entity] = after; after == nil {
 		delete(j.alerts, entity)
 	}
-	if n := j.nodes[links.KeyOf(entity)]; n != nil && suspicionOf(before) != suspicionOf(after) {
-		j.invalidate(&n.alerts)
+	if suspicionOf(before) != suspicionOf(after) {
+		j.invalidate(itsAlerts.of(entity))
 	}
 }
 
@@ -117,18 +124,16 @@ func (j *Joiner) Touch(entity string) { j.TouchKey(links.KeyOf(entity)) }
 
 // TouchKey is like Touch, but takes the entity's hash.
 func (j *Joiner) TouchKey(key links.Key) {
-	if n := j.nodes[key]; n != nil {
-		j.invalidate(&n.orders)
-	}
+	j.recent.forget(key)
+	j.invalidate(key)
 }
 
 // Reset replaces the options and makes the next Update read all orders again.
 func (j *Joiner) Reset(options Options) {
-	j.options, j.nodes, j.nodeLimit = options, map[links.Key]*node{}, 0
-	j.expired, j.untraced = nil, nil
+	j.options, j.watches, j.lasting, j.expired = options, watches{}, map[links.Key]*memo{}, nil
+	j.recent = recent{young: map[links.Key]fetched{}}
 	for _, alerts := range j.alerts {
 		for _, in := range alerts {
-			j.untraced = append(j.untraced, in)
 			in.region.expire(j)
 		}
 	}
@@ -137,35 +142,27 @@ func (j *Joiner) Reset(options Options) {
 // Update returns the cases that may have changed since the last call, sorted by id, and the ids that no case has any
 // more. After an error, the next call returns everything that this one missed.
 func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
-	if j.nodeLimit > 0 && len(j.nodes) > j.nodeLimit {
-		j.Reset(j.options)
-	}
+	j.brief = map[links.Key]*memo{}
 	for i := 0; i < len(j.expired); i++ { // the list grows as changes spread
-		j.expired[i].settle(j)
+		if j.expired[i].settle(j); len(j.expired) >= j.manyChanges {
+			j.trim()
+		}
 	}
-	seeds := slices.DeleteFunc(j.untraced, func(in *input) bool { return in.removed })
-	j.expired, j.untraced = nil, nil
-	for _, in := range seeds {
-		j.trace(in)
-	}
-	regions := j.regroup(seeds)
+	isLarge := len(j.added)+len(j.outdated) >= j.manyChanges
+	regions := j.regroup(isLarge)
 	for _, r := range regions {
-		j.track(&r.run, func() {
-			for _, g := range j.join(r.alerts) {
-				c := j.describe(g)
-				changed, r.caseIDs = append(changed, c), append(r.caseIDs, c.ID)
-			}
-		})
+		if changed = append(changed, j.casesOf(r)...); isLarge {
+			j.trim()
+		}
 	}
+	j.trim()
+	j.brief, j.expired, j.added = nil, nil, nil
 	if err, j.err = j.err, nil; err != nil {
 		for _, r := range regions {
 			r.caseIDs = nil // the caller never saw them
 		}
 		j.Reset(j.options)
 		return nil, nil, err
-	}
-	if j.nodeLimit == 0 {
-		j.nodeLimit = max(2*len(j.nodes), minNodeLimit)
 	}
 	gone := map[string]bool{}
 	for _, r := range j.outdated {
@@ -183,84 +180,83 @@ func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
 
 // expire queues a region for rebuilding. The region may be nil.
 func (r *region) expire(j *Joiner) {
-	if r != nil && !r.dissolved {
-		r.dissolved, r.stale = true, true
+	if r != nil && r.watch.isActive() {
+		r.watch.end()
 		j.outdated = append(j.outdated, r)
 	}
 }
 
-// regroup builds new regions for the given alerts and for those of outdated regions. Any region that they reach becomes
-// outdated too.
-func (j *Joiner) regroup(seeds []*input) (regions []*region) {
-	seenAlerts, seenNodes := map[*input]bool{}, map[*node]bool{}
-	grow := func(seed *input) {
-		r := &region{}
-		r.owner = r
-		add := func(in *input) {
-			if !in.removed && !seenAlerts[in] {
-				in.region.expire(j)
-				seenAlerts[in], in.region, r.alerts = true, r, append(r.alerts, in)
+// homeless returns the alerts that need a region, oldest first, because alerts of one time tend to share orders.
+func (j *Joiner) homeless() []*input {
+	alerts := slices.Clone(j.added)
+	for _, r := range j.outdated {
+		alerts, r.alerts = append(alerts, r.alerts...), nil
+	}
+	alerts = slices.DeleteFunc(alerts, func(in *input) bool { return in.removed })
+	slices.SortFunc(alerts, compareInputs)
+	return alerts
+}
+
+// regroup builds new regions for the alerts that need one. Any region that they reach is absorbed and becomes outdated.
+// It doesn't keep the footprints, which in a first build would hold the orders of all cases at once.
+func (j *Joiner) regroup(trims bool) (regions []*region) {
+	var groups []*group
+	owners, reached := map[links.Key]*group{}, map[*region]*group{}
+	for _, in := range j.homeless() {
+		g := &group{alerts: []*input{in}}
+		groups = append(groups, g)
+		j.current = &reads{} // casesOf records the reads
+		for _, key := range j.trace(in).joinKeys() {
+			if owner := owners[key]; owner != nil {
+				merge(owner, g)
+				continue
+			}
+			owners[key] = g
+			for found := range j.watches.of(key) {
+				if r, ok := found.(*region); ok {
+					reached[r] = cmp.Or(reached[r], &group{alerts: r.alerts})
+					merge(reached[r], g)
+				}
 			}
 		}
-		add(seed)
-		for i := 0; i < len(r.alerts); i++ {
-			for _, n := range r.alerts[i].footprint.nodes {
-				if seenNodes[n] {
-					continue
-				}
-				seenNodes[n] = true
-				for _, f := range n.footprints {
-					if !f.stale {
-						add(f.alert)
-					}
-				}
-			}
-		}
-		if len(r.alerts) > 0 {
-			slices.SortFunc(r.alerts, func(a, b *input) int { return compareAlerts(a.Alert, b.Alert) })
-			regions = append(regions, r)
+		if j.current = nil; trims {
+			j.trim()
 		}
 	}
-	for _, in := range seeds {
-		grow(in)
+	for r, g := range reached {
+		r.expire(j)
+		groups, r.alerts = append(groups, g), nil
 	}
-	for i := 0; i < len(j.outdated); i++ {
-		for _, in := range j.outdated[i].alerts {
-			grow(in)
+	for _, g := range groups {
+		if g.parent == nil {
+			slices.SortFunc(g.alerts, compareInputs)
+			regions = append(regions, &region{alerts: g.alerts})
 		}
 	}
 	return regions
 }
 
+// casesOf builds the cases of a new region, and starts to watch what they depend on.
+func (j *Joiner) casesOf(r *region) (all []*Case) {
+	read := j.track(func() {
+		for _, in := range r.alerts {
+			in.region, in.footprint = r, j.trace(in)
+			j.read(in.footprint.joinKeys()...)
+		}
+		for _, g := range j.join(r.alerts) {
+			c := j.describe(g)
+			all, r.caseIDs = append(all, c), append(r.caseIDs, c.ID)
+		}
+	})
+	for _, in := range r.alerts {
+		in.footprint = nil
+	}
+	r.watch = j.watches.add(r, read.keys)
+	return all
+}
+
+func compareInputs(a, b *input) int { return compareAlerts(a.Alert, b.Alert) }
+
 func compareAlerts(a, b *Alert) int {
 	return cmp.Or(cmp.Compare(a.Started, b.Started), strings.Compare(a.ID, b.ID))
-}
-
-// ordersOf returns the ids of an entity's orders, newest first. It returns at most maxOrders.
-func (j *Joiner) ordersOf(entity string) []string {
-	j.read(&j.node(entity).orders)
-	if j.err != nil {
-		return nil
-	}
-	var ids []string
-	ids, j.err = j.source.OrdersOf(entity, maxOrders)
-	return ids
-}
-
-// order returns an order, or nil if it is unknown.
-func (j *Joiner) order(id string) *order {
-	entity := table.OrderEntity(id)
-	return cached(j, &j.node(entity).order, entity, (*Joiner).readOrder)
-}
-
-func (j *Joiner) readOrder(entity string) *order {
-	j.read(&j.node(entity).orders)
-	if j.err != nil {
-		return nil
-	}
-	var row *table.Order
-	if row, j.err = j.source.Order(idOf(entity)); len(row.GetEntries()) == 0 {
-		return nil
-	}
-	return newOrder(entity, row)
 }

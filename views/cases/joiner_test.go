@@ -133,6 +133,9 @@ func TestUpdatesEqualAFreshBuild(t *testing.T) {
 	failure := errors.New("table is restoring")
 	for seed := range uint64(8) {
 		r, f := rand.New(rand.NewPCG(seed, 0)), newFollower()
+		if j := f.joiner; seed%4 != 3 { // so that this small shop has lasting memos and evictions
+			j.manyOrders, j.recentBytes, j.manyChanges = 1+r.IntN(4), r.IntN(10*orderBytes), r.IntN(5)
+		}
 		for step := range 100 {
 			for range 1 + r.IntN(4) {
 				f.changeAtRandom(r, 5+30*int(seed))
@@ -141,7 +144,7 @@ func TestUpdatesEqualAFreshBuild(t *testing.T) {
 			case 0:
 				f.failure = failure
 			case 1:
-				f.joiner.nodeLimit = 1
+				f.joiner.Reset(inEuros)
 			}
 			_, err := f.update()
 			if f.failure = nil; errors.Is(err, failure) {
@@ -242,6 +245,24 @@ func (f *follower) plant(n int, card string) {
 		f.setOrder(id, row)
 		f.setAlerts("order:"+id, openAlert("order:"+id, start+int64(i), id))
 	}
+}
+
+func TestCasesAtRestKeepNoOrdersButFollowThem(t *testing.T) {
+	f := newFollower()
+	f.joiner.recentBytes = 10 * orderBytes
+	f.plant(2*manyChanges, "")
+	if _, err := f.update(); err != nil {
+		t.Fatal(err)
+	}
+	if n := len(f.joiner.recent.young) + len(f.joiner.recent.old) + len(f.joiner.lasting); n > 100 {
+		t.Errorf("%d things are cached for %d cases", n, len(f.cases))
+	}
+	f.setOrder("o1", paidOrder(start, "co2", "k", "d"))
+	f.reads = 0
+	if n, err := f.update(); err != nil || n != 1 || f.reads != 2 {
+		t.Errorf("%d cases changed and %d orders were read (%v), want 1 and 2", n, f.reads, err)
+	}
+	check(t, "cases", dump(f.sorted()), dump(f.build(t)))
 }
 
 func TestAlertOnACardCoversItsWholeWindow(t *testing.T) {

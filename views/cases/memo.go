@@ -6,117 +6,113 @@ import (
 	"weir/views/links"
 )
 
-// run is one computation of a result. It is valid until something that it has read changes.
-type run struct {
-	stale bool
-	owner interface{ expire(*Joiner) }
+// aspect is something about an entity that a result can depend on. The entity's own key stands for its list of orders,
+// or for an order's row.
+type aspect links.Key
+
+const (
+	itsAlerts aspect = iota + 1 // whether they discredit its history
+	itsRegion                   // the region that an alert joins by having the entity in its footprint
+	itsSharedID
+	itsStanding
+	itsCrowd
+)
+
+func (a aspect) of(entity string) links.Key { return links.KeyOf(entity) + links.Key(a) }
+
+// manyOrders is how many orders an entity needs for its memos to outlast an update.
+const manyOrders = 16
+
+// reads is what one computation has read.
+type reads struct {
+	keys []links.Key
+	busy bool // it listed an entity with many orders
 }
 
-// cell is something that computations read.
-type cell struct{ readers []*run }
+// read records that the current computation depends on some keys.
+func (j *Joiner) read(keys ...links.Key) { j.current.keys = append(j.current.keys, keys...) }
 
-// node holds what is cached about one entity or order.
-type node struct {
-	orders cell // the entity's list of orders, or the order's row
-	alerts cell // whether the entity has alerts that discredit its history
-
-	order    *memo[*order]
-	shared   *memo[bool]
-	standing *memo[standing]
-	crowd    *memo[crowd]
-
-	footprints []*footprint // those that it may join; some may be stale
-}
-
-// memo is a cached result.
-type memo[T comparable] struct {
-	cell
-	value   T
-	valid   bool
-	entity  string
-	compute func(*Joiner, string) T
-}
-
-func (j *Joiner) node(entity string) *node {
-	key := links.KeyOf(entity)
-	n := j.nodes[key]
-	if n == nil {
-		n = &node{}
-		j.nodes[key] = n
-	}
-	return n
-}
-
-// read records that the current computation depends on a cell.
-func (j *Joiner) read(c *cell) {
-	if n := len(c.readers); n == 0 || c.readers[n-1] != j.current {
-		c.readers = appendLive(c.readers, j.current, func(r *run) bool { return r.stale })
-	}
-}
-
-// appendLive appends an item. It drops stale items before the slice grows, which takes constant time on average.
-func appendLive[T any](list []T, item T, isStale func(T) bool) []T {
-	if len(list) == cap(list) {
-		list = slices.DeleteFunc(list, isStale)
-		list = slices.Grow(list, len(list))
-	}
-	return append(list, item)
-}
-
-// invalidate expires the computations that have read a cell.
-func (j *Joiner) invalidate(c *cell) {
-	for _, r := range c.readers {
-		if !r.stale {
-			r.stale = true
-			r.owner.expire(j)
-		}
-	}
-	c.readers = nil
-}
-
-// track calls compute, and records what it reads in r.
-func (j *Joiner) track(r *run, compute func()) {
-	outer := j.current
+// track calls compute, and returns what it has read, each key once.
+func (j *Joiner) track(compute func()) *reads {
+	outer, r := j.current, &reads{}
 	j.current = r
 	compute()
 	j.current = outer
+	slices.Sort(r.keys)
+	r.keys = slices.Compact(r.keys)
+	return r
 }
 
-// cached returns the result in a slot, and computes it if necessary.
-func cached[T comparable](j *Joiner, slot **memo[T], entity string, compute func(*Joiner, string) T) T {
-	if *slot == nil {
-		*slot = &memo[T]{entity: entity, compute: compute}
+// invalidate expires the results that depend on a key.
+func (j *Joiner) invalidate(key links.Key) {
+	for r := range j.watches.of(key) {
+		r.expire(j)
 	}
-	m := *slot
-	m.refresh(j)
-	j.read(&m.cell)
-	return m.value
 }
 
-func (m *memo[T]) expire(j *Joiner) {
-	m.valid = false
+// memo is a cached fact about an entity.
+//
+// Most memos are brief: their readers depend directly on what they have read, so they can be dropped at any time. The
+// memo of an entity with many orders lasts, and its readers expire only if its value changes. That way, a new order at
+// a parcel locker doesn't rebuild every case that used the locker.
+type memo struct {
+	key     links.Key
+	value   any
+	compute func() any
+	watch   *watch      // of a lasting memo
+	keys    []links.Key // what a brief memo has read
+	reader  *reads      // the last computation that was given those keys
+}
+
+// cached returns a fact about an entity, and computes it if necessary.
+func cached[T comparable](j *Joiner, a aspect, entity string, compute func(*Joiner, string) T) T {
+	key := a.of(entity)
+	m := j.brief[key]
+	if m == nil {
+		if m = j.lasting[key]; m == nil {
+			m = &memo{key: key, compute: func() any { return compute(j, entity) }}
+		}
+		if !m.watch.isActive() {
+			m.refresh(j)
+		}
+	}
+	if m.watch != nil {
+		j.read(key)
+	} else if m.reader != j.current {
+		m.reader = j.current
+		j.read(m.keys...)
+	}
+	return m.value.(T)
+}
+
+func (m *memo) expire(j *Joiner) {
+	m.watch.end()
 	j.expired = append(j.expired, m)
 }
 
-// refresh recomputes an expired result. Its readers expire only if it has changed, so that each new order at a parcel
-// locker doesn't rebuild every case that used the locker.
-func (m *memo[T]) refresh(j *Joiner) {
-	if m.valid {
-		return
-	}
+// refresh computes a memo, and stores it as brief or lasting. If it no longer lasts, its readers expire even if its
+// value is the same, because it won't tell them of the next change.
+func (m *memo) refresh(j *Joiner) {
 	before := m.value
-	m.valid = true
-	j.track(&run{owner: m}, func() { m.value = m.compute(j, m.entity) })
-	if m.value != before {
-		j.invalidate(&m.cell)
+	r := j.track(func() { m.value = m.compute() })
+	if m.watch != nil && (m.value != before || !r.busy) {
+		j.invalidate(m.key)
+	}
+	if r.busy {
+		j.lasting[m.key], m.watch = m, j.watches.add(m, r.keys)
+	} else {
+		delete(j.lasting, m.key)
+		j.brief[m.key], m.watch, m.keys = m, nil, r.keys
 	}
 }
 
-// settle refreshes an expired result if anything still depends on it, and otherwise forgets it.
-func (m *memo[T]) settle(j *Joiner) {
-	if slices.ContainsFunc(m.readers, func(r *run) bool { return !r.stale }) {
+// settle refreshes an expired memo if anything still depends on it, and otherwise forgets it.
+func (m *memo) settle(j *Joiner) {
+	switch {
+	case j.lasting[m.key] != m || m.watch.isActive(): // a reader has refreshed it
+	case j.watches.has(m.key):
 		m.refresh(j)
-	} else if !m.valid {
-		m.value, m.readers = *new(T), nil
+	default:
+		delete(j.lasting, m.key)
 	}
 }

@@ -67,7 +67,7 @@ func (j *Joiner) personOf(o *order) string {
 
 // isSharedID reports whether a customer id or email address stands for many unrelated people.
 func (j *Joiner) isSharedID(entity string) bool {
-	return cached(j, &j.node(entity).shared, entity, (*Joiner).findSharedID)
+	return cached(j, itsSharedID, entity, (*Joiner).findSharedID)
 }
 
 func (j *Joiner) findSharedID(entity string) bool {
@@ -122,11 +122,11 @@ func (j *Joiner) standingOf(person string) standing {
 	if !isPerson(person) {
 		return standing{}
 	}
-	return cached(j, &j.node(person).standing, person, (*Joiner).findStanding)
+	return cached(j, itsStanding, person, (*Joiner).findStanding)
 }
 
 func (j *Joiner) findStanding(person string) standing {
-	j.read(&j.node(person).alerts)
+	j.read(itsAlerts.of(person))
 	if s := suspicionOf(j.alerts[person]); s != (suspicion{}) {
 		return standing{takenOver: s.takenOver}
 	}
@@ -149,7 +149,7 @@ type crowd struct {
 }
 
 func (j *Joiner) crowdOf(entity string) crowd {
-	return cached(j, &j.node(entity).crowd, entity, (*Joiner).findCrowd)
+	return cached(j, itsCrowd, entity, (*Joiner).findCrowd)
 }
 
 func (j *Joiner) findCrowd(entity string) crowd {

@@ -1,0 +1,79 @@
+package cases
+
+import (
+	"weir/topology/table"
+	"weir/views/links"
+)
+
+// Sizes in bytes, roughly.
+const (
+	recentBytes = 2 << 20 // of a generation
+	entryBytes  = 80
+	orderBytes  = 800
+	idBytes     = 40
+)
+
+// recent caches what was read from the source, in two generations. Whatever is used moves to the young one.
+type recent struct {
+	young, old map[links.Key]fetched
+	bytes      int // added to young
+}
+
+// fetched is an order, or the ids of an entity's orders.
+type fetched struct {
+	order *order
+	ids   []string
+}
+
+func (c *recent) forget(key links.Key) {
+	delete(c.young, key)
+	delete(c.old, key)
+}
+
+// trim drops the old generation and the brief memos if the young generation is full.
+func (j *Joiner) trim() {
+	if j.recent.bytes > j.recentBytes {
+		j.recent, j.brief = recent{young: map[links.Key]fetched{}, old: j.recent.young}, map[links.Key]*memo{}
+	}
+}
+
+// fetch returns what the source has about an entity, and makes the current computation depend on it. It calls load
+// unless the answer is cached or a read has failed.
+func (j *Joiner) fetch(entity string, load func() (fetched, error)) fetched {
+	key, c := links.KeyOf(entity), &j.recent
+	j.read(key)
+	f, ok := c.young[key]
+	if ok || j.err != nil {
+		return f
+	}
+	if f, ok = c.old[key]; !ok {
+		f, j.err = load()
+	}
+	c.young[key] = f
+	if c.bytes += entryBytes + idBytes*len(f.ids); f.order != nil {
+		c.bytes += orderBytes
+	}
+	return f
+}
+
+// ordersOf returns the ids of an entity's orders, newest first. It returns at most maxOrders.
+func (j *Joiner) ordersOf(entity string) []string {
+	ids := j.fetch(entity, func() (fetched, error) {
+		ids, err := j.source.OrdersOf(entity, maxOrders)
+		return fetched{ids: ids}, err
+	}).ids
+	j.current.busy = j.current.busy || len(ids) >= j.manyOrders
+	return ids
+}
+
+// order returns an order, or nil if it is unknown.
+func (j *Joiner) order(id string) *order {
+	entity := table.OrderEntity(id)
+	return j.fetch(entity, func() (fetched, error) {
+		row, err := j.source.Order(idOf(entity))
+		if len(row.GetEntries()) == 0 {
+			return fetched{}, err
+		}
+		return fetched{order: newOrder(entity, row)}, err
+	}).order
+}

@@ -1,0 +1,60 @@
+package cases
+
+import (
+	"iter"
+	"slices"
+
+	"weir/views/links"
+)
+
+// result is a region or a lasting memo. It is valid until something that it has read changes.
+type result interface{ expire(*Joiner) }
+
+// watch ties a result to its keys, so that they can all be dropped at once.
+type watch struct{ result result }
+
+func (w *watch) isActive() bool { return w != nil && w.result != nil }
+
+func (w *watch) end() { w.result = nil }
+
+const watchShards = 4096
+
+// watches finds the results that depend on a key. A Go map of slices would take several times the memory.
+type watches [watchShards][]watchedKey
+
+type watchedKey struct {
+	key links.Key
+	*watch
+}
+
+// add starts to watch a result's keys. It drops the keys of ended watches before a shard grows, which takes constant
+// time on average.
+func (x *watches) add(r result, keys []links.Key) *watch {
+	w := &watch{r}
+	for _, key := range keys {
+		shard := x[key%watchShards]
+		if len(shard) == cap(shard) {
+			shard = slices.DeleteFunc(shard, func(k watchedKey) bool { return !k.isActive() })
+			if size := len(shard) + len(shard)/4 + 1; size > cap(shard) { // append would leave too much room
+				shard = append(slices.Grow([]watchedKey(nil), size), shard...)
+			}
+		}
+		x[key%watchShards] = append(shard, watchedKey{key, w})
+	}
+	return w
+}
+
+// of returns the valid results that depend on a key.
+func (x *watches) of(key links.Key) iter.Seq[result] {
+	return func(yield func(result) bool) {
+		for _, k := range x[key%watchShards] {
+			if k.key == key && k.isActive() && !yield(k.result) {
+				return
+			}
+		}
+	}
+}
+
+func (x *watches) has(key links.Key) bool {
+	return slices.ContainsFunc(x[key%watchShards], func(k watchedKey) bool { return k.key == key && k.isActive() })
+}
