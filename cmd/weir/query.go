@@ -92,7 +92,7 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 		return q.list(ctx, name)
 	case q.why:
 		return q.explain(ctx, name)
-	case !slices.Contains(queryTables, name):
+	case !q.isTable(name):
 		return q.askFigure(ctx, name)
 	}
 	var rows api.FactRows
@@ -100,6 +100,14 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 		return err
 	}
 	return q.print(rows, rowsGrid(&rows), rows.Warnings)
+}
+
+// isTable reports whether the name means a table. orders is also a figure, which a figure's flags select.
+func (q *queryCommand) isTable(name string) bool {
+	if name == "orders" && !slices.ContainsFunc([]string{"value", "time", "sort", "limit"}, q.params.Has) {
+		return !q.params.Has("compare") && !q.params.Has("top")
+	}
+	return slices.Contains(queryTables, name)
 }
 
 func (q *queryCommand) check(name string) error {
@@ -114,7 +122,7 @@ func (q *queryCommand) check(name string) error {
 		case !q.params.Has(f.name):
 		case q.why && !slices.Contains([]string{"where", "from", "to", "tz", "compare"}, f.name):
 			return fmt.Errorf("--why can't be combined with --%s", f.name)
-		case !q.why && f.only != "" && (f.only == "table") != slices.Contains(queryTables, name):
+		case !q.why && f.only != "" && (f.only == "table") != q.isTable(name):
 			return fmt.Errorf("--%s applies only to a %s; orders, items and events are the tables", f.name, f.only)
 		}
 	}
