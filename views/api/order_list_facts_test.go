@@ -108,3 +108,16 @@ func TestListsFromFactsAreMaskedAndAudited(t *testing.T) {
 		}
 	}
 }
+
+func TestQuestionsAuditTheCustomerBehindAMask(t *testing.T) {
+	for _, path := range []string{"facts/orders?value=count(if+customer:%s)", "facts/orders?where=customer:%s",
+		"metrics/net_sales?source=auto&where=customer:%s", "metrics/net_sales/why?from=2025-12-05&where=customer:%s"} {
+		g, audit := openWithArchivedOrder(t)
+		list, _ := g.listOrders(access.Viewer, "source=facts&q=old")
+		audit.take()
+		body := g.as(access.Viewer, http.MethodGet, "/v1/"+fmt.Sprintf(path, list.Orders[0].CustomerID), "").Body.String()
+		if got := audit.take(); got != "viewer search customer:SECRET-old done" || strings.Contains(body, "SECRET") {
+			t.Errorf("%s: the audit record is %q for %s", path, got, body)
+		}
+	}
+}

@@ -179,6 +179,9 @@ export interface Figures {
   earlier?: { from: number; to: number; rough: boolean }
 }
 
+/** Reports whether a point without a value is unknown rather than empty. Facts have no points for empty windows. */
+const isUnknown = (a?: api.Answer, p?: api.Point) => p && (p.count > 0 || a?.source === 'facts')
+
 /** Loads a figure for each combination of the given labels, including those that only the comparison has. */
 export async function loadFigures(
   get: Get,
@@ -209,14 +212,14 @@ export async function loadFigures(
       ...currencyOf(view, series),
       labels: series?.labels ?? {},
       name: series?.name,
-      value: p?.count ? numeric(p.value) : (numeric(p?.value) ?? nothing),
+      value: numeric(p?.value) ?? (isUnknown(answer, p) ? null : nothing),
       count: p?.count ?? 0,
       top: p?.top,
     }
     if (!compared || (wasCut && !was)) return { ...figure, base: p?.normal?.mid ?? null, normal: p?.normal }
     const outside = (of: 'value' | 'count') =>
       edges.reduce((sum, edge, i) => sum + Number(edge.get(key)?.points[0][of] ?? 0) * excess[i].share, 0)
-    const [value, count] = [numeric(was?.value) ?? (was?.count ? null : nothing), was?.count ?? 0]
+    const [value, count] = [numeric(was?.value) ?? (isUnknown(before, was) ? null : nothing), was?.count ?? 0]
     const baseCount = count - outside('count')
     // A distinct count can't be split, so it shrinks with the events behind it.
     const base = value && (isAdditive(view.metric) ? value - outside('value') : (value * baseCount) / (count || 1))
@@ -259,14 +262,16 @@ export async function loadChart(
   const since = (now.source === 'facts' ? view.metric.storedSince : Date.parse(now.meta.counted_since ?? '')) || 0
   // A window without a row had no events, unless it is in the future or older than the metric.
   const empty = (start: number) => (isAverage(view) || start > watermark || start < since ? null : 0)
+  const valueAt = (a: api.Answer | undefined, p: api.Point | undefined, start: number) =>
+    p?.value ?? (isUnknown(a, p) ? null : empty(start))
   const points = bounds.slice(0, -1).map((start, i): Point => {
     const p = present.get(start)
     // The 31st has no counterpart in a shorter month.
     const then = drawn && total.earlier && drawn(start) < drawn(bounds[i + 1]) ? drawn(start) : null
-    const previous = then ? { value: past.get(then)?.value ?? empty(then) } : undefined
+    const previous = then ? { value: valueAt(before, past.get(then), then) } : undefined
     // Several overlapping windows are open at once, and would look like a fall.
     const hidden = overlaps(view.metric) && start + lengthOf(view, step) > watermark
-    const value = hidden ? null : p?.count ? p.value : (p?.value ?? empty(start))
+    const value = hidden ? null : valueAt(now, p, start)
     return { ...p, start: iso(start), end: iso(bounds[i + 1]), value, previous }
   })
   // After an import, all time ends with months in which nothing happened but a late parcel.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -136,8 +137,11 @@ func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error)
 	return a, err
 }
 
-// improve returns the facts' answer if they cover its range and can give one, and otherwise the stream's estimate.
+// improve returns the facts' answer if they have all that the stream counted, and otherwise the stream's estimate.
 func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.Answer {
+	if slices.ContainsFunc(q.Where, func(c facts.Condition) bool { return slices.Contains(c.Values, metric.Other) }) {
+		return estimate // only the stream knows which values it merged
+	}
 	r, err := q.Facts()
 	if err != nil {
 		return estimate
@@ -146,7 +150,14 @@ func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.A
 	if counted := estimate.Meta.Since; counted != nil {
 		from = max(from, counted.UnixMilli())
 	}
-	if r.covers(from) {
+	if !r.covers(from) {
+		return estimate
+	}
+	figure, asked := q.figure, facts.Query{Period: facts.Period{From: from, To: q.period.To}, Zone: q.zone}
+	if !estimate.Unsplit { // otherwise the stream lacks the labels too
+		figure, asked.By = figure.Where(q.Where), q.by
+	}
+	if loss, err := r.Loss(ctx, figure, asked); err == nil && loss.Until == 0 {
 		if exact, err := q.fromFacts(ctx); err == nil {
 			return exact
 		}

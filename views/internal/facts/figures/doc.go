@@ -12,6 +12,7 @@
 //	products.go   product names and exact top lists
 //	reader.go     queries on one snapshot, and their warnings
 //	gaps.go       warnings about data that the shop doesn't send
+//	unknown.go    fields that the archive drops, and the values that are unknown without them
 //	period.go     ranges, and the earlier periods that they compare with
 //	compare.go    pairs the points of two periods
 //	live.go       from a question to the definition of a streaming metric

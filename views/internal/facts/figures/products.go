@@ -67,13 +67,18 @@ func (s Sources) ExactTops(ctx context.Context, req Request, a *query.Answer) (*
 	if err != nil {
 		return a, err
 	}
+	loss, err := r.Loss(ctx, q.figure.Where(q.Where), facts.Query{Period: period, Zone: q.zone, By: q.by})
+	if err != nil {
+		return a, err
+	}
 	out, points := *a, pointsOf(exact)
 	out.Series = slices.Clone(a.Series)
 	for i, series := range out.Series {
 		out.Series[i].Points = slices.Clone(series.Points)
 		for n, p := range series.Points {
 			start := p.Start.UnixMilli()
-			if e, ok := points[placeOf(a, series, start)]; ok && (r.covers(start) || e.Count == p.Count) {
+			e, ok := points[placeOf(a, series, start)]
+			if ok && start >= loss.Until && (r.covers(start) || e.Count == p.Count) {
 				p.Top = e.Top
 			}
 			out.Series[i].Points[n].Top = slices.Clone(p.Top)

@@ -63,6 +63,9 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 	} else {
 		err = r.addTerms(ctx, "")
 	}
+	if err == nil {
+		err = r.markUnknown(ctx, part.prefer)
+	}
 	if err != nil {
 		return nil, err
 	}

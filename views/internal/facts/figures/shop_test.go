@@ -46,6 +46,8 @@ type testShop struct {
 	facts      *factstest.Source
 	first, now time.Time
 	sent       int
+
+	archivedBefore int64
 }
 
 func newShop(t *testing.T, metrics *metric.Document) *testShop {
@@ -97,7 +99,7 @@ func (s *testShop) settle(hour string) *testShop {
 
 func (s *testShop) sources() figures.Sources {
 	engine := scan.Engine{Exchange: must(s.catalogue.Exchange(s.metrics, s.now))}
-	reader := &figures.Reader{Source: s.facts,
+	reader := &figures.Reader{Source: s.facts, ArchivedBefore: s.archivedBefore,
 		Scan: func(ctx context.Context, q facts.Query) (facts.Result, error) { return engine.Run(ctx, s.facts, q) }}
 	return figures.Sources{Catalogue: s.catalogue, Progress: s.metrics.Progress(), Now: s.now,
 		Stream:     func(q *query.Query) (*query.Answer, error) { return query.Run(q, s.metrics, s.now) },

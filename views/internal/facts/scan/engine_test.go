@@ -112,7 +112,7 @@ func TestAnswersInASmallShop(t *testing.T) {
 		{"times", "by=created_at&where=created_at>=2025-12-01&tz=Europe/Berlin", "2025-12-01T00:30:00+01:00 2"},
 		{"one first order per customer", "where=customer_type:new&by=order_id", "11 1, 14 1, 9 1"},
 		{"cohorts", "by=first_order_month&by=months_since_first_order&value=distinct(customer)",
-			"2025-10 0 2, 2025-10 1 1, 2025-11 0 1, (none) (none) 0"},
+			"2025-10 0 2, 2025-10 1 1, 2025-11 0 1, (none) (none) NaN"},
 	} {
 		if got, err := ask(twoDollarsPerEuro, smallShop, c[1]); err != nil || show(got) != c[2] {
 			t.Errorf("%s: %s gives %s, %v; want %s", c[0], c[1], show(got), err, c[2])

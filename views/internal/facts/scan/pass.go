@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"math"
 	"slices"
 )
 
@@ -128,13 +129,20 @@ func (s *pass) bytes() (groups, sets int) {
 	return groups + largest + s.grouper.bytes(), sets
 }
 
+func (s *pass) read(group int, t *term) float64 {
+	value := s.accumulators[t.input].value(group, &t.Aggregate) / t.scale
+	if value == 0 && t.rows != nil && s.read(group, t.rows) > 0 {
+		return math.NaN()
+	}
+	return value
+}
+
 func (s *pass) rank(ctx context.Context) error {
 	values := make([]float64, len(s.values))
 	for group := range s.grouper.len() {
-		read := func(t *term) float64 { return s.accumulators[t.input].value(group, &t.Aggregate) / t.scale }
 		for i, terms := range s.values {
-			if values[i] = read(&terms[0]); len(terms) > 1 {
-				values[i] = divide(values[i], read(&terms[1]))
+			if values[i] = s.read(group, &terms[0]); len(terms) > 1 {
+				values[i] = divide(values[i], s.read(group, &terms[1]))
 			}
 		}
 		if err := s.ranking.add(ranked{s.grouper.keyOf(group), values}); err != nil {

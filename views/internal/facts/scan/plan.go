@@ -35,6 +35,7 @@ type term struct {
 	input int
 	kind  facts.Kind
 	scale float64 // of the field's integers
+	rows  *term   // for distinct customers: counts the rows, because orders without a key still had customers
 }
 
 func newPlan(src facts.Source, q facts.Query, e Engine) (*plan, error) {
@@ -115,6 +116,12 @@ func (p *plan) bindValue(v facts.Value, ratedOnly bool) error {
 		t, err := p.bindTerm(a, ratedOnly && !p.readsMoney(a))
 		if err != nil {
 			return err
+		}
+		if a.Function == facts.Distinct && a.Field == customerField {
+			rows, err := p.bindTerm(facts.Aggregate{Function: facts.Count, Where: a.Where}, ratedOnly)
+			if t.rows = &rows; err != nil {
+				return err
+			}
 		}
 		terms = append(terms, t)
 	}

@@ -155,6 +155,9 @@ func (q translation) aggregate(a facts.Aggregate, converts bool) string {
 		value, empty = "count("+x+")", "0"
 	case facts.Distinct:
 		value, empty = "count(distinct "+strings.Replace(x, `"order_id"`, "(order_id, created_at)", 1)+")", "0"
+		if a.Field == customerField {
+			value = "nullif(" + value + ", 0)"
+		}
 	case facts.Sum:
 		value, from, empty = total+scale, days, "0"
 	case facts.Average:

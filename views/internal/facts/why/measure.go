@@ -74,6 +74,27 @@ func (m *measurer) measure(ctx context.Context) (*analysis, error) {
 	return a, nil
 }
 
+// missingField returns a field that the figure needs, if none of the period's rows have it, or if most of its archived
+// rows don't. Such a gap would look like a change in the shop.
+func (m *measurer) missingField(ctx context.Context, p facts.Period) (string, error) {
+	loss, err := m.reader.Loss(ctx, m.Figure, facts.Query{Period: p, Zone: m.Zone})
+	if err != nil || loss.Share > 0.5 {
+		return loss.Field, err
+	}
+	for _, t := range m.over {
+		if t.Function == facts.Count {
+			continue
+		}
+		result, err := m.reader.Scan(ctx, facts.Query{Table: t.Table, Time: t.Time, Period: p, Zone: m.Zone,
+			Where: t.Where, Values: []facts.Value{{Aggregate: facts.Aggregate{Function: facts.Count, Field: t.Field},
+				Under: &facts.Aggregate{Function: facts.Count}}}})
+		if err != nil || result.Groups[0].Values[0] == 0 {
+			return t.Field, err
+		}
+	}
+	return "", nil
+}
+
 // fields returns the fields that all terms have and that could be a cause.
 func (m *measurer) fields() (names []string) {
 	if len(m.over) == 0 {

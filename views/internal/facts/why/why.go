@@ -82,6 +82,18 @@ func Explain(ctx context.Context, r *figures.Reader, q Question) (Explanation, e
 		e.Before = nil
 		return e, nil
 	}
+	for i, value := range []**float64{&e.Before, &e.After} {
+		field, err := m.missingField(ctx, []facts.Period{q.Before, q.After}[i])
+		if err != nil {
+			return Explanation{}, err
+		}
+		if field != "" {
+			*value, e.Sentence = nil, "The periods can't be compared: too many orders have no value for "+field+"."
+		}
+	}
+	if e.Sentence != "" {
+		return e, nil
+	}
 	if e.Before != nil && e.After != nil && *e.Before != *e.After {
 		e.Slices = append(e.Slices, a.rank(*e.After-*e.Before)...)
 		e.Parts = append(e.Parts, a.split(e.Slices)...)

@@ -98,6 +98,7 @@ func TestExplanations(t *testing.T) {
 			"AOV fell by 25.0%. Channel app stands out: the figure is lower there than elsewhere, and its share rose " +
 				"from 25.0% to 50.0%.", "mix -1000 rate 0"},
 		{"quantiles", "time_to_pay", "5 region=n 10", "5 region=n 10", "Average time to pay didn't change.", ""},
+		{"taxes aren't stated", "taxes", "5 region=n 10", "9 region=n 10", "no value for taxes", ""},
 		{"the first week", "revenue", "", "50 region=n 10", "The stored orders begin on 2025-01-08", ""},
 		{"a week without orders", "aov", "50 region=n 10", "", "AOV has no value in one of the periods.", ""},
 	} {
