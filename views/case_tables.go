@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	rows "weir/topology/table"
 	"weir/views/links"
@@ -38,21 +39,51 @@ func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
 	return t.inStep(take, table), func() { stopAlerts(); stopOrders(); stopTable() }
 }
 
-// inStep adapts take to the store, which reads the changelog at its own pace. Each call wakes the store, and waits only
-// for what the call before asked of it, so links are at most one update old. The store can also be ahead of the table,
-// so an order is reported again when its row arrives.
+// Waking the store for each update would make it store an order once for each event. So cases may wake it wakeBurst
+// times in a row, and then once in wakeEvery.
+const (
+	wakeEvery = 3 * time.Second
+	wakeBurst = 20
+)
+
+// wakeLimit is a token bucket.
+type wakeLimit struct{ fullAt time.Time }
+
+func (l *wakeLimit) allows(now time.Time) bool {
+	owed := max(0, l.fullAt.Sub(now)) + wakeEvery
+	if owed > wakeBurst*wakeEvery {
+		return false
+	}
+	l.fullAt = now.Add(owed)
+	return true
+}
+
+// inStep adapts take to the store, which reads the changelog at its own pace. A call may wake the store, and waits only
+// for what earlier calls asked of it. Changed orders also come from the table, so only their links can be late.
 func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.Changes {
-	asked := t.list.stored.hurry()
+	asked, limit := t.list.orders.Visible(), wakeLimit{}
 	return func() queue.Changes {
 		_, isFilled := t.list.stored.links()
 		t.behind.Store(!isFilled || !t.list.stored.reaches(context.Background(), asked))
-		asked = t.list.stored.hurry()
+		if visible := t.list.orders.Visible(); !t.list.stored.lacks(visible) {
+			asked = visible
+		} else if limit.allows(time.Now()) {
+			asked = visible
+			signal(t.list.stored.facts.hurry)
+		}
 		c := take()
 		if isFilled { // AllOrders would tell the queue that the links are complete
 			ids, all := table.Take()
 			c.Orders, c.AllOrders = append(c.Orders, ids...), c.AllOrders || all
 		}
 		return c
+	}
+}
+
+// CatchUp waits briefly for the links of all orders in the table.
+func (t caseTables) CatchUp(ctx context.Context) {
+	if t.list.stored != nil {
+		t.list.stored.reaches(ctx, t.list.orders.Visible())
 	}
 }
 

@@ -43,6 +43,8 @@ type Facts struct {
 	hurry       chan struct{} // somebody waits for the feed
 	purgeWanted atomic.Pointer[string]
 	rebuilds    atomic.Int64
+	// lacksArchive is set while the store may have deleted expired orders without having their archived copies.
+	lacksArchive atomic.Bool
 }
 
 // factsProgress is what the feed last reported. It is never modified.
@@ -110,9 +112,9 @@ func (f *Facts) Peek() (*store.Snapshot, error) {
 // Snapshot is like Peek, but first waits briefly until the store has everything that the orders table shows. If that
 // takes too long, the snapshot is partial.
 func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
-	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag)
+	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag, true)
 	snap, err := f.Peek()
-	if err == nil && !isCurrent {
+	if err == nil && (!isCurrent || f.lacksArchive.Load()) {
 		snap.Partial = true
 	}
 	return snap, err
@@ -128,12 +130,13 @@ func (f *Facts) Source(ctx context.Context) (source facts.Source, release func()
 }
 
 // awaitOffsets waits briefly for the store to reach offsets in the changelog, unless its lag is above maxLag.
-func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64) bool {
+func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64, withArchive bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, factsWait)
 	defer cancel()
 	for runs := f.orders.runs.Load(); ; {
 		p := f.progress.Load()
-		if p.isComplete && p.tableRuns >= runs && p.behind(offsets) == 0 && p.store.Damage() == nil {
+		isComplete := p.isComplete && !(withArchive && f.lacksArchive.Load())
+		if isComplete && p.tableRuns >= runs && p.behind(offsets) == 0 && p.store.Damage() == nil {
 			return true
 		}
 		if signal(f.hurry); p.lag > maxLag {

@@ -55,7 +55,7 @@ func (b *factsBatch) add(r *kgo.Record, isArchived bool) {
 	row := &b.rows[i]
 	b.bytes += len(r.Value) - len(row.value)
 	if row.value = append(row.value[:0], r.Value...); r.Value == nil {
-		row.value, b.needsArchive = nil, true
+		row.value, b.needsArchive = nil, b.needsArchive || !isArchived
 	}
 }
 
@@ -65,7 +65,9 @@ func (f *factsFeed) collect(r *kgo.Record) {
 		return
 	}
 	if r.Key[0] != 0 {
-		f.batch.add(r, r.Topic != f.orders.table)
+		if isArchived := r.Topic != f.orders.table; isArchived || !f.replaced.has(r) {
+			f.batch.add(r, isArchived)
+		}
 	} else if n, ok := orders.ParseArchiveNote(r.Key, r.Value); ok {
 		f.batch.needsArchive = f.batch.needsArchive || n.TableSince > f.at.TableSince
 		f.at.KeptSince, f.at.TableSince = max(f.at.KeptSince, n.KeptSince), max(f.at.TableSince, n.TableSince)

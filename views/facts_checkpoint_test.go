@@ -40,3 +40,19 @@ func TestLaterErasuresDoNotPostponeAPurgeOfFacts(t *testing.T) {
 		t.Errorf("the purge isn't due a minute after the first erasure: %+v", at)
 	}
 }
+
+func TestCasesWakeTheFactsAtOnceOnlyInAQuietShop(t *testing.T) {
+	var limit wakeLimit
+	now := time.Now()
+	wakes := func(orders int, gap time.Duration) (n int) {
+		for range orders {
+			if now = now.Add(gap); limit.allows(now) {
+				n++
+			}
+		}
+		return n
+	}
+	if busy, quiet := wakes(1000, wakeEvery/100), wakes(50, wakeEvery); busy > wakeBurst+10 || quiet != 50 {
+		t.Errorf("woken for %d of 1000 orders when busy, and %d of 50 when quiet", busy, quiet)
+	}
+}

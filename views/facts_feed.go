@@ -24,7 +24,8 @@ import (
 // The feed works in rounds, and fetches nothing in between, so that it stores an order once for several events. A
 // waiting request ends the rest, and so does a backlog.
 const (
-	factsRest       = 10 * time.Second
+	factsRest       = 20 * time.Second
+	factsBacklog    = 8192        // records
 	factsCheckEvery = time.Minute // for topics that are new, grown or replaced
 	factsPollWait   = time.Second
 	factsAdminWait  = 30 * time.Second
@@ -45,6 +46,7 @@ type factsFeed struct {
 	consumer           *kgo.Client
 	at                 factsCheckpoint
 	batch              factsBatch
+	replaced           replacedRecords // set only during a fill
 	isComplete         bool
 	tableRuns          int64
 	checkedAt, savedAt time.Time
@@ -77,7 +79,7 @@ func (f *factsFeed) run(ctx context.Context) error {
 
 // follow continues from the stored checkpoint until ctx ends or something fails.
 func (f *factsFeed) follow(ctx context.Context) error {
-	f.at, f.batch, f.checkedAt = factsCheckpoint{}, factsBatch{}, time.Time{}
+	f.at, f.batch, f.replaced, f.checkedAt = factsCheckpoint{}, factsBatch{}, nil, time.Time{}
 	saved, err := f.store.Checkpoint()
 	if err != nil {
 		return err
@@ -96,14 +98,26 @@ func (f *factsFeed) follow(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return f.finish(ctx)
+}
+
+// finish stores what arrived during the last rest. Otherwise the next start would have to, and after a weekend it might
+// find those records compacted, and rebuild the store.
+func (f *factsFeed) finish(ctx context.Context) error {
+	if !f.isComplete || f.consumer == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), factsPollWait)
+	defer cancel()
+	f.savedAt = time.Time{}
+	return f.catchUp(ctx)
 }
 
 func (f *factsFeed) rest(ctx context.Context) {
 	for end := time.After(factsRest); f.tableRuns == f.orders.runs.Load(); {
 		select {
 		case <-f.orders.toFacts:
-			if f.progress.Load().behind(f.orders.Visible()) < batchOrders {
+			if f.progress.Load().behind(f.orders.Visible()) < factsBacklog {
 				continue
 			}
 		case <-f.hurry:
@@ -114,7 +128,7 @@ func (f *factsFeed) rest(ctx context.Context) {
 	}
 }
 
-// round stores everything that the orders table shows, or that is otherwise known to be in the topics.
+// round catches up, and does the checks and purges that are due.
 func (f *factsFeed) round(ctx context.Context) error {
 	if err := f.store.Damage(); err != nil {
 		return err
@@ -125,6 +139,18 @@ func (f *factsFeed) round(ctx context.Context) error {
 			return err
 		}
 	}
+	if !f.isComplete && f.replaced == nil && f.at.lag() > lookAheadLag {
+		f.replaced = f.findReplaced(ctx)
+	}
+	err := f.catchUp(ctx)
+	if err == nil && isPurgeDue && f.at.lag() == 0 {
+		f.startPurge(purgeID)
+	}
+	return err
+}
+
+// catchUp stores everything that the orders table shows, or that is otherwise known to be in the topics.
+func (f *factsFeed) catchUp(ctx context.Context) error {
 	for partition, offset := range f.orders.Visible() {
 		if p := f.at.position(f.orders.table, int32(partition)); p != nil {
 			p.End = max(p.End, offset)
@@ -141,12 +167,7 @@ func (f *factsFeed) round(ctx context.Context) error {
 			return err
 		}
 	}
-	f.batch.needsArchive = false
-	err := f.commit(ctx, f.at.lag() == 0)
-	if err == nil && isPurgeDue && f.at.lag() == 0 {
-		f.startPurge(purgeID)
-	}
-	return err
+	return f.commit(ctx, f.at.lag() == 0)
 }
 
 // check compares the checkpoint with the topics as they are now, and finds their ends.
@@ -174,8 +195,12 @@ func (f *factsFeed) check(ctx context.Context) error {
 	if len(changelog) == 0 {
 		return errMissing
 	}
+	f.batch.needsArchive = false // the archive's ends now cover the deletions that were read
 	if f.checkedAt, f.tableRuns = now, runs; !changed && f.consumer != nil {
 		return nil
+	}
+	if changed {
+		f.replaced = nil
 	}
 	if f.isComplete = f.isComplete && (!changed || f.at.lag() < batchOrders); len(f.batch.rows) == 0 {
 		f.publish()
@@ -312,12 +337,19 @@ func (f *factsFeed) take(ctx context.Context, fetches kgo.Fetches) error {
 // commit stores the batch, tells those who wait for it, and then does the merges that are due.
 func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	hasRows := len(f.batch.rows) > 0
+	lacksArchive := f.batch.needsArchive || slices.ContainsFunc(f.at.Positions, func(p *factsPosition) bool {
+		return p.Topic != f.orders.table && p.Next < p.End
+	})
+	f.lacksArchive.CompareAndSwap(false, lacksArchive) // set before the deletions show, and cleared after the copies do
 	changes, err := f.apply()
 	if err != nil {
 		return err
 	}
+	f.lacksArchive.Store(lacksArchive)
 	wasComplete := f.isComplete
-	f.isComplete = wasComplete || isCaughtUp
+	if isCaughtUp {
+		f.isComplete, f.replaced = true, nil
+	}
 	if f.changed != nil && wasComplete && len(changes) > 0 {
 		f.changed(changes) // first, so that whoever waits for the store finds them in its feed
 	}

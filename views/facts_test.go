@@ -12,6 +12,7 @@ import (
 
 	"weir/processors/orders"
 	"weir/topology"
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/internal/facts"
@@ -135,4 +136,44 @@ func TestFactsAreRebuiltAfterDamageAndForANewTopic(t *testing.T) {
 	if got := v.Facts.Status(); got.Rebuilds != 1 {
 		t.Errorf("status %+v, want one rebuild", got)
 	}
+}
+
+func TestARepeatedOrderDoesNotHideItsArchivedPayment(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	k.create(topology.Archive)
+	payment := &table.Entry{Type: uint32(event.PaymentCaptured), AtMs: noon.UnixMilli(), AmountMinor: 5, Counted: true}
+	paid, _ := (&table.Order{Created: true, CreatedAtMs: noon.UnixMilli(), CustomerId: "paid",
+		Entries: []*table.Entry{payment}}).MarshalVT()
+	k.write(archivedAs(row{key: "a", value: paid}), soldTo("a", "repeated"))
+	v, _, _ := k.open(t.TempDir())
+	awaitFacts(t, v, "a=paid")
+}
+
+func TestAFillKeepsTheLastRowsAndExpiryHidesNone(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	k.create(topology.Archive)
+	var first, last, archived, deleted []row
+	var all []string
+	for n := range 8500 { // more than two batches
+		id := fmt.Sprint(1000 + n)
+		first, last, all = append(first, soldTo(id, "ann")), append(last, soldTo(id, "bob")), append(all, id+"=bob")
+		archived, deleted = append(archived, archivedAs(last[n])), append(deleted, tombstoneOf(id))
+	}
+	k.write(slices.Concat(first, []row{soldTo("gone", "cy")}, last, []row{tombstoneOf("gone")})...)
+	v, _, _ := k.open(t.TempDir())
+	want := strings.Join(all, " ")
+	awaitFacts(t, v, want)
+
+	k.write(slices.Concat(deleted, archived, []row{archivedAs(soldTo("z", ""))})...)
+	until(t, "the archive", func() bool {
+		got := storedFacts(t, v)
+		if got != "partial" && !strings.HasPrefix(got, want) {
+			t.Fatalf("a complete answer has %d of %d orders", strings.Count(got, "="), len(all))
+		}
+		return got == want+" z="
+	})
 }

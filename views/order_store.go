@@ -52,8 +52,12 @@ func (s *storedOrders) changed(changes []store.Change) {
 	s.owner.eachFeed(func(f *LinkFeed) {
 		var touched []links.Key
 		for _, c := range changes {
+			keys := c.NewKeys
+			if !slices.EqualFunc(c.OldKeys, keys, slices.Equal) {
+				keys = slices.Concat(c.OldKeys, keys)
+			}
 			touched = touched[:0]
-			for _, key := range slices.Concat(c.OldKeys, c.NewKeys) {
+			for _, key := range keys {
 				touched = append(touched, links.KeyOf(linkkeys.Entity(key)))
 			}
 			f.note(c.ID, touched)
@@ -65,16 +69,12 @@ func (s *storedOrders) changed(changes []store.Change) {
 // reaches waits briefly for the store to reach offsets in the changelog, and reports whether it did. It doesn't wait
 // for a backlog.
 func (s *storedOrders) reaches(ctx context.Context, offsets []int64) bool {
-	return s.facts.awaitOffsets(ctx, offsets, backlogRecords)
+	return s.facts.awaitOffsets(ctx, offsets, backlogRecords, false)
 }
 
-// hurry ends the store's rest if it lacks something that the table shows. It returns the table's offsets.
-func (s *storedOrders) hurry() []int64 {
-	visible := s.owner.orders.Visible()
-	if s.facts.progress.Load().behind(visible) > 0 {
-		signal(s.facts.hurry)
-	}
-	return visible
+// lacks reports whether the store has yet to reach offsets in the changelog.
+func (s *storedOrders) lacks(offsets []int64) bool {
+	return s.facts.progress.Load().behind(offsets) > 0
 }
 
 func (s *storedOrders) list(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,

@@ -84,7 +84,7 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 	if agesFrom != 0 {
 		age = int64(agesFrom) - created
 	}
-	events, list := make([]metric.Facts, 0, len(o.Entries)+4), make([]byte, 0, 256)
+	events, list := make([]metric.Facts, 0, len(o.Entries)+4), make([]byte, 0, 1024)
 	orders.Counted(o, func(f *metric.Facts) {
 		if seconds := int64(f.At)/1000 - created; seconds != 0 {
 			list = strconv.AppendInt(list, seconds, 10)
@@ -96,8 +96,8 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 		facts.Cell{Number: age}, facts.Cell{Text: string(list)})
 	order := &metric.Facts{Order: o}
 	add := func(v string) { list = append(append(list, listValue(v)...), separator...) }
+	list, ends := list[:0], make([]int, 0, 64)
 	for i := range c.fields {
-		list = list[:0]
 		switch d := &c.fields[i]; d.Scope {
 		case metric.OfOrder:
 			add(d.Value(order, nil))
@@ -110,7 +110,11 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 				add(d.Value(&events[n], nil))
 			}
 		}
-		cells = append(cells, facts.Cell{Text: string(list)})
+		ends = append(ends, len(list))
+	}
+	all, start := string(list), 0 // one allocation for all lists
+	for _, end := range ends {
+		cells, start = append(cells, facts.Cell{Text: all[start:end]}), end
 	}
 	return cells
 }

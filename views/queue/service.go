@@ -148,6 +148,9 @@ func (s *Service) Sync(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncWait)
 	defer cancel()
+	if tables, ok := s.cfg.Tables.(lagging); ok {
+		tables.CatchUp(ctx)
+	}
 	done := make(chan struct{})
 	select {
 	case s.syncs <- done:

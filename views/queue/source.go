@@ -24,6 +24,12 @@ type Tables interface {
 	Progress() query.Progress
 }
 
+// lagging is implemented by Tables whose links can be seconds behind their orders.
+type lagging interface {
+	// CatchUp waits briefly for the links.
+	CatchUp(ctx context.Context)
+}
+
 // Changes lists the rows that have changed.
 type Changes struct {
 	Alerts    []string // entities

@@ -22,6 +22,9 @@ type origin struct {
 
 // indexedKeys returns the keys of an id that Snapshot.Keys finds.
 func indexedKeys(origins []origin) (keys [][]byte) {
+	if len(origins) == 1 {
+		return origins[0].keys
+	}
 	hasOrder := slices.ContainsFunc(origins, func(o origin) bool {
 		return o.archive == "" && len(o.orders) > 0 && !o.isWaiting
 	})

@@ -52,7 +52,10 @@ type cursor struct {
 }
 
 func (c *cursor) next() (cell []byte, isLast bool) {
-	head, n := binary.Uvarint(c.cells[c.at:])
+	head, n := uint64(c.cells[c.at]), 1
+	if head >= 0x80 {
+		head, n = binary.Uvarint(c.cells[c.at:])
+	}
 	start := c.at + n
 	c.at = start + int(head>>1)
 	return c.cells[start:c.at], head&1 == 1

@@ -196,3 +196,21 @@ func TestSegmentsArePlainParquet(t *testing.T) {
 		t.Errorf("rows %s, error %v", got, err)
 	}
 }
+
+func TestSmallSegmentsDoNotPileUpOverMonths(t *testing.T) {
+	skipSyncs(t)
+	const spans, perSpan = 6, 80
+	s, r := open(t, t.TempDir()), rand.New(rand.NewPCG(1, 1))
+	change := func(n, at int64) Change {
+		return Change{ID: fmt.Sprint(n), Facts: []facts.Fact{order(fmt.Sprint(n), n*spanMs/perSpan, "ann", at)}}
+	}
+	for n := range int64(spans * perSpan) { // with each new order, an old one is refunded
+		must(t, s.Apply([]Change{change(n, 0), change(r.Int64N(n+1), n)}, nil))
+		_, err := s.Merge()
+		must(t, err)
+	}
+	if got := s.Stats(); got.Orders != spans*perSpan || got.Segments > spans*2*mergeWidth {
+		t.Errorf("%+v", got)
+	}
+	checkNoStrayFiles(t, s)
+}
