@@ -74,7 +74,7 @@ const waiting = (fn: string, field = '', unit = '') => ({ ...orders(fn, field, '
 const MEASURES = {
   orders: measure('Orders', orders('count', '', 'created:true')),
   gmv: measure('Order value', orders('sum', 'created_total', 'created:true', 'money')),
-  aov: measure('Average order', orders('avg', 'created_total', 'created:true', 'money')),
+  aov: measure('Average order placed', orders('avg', 'created_total', 'created:true', 'money')),
   paid_orders: measure('Paid orders', { ...events('count', '', 'type:order.sold'), instead: 'orders' }, 'payments'),
   gross_sales: measure('Gross sales', events('sum', 'gross_sales', 'type:order.sold', 'money'), 'payments'),
   discounts: measure('Discounts', events('sum', 'discounts', 'type:order.sold', 'money'), 'discounts'),
