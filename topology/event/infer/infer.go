@@ -550,6 +550,9 @@ func (g *guess) lines() {
 // findInLine is like find, but for a field of a line item. A column such as "amount" may match both price and quantity;
 // it is the quantity if all its values are whole numbers.
 func (g *guess) findInLine(field, list string) (*column, float64) {
+	if field == "items.name" {
+		return g.bestBy((*column).productNameScore, field, list)
+	}
 	if field == "items.price" || field == "items.quantity" {
 		price, _ := g.find("items.price", list)
 		quantity, _ := g.find("items.quantity", list)

@@ -57,6 +57,7 @@ shipment_id: shipmentid trackingnumber trackingno trackingid parcelid packageid 
 carrier: carrier trackingcompany shippingcarrier courier carriername carriercode shipper
 expected_at: expectedat estimateddelivery estimateddeliveryat eta expecteddelivery estimateddeliverydate
 items.product_id: productid sku itemid variantid articleid articleno productsku product id asin stockcode
+items.name: productname itemname producttitle articlename name title
 items.category: category productcategory categoryname producttype department group productgroup
 items.seller_id: sellerid seller vendorid vendor merchantid
 items.quantity: quantity qty count units pieces pcs amount number stock stocklevel stockquantity available onhand
@@ -150,6 +151,17 @@ func (c *column) nameScore(field string) float64 {
 		best = max(best, named-byParent*float64(c.foreignParents(i)))
 	}
 	return best
+}
+
+// productNameScore is nameScore for a product's name. Any other "name" may be a person's, which erasure wouldn't find.
+func (c *column) productNameScore(field string) float64 {
+	isOfProduct := func(name string) bool {
+		return name != "name" && name != "title" && slices.Contains(commonNames[field], name)
+	}
+	if c.list != "" && len(c.names) == 1 || slices.ContainsFunc(c.names, isOfProduct) {
+		return c.nameScore(field)
+	}
+	return 0
 }
 
 // foreignParents counts the path segments before segment i that aren't wrappers.

@@ -35,7 +35,7 @@ func (g *guess) ownLine() {
 	}
 	g.shape.Mapping.Fields["items"] = "[]"
 	g.take("items.product_id", product, sure)
-	for _, field := range []string{"items.category", "items.quantity", "items.price", "items.seller_id"} {
+	for _, field := range []string{"items.category", "items.quantity", "items.price", "items.seller_id", "items.name"} {
 		c, sure := g.findInLine(field, "")
 		if c != nil && c != product && c != g.chosen["total"] {
 			g.take(field, c, sure)

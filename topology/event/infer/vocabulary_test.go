@@ -35,3 +35,19 @@ func TestOrderTsIsTheTime(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestProductNamesAreGuessedButNotThoseOfPeople(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"items":[{"sku":"p1","title":"Mug"}]`:              "title",
+		`"items":[{"sku":"p1","product":{"name":"Mug"}}]`:   "product.name",
+		`"items":[{"sku":"p1","recipient":{"name":"Ann"}}]`: "",
+		`"sku":"p1","name":"Ann","product_name":"Mug"`:      "product_name",
+		`"sku":"p1","name":"Ann"`:                           "",
+	} {
+		record := []byte(`{"order_id":1,"time":"2026-01-31T08:12:00Z","total":5.50,` + fields + `}`)
+		shape, err := From([][]byte{record, record}, "orders", "EUR")
+		if err != nil || shape.Mapping.Fields["items.name"] != want {
+			t.Errorf("%s: %+v, %v", fields, shape, err)
+		}
+	}
+}
