@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -112,7 +113,7 @@ func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 		e.CustomerId, e.EmailHash, e.Client, e.Omitted = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash), nil, nil
 		e.EmailDomain = ""
 		if e.Card != nil {
-			e.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding}
+			e.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding, Brand: e.Card.Network()}
 		}
 		e.Attributes = slices.DeleteFunc(e.Attributes, func(a *table.Attribute) bool {
 			return rule.IsPersonalField(a.Name) && !metrics.ReadsAttribute(a.Name)
@@ -168,7 +169,8 @@ func keepErased(o *table.Order, ev *event.Event) {
 		ev.CustomerID = pseudonym
 	}
 	ev.EmailHash, ev.ShippingAddressHash, ev.CustomerCreatedAt, ev.Client = "", "", 0, event.Client{}
-	ev.EmailDomain, ev.Card = "", event.Card{Country: ev.Card.Country, Funding: ev.Card.Funding}
+	ev.EmailDomain, ev.Card = "", event.Card{Country: ev.Card.Country, Funding: ev.Card.Funding,
+		Brand: cmp.Or(ev.Card.Brand, event.BrandOfBIN(ev.Card.BIN))}
 	ev.Attributes = slices.DeleteFunc(ev.Attributes, func(a event.AttributeValue) bool {
 		has := o.Attribute(a.Name) // keep fields that only later events carry, such as a shipment's warehouse
 		return rule.IsPersonalField(a.Name) && (table.IsStandIn(has) || has == "" && ev.Type == event.OrderCreated)

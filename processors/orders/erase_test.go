@@ -6,6 +6,7 @@ import (
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/table"
 )
 
 func TestErasedOrderCanBeCorrectedOrItsIDReused(t *testing.T) {
@@ -31,5 +32,16 @@ func TestErasedOrderCanBeCorrectedOrItsIDReused(t *testing.T) {
 			s.expect("the total", s.row.TotalMinor, c.second.AmountMinor)
 			s.expect("personal values of the erased order", len(Traces(ordersOf(&s.row)[0])), 0)
 		})
+	}
+}
+
+func TestErasedPaymentsStayWithTheirCardBrand(t *testing.T) {
+	o := &table.Order{CustomerId: erasure.StandPrefix + "abcdefghijklmnopqrstuvwxyz",
+		Entries: []*table.Entry{{Card: &table.Card{Bin: "424242"}}}}
+	later := event.Event{Card: event.Card{BIN: "424242"}}
+	depersonalize(new(erasure.Request), o, new(metric.Set))
+	keepErased(o, &later)
+	if c := o.Entries[0].Card; c.Brand != "visa" || c.Bin != "" || later.Card != (event.Card{Brand: "visa"}) {
+		t.Errorf("got %v and %+v, want only the brand", c, later.Card)
 	}
 }
