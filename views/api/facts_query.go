@@ -73,6 +73,9 @@ func (s *server) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 	}
 	subjects := querySubjects(q) // with masks revealed
 	setAuditDetail(ctx, "", subjects[:min(len(subjects), maxSearched)]...)
+	if err := r.PlacedOnly(ctx, &q); err != nil {
+		return nil, s.problem(err)
+	}
 	result, err := r.Run(ctx, q)
 	if err != nil {
 		return nil, s.problem(err)

@@ -36,6 +36,11 @@ func (s *server) listFromFacts(ctx context.Context, in *orderListInput, after *o
 	if err != nil {
 		return out, err
 	}
+	if selection.Figure == nil {
+		if err := r.PlacedOnly(ctx, &selection.Query); err != nil {
+			return out, s.problem(err)
+		}
+	}
 	var cursor facts.Key
 	if after != nil {
 		cursor = facts.Key{ID: after.ID, CreatedAt: after.Created}

@@ -13,6 +13,7 @@ const (
 	noPayments  = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
 	noShipments = "weir has received no shipments, so it can't tell which orders are still to be shipped."
 	noBreakdown = "Gross and net sales include taxes and shipping for orders that don't state them."
+	looseRefund = "Some refunds are left out, because their order is unknown or was already archived."
 	noCustomers = "Some orders have no customer, so customer figures leave them out. They came without a customer id " +
 		"or email, or were archived without facts.keep_customers."
 )
@@ -42,6 +43,13 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
 		r.Warn(noBreakdown)
 	}
+	if uses("returns", "net_sales", "total_sales") {
+		result, failure := r.Scan(ctx, facts.Query{Table: facts.Events, Period: q.Period,
+			Where: []facts.Condition{is("created", "false"), is("type", refund)}})
+		if err = errors.Join(err, failure); failure == nil && result.Groups[0].Values[0] > 0 {
+			r.Warn(looseRefund)
+		}
+	}
 	history := uses("customer_type", "first_order_month", "months_since_first_order")
 	if history {
 		q.Period.From = 0 // any earlier order may be a customer's first
@@ -49,16 +57,38 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if (history || uses("customer", "customer_id")) && lacks("customer", q.Period, flag("created")) {
 		r.Warn(noCustomers)
 	}
-	if since := r.Source.Extent().KeptSince; history && since != 0 {
+	if since := max(r.Source.Extent().KeptSince, r.RebuiltAt); history && since != 0 {
 		r.Warn("Customers whose earlier orders are all from before %s may count as new.", date(since, q.Zone))
 	}
+	return err
+}
+
+// PlacedOnly narrows a user's query on the table orders to those that were placed. Events without an order have rows
+// there too, which stay if the query names the field created, or if the shop sends no orders at all.
+func (r *Reader) PlacedOnly(ctx context.Context, q *facts.Query) error {
+	if q.Table != facts.Orders || slices.Contains(wordsOf(*q), "created") {
+		return nil
+	}
+	if found, err := r.anyOrder(ctx, []string{"created"}); !found {
+		return err
+	}
+	result, err := r.Scan(ctx, facts.Query{Time: q.Time, Period: q.Period, Zone: q.Zone, Where: q.Where,
+		By: []string{"created"}})
+	rows := map[string]float64{}
+	for _, g := range result.Groups {
+		rows[g.Labels[0]] += g.Values[0]
+	}
+	if rows["false"] > rows["true"]/100 { // a few events are always ahead of their orders
+		r.Warn("Events without an order are left out. The condition created:false selects them.")
+	}
+	q.Where = append(slices.Clip(q.Where), flag("created"))
 	return err
 }
 
 // checkArchived warns if a query reads one of the shop's text fields from a time when only the archive has orders.
 func (r *Reader) checkArchived(q facts.Query) {
 	for _, c := range r.Source.Schema().Columns[q.Table] {
-		isOwn := c.Personal && c.Name != "customer" && c.Name != "customer_id"
+		isOwn := c.Personal && c.Name != "customer" && c.Name != "customer_id" && c.Name != "base_currency"
 		if isOwn && q.Period.From < r.ArchivedBefore && slices.Contains(wordsOf(q), c.Name) {
 			r.Warn("The archive keeps no free text, so orders from before %s may lack %s.",
 				date(r.ArchivedBefore, q.Zone), c.Name)

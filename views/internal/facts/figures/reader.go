@@ -30,10 +30,6 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 		return result, err
 	}
 	err = r.Check(ctx, q)
-	if q.Period.From < r.RebuiltAt {
-		r.Warn("The orders were rebuilt on %s, so older ones may be missing.", date(r.RebuiltAt, q.Zone))
-	}
-	r.checkArchived(q)
 	if c := result.Converted; c != nil && len(c.Missing) > 0 {
 		r.Warn("%s", noRate(c.Missing))
 	}
@@ -52,6 +48,10 @@ func (r *Reader) Check(ctx context.Context, q facts.Query) error {
 	if q.Period.From < extent.KeptSince {
 		r.Warn("Orders from before %s may have been deleted, so the range is incomplete.", date(extent.KeptSince, q.Zone))
 	}
+	if q.Period.From < r.RebuiltAt {
+		r.Warn("The orders were rebuilt on %s, so older ones may be missing.", date(r.RebuiltAt, q.Zone))
+	}
+	r.checkArchived(q)
 	return r.checkGaps(ctx, q)
 }
 
