@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/cmd/weir/internal/forget"
@@ -92,7 +93,12 @@ func TestArchiveFollowsItsSettingsAtEachStart(t *testing.T) {
 	up.awaitText("/v1/topology", topology.Archive)
 	up.stop()
 
-	up = startUp(t, shortRetention+"facts: {retention: 30d}\n", "--partitions", "1", "--data", data)
+	up = startUp(t, shortRetention, "--partitions", "1", "--data", data)
+	up.says(`(the archive keeps its earlier settings)`)
+	up.awaitArchive(dial(t, up.kafka), allArchived)
+	up.stop()
+
+	up = startUp(t, shortRetention+"facts: {retention: 30d, keep_customers: false}\n", "--partitions", "1", "--data", data)
 	since := up.awaitArchive(dial(t, up.kafka), "old= older=")
 	if days := time.Since(since.Time()).Hours() / 24; days < 58.9 || days > 60.1 {
 		t.Errorf("complete since %.1f days ago, want the day after the deleted order", days)
@@ -166,4 +172,57 @@ func TestArchiveSurvivesRepartitionAndRestore(t *testing.T) {
 	if out := run(second, "upgrade", "check"); !strings.Contains(out, topology.Archive+" exists") {
 		t.Errorf("the check doesn't mention the archive:\n%s", out)
 	}
+}
+
+func TestHistorySurvivesASideBySideUpgrade(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	kafka := embeddedBroker(t)
+	shared := fmt.Sprintf("kafka: {brokers: [%q]}\nleave_on_stop: true\n", kafka) + shortRetention + keepsCustomers
+	before, after := shared+"topics: {partitions: 1}\n", shared+"topics: {partitions: 1, prefix: v2-}\n"
+	run := func(config string, args ...string) string {
+		return mustSucceed(t, append(args, "--config", writeFile(t, "weir.yaml", config))...)
+	}
+	run(before, "topics", "--ensure")
+	old, cl := start(t, "old", before, "process", "--data", t.TempDir()), dial(t, kafka)
+	expireOrders(t, cl)
+	old.awaitArchive(cl, allArchived)
+	earlier := `{"id":%[1]q,"type":%[1]q,"order_id":"split","currency":"EUR","total":"7","amount":"7","time":"` +
+		time.Now().Add(-time.Hour).Format(time.RFC3339) + `"}`
+	sendKeyed(t, cl, [][]byte{fmt.Appendf(nil, earlier, "order.created"), fmt.Appendf(nil, earlier, "payment.captured")})
+	const payments = "/v1/facts/events?where=type:payment.captured,order_id:split"
+	serve := startServe(t, before)
+	serve.awaitText(payments, `"count":1`)
+	serve.stop()
+	old.stop()
+	expired := kadm.Offsets{} // the sources keep only payments and shipments
+	expired.AddOffset(topology.Orders, 0, 5, -1)
+	if done, err := kadm.NewClient(cl).DeleteRecords(t.Context(), expired); err != nil || done.Error() != nil {
+		t.Fatal(err, done)
+	}
+
+	data := t.TempDir()
+	next := start(t, "new", after, "process", "--data", data)
+	next.says(`msg=(processing)`)
+	serve = startServe(t, after)
+	serve.awaitText(payments, `"count":1`)
+	if out := run(after, "upgrade", "remove"); strings.Contains(out, "topic  "+topology.Archive) {
+		t.Errorf("would delete the only archive:\n%s", out)
+	}
+	next.stop()
+	for _, want := range []string{"copied: 5 orders", "copied: 0 orders"} {
+		if out := run(after, "upgrade", "switch"); !strings.Contains(out, want) {
+			t.Fatalf("want %q:\n%s", want, out)
+		}
+	}
+	start(t, "new", after, "process", "--data", data).says(`msg=(processing)`)
+	if out := run(after, "upgrade", "remove", "--yes"); !strings.Contains(out, topology.Archive) {
+		t.Errorf("the old archive remains:\n%s", out)
+	}
+	serve.awaitText("/v1/facts/orders?value=count&value=n=distinct(customer)", `"count":5,"n":3`)
+	serve.awaitText("/v1/facts/orders", `"kept_since":null`)
+	serve.awaitText("/v1/orders?source=facts&table=orders", `"total":5`)
+	serve.awaitText("/v1/facts/events?where=type:order.sold", `"count":2`)
+	serve.awaitText(payments, `"count":1`)
 }

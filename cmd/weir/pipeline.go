@@ -141,7 +141,7 @@ func runProcessors(ctx context.Context, a *app) error {
 	if slices.Contains(a.Groups, "orders") && !a.Process.StockGoka { // stock goka has no timers
 		var keeper *archive.Keeper
 		err := a.despiteOutages(ctx, func(ctx context.Context) (err error) {
-			keeper, err = archive.Open(ctx, &a.Config, a.log)
+			keeper, err = archive.Open(ctx, &a.Config, a.isGiven, a.log)
 			return err
 		})
 		if ctx.Err() != nil {

@@ -27,8 +27,8 @@ import (
 	"weir/views/upgrade"
 )
 
-// switchWithin is the timeout of weir upgrade switch and weir upgrade remove.
-const switchWithin = 2 * time.Minute
+// switchWithin is the timeout of weir upgrade switch and weir upgrade remove. Both read the whole archive.
+const switchWithin = 2 * time.Hour
 
 // maxKinds is the maximum number of kinds of differences printed per table.
 const maxKinds = 20
@@ -192,7 +192,11 @@ func (a *app) installation(ctx context.Context, cfg configs.Config) (*upgrade.In
 		Tokens: cfg.TokensTopic(), Webhooks: cfg.Webhooks, Books: map[rulebook.Subject]rulebook.Document{},
 		Lists: cfg.ListsTopic(), Incidents: cfg.IncidentsTopic(), EntryTopics: map[rulebook.Subject]client.TopicSpec{
 			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels)},
-		OpenMonitors: func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
+		KeepCustomers: cfg.Facts.KeepCustomers,
+		OpenMonitors:  func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
+	if cfg.Facts.Retention > 0 {
+		i.Archive = new(cfg.ArchiveTopic())
+	}
 	if cfg.Verdicts.On() {
 		i.Holds = new(cfg.HoldsTopic())
 	}
@@ -279,6 +283,7 @@ func (a *app) printHandover(h *upgrade.Handover) error {
 		h.Tokens, h.People)
 	fmt.Fprintf(a.out, "copied: %d monitors, %d panels, %d incidents, %d marks, %d list entries\n", h.Monitors,
 		h.Panels, h.Incidents, h.Marks, h.ListEntries)
+	fmt.Fprintf(a.out, "copied: %d orders to the archive\n", h.Orders)
 	if h.WithoutAlert > 0 {
 		fmt.Fprintf(a.out, "%d decisions refer to alerts that exist only in the old installation\n", h.WithoutAlert)
 	}

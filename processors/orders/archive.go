@@ -15,12 +15,38 @@ import (
 type Archive struct {
 	Retention     time.Duration // after an order's last event; with 0, the group only notes that orders are missing
 	KeepCustomers bool
+	// These mark the settings that nobody has set. See Widened.
+	RetentionIsDefault, KeepCustomersIsDefault bool
 	// EmptyAt is a wall-clock time at which the topic had no records, or 0. Whatever was archived before is lost.
 	EmptyAt event.UnixMilli
 	// OrdersSince, if set, returns the time before which metrics have orders that the group never saw, as in the demo.
 	OrdersSince func() event.UnixMilli
-	// OnWatermark, if set, is called before each commit on the instance that has the first partition.
-	OnWatermark func(event.UnixMilli)
+	// OnWatermark, if set, is called before each commit on the instance that has the first partition, with that
+	// partition's note. The note is empty until the partition has had events.
+	OnWatermark func(event.UnixMilli, ArchiveNote)
+}
+
+// Widened returns the settings in effect. A default never keeps less than the value that was last set, or a single
+// start without the configuration file would delete history for good.
+func (a Archive) Widened(last ArchiveNote) Archive {
+	if a.RetentionIsDefault {
+		a.Retention = max(a.Retention, last.Retention)
+	}
+	if a.KeepCustomersIsDefault {
+		a.KeepCustomers = last.KeepCustomers
+	}
+	return a
+}
+
+// withSettings returns a note that remembers the settings that were set.
+func (n ArchiveNote) withSettings(a *Archive) ArchiveNote {
+	if a.Retention > 0 && !a.RetentionIsDefault {
+		n.Retention = a.Retention
+	}
+	if a.Retention > 0 && !a.KeepCustomersIsDefault {
+		n.KeepCustomers = a.KeepCustomers
+	}
+	return n
 }
 
 // Expired reports whether an archived order is past the retention, and returns the end of the day of its last event.
@@ -57,7 +83,7 @@ func (l *archiveLog) load(g *processor, p logic.Partition, imports *table.Import
 	if next != l.note || l.note.Written < g.Archive.EmptyAt {
 		next.KeptSince = next.TableSince
 	}
-	if next == l.note && next.Written != 0 && next.KeptSince == 0 {
+	if next = next.withSettings(g.Archive); next == l.note && next.Written != 0 && next.KeptSince == 0 {
 		return nil
 	}
 	l.note.KeptSince = 0 // repeats the copy, which the archive lacks if it was off
@@ -72,6 +98,17 @@ func (n ArchiveNote) withDeleted(imports *table.Imports) ArchiveNote {
 		n.TableSince = max(n.TableSince, event.UnixMilli(span[1]*dayMs)) // a span ends a day after its events
 	}
 	return n
+}
+
+// MissingBefore returns KeptSince for a stopped partition, which a version without an archive may have written last.
+func (n ArchiveNote) MissingBefore(imports *table.Imports) event.UnixMilli {
+	switch next := n.withDeleted(imports); {
+	case n.Written == 0:
+		return max(next.TableSince, event.UnixMilli(imports.UntrackedMs))
+	case next != n:
+		return next.TableSince
+	}
+	return n.KeptSince
 }
 
 func (l *archiveLog) save(g *processor, p logic.Partition, next ArchiveNote) error {
@@ -97,12 +134,13 @@ func (s *shard) retire(g *processor, p logic.Partition, id string, deleted []*ta
 	if row != nil {
 		all = slices.Concat(deleted, ordersOf(row))
 	}
+	settings := g.Archive.Widened(next)
 	for i, o := range deleted {
 		if !slices.ContainsFunc(o.Entries, (*table.Entry).GetCounted) {
 			continue
 		}
-		kept := Archived(o, g.Archive.KeepCustomers)
-		if end, expired := g.Archive.Expired(kept, p.Watermark()); expired {
+		kept := Archived(o, settings.KeepCustomers)
+		if end, expired := settings.Expired(kept, p.Watermark()); expired {
 			next.KeptSince = max(next.KeptSince, end)
 			continue
 		}
@@ -110,7 +148,7 @@ func (s *shard) retire(g *processor, p logic.Partition, id string, deleted []*ta
 		if err != nil {
 			return err
 		}
-		p.Emit(topology.Archive, archiveKey(id, o, all[i+1:]), value, nil)
+		p.Emit(topology.Archive, ArchiveKey(id, o, all[i+1:]), value, nil)
 	}
 	if next == s.archive.note {
 		return nil
@@ -128,22 +166,24 @@ func (g *processor) checkArchive(tx logic.Transaction) error {
 		since = g.Archive.OrdersSince()
 	}
 	for _, p := range tx.Partitions() {
-		if p.Number() == 0 && g.Archive.OnWatermark != nil {
-			g.Archive.OnWatermark(p.Watermark())
-		}
 		s := g.shard(p.Number())
-		if !isDue && since <= s.archive.note.KeptSince || p.Counter(CounterEvents) == 0 {
-			continue
-		}
-		if err := s.settle(g, p); err != nil {
-			return err
-		}
-		if next := s.archive.note; since > next.KeptSince {
-			next.KeptSince, next.TableSince = since, max(since, next.TableSince)
-			if err := s.archive.save(g, p, next); err != nil {
+		if (isDue || since > s.archive.note.KeptSince) && p.Counter(CounterEvents) > 0 {
+			if err := s.updateArchiveNote(g, p, since); err != nil {
 				return err
 			}
 		}
+		if p.Number() == 0 && g.Archive.OnWatermark != nil {
+			g.Archive.OnWatermark(p.Watermark(), s.archive.note)
+		}
 	}
 	return nil
+}
+
+func (s *shard) updateArchiveNote(g *processor, p logic.Partition, since event.UnixMilli) error {
+	if err := s.settle(g, p); err != nil || since <= s.archive.note.KeptSince {
+		return err
+	}
+	next := s.archive.note
+	next.KeptSince, next.TableSince = since, max(since, next.TableSince)
+	return s.archive.save(g, p, next)
 }

@@ -171,3 +171,27 @@ func TestArchiveKeepsOnlyImpersonalText(t *testing.T) {
 		*key = ""
 	}
 }
+
+func TestDefaultsNeverNarrowTheArchive(t *testing.T) {
+	const short, long = 24 * time.Hour, 400 * 24 * time.Hour
+	defaults := Archive{Retention: short, RetentionIsDefault: true, KeepCustomersIsDefault: true}
+	s := newArchivingShop(t, sim.Config{}, nil)
+	for i, start := range []struct {
+		Archive
+		keeps bool
+	}{{defaults, false}, {Archive{Retention: long, KeepCustomers: true}, true}, {defaults, true}, {Archive{}, false},
+		{defaults, true}, {Archive{Retention: short}, false}, {defaults, false}} {
+		s.running.Archive = &start.Archive
+		s.running.Assigned()
+		month := fmt.Sprint("2026-0", i+1)
+		s.play(month+"-01T12:00 order.created o"+month+" total=1.00 EUR customer=ann", month+"-20")
+		kept := false
+		for _, r := range s.cluster.Records(topology.Archive) {
+			id, o, _ := ParseArchived([]byte(r.Key), r.Value)
+			kept = kept || id == "o"+month && o.CustomerId == "ann"
+		}
+		if kept != start.keeps {
+			t.Errorf("start %d: archived with its customer: %v", i, kept)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"weir/topology/erasure"
@@ -18,9 +19,9 @@ import (
 // A record of the archive has the key CREATED/ID, where CREATED is in Unix milliseconds, and a table.Order as its
 // value. Where that isn't unique, the key is CREATED.EVENT/ID, with the time and hash of the first event.
 
-// archiveKey returns an order's key, given the later orders with its id. Events that arrive after their order has
+// ArchiveKey returns an order's key, given the later orders with its id. Events that arrive after their order has
 // expired have a row without a creation time, so they never overwrite the order.
-func archiveKey(id string, o *table.Order, later []*table.Order) string {
+func ArchiveKey(id string, o *table.Order, later []*table.Order) string {
 	isTwin := func(other *table.Order) bool { return other.CreatedAtMs == o.CreatedAtMs }
 	if o.Created && !slices.ContainsFunc(later, isTwin) {
 		return fmt.Sprintf("%d/%s", o.CreatedAtMs, id)
@@ -162,6 +163,10 @@ type ArchiveNote struct {
 
 	Days    int64           `json:"days,omitempty"`    // how many of table.Imports.DeletedDays the note accounts for
 	Written event.UnixMilli `json:"written,omitempty"` // wall clock
+
+	// The settings as they were last set. Only the table's notes have them.
+	Retention     time.Duration `json:"retention,omitempty"`
+	KeepCustomers bool          `json:"keep_customers,omitempty"`
 }
 
 // ParseArchiveNote decodes a record of the orders table or the archive, and reports whether it is a note.

@@ -39,10 +39,12 @@ type Installation struct {
 	// Books holds the current rules and metrics.
 	Books map[rulebook.Subject]rulebook.Document
 	// EntryTopics has the topics of monitors and panels.
-	EntryTopics map[rulebook.Subject]client.TopicSpec
-	Incidents   client.TopicSpec
-	Lists       client.TopicSpec
-	Holds       *client.TopicSpec // nil if no verdicts are pushed
+	EntryTopics   map[rulebook.Subject]client.TopicSpec
+	Incidents     client.TopicSpec
+	Lists         client.TopicSpec
+	Holds         *client.TopicSpec // nil if no verdicts are pushed
+	Archive       *client.TopicSpec // nil if it is off
+	KeepCustomers bool              // in the archive
 	// OpenMonitors reads monitors.file. It is only called if needed, because only view servers must have that file.
 	OpenMonitors func() (*books.Book, error)
 }

@@ -34,7 +34,15 @@ func (p *Pair) Remains(ctx context.Context) (*Remains, error) {
 	n, out := p.Old.Names, &Remains{Topics: []string{}, Groups: []string{}}
 	names := n.AllIn(append(topology.InternalStreams(), topology.Tokens, topology.Erasures, topology.TableAliases,
 		topology.Incidents, topology.IncidentEvents, topology.Monitors, topology.Panels, topology.Assessments,
-		topology.Lists, topology.Holds, topology.Cases, topology.CaseEvents, topology.Learning, topology.Archive))
+		topology.Lists, topology.Holds, topology.Cases, topology.CaseEvents, topology.Learning))
+	if isNeeded, err := p.needsOldArchive(ctx); err != nil && !client.IsDenied(err) {
+		return nil, client.Diagnose(p.Old.Kafka, err)
+	} else if isNeeded || err != nil {
+		p.Logger.Warn("the old archive is kept, because `weir upgrade switch` has not copied it",
+			"topic", n.In(topology.Archive))
+	} else {
+		names = append(names, n.In(topology.Archive))
+	}
 	for _, t := range n.Own() {
 		names = append(names, t.Name)
 	}

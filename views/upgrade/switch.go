@@ -33,6 +33,7 @@ type Handover struct {
 	Incidents    int `json:"incidents"`
 	Marks        int `json:"marks"`
 	ListEntries  int `json:"list_entries"`
+	Orders       int `json:"archived_orders"`
 	// Receivers lists the webhook receivers that will resume where they stopped.
 	Receivers []string `json:"receivers"`
 	// OldAlerts and NewAlerts are the alert topics before and after the switch.
@@ -40,8 +41,8 @@ type Handover struct {
 	NewAlerts string `json:"new_alerts_topic"`
 }
 
-// Switch copies tokens, sign-in records, decisions, webhook offsets, monitors, panels, incidents and marks to the new
-// installation. Both installations must be stopped, the new one first. That way, the old one has published every alert
+// Switch copies tokens, sign-in records, decisions, webhook offsets, monitors, panels, incidents, marks and history to
+// the new installation. Both must be stopped, the new one first. That way, the old one has published every alert
 // up to the point where the new one resumes.
 func (p *Pair) Switch(ctx context.Context) (*Handover, error) {
 	var all []string
@@ -60,7 +61,8 @@ func (p *Pair) Switch(ctx context.Context) (*Handover, error) {
 	}
 	out := &Handover{Receivers: []string{}, NewAlerts: p.New.Names.In(topology.Alerts),
 		OldAlerts: cmp.Or(p.New.AlertsTopic, p.Old.Names.In(topology.Alerts))}
-	for _, step := range []func(context.Context, *Handover) error{p.access, p.decisions, p.positions, p.team} {
+	for _, step := range []func(context.Context, *Handover) error{p.access, p.decisions, p.positions, p.team,
+		p.history} {
 		if err := step(ctx, out); err != nil {
 			return out, client.Diagnose(p.New.Kafka, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -33,14 +34,20 @@ type Keeper struct {
 	kafka client.Config
 	topic string
 	log   *slog.Logger
-	day   event.UnixMilli      // the last one sent to due
-	due   chan event.UnixMilli // the start of the watermark's day, until Run takes it
+	day   event.UnixMilli // the last one sent to due
+	due   chan task       // until Run takes it
+}
+
+// task is a sweep that is due.
+type task struct {
+	day      event.UnixMilli // the start of the watermark's day
+	settings orders.Archive
 }
 
 // Open creates the topic if it is missing. If Kafka refuses that, or writing to it, the archive stays off: an
 // installation with the ACLs of an earlier version must keep working.
-func Open(ctx context.Context, cfg *configs.Config, log *slog.Logger) (*Keeper, error) {
-	k := &Keeper{kafka: cfg.Kafka, topic: cfg.ArchiveTopic().Name, log: log, due: make(chan event.UnixMilli, 1)}
+func Open(ctx context.Context, cfg *configs.Config, isGiven func(path string) bool, log *slog.Logger) (*Keeper, error) {
+	k := &Keeper{kafka: cfg.Kafka, topic: cfg.ArchiveTopic().Name, log: log, due: make(chan task, 1)}
 	if cfg.Facts.Retention == 0 {
 		return k, nil
 	}
@@ -52,6 +59,7 @@ func Open(ctx context.Context, cfg *configs.Config, log *slog.Logger) (*Keeper, 
 		return k, nil
 	}
 	k.Settings = orders.Archive{Retention: cfg.Facts.Retention, KeepCustomers: cfg.Facts.KeepCustomers,
+		RetentionIsDefault: !isGiven("facts.retention"), KeepCustomersIsDefault: !isGiven("facts.keep_customers"),
 		OnWatermark: k.onWatermark}
 	if info.Offsets == 0 && !info.Missing {
 		k.Settings.EmptyAt = event.UnixMilli(began.UnixMilli())
@@ -88,7 +96,7 @@ func (k *Keeper) prepare(ctx context.Context, spec client.TopicSpec) (info clien
 }
 
 // onWatermark asks for a sweep on each new day of event time, and after each start. It never blocks.
-func (k *Keeper) onWatermark(at event.UnixMilli) {
+func (k *Keeper) onWatermark(at event.UnixMilli, last orders.ArchiveNote) {
 	day := event.UnixMilli(at.Time().Truncate(24 * time.Hour).UnixMilli())
 	if day <= k.day {
 		return
@@ -97,8 +105,16 @@ func (k *Keeper) onWatermark(at event.UnixMilli) {
 	case <-k.due:
 	default:
 	}
+	settings := k.Settings.Widened(last)
+	if last.Written == 0 { // nothing says what was last set
+		settings = k.Settings.Widened(orders.ArchiveNote{Retention: math.MaxInt64, KeepCustomers: true})
+	} else if k.day == 0 && (settings.Retention > k.Settings.Retention ||
+		settings.KeepCustomers != k.Settings.KeepCustomers) {
+		k.log.Warn("the archive keeps its earlier settings; to change them, set facts.retention and facts.keep_customers",
+			"retention_days", settings.Retention.Hours()/24, "keep_customers", settings.KeepCustomers)
+	}
 	k.day = day
-	k.due <- day
+	k.due <- task{day, settings}
 }
 
 // Run sweeps the archive whenever that is due, until ctx ends.
@@ -107,16 +123,16 @@ func (k *Keeper) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case day := <-k.due:
-			k.sweepAndRest(ctx, day)
+		case t := <-k.due:
+			k.sweepAndRest(ctx, t)
 		}
 	}
 }
 
-func (k *Keeper) sweepAndRest(ctx context.Context, day event.UnixMilli) {
+func (k *Keeper) sweepAndRest(ctx context.Context, t task) {
 	for pauses := (retry.Growing{First: minRest, Longest: time.Hour}); ; {
 		began := time.Now()
-		err := k.sweep(ctx, day)
+		err := k.sweep(ctx, t)
 		if err != nil && ctx.Err() == nil {
 			k.log.Warn("cannot delete old records from the archive; retrying", "topic", k.topic,
 				"error", client.Diagnose(k.kafka, err))

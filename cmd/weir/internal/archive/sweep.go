@@ -64,7 +64,7 @@ func (p *pass) take(r *kgo.Record) {
 }
 
 // sweep deletes the orders that are past facts.retention, and the customers' keys unless the shop keeps them.
-func (k *Keeper) sweep(ctx context.Context, watermark event.UnixMilli) error {
+func (k *Keeper) sweep(ctx context.Context, t task) error {
 	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
 	defer cancel()
 	cl, err := k.kafka.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(kafkaTimeout))
@@ -83,7 +83,7 @@ func (k *Keeper) sweep(ctx context.Context, watermark event.UnixMilli) error {
 	changed, isDirty := 0, false
 	for partition, span := range spans {
 		for more := true; more; {
-			p := &pass{settings: &k.Settings, watermark: watermark, room: passBytes, changes: map[string]*kgo.Record{}}
+			p := &pass{settings: &t.settings, watermark: t.day, room: passBytes, changes: map[string]*kgo.Record{}}
 			if err := k.run(ctx, cl, p, partition, span); err != nil {
 				return err
 			}

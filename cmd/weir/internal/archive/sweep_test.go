@@ -2,6 +2,7 @@ package archive
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"testing"
@@ -44,5 +45,19 @@ func TestSweepWithLittleMemoryNeverRevivesAnOlderRecord(t *testing.T) {
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestSweepAppliesADefaultOnlyIfNothingWiderWasSet(t *testing.T) {
+	const day = 24 * time.Hour
+	for last, want := range map[orders.ArchiveNote]bool{{}: false, {Written: 1}: true,
+		{Written: 1, Retention: 90 * day, KeepCustomers: true}: false} {
+		k := &Keeper{log: slog.New(slog.DiscardHandler), due: make(chan task, 1),
+			Settings: orders.Archive{Retention: day, RetentionIsDefault: true, KeepCustomersIsDefault: true}}
+		k.onWatermark(30*24*3600*1000, last)
+		due := <-k.due
+		if _, got := due.settings.Expired(new(table.Order), due.day); got != want || due.settings.KeepCustomers == want {
+			t.Errorf("after %+v: sweeps with %+v", last, due.settings)
+		}
 	}
 }
