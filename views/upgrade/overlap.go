@@ -46,6 +46,10 @@ func (k knownOrders) add(id string, o *table.Order) {
 // subtract reports whether an old order adds anything to the known ones. The source topics may have had only its later
 // events. Those already count without their order, so subtract marks them as not counted here.
 func (k knownOrders) subtract(id string, o *table.Order) bool {
+	startsWithOrder := func(known outline) bool { return known.loose != nil && known.loose[0].at == o.CreatedAtMs }
+	if o.Created && slices.ContainsFunc(k[id], startsWithOrder) {
+		o.CreatedAtMs++ // or facts would take those events for a copy of the order, and count only one of the two
+	}
 	for _, known := range k[id] {
 		if o.Created && known.loose == nil {
 			isSameTime := known.createdAt == o.CreatedAtMs // facts then count only the copy with more events
