@@ -26,6 +26,7 @@ type archivingShop struct {
 	running *processor
 	writer  lines.Writer
 	printed int // records of the archive
+	since   event.UnixMilli
 }
 
 func newArchivingShop(t *testing.T, config sim.Config, archive *Archive) *archivingShop {
@@ -66,7 +67,10 @@ func (s *archivingShop) play(events, until string) string {
 	for _, r := range s.cluster.Records(topology.Archive)[s.printed:] {
 		s.printed++
 		if note, ok := ParseArchiveNote([]byte(r.Key), r.Value); ok {
-			printed = append(printed, "complete since "+note.KeptSince.Time().Format(time.DateOnly))
+			if note.KeptSince != s.since { // each start repeats the note
+				printed = append(printed, "complete since "+note.KeptSince.Time().Format(time.DateOnly))
+			}
+			s.since = note.KeptSince
 			continue
 		}
 		_, o, err := ParseArchived([]byte(r.Key), r.Value)
