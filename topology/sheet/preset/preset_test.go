@@ -116,6 +116,8 @@ func TestEventsHaveTheFacts(t *testing.T) {
 		"woocommerce.csv":          {`"woocommerce:71:created"`, `"order_id":"A-1"`, `"product_id":"8"`, `"2024-05-20T`},
 		"woocommerce.skyverge.csv": {`"product_id":"7"`, `"product_id":"8"`, `"product_id":"9"`},
 		"paypal.csv":               {`"2024-05-14T17:00:00`, `"payment.disputed"`},
+		"etsy.csv":                 {`"discount":"3.00"`, `"shipping":"5.00"`, `"tax":"2.00"`},
+		"shopify.download.csv":     {`"shipping":"none"`},
 		"etsy.csv etsy-items.csv":  {`"product_id":"901"`, `"2024-05-06T`, `"country":"CA"`},
 	} {
 		result, _ := read(t, strings.Fields(files)...)

@@ -55,6 +55,14 @@
       - {where: {Status: [Refunded, Fully Refunded]}, value: refunded}
       - {where: {Status: [Open, Unpaid, Payment Processing]}, value: unpaid}
       - {value: paid}
+    # Sales Tax lacks what Etsy collects itself. That is the rest of the total, unless there are further discounts.
+    known total:
+      - where: {Shipping Discount: &zero ["", "0", "0.00", "0,00"], InPerson Discount: *zero}
+        except: {Order Value: [""]}
+        of: [Order Total]
+    its goods: [{except: &unknown {known total: [""]}, of: [Order Value]}]
+    its shipping: [{except: *unknown, of: [Shipping]}]
+    its discount: [{except: *unknown, of: [Discount Amount]}]
   mappings:
     - rows: orders
       columns:
@@ -63,6 +71,9 @@
         dispatched_at: Date Shipped
         currency: Currency
         total: "Order Total | {Order Value} + {Shipping} + {Sales Tax} - {Discount Amount}"
+        shipping: Shipping
+        tax: "{known total} - {its goods} - {its shipping} + {its discount} | Sales Tax"
+        discount: Discount Amount
         customer_id: Buyer User ID
         coupon: Coupon Code
         country: Ship Country
@@ -76,6 +87,7 @@
   notes:
     - text: The sold orders lack products and partial refunds. For those, import the order items and the Etsy Payments
         sales with them.
+    - text: Sales Tax lacks the tax that Etsy collects, so whatever a total has beyond goods and shipping counts as tax.
 
 # Listing Amount is what the buyer paid, like an order's total. Gross Amount lacks the tax that Etsy collects, and is in
 # the currency of the payment account.

@@ -38,6 +38,9 @@
       - {of: [method's terms]}
     method's terms: [{call: payment_terms, of: [Payment Method]}]
     origin: [{call: shopify_origin, of: [Source]}]
+    # If any later line needs shipping, the order has a shipping method.
+    shipping terms:
+      - {where: {Lineitem requires shipping: ["false"], Shipping Method: [""]}, except: {Total: [""]}, value: no parcel}
     address:
       - call: address_hash
         of: [Shipping Address1, Shipping Address2, Shipping City, Shipping Zip, Shipping Country]
@@ -71,6 +74,7 @@
         shipping_address_hash: address
         terms.payment: payment terms
         terms.origin: origin
+        terms.shipping: shipping terms
         items.product_id: Lineitem sku | Lineitem name
         items.name: Lineitem name
         items.quantity: Lineitem quantity
@@ -79,6 +83,7 @@
         # The export has a gateway's title, and the webhooks its name.
         method: {Shopify Payments: shopify_payments, PayPal Express Checkout: paypal, PayPal: paypal, Stripe: stripe,
           Gift Card: gift_card, Cash: cash, Amazon Pay: amazon_payments, Shop Cash: shop_cash}
+        terms.shipping: {no parcel: none}
       statuses:
         Financial Status: {paid: [paid], partially_refunded: [paid], refunded: [paid, refunded], partially_paid: [],
           authorized: [], pending: [], unpaid: [], due: [], overdue: [], voided: [], expired: [], "": []}
