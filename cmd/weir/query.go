@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -129,9 +130,15 @@ func (q *queryCommand) check(name string) error {
 	return nil
 }
 
+// asQueryFlags rewrites the server's advice for the command line.
+var asQueryFlags = strings.NewReplacer(" convert=true", " --convert", " where=", " --where ")
+
 func (q *queryCommand) get(ctx context.Context, path string, into any) error {
 	body, err := q.getFromServer(ctx, path, "or pass its address with --server")
 	if err != nil {
+		if text := asQueryFlags.Replace(err.Error()); text != err.Error() {
+			return errors.New(text)
+		}
 		return err
 	}
 	if err := json.Unmarshal(body, into); err != nil {
@@ -152,7 +159,16 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 	if err := q.get(ctx, "/v1/metrics/"+url.PathEscape(name)+"?"+q.params.Encode(), &answer); err != nil {
 		return err
 	}
+	q.printCompared(answer.Compared)
 	return q.print(answer, answerGrid(&answer), answer.Warnings)
+}
+
+// printCompared names the earlier period, which may be only part of a month, or several months back.
+func (q *queryCommand) printCompared(c *query.Compared) {
+	if c != nil && c.From.Before(c.To) && q.format != "json" {
+		const layout = "2006-01-02 15:04"
+		fmt.Fprintf(q.err, "note: the earlier period is from %s to %s\n", c.From.Format(layout), c.To.Format(layout))
+	}
 }
 
 // explain prints the sentence that says why a figure changed, or in JSON the whole explanation.
@@ -163,11 +179,13 @@ func (q *queryCommand) explain(ctx context.Context, name string) error {
 	}
 	var why struct {
 		Sentence string
+		Compared *query.Compared
 		Warnings []string
 	}
 	if err := json.Unmarshal(body, &why); err != nil {
 		return err
 	}
+	q.printCompared(why.Compared)
 	return q.print(body, grid{{why.Sentence}}, why.Warnings)
 }
 

@@ -147,10 +147,11 @@ func answerGrid(a *query.Answer) grid {
 	return g
 }
 
-// rankOf returns the value of a series with one point. (other) ranks last.
+// rankOf returns the value of a series with one point. (other) and the unknown customer rank last.
 func rankOf(s query.Series) float64 {
 	value, err := strconv.ParseFloat(fmt.Sprint(s.Points[0].Value), 64)
-	if err != nil || slices.Contains(slices.Collect(maps.Values(s.Labels)), metric.Other) {
+	if err != nil || s.Labels["customer"] == metric.None ||
+		slices.Contains(slices.Collect(maps.Values(s.Labels)), metric.Other) {
 		return math.Inf(-1)
 	}
 	return value

@@ -70,7 +70,7 @@ func (r *running) printsAnswers(token string) {
 		{args: "orders --value sum(total) --format json", out: `"sum(total)": "12100"`},
 		{args: "orders --by channel --sort -count --limit 1", out: "web 2", err: "warning: Only the first 1 of 2"},
 		{args: "orders --why --from now-1d --format json", out: `"after": 3`},
-		{args: "orders --from now-1d --compare previous", out: "orders previous change 3"},
+		{args: "orders --from now-1d --compare previous", out: "orders previous change 3", err: "earlier period is"},
 		{args: "", out: "net_sales sum"},
 		{args: "items --fields", out: "seller_id text"},
 		{args: "orders --by contry", err: "country", code: 1},

@@ -75,7 +75,7 @@ func (r *reading) largestValues(ctx context.Context, field string, t Term) (valu
 	}
 	q.Window, q.By, q.Values = "", without(q.By, field), []facts.Value{weight}
 	currencies, err := r.reader.Scan(ctx, q)
-	q.By, q.Sort, q.Limit = []string{field}, []string{"-" + weight.Name}, r.shape.SeriesN
+	q.By, q.Sort, q.Limit = []string{field}, []string{"-" + weight.Name}, r.shape.SeriesN+1 // one may be (none)
 	for _, currency := range currencies.Groups {
 		if len(currency.Labels) > 0 {
 			q.Where = append(slices.Clip(t.Where), is(facts.Currency, currency.Labels...))
@@ -113,12 +113,12 @@ func (r *reading) weight(s *series) (weight float64) {
 func (r *reading) keepLargest(prefer []query.Series) {
 	weights, taken, terms := map[string]float64{}, map[string]int{}, r.figure.Terms()
 	for key, s := range r.series {
-		if !isOther(s.labels) {
+		if r.isRanked(s.labels) {
 			weights[key] = r.weight(s)
 		}
 	}
 	for _, s := range prefer {
-		if delete(weights, keyOf(s.Labels)); !isOther(s.Labels) {
+		if delete(weights, keyOf(s.Labels)); r.isRanked(s.Labels) {
 			taken[s.Labels[facts.Currency]]++
 		}
 	}
@@ -141,6 +141,11 @@ func (r *reading) keepLargest(prefer []query.Series) {
 			}
 		}
 	}
+}
+
+// isRanked reports whether a series competes for a place. Orders without a customer aren't one of the best customers.
+func (r *reading) isRanked(labels map[string]string) bool {
+	return !isOther(labels) && (labels[customer] != metric.None || r.onlyField() != customer)
 }
 
 func isOther(labels map[string]string) bool {

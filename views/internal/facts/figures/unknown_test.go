@@ -53,6 +53,7 @@ func TestWhatTheArchiveDroppedIsUnknown(t *testing.T) {
 	s.expect(figures.Auto, map[string]string{
 		"returning_customers?by=country&" + february: "DE 1 was <nil>",
 		"gmv?where=partner:p&" + february:            "EUR 2000 was <nil>",
+		"orders?by=customer&top=1&to=2026-02-10":     "(none) 2; ann 1",
 		"orders?by=customer&" + february:             "(none) 0 was 2; ann 2 was <nil>"})
 	for _, question := range []string{"returning_customers?window=month", "returning_customers?to=2026-02-01"} {
 		if p := s.ask(figures.Auto, question).Series[0].Points[0]; p.Value != nil {
