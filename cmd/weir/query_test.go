@@ -73,6 +73,7 @@ func (r *running) printsAnswers(token string) {
 		{args: "orders --from now-1d --compare previous", out: "orders previous change 3", err: "earlier period is"},
 		{args: "", out: "net_sales sum"},
 		{args: "items --fields", out: "seller_id text"},
+		{args: "orders --value n=count --value n=sum(total)", err: "rename one", code: 1},
 		{args: "orders --by contry", err: "country", code: 1},
 		{args: "orders --by customer", err: "customer is personal data", code: 1},
 		{args: "orders --token-file=", err: "requires sign-in", code: 1},

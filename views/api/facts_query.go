@@ -120,6 +120,10 @@ func (s *server) parseFacts(ctx context.Context, in *factsInput) (facts.Query, e
 		if err != nil {
 			return q, s.problem(err)
 		}
+		i := slices.IndexFunc(q.Values, func(other facts.Value) bool { return other.Name == v.Name })
+		if i >= 0 && in.Values[i] != text {
+			return q, wrongField("query.value", "two values are named "+v.Name+"; rename one", nil)
+		}
 		q.Values = append(q.Values, v)
 	}
 	return q, nil

@@ -128,6 +128,7 @@ func TestFiguresOfASmallShop(t *testing.T) {
 func TestWhatAShopDoesNotSendIsNotZero(t *testing.T) {
 	s := newShop(t, builtIn(""))
 	s.order("DE", "2026-03-03T10")
+	s.send("2026-03-03T10", "order.created", "free", `"total":"0.00"`)
 	s.settle("2026-03-10T12").warns(figures.Auto, "paid_orders", "no payments")
 	s.send("2026-03-03T11", "payment.captured", "o0", `"payment_id":"p","amount":"10.00"`)
 	s.settle("2026-03-10T12").warns(figures.Auto, "net_sales", "include taxes")

@@ -29,12 +29,17 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		err = errors.Join(err, failure)
 		return !found && r.Source.Extent().Last != 0 && !r.Source.Extent().Partial
 	}
+	paid := func() bool {
+		found, failure := r.anySale(ctx)
+		err = errors.Join(err, failure)
+		return found
+	}
 	lacks := func(field string, period facts.Period, of facts.Condition) bool {
 		result, failure := r.Scan(ctx, facts.Query{Period: period, Where: []facts.Condition{of, is(field, metric.None)}})
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
-	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && none("sold", "declined") {
+	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && !paid() && none("declined") {
 		r.Warn(noPayments)
 	}
 	if uses("unshipped") && none("dispatched", "delivered") {
@@ -112,6 +117,22 @@ func wordsOf(q facts.Query) []string {
 }
 
 var errFound = errors.New("found an order")
+
+// anySale reports whether any order was sold for money. Free orders count as sold even without a payment.
+func (r *Reader) anySale(ctx context.Context) (bool, error) {
+	read := facts.Read{Columns: []string{"sold_at", "total"}, Time: facts.CreatedAt}
+	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
+		soldAt, total := b.Vectors[0].Numbers, b.Vectors[1].Numbers
+		if slices.ContainsFunc(b.Rows, func(row int32) bool { return soldAt[row] > 0 && total[row] != 0 }) {
+			return errFound
+		}
+		return nil
+	})
+	if errors.Is(err, errFound) {
+		return true, nil
+	}
+	return false, err
+}
 
 // anyOrder reports whether any order has one of the flags. Unlike a query, it stops at the first.
 func (r *Reader) anyOrder(ctx context.Context, flags []string) (bool, error) {
