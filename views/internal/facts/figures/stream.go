@@ -77,7 +77,7 @@ func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
 		warnings = append(warnings, "A label was added to the metric later, so its earlier values are unknown.")
 	}
 	if since := a.Meta.Since; since != nil {
-		warnings = append(warnings, "The metric is complete only from "+date(since.UnixMilli(), s.zone)+".")
+		warnings = append(warnings, "The metric may be incomplete before "+date(since.UnixMilli(), s.zone)+".")
 	}
 	if q.SeriesN == 0 && slices.ContainsFunc(a.Series, func(s query.Series) bool { return isOther(s.Labels) }) {
 		warnings = append(warnings, "The metric has more series than its max_series, so some are merged into (other).")
