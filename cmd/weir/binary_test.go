@@ -325,8 +325,8 @@ func TestEveryFlagIsAKeyOfTheFileAndAVariable(t *testing.T) {
 		}
 		for _, f := range flagsOf(c) {
 			k, ok := byFlag[f]
-			if !ok && (name == "connect" || name == "audit") {
-				continue // the flags of one write a configuration, those of the other ask a question
+			if !ok && (name == "connect" || name == "audit" || name == "query") {
+				continue // the first writes a configuration, and the others ask a question
 			}
 			if !ok && name == "import" {
 				continue // its flags describe the files of one run

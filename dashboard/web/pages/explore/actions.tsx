@@ -13,6 +13,7 @@ import { chartPath, figuresPath, iso } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
 import { byLabel, isLive } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
+import type { Purpose } from './keeplive.js'
 
 const AddPanel = lazy(() => import('./addpanel.js').then(m => m.AddPanel))
 const AlertDialog = lazy(() => import('../../ui/alertdialog.js').then(m => m.AlertDialog))
@@ -46,8 +47,6 @@ function Share({ view, period }: { view: View; period: Period }) {
     </>
   )
 }
-
-export type Purpose = 'live' | 'alert' | 'panel'
 
 /** Monitors and panels read streaming metrics, so for any other view their buttons first offer to keep it live. */
 export function Actions({ view, period }: { view: View; period: Period | null }) {

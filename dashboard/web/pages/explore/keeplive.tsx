@@ -5,6 +5,7 @@ import { ask, query, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { tell, who } from '../../notice.js'
 import { Asked, Dialog, sentenceOf } from '../../parts.js'
+import { readFacts } from '../../range.js'
 import { go, to } from '../../router.js'
 import { hasRole } from '../../session.js'
 import { addressWith } from '../../ui/metric/controls.js'
@@ -12,7 +13,8 @@ import { added } from '../../ui/metric/load.js'
 import { reasonOf } from '../../ui/metric/saved.js'
 import { titleOf, whereParam } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
-import type { Purpose } from './actions.js'
+
+export type Purpose = 'live' | 'alert' | 'panel'
 
 const WHY = {
   live: 'A live metric updates with each event, and monitors and panels can use it.',
@@ -51,6 +53,7 @@ export function KeepLive({ view, purpose, onClose }: { view: View; purpose: Purp
     setSaving(true)
     try {
       const metric = await add(proposal!, author)
+      await readFacts() // so that the facts answer until the metric has counted its past
       // The other filters are now part of the definition.
       const where = whereParam(view.where.filter(([label]) => metric.labels?.includes(label)))
       if (purpose === 'live') onClose()

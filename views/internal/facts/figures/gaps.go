@@ -10,11 +10,12 @@ import (
 )
 
 const (
-	noPayments  = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
-	noShipments = "weir has received no shipments, so it can't tell which orders are still to be shipped."
-	noBreakdown = "Gross and net sales include taxes and shipping for orders that don't state them."
-	looseRefund = "Some refunds are left out, because their order is unknown or was already archived."
-	noCustomers = "Some orders have no customer, so customer figures leave them out. They came without a customer id " +
+	noPayments   = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
+	noShipments  = "weir has received no shipments, so it can't tell which orders are still to be shipped."
+	noBreakdown  = "Gross and net sales include taxes and shipping for orders that don't state them."
+	looseRefund  = "Some refunds are left out, because their order is unknown or was already archived."
+	looseDecline = "Some failed payments have no order, so weir can't tell whether those shoppers paid after all."
+	noCustomers  = "Some orders have no customer, so customer figures leave them out. They came without a customer id " +
 		"or email, or were archived without facts.keep_customers."
 )
 
@@ -39,6 +40,12 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
+	hasLoose := func(eventType string) bool {
+		result, failure := r.Scan(ctx, facts.Query{Table: facts.Events, Period: q.Period,
+			Where: []facts.Condition{is("created", "false"), is("type", eventType)}})
+		err = errors.Join(err, failure)
+		return failure == nil && result.Groups[0].Values[0] > 0
+	}
 	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && !paid() && none("declined") {
 		r.Warn(noPayments)
 	}
@@ -48,12 +55,11 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
 		r.Warn(noBreakdown)
 	}
-	if uses("returns", "net_sales", "total_sales") {
-		result, failure := r.Scan(ctx, facts.Query{Table: facts.Events, Period: q.Period,
-			Where: []facts.Condition{is("created", "false"), is("type", refund)}})
-		if err = errors.Join(err, failure); failure == nil && result.Groups[0].Values[0] > 0 {
-			r.Warn(looseRefund)
-		}
+	if uses("returns", "net_sales", "total_sales") && hasLoose(refund) {
+		r.Warn(looseRefund)
+	}
+	if uses("declined") && hasLoose("payment.failed") {
+		r.Warn(looseDecline)
 	}
 	history := uses("customer_type", "first_order_month", "months_since_first_order")
 	if history {

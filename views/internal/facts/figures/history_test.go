@@ -30,6 +30,11 @@ func TestEventsWithoutAnOrderCountAsOneOnlyInShopsWithoutOrders(t *testing.T) {
 	if got := s.ask(figures.Facts, "net_sales").Warnings; !strings.Contains(fmt.Sprint(got), "refunds are left out") {
 		t.Errorf("net sales have the warnings %q", got)
 	}
+	s.send("2026-03-01T10", "payment.failed", "cart", `"amount":"5.00"`)
+	s.rows["cart"].Entries[0].Counted = true
+	if got := s.ask(figures.Facts, "recovery_rate").Warnings; !strings.Contains(fmt.Sprint(got), "have no order") {
+		t.Errorf("the recovery rate has the warnings %q", got)
+	}
 }
 
 func TestRebuildsAndDroppedTextAreWarnedAbout(t *testing.T) {
