@@ -62,7 +62,11 @@ func (s *Schema) OfOrder(id string, o *table.Order) Fact {
 	r := summarize(id, o)
 	sale := r.sale()
 	refunds, rest := refundsOf(o, sale)
-	f := Fact{Key: r.key}
+	f := Fact{Key: r.key, IsLoose: !o.Created}
+	if n := len(o.Entries); n > 0 {
+		const prime = 1_000_000_007
+		f.LastEvent = (o.Entries[n-1].AtMs*prime+int64(o.Entries[n-1].Type))*prime + o.Entries[n-1].AmountMinor
+	}
 	f.Rows[Items], f.Rows[Events] = make([][]Cell, 0, len(o.Items)), make([][]Cell, 0, len(o.Entries))
 	r.sales = rest
 	s.add(&f, Orders, r)

@@ -106,4 +106,7 @@ type Key struct {
 type Fact struct {
 	Key
 	Rows [len(Tables)][][]Cell
+
+	IsLoose   bool  // it has only events, without the order itself
+	LastEvent int64 // a hash of the last event's time, type and amount, because the archive keeps no event ids
 }

@@ -86,7 +86,7 @@ func (e *edit) update(c *Change) (err error) {
 	for _, o := range origins {
 		for _, s := range o.orders {
 			m := visible
-			if slices.ContainsFunc(origins, func(b origin) bool { return b.hides(&o, s.createdAt) }) {
+			if slices.ContainsFunc(origins, func(b origin) bool { return b.hides(&o, s) }) {
 				m = hidden
 			}
 			e.mark(s.place(), m)
@@ -139,7 +139,7 @@ func hasKey(keys [][]byte, key []byte) bool {
 func (e *edit) put(f *facts.Fact, old *origin) stored {
 	e.encoded = appendFact(e.encoded[:0], e.schema, f)
 	s := stored{createdAt: f.CreatedAt, serial: -1, events: int64(len(f.Rows[facts.Events])),
-		hash: xxhash.Sum64(e.encoded)}
+		lastEvent: f.LastEvent, isLoose: f.IsLoose, hash: xxhash.Sum64(e.encoded)}
 	if i := old.indexOf(f.CreatedAt); i >= 0 {
 		previous := old.orders[i]
 		if previous.hash == s.hash || e.segmentOf(previous.place()).isOverlay() {

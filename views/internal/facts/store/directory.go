@@ -47,7 +47,8 @@ func (s *Store) IsArchived(id string) bool {
 
 type stored struct {
 	createdAt, serial int64
-	events            int64
+	events, lastEvent int64
+	isLoose           bool
 	hash              uint64 // of the encoded fact, to skip changes that don't affect it
 }
 
@@ -68,15 +69,29 @@ func (o *origin) weight(createdAt int64) (n int64) {
 }
 
 // hides reports whether this origin's copy of an order counts instead of another's. The one with more events wins,
-// because a rebuilt table may have only part of an archived order. Archived records are all different orders.
-func (o *origin) hides(other *origin, createdAt int64) bool {
-	lead := o.weight(createdAt) - other.weight(createdAt)
+// because a rebuilt table may have only part of an archived order. If that part lacks the order itself, its last event
+// identifies it. Otherwise, archived records are all different orders.
+func (o *origin) hides(other *origin, s stored) bool {
+	endsAlike := func(whole stored) bool {
+		return whole.createdAt < s.createdAt && whole.events >= s.events && whole.lastEvent == s.lastEvent
+	}
+	if s.isLoose && o.rank == archived && slices.ContainsFunc(o.orders, endsAlike) {
+		return true
+	}
+	lead := o.weight(s.createdAt) - other.weight(s.createdAt)
 	return o.rank != other.rank && (lead > 0 || lead == 0 && o.rank < other.rank)
 }
 
 // encodeOrigins returns nil if all origins are empty.
 func encodeOrigins(origins []origin) (out []byte) {
 	number := func(n int64) { out = binary.AppendVarint(out, n) }
+	flag := func(isSet bool) {
+		if isSet {
+			number(1)
+		} else {
+			number(0)
+		}
+	}
 	for _, o := range origins {
 		if len(o.orders)+len(o.keys) == 0 {
 			continue
@@ -85,16 +100,14 @@ func encodeOrigins(origins []origin) (out []byte) {
 		number(o.rank)
 		number(int64(len(o.archive)))
 		out = append(out, o.archive...)
-		if o.isWaiting {
-			number(1)
-		} else {
-			number(0)
-		}
+		flag(o.isWaiting)
 		number(int64(len(o.orders)))
 		for _, s := range o.orders {
 			number(s.createdAt)
 			number(s.serial)
 			number(s.events)
+			number(s.lastEvent)
+			flag(s.isLoose)
 			number(int64(s.hash))
 		}
 		number(int64(len(o.keys)))
@@ -117,7 +130,7 @@ func decodeOrigins(data []byte) (origins []origin) {
 	for in.Len() > 0 {
 		o := origin{rank: number(), archive: string(in.Next(int(number()))), isWaiting: number() == 1}
 		for range number() {
-			o.orders = append(o.orders, stored{number(), number(), number(), uint64(number())})
+			o.orders = append(o.orders, stored{number(), number(), number(), number(), number() == 1, uint64(number())})
 		}
 		o.keys = make([][]byte, number())
 		for i := range o.keys {

@@ -19,7 +19,7 @@ import (
 )
 
 // layout is the version of the stored formats. A store with another one is emptied.
-const layout = 3
+const layout = 4
 
 // The keys in LevelDB.
 const (

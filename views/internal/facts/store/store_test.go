@@ -214,3 +214,26 @@ func TestSmallSegmentsDoNotPileUpOverMonths(t *testing.T) {
 	}
 	checkNoStrayFiles(t, s)
 }
+
+func TestReplayedEventsOfAnArchivedOrderCountOnce(t *testing.T) {
+	s, whole := open(t, t.TempDir()), order("o-1", 1000, "", 2000, 3000)
+	whole.LastEvent = 3000
+	want := model{}
+	apply := func(c Change, counts bool) {
+		t.Helper()
+		if must(t, s.Apply([]Change{c}, nil)); counts {
+			want.apply([]Change{c})
+		}
+		snap := s.Snapshot()
+		defer snap.Close()
+		want.checkRows(t, snap, facts.CreatedAt, facts.Period{})
+	}
+	loose := func(at int64) Change {
+		f := order("o-1", at, "", at)
+		f.IsLoose, f.LastEvent = true, at
+		return Change{ID: "o-1", Facts: []facts.Fact{f}}
+	}
+	apply(Change{ID: "o-1", Archive: "1000/o-1", Facts: []facts.Fact{whole}}, true)
+	apply(loose(3000), false) // all that a rebuild found in the source topics
+	apply(loose(9000), true)  // a late refund
+}
