@@ -1,6 +1,7 @@
 // A server of canned answers: fetch, WebSocket and EventSource as pages know them, told by a state what to say. Nothing leaves the page.
 
 const TICK_MS = 1000
+const CATALOGUES = ['/v1/metrics', '/v1/facts'] // they answer in every state, because pages choose their requests by them
 const NEVER = new Promise(() => {})
 const PROBLEM = { type: 'about:blank', title: 'Internal Server Error', status: 500, detail: 'cannot read the table: partition 7 is being restored' }
 
@@ -20,7 +21,7 @@ export function serve(canned, state) {
     await null
     if (state.away) throw new TypeError('Failed to fetch')
     if (method !== 'GET') return state.post ? answer(...state.post(url.pathname, JSON.parse(body ?? 'null'), canned)) : answer(PROBLEM, 500)
-    const known = canned.rest[path] ?? near(canned.rest, url.pathname, told, path), first = url.pathname === '/v1/metrics'
+    const known = canned.rest[path] ?? near(canned.rest, url.pathname, told, path), first = CATALOGUES.includes(url.pathname)
     if (!known) return answer({ ...PROBLEM, title: 'Not Found', status: 404, detail: 'the storybook has no recorded response for ' + path }, 404)
     if (state.rest === 'never' && !first) return NEVER
     if (state.rest === 'error' && !first) return answer(PROBLEM, 500)
