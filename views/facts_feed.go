@@ -22,10 +22,11 @@ import (
 )
 
 // The feed works in rounds, and fetches nothing in between, so that it stores an order once for several events. A
-// waiting request ends the rest, and so does a backlog.
+// waiting request ends the rest, and so do a backlog and the end of a burst, such as an import.
 const (
 	factsRest       = 20 * time.Second
 	factsBacklog    = 8192        // records
+	factsBurst      = 256         // records
 	factsCheckEvery = time.Minute // for topics that are new, grown or replaced
 	factsPollWait   = time.Second
 	factsAdminWait  = 30 * time.Second
@@ -114,12 +115,19 @@ func (f *factsFeed) finish(ctx context.Context) error {
 }
 
 func (f *factsFeed) rest(ctx context.Context) {
+	var lull <-chan time.Time
+	var waiting int64 // when the lull began
 	for end := time.After(factsRest); f.tableRuns == f.orders.runs.Load(); {
 		select {
 		case <-f.orders.toFacts:
-			if f.progress.Load().behind(f.orders.Visible()) < factsBacklog {
+			behind := f.progress.Load().behind(f.orders.Visible())
+			if behind >= factsBurst && behind > waiting+waiting/100 {
+				lull, waiting = time.After(time.Second), behind
+			}
+			if behind < factsBacklog {
 				continue
 			}
+		case <-lull:
 		case <-f.hurry:
 		case <-end:
 		case <-ctx.Done():
