@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/processors/orders"
 	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
@@ -31,15 +32,21 @@ func (s *measuredShop) serve(binary, data string) *running {
 }
 
 // load processes a month of the generated shop, and returns the number of events.
-func (s *measuredShop) load(orders int) int64 {
+func (s *measuredShop) load(n int) int64 {
 	const month = 30 * 24 * time.Hour
 	file := filepath.Join(s.t.TempDir(), "events.ndjson")
 	defer os.Remove(file)
 	// The last disputes come months after their orders, and must not be in the future.
-	mustSucceed(s.t, "generate", "--orders", fmt.Sprint(orders), "--rate", fmt.Sprint(float64(orders)/month.Seconds()),
+	mustSucceed(s.t, "generate", "--orders", fmt.Sprint(n), "--rate", fmt.Sprint(float64(n)/month.Seconds()),
 		"--life-scale", "0.1", "--start", time.Now().Add(-2*month).UTC().Format(time.DateOnly)+"T00:00:00Z",
 		"--output", file)
 	events := replayed(s.t, "", s.kafka, file)
+	for step := int64(100_000); step < events; step += 100_000 { // one deadline wouldn't do for a large shop
+		s.wait("the events are processed", func() bool {
+			status, _ := s.status()
+			return status.Counters[orders.CounterEvents] >= step*9/10
+		})
+	}
 	s.settled(events)
 	return events
 }
@@ -138,40 +145,34 @@ func checkRatio(t *testing.T, what string, got, base, limit float64) {
 	}
 }
 
-// TestLiveCPUBesideAnotherVersion compares view servers with those of the binary in WEIR_BESIDE. They all follow one
-// stream at the same time, so that other work on the machine affects them alike.
+// TestLiveCPUBesideAnotherVersion compares weir up with the binary in WEIR_BESIDE. Both process 100 orders a second
+// at the same time, so that other work on the machine affects them alike.
 func TestLiveCPUBesideAnotherVersion(t *testing.T) {
 	tier.Quality(t)
 	other := os.Getenv("WEIR_BESIDE")
 	if other == "" {
 		t.Skip("a measurement that needs WEIR_BESIDE")
 	}
-	shop := startMeasuredShop(t)
-	var servers []*running
-	for _, binary := range slices.Repeat([]string{os.Getenv("WEIR_BINARY"), other}, 2) {
-		servers = append(servers, shop.serve(binary, t.TempDir()))
+	var shops [2]*running
+	for i, binary := range []string{os.Getenv("WEIR_BINARY"), other} {
+		shops[i] = startVersion(t, binary, "up", "", "up", "--generate", "100", "--rhythm=false", "--data", t.TempDir(),
+			"--listen", "127.0.0.1:0", "--kafka-listen", "127.0.0.1:0")
 	}
-	cpu := make([]float64, len(servers))
-	for i, r := range servers {
-		if r.ready(); i >= 2 {
-			r.useLists()
-		}
+	for _, r := range shops {
+		r.api = r.says(`dashboard +(http://\S+)`)
+		r.ready()
 	}
-	for i, r := range servers {
-		cpu[i] = -r.gauge("process_cpu_seconds_total")
+	measure := func(span time.Duration) (ours, theirs float64) {
+		const cpu = "process_cpu_seconds_total"
+		ours, theirs = shops[0].gauge(cpu), shops[1].gauge(cpu)
+		<-time.After(span)
+		return shops[0].gauge(cpu) - ours, shops[1].gauge(cpu) - theirs
 	}
-	mustSucceed(t, "generate", "--brokers", shop.kafka, "--rate", "100", "--rhythm=false", "--orders", "5000",
-		"--life-scale", "0.000001")
-	for _, r := range servers {
-		r.keptUp()
+	for _, when := range []string{"without requests", "with lists and cases"} {
+		measure(15 * time.Second) // warms up
+		ours, theirs := measure(time.Minute)
+		checkRatio(t, "CPU seconds "+when, ours, theirs, 1.25)
+		shops[0].useLists()
+		shops[1].useLists()
 	}
-	for i, r := range servers {
-		cpu[i] += r.gauge("process_cpu_seconds_total")
-	}
-	checkRatio(t, "CPU seconds without requests", cpu[0], cpu[1], 1.25)
-	checkRatio(t, "CPU seconds with lists and cases", cpu[2], cpu[3], 1.25)
-	orders, cases := servers[2].useLists()
-	otherOrders, otherCases := servers[3].useLists()
-	t.Logf("%d orders and %d cases, against %d and %d; weir up took %.1f CPU seconds", orders, cases, otherOrders,
-		otherCases, stopAndSumCPU(shop.running).Seconds())
 }
