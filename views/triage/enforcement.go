@@ -48,6 +48,9 @@ func (e *Enforcers) NoteAsked(ctx context.Context, now time.Time) error {
 	}
 	_, err := e.Add(ctx, []lists.Entry{{List: askedList, Entity: askedEntity, Added: at, Until: at.Add(askedWithin),
 		Origin: lists.Origin{Removed: true}}})
+	if err != nil && ctx.Err() != nil { // this request had no time left, so the next one may try at once
+		e.triedAtMs.Store(int64(at.Add(-retryAsked)))
+	}
 	return err
 }
 
