@@ -40,9 +40,9 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
-	hasLoose := func(eventType string) bool {
-		result, failure := r.Scan(ctx, facts.Query{Table: facts.Events, Period: q.Period,
-			Where: []facts.Condition{is("created", "false"), is("type", eventType)}})
+	hasLoose := func(t facts.Table, of facts.Condition) bool {
+		result, failure := r.Scan(ctx, facts.Query{Table: t, Period: q.Period,
+			Where: []facts.Condition{is("created", "false"), of}})
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
@@ -55,10 +55,10 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
 		r.Warn(noBreakdown)
 	}
-	if uses("returns", "net_sales", "total_sales") && hasLoose(refund) {
+	if uses("returns", "net_sales", "total_sales") && hasLoose(facts.Events, is("type", refund)) {
 		r.Warn(looseRefund)
 	}
-	if uses("declined") && hasLoose("payment.failed") {
+	if uses("declined") && hasLoose(facts.Orders, declined) { // events lacks those that still wait for their order
 		r.Warn(looseDecline)
 	}
 	history := uses("customer_type", "first_order_month", "months_since_first_order")

@@ -31,7 +31,6 @@ func TestEventsWithoutAnOrderCountAsOneOnlyInShopsWithoutOrders(t *testing.T) {
 		t.Errorf("net sales have the warnings %q", got)
 	}
 	s.send("2026-03-01T10", "payment.failed", "cart", `"amount":"5.00"`)
-	s.rows["cart"].Entries[0].Counted = true
 	s.settle("2026-03-10T12")
 	if got := s.ask(figures.Facts, "recovery_rate").Warnings; !strings.Contains(fmt.Sprint(got), "have no order") {
 		t.Errorf("the recovery rate has the warnings %q", got)
