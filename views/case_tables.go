@@ -72,7 +72,7 @@ func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.
 			signal(t.list.stored.facts.hurry)
 		}
 		c := take()
-		if isFilled { // AllOrders would tell the queue that the links are complete
+		if isFilled { // the queue takes AllOrders to mean that the links are complete
 			ids, all := table.Take()
 			c.Orders, c.AllOrders = append(c.Orders, ids...), c.AllOrders || all
 		}

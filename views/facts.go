@@ -97,7 +97,7 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 	return tasks.Together(ctx, feed.run, feed.runPurges)
 }
 
-// Peek returns what the store has now. The caller must close the snapshot.
+// Peek returns a snapshot without waiting. The caller must close it.
 func (f *Facts) Peek() (*store.Snapshot, error) {
 	p := f.progress.Load()
 	if p.store == nil {

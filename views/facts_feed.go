@@ -342,7 +342,7 @@ func (f *factsFeed) take(ctx context.Context, fetches kgo.Fetches) error {
 	return nil
 }
 
-// commit stores the batch, tells those who wait for it, and then does the merges that are due.
+// commit stores the batch, wakes waiting requests, and then runs the merges that are due.
 func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	hasRows := len(f.batch.rows) > 0
 	lacksArchive := f.batch.needsArchive || slices.ContainsFunc(f.at.Positions, func(p *factsPosition) bool {

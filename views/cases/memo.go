@@ -91,7 +91,7 @@ func (m *memo) expire(j *Joiner) {
 }
 
 // refresh computes a memo, and stores it as brief or lasting. If it no longer lasts, its readers expire even if its
-// value is the same, because it won't tell them of the next change.
+// value is the same, because they won't be notified of the next change.
 func (m *memo) refresh(j *Joiner) {
 	before := m.value
 	r := j.track(func() { m.value = m.compute() })

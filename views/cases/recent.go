@@ -37,7 +37,7 @@ func (j *Joiner) trim() {
 	}
 }
 
-// fetch returns what the source has about an entity, and makes the current computation depend on it. It calls load
+// fetch returns the source's data for an entity, and makes the current computation depend on it. It calls load
 // unless the answer is cached or a read has failed.
 func (j *Joiner) fetch(entity string, load func() (fetched, error)) fetched {
 	key, c := links.KeyOf(entity), &j.recent

@@ -64,7 +64,7 @@ export function useDay(): Day | null {
   const recent = useMetric('orders', { window: 'all', from: 'now-48h' }, 30e3)
   const dormant = recent.value === 0
   const last = Date.parse(facts.value?.last_order ?? '')
-  // Without the facts, only the hours that the metric still keeps can tell when the last order was placed.
+  // Without the facts, the last order's time comes from the metric's hourly windows.
   const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' }, 0)
   if (!now || (dormant && !last && !hours.answer && !hours.asked.error)) return null
   const counted = Date.parse(hours.points.filter(p => Number(p.value) > 0).at(-1)?.start ?? '')

@@ -12,7 +12,7 @@ import (
 	"weir/views/internal/facts"
 )
 
-// Change replaces what the store has from one row of the orders table, or from one record of the archive. Without
+// Change replaces the stored data from one row of the orders table, or from one record of the archive. Without
 // facts and keys, it is a deletion.
 type Change struct {
 	ID        string

@@ -10,7 +10,7 @@ import (
 // archived is the rank of archived orders, which is after all partitions.
 const archived = math.MaxInt32
 
-// origin is a row or an archived record, with what the store has made of it. The directory lists the origins of each
+// origin is a row or an archived record, with its stored orders and keys. The directory lists the origins of each
 // id. Nearly always, there is one origin with one order.
 type origin struct {
 	rank      int64  // a row's partition, or archived
