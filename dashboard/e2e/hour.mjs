@@ -87,7 +87,7 @@ export async function workThrough(page, get, incidents) {
   assert.ok(await listed() > blocked)
   await undo(incidents)
   assert.equal(await listed(), blocked, 'the undo lifts the block')
-  await press('x', 'j', 'x')
+  await press(...toTop, 'x', 'j', 'x') // the undo sorts the rows again, so the current one may now be the last
   await shows(page, 'the selection', text('.cases-bulk b'), '2 cases')
   assert.deepEqual(await accessible(page, 'the selection'), [])
   await press('*')
