@@ -127,6 +127,8 @@ type Deps struct {
 	DisputeLimits map[string]float64 // by card brand
 	// ArchivedBefore returns a time after all orders that only the archive has; it may be nil.
 	ArchivedBefore func() event.UnixMilli
+	// WaitingEvents returns the number of stored events whose order is unknown; it may be nil.
+	WaitingEvents func() int64
 }
 
 const promPattern = "/prometheus/"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -48,10 +49,20 @@ func (s *server) openFacts(ctx context.Context) (*factReader, error) {
 	if s.Orders.Progress().CatchingUp(s.Now()) {
 		reader.Warn(figures.CatchingUp)
 	}
+	if s.awaitsOrders() {
+		reader.Warn(figures.AwaitsOrders)
+	}
 	if s.ArchivedBefore != nil {
 		reader.ArchivedBefore = int64(s.ArchivedBefore())
 	}
 	return &factReader{reader, engine, release}, nil
+}
+
+// awaitsOrders reports whether imported events are waiting for their orders. They count only once event time has
+// reached the end of the import, which is rounded up to the hour.
+func (s *server) awaitsOrders() bool {
+	p := s.Metrics.Progress()
+	return int64(p.Watermark.Add(time.Hour)) < figures.ImportEnd(p) && s.WaitingEvents != nil && s.WaitingEvents() > 0
 }
 
 // FactFilter has the parameters that select rows of facts.
@@ -76,7 +87,8 @@ func (s *server) parseFilter(ctx context.Context, in FactFilter) (q facts.Query,
 	if q.Zone, err = query.ParseZone(cmp.Or(in.Zone, s.Catalogue.Shop.Location().String())); err != nil {
 		return q, wrongField("query.tz", err.Error(), nil)
 	}
-	if q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, s.Metrics.Progress().Watermark, s.Now()); err != nil {
+	q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, figures.Now(s.Metrics.Progress()), s.Now())
+	if err != nil {
 		return q, s.problem(err)
 	}
 	q.Where, err = s.factConditions(ctx, in.Where)

@@ -71,7 +71,8 @@ func (s *server) withExactTops(ctx context.Context, in *metricInput, estimate *q
 // they need them, and only after checking that the user may ask the request's question of them.
 func (s *server) figureSources(ctx context.Context, req figures.Request) (figures.Sources, func()) {
 	var reader *factReader
-	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now()}
+	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now(),
+		AwaitsOrders: s.awaitsOrders()}
 	src.Stream = func(q *query.Query) (*query.Answer, error) {
 		return s.recent.get(q, src.Progress, func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
 	}

@@ -54,8 +54,9 @@ func (s *server) explainChange(ctx context.Context, in *whyInput) (*whyOutput, e
 		return nil, err
 	}
 	out := &whyOutput{}
-	out.Body.Explanation, err = why.Explain(ctx, reader.Reader,
-		why.Question{Figure: figure.Where(q.Where), Before: before, After: q.Period, Zone: q.Zone, Convert: in.Convert})
+	out.Body.Explanation, err = why.Explain(ctx, reader.Reader, why.Question{Figure: figure.Where(q.Where),
+		Before: before, After: q.Period, Zone: q.Zone, Convert: in.Convert,
+		ImportEnd: figures.ImportEnd(s.Metrics.Progress())})
 	switch {
 	case ctx.Err() != nil:
 		return nil, wrongField("query.from", "explaining this takes too long; choose a shorter range", nil)
@@ -78,7 +79,7 @@ func (s *server) earlierPeriod(in *whyInput, q facts.Query, extent facts.Extent)
 		newest := max(figures.Newest(progress, now), min(extent.Last, now.UnixMilli()))
 		return figures.Earlier(in.Compare, q.Period, newest, q.Zone), nil
 	}
-	p, err := figures.ParsePeriod(in.BeforeFrom, in.BeforeTo, q.Zone, progress.Watermark, now)
+	p, err := figures.ParsePeriod(in.BeforeFrom, in.BeforeTo, q.Zone, figures.Now(progress), now)
 	if err != nil || in.BeforeFrom == "" || in.BeforeTo == "" {
 		return p, wrongField("query.before_from", "before_from and before_to must be a range, written like from and to", nil)
 	}

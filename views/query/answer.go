@@ -31,6 +31,8 @@ type Answer struct {
 
 	// Unsplit means that some rows were counted before the metric had a label that the query uses.
 	Unsplit bool `json:"-"`
+	// Begins is where a series without a start begins, because the windows before it aren't kept.
+	Begins event.UnixMilli `json:"-"`
 }
 
 // Series is the points of one label set, oldest first.
@@ -173,7 +175,7 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 		return nil, nil, err
 	}
 	a.Meta.Skipped += t.skipped
-	a.Unsplit = a.Unsplit || t.unsplit
+	a.Unsplit, a.Begins = a.Unsplit || t.unsplit, max(a.Begins, q.begins(t.plan))
 	if q.converts {
 		a.Converted = t.coverage.addTo(a.Converted, q.exchange.Base)
 	}

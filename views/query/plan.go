@@ -93,6 +93,19 @@ func (i instant) resolve(watermark event.UnixMilli, now time.Time) event.UnixMil
 
 func (i instant) relative() bool { return i.kind == 'n' || i.kind == 'w' }
 
+// begins returns the time from which a series without a start is complete. It returns 0 for all other queries.
+func (q *Query) begins(plan Plan) event.UnixMilli {
+	w, isStored := q.def.window(q.Window)
+	switch {
+	case q.from.kind != 0:
+	case len(plan.Spans) > 0:
+		return plan.Spans[0].From
+	case isStored && w.Fixed() && plan.Watermark != 0:
+		return max(0, window.Floor(plan.Watermark.Add(-w.Retention), w.Advance))
+	}
+	return 0
+}
+
 // finestKept is the finest window of which the one that t falls into is still kept.
 func (q *Query) finestKept(t, watermark event.UnixMilli) metric.Window {
 	for _, w := range q.def.tiles {

@@ -32,6 +32,8 @@ type Sources struct {
 	FirstOrder func() (*time.Time, error)
 	// Facts is called only if the facts are needed, because opening them can wait.
 	Facts func() (*Reader, error)
+	// AwaitsOrders is set while imported events wait for orders that the files didn't have.
+	AwaitsOrders bool
 }
 
 // Request asks for a figure.
@@ -79,7 +81,7 @@ func (s Sources) parse(req Request) (*question, error) {
 	if q.zone, err = query.ParseZone(get("tz")); err != nil {
 		return nil, invalid("tz", "%s", err)
 	}
-	if q.period, err = ParsePeriod(get("from"), get("to"), q.zone, s.Progress.Watermark, s.Now); err != nil {
+	if q.period, err = ParsePeriod(get("from"), get("to"), q.zone, Now(s.Progress), s.Now); err != nil {
 		return nil, err
 	}
 	from, _ := query.ParseBound("from", get("from"))
@@ -99,23 +101,29 @@ func (s Sources) parse(req Request) (*question, error) {
 	return q, nil
 }
 
-// Newest returns the time up to which the shop's data reaches. For a shop that has only imported files, that is the end
-// of its imports, wherever the watermark is.
-func Newest(p query.Progress, now time.Time) int64 {
-	imported := p.Imports.GetImportedToMs()
-	if imported != 0 && p.Imports.GetLiveMs() == 0 {
-		return imported
-	}
-	return cmp.Or(max(int64(p.Watermark), min(imported, now.UnixMilli())), now.UnixMilli())
-}
-
 // Answer answers a request from the source that it names. With Auto, that is the stream if its answer is exact, and
 // otherwise the facts. If those don't cover the range, the stream's estimate is the better answer.
 func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error) {
 	q, err := s.parse(req)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	a, err := q.answer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.AwaitsOrders {
+		a.Warnings = addOnce(a.Warnings, AwaitsOrders)
+	}
+	if q.hasFigure && q.figure.Over[0].Stage != "" && !slices.Contains(q.by, stageLabel) &&
+		!slices.ContainsFunc(q.Where, selectsStage) {
+		a.Warnings = addOnce(a.Warnings, "An order counts once for each stage that it has reached. Split by stage.")
+	}
+	return a, nil
+}
+
+func (q *question) answer(ctx context.Context) (*query.Answer, error) {
+	switch s, req := q.Sources, q.Request; {
 	case q.metric == nil && !q.hasFigure:
 		return nil, NotFound(s.Catalogue.Set(), req.Name)
 	case !q.hasFigure && req.Source == Facts:
@@ -128,13 +136,35 @@ func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error)
 	stream := &streamed{question: q}
 	a, err := stream.answer()
 	switch {
-	case req.Source == Stream || !q.hasFigure:
+	case q.Source == Stream || !q.hasFigure:
 	case errors.As(err, new(*query.ParamError)):
 		return q.fromFacts(ctx)
-	case err == nil && (stream.inexact || stream.rounded && req.Annotate == nil):
+	case err == nil && (stream.inexact || stream.rounded && q.Annotate == nil):
 		return q.improve(ctx, a), nil
+	case err == nil && a.Kind == metric.Ratio && isAllZero(a):
+		a.Warnings = addOnce(a.Warnings, q.gaps(ctx)...)
 	}
 	return a, err
+}
+
+func isAllZero(a *query.Answer) bool {
+	return len(a.Series) > 0 && !slices.ContainsFunc(a.Series, func(s query.Series) bool {
+		return slices.ContainsFunc(s.Points, func(p query.Point) bool { return p.Value != nil && p.Value != 0.0 })
+	})
+}
+
+// gaps returns what the shop doesn't send for the figure. The stream can't tell that from a rate of zero.
+func (q *question) gaps(ctx context.Context) []string {
+	r, err := q.Facts()
+	if err != nil {
+		return nil
+	}
+	for _, t := range q.figure.Over {
+		if r.checkGaps(ctx, facts.Query{Table: t.Table, Period: q.period, Zone: q.zone, Where: t.Where}) != nil {
+			return nil
+		}
+	}
+	return r.Warnings
 }
 
 // improve returns the facts' answer if they have all that the stream counted, and otherwise the stream's estimate.
@@ -182,7 +212,7 @@ func (q *question) fromFacts(ctx context.Context) (*query.Answer, error) {
 	a, err := read(part{period: q.period, window: q.window})
 	if extent := r.Source.Extent(); err == nil && q.compare != "" {
 		c := comparison{question: q, read: read, period: q.period, first: max(extent.First, extent.KeptSince),
-			last: max(q.newest, min(extent.Last, q.Now.UnixMilli()))}
+			last: max(q.newest, min(extent.Last, q.Now.UnixMilli())), lastOrder: extent.Last}
 		a, err = c.addTo(a)
 	}
 	if err != nil {

@@ -24,6 +24,8 @@ type comparison struct {
 	last   int64   // the time of its newest data
 	grain  windows // if set, the earlier period is rounded to these, because the source can't split them
 	period facts.Period
+
+	lastOrder int64 // 0 if unknown
 }
 
 // place identifies a point in an answer.
@@ -88,6 +90,9 @@ func (c *comparison) addTo(current *query.Answer) (*query.Answer, error) {
 		return &a, nil
 	case earlier.From < calendar("day", c.zone)(c.first).From:
 		a.Warnings = addOnce(a.Warnings, "The earlier period is incomplete, because the orders begin on "+since+".")
+	}
+	if text := EndsEarly(c.period, c.lastOrder, ImportEnd(c.Progress), c.zone); text != "" {
+		a.Warnings = addOnce(a.Warnings, text)
 	}
 	before, err := c.readEarlier(&a, earlier)
 	if err != nil {

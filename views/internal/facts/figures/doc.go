@@ -14,6 +14,7 @@
 //	gaps.go       warnings about data that the shop doesn't send
 //	unknown.go    fields that the archive drops, and the values that are unknown without them
 //	period.go     ranges, and the earlier periods that they compare with
+//	imports.go    where the data of a shop with imported files ends
 //	compare.go    pairs the points of two periods
 //	live.go       from a question to the definition of a streaming metric
 package figures

@@ -55,7 +55,16 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 	}
 	a := *shared
 	a.Source, a.Warnings = Stream, s.doubts(q, shared)
-	s.inexact = s.inexact || len(a.Warnings) > 0
+	if a.Begins != 0 {
+		first, err := s.FirstOrder()
+		if err != nil {
+			return nil, nil, err
+		} else if first != nil && first.UnixMilli() < int64(a.Begins) {
+			a.Warnings = append(a.Warnings, "These windows reach back only to "+date(int64(a.Begins), s.zone)+".")
+		}
+	}
+	// Without a watermark, the stream takes the clock for now.
+	s.inexact = s.inexact || len(a.Warnings) > 0 || s.moves && Now(s.Progress) != s.Progress.Watermark
 	if s.Progress.CatchingUp(s.Now) {
 		a.Warnings = append(a.Warnings, CatchingUp)
 	}
@@ -87,7 +96,8 @@ func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
 
 // compared adds the earlier period. Fine windows expire first, so its bounds are rounded as little as still possible.
 func (s *streamed) compared(q *query.Query, a *query.Answer) (*query.Answer, error) {
-	c := comparison{question: s.question, read: s.read, period: s.period, last: s.newest}
+	c := comparison{question: s.question, read: s.read, period: s.period, last: s.newest,
+		lastOrder: s.Progress.Imports.GetOrderedToMs()}
 	if plan, _ := q.Plan(s.Progress, s.Now); s.windows == nil { // the query has run, so its range is valid
 		if c.period.From = int64(plan.From); c.period.To != 0 {
 			c.period.To = int64(plan.To)

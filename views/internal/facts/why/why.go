@@ -28,6 +28,7 @@ type Question struct {
 	Before, After facts.Period
 	Zone          *time.Location
 	Convert       bool
+	ImportEnd     int64 // see figures.ImportEnd
 }
 
 // Explanation is the answer to a Question. Money is in minor units.

@@ -30,7 +30,7 @@ type order struct {
 }
 
 // ask explains a figure of a shop that had the given orders in two consecutive weeks.
-func ask(t *testing.T, name string, before, after []order) (why.Explanation, error) {
+func ask(t *testing.T, name string, before, after []order, edits ...func(*why.Question)) (why.Explanation, error) {
 	t.Helper()
 	rows, start := factstest.Rows{}, factstest.Start.UnixMilli()
 	for w, orders := range [][]order{before, after} {
@@ -58,8 +58,12 @@ func ask(t *testing.T, name string, before, after []order) (why.Explanation, err
 		t.Fatal(err)
 	}
 	figure, _ := figures.Lookup(set, name)
-	return why.Explain(t.Context(), r, why.Question{Figure: figure, Zone: time.UTC,
-		Before: facts.Period{From: start, To: start + week}, After: facts.Period{From: start + week, To: start + 2*week}})
+	q := why.Question{Figure: figure, Zone: time.UTC, Before: facts.Period{From: start, To: start + week},
+		After: facts.Period{From: start + week, To: start + 2*week}}
+	for _, edit := range edits {
+		edit(&q)
+	}
+	return why.Explain(t.Context(), r, q)
 }
 
 // orders parses a list such as "100 channel=web 20, 5 channel=app 30 declined": a number, a label and a price.
@@ -109,6 +113,18 @@ func TestExplanations(t *testing.T) {
 				t.Errorf("got %q, parts %q, error %v\nwant %q, parts %q", e.Sentence, parts, err, c.sentence, c.parts)
 			}
 		})
+	}
+}
+
+func TestTheEndOfAnExportIsNoChange(t *testing.T) {
+	imported := func(q *why.Question) { q.ImportEnd = q.After.To }
+	e, err := ask(t, "revenue", orders("50 region=n 10"), orders("1 region=n 10"), imported)
+	if err != nil || !strings.HasPrefix(e.Sentence, "The imported orders end on 2025-01-08") {
+		t.Errorf("got %q, error %v", e.Sentence, err)
+	}
+	e, err = ask(t, "revenue", orders("50 region=n 10"), orders("25 region=n 10"), imported)
+	if err != nil || !strings.HasPrefix(e.Sentence, "Revenue fell by 50.0%") {
+		t.Errorf("with orders until the end: got %q, error %v", e.Sentence, err)
 	}
 }
 

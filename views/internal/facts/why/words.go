@@ -9,6 +9,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
 )
 
 // obstacle says why the periods can't be compared, or returns "". Missing orders would look like a change in the shop.
@@ -26,6 +27,9 @@ func obstacle(extent facts.Extent, q Question) string {
 	case start < extent.KeptSince || start+slack <= extent.First || q.Before.To <= extent.First:
 		return "The stored orders begin on " + since.Format(time.DateOnly) + ", so the earlier period is incomplete. " +
 			"Choose a shorter or later range."
+	}
+	if text := figures.EndsEarly(q.After, extent.Last, q.ImportEnd, q.Zone); text != "" {
+		return text + " Choose an earlier range."
 	}
 	return ""
 }
