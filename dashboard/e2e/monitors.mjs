@@ -5,7 +5,7 @@ import { accessible, close, open, shows, text } from './browser.mjs'
 import { drawn } from './pages.mjs'
 
 export function monitors(at) {
-  test('a monitor is previewed, saved, changed and removed', async () => {
+  test('a monitor is previewed, saved, changed, paused and removed', async () => {
     const { browser, shop } = at()
     const page = await open(browser, shop.url + '/monitors', { author: 'ana' })
     const saved = async () => (await shop.get('/v1/monitors')).monitors.map(m => [m.id, m.limit, m.version])
@@ -17,6 +17,9 @@ export function monitors(at) {
     page.wrong = page.wrong.filter(what => !what.includes('422')) // the refusal above
     await page.fill('[aria-label=Limit]', '900000')
     await shows(page, 'the preview', text('.monitor-preview [role=status]'), /^Wouldn’t have fired in the past/)
+    await page.fill('[aria-label="Quiet from"]', '22:00')
+    await page.fill('[aria-label="Quiet until"]', '07:00')
+    await page.getByLabel('Recovers at').fill('700000')
     await shows(page, 'the hint', text('dialog .monitor-hint'), /^No receiver takes incidents/)
     assert.deepEqual(await accessible(page, 'Alert me'), [], 'axe')
     await page.click('button:has-text("Turn on")')
@@ -29,6 +32,13 @@ export function monitors(at) {
     await page.click('dialog[open] .pri')
     await shows(page, 'the notice', text('.toast > span'), /version 2 is on$/)
     assert.deepEqual(await saved(), [['orders_above', '800000', 2]])
+
+    await page.click('button:has-text("Pause")')
+    await shows(page, 'the notice', text('.toast > span'), /version 3 is paused$/)
+    const [paused] = (await shop.get('/v1/monitors')).monitors
+    assert.deepEqual([paused.paused, paused.quiet_hours, paused.recovery_limit], [true, '22:00-07:00', '700000'])
+    await page.click('button:has-text("Resume")')
+    await shows(page, 'the notice', text('.toast > span'), /version 4 is on$/)
 
     await page.click('button:has-text("Remove")')
     await shows(page, 'the warning', text('.strip.warn b'), 'This monitor was removed.')

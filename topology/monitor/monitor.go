@@ -29,7 +29,8 @@ const (
 
 const (
 	maxTitle        = 120 // characters
-	maxPeriod       = 24 * time.Hour
+	day             = 24 * time.Hour
+	maxPeriod       = 31 * day
 	defaultMinCount = 20
 )
 
@@ -50,6 +51,10 @@ type Monitor struct {
 	For      string   `yaml:"for" json:"for" doc:"the period over which the metric is measured" example:"15m"`
 	MinCount int64    `yaml:"min_count" json:"min_count,omitempty" doc:"ratios and quantiles need this many events"`
 	Severity string   `yaml:"severity" json:"severity"`
+
+	RecoveryLimit string `yaml:"recovery_limit" json:"recovery_limit,omitempty" doc:"replaces limit while it fires"`
+	QuietHours    string `yaml:"quiet_hours" json:"quiet_hours,omitempty" doc:"not tested then" example:"22:00-07:00"`
+	Paused        bool   `yaml:"paused" json:"paused,omitempty"`
 }
 
 // FillDefaults sets the optional fields that are empty.
@@ -92,7 +97,13 @@ func (m *Monitor) Check(def *metric.Metric) error {
 	require(slices.Contains(conditions, m.When), "when", "must be one of %s", strings.Join(conditions, ", "))
 	require(slices.Contains(severities, m.Severity), "severity", "must be one of %s", strings.Join(severities, ", "))
 	require(period >= time.Minute && period <= maxPeriod && period%time.Minute == 0, "for",
-		"must be whole minutes from 1m to 24h, such as 15m")
+		"must be whole minutes from 1m to 31d, such as 15m")
+	require(period <= day || m.IsFixed(), "for", "more than 24h needs a fixed limit; use below or above")
+	quiet, err := parseQuietHours(m.QuietHours)
+	require(err == nil, "quiet_hours", "%v", err)
+	require(period >= day || period < day-quiet.length(), "quiet_hours",
+		"leaves no time for a period of %s; shorten one of them", m.For)
+	require(m.RecoveryLimit == "" || m.IsFixed(), "recovery_limit", "needs a fixed limit; use below or above")
 	require(m.MinCount >= 0, "min_count", "must not be negative")
 	require(m.Limit == "" || m.When != BelowNormal && m.When != AboveNormal, "limit",
 		"%s has no limit; remove it, or use below or above", m.When)
@@ -106,29 +117,61 @@ func (m *Monitor) Check(def *metric.Metric) error {
 	} else {
 		require(m.Quantile == 0, "quantile", "%s has no quantiles; remove this field", def.Name)
 	}
-	step := Step(def)
-	require(period%step == 0, "for", "must be a multiple of %s, the shortest window of %s", window.FormatSpan(step),
-		def.Name)
+	step := m.StepOf(def)
+	require(step != 0, "for", "%s keeps no window for that long; shorten it, or raise the metric's keep", def.Name)
+	require(step == 0 || period%step == 0, "for", "must be a multiple of %s, the shortest window of %s for such a period",
+		window.FormatSpan(step), def.Name)
 	if m.IsFixed() {
-		_, err := m.Threshold(def)
+		limit, err := m.Threshold(def)
 		require(err == nil, "limit", "%v", err)
+		if err == nil {
+			recovery, err := m.RecoveryThreshold(def)
+			require(err == nil, "recovery_limit", "%v", err)
+			require(err != nil || recovery == limit || m.IsBelow() == (recovery > limit), "recovery_limit",
+				"must not be %s the limit", m.When)
+		}
 	}
 	return errors.Join(errs...)
 }
 
+// IsLong reports whether the monitor's period is more than a day.
+func (m *Monitor) IsLong() bool { return m.Period() > day }
+
+// StepOf returns the time between the monitor's tests. A long period needs windows that are kept for all of it, and is
+// tested at most hourly. The result is 0 if the metric has no such windows.
+func (m *Monitor) StepOf(def *metric.Metric) time.Duration {
+	if !m.IsLong() {
+		return Step(def)
+	}
+	if step := shortestWindow(def, m.Period()); step != 0 {
+		return max(step, time.Hour)
+	}
+	return 0
+}
+
 // Step returns the length of a metric's shortest window that can be added up, but at least a minute.
-func Step(def *metric.Metric) (step time.Duration) {
+func Step(def *metric.Metric) (step time.Duration) { return max(shortestWindow(def, 0), time.Minute) }
+
+// shortestWindow returns the length of the shortest window that can be added up and is kept for longer than a period.
+func shortestWindow(def *metric.Metric, period time.Duration) (size time.Duration) {
 	for _, w := range def.Windows {
-		if w.Fixed() && w.Size == w.Advance && (step == 0 || w.Size < step) {
-			step = w.Size
+		if w.Fixed() && w.Size == w.Advance && w.Retention > period && (size == 0 || w.Size < size) {
+			size = w.Size
 		}
 	}
-	return max(step, time.Minute)
+	return size
 }
 
 // Threshold returns the fixed limit in the metric's unit, except that money is in major units.
-func (m *Monitor) Threshold(def *metric.Metric) (float64, error) {
-	text, isPercent := strings.CutSuffix(m.Limit, "%")
+func (m *Monitor) Threshold(def *metric.Metric) (float64, error) { return parseLimit(m.Limit, def) }
+
+// RecoveryThreshold is like Threshold, for a monitor that is already firing.
+func (m *Monitor) RecoveryThreshold(def *metric.Metric) (float64, error) {
+	return parseLimit(cmp.Or(m.RecoveryLimit, m.Limit), def)
+}
+
+func parseLimit(limit string, def *metric.Metric) (float64, error) {
+	text, isPercent := strings.CutSuffix(limit, "%")
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	valid := err == nil && !math.IsNaN(n) && math.Abs(n) < 1e15
 	switch def.Unit {
@@ -140,7 +183,7 @@ func (m *Monitor) Threshold(def *metric.Metric) (float64, error) {
 			return 0, fmt.Errorf("%s is a ratio; write a percentage such as 90%%", def.Name)
 		}
 	case "seconds":
-		if d, err := window.ParseSpan(m.Limit); err == nil {
+		if d, err := window.ParseSpan(limit); err == nil {
 			return d.Seconds(), nil
 		}
 		if !valid || isPercent {

@@ -37,24 +37,30 @@ type result struct {
 	Until time.Time
 
 	hasValue bool
+	isQuiet  bool // the preview shows the value, but makes no test
 	normal   *normal.Range
 	missing  []string // currencies that were left out
+	decisive float64  // the fixed limit that the value was compared with
 	pending  float64  // the share of the final value that usually arrives later
 }
 
 // Evaluate tests a monitor on the period that ends at the watermark at. If the monitor is already firing, it keeps
-// firing until its condition has been false for 15 minutes. An error means that the monitor can't be evaluated, for
-// example because its metric was removed.
+// firing until its condition has been false for 15 minutes. In its quiet hours, the reading isn't known. An error
+// means that the monitor can't be evaluated, for example because its metric was removed.
 func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (incidents.Reading, error) {
 	t, err := newTest(&m, src, at)
 	if err != nil {
 		return incidents.Reading{}, err
 	}
-	step := monitor.Step(t.def)
+	step := m.StepOf(t.def)
 	if t.wait > predictable { // the minutes may have expired by then
 		step = max(step, time.Hour)
 	}
 	end, length := at.Add(-t.wait).Truncate(step), roundUp(m.Period(), step)
+	if t.isQuiet(at, length) {
+		return incidents.Reading{}, nil
+	}
+	t.isFiring = firing
 	r, err := t.run(end, length)
 	if err != nil || !r.Known {
 		return incidents.Reading{}, err
@@ -64,6 +70,9 @@ func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (inciden
 		r.Known = r.Firing
 	}
 	for back := step; firing && !r.Firing && err == nil && back < calm; back += step {
+		if t.isQuiet(at.Add(-back), length) {
+			break
+		}
 		var earlier result
 		if earlier, err = t.run(end.Add(-back), length); earlier.Firing {
 			r = earlier // the incident keeps the figures that met the condition
@@ -82,7 +91,9 @@ type test struct {
 	params   url.Values
 	currency string           // empty unless the metric involves money
 	limit    float64          // for a fixed limit
+	recovery float64          // likewise; it replaces the limit if isFiring is set
 	baseline *normal.Baseline // otherwise
+	isFiring bool
 
 	toStage, toAnswer delays        // see pending.go
 	wait              time.Duration // after a period, until it can be tested
@@ -114,10 +125,27 @@ func newTest(m *monitor.Monitor, src Source, now time.Time) (*test, error) {
 		t.baseline, err = src.Ranges.Baseline(src.Metrics, m.Metric, t.params, now)
 		return t, err
 	}
-	if t.limit, err = m.Threshold(t.def); t.def.Unit == metric.Money {
-		t.limit, _ = strconv.ParseFloat(fmt.Sprintf("%fe%d", t.limit, t.exponent()), 64) // 19.99 × 100 isn't 1999
+	limit, _ := m.Threshold(t.def) // Check has parsed both
+	recovery, _ := m.RecoveryThreshold(t.def)
+	t.limit, t.recovery = t.inUnit(limit), t.inUnit(recovery)
+	return t, nil
+}
+
+// inUnit converts a limit to the metric's unit.
+func (t *test) inUnit(limit float64) float64 {
+	if t.def.Unit == metric.Money {
+		limit, _ = strconv.ParseFloat(fmt.Sprintf("%fe%d", limit, t.exponent()), 64) // 19.99 × 100 isn't 1999
 	}
-	return t, err
+	return limit
+}
+
+// isQuiet reports whether the test at a time is left out. A test that waits has an older period, so only its own time
+// counts.
+func (t *test) isQuiet(at time.Time, length time.Duration) bool {
+	if t.wait > 0 {
+		length = 0
+	}
+	return t.m.IsQuiet(at.In(t.Catalogue.Shop.Location()), length)
 }
 
 func (t *test) exponent() int {
@@ -192,11 +220,14 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 	}
 	p.Start, p.End = r.Since, r.Until
 	if t.m.IsFixed() {
-		if t.def.Kind == metric.Count || t.def.Kind == metric.Sum {
-			r.Limit *= float64(length) / float64(t.m.Period())
+		if r.decisive = t.limit; t.isFiring {
+			r.decisive = t.recovery
 		}
-		isEqual := math.Abs(r.Value-r.Limit) < 1e-12 // 7 of 100 isn't below 7%, whatever the rounding
-		r.Known, r.Firing = true, !isEqual && t.m.IsBelow() == (r.Value < r.Limit)
+		if scale := float64(length) / float64(t.m.Period()); t.def.Kind == metric.Count || t.def.Kind == metric.Sum {
+			r.Limit, r.decisive = r.Limit*scale, r.decisive*scale
+		}
+		isEqual := math.Abs(r.Value-r.decisive) < 1e-12 // 7 of 100 isn't below 7%, whatever the rounding
+		r.Known, r.Firing = true, !isEqual && t.m.IsBelow() == (r.Value < r.decisive)
 	} else if v, ok := t.baseline.Judge(t.labels(), p); ok {
 		r.Known, r.Firing, r.Limit, r.normal = true, t.firesOn(v), v.Normal.Mid, &v.Normal
 	}

@@ -72,11 +72,12 @@ func Decode(r rulebook.Rule) (monitor.Monitor, error) {
 	return m, err
 }
 
-// Active returns the monitors of a revision that fit the current metrics, ready for the checks for incidents.
+// Active returns the monitors of a revision that fit the current metrics and aren't paused, ready for the checks for
+// incidents.
 func Active(book rulebook.Book, catalogue *query.Catalogue, ranges *normal.Ranges) (all []incidents.Monitor) {
 	for _, r := range book.Document.Entries {
 		m, err := Decode(r)
-		if err != nil || Check(catalogue, &m) != nil {
+		if err != nil || m.Paused || Check(catalogue, &m) != nil {
 			continue
 		}
 		all = append(all, incidents.Monitor{ID: m.ID, Title: m.Title, Severity: m.Severity, Metric: m.Metric,

@@ -174,7 +174,7 @@ func (t *test) allowForPending(r *result, p query.Point) (err error) {
 		r.Firing = t.baseline.IsBelowSoFar(t.labels(), p, share, doubt)
 		return nil
 	}
-	arrived, needed := r.Value, r.Limit
+	arrived, needed := r.Value, r.decisive
 	if !t.isCount() {
 		arrived, needed = arrived*float64(p.Count), needed*float64(p.Count)
 	}

@@ -58,12 +58,18 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 	}
 	grain, kept := t.grain()
 	over := roundUp(m.Period(), grain)
-	every := roundUp(over/4, grain)
+	every, reach := roundUp(min(over/4, 24*time.Hour), grain), previewOver
+	if m.IsLong() { // or the first period would take up all of the preview
+		reach += over
+	}
 	if over >= time.Hour { // whole rows are much cheaper to read than their parts
 		every = roundUp(every, time.Hour)
 	}
+	if m.QuietHours != "" { // or all tests might fall into them
+		every = min(every, roundUp(time.Hour, grain))
+	}
 	to := at.Add(-t.wait).Truncate(max(grain, min(every, time.Hour))).UTC()
-	from, err := t.firstEvent(to.Add(-min(previewOver, kept-grain).Truncate(every)), to, every)
+	from, err := t.firstEvent(to.Add(-min(reach, kept-grain).Truncate(every)), to, every)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +77,7 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		Unit: t.def.Unit, Currency: t.currency, Exponent: t.exponent(),
 		Missing: []string{}, Fired: []FiringPeriod{}, Points: []TestedValue{}}
 	for end := from.Add(roundUp(over, every)); !end.After(to); end = end.Add(every) {
+		t.isFiring = out.isFiring()
 		r, err := t.run(end, over)
 		if _, notKept := query.IsParam(err); notKept {
 			err = nil
@@ -78,6 +85,7 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
+		r.isQuiet = t.isQuiet(end.Add(t.wait), over)
 		out.add(r, every)
 		if m.IsFixed() && r.Known {
 			out.Limit = &r.Limit
@@ -100,17 +108,23 @@ func (p *MonitorPreview) add(r result, every time.Duration) {
 	p.Missing = append(p.Missing, r.missing...)
 	slices.Sort(p.Missing)
 	p.Missing = slices.Compact(p.Missing)
+	if r.isQuiet {
+		return
+	}
 	if !r.Known {
 		p.Untested++
 		return
 	}
 	p.Tests++
-	last := len(p.Fired) - 1
-	if firing := last >= 0 && p.Fired[last].To == nil; r.Firing && !firing {
+	if firing := p.isFiring(); r.Firing && !firing {
 		p.Fired = append(p.Fired, FiringPeriod{From: r.Since})
 	} else if !r.Firing && firing {
-		p.Fired[last].To = &r.Until
+		p.Fired[len(p.Fired)-1].To = &r.Until
 	}
+}
+
+func (p *MonitorPreview) isFiring() bool {
+	return len(p.Fired) > 0 && p.Fired[len(p.Fired)-1].To == nil
 }
 
 // grain returns the shortest period that can be read throughout a preview, and for how long such periods are kept.

@@ -27,6 +27,9 @@ func (t *test) summary(r result) string {
 		text += fmt.Sprintf(" Normal is %s to %s.", t.format(r.normal.Low), t.format(r.normal.High))
 	} else {
 		text += fmt.Sprintf(" The limit is %s.", t.format(r.Limit))
+		if t.recovery != t.limit {
+			text += fmt.Sprintf(" It recovers at %s.", t.format(t.recovery))
+		}
 	}
 	if len(r.missing) > 0 {
 		text += " Left out for lack of an exchange rate: " + strings.Join(r.missing, ", ") + "."

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
+import { zoneWord } from '../format.js'
 import { h } from '../html.js'
 import { written } from '../model.js'
 import { tell, who } from '../notice.js'
@@ -21,6 +22,8 @@ export interface Watched {
 type Props = Watched & { onClose: () => void }
 
 const PERIODS = ['5m', '15m', '30m', '1h', '4h', '24h']
+/** These need a fixed limit. */
+const LONG_PERIODS = ['7d', '30d']
 const EXAMPLES: Record<string, string> = { ratio: '90%', seconds: '2h', money: '500.00' }
 const WORSE_IF_HIGH = /fail|refund|dispute|cancel|unanswered|^time_/
 const MAX_TITLE = 120
@@ -54,15 +57,30 @@ function freeId(m: Monitor, taken: { id: string }[]) {
   return id
 }
 
+function TimeOfDay(props: { label: string; value: string; required: boolean; onInput: (value: string) => void }) {
+  const { label, value, required, onInput } = props
+  return (
+    <span class="field">
+      <input type="time" aria-label={label} {...{ value, required }} onInput={e => onInput(e.currentTarget.value)} />
+    </span>
+  )
+}
+
 function Form({ metric, where, quantile, info, onClose }: Props & { info: api.MetricInfo }) {
   const book = useAsk('/v1/monitors')
   const [when, setWhen] = useState(WORSE_IF_HIGH.test(metric) ? 'above_normal' : 'below_normal')
   const [limit, setLimit] = useState('')
+  const [recovery, setRecovery] = useState('')
   const [period, setPeriod] = useState('1h')
+  const [quietFrom, setQuietFrom] = useState('')
+  const [quietTo, setQuietTo] = useState('')
   const [title, setTitle] = useState<string | null>(null)
   const [saving, setSaving] = useState(false)
   const [failure, setFailure] = useState('')
   const fixed = when === 'below' || when === 'above'
+  const periods = fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
+  // Charts show ratios as percentages, so a bare number is one too.
+  const asLimit = (text: string) => (fixed ? text.trim().replace(/^[\d.]+$/, info.unit === 'ratio' ? '$&%' : '$&') : '')
   const monitor: Monitor = {
     metric,
     where: Object.entries(where ?? {}).flatMap(([label, values]) =>
@@ -70,9 +88,10 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
     ),
     quantile: info.kind === 'quantiles' ? (quantile ?? 0.5) : undefined,
     when,
-    // Charts show ratios as percentages, so a bare number is one too.
-    limit: fixed ? limit.trim().replace(/^[\d.]+$/, info.unit === 'ratio' ? '$&%' : '$&') : '',
-    for: period,
+    limit: asLimit(limit),
+    recovery_limit: asLimit(recovery),
+    for: periods.includes(period) ? period : '24h',
+    quiet_hours: quietFrom && quietTo && `${quietFrom}-${quietTo}`,
   }
   const complete = !fixed || monitor.limit !== ''
   const preview = usePreview(complete ? yamlOf(monitor) : '')
@@ -125,12 +144,28 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
           </span>
         )}
         <span>over the past</span>
-        <select class="field" aria-label="Period" value={period} onChange={e => setPeriod(e.currentTarget.value)}>
-          {PERIODS.map(p => (
+        <select class="field" aria-label="Period" value={monitor.for} onChange={e => setPeriod(e.currentTarget.value)}>
+          {periods.map(p => (
             <option value={p}>{spanWord(p)}</option>
           ))}
         </select>
       </div>
+      <div class="monitor-sentence">
+        <span>Quiet hours (optional)</span>
+        <TimeOfDay label="Quiet from" value={quietFrom} required={!!quietTo} onInput={setQuietFrom} />
+        <span>to</span>
+        <TimeOfDay label="Quiet until" value={quietTo} required={!!quietFrom} onInput={setQuietTo} />
+        <span class="muted">{zoneWord()}</span>
+      </div>
+      {fixed && (
+        <label class="monitor-sentence">
+          Recovers at (optional)
+          <span class="field monitor-limit">
+            <input placeholder={limit} value={recovery} onInput={e => setRecovery(e.currentTarget.value)} />
+            {info.unit === 'money' && currency}
+          </span>
+        </label>
+      )}
       {complete ? (
         <Preview of={preview} />
       ) : (

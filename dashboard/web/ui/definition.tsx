@@ -131,9 +131,9 @@ export function useDefinition(of: Subject, id: string, first: string, origin = '
     }
   }
 
-  const put = (comment: string) =>
+  const put = (comment: string, yaml = text) =>
     write((author, etag) =>
-      ask(path(target), { method: 'PUT', headers: { 'If-Match': etag }, body: { yaml: text, author, comment } }),
+      ask(path(target), { method: 'PUT', headers: { 'If-Match': etag }, body: { yaml, author, comment } }),
     )
   const remove = (comment: string) =>
     write((author, etag) =>

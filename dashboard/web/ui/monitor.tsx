@@ -9,7 +9,10 @@ import { sentenceOf } from '../parts.js'
 import { plural, sentence } from '../say.js'
 import { BandChart } from './band.js'
 
-export type Monitor = Pick<api.CurrentMonitor, 'metric' | 'where' | 'quantile' | 'when' | 'limit' | 'for'>
+export type Monitor = Pick<
+  api.CurrentMonitor,
+  'metric' | 'where' | 'quantile' | 'when' | 'limit' | 'for' | 'recovery_limit' | 'quiet_hours'
+>
 
 export const CONDITIONS: Record<string, string> = {
   below_normal: 'far below normal',
@@ -23,6 +26,8 @@ export const spanWord = (span: string) =>
   span
     .replace(/(\d+)([a-z]+)/g, '$1 $2 ')
     .replace(' m ', ' min ')
+    .replace(/^1 d /, '24 h ')
+    .replace(' d ', ' days ')
     .trim()
 
 /** Names what a monitor watches, such as "Orders (country FR)". */
@@ -115,7 +120,7 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
       {tested && tested.tests > 0 && (
         <p class="muted sm">
           Tested every {spanWord(tested.every)}, each time on the previous {spanWord(tested.over)}. Once on, it’s tested
-          every minute, so it may fire more often.
+          more often, so it may also fire more often.
           {tested.untested > 0 && ` ${plural(tested.untested, 'period')} had too little data.`}
         </p>
       )}
@@ -131,7 +136,7 @@ export const NoReceiver = () => (
   <div class="strip warn monitor-hint">
     <Icon name="warn" size="14" />
     <span>
-      No receiver takes incidents, so they only appear on Today. To be notified in Slack or by webhook, add{' '}
+      No receiver takes incidents, so they only appear on Today. To be notified by email, Slack or webhook, add{' '}
       <code>incidents</code> to a receiver’s <code>events</code> setting.
     </span>
   </div>

@@ -20,7 +20,7 @@ const MONITORS: Subject = {
   key: 'id',
   list: '/v1/monitors',
   page: 'monitors',
-  changed: m => `${m.title}: version ${m.version} is on`,
+  changed: m => `${m.title}: version ${m.version} is ${m.paused ? 'paused' : 'on'}`,
   effect: () => 'takes effect within seconds',
 }
 
@@ -44,6 +44,7 @@ export function Monitors() {
 /** Shows whether a monitor is firing. It shows nothing until the open incidents are known. */
 function Status({ m, open }: { m: api.CurrentMonitor; open?: { state: string; incidents: api.Incident[] } }) {
   if (m.problem) return <Pill of={['warn', 'Broken', 'warn']} />
+  if (m.paused) return <Pill of={['', 'Paused', 'pause']} />
   if (!open) return null
   if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Firing', 'bell']} />
   const checked = open.state !== 'behind' && open.state !== 'no_data'
@@ -80,6 +81,7 @@ function List() {
                       </a>
                       <span class="muted sm block">
                         {m.problem || `${subjectOf(m)} is ${conditionOf(m)} over ${spanWord(m.for)}`}
+                        {!m.problem && m.quiet_hours && `, quiet ${m.quiet_hours.replace('-', ' to ')}`}
                       </span>
                     </td>
                     <td>
@@ -174,6 +176,10 @@ function Incidents({ monitor }: { monitor?: string }) {
   )
 }
 
+/** Returns a monitor's YAML with or without `paused`, and keeps everything else as it was written. */
+const withPause = (yaml: string, paused: boolean) =>
+  yaml.replace(/^paused:.*\n?/m, '').trimEnd() + (paused ? '\npaused: true\n' : '\n')
+
 function One({ id }: { id: string }) {
   const d = useDefinition(MONITORS, id, FIRST)
   const m = d.now as unknown as api.CurrentMonitor | null
@@ -190,9 +196,14 @@ function One({ id }: { id: string }) {
         {m && <Status m={m} open={open.data} />}
         <span class="sp"></span>
         {m && !d.edited && hasRole('analyst') && (
-          <button class="btn" onClick={() => d.remove('')}>
-            Remove
-          </button>
+          <>
+            <button class="btn" onClick={() => d.put('', withPause(d.text, !m.paused))}>
+              {m.paused ? 'Resume' : 'Pause'}
+            </button>
+            <button class="btn" onClick={() => d.remove('')}>
+              Remove
+            </button>
+          </>
         )}
         {hasRole('analyst') && <EditButtons d={d} />}
       </div>
