@@ -207,6 +207,10 @@ func (a *acls) webhooks() {
 			a.Allow(client.GroupACL, n.In(group), client.OpRead)
 			a.Allow(client.TopicACL, n.In(topology.CaseEvents), client.OpRead)
 		}
+		if group := r.DigestsGroup(); group != "" {
+			a.Allow(client.GroupACL, n.In(group), client.OpRead)
+			a.Allow(client.TopicACL, n.In(topology.Digests), client.OpRead)
+		}
 	}
 }
 
@@ -234,6 +238,9 @@ func (a *acls) serve() {
 	a.elected(topology.Incidents, topology.IncidentEvents)
 	if a.NotifiesCases() {
 		a.elected(topology.Cases, topology.CaseEvents)
+	}
+	if a.sendsDigests() {
+		a.elected(topology.Digests, topology.Digests)
 	}
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)

@@ -196,9 +196,9 @@ var keys = []Key{
 		"for shadow"},
 
 	{Path: "webhooks",
-		Help: "webhook receivers for alerts, cases and incidents: [{name, url or url_file, format, events, " +
+		Help: "receivers for alerts, cases, incidents and digests: [{name, url or url_file, format, events, " +
 			"min_severity, rules, secret_file or secret, header_file, tls, timeout, give_up_after, max_attempts, " +
-			"skip_older}]"},
+			"skip_older, from, to, password_file}]"},
 
 	{Path: "verdicts.hold", Help: "weakest verdict that holds an order", OneOf: []string{"review", "block"}},
 	{Path: "verdicts.within", Help: "maximum age of an order that weir holds"},

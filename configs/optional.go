@@ -22,6 +22,9 @@ func (c *Config) OptionalTopics() []client.TopicSpec {
 	if c.NotifiesCases() {
 		topics = append(topics, c.CasesTopic(), c.CaseEventsTopic())
 	}
+	if c.sendsDigests() {
+		topics = append(topics, c.DigestsTopic())
+	}
 	if c.Outcomes.LearnWeekly {
 		topics = append(topics, c.BookTopic(topology.Learning))
 	}

@@ -43,6 +43,8 @@ const (
 
 	Cases      = "weir-cases"       // what webhook receivers were sent about each case, compacted; exists if needed
 	CaseEvents = "weir-case-events" // view server → webhooks: CloudEvents in JSON, key = case id; exists if needed
+
+	Digests = "weir-digests" // view server → webhooks: CloudEvents in JSON by kind, compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.

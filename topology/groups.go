@@ -149,6 +149,7 @@ var otherTopics = []TopicErasure{
 	{Holds, NoPersonalData},      // verdicts, and ids of orders and alerts
 	{Cases, NoPersonalData},      // counts, amounts and ids of alerts
 	{CaseEvents, NoPersonalData}, // the same
+	{Digests, NoPersonalData},    // sums, and titles of incidents
 }
 
 // TopicErasures returns all of weir's own topics, except the intake groups' tables, which have no rows. The steps of

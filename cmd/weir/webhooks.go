@@ -99,7 +99,7 @@ func testWebhook(ctx context.Context, a *app, args []string) error {
 		if body := printable(answer.Body); body != "" {
 			fmt.Fprintln(a.out, body)
 		}
-		failed = failed || answer.Status < 200 || answer.Status >= 300
+		failed = failed || !answer.Accepted()
 	}
 	if failed {
 		return fmt.Errorf("%s did not accept the test alert", args[0])

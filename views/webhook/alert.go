@@ -19,7 +19,8 @@ const (
 // kind is the last word of the event's type: opened, ended, ….
 func kind(e *alert.Event) string { return strings.TrimPrefix(e.Type, typePrefix) }
 
-// parse reads a record of the topic alerts, or of incident or case events. A record that it rejects isn't sent.
+// parse reads a record of the topic alerts, incident events, case events or digests. A record that it rejects isn't
+// sent.
 func parse(value []byte) (*alert.Event, error) {
 	e := new(alert.Event)
 	err := json.Unmarshal(value, e)
@@ -32,6 +33,9 @@ func parse(value []byte) (*alert.Event, error) {
 	}
 	if isCase(e) {
 		return caseEnvelope(value)
+	}
+	if isDigest(e) {
+		return digestEnvelope(value)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("invalid alert event: %w", err)

@@ -15,6 +15,8 @@ type Answer struct {
 	RetryAfter time.Duration // asked for by the receiver; 0: nothing asked
 	Took       time.Duration
 	Body       string // only for Try and Endpoint.Call
+
+	reply *reply // of a mail server, whose Status is an SMTP code
 }
 
 // meaning is what an answer says about the event that was sent.
@@ -37,6 +39,8 @@ func (a Answer) meaning() meaning {
 	switch {
 	case a.Err != nil || a.Status == 0:
 		return again
+	case a.reply != nil:
+		return a.reply.meaning
 	case a.Status >= 200 && a.Status < 300:
 		return taken
 	case a.Status == http.StatusTooManyRequests, a.Status == http.StatusServiceUnavailable && a.RetryAfter > 0:
@@ -51,6 +55,9 @@ func (a Answer) meaning() meaning {
 func (a Answer) String() string {
 	if a.Err != nil {
 		return a.Err.Error()
+	}
+	if a.reply != nil {
+		return a.reply.text
 	}
 	return strings.TrimSpace("status " + strconv.Itoa(a.Status) + " " + http.StatusText(a.Status))
 }

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"weir/topology/alert"
-	"weir/topology/spelling"
 	"weir/views/caseevents"
 )
 
@@ -23,12 +21,7 @@ const (
 
 // CasesGroup returns the consumer group that delivers the receiver's cases, without topics.prefix. It returns "" if the
 // receiver doesn't get cases.
-func (r Receiver) CasesGroup() string {
-	if !slices.Contains(r.Events, eventCases) {
-		return ""
-	}
-	return GroupPrefix + r.Name + casesSuffix
-}
+func (r Receiver) CasesGroup() string { return r.groupFor(casesSuffix, eventCases) }
 
 func isCase(e *alert.Event) bool { return strings.HasPrefix(e.Type, caseevents.TypePrefix) }
 
@@ -78,59 +71,33 @@ func linkToCase(publicURL, id string) string {
 	return strings.TrimRight(publicURL, "/") + "/cases/" + url.PathEscape(id)
 }
 
-// caseHeadings has the start of a Slack message by event type, and for a decision by status.
+// caseHeadings has the start of a notice by event type, and for a decision by status.
 var caseHeadings = map[string]string{
 	caseevents.TypeReopened: "Reopened: ", caseevents.TypeMerged: "Merged: ", caseevents.TypeWithdrawn: "Withdrawn: ",
 	alert.Confirmed: "Confirmed fraud: ", alert.FalsePositive: "Not fraud: ", alert.Closed: "Closed: ",
 }
 
-// slackCase returns the Slack message for a case event.
-func slackCase(raw []byte, link string) ([]byte, error) {
+// caseNotice returns the notice for a case event.
+func caseNotice(raw []byte, link string) (notice, error) {
 	e, err := parseCase(raw)
 	if err != nil {
-		return nil, err
+		return notice{}, err
 	}
 	c := e.Data
-	title := caseHeadings[e.Type] + c.Sentence
-	if e.Type == caseevents.TypeDecided {
-		title = caseHeadings[c.Status] + c.Sentence
+	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID, Link: link}
+	switch e.Type {
+	case caseevents.TypeDecided:
+		n.Title = caseHeadings[c.Status] + c.Sentence
+	case caseevents.TypeWithdrawn:
+		n.Link = ""
 	}
-	var fields []slackText
-	add := func(name, value string) {
-		if value != "" && value != "0" {
-			fields = append(fields, markdown("*"+name+"*\n"+slackSafe(value, slackField)))
-		}
+	stoppable := "Can still be stopped"
+	if c.Held != nil {
+		stoppable = "Not shipped"
 	}
-	add("Severity", strings.TrimSpace(severityMark(c.Severity)+" "+c.Severity))
-	add("At risk", caseMoney(c.AtRisk))
-	if c.Held == nil {
-		add("Can still be stopped", caseMoney(c.Stoppable))
-	} else {
-		add("Not shipped", caseMoney(c.Stoppable))
-		add("Already held", caseMoney(c.Held))
-	}
-	add("Orders", strconv.Itoa(c.Orders))
-	add("Alerts", strconv.Itoa(c.Alerts))
-	add("Rules", strings.Join(c.Rules, ", "))
-	add("Now includes", strings.Join(c.Merged, ", "))
-	foot := "case " + slackSafe(c.ID, slackField)
-	if link != "" && e.Type != caseevents.TypeWithdrawn {
-		foot = "<" + link + "|open in weir> | " + foot
-	}
-	header := plainText(spelling.Shorten(title, slackHeader))
-	return json.Marshal(slackMessage{Text: slackSafe(title, slackSection), Blocks: []slackBlock{
-		{Type: "header", Text: &header}, {Type: "section", Fields: fields},
-		{Type: "context", Elements: []slackText{markdown(foot)}},
-	}})
-}
-
-// caseMoney formats a sum, and says if it leaves out orders.
-func caseMoney(m *alert.Money) string {
-	switch {
-	case m == nil:
-		return ""
-	case m.LeftOut > 0 && !m.Unknown:
-		return fmt.Sprintf("at least %s (orders not counted: %d)", m.Text(), m.LeftOut)
-	}
-	return m.Text()
+	n.add(part{Fields: []field{severityField(c.Severity), {"At risk", moneyText(c.AtRisk)},
+		{stoppable, moneyText(c.Stoppable)}, {"Already held", moneyText(c.Held)}, {"Orders", countText(c.Orders)},
+		{"Alerts", countText(c.Alerts)}, {"Rules", strings.Join(c.Rules, ", ")},
+		{"Now includes", strings.Join(c.Merged, ", ")}}})
+	return n, nil
 }

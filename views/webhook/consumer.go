@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -81,25 +82,30 @@ func New(cfg Config) (*Webhooks, error) {
 		if text := r.Warning(); text != "" {
 			log.Warn(text, "receiver", r.Name)
 		}
-		err := w.add(cfg, r, "", topology.Alerts, all, log)
-		if err == nil && r.IncidentsGroup() != "" {
-			err = w.add(cfg, r, incidentsSuffix, topology.IncidentEvents, all, log)
-		}
-		if err == nil && r.CasesGroup() != "" {
-			err = w.add(cfg, r, casesSuffix, topology.CaseEvents, all, log)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("webhooks: %s: %w", r.Name, err)
+		turns := &turnstile{gap: r.gap()}
+		for _, s := range r.subscriptions() {
+			if err := w.add(cfg, r, s, turns, all, log); err != nil {
+				return nil, fmt.Errorf("webhooks: %s: %w", r.Name, err)
+			}
 		}
 	}
 	return w, nil
 }
 
-// add sets up the delivery of alerts, incidents or cases to a receiver. Each has its own consumer group, so an incident
-// never waits behind a burst of alerts.
-func (w *Webhooks) add(cfg Config, r Receiver, suffix, topic string, all *stats, log *slog.Logger) error {
-	name := r.Name + suffix
-	group := cfg.Names.In(GroupPrefix + name)
+// subscription is a topic that a receiver reads, and its consumer group, both without topics.prefix.
+type subscription struct{ topic, group string }
+
+// subscriptions returns what the receiver reads. Each topic has its own consumer group, so an incident never waits
+// behind a burst of alerts.
+func (r Receiver) subscriptions() []subscription {
+	all := []subscription{{topology.Alerts, GroupPrefix + r.Name}, {topology.IncidentEvents, r.IncidentsGroup()},
+		{topology.CaseEvents, r.CasesGroup()}, {topology.Digests, r.DigestsGroup()}}
+	return slices.DeleteFunc(all, func(s subscription) bool { return s.group == "" })
+}
+
+// add sets up the delivery of one subscription.
+func (w *Webhooks) add(cfg Config, r Receiver, s subscription, turns *turnstile, all *stats, log *slog.Logger) error {
+	name, group, topic := strings.TrimPrefix(s.group, GroupPrefix), cfg.Names.In(s.group), s.topic
 	if r.Format == Alertmanager {
 		m, err := newMirror(cfg, r, all.of(name), log)
 		if err != nil {
@@ -116,8 +122,11 @@ func (w *Webhooks) add(cfg Config, r Receiver, suffix, topic string, all *stats,
 		return err
 	}
 	c := &consumer{cfg: cfg, group: group, topic: cfg.Names.In(topic), courier: newCourier(r, all.of(name), log),
-		close: p.client.CloseIdleConnections}
-	c.courier.post = func(ctx context.Context, e *alert.Event, raw []byte) Answer { return p.post(ctx, e, raw, 0) }
+		turns: turns, close: p.client.CloseIdleConnections}
+	c.courier.post = func(ctx context.Context, e *alert.Event, raw []byte) Answer {
+		c.turns.wait(ctx)
+		return p.post(ctx, e, raw, 0)
+	}
 	c.courier.bury = c.bury
 	w.consumers = append(w.consumers, c)
 	return nil
@@ -151,6 +160,7 @@ type consumer struct {
 	*courier
 	cfg          Config
 	group, topic string
+	turns        *turnstile
 	close        func() // ends idle connections to the receiver
 
 	startedAt time.Time

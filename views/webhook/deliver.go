@@ -142,6 +142,9 @@ func (c *courier) attempt(ctx context.Context, d *delivery) {
 	}
 	switch v {
 	case delivered:
+		if a.reply != nil && a.reply.isPartial {
+			c.log.Warn("email not sent to all recipients", "receiver", c.receiver.Name, "answer", a.String())
+		}
 		c.stats.delivered.Inc()
 		notify(c.roomy)
 	case buried:

@@ -23,13 +23,18 @@
 //	alert.go         the CloudEvent, as far as it is looked into
 //	incident.go      incidents, which a receiver can get beside alerts: their events and bodies
 //	case.go          the same for cases
+//	digest.go        the same for digests
+//	notice.go        messages for people, before they are laid out
 //	format.go        bodies: slack.go, alertmanager.go
+//	email.go         a notice as an email
+//	smtp.go          sends one email
 //	firing.go        what Alertmanagers must hear of; pure
 //	mirror.go        keeps them at that (Kafka, HTTP)
 //	sign.go          secrets and signatures
 //	answer.go        what an answer means: done, again, never
 //	schedule.go      what is sent next, and what may be committed; pure (heads.go: its heap, delivery.go: its parts)
 //	pace.go          how fast; pure
+//	turnstile.go     one pace for all subscriptions of a receiver
 //	position.go      what is committed; pure
 //	deliver.go       sends what the schedule says (clock, goroutines)
 //	http.go          one request

@@ -22,21 +22,30 @@ const typeJSON = "application/json; charset=utf-8"
 func format(f Format, u *url.URL, e *alert.Event, raw []byte, link string, now time.Time) (message, error) {
 	switch f {
 	case Slack:
-		if isIncident(e) {
-			body, err := slackIncident(raw, link)
-			return message{u, typeJSON, body}, err
+		n, err := noticeOf(e, raw, link)
+		if err != nil {
+			return message{}, err
 		}
-		if isCase(e) {
-			body, err := slackCase(raw, link)
-			return message{u, typeJSON, body}, err
-		}
-		body, err := slackBody(e, link)
+		body, err := slackBody(n)
 		return message{u, typeJSON, body}, err
 	case Alertmanager:
 		body, err := sampleBody(e, link, now)
 		return message{alertsOf(u), typeJSON, body}, err
 	}
 	return message{u, alert.ContentType, raw}, nil
+}
+
+// linkOf returns the page for an event of any kind, or "" if the dashboard has no public URL.
+func linkOf(publicURL string, e *alert.Event) string {
+	switch {
+	case isIncident(e):
+		return linkToIncident(publicURL, e.Data.ID)
+	case isCase(e):
+		return linkToCase(publicURL, e.Data.ID)
+	case isDigest(e):
+		return publicURL
+	}
+	return linkTo(publicURL, e.Data.Alert)
 }
 
 // linkTo is the alert's page on the dashboard that people reach at publicURL.

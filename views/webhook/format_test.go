@@ -36,6 +36,13 @@ func formatted(t *testing.T, f Format, address string, e *alert.Event) (message,
 	return m, string(text)
 }
 
+func inSlack(n notice, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
+	}
+	return slackBody(n)
+}
+
 func TestASlackMessageTellsWhatAndWhy(t *testing.T) {
 	e, _ := told(t, "opened", "ip:203.0.113.7", 1)
 	_, text := formatted(t, Slack, "https://hooks.slack.example.com/x", e)

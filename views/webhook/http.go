@@ -37,13 +37,14 @@ type poster struct {
 func newPoster(r Receiver, publicURL string) (*poster, error) {
 	_, addressErr := r.target()
 	_, keysErr := r.keys()
+	_, passwordErr := r.password()
 	transport, err := r.TLS.Transport(&http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&net.Dialer{Timeout: r.Timeout, KeepAlive: 30 * time.Second}).DialContext,
 		TLSHandshakeTimeout: r.Timeout, MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true,
 		ForceAttemptHTTP2: true, MaxConnsPerHost: maxInFlight, MaxIdleConnsPerHost: idleConns, IdleConnTimeout: time.Minute,
 	})
-	if err := errors.Join(addressErr, keysErr, r.authenticate(http.Header{}), err); err != nil {
+	if err := errors.Join(addressErr, keysErr, passwordErr, r.authenticate(http.Header{}), err); err != nil {
 		return nil, err
 	}
 	return &poster{r, publicURL, &http.Client{
@@ -59,6 +60,11 @@ func (p *poster) post(ctx context.Context, e *alert.Event, raw []byte, keep int6
 	ctx, cancel := context.WithTimeout(ctx, p.receiver.Timeout)
 	defer cancel()
 	started := time.Now()
+	if p.receiver.Format == Email {
+		a := p.mail(ctx, e, raw)
+		a.Took = time.Since(started)
+		return a
+	}
 	req, err := p.request(ctx, e, raw, started)
 	if err != nil {
 		return Answer{Err: err}
@@ -106,13 +112,7 @@ func (p *poster) request(ctx context.Context, e *alert.Event, raw []byte, now ti
 	if err != nil {
 		return nil, err
 	}
-	link := linkTo(p.publicURL, e.Data.Alert)
-	if isIncident(e) {
-		link = linkToIncident(p.publicURL, e.Data.ID)
-	} else if isCase(e) {
-		link = linkToCase(p.publicURL, e.Data.ID)
-	}
-	m, err := format(p.receiver.Format, u, e, raw, link, now)
+	m, err := format(p.receiver.Format, u, e, raw, linkOf(p.publicURL, e), now)
 	if err != nil {
 		return nil, err
 	}

@@ -27,12 +27,7 @@ const (
 
 // IncidentsGroup returns the consumer group that delivers the receiver's incidents, without topics.prefix. It returns
 // "" if the receiver doesn't get incidents.
-func (r Receiver) IncidentsGroup() string {
-	if !slices.Contains(r.Events, eventIncidents) {
-		return ""
-	}
-	return GroupPrefix + r.Name + incidentsSuffix
-}
+func (r Receiver) IncidentsGroup() string { return r.groupFor(incidentsSuffix, eventIncidents) }
 
 func isIncident(e *alert.Event) bool { return strings.HasPrefix(e.Type, incidentPrefix) }
 
@@ -62,11 +57,11 @@ func linkToIncident(publicURL, id string) string {
 	return strings.TrimRight(publicURL, "/") + "/?incident=" + url.QueryEscape(id)
 }
 
-// slackIncident returns the Slack message for an incident event.
-func slackIncident(raw []byte, link string) ([]byte, error) {
+// incidentNotice returns the notice for an incident event.
+func incidentNotice(raw []byte, link string) (notice, error) {
 	e, err := parseIncident(raw)
 	if err != nil {
-		return nil, err
+		return notice{}, err
 	}
 	in, title := e.Data, e.Data.Title
 	switch {
@@ -77,18 +72,8 @@ func slackIncident(raw []byte, link string) ([]byte, error) {
 	case e.Type == incidents.TypeReopened:
 		title = "Reopened: " + title
 	}
-	var fields []slackText
-	add := func(name, value string) {
-		fields = append(fields, markdown("*"+name+"*\n"+slackSafe(value, slackField)))
-	}
-	add("Severity", strings.TrimSpace(severityMark(in.Severity)+" "+in.Severity))
-	if in.Lost != nil {
-		lost := "about " + in.Lost.Text()
-		if len(in.Lost.Missing) > 0 {
-			lost += ", not counting " + strings.Join(in.Lost.Missing, ", ")
-		}
-		add("Lost", lost)
-	}
+	fields := []field{severityField(in.Severity), {"Lost", lossText(in.Lost)}}
+	add := func(name, value string) { fields = append(fields, field{name, value}) }
 	if len(in.Errors) > 0 && in.Errors[0].DeclineCode != "" {
 		add("Most frequent error", fmt.Sprintf("%s (%d)", in.Errors[0].DeclineCode, in.Errors[0].Count))
 	}
@@ -98,15 +83,20 @@ func slackIncident(raw []byte, link string) ([]byte, error) {
 	if in.Decision != nil {
 		add("Dismissed by", cmp.Or(in.Decision.Author, "unknown")+" ("+in.Decision.Reason+")")
 	}
-	foot := "incident " + slackSafe(in.ID, slackField)
-	if link != "" {
-		foot = "<" + link + "|open in weir> | " + foot
+	n := notice{Title: title, Foot: "incident " + in.ID, Link: link}
+	n.add(part{Text: in.Summary}, part{Fields: fields})
+	return n, nil
+}
+
+// lossText formats what an incident has cost, or returns "" if that is unknown.
+func lossText(lost *incidents.IncidentLoss) string {
+	switch {
+	case lost == nil:
+		return ""
+	case len(lost.Missing) > 0:
+		return "about " + lost.Text() + ", not counting " + strings.Join(lost.Missing, ", ")
 	}
-	header, summary := plainText(spelling.Shorten(title, slackHeader)), markdown(slackSafe(in.Summary, slackSection))
-	return json.Marshal(slackMessage{Text: slackSafe(title, slackSection), Blocks: []slackBlock{
-		{Type: "header", Text: &header}, {Type: "section", Text: &summary}, {Type: "section", Fields: fields},
-		{Type: "context", Elements: []slackText{markdown(foot)}},
-	}})
+	return "about " + lost.Text()
 }
 
 // prometheusIncident returns an incident as a firing alert. Its slice is an annotation and not a label, because it can

@@ -116,7 +116,7 @@ func TestAnIncidentsTextStaysTextInSlack(t *testing.T) {
 	raw, _ := json.Marshal(incidents.Event{ID: "i-1/1", Type: incidents.TypeResolved, Data: &incidents.Incident{
 		Title: "Title", Summary: text, Marks: []incidents.Mark{{Text: text}},
 		Errors: []incidents.IncidentError{{DeclineCode: text}}, Decision: &incidents.IncidentDecision{Author: text}}})
-	body, err := slackIncident(raw, "")
+	body, err := inSlack(incidentNotice(raw, ""))
 	if err != nil || strings.Contains(string(body), `\u003c`) || strings.Count(string(body), "!channel") != 4 {
 		t.Errorf("got %s (%v), want the text escaped four times", body, err)
 	}

@@ -85,7 +85,7 @@ func (in *installation) run(t *testing.T, reg prometheus.Registerer, receivers .
 	}
 	for _, c := range w.consumers { // the jitter is always near its least: tests do not sit out pauses
 		c.schedule.random = func() float64 { return 0.001 }
-		c.schedule.pace = newPace(0)
+		c.schedule.pace, c.turns.gap = newPace(0), 0
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

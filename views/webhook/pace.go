@@ -32,7 +32,7 @@ func newPace(floor time.Duration) pace {
 
 // gap returns the minimum time between two requests to the receiver.
 func (r Receiver) gap() time.Duration {
-	if r.Format == Slack {
+	if r.Format == Slack || r.Format == Email { // mail providers have similar limits
 		return slackGap
 	}
 	return 0

@@ -25,6 +25,7 @@ const (
 	CloudEvents  Format = "cloudevents" // the event as it is on the topic alerts
 	Slack        Format = "slack"       // a message for an incoming webhook
 	Alertmanager Format = "alertmanager"
+	Email        Format = "email" // sent over SMTP
 )
 
 // Receiver is who is told about which alerts, and where.
@@ -34,7 +35,7 @@ type Receiver struct {
 	URLs        []string      `yaml:"urls"`     // of Alertmanagers, beside URL: each gets every alert
 	URLFile     string        `yaml:"url_file"` // instead of URL, where that is a secret; read at each request
 	Format      Format        `yaml:"format"`
-	Events      []string      `yaml:"events"`       // none: opened
+	Events      []string      `yaml:"events"`       // none: opened; for email, cases and incidents
 	MinSeverity string        `yaml:"min_severity"` // "": low
 	Rules       []string      `yaml:"rules"`        // none: all
 	Secret      Secrets       `yaml:"secret"`
@@ -48,6 +49,11 @@ type Receiver struct {
 	MaxAttempts int `yaml:"max_attempts"`
 	// SkipOlder leaves out changes of alerts whose event time was longer ago when they were written; 0: none.
 	SkipOlder time.Duration `yaml:"skip_older"`
+
+	// These are for the format Email.
+	From         string   `yaml:"from"`
+	To           []string `yaml:"to"`
+	PasswordFile string   `yaml:"password_file"` // for the URL's user; read for each email
 }
 
 // Limits and defaults of receivers.
@@ -69,8 +75,9 @@ const (
 const Hidden = "(set, not shown)"
 
 var (
-	formats    = []Format{CloudEvents, Slack, Alertmanager}
-	kinds      = []string{"opened", "updated", "ended", "withdrawn", "moved", "decided", eventIncidents, eventCases}
+	formats = []Format{CloudEvents, Slack, Alertmanager, Email}
+	kinds   = []string{"opened", "updated", "ended", "withdrawn", "moved", "decided", eventIncidents, eventCases,
+		eventDaily, eventWeekly}
 	severities = []string{"low", "medium", "high", "critical"}
 	validName  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,62}$`)
 )
@@ -79,6 +86,9 @@ var (
 func (r Receiver) Filled() Receiver {
 	if r.Format == "" {
 		r.Format = CloudEvents
+	}
+	if len(r.Events) == 0 && r.Format == Email { // one attack raises more alerts than an inbox should get
+		r.Events = []string{eventCases, eventIncidents}
 	}
 	if len(r.Events) == 0 {
 		r.Events = []string{"opened"}
@@ -95,9 +105,20 @@ func (r Receiver) Filled() Receiver {
 	return r
 }
 
+// groupFor returns the receiver's consumer group with a suffix, or "" if it subscribes to none of the events.
+func (r Receiver) groupFor(suffix string, events ...string) string {
+	if !slices.ContainsFunc(r.Filled().Events, func(e string) bool { return slices.Contains(events, e) }) {
+		return ""
+	}
+	return GroupPrefix + r.Name + suffix
+}
+
 // Wants reports whether the receiver is told about the event, which was written at a time. A severity that is not known
 // counts as the highest.
 func (r Receiver) Wants(e *alert.Event, written time.Time) bool {
+	if isDigest(e) {
+		return slices.Contains(r.Events, digestEvents[e.Type])
+	}
 	if isIncident(e) { // only the severity filters, so that a receiver that gets an opening also gets its resolution
 		return r.IncidentsGroup() != "" && r.isSevere(e.Data.Severity)
 	}
@@ -173,12 +194,13 @@ func (r Receiver) mistakes() []error {
 		if one.URLFile != "" {
 			continue
 		}
-		if _, err := address(one.URL); err != nil {
+		if _, err := r.address(one.URL); err != nil {
 			errs = append(errs, fmt.Errorf("url: %w", err))
 		}
 	}
 	fail(slices.Contains(r.URLs, ""), "urls: contains an empty URL")
-	fail(!slices.Contains(formats, r.Format), "format: %q is not one of cloudevents, slack, alertmanager", r.Format)
+	fail(!slices.Contains(formats, r.Format), "format: %q is not one of cloudevents, slack, alertmanager, email",
+		r.Format)
 	for _, e := range r.Events {
 		fail(!slices.Contains(kinds, e), "events: %q is not one of %s", e, strings.Join(kinds, ", "))
 	}
@@ -205,39 +227,47 @@ func (r Receiver) mistakes() []error {
 		"skip_older: not supported with format alertmanager, which always receives all open alerts; remove it")
 	fail(r.CasesGroup() != "" && r.Format == Alertmanager,
 		"events: cases is not supported with format alertmanager; use cloudevents or slack")
-	return errs
+	fail(r.DigestsGroup() != "" && r.Format == Alertmanager,
+		"events: digests are not supported with format alertmanager; use email, slack or cloudevents")
+	return append(errs, r.emailMistakes()...)
 }
 
 // address parses where a receiver is. Its errors do not repeat it: it may be a secret.
-func address(text string) (*url.URL, error) {
+func (r Receiver) address(text string) (*url.URL, error) {
 	if strings.Contains(text, Hidden) {
 		return nil, fmt.Errorf("contains the placeholder %q; enter the real URL, or use url_file", Hidden)
 	}
 	u, err := url.Parse(text)
+	if r.Format == Email {
+		if err != nil || u.Hostname() == "" || smtpPorts[u.Scheme] == "" || len(u.Path) > 1 || u.RawQuery != "" {
+			return nil, errors.New("is not the URL of a mail server (example: smtp://USER@mail.example.com:587)")
+		}
+		return u, nil
+	}
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, errors.New("is not a valid URL (example: https://desk.example.com/alerts)")
 	}
 	return u, nil
 }
 
-// mayEncrypt reports whether an address begins with https, or may do so because it is in a file.
+// mayEncrypt reports whether an address is encrypted, or may be because it is in a file.
 func (r Receiver) mayEncrypt() bool {
 	return slices.ContainsFunc(r.each(), func(one Receiver) bool {
 		u, err := url.Parse(one.URL)
-		return one.URLFile != "" || err != nil || u.Scheme == "https"
+		return one.URLFile != "" || err != nil || slices.Contains([]string{"https", schemeSTARTTLS, schemeTLS}, u.Scheme)
 	})
 }
 
 // target is where to send now.
 func (r Receiver) target() (*url.URL, error) {
 	if r.URLFile == "" {
-		return address(r.URL)
+		return r.address(r.URL)
 	}
 	text, err := readSmall(r.URLFile)
 	if err != nil {
 		return nil, fmt.Errorf("url_file: %w", err)
 	}
-	u, err := address(strings.TrimSpace(text))
+	u, err := r.address(strings.TrimSpace(text))
 	if err != nil {
 		return nil, fmt.Errorf("url_file: %s %w", r.URLFile, err)
 	}
@@ -368,9 +398,14 @@ func (r Receiver) MarshalJSON() ([]byte, error) {
 		MaxAttempts int      `json:"max_attempts,omitempty"`
 		SkipOlder   string   `json:"skip_older,omitempty"`
 
+		From         string   `json:"from,omitempty"`
+		To           []string `json:"to,omitempty"`
+		PasswordFile string   `json:"password_file,omitempty"`
+
 		TLS client.HTTPS `json:"tls,omitzero"`
 	}{Name: r.Name, URLFile: r.URLFile, Format: r.Format, Events: r.Events, MinSeverity: r.MinSeverity, Rules: r.Rules,
-		SecretFile: r.SecretFile, HeaderFile: r.HeaderFile, TLS: r.TLS, MaxAttempts: r.MaxAttempts}
+		SecretFile: r.SecretFile, HeaderFile: r.HeaderFile, TLS: r.TLS, MaxAttempts: r.MaxAttempts,
+		From: r.From, To: r.To, PasswordFile: r.PasswordFile}
 	if r.URL != "" {
 		shown.URL = r.Shown()
 	}

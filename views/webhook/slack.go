@@ -3,20 +3,16 @@ package webhook
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
-	"slices"
 	"strings"
 
-	"weir/topology/alert"
 	"weir/topology/spelling"
 )
 
 // Limits of Slack: texts in characters, of which these bytes are never more.
 const (
-	slackHeader     = 150
-	slackSection    = 2900
-	slackField      = 1900
-	slackPredicates = 5
+	slackHeader  = 150
+	slackSection = 2900
+	slackField   = 1900
 )
 
 type slackText struct {
@@ -42,84 +38,40 @@ type slackMessage struct {
 	Blocks []slackBlock `json:"blocks"`
 }
 
-// slackBody is a message of blocks, with a plain text for notifications.
-func slackBody(e *alert.Event, link string) ([]byte, error) {
-	a := e.Data
-	title := cmp.Or(a.Title, a.Rule, a.ID)
-	section := func(text string) slackBlock {
-		body := markdown(text)
-		return slackBlock{Type: "section", Text: &body}
+// slackBody lays out a notice in blocks, with a plain text for notifications.
+func slackBody(n notice) ([]byte, error) {
+	header := plainText(spelling.Shorten(n.Title, slackHeader))
+	blocks := []slackBlock{{Type: "header", Text: &header}}
+	for _, p := range n.Parts {
+		blocks = append(blocks, slackPart(p))
 	}
-	header := plainText(spelling.Shorten(title, slackHeader))
-	blocks := []slackBlock{
-		{Type: "header", Text: &header},
-		{Type: "section", Fields: slackFields(e)},
-	}
-	if a.Reason != "" {
-		blocks = append(blocks, section(slackSafe(a.Reason, slackSection)))
-	}
-	if why := slackWhy(a.Explanation); why != "" {
-		blocks = append(blocks, section(why))
-	}
-	foot := fmt.Sprintf("rule %s, %s", slackSafe(a.Rule, slackField), kind(e))
-	if link != "" {
-		foot = "<" + link + "|open in weir> | " + foot
+	foot := slackSafe(n.Foot, slackField)
+	if n.Link != "" {
+		foot = "<" + n.Link + "|open in weir> | " + foot
 	}
 	blocks = append(blocks, slackBlock{Type: "context", Elements: []slackText{markdown(foot)}})
-	return json.Marshal(slackMessage{
-		slackSafe(fmt.Sprintf("%s: %s (%s)", strings.ToUpper(a.Severity), title, a.Entity), slackSection), blocks})
+	return json.Marshal(slackMessage{slackSafe(cmp.Or(n.Subject, n.Title), slackSection), blocks})
 }
 
-func slackFields(e *alert.Event) []slackText {
-	var fields []slackText
-	add := func(name, value string) {
-		if value != "" {
-			fields = append(fields, markdown("*"+name+"*\n"+slackSafe(value, slackField)))
-		}
+func slackPart(p part) slackBlock {
+	block := slackBlock{Type: "section"}
+	for _, f := range p.Fields {
+		block.Fields = append(block.Fields, markdown("*"+f.Name+"*\n"+slackSafe(f.Value, slackField)))
 	}
-	a := e.Data
-	add("Severity", strings.TrimSpace(severityMark(a.Severity)+" "+a.Severity))
-	add("Entity", a.Entity)
-	if a.AtRisk != nil {
-		add("At risk", a.AtRisk.Text())
-	}
-	add("Score", fmt.Sprint(a.Score))
-	add("Hits", fmt.Sprint(a.Hits))
-	add("Status", a.Status)
-	return fields
-}
-
-// severityMark tells a severity by shape: one filled square of four for low, four for critical.
-func severityMark(severity string) string {
-	n := slices.Index(severities, severity) + 1
-	if n == 0 {
-		return ""
-	}
-	return strings.Repeat("■", n) + strings.Repeat("□", len(severities)-n)
-}
-
-// slackWhy lists the first comparisons that held.
-func slackWhy(explanation []alert.Predicate) string {
 	var lines []string
-	for _, p := range explanation {
-		if len(lines) == slackPredicates {
-			break
-		}
-		lines = append(lines, "• "+slackSafe(sentence(p), slackSection/slackPredicates-8))
+	for _, item := range p.Items {
+		lines = append(lines, "• "+slackSafe(item, slackSection/max(len(p.Items), shownPredicates)-8))
 	}
-	return strings.Join(lines, "\n")
-}
-
-// sentence writes a comparison for people: what was asked, and what was seen.
-func sentence(p alert.Predicate) string {
-	text := p.Text
-	if text == "" {
-		text = strings.TrimSpace(p.Feature + " " + p.Operator + " " + p.Threshold)
+	if p.Heading != "" {
+		lines = append(lines, "*"+slackSafe(p.Heading, slackField)+"*")
 	}
-	if p.Observed == "" {
-		return text
+	if p.Text != "" {
+		lines = append(lines, slackSafe(p.Text, slackSection))
 	}
-	return text + ": was " + p.Observed
+	if lines != nil {
+		block.Text = new(markdown(strings.Join(lines, "\n")))
+	}
+	return block
 }
 
 var slackEscape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")

@@ -102,8 +102,8 @@ func (c *Cluster) Save(ctx context.Context, to io.Writer) error {
 	})
 }
 
-// topics returns the existing topics that belong to weir. It skips the topics of alerts and of incident and case
-// events, whose consumers would otherwise see them twice after a restore.
+// topics returns the existing topics that belong to weir. It skips the topics of alerts, digests, and incident
+// and case events, whose consumers would otherwise see them twice after a restore.
 func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	cfg := c.Config
 	specs, err := cfg.TopicSpecs()
@@ -120,7 +120,7 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 		optional = append(optional, cfg.ArchiveTopic())
 	}
 	for _, s := range optional {
-		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() {
+		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() || s == cfg.DigestsTopic() {
 			continue
 		}
 		// Older ACLs may not cover the topic.

@@ -35,7 +35,7 @@ func DeadLetters(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*dead
 		Logger: log}
 	if len(cfg.Webhooks) > 0 {
 		c.Deliver = webhook.NewSender(cfg.Webhooks, cfg.Serve.PublicURL).Send
-		for _, topic := range []string{topology.Alerts, topology.IncidentEvents, topology.CaseEvents} {
+		for _, topic := range []string{topology.Alerts, topology.IncidentEvents, topology.CaseEvents, topology.Digests} {
 			sources[cfg.Names().In(topic)] = func(_, value []byte) error { return webhook.Check(value) }
 		}
 	}

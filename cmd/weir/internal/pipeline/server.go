@@ -252,6 +252,7 @@ func (w *wiring) serveFindings() {
 	incidents := newIncidents(cfg, deps, served)
 	served.Incidents, w.leads = incidents, incidents.Leads
 	w.tasks.Add("incidents", incidents.Run)
+	w.tasks.Add("digests", w.digests())
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
 	monitor.Follow(tables.Derived)

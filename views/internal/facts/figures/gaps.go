@@ -9,8 +9,10 @@ import (
 	"weir/views/internal/facts"
 )
 
+// NoPayments is the warning for a figure of paid orders in a shop that sends no payments.
+const NoPayments = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
+
 const (
-	noPayments   = "weir has received no payments, so it can't tell which orders were paid. GMV shows their value."
 	noShipments  = "weir has received no shipments, so it can't tell which orders are still to be shipped."
 	noBreakdown  = "Gross and net sales include taxes and shipping for orders that don't state them."
 	looseRefund  = "Some refunds are left out, because their order is unknown or was already archived."
@@ -47,7 +49,7 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
 	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && !paid() && none("declined") {
-		r.Warn(noPayments)
+		r.Warn(NoPayments)
 	}
 	if uses("unshipped") && none("dispatched", "delivered") {
 		r.Warn(noShipments)

@@ -10,6 +10,7 @@
 //	risk.go     checks that all routes agree on those orders
 //	holds.go    likewise for the holds webhook
 //	sinks.go    likewise for exports and the lake
+//	digests.go  the steps for daily and weekly digests
 //	learning.go the steps for the weekly search
 //	faults.go   panics in the view server's tasks
 //	shop.go     the shop's orders, attackers and books

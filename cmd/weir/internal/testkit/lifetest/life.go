@@ -53,6 +53,7 @@ type life struct {
 	suspicious []int64  // the times of their events, in milliseconds
 	decided    decision // the latest
 	warehouse  *warehouse
+	owner      *owner
 	lake       string // the Parquet sink's folder
 }
 
@@ -69,10 +70,10 @@ func Play(t *testing.T, file, setup string, command Command) {
 		return
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
-	warehouse := newWarehouse(t)
+	warehouse, owner := newWarehouse(t), newOwner(t)
 	tier.Bubble(t, func(t *testing.T) {
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
-			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, lake: t.TempDir()}
+			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, owner: owner, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
 		for i, line := range strings.Split(string(text), "\n") {

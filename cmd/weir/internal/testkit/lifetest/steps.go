@@ -44,6 +44,9 @@ var steps = map[string]func(l *life, rest string){
 	"an analyst undoes that":          (*life).undo,
 	"weir erases the buyer of":        onOrders((*life).erase),
 
+	"the owner takes digests":   (*life).takeDigests,
+	"the owner has the digests": (*life).expectDigests,
+
 	"the shop sends a history with fraud": (*life).sendLabelledHistory,
 	"weir offers a better rule":           (*life).expectOffer,
 }

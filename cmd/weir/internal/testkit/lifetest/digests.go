@@ -1,0 +1,76 @@
+package lifetest
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// owner receives digests. Like the warehouse, it must be started outside virtual time.
+type owner struct {
+	url     string
+	mu      sync.Mutex
+	digests []digestEvent
+}
+
+type digestEvent struct {
+	ID   string
+	Data struct {
+		From, To time.Time
+		Sales    struct{ Amount struct{ Amount string } }
+		Fraud    *struct{ Matched int }
+	}
+}
+
+func newOwner(t *testing.T) *owner {
+	o := new(owner)
+	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		out.Header().Set("Connection", "close") // virtual time stands still while a socket is open
+		var e digestEvent
+		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
+			t.Errorf("invalid digest: %v", err)
+		}
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.digests = append(o.digests, e)
+	}))
+	t.Cleanup(server.Close)
+	o.url = server.URL
+	return o
+}
+
+func (l *life) takeDigests(string) {
+	l.weir.environ = append(l.weir.environ,
+		fmt.Sprintf("WEIR_WEBHOOKS=[{name: owner, url: %q, events: [daily_digest, weekly_digest]}]", l.owner.url))
+}
+
+// expectDigests verifies the ids of all digests so far, and that the newest agrees with the sales report and the ledger.
+func (l *life) expectDigests(ids string) {
+	l.owner.mu.Lock()
+	all := l.owner.digests
+	l.owner.mu.Unlock()
+	var got []string
+	for _, e := range all {
+		got = append(got, e.ID)
+	}
+	if strings.Join(got, " ") != ids {
+		l.Fatalf("the owner has the digests %v", got)
+	}
+	d := all[len(all)-1].Data
+	days := "?from=" + d.From.Format(time.DateOnly) + "&to=" + d.To.Format(time.DateOnly)
+	var sales struct {
+		Series []struct{ Points []struct{ Value string } }
+	}
+	l.weir.get("/v1/metrics/total_sales"+days+"&source=facts&window=all&convert=true&tz="+l.zone.String(), &sales)
+	var ledger struct{ All struct{ Matched int } }
+	l.weir.get("/v1/ledger"+days, &ledger)
+	if len(sales.Series) != 1 || d.Sales.Amount.Amount != sales.Series[0].Points[0].Value || d.Fraud == nil ||
+		d.Fraud.Matched != ledger.All.Matched {
+		l.Errorf("the digest has %+v and %+v, but the API has %+v and %+v", d.Sales, d.Fraud, sales, ledger)
+	}
+}

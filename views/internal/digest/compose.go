@@ -1,0 +1,174 @@
+package digest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"time"
+
+	"weir/topology/alert"
+	"weir/views/incidents"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
+	"weir/views/internal/facts/why"
+	"weir/views/ledger"
+	"weir/views/query"
+	"weir/views/queue"
+)
+
+const listedIncidents = 10
+
+var (
+	errLoading  = errors.New("the tables are still loading")
+	errNoOrders = errors.New("the shop had no orders yet")
+)
+
+// Sources holds the views that a digest is made from.
+type Sources struct {
+	Catalogue *query.Catalogue
+	Progress  func() query.Progress // of the metrics
+	Facts     func(context.Context) (r *figures.Reader, release func(), err error)
+	Incidents func(incidents.Filter) (*incidents.IncidentList, error)
+	Ledger    *ledger.Service // nil if fraud detection is off
+	Cases     *queue.Service
+}
+
+// hasCounted reports whether the tables have all of a period. A shop that only imports files has no news to report.
+func (s *Sources) hasCounted(p Period, now time.Time) bool {
+	progress := s.Progress()
+	return !progress.Watermark.Time().Before(p.To) && !progress.Meta().Partial && !progress.CatchingUp(now) &&
+		figures.ImportEnd(progress) == 0
+}
+
+// compose returns the digest of a period, and the errors of the sections that it lacks. It returns nil if the period
+// ended before the shop's first order.
+func (s *Sources) compose(ctx context.Context, p Period) (*Digest, error) {
+	d := &Digest{Period: p, TimeZone: p.From.Location().String()}
+	var errs []error
+	for _, section := range []struct {
+		name string
+		add  func(context.Context, *Digest) error
+	}{{"Sales", s.addSales}, {"Incidents", s.addIncidents}, {"Fraud figures", s.addFraud}} {
+		if err := section.add(ctx, d); errors.Is(err, errNoOrders) {
+			return nil, nil
+		} else if err != nil {
+			d.Warnings = append(d.Warnings, section.name+" couldn't be read; see weir's log.")
+			errs = append(errs, fmt.Errorf("%s: %w", section.name, err))
+		}
+	}
+	return d, errors.Join(errs...)
+}
+
+func (s *Sources) addSales(ctx context.Context, d *Digest) error {
+	r, release, err := s.Facts(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	switch extent := r.Source.Extent(); {
+	case extent.Partial:
+		return errLoading
+	case extent.Last == 0 || extent.First >= d.To.UnixMilli():
+		return errNoOrders
+	}
+	sales, err := s.sales(ctx, r, TotalSales, "paid_orders", d.Period)
+	if _, hasGMV := figures.Lookup(s.Catalogue.Set(), GMV); hasGMV && slices.Contains(r.Warnings, figures.NoPayments) {
+		r.Warnings = nil
+		sales, err = s.sales(ctx, r, GMV, "orders", d.Period)
+	}
+	if err == nil {
+		d.Sales, d.Warnings = sales, append(d.Warnings, r.Warnings...)
+	}
+	return err
+}
+
+// sales reads an amount and a count of orders, and explains the amount's change.
+func (s *Sources) sales(ctx context.Context, r *figures.Reader, amount, count string, p Period) (*Sales, error) {
+	money, hasMoney := figures.Lookup(s.Catalogue.Set(), amount)
+	orders, hasOrders := figures.Lookup(s.Catalogue.Set(), count)
+	if !hasMoney || !hasOrders {
+		return nil, fmt.Errorf("the metrics %s and %s must count stored orders", amount, count)
+	}
+	period := func(p Period) facts.Period { return facts.Period{From: p.From.UnixMilli(), To: p.To.UnixMilli()} }
+	e, err := why.Explain(ctx, r, why.Question{Figure: money, After: period(p), Zone: p.From.Location(), Convert: true,
+		Before: period(Period{day(p.From, -7), day(p.To, -7)})})
+	if err != nil {
+		return nil, err
+	}
+	t := orders.Over[0]
+	counted, err := r.Run(ctx, facts.Query{Table: t.Table, Time: t.Time, Period: period(p), Where: t.Where})
+	if err != nil {
+		return nil, err
+	}
+	if e.After == nil || e.Currency == "" {
+		return nil, fmt.Errorf("%s has no value in the base currency", amount)
+	}
+	inMoney := func(minor float64) *alert.Money {
+		return alert.AtRisk(int64(math.Round(minor)), e.Currency, false, 0)
+	}
+	sales := &Sales{Figure: amount, Amount: *inMoney(*e.After), Orders: int64(counted.Groups[0].Values[0])}
+	if e.Before != nil {
+		sales.Before, sales.Why = inMoney(*e.Before), e.Sentence
+	}
+	return sales, nil
+}
+
+func (s *Sources) addIncidents(_ context.Context, d *Digest) error {
+	list, err := s.Incidents(incidents.Filter{Limit: math.MaxInt})
+	if err != nil {
+		return err
+	}
+	d.Incidents = &Incidents{Listed: []Incident{}}
+	zone := d.From.Location()
+	for _, in := range list.Incidents {
+		if in.Monitor != "" { // its Since is the start of the measured period
+			in.Since = in.OpenedAt
+		}
+		if in.Decision != nil || !in.Since.Before(d.To) || in.EndedAt != nil && !in.EndedAt.After(d.From) {
+			continue
+		}
+		if in.EndedAt != nil {
+			in.EndedAt = new(in.EndedAt.In(zone))
+		}
+		if d.Incidents.Total++; d.Incidents.Total <= listedIncidents {
+			d.Incidents.Listed = append(d.Incidents.Listed, Incident{in.ID, in.Title, in.Since.In(zone), in.EndedAt, in.Lost})
+		}
+	}
+	return nil
+}
+
+func (s *Sources) addFraud(ctx context.Context, d *Digest) error {
+	if s.Ledger == nil {
+		return nil
+	}
+	l, err := s.Ledger.Ledger(ctx, d.From.Format(time.DateOnly), d.To.Format(time.DateOnly), "")
+	if err != nil {
+		return err
+	}
+	filter, err := queue.Parse(url.Values{"limit": {"1"}})
+	if err != nil {
+		return err
+	}
+	cases, state, err := s.Cases.Search(ctx, filter)
+	if err != nil {
+		return err
+	}
+	if state.Meta().Partial {
+		return errLoading
+	}
+	all := &l.All
+	d.Fraud = &Fraud{OpenCases: cases.Counts.Open, Matched: all.Matched, Stopped: moneyOf(all.Stopped),
+		Held: moneyOf(all.Held), Blocked: moneyOf(all.Blocked), Flagged: moneyOf(all.Flagged), Missed: moneyOf(all.Missed)}
+	return nil
+}
+
+func moneyOf(s ledger.Sum) *alert.Money {
+	if s.Orders == 0 {
+		return nil
+	}
+	return &alert.Money{Amount: s.Amount, Currency: s.Currency, Exponent: s.Exponent, Unknown: s.Unknown,
+		LeftOut: int64(s.LeftOut)}
+}

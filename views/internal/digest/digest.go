@@ -1,0 +1,119 @@
+// Package digest sums up a shop's day or week: its sales and why they changed, its incidents, and its fraud. One elected
+// view server publishes each digest once, and receivers deliver it.
+//
+// A digest has sums and titles, but names no customer or order, so erasure leaves it alone.
+//
+//	digest.go     the CloudEvent, and when one is due; pure
+//	compose.go    reads its figures from the other views
+//	publisher.go  election and transactions (Kafka)
+package digest
+
+import (
+	"time"
+
+	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/views/incidents"
+)
+
+// The kinds of digest. A kind is the key of its records, the subject of its events, and the end of their type.
+const (
+	Daily  = "daily"
+	Weekly = "weekly"
+
+	TypePrefix = "weir.digest."
+)
+
+// The figures that stand for sales.
+const (
+	TotalSales = "total_sales"
+	GMV        = "gmv" // in a shop that sends no payments
+)
+
+// sendHour is the hour of the shop's day at which the previous period is sent. Late events have arrived by then.
+const sendHour = 7
+
+// Event is a CloudEvent 1.0 in structured JSON. Its id is the kind, a slash, and the period's first day.
+type Event struct {
+	SpecVersion     string    `json:"specversion"`
+	ID              string    `json:"id"`
+	Source          string    `json:"source"`
+	Type            string    `json:"type"`
+	Subject         string    `json:"subject"`
+	Time            time.Time `json:"time"`
+	DataContentType string    `json:"datacontenttype"`
+	Data            *Digest   `json:"data"`
+}
+
+// Digest describes one period. A section that couldn't be read is missing, and a warning says so.
+type Digest struct {
+	Period
+	TimeZone  string     `json:"time_zone"`
+	Sales     *Sales     `json:"sales,omitempty"`
+	Incidents *Incidents `json:"incidents,omitempty"`
+	Fraud     *Fraud     `json:"fraud,omitempty"`
+	Warnings  []string   `json:"warnings,omitempty"`
+}
+
+// Period is a day, or a week from Monday to Sunday, in the shop's time zone.
+type Period struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"` // exclusive
+}
+
+// Sales compares a period with the same days a week earlier, because shops have a weekly rhythm.
+type Sales struct {
+	Figure string       `json:"figure"`
+	Amount alert.Money  `json:"amount"`
+	Before *alert.Money `json:"before,omitempty"`
+	Orders int64        `json:"orders"`
+	Why    string       `json:"why,omitempty"`
+}
+
+// Incidents has the incidents that were open during a period, except those that somebody dismissed.
+type Incidents struct {
+	Total  int        `json:"total"`
+	Listed []Incident `json:"listed"`
+}
+
+// Incident is one line of Incidents.
+type Incident struct {
+	ID      string                  `json:"id"`
+	Title   string                  `json:"title"`
+	Since   time.Time               `json:"since"`
+	EndedAt *time.Time              `json:"ended_at"`
+	Lost    *incidents.IncidentLoss `json:"lost"`
+}
+
+// Fraud has the ledger's figures for the orders of a period. A sum without orders is missing.
+type Fraud struct {
+	OpenCases int          `json:"open_cases"` // when the digest was written
+	Matched   int          `json:"matched"`
+	Stopped   *alert.Money `json:"stopped,omitempty"`
+	Held      *alert.Money `json:"held,omitempty"`
+	Blocked   *alert.Money `json:"blocked,omitempty"`
+	Flagged   *alert.Money `json:"flagged,omitempty"`
+	Missed    *alert.Money `json:"missed,omitempty"`
+}
+
+// latest returns the newest period of a kind that is due at a time.
+func latest(kind string, now time.Time, zone *time.Location) Period {
+	local := now.In(zone)
+	end := day(local, 0)
+	if local.Hour() < sendHour {
+		end = day(end, -1)
+	}
+	if kind == Daily {
+		return Period{day(end, -1), end}
+	}
+	end = day(end, -(int(end.Weekday())+6)%7)
+	return Period{day(end, -7), end}
+}
+
+// day returns the start of the day that is some days after a time, in its zone. Clocks can skip midnight.
+func day(t time.Time, after int) time.Time {
+	date := time.Date(t.Year(), t.Month(), t.Day()+after, 0, 0, 0, 0, time.UTC)
+	return event.StartOfDay(date, t.Location()).In(t.Location())
+}
+
+func idOf(kind string, p Period) string { return kind + "/" + p.From.Format(time.DateOnly) }

@@ -1,0 +1,110 @@
+package digest
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/alert"
+	"weir/topology/client"
+	"weir/topology/retry"
+	"weir/views/election"
+	"weir/views/internal/leader"
+)
+
+const (
+	checkEvery    = time.Minute
+	firstCheck    = 2 * time.Second // checks slow down from here, so that a new receiver soon gets its first digest
+	composeWithin = 5 * time.Minute
+	// patience is how long a digest waits for a section that can't be read, before it is sent without it.
+	patience = time.Hour
+)
+
+// Config says which digests to publish, and where.
+type Config struct {
+	Kafka   client.Config
+	Topic   client.TopicSpec // compacted, so it keeps the newest digest of each kind
+	Kinds   []string
+	Session time.Duration // after which another view server replaces a dead publisher
+	Logger  *slog.Logger
+}
+
+// published has the id of the newest digest of each kind.
+type published map[string]string
+
+func (p published) apply(kind string, value []byte) error {
+	var e struct{ ID string }
+	err := json.Unmarshal(value, &e)
+	p[kind] = e.ID
+	return err
+}
+
+type publisher struct {
+	Config
+	*Sources
+	failingSince map[string]time.Time // by kind
+}
+
+// Run takes part in the election until ctx ends, and publishes the digests that are due while this server is elected.
+// After a downtime, that is only the newest of each kind.
+func Run(ctx context.Context, cfg Config, sources *Sources) error {
+	p := &publisher{cfg, sources, map[string]time.Time{}}
+	loop := leader.Loop[published]{
+		Election: election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "digests", Session: cfg.Session,
+			Logger: cfg.Logger},
+		Topics: []client.TopicSpec{cfg.Topic}, Disabled: "digests aren't sent",
+		New: func() published { return published{} }, Apply: published.apply, Lead: p.lead}
+	return loop.Run(ctx)
+}
+
+func (p *publisher) lead(ctx context.Context, term leader.Term[published]) error {
+	for pauses := (retry.Growing{First: firstCheck, Longest: checkEvery}); retry.Pause(ctx, pauses.Next()); {
+		for _, kind := range p.Kinds {
+			e := p.due(ctx, kind, term.State[kind], time.Now())
+			if e == nil {
+				continue
+			}
+			value, err := json.Marshal(e)
+			if err != nil {
+				return err
+			}
+			err = term.Writer.Commit(ctx, &kgo.Record{Topic: p.Topic.Name, Key: []byte(kind), Value: value,
+				Headers: []kgo.RecordHeader{{Key: "content-type", Value: []byte(alert.ContentType)}}})
+			if err != nil {
+				return err
+			}
+			term.State[kind] = e.ID
+			p.Logger.Info("digest published", "id", e.ID)
+		}
+	}
+	return nil
+}
+
+// due returns the digest to publish after the one with the given id, or nil if there is none yet.
+func (p *publisher) due(ctx context.Context, kind, lastID string, now time.Time) *Event {
+	period := latest(kind, now, p.Catalogue.Shop.Location())
+	id := idOf(kind, period)
+	if id <= lastID || !p.hasCounted(period, now) { // ids sort by date, which a new time zone can set back
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, composeWithin)
+	defer cancel()
+	d, err := p.compose(ctx, period)
+	if err != nil {
+		if p.failingSince[kind].IsZero() {
+			p.failingSince[kind] = now
+		}
+		if now.Sub(p.failingSince[kind]) < patience {
+			return nil
+		}
+		p.Logger.Warn("digest incomplete; sending the rest", "id", id, "error", err)
+	}
+	if delete(p.failingSince, kind); d == nil {
+		return nil
+	}
+	return &Event{SpecVersion: "1.0", ID: id, Source: "weir/" + p.Topic.Name, Type: TypePrefix + kind, Subject: kind,
+		Time: now.UTC(), DataContentType: "application/json", Data: d}
+}

@@ -1,0 +1,120 @@
+package webhook
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"weir/topology/alert"
+	"weir/topology/spelling"
+	"weir/views/internal/digest"
+)
+
+const (
+	// These entries in a receiver's events subscribe it to digests.
+	eventDaily    = "daily_digest"
+	eventWeekly   = "weekly_digest"
+	digestsSuffix = ".digests" // like incidentsSuffix
+)
+
+var digestEvents = map[string]string{digest.TypePrefix + digest.Daily: eventDaily,
+	digest.TypePrefix + digest.Weekly: eventWeekly}
+
+// DigestsGroup returns the consumer group that delivers the receiver's digests, without topics.prefix. It returns "" if
+// the receiver doesn't get digests.
+func (r Receiver) DigestsGroup() string { return r.groupFor(digestsSuffix, eventDaily, eventWeekly) }
+
+// Digests returns the kinds of digest that any of the receivers gets.
+func Digests(receivers []Receiver) (kinds []string) {
+	for _, kind := range []string{digest.Daily, digest.Weekly} {
+		for _, r := range receivers {
+			if r.groupFor(digestsSuffix, digestEvents[digest.TypePrefix+kind]) != "" {
+				kinds = append(kinds, kind)
+				break
+			}
+		}
+	}
+	return kinds
+}
+
+func isDigest(e *alert.Event) bool { return strings.HasPrefix(e.Type, digest.TypePrefix) }
+
+func parseDigest(value []byte) (*digest.Event, error) {
+	e := new(digest.Event)
+	if err := json.Unmarshal(value, e); err != nil {
+		return nil, fmt.Errorf("invalid digest: %w", err)
+	}
+	if !isHeaderValue(e.ID) || e.Data == nil {
+		return nil, errors.New("invalid digest: id or data is missing or invalid")
+	}
+	return e, nil
+}
+
+// digestEnvelope returns the fields of a digest that scheduling needs, in the form of an alert's.
+func digestEnvelope(value []byte) (*alert.Event, error) {
+	e, err := parseDigest(value)
+	if err != nil {
+		return nil, err
+	}
+	return &alert.Event{ID: e.ID, Type: e.Type, Time: e.Time.Format(time.RFC3339),
+		Data: &alert.Data{Alert: &alert.Alert{ID: e.ID}}}, nil
+}
+
+// digestNotice returns the notice for a digest. It links to the sales report of the same period.
+func digestNotice(raw []byte, publicURL string) (notice, error) {
+	e, err := parseDigest(raw)
+	if err != nil {
+		return notice{}, err
+	}
+	d := e.Data
+	n := notice{Title: d.From.Format("Monday, 2 January 2006"), Foot: e.Subject + " digest; times in " + d.TimeZone}
+	if e.Subject == digest.Weekly {
+		n.Title = d.From.Format("Week of 2 January 2006")
+	}
+	if publicURL != "" {
+		days := url.Values{"from": {d.From.Format(time.DateOnly)}, "to": {d.To.Format(time.DateOnly)}}
+		n.Link = strings.TrimRight(publicURL, "/") + "/reports?" + days.Encode()
+	}
+	if s := d.Sales; s != nil {
+		name := map[string]string{digest.TotalSales: "Total sales", digest.GMV: "Ordered"}[s.Figure]
+		n.Subject = fmt.Sprintf("%s: %s from %s", n.Title, s.Amount.Text(), spelling.Count(s.Orders, "order"))
+		n.add(part{Heading: "Sales"}, part{Fields: []field{{name, s.Amount.Text()},
+			{"A week earlier", moneyText(s.Before)}, {"Orders", fmt.Sprint(s.Orders)}}}, part{Text: s.Why})
+	}
+	if d.Incidents != nil {
+		n.add(part{Heading: "Incidents"}, incidentsPart(d.Incidents))
+	}
+	if f := d.Fraud; f != nil {
+		n.add(part{Heading: "Fraud"}, part{Fields: []field{{"Cases that need a decision", fmt.Sprint(f.OpenCases)},
+			{"Orders that matched a rule", fmt.Sprint(f.Matched)}, {"Fraud stopped", moneyText(f.Stopped)},
+			{"On hold", moneyText(f.Held)}, {"Blocked at checkout", moneyText(f.Blocked)},
+			{"Fraud that matched, but went through", moneyText(f.Flagged)}, {"Fraud missed", moneyText(f.Missed)}}})
+	}
+	if len(d.Warnings) > 0 {
+		n.add(part{Heading: "Notes"}, part{Items: d.Warnings})
+	}
+	return n, nil
+}
+
+func incidentsPart(all *digest.Incidents) (p part) {
+	if all.Total == 0 {
+		return part{Text: "None."}
+	}
+	for _, in := range all.Listed {
+		text := in.Title + ": since " + in.Since.Format("2 Jan 15:04") + ", still open"
+		if in.EndedAt != nil {
+			text = in.Title + ": " + in.Since.Format("2 Jan 15:04") + " to " + in.EndedAt.Format("2 Jan 15:04")
+		}
+		if in.Lost != nil {
+			text += ", lost " + lossText(in.Lost)
+		}
+		p.Items = append(p.Items, text)
+	}
+	if more := all.Total - len(all.Listed); more > 0 {
+		p.Items = append(p.Items, fmt.Sprintf("and %d more", more))
+	}
+	return p
+}

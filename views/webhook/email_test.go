@@ -1,0 +1,313 @@
+package webhook
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"encoding/pem"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net"
+	"net/http/httptest"
+	"net/mail"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/emersion/go-sasl"
+	"github.com/emersion/go-smtp"
+
+	"weir/topology/alert"
+	"weir/topology/client"
+	"weir/topology/testkit/tier"
+	"weir/views/incidents"
+	"weir/views/internal/digest"
+)
+
+// mailServer is an SMTP server for the user "ann@shop.example". It has no mailbox "gone", and "full" is over its quota.
+type mailServer struct {
+	received chan envelope
+}
+
+type envelope struct {
+	to          []string
+	data        []byte
+	isEncrypted bool
+}
+
+type mailSession struct {
+	*mailServer
+	envelope
+	conn       *smtp.Conn
+	isLoggedIn bool
+}
+
+const mailPassword = "p@ss w/rd"
+
+func (s *mailSession) AuthMechanisms() []string { return []string{sasl.Plain} }
+
+func (s *mailSession) Auth(string) (sasl.Server, error) {
+	return sasl.NewPlainServer(func(_, user, password string) error {
+		if s.isLoggedIn = user == "ann@shop.example" && password == mailPassword; !s.isLoggedIn {
+			return smtp.ErrAuthFailed
+		}
+		return nil
+	}), nil
+}
+
+func (s *mailSession) Mail(string, *smtp.MailOptions) error {
+	if _, s.isEncrypted = s.conn.TLSConnectionState(); s.isEncrypted && !s.isLoggedIn {
+		return smtp.ErrAuthRequired
+	}
+	return nil
+}
+
+func (s *mailSession) Rcpt(to string, _ *smtp.RcptOptions) error {
+	if code := map[string]int{"gone@shop.example": 550, "full@shop.example": 452}[to]; code != 0 {
+		return &smtp.SMTPError{Code: code, Message: "mailbox unavailable"}
+	}
+	s.to = append(s.to, to)
+	return nil
+}
+
+func (s *mailSession) Data(r io.Reader) (err error) {
+	if s.data, err = io.ReadAll(r); bytes.Contains(s.data, []byte("lottery")) {
+		return &smtp.SMTPError{Code: 554, Message: "spam"}
+	}
+	s.received <- s.envelope
+	return err
+}
+
+func (s *mailSession) Reset()        {}
+func (s *mailSession) Logout() error { return nil }
+
+// startMailServer returns a server for a URL scheme, and a receiver that it accepts.
+func startMailServer(t *testing.T, scheme string) (*mailServer, Receiver) {
+	m := &mailServer{make(chan envelope, 10)}
+	server := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
+		return &mailSession{mailServer: m, conn: c}, nil
+	}))
+	server.ErrorLog = quiet
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := Receiver{Format: Email, URL: scheme + "://" + listener.Addr().String(), From: "Shop <weir@shop.example>",
+		To: []string{"ops@shop.example"}}
+	if scheme != schemeInsecure {
+		issuer := httptest.NewTLSServer(nil)
+		issuer.Close()
+		server.TLSConfig = &tls.Config{Certificates: issuer.TLS.Certificates}
+		authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issuer.Certificate().Raw})
+		r.TLS, r.PasswordFile = client.HTTPS{CAFile: secretFile(t, string(authority))}, secretFile(t, mailPassword+"\n")
+		r.URL = strings.Replace(r.URL, "//", "//ann@shop.example@", 1)
+	}
+	if scheme == schemeTLS {
+		listener = tls.NewListener(listener, server.TLSConfig)
+	}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
+	return m, r
+}
+
+func mailed(t *testing.T, r Receiver, event any) Answer {
+	t.Helper()
+	raw, _ := json.Marshal(event)
+	e, err := parse(raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return posterOf(t, r).post(t.Context(), e, raw, 0)
+}
+
+func incidentOf(title string) incidents.Event {
+	return incidents.Event{ID: "i-1/1", Type: incidents.TypeOpened,
+		Data: &incidents.Incident{ID: "i-1", Title: title, Summary: title, Severity: "high"}}
+}
+
+// open returns an email's header, and its text and HTML.
+func (e envelope) open(t *testing.T) (header mail.Header, text, html string) {
+	t.Helper()
+	m, err := mail.ReadMessage(bytes.NewReader(e.data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, params, _ := mime.ParseMediaType(m.Header.Get("Content-Type"))
+	parts := multipart.NewReader(m.Body, params["boundary"])
+	for _, into := range []*string{&text, &html} {
+		p, err := parts.NextPart()
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, _ := io.ReadAll(p)
+		*into = strings.ReplaceAll(string(body), "\r\n", "\n")
+	}
+	return m.Header, text, html
+}
+
+func TestEmailArrivesByEachScheme(t *testing.T) {
+	for scheme := range smtpPorts {
+		server, r := startMailServer(t, scheme)
+		if a := mailed(t, r, incidentOf("Payments are failing")); !a.Accepted() {
+			t.Fatalf("%s: %s", scheme, a)
+		}
+		got := <-server.received
+		header, text, _ := got.open(t)
+		if got.isEncrypted == (scheme == schemeInsecure) || header.Get("Subject") != "Payments are failing" ||
+			!strings.Contains(text, "Open in weir: https://weir.example.com/?incident=i-1") {
+			t.Errorf("%s: encrypted: %v\n%s", scheme, got.isEncrypted, got.data)
+		}
+		mailed(t, r, incidentOf("Payments are failing"))
+		if again, _, _ := (<-server.received).open(t); again.Get("Message-ID") != header.Get("Message-ID") {
+			t.Errorf("a repeated email has the id %s instead of %s", again.Get("Message-ID"), header.Get("Message-ID"))
+		}
+	}
+}
+
+func TestUsersTextStaysTextInAnEmail(t *testing.T) {
+	server, r := startMailServer(t, schemeInsecure)
+	const title = "Größe <a href=\"x\">&\r\nBcc: other@shop.example\r\n.\r\nQUIT"
+	if a := mailed(t, r, incidentOf(title)); !a.Accepted() {
+		t.Fatal(a)
+	}
+	got := <-server.received
+	header, text, html := got.open(t)
+	subject, _ := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
+	if subject != `Größe <a href="x">& Bcc: other@shop.example . QUIT` || header.Get("Bcc") != "" || len(got.to) != 1 {
+		t.Errorf("the subject is %q, and the email went to %v", subject, got.to)
+	}
+	if !strings.Contains(text, strings.ReplaceAll(title, "\r", "")) || strings.Count(html, "<a ") != 1 ||
+		!strings.Contains(html, "Größe &lt;a href") {
+		t.Errorf("got\n%s\n%s", text, html)
+	}
+}
+
+func TestWhatAMailServersRepliesMean(t *testing.T) {
+	server, good := startMailServer(t, schemeSTARTTLS)
+	_, unencrypted := startMailServer(t, schemeInsecure)
+	to := func(addresses string) func(*Receiver) {
+		return func(r *Receiver) { r.To = strings.Fields(addresses) }
+	}
+	for _, c := range []struct {
+		change func(*Receiver)
+		title  string
+		want   meaning
+		text   string
+	}{
+		{to("gone@shop.example ops@shop.example"), "", taken, "refused recipient <gone@shop.example>: 550"},
+		{to("ops@shop.example full@shop.example"), "", again, "452"},
+		{to("gone@shop.example"), "", again, "550"},
+		{func(*Receiver) {}, "lottery", refused, "554"},
+		{func(r *Receiver) { r.PasswordFile = secretFile(t, "wrong") }, "", again, "535"},
+		{func(r *Receiver) { r.TLS = client.HTTPS{} }, "", again, "certificate"},
+		{func(r *Receiver) { r.URL = strings.Replace(unencrypted.URL, "+insecure://", "://ann@", 1) }, "", again,
+			"offers no STARTTLS"},
+	} {
+		r := good
+		c.change(&r)
+		if a := mailed(t, r, incidentOf(c.title)); a.meaning() != c.want || !strings.Contains(a.String(), c.text) {
+			t.Errorf("%+v: got %d, %s; want %d, %s", r, a.meaning(), a, c.want, c.text)
+		}
+	}
+	if n := len(server.received); n != 1 {
+		t.Errorf("%d emails arrived, want only the first", n)
+	}
+}
+
+func TestASilentMailServerIsLeftAfterTheTimeout(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	r := Receiver{Format: Email, URL: "smtp://" + listener.Addr().String(), From: "a@shop.example",
+		To: []string{"b@shop.example"}, Timeout: 100 * time.Millisecond}
+	if a := mailed(t, r, incidentOf("")); a.String() != "no response within 100ms" {
+		t.Errorf("got %s", a)
+	}
+}
+
+func TestMistakesInEmailReceivers(t *testing.T) {
+	good := Receiver{Name: "ops", Format: Email, URL: "smtp://ann:hush@mail.example", From: "a@shop.example",
+		To: []string{"Ops <b@shop.example>"}}
+	shown, _ := json.Marshal(good)
+	if err := Validate([]Receiver{good}); err != nil || good.CasesGroup() == "" || good.IncidentsGroup() == "" ||
+		bytes.Contains(shown, []byte("hush")) {
+		t.Errorf("got %v for %s", err, shown)
+	}
+	for want, change := range map[string]func(*Receiver){
+		"not the URL of a mail server": func(r *Receiver) { r.URL = "https://mail.example" },
+		`from: "" is not an email`:     func(r *Receiver) { r.From = "" },
+		"is not an email address":      func(r *Receiver) { r.To = []string{"b@shop.example\r\nBcc: c@shop.example"} },
+		"to: list 1 to 50":             func(r *Receiver) { r.To = nil },
+		"the url needs a user":         func(r *Receiver) { r.URL, r.PasswordFile = "smtp://mail.example", "file" },
+		"use password_file":            func(r *Receiver) { r.SecretFile = "file" },
+		"require format email":         func(r *Receiver) { r.Format = "" },
+	} {
+		r := good
+		change(&r)
+		if err := Validate([]Receiver{r}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestADigestByEmail(t *testing.T) {
+	server, r := startMailServer(t, schemeInsecure)
+	euros := func(cents int64) *alert.Money { return alert.AtRisk(cents, "EUR", false, 0) }
+	from := time.Date(2026, 3, 10, 0, 0, 0, 0, time.FixedZone("", 3600))
+	mailed(t, r, digest.Event{ID: "daily/2026-03-10", Type: digest.TypePrefix + digest.Daily, Subject: digest.Daily,
+		Data: &digest.Digest{Period: digest.Period{From: from, To: from.AddDate(0, 0, 1)}, TimeZone: "Europe/Berlin",
+			Sales: &digest.Sales{Figure: digest.TotalSales, Amount: *euros(300000), Before: euros(400000), Orders: 300,
+				Why: "Total sales fell by 25.0%."},
+			Incidents: &digest.Incidents{Total: 2, Listed: []digest.Incident{{Title: "App orders have stopped",
+				Since: from.Add(9 * time.Hour), Lost: &incidents.IncidentLoss{Money: *euros(100000)}}}},
+			Fraud: &digest.Fraud{OpenCases: 1, Matched: 8, Held: euros(87158)}}})
+	header, text, _ := (<-server.received).open(t)
+	const want = `Tuesday, 10 March 2026
+
+== Sales ==
+
+Total sales: 3000.00 EUR
+A week earlier: 4000.00 EUR
+Orders: 300
+
+Total sales fell by 25.0%.
+
+== Incidents ==
+
+- App orders have stopped: since 10 Mar 09:00, still open, lost about 1000.00 EUR
+- and 1 more
+
+== Fraud ==
+
+Cases that need a decision: 1
+Orders that matched a rule: 8
+On hold: 871.58 EUR
+
+Open in weir: https://weir.example.com/reports?from=2026-03-10&to=2026-03-11
+daily digest; times in Europe/Berlin
+`
+	if subject := header.Get("Subject"); text != want || subject != "Tuesday, 10 March 2026: 3000.00 EUR from 300 orders" {
+		t.Errorf("got %s\n%s", subject, text)
+	}
+}
+
+func TestSubscriptionsOfOneReceiverTakeTurns(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		turns, began := &turnstile{gap: slackGap}, time.Now()
+		var subscriptions sync.WaitGroup
+		for range 3 {
+			subscriptions.Go(func() {
+				for range 5 {
+					turns.wait(t.Context())
+				}
+			})
+		}
+		if subscriptions.Wait(); time.Since(began) != 14*slackGap {
+			t.Errorf("15 requests took %v", time.Since(began))
+		}
+	})
+}
