@@ -329,6 +329,9 @@ func (h *history) export(dir string) (samples [len(facts.Tables)][][]facts.Cell)
 	}
 	for _, rows := range []map[string]*table.Order{h.live, h.archive} {
 		for i, id := range slices.Sorted(maps.Keys(rows)) {
+			if repeatsTheEnd(rows[id], h.archive[id]) {
+				continue
+			}
 			for _, f := range h.schema.Of(id, rows[id]) {
 				for t, rows := range f.Rows {
 					if must(0, files[t].WriteAll(records(h.schema.Columns[t], rows))); i%10 == 0 {
@@ -339,6 +342,16 @@ func (h *history) export(dir string) (samples [len(facts.Tables)][][]facts.Cell)
 		}
 	}
 	return samples
+}
+
+// repeatsTheEnd reports whether a row without its order ends with the last event of an archived order. The generated
+// shop sends some events twice, and the second copy may arrive after the order has expired.
+func repeatsTheEnd(row, archived *table.Order) bool {
+	if row.Created || len(row.Entries) == 0 || len(archived.GetEntries()) < len(row.Entries) {
+		return false
+	}
+	a, b := row.Entries[len(row.Entries)-1], archived.Entries[len(archived.Entries)-1]
+	return a.AtMs == b.AtMs && a.Type == b.Type && a.AmountMinor == b.AmountMinor
 }
 
 func records(columns []facts.Column, rows [][]facts.Cell) (out [][]string) {
