@@ -45,6 +45,7 @@ type Facts struct {
 	rebuilds    atomic.Int64
 	// lacksArchive is set while the store may have deleted expired orders without having their archived copies.
 	lacksArchive atomic.Bool
+	closedGaps   atomic.Int64 // counts up just before lacksArchive is cleared
 }
 
 // factsProgress is what the feed last reported. It is never modified.
@@ -113,8 +114,9 @@ func (f *Facts) Peek() (*store.Snapshot, error) {
 // takes too long, the snapshot is partial.
 func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
 	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag, true)
+	gaps := f.closedGaps.Load()
 	snap, err := f.Peek()
-	if err == nil && (!isCurrent || f.lacksArchive.Load()) {
+	if err == nil && (!isCurrent || f.lacksArchive.Load() || f.closedGaps.Load() != gaps) {
 		snap.Partial = true
 	}
 	return snap, err

@@ -353,6 +353,9 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	if err != nil {
 		return err
 	}
+	if !lacksArchive && f.lacksArchive.Load() {
+		f.closedGaps.Add(1) // a snapshot from just before still lacks the copies
+	}
 	f.lacksArchive.Store(lacksArchive)
 	wasComplete := f.isComplete
 	if isCaughtUp {
