@@ -33,11 +33,11 @@ export function monitors(at) {
     await shows(page, 'the notice', text('.toast > span'), /version 2 is on$/)
     assert.deepEqual(await saved(), [['orders_above', '800000', 2]])
 
-    await page.click('button:has-text("Pause")')
+    await page.click('button:has-text("Pause monitor")')
     await shows(page, 'the notice', text('.toast > span'), /version 3 is paused$/)
     const [paused] = (await shop.get('/v1/monitors')).monitors
     assert.deepEqual([paused.paused, paused.quiet_hours, paused.recovery_limit], [true, '22:00-07:00', '700000'])
-    await page.click('button:has-text("Resume")')
+    await page.click('button:has-text("Resume monitor")')
     await shows(page, 'the notice', text('.toast > span'), /version 4 is on$/)
 
     await page.click('button:has-text("Remove")')

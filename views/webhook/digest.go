@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
@@ -75,13 +74,13 @@ func digestNotice(raw []byte, publicURL string) (notice, error) {
 		n.Title = d.From.Format("Week of 2 January 2006")
 	}
 	if publicURL != "" {
-		days := url.Values{"from": {d.From.Format(time.DateOnly)}, "to": {d.To.Format(time.DateOnly)}}
-		n.Link = strings.TrimRight(publicURL, "/") + "/reports?" + days.Encode()
+		n.Link = fmt.Sprintf("%s/reports?from=%s&to=%s", strings.TrimRight(publicURL, "/"),
+			d.From.UTC().Format(time.RFC3339), d.To.UTC().Format(time.RFC3339)) // the page reads dates in UTC
 	}
 	if s := d.Sales; s != nil {
 		name := map[string]string{digest.TotalSales: "Total sales", digest.GMV: "Ordered"}[s.Figure]
-		n.Subject = fmt.Sprintf("%s: %s from %s", n.Title, s.Amount.Text(), spelling.Count(s.Orders, "order"))
-		n.add(part{Heading: "Sales"}, part{Fields: []field{{name, s.Amount.Text()},
+		n.Subject = fmt.Sprintf("%s: %s, %s", n.Title, spelling.Count(s.Orders, "order"), moneyText(&s.Amount))
+		n.add(part{Heading: "Sales"}, part{Fields: []field{{name, moneyText(&s.Amount)},
 			{"A week earlier", moneyText(s.Before)}, {"Orders", fmt.Sprint(s.Orders)}}}, part{Text: s.Why})
 	}
 	if d.Incidents != nil {

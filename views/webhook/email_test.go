@@ -287,10 +287,10 @@ Cases that need a decision: 1
 Orders that matched a rule: 8
 On hold: 871.58 EUR
 
-Open in weir: https://weir.example.com/reports?from=2026-03-10&to=2026-03-11
+Open in weir: https://weir.example.com/reports?from=2026-03-09T23:00:00Z&to=2026-03-10T23:00:00Z
 daily digest; times in Europe/Berlin
 `
-	if subject := header.Get("Subject"); text != want || subject != "Tuesday, 10 March 2026: 3000.00 EUR from 300 orders" {
+	if subject := header.Get("Subject"); text != want || subject != "Tuesday, 10 March 2026: 300 orders, 3000.00 EUR" {
 		t.Errorf("got %s\n%s", subject, text)
 	}
 }

@@ -92,28 +92,40 @@ func (s *Sources) sales(ctx context.Context, r *figures.Reader, amount, count st
 	if !hasMoney || !hasOrders {
 		return nil, fmt.Errorf("the metrics %s and %s must count stored orders", amount, count)
 	}
-	period := func(p Period) facts.Period { return facts.Period{From: p.From.UnixMilli(), To: p.To.UnixMilli()} }
-	e, err := why.Explain(ctx, r, why.Question{Figure: money, After: period(p), Zone: p.From.Location(), Convert: true,
-		Before: period(Period{day(p.From, -7), day(p.To, -7)})})
-	if err != nil {
-		return nil, err
-	}
-	t := orders.Over[0]
-	counted, err := r.Run(ctx, facts.Query{Table: t.Table, Time: t.Time, Period: period(p), Where: t.Where})
+	q := why.Question{Figure: money, After: p.inMillis(), Before: Period{day(p.From, -7), day(p.To, -7)}.inMillis(),
+		Zone: p.From.Location(), Convert: true}
+	e, err := why.Explain(ctx, r, q)
 	if err != nil {
 		return nil, err
 	}
 	if e.After == nil || e.Currency == "" {
 		return nil, fmt.Errorf("%s has no value in the base currency", amount)
 	}
-	inMoney := func(minor float64) *alert.Money {
-		return alert.AtRisk(int64(math.Round(minor)), e.Currency, false, 0)
+	all, leftOut, err := countOrders(ctx, r, orders.Over[0], q.After)
+	sales := &Sales{Figure: amount, Amount: *alert.AtRisk(int64(*e.After), e.Currency, false, leftOut), Orders: all}
+	if err == nil && e.Before != nil {
+		_, leftOut, err = countOrders(ctx, r, orders.Over[0], q.Before)
+		sales.Before, sales.Why = alert.AtRisk(int64(*e.Before), e.Currency, false, leftOut), e.Sentence
 	}
-	sales := &Sales{Figure: amount, Amount: *inMoney(*e.After), Orders: int64(counted.Groups[0].Values[0])}
-	if e.Before != nil {
-		sales.Before, sales.Why = inMoney(*e.Before), e.Sentence
+	return sales, err
+}
+
+// countOrders returns how many rows a term has in a period, and how many of them have no exchange rate.
+func countOrders(ctx context.Context, r *figures.Reader, t figures.Term, p facts.Period) (all, unrated int64, _ error) {
+	var counts [2]int64
+	for i, ratedOnly := range []bool{false, true} {
+		result, err := r.Scan(ctx, facts.Query{Table: t.Table, Time: t.Time, Period: p, Where: t.Where,
+			Convert: ratedOnly, RatedOnly: ratedOnly})
+		if err != nil {
+			return 0, 0, err
+		}
+		counts[i] = int64(result.Groups[0].Values[0])
 	}
-	return sales, nil
+	return counts[0], counts[0] - counts[1], nil
+}
+
+func (p Period) inMillis() facts.Period {
+	return facts.Period{From: p.From.UnixMilli(), To: p.To.UnixMilli()}
 }
 
 func (s *Sources) addIncidents(_ context.Context, d *Digest) error {

@@ -1,5 +1,5 @@
-// Package digest sums up a shop's day or week: its sales and why they changed, its incidents, and its fraud. One elected
-// view server publishes each digest once, and receivers deliver it.
+// Package digest sums up a shop's day or week: its sales and why they changed, its incidents, and its fraud. One
+// elected view server publishes each digest once, and receivers deliver it.
 //
 // A digest has sums and titles, but names no customer or order, so erasure leaves it alone.
 //

@@ -56,6 +56,7 @@ type shop struct {
 	*publisher
 	t         *testing.T
 	rows      factstest.Rows
+	currency  string
 	progress  query.Progress
 	incidents []incidents.Incident
 	failure   error // of reading the incidents
@@ -64,7 +65,7 @@ type shop struct {
 func newShop(t *testing.T) *shop {
 	catalogue := query.NewCatalogue(must(metric.Load("metrics", must(os.ReadFile("../../../configs/metrics.yaml")))))
 	catalogue.Shop = query.Shop{Currency: "EUR", Zone: berlin}
-	s := &shop{t: t, rows: factstest.Rows{}}
+	s := &shop{t: t, rows: factstest.Rows{}, currency: "EUR"}
 	s.progress.Watermark = event.UnixMilli(at("2026-03-11 06:59").UnixMilli())
 	engine := scan.Engine{Exchange: must(catalogue.Exchange(querytest.New(), time.Now()))}
 	s.publisher = &publisher{Config{Logger: slog.New(slog.DiscardHandler)}, &Sources{Catalogue: catalogue,
@@ -84,10 +85,10 @@ func newShop(t *testing.T) *shop {
 // sell places n orders of €10.
 func (s *shop) sell(when string, n int, channel string, isPaid bool) {
 	for range n {
-		both := fmt.Sprintf(`"order_id":"o-%d","time":%d,"currency":"EUR"`, len(s.rows), at(when).UnixMilli())
-		s.rows.Add(s.t, fmt.Sprintf(`{"id":"1","type":"order.created",%s,"total":"10.00","channel":%q}`, both, channel))
+		both := fmt.Sprintf(`"order_id":"o-%d","time":%d,"currency":%q`, len(s.rows), at(when).UnixMilli(), s.currency)
+		s.rows.Add(s.t, fmt.Sprintf(`{"id":"1","type":"order.created",%s,"total":"10","channel":%q}`, both, channel))
 		if isPaid {
-			s.rows.Add(s.t, fmt.Sprintf(`{"id":"2","type":"payment.captured",%s,"payment_id":"p","amount":"10.00"}`, both))
+			s.rows.Add(s.t, fmt.Sprintf(`{"id":"2","type":"payment.captured",%s,"payment_id":"p","amount":"10"}`, both))
 		}
 	}
 }
@@ -123,6 +124,18 @@ func TestANewShopWithoutPaymentsGetsWhatWasOrdered(t *testing.T) {
 	d := s.daily("2026-03-11 07:00", "").Data
 	if got := d.Sales; got.Figure != GMV || got.Amount.Text() != "30.00 EUR" || got.Orders != 3 || got.Before != nil ||
 		d.Warnings != nil {
+		t.Errorf("got %+v, with the warnings %q", got, d.Warnings)
+	}
+}
+
+func TestSalesWithoutAnExchangeRateAreCountedAsLeftOut(t *testing.T) {
+	s := newShop(t)
+	s.sell("2026-03-10 12:00", 3, "web", true)
+	s.currency = "JPY"
+	s.sell("2026-03-10 13:00", 2, "web", true)
+	d := s.daily("2026-03-11 07:00", "").Data
+	if got := d.Sales; got.Amount.Text() != "30.00 EUR" || got.Amount.LeftOut != 2 || got.Orders != 5 ||
+		!strings.Contains(fmt.Sprint(d.Warnings), "JPY") {
 		t.Errorf("got %+v, with the warnings %q", got, d.Warnings)
 	}
 }

@@ -198,7 +198,7 @@ function One({ id }: { id: string }) {
         {m && !d.edited && hasRole('analyst') && (
           <>
             <button class="btn" onClick={() => d.put('', withPause(d.text, !m.paused))}>
-              {m.paused ? 'Resume' : 'Pause'}
+              {m.paused ? 'Resume monitor' : 'Pause monitor'}
             </button>
             <button class="btn" onClick={() => d.remove('')}>
               Remove

@@ -153,7 +153,8 @@ func isAllZero(a *query.Answer) bool {
 	})
 }
 
-// gaps returns what the shop doesn't send for the figure. The stream can't tell that from a rate of zero.
+// gaps returns warnings about data that the figure needs and the shop doesn't send. In the stream, that looks like a
+// rate of zero.
 func (q *question) gaps(ctx context.Context) []string {
 	r, err := q.Facts()
 	if err != nil {

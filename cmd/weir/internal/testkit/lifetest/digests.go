@@ -1,10 +1,7 @@
 package lifetest
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -29,18 +26,11 @@ type digestEvent struct {
 
 func newOwner(t *testing.T) *owner {
 	o := new(owner)
-	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		out.Header().Set("Connection", "close") // virtual time stands still while a socket is open
-		var e digestEvent
-		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
-			t.Errorf("invalid digest: %v", err)
-		}
+	o.url = receive(t, func(e digestEvent) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.digests = append(o.digests, e)
-	}))
-	t.Cleanup(server.Close)
-	o.url = server.URL
+	})
 	return o
 }
 
@@ -49,7 +39,7 @@ func (l *life) takeDigests(string) {
 		fmt.Sprintf("WEIR_WEBHOOKS=[{name: owner, url: %q, events: [daily_digest, weekly_digest]}]", l.owner.url))
 }
 
-// expectDigests verifies the ids of all digests so far, and that the newest agrees with the sales report and the ledger.
+// expectDigests verifies the ids of all digests so far, and compares the newest with the API.
 func (l *life) expectDigests(ids string) {
 	l.owner.mu.Lock()
 	all := l.owner.digests

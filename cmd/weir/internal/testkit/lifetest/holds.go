@@ -29,18 +29,27 @@ type holdEvent struct {
 
 func newWarehouse(t *testing.T) *warehouse {
 	w := new(warehouse)
-	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		out.Header().Set("Connection", "close") // virtual time stands still while a socket is open
-		var e holdEvent
-		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
-			t.Errorf("invalid hold: %v", err)
-		} else if e.Data.Sequence > w.newest(e.Data.OrderID).Data.Sequence {
+	w.url = receive(t, func(e holdEvent) {
+		if e.Data.Sequence > w.newest(e.Data.OrderID).Data.Sequence {
 			w.orders.Store(e.Data.OrderID, e)
 		}
+	})
+	return w
+}
+
+// receive starts a receiver of webhooks, and returns its URL.
+func receive[Event any](t *testing.T, take func(Event)) string {
+	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		out.Header().Set("Connection", "close") // virtual time stands still while a socket is open
+		var e Event
+		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
+			t.Errorf("invalid webhook: %v", err)
+			return
+		}
+		take(e)
 	}))
 	t.Cleanup(server.Close)
-	w.url = server.URL
-	return w
+	return server.URL
 }
 
 func (w *warehouse) newest(orderID string) holdEvent {
