@@ -112,9 +112,8 @@ func (f Folder) fetch(ctx context.Context, to io.Writer, author string) (running
 type deadlineConn struct{ conn net.Conn }
 
 func (c deadlineConn) Read(p []byte) (int, error) {
-	if err := c.conn.SetDeadline(time.Now().Add(stallLimit)); err != nil {
-		return 0, err
-	}
+	// This fails only on a closed connection. Read tells which side closed it: io.EOF is the normal end of an archive.
+	_ = c.conn.SetDeadline(time.Now().Add(stallLimit))
 	return c.conn.Read(p)
 }
 
