@@ -5,6 +5,7 @@ go 1.26.7
 ignore ./dashboard/e2e/node_modules
 
 require (
+	code.dny.dev/ssrf v0.3.0
 	github.com/DataDog/sketches-go v1.4.8
 	github.com/IBM/sarama v1.46.3
 	github.com/KimMachineGun/automemlimit v1.0.2

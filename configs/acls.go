@@ -172,12 +172,13 @@ func (a *acls) process() {
 	}
 }
 
-// books adds the ACLs for rules, metrics, lists and products. Every process follows these topics, and publishes the
-// rules and metrics from its files.
+// books adds the ACLs for rules, metrics, lists, settings and products. Every process follows these topics, and
+// publishes the rules and metrics from its files.
 func (a *acls) books() {
 	n := a.Names()
 	a.Allow(client.TopicACL, n.In(topology.MetricBook), client.OpRead, client.OpWrite)
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpRead)
+	a.Allow(client.TopicACL, n.In(topology.Settings), client.OpRead)
 	if a.Rules.File != RulesOff {
 		a.Allow(client.TopicACL, n.In(topology.Rules), client.OpRead, client.OpWrite)
 	}
@@ -214,6 +215,16 @@ func (a *acls) webhooks() {
 	}
 }
 
+// storedReceivers adds the ACLs for the receivers that admins enter in the dashboard. View servers deliver to them.
+func (a *acls) storedReceivers() {
+	n := a.Names()
+	a.AllowPrefix(client.GroupACL, n.In(webhook.GroupPrefix+webhook.StoredPrefix), client.OpRead)
+	for _, topic := range []string{topology.IncidentEvents, topology.CaseEvents, topology.Digests} {
+		a.Allow(client.TopicACL, n.In(topic), client.OpRead)
+	}
+	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpWrite)
+}
+
 func (a *acls) serve() {
 	n, g := a.Names(), a.Graph(a.inputs)
 	for _, group := range g.Groups {
@@ -236,19 +247,16 @@ func (a *acls) serve() {
 	a.Allow(client.TxnACL, triage.TransactionalID(n.In(topology.Commands)), client.OpWrite)
 	a.books()
 	a.elected(topology.Incidents, topology.IncidentEvents)
-	if a.NotifiesCases() {
-		a.elected(topology.Cases, topology.CaseEvents)
-	}
-	if a.sendsDigests() {
-		a.elected(topology.Digests, topology.Digests)
-	}
+	a.elected(topology.Cases, topology.CaseEvents)
+	a.elected(topology.Digests, topology.Digests)
+	a.storedReceivers()
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)
 	a.holds()
 	if a.Outcomes.LearnWeekly {
 		a.elected(topology.Learning, topology.Learning)
 	}
-	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels}) {
+	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels, topology.Settings}) {
 		a.Allow(client.TopicACL, book, client.OpCreate, client.OpRead, client.OpWrite)
 		a.Allow(client.TxnACL, book+"-writer", client.OpWrite)
 	}

@@ -163,6 +163,8 @@ type Providers struct {
 	AdyenManualMethods    []string `yaml:"adyen_manual_methods"`
 	AdyenAutomaticMethods []string `yaml:"adyen_automatic_methods"`
 	TestOrders            bool     `yaml:"test_orders"`
+	// Stored is nil in a command that doesn't follow the dashboard's settings.
+	Stored StoredSecrets `yaml:"-"`
 }
 
 // Sink is where weir sink writes orders, metrics, alerts and decisions.
@@ -188,6 +190,8 @@ type Serve struct {
 	BacktestsPerClient     int `yaml:"backtests_per_client"`
 	// TrustedProxies may name the addresses of clients: addresses or networks.
 	TrustedProxies []string `yaml:"trusted_proxies"`
+	// AllowedNetworks are the private addresses or networks that receivers entered in the dashboard may reach.
+	AllowedNetworks []string `yaml:"allowed_networks"`
 	// Files of the server's certificate and its key; "": HTTP without TLS.
 	TLSCertFile string `yaml:"tls_cert_file"`
 	TLSKeyFile  string `yaml:"tls_key_file"`
@@ -222,9 +226,14 @@ func (s *Serve) StrictTransport() string {
 }
 
 // Proxies are the networks of TrustedProxies.
-func (s *Serve) Proxies() ([]netip.Prefix, error) {
+func (s *Serve) Proxies() ([]netip.Prefix, error) { return parseNetworks(s.TrustedProxies) }
+
+// Networks returns the networks of AllowedNetworks.
+func (s *Serve) Networks() ([]netip.Prefix, error) { return parseNetworks(s.AllowedNetworks) }
+
+func parseNetworks(texts []string) ([]netip.Prefix, error) {
 	var networks []netip.Prefix
-	for _, text := range s.TrustedProxies {
+	for _, text := range texts {
 		network, err := netip.ParsePrefix(text)
 		if ip, isOne := netip.ParseAddr(text); isOne == nil {
 			network, err = netip.PrefixFrom(ip, ip.BitLen()), nil

@@ -191,6 +191,7 @@ serve:
   profiles: false               # true: other machines can access /debug/pprof
   events_token_file: ""         # tokens for sending events from other machines; "": local only
   trusted_proxies: []           # 10.0.0.0/8
+  allowed_networks: []          # private addresses that notifications from the dashboard may reach
   tls_cert_file: ""
   tls_key_file: ""
   hsts: auto                    # or on, subdomains (also covers subdomains), off

@@ -266,6 +266,8 @@ var keys = []Key{
 		"from other machines (default: only this machine may send events)"},
 	{Path: "serve.trusted_proxies", Help: "addresses or networks of proxies whose X-Forwarded-For header is trusted " +
 		"for per-address limits (default: none)"},
+	{Path: "serve.allowed_networks", Help: "private addresses or networks that notifications set up in the dashboard " +
+		"may be sent to, such as your own mail server (default: only public addresses)"},
 	{Path: "serve.tls_cert_file",
 		Help: "PEM file with the server's certificate chain, reloaded when it changes (default: no TLS)"},
 	{Path: "serve.tls_key_file", Help: "PEM file with the certificate's key"},

@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"context"
 	"slices"
 
 	"weir/topology/event"
@@ -14,8 +15,17 @@ func presetNames() []string {
 	return names
 }
 
-// SecretFile returns the path of the file with a provider's webhook secrets. If it is "", that provider's webhooks are
-// refused over HTTP.
+// StoredSecrets has the providers' webhook secrets that admins have entered in the dashboard.
+type StoredSecrets interface {
+	HasSecret(provider string) bool
+	// Secrets returns nothing if the provider has no stored secret.
+	Secrets(provider string) ([]string, error)
+	// Verified notes that a webhook had a valid signature.
+	Verified(ctx context.Context, provider string)
+}
+
+// SecretFile returns the path of the file with a provider's webhook secrets. If it is "", only a stored secret lets
+// that provider's webhooks in over HTTP.
 func (p *Providers) SecretFile(provider string) string {
 	return map[string]string{"adyen": p.AdyenSecretFile, "shopify": p.ShopifySecretFile, "stripe": p.StripeSecretFile,
 		"woocommerce": p.WooCommerceSecretFile}[provider]
@@ -41,7 +51,8 @@ func (c *Config) Connected() (names []string) {
 		for _, of := range topics {
 			inTopic = inTopic || of == name
 		}
-		if inTopic || c.Providers.SecretFile(name) != "" {
+		isStored := c.Providers.Stored != nil && c.Providers.Stored.HasSecret(name)
+		if inTopic || isStored || c.Providers.SecretFile(name) != "" {
 			names = append(names, name)
 		}
 	}

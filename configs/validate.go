@@ -65,6 +65,9 @@ func (l *Loaded) Validate() error {
 	if _, err := l.Serve.Proxies(); err != nil {
 		fail("serve.trusted_proxies", err)
 	}
+	if _, err := l.Serve.Networks(); err != nil {
+		fail("serve.allowed_networks", err)
+	}
 	if err := l.Traces.validate(); err != nil {
 		fail("traces.endpoint", err)
 	}

@@ -45,6 +45,8 @@ const (
 	CaseEvents = "weir-case-events" // view server → webhooks: CloudEvents in JSON, key = case id; exists if needed
 
 	Digests = "weir-digests" // view server → webhooks: CloudEvents in JSON by kind, compacted; exists if needed
+
+	Settings = "weir-settings" // the book of the dashboard's settings, and exchange rates; compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.

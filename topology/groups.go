@@ -146,6 +146,7 @@ var otherTopics = []TopicErasure{
 	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention
 	{Erasures, DeleteRequests},
 	{Tokens, NoPersonalData},     // staff and programs
+	{Settings, NoPersonalData},   // addresses of staff
 	{Holds, NoPersonalData},      // verdicts, and ids of orders and alerts
 	{Cases, NoPersonalData},      // counts, amounts and ids of alerts
 	{CaseEvents, NoPersonalData}, // the same

@@ -1,15 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
+	"weir/views/api"
 	"weir/views/audit"
 	"weir/views/tokens"
 )
@@ -34,14 +37,26 @@ func (a *app) followTokens(ctx context.Context, parts *stages) error {
 	a.audit = log
 	parts.start("audit log", log.Run)
 	a.tokens = tokens.Open(a.Kafka, a.TokensTopic(), a.log)
-	if err := a.tokens.Load(ctx); err != nil {
+	if err = a.tokens.Load(ctx); err != nil {
 		a.log.Warn("cannot load API tokens yet; rejecting tokens until they are loaded", "error", err)
 	}
 	parts.start("API tokens", a.tokens.Run)
-	if a.Access.Issuer == "" && a.Access.TokensFile == "" && len(a.tokens.List()) == 0 {
-		a.log.Warn("sign-in is required, but there is no API token yet; create one with: weir tokens create NAME --role admin")
+	if err == nil && a.Access.Issuer == "" && a.Access.TokensFile == "" && len(a.tokens.List()) == 0 {
+		a.invitation = api.NewInvitation(time.Now())
+		a.log.Warn("sign-in is required, but there is no API token yet; open the link for the first admin, " +
+			"or create one with: weir tokens create NAME --role admin")
 	}
 	return nil
+}
+
+// invite returns the lines with the link for the first admin, or "" if there is none. They are printed, not logged,
+// because logs often have more readers.
+func (a *app) invite(dashboard string) string {
+	if a.invitation == nil {
+		return ""
+	}
+	return "to become the first admin, open this link; it works once, for a day:\n  " +
+		a.invitation.Link(cmp.Or(strings.TrimRight(a.Serve.PublicURL, "/"), dashboard)) + "\n"
 }
 
 // addressOf returns the URL of the view server that listens on ln.

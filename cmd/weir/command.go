@@ -17,6 +17,7 @@ import (
 	"weir/cmd/weir/internal/metricbook"
 	"weir/cmd/weir/internal/pipeline"
 	"weir/cmd/weir/internal/rules"
+	stored "weir/cmd/weir/internal/settings"
 	"weir/configs"
 	"weir/topology/engine"
 	"weir/topology/enrich"
@@ -24,6 +25,7 @@ import (
 	"weir/topology/products"
 	"weir/topology/remote"
 	"weir/topology/tracing"
+	"weir/views/api"
 	"weir/views/audit"
 	answers "weir/views/checkout"
 	"weir/views/demo"
@@ -44,6 +46,8 @@ type app struct {
 	metrics     *metricbook.Follower
 	products    *products.Table // nil: the shop says nothing of them
 	lists       *lists.Store
+	settings    *stored.Service  // from the dashboard; nil in commands that don't follow them
+	invitation  *api.Invitation  // nil: there is no link for the first admin
 	tokens      *tokens.Book     // nil: nobody has to sign in
 	audit       *audit.Log       // nil: as tokens
 	erasures    *forget.Requests // of customers; nil: no groups run here
@@ -94,7 +98,7 @@ func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app,
 		if err != nil {
 			return err
 		}
-		a := &app{Loaded: loaded, system: sys, log: newLogger(sys.err, loaded.Log), registry: prometheus.NewRegistry()}
+		a := &app{Loaded: loaded, system: sys, log: newLogger(sys.err, loaded.Log), registry: newRegistry()}
 		if sys.virtual != nil { // see runUp
 			a.Kafka.Dial, a.Kafka.Compression = sys.virtual.DialContext, "snappy"
 		}
@@ -112,11 +116,17 @@ func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app,
 				}
 			}
 		}
-		a.registry.MustRegister(collectors.NewGoCollector(), buildInfo(),
-			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 		return run(cmd.Context(), a, args)
 	}
 	return c
+}
+
+// newRegistry returns a registry with the metrics that every process has.
+func newRegistry() *prometheus.Registry {
+	r := prometheus.NewRegistry()
+	r.MustRegister(collectors.NewGoCollector(), buildInfo(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return r
 }
 
 // below is a command that stands below another, and has its keys. use is how it is called there.

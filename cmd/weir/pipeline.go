@@ -26,8 +26,9 @@ import (
 
 func (a *app) deps() pipeline.Deps {
 	deps := pipeline.Deps{Version: buildVersion(), Tracer: a.tracer, Products: a.products, Logger: a.log, Registry: a.registry, Groups: a.groups, Warnings: a.warnings, Demo: a.runsDemo(),
-		DemoShop: a.demo, UpFolder: a.upFolder, WrapTask: a.wrapTask,
-		Address: a.advertised, Remote: a.remote,
+		DemoShop: a.demo, UpFolder: a.upFolder, WrapTask: a.wrapTask, Settings: a.settings,
+		Invitation: a.invitation,
+		Address:    a.advertised, Remote: a.remote,
 		Lent: a.lent, Hurry: a.hurry, Tokens: a.tokens, Audit: a.audit, Profiles: a.localProfiles()}
 	if a.Muted {
 		deps.Warnings = append(slices.Clip(a.warnings), "muted: another installation sends alert notifications")

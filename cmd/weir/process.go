@@ -73,6 +73,9 @@ func process(ctx context.Context, a *app, _ []string) error {
 	if err := a.reportACLs(parts, configs.ACLsOfProcess); err != nil {
 		return parts.abandon(ctx, err)
 	}
+	if err := a.followSettings(ctx, parts, false); err != nil {
+		return parts.abandon(ctx, err)
+	}
 	if err := a.followBooks(ctx, parts, true); err != nil {
 		return parts.abandon(ctx, err)
 	}

@@ -28,6 +28,9 @@ weir reads settings from these places. Later ones win:
 3. environment variables: ` + "`kafka.sasl.username` is `WEIR_KAFKA_SASL_USERNAME`" + `
 4. flags
 
+The shop's calendar and money, notifications and providers' secrets can also be [set in the dashboard](setup.md), unless
+one of the last three sets them.
+
 Unknown keys are errors. Durations look like ` + "`30s`, `12h`, `180d` or `3y`, sizes like `64MiB`" + `.
 
 This page is generated from the code: ` + "`make rewrite`" + ` updates it.

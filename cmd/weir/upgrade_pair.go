@@ -191,7 +191,8 @@ func (a *app) installation(ctx context.Context, cfg configs.Config) (*upgrade.In
 		OrderRetention: cfg.Orders.Retention, SessionTimeout: cfg.SessionTimeout,
 		Tokens: cfg.TokensTopic(), Webhooks: cfg.Webhooks, Books: map[rulebook.Subject]rulebook.Document{},
 		Lists: cfg.ListsTopic(), Incidents: cfg.IncidentsTopic(), EntryTopics: map[rulebook.Subject]client.TopicSpec{
-			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels)},
+			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels),
+			rulebook.Settings: cfg.BookTopic(topology.Settings)},
 		KeepCustomers: cfg.Facts.KeepCustomers,
 		OpenMonitors:  func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
 	if cfg.Facts.Retention > 0 {

@@ -147,6 +147,19 @@ var examples = map[string]example{
 	"get-import":         {paths: []string{"/v1/imports/{upload}"}},
 	"delete-import":      {paths: []string{"/v1/imports/{upload}"}},
 
+	"change-settings": {body: `{"holidays":["2020-12-25"]}`},
+	"put-rates": {body: "date,currency,rate\n2020-01-02,USD,1.25\n", status: http.StatusUnprocessableEntity, // no currency
+		header: []string{"Content-Type", "application/octet-stream"}},
+	"put-receiver": {paths: []string{"/v1/settings/receivers/walked"}, status: http.StatusUnprocessableEntity,
+		body: `{"format":"slack","url":"http://localhost/private","events":["cases"]}`},
+	"test-receiver":   {paths: []string{"/v1/settings/receivers/unknown/test"}, status: http.StatusNotFound},
+	"delete-receiver": {paths: []string{"/v1/settings/receivers/unknown"}, status: http.StatusNotFound},
+	"put-provider": {paths: []string{"/v1/settings/providers/unknown"}, body: `{"secret":"walked"}`,
+		status: http.StatusNotFound},
+	"delete-provider": {paths: []string{"/v1/settings/providers/unknown"}, status: http.StatusNotFound},
+
+	"create-first-admin": {body: `{"code":"wrong","name":"eve"}`, status: http.StatusUnauthorized},
+
 	"start-session":   {body: `{"token":"wr_wrong"}`, status: http.StatusUnauthorized},
 	"create-token":    {body: `{"name":"walked","role":"viewer"}`},
 	"revoke-token":    {paths: []string{"/v1/tokens/unknown"}, status: http.StatusNotFound},

@@ -39,6 +39,11 @@ func (c *counting) settle(g *processor, p logic.Partition) error {
 		return nil
 	}
 	c.read = g.transaction
+	for _, a := range []*metric.Accumulator{c.counts, c.filled} {
+		if a != nil {
+			a.Zone = g.zone()
+		}
+	}
 	row, err := p.Get(metric.FillKey)
 	if err != nil || c.set == g.metrics && bytes.Equal(row, c.row) && c.fill.RebuiltMs >= g.rebuiltMs {
 		return err
@@ -82,8 +87,16 @@ func (c *counting) rebuild(g *processor) {
 
 func (g *processor) newAccumulator(set *metric.Set) *metric.Accumulator {
 	a := set.NewAccumulator()
-	a.Zone = g.Settings.Zone
+	a.Zone = g.zone()
 	return a
+}
+
+// zone returns the shop's time zone, or nil for UTC.
+func (g *processor) zone() *time.Location {
+	if g.LiveZone != nil {
+		return g.LiveZone()
+	}
+	return g.Settings.Zone
 }
 
 // Metrics from the configured file have the start time 0. These bounds make a backfill include them.

@@ -41,6 +41,8 @@ type Group struct {
 	Erasures *erasure.Requests // nil: none are carried out
 	Rebuilds logic.Rebuilds    // nil if no table was rebuilt
 	Archive  *Archive          // nil: expired orders are only deleted
+	// LiveZone, if set, replaces Settings.Zone with one that can change between transactions.
+	LiveZone func() *time.Location
 	// SendEach sends deltas and observations with every record instead of at the commit: for a plain goka processor,
 	// which has no hooks.
 	SendEach bool

@@ -201,8 +201,16 @@ func (r rates) against(base, currency string, at event.UnixMilli) (event.Rate, b
 		return rate, ok
 	}
 	own, ok := r.of(base, at)
-	cross := math.Round(float64(rate) / float64(own) * float64(par))
-	if !ok || cross < 1 || cross >= math.MaxInt64 {
+	if !ok {
+		return 0, false
+	}
+	return crossRate(rate, own)
+}
+
+// crossRate divides two rates against the same currency. It returns false if the result is out of range.
+func crossRate(rate, base event.Rate) (event.Rate, bool) {
+	cross := math.Round(float64(rate) / float64(base) * float64(par))
+	if cross < 1 || cross >= math.MaxInt64 {
 		return 0, false
 	}
 	return event.Rate(cross), true

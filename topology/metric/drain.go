@@ -67,7 +67,7 @@ type drain struct {
 }
 
 func (d *drain) begin(first *Accumulator) {
-	d.first = first
+	d.first, d.dayStart, d.dayEnd = first, 0, 0 // the zone may have changed
 	if d.rows == nil {
 		d.rows = make([]windowRows, len(first.set.bundles))
 		d.index = map[string]*series{}

@@ -27,6 +27,10 @@ const (
 	bookPartition = 0 // everything stands in one partition: the order of revisions is the order of the log
 )
 
+// AttachmentPrefix begins the keys of other records in a book's topic. They hold what is too large for every revision,
+// or no change of the book.
+const AttachmentPrefix = "attachment/"
+
 const (
 	readWithin    = 30 * time.Second // a whole read of the topic
 	writeWithin   = 45 * time.Second // a write with all its attempts
@@ -60,10 +64,13 @@ const (
 	Metrics
 	Monitors
 	Panels
+	Settings
 )
 
 // String is the subject as people and commands call it.
-func (s Subject) String() string { return [...]string{"rules", "metrics", "monitors", "panels"}[s] }
+func (s Subject) String() string {
+	return [...]string{"rules", "metrics", "monitors", "panels", "settings"}[s]
+}
 
 // One is one of them: a rule, or a metric.
 func (s Subject) One() string { return strings.TrimSuffix(s.String(), "s") }

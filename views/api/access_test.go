@@ -89,7 +89,8 @@ func routes(t *testing.T) map[string]access.Role {
 		"GET /debug/pprof/heap": access.Admin, "GET /debug/pprof/": access.Admin,
 		"GET /v1/ws": access.Anyone, "GET /v1/stream": access.Anyone, // live push checks roles itself
 	}
-	open := map[string]bool{"/healthz": true, "/readyz": true, "/v1/session": true, "/v1/intake/{provider}": true, "/v1/events": true}
+	open := map[string]bool{"/healthz": true, "/readyz": true, "/v1/session": true, "/v1/intake/{provider}": true, "/v1/events": true,
+		"/v1/session/first-admin": true}
 	for path, operations := range doc.Paths {
 		for method, op := range operations {
 			role, err := access.ParseRole(op.Role)

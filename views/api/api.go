@@ -129,6 +129,9 @@ type Deps struct {
 	ArchivedBefore func() event.UnixMilli
 	// WaitingEvents returns the number of stored events whose order is unknown; it may be nil.
 	WaitingEvents func() int64
+
+	Settings   SettingsBook // nil: none can be changed here
+	Invitation *Invitation  // nil: there is no link for the first admin
 }
 
 const promPattern = "/prometheus/"
@@ -315,6 +318,8 @@ func (s *server) register(a huma.API) {
 	s.registerPeople(a)
 	s.registerAudit(a)
 	s.registerShop(a)
+	s.registerSettings(a)
+	s.registerFirstAdmin(a)
 	s.registerDemo(a)
 	s.registerUndo(a)
 	s.registerFindings(a)

@@ -68,7 +68,8 @@ var unaudited = []string{"check-rules", "test-rules", "check-metric-definitions"
 	"check-panels"}
 
 // sessionActions maps sign-in and sign-out to their audit actions. They are audited even though they require no role.
-var sessionActions = map[string]string{"start-session": access.ActionSignIn, "end-session": access.ActionSignOut}
+var sessionActions = map[string]string{"start-session": access.ActionSignIn, "end-session": access.ActionSignOut,
+	"create-first-admin": access.ActionSignIn}
 
 // actionOf returns the audit action for an operation, or "" if the operation isn't audited.
 func actionOf(method, operation string, minRole access.Role) string {

@@ -192,7 +192,8 @@ func (s *server) getCase(ctx context.Context, in *caseInput) (*caseOutput, error
 	now, first := s.Now(), Paging{Limit: casePageSize}
 	d := CaseDetail{Case: caseSummary(e), Shipped: caseMoney(&e.Shipped), Against: append([]string{}, e.Against...),
 		Shared: caseLinks(e.Shared), Ignored: caseLinks(e.Ignored), Block: blockedLinks(e.Case),
-		Spared: caseLinks(e.Spared), Days: caseDays(e.Case, s.Catalogue.Shop.Location()), History: caseHistory(e, now),
+		Spared: caseLinks(e.Spared), Days: caseDays(e.Case, s.Catalogue.CurrentShop().Location()),
+		History: caseHistory(e, now),
 		Reasons: reasons, Meta: state.Meta()}
 	d.Members, _ = caseMembers(e.Case, first) // only a cursor can be invalid
 	d.Orders, _ = caseOrders(e.Orders, first)

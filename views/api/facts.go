@@ -84,7 +84,7 @@ func (s *server) factQuery(ctx context.Context, schema *facts.Schema, t facts.Ta
 }
 
 func (s *server) parseFilter(ctx context.Context, in FactFilter) (q facts.Query, err error) {
-	if q.Zone, err = query.ParseZone(cmp.Or(in.Zone, s.Catalogue.Shop.Location().String())); err != nil {
+	if q.Zone, err = query.ParseZone(cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())); err != nil {
 		return q, wrongField("query.tz", err.Error(), nil)
 	}
 	q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, figures.Now(s.Metrics.Progress()), s.Now())

@@ -129,7 +129,8 @@ func (s *server) readLabels(ctx context.Context, in *labelsInput) (*labelfile.Fi
 	_, _ = control.SetReadDeadline(end), control.SetWriteDeadline(end) // see patientBody
 	var f *labelfile.File
 	if err == nil {
-		f, err = labelfile.Read(ctx, bytes.NewReader(body), labelfile.Options{Zone: s.Catalogue.Shop.Zone, Now: s.Now()})
+		zone := s.Catalogue.CurrentShop().Zone
+		f, err = labelfile.Read(ctx, bytes.NewReader(body), labelfile.Options{Zone: zone, Now: s.Now()})
 	}
 	switch {
 	case err != nil:

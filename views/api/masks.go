@@ -29,6 +29,7 @@ var maskings = declare(
 	impersonal[time.Time](),
 	impersonal[healthOutput](),
 	impersonal[sessionOutput](),
+	impersonal[firstAdminOutput](),
 	impersonal[statusOutput](),
 	impersonal[topologyOutput](),
 	impersonal[eventsOutput](),  // only echoes what the client sent

@@ -82,7 +82,7 @@ func (s *server) registerMonitors(a huma.API) {
 func (s *server) allMonitors() *monitorsOutput {
 	book, _ := s.MonitorBook.Newest()
 	out := &monitorsOutput{ETag: revisionETag(book.Revision), Body: DescribeMonitors(book, s.Catalogue)}
-	out.Body.Notifies = s.NotifiesIncidents
+	out.Body.Notifies = s.NotifiesIncidents || s.Settings != nil && s.Settings.NotifiesIncidents()
 	return out
 }
 

@@ -22,6 +22,8 @@ type Session struct {
 	Ends     *time.Time `json:"ends" doc:"when the session expires; null if it doesn't, or if not signed in"`
 	Person   string     `json:"person" doc:"permanent id of the identity provider account, if any"`
 	Provider bool       `json:"provider" doc:"users can sign in with OpenID Connect at /signin/start"`
+	// FirstAdmin is omitted when false, as it is for all but the first sign-in.
+	FirstAdmin bool `json:"first_admin,omitempty" doc:"there is no admin yet, and weir has printed a link for the first one"`
 }
 
 type sessionOutput struct {
@@ -56,6 +58,7 @@ func (s *server) registerSignIn(mux router) {
 func (s *server) sessionOf(who access.Identity) Session {
 	out := Session{Required: s.SignIn != nil, Exposed: s.Exposed && s.SignIn == nil}
 	out.Provider = out.Required && s.SignIn.Provider != nil
+	out.FirstAdmin = s.awaitsFirstAdmin()
 	if who.SignedIn() {
 		out.SignedIn, out.Name, out.Role, out.Ends, out.Person = true, who.Name, who.Role.String(), query.Known(who.Ends),
 			who.ID

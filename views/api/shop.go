@@ -33,6 +33,6 @@ func (s *server) getShop(context.Context, *struct{}) (*shopOutput, error) {
 	if err != nil {
 		return nil, s.problem(err)
 	}
-	return &shopOutput{Shop{TimeZone: s.Catalogue.Shop.Location().String(), BaseCurrency: exchange.Base,
+	return &shopOutput{Shop{TimeZone: s.Catalogue.CurrentShop().Location().String(), BaseCurrency: exchange.Base,
 		Rates: exchange.Rate != nil, Payments: payments}}, nil
 }

@@ -18,7 +18,7 @@ import (
 // Run.
 func (m *Monitor) Follow(t *derived.Tables) {
 	m.follower = &follower{Tables: t, view: derived.Follow(t.Orders, "coverage", derived.OnRequest, func() *view {
-		return newView(m.providers)
+		return newView(m.connected())
 	})}
 }
 
@@ -30,13 +30,13 @@ type follower struct {
 	shapes *rule.Shapes // of that set
 }
 
-func (f *follower) findings(ctx context.Context, set *rule.Set, warmAt map[string]event.UnixMilli,
-	now, caughtUp time.Time) (*Findings, error) {
+func (f *follower) findings(ctx context.Context, connected func() []string, set *rule.Set,
+	warmAt map[string]event.UnixMilli, now, caughtUp time.Time) (*Findings, error) {
 	var orders, orderless []*candidate
 	var providers map[string]*activity
 	for isKnown := false; !isKnown; {
 		err := f.view.Read(ctx, func(v *view) {
-			if isKnown = v.orders.isKnown() && v.orderless.isKnown(); !isKnown {
+			if isKnown = v.orders.isKnown() && v.orderless.isKnown() && slices.Equal(v.providers, connected()); !isKnown {
 				f.view.Rebuild()
 				return
 			}

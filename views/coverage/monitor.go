@@ -39,6 +39,8 @@ var ErrReading = errors.New("still reading the orders to check the rules' covera
 type Monitor struct {
 	// Features reveals which rules are warming. It is optional, and must be set before Run.
 	Features Features
+	// Connected, if set before Run, replaces the providers with a list that can change.
+	Connected func() []string
 
 	orders    Orders
 	follower  *follower     // nil without Follow
@@ -66,17 +68,28 @@ func NewMonitor(orders Orders, rules *rule.Current, providers []string) *Monitor
 		last: pass{err: ErrReading}, ended: make(chan struct{})}
 }
 
+func (m *Monitor) connected() []string {
+	if m.Connected != nil {
+		return m.Connected()
+	}
+	return m.providers
+}
+
 // Run reads the table when Findings asks for it, until ctx ends. If there are providers, it also does so periodically.
 func (m *Monitor) Run(ctx context.Context) error {
 	for pause := firstPause; ; {
 		var due <-chan time.Time
-		if len(m.providers) > 0 {
+		if len(m.providers) > 0 || m.Connected != nil {
 			due = time.After(pause)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-due:
+			if len(m.connected()) == 0 {
+				pause = minPause
+				continue
+			}
 			if m.latest().findings != nil {
 				started := time.Now()
 				m.updateProviders(ctx)
@@ -129,13 +142,13 @@ func (m *Monitor) read(ctx context.Context, set *rule.Set) pass {
 	now, caughtUp := time.Now(), m.orders.Progress().CaughtUpAt
 	if m.follower != nil {
 		warming, warmErr := warmAt(set, m.Features, now)
-		findings, err := m.follower.findings(ctx, set, warming, now, caughtUp)
+		findings, err := m.follower.findings(ctx, m.connected, set, warming, now, caughtUp)
 		if errors.Is(err, context.DeadlineExceeded) { // the scan goes on
 			err = ErrReading
 		}
 		return pass{findings: findings, err: cmp.Or(err, warmErr), rules: set}
 	}
-	s := newSurvey(m.providers)
+	s := newSurvey(m.connected())
 	err := m.orders.Each(ctx, s.add)
 	isPartial := errors.Is(err, context.DeadlineExceeded)
 	if err != nil && !isPartial {
@@ -203,7 +216,7 @@ func (m *Monitor) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(value), name)
 	}
 	for _, name := range provider.Names() {
-		if !slices.Contains(m.providers, name) {
+		if !slices.Contains(m.connected(), name) {
 			gauge(silentDesc, 0, name)
 		}
 	}

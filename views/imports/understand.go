@@ -22,6 +22,7 @@ import (
 type Options struct {
 	Answers
 	Tables   []join.Mapping // the setting `tables`; a table that none of them fits is detected
+	ShopZone string         // for detected tables' times that name no zone; empty means UTC
 	Parser   Parser         // for files of events; nil means weir's own format
 	TempDir  string         // for sorting; empty means the system's
 	Progress func(Progress) // may be nil
@@ -155,7 +156,8 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 		return nil, err
 	}
 	p, err := detect.Propose(ctx, unknown, detect.Answers{Currency: o.Currency, DateOrder: o.DateOrder,
-		DecimalMark: o.DecimalMark, TimeZone: o.TimeZone, Money: o.Money, Columns: o.Columns, Assume: assume})
+		DecimalMark: o.DecimalMark, TimeZone: o.TimeZone, Money: o.Money, Columns: o.Columns, Assume: assume,
+		ShopZone: o.ShopZone})
 	if err != nil {
 		return nil, err
 	}

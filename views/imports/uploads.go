@@ -67,6 +67,8 @@ type Upload struct {
 type Uploads struct {
 	// Tables is the setting `tables`. It must not change after the first upload.
 	Tables []join.Mapping
+	// ShopZone, if set, returns the zone in which times are read that name none.
+	ShopZone func() string
 
 	dir   string
 	log   *slog.Logger
@@ -274,8 +276,11 @@ func (s *Uploads) read(u *upload, answers Answers) {
 	u.State = uploadReading
 	var understood *Understanding
 	s.begin(u, func(ctx context.Context, progress func(Progress)) (err error) {
-		understood, err = s.understand(ctx, u.files,
-			Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress})
+		o := Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress}
+		if s.ShopZone != nil {
+			o.ShopZone = s.ShopZone()
+		}
+		understood, err = s.understand(ctx, u.files, o)
 		return err
 	}, func(err error) {
 		if err == nil {

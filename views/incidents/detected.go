@@ -73,7 +73,7 @@ func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Repor
 // describe converts one of the detector's incidents to its API representation.
 func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.Time) (Incident, error) {
 	in := Incident{ID: newID("i-", d.Key), Kind: string(d.Kind), Severity: "high", Title: title(d),
-		Summary: summary(d, at, k.Catalogue.Shop.Location()), Metric: d.Metric, Labels: map[string]string{},
+		Summary: summary(d, at, k.Catalogue.CurrentShop().Location()), Metric: d.Metric, Labels: map[string]string{},
 		Since: d.Since.UTC(), OpenedAt: d.Opened.UTC(), EndedAt: query.Known(d.Ended),
 		Actual: IncidentActual{d.Actual, d.Failed, d.Of}, Normal: IncidentNormal{Value: d.Expected},
 		Works: []IncidentSlice{}, Also: append([]string{}, d.Also...), Errors: []IncidentError{}}

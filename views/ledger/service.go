@@ -33,8 +33,16 @@ type Config struct {
 	AlertsRebuilt func() event.UnixMilli
 
 	Zone           *time.Location
-	Maturity       time.Duration // 0 means an estimate
-	OrderRetention time.Duration // 0 means forever
+	LiveZone       func() *time.Location // if set, it replaces Zone
+	Maturity       time.Duration         // 0 means an estimate
+	OrderRetention time.Duration         // 0 means forever
+}
+
+func (c *Config) zone() *time.Location {
+	if c.LiveZone != nil {
+		return c.LiveZone()
+	}
+	return c.Zone
 }
 
 const (
@@ -126,7 +134,7 @@ func (s *Service) current(ctx context.Context) (*snapshot, error) {
 	s.mu.Lock()
 	last, ended, wait := s.last, s.ended, firstWait
 	if last.err == nil {
-		if last.snapshot.set == set && time.Now().Before(last.freshUntil) {
+		if last.snapshot.set == set && last.snapshot.zone == s.cfg.zone() && time.Now().Before(last.freshUntil) {
 			s.mu.Unlock()
 			return last.snapshot, nil
 		}
@@ -165,11 +173,11 @@ const maxDays = 400
 // Ledger returns the ledger of the orders placed in a period, whose ends are written as in metric queries and may be
 // empty. With a rule's id, it lists only that rule, and fills its days.
 func (s *Service) Ledger(ctx context.Context, fromText, toText, ruleID string) (*Ledger, error) {
-	fromBound, err := query.ParseBoundIn(s.cfg.Zone, "from", fromText)
+	fromBound, err := query.ParseBoundIn(s.cfg.zone(), "from", fromText)
 	if err != nil {
 		return nil, err
 	}
-	toBound, err := query.ParseBoundIn(s.cfg.Zone, "to", toText)
+	toBound, err := query.ParseBoundIn(s.cfg.zone(), "to", toText)
 	if err != nil {
 		return nil, err
 	}
@@ -219,6 +227,6 @@ func (s *Service) Report(ctx context.Context, date string) (*Report, error) {
 	if date == "" {
 		return snap.report(snap.defaultWeek(), s.Jumps()), nil
 	}
-	noon := time.Date(within.Year(), within.Month(), within.Day(), 12, 0, 0, 0, s.cfg.Zone)
+	noon := time.Date(within.Year(), within.Month(), within.Day(), 12, 0, 0, 0, s.cfg.zone())
 	return snap.report(snap.weekOf(event.UnixMilli(noon.UnixMilli())), s.Jumps()), nil
 }

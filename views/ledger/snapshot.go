@@ -164,7 +164,7 @@ func newSnapshot(cfg *Config, known basis) (*snapshot, *evidence, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &snapshot{basis: known, asOf: time.Now().UTC(), now: cfg.Progress().Watermark, zone: cfg.Zone, set: set,
+	s := &snapshot{basis: known, asOf: time.Now().UTC(), now: cfg.Progress().Watermark, zone: cfg.zone(), set: set,
 		exchange: exchange, lines: map[string]*line{}, answersComplete: true}
 	if s.now != 0 {
 		s.kept = s.now.Add(-min(alerts.DefaultRetention, cmp.Or(cfg.OrderRetention, alerts.DefaultRetention)))

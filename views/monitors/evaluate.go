@@ -145,7 +145,7 @@ func (t *test) isQuiet(at time.Time, length time.Duration) bool {
 	if t.wait > 0 {
 		length = 0
 	}
-	return t.m.IsQuiet(at.In(t.Catalogue.Shop.Location()), length)
+	return t.m.IsQuiet(at.In(t.Catalogue.CurrentShop().Location()), length)
 }
 
 func (t *test) exponent() int {

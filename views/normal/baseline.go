@@ -18,6 +18,7 @@ const maxBaselineSeries = 200
 type Baseline struct {
 	key    string
 	metric *metric.Metric
+	shop   *query.Shop
 	day    minute
 	events float64 // in the history
 	gap    string  // see importGap
@@ -95,7 +96,7 @@ func number(value any) (float64, bool) {
 // canUse reports whether a cached Baseline was learned from what b would learn from.
 func (b *Baseline) canUse(old *Baseline) bool {
 	return old.key == b.key && old.metric == b.metric && old.day == b.day && old.gap == b.gap &&
-		isUnchanged(old.events, b.events)
+		old.shop == b.shop && isUnchanged(old.events, b.events)
 }
 
 // isUnchanged reports whether the number of events in a history differs by no more than a few late ones.

@@ -71,7 +71,7 @@ func (d *Detector) refresh(src query.Metrics, at minute, excluded []span) error 
 	m, previous := d.model, d.checked
 	d.checked = at
 	if m == nil || m.calendar.past.to != at.floor(day) || at < previous.floor(hour) || m.metrics != d.catalogue.Set() ||
-		!slices.Equal(m.excluded, excluded) {
+		m.shop != d.catalogue.CurrentShop() || !slices.Equal(m.excluded, excluded) {
 		return d.learn(src, at, excluded)
 	}
 	for _, f := range m.families {

@@ -8,6 +8,7 @@ import (
 // model is what the Detector has read and learned. It is valid for one day of UTC.
 type model struct {
 	Settings
+	shop        *query.Shop
 	calendar    *calendar
 	metrics     *metric.Set
 	definitions *metric.History
@@ -17,7 +18,8 @@ type model struct {
 }
 
 func learn(src query.Metrics, catalogue *query.Catalogue, s Settings, at minute, excluded []span) (*model, error) {
-	m := &model{Settings: s, calendar: newCalendar(catalogue.Shop, at, excluded), metrics: catalogue.Set(),
+	shop := catalogue.CurrentShop()
+	m := &model{Settings: s, shop: shop, calendar: newCalendar(*shop, at, excluded), metrics: catalogue.Set(),
 		definitions: src.Progress().Definitions, excluded: excluded}
 	for rank := range watches {
 		f, err := loadFamily(src, catalogue, m, rank, at)

@@ -61,7 +61,7 @@ func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at 
 	} else if err != nil {
 		return nil, err
 	}
-	b := &Baseline{key: q.Key(), metric: q.Def, day: past.to}
+	b := &Baseline{key: q.Key(), metric: q.Def, day: past.to, shop: r.catalogue.CurrentShop()}
 	for _, s := range overall.Series {
 		b.events += float64(s.Points[0].Count)
 	}
@@ -77,7 +77,7 @@ func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at 
 	excluded := slices.Concat(r.excluded, gap)
 	if i := slices.IndexFunc(r.cached, b.canUse); i >= 0 {
 		b = r.cached[i]
-	} else if err := b.learn(h, newCalendar(r.catalogue.Shop, past.to, excluded), past, overall.Series); err != nil {
+	} else if err := b.learn(h, newCalendar(*b.shop, past.to, excluded), past, overall.Series); err != nil {
 		return nil, err
 	}
 	r.remember(b)

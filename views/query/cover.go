@@ -49,7 +49,7 @@ func (q *Query) canCut(s Segment) bool {
 		if s.Window.Size == time.Hour {
 			return window.Floor(t, metric.Quarter) == t
 		}
-		local := t.Time().In(q.catalogue.Shop.Location())
+		local := t.Time().In(q.catalogue.CurrentShop().Location())
 		return window.Floor(t, s.Window.Size) == t || units[0].floor(local).Equal(local)
 	}
 	return isBound(s.From) && isBound(s.To) &&

@@ -35,6 +35,15 @@ func (s Shop) IsHoliday(t time.Time) bool {
 	return slices.Contains(s.Holidays, t.In(s.Location()).Format(time.DateOnly))
 }
 
+// CurrentShop returns the shop's settings, which callers must not modify. The pointer changes when they do, so caches
+// can compare it.
+func (c *Catalogue) CurrentShop() *Shop {
+	if c.LiveShop != nil {
+		return c.LiveShop()
+	}
+	return &c.Shop
+}
+
 // Exchange converts money to a base currency.
 type Exchange struct {
 	Base string   // empty while the shop has neither a setting nor orders
@@ -59,8 +68,8 @@ func (x Exchange) Convert(minor int64, currency string, at event.UnixMilli) (int
 
 // Exchange returns the shop's base currency and rates. It reads src only if no base currency is set.
 func (c *Catalogue) Exchange(src Metrics, now time.Time) (Exchange, error) {
-	if c.Shop.Currency != "" {
-		return Exchange{c.Shop.Currency, c.Shop.Rate}, nil
+	if shop := c.CurrentShop(); shop.Currency != "" {
+		return Exchange{shop.Currency, shop.Rate}, nil
 	}
 	base, err := c.commonest.get(c, src, now)
 	return Exchange{Base: base}, err

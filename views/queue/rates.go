@@ -13,6 +13,7 @@ const checkRatesEvery = 10 * time.Second
 
 // usedRates remembers the exchange rates that the cases were converted at. The rates file can change at any time.
 type usedRates struct {
+	hasRates  bool
 	rates     map[rateKey]usedRate
 	checkedAt time.Time
 }
@@ -30,7 +31,7 @@ type usedRate struct {
 
 // record forgets all rates, and returns an exchange that remembers those that are looked up from now on.
 func (u *usedRates) record(x query.Exchange) query.Exchange {
-	u.rates = map[rateKey]usedRate{}
+	u.rates, u.hasRates = map[rateKey]usedRate{}, x.Rate != nil
 	if x.Rate == nil {
 		return x
 	}
@@ -48,6 +49,9 @@ func (u *usedRates) record(x query.Exchange) query.Exchange {
 
 // areOutdated reports whether a remembered rate has changed.
 func (u *usedRates) areOutdated(x query.Exchange, now time.Time) bool {
+	if u.hasRates != (x.Rate != nil) {
+		return true
+	}
 	if x.Rate == nil || now.Sub(u.checkedAt).Abs() < checkRatesEvery {
 		return false
 	}

@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/rulebook"
 	"weir/views/books"
 	"weir/views/incidents"
@@ -16,10 +20,10 @@ import (
 	"weir/views/verdict/push"
 )
 
-// team copies monitors, panels, incidents, marks, lists and holds to the new installation. Kafka ACLs may predate
-// their topics, so a refusal is only a warning.
+// team copies monitors, panels, incidents, marks, lists, holds and settings to the new installation. Kafka ACLs may
+// predate their topics, so a refusal is only a warning.
 func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [5]error
+	var errs [6]error
 	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
 	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
 	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
@@ -27,7 +31,8 @@ func (p *Pair) team(ctx context.Context, out *Handover) error {
 	if p.New.Holds != nil {
 		errs[4] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Holds), *p.New.Holds)
 	}
-	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds"} {
+	errs[5] = p.settings(ctx)
+	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds", "settings"} {
 		if client.IsDenied(errs[i]) {
 			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
 			errs[i] = nil
@@ -38,7 +43,36 @@ func (p *Pair) team(ctx context.Context, out *Handover) error {
 	return errors.Join(errs[:]...)
 }
 
-// entries copies the monitors or panels that were changed at runtime, and counts them.
+// settings copies the dashboard's settings, and those of their attachments that the new installation lacks.
+func (p *Pair) settings(ctx context.Context) error {
+	missing := map[string][]byte{}
+	attachments := func(of *Installation, take func(key string, value []byte)) *compacted.Optional {
+		spec := of.EntryTopics[rulebook.Settings]
+		return &compacted.Optional{Spec: spec, Follower: compacted.Follower{Kafka: of.Kafka, Topic: spec.Name,
+			Of: "settings", Take: func(r *kgo.Record) {
+				if key := string(r.Key); strings.HasPrefix(key, rulebook.AttachmentPrefix) {
+					take(key, r.Value)
+				}
+			}}}
+	}
+	if _, ok := p.Old.EntryTopics[rulebook.Settings]; !ok {
+		return nil
+	}
+	old := attachments(p.Old, func(key string, value []byte) { missing[key] = value })
+	own := attachments(p.New, func(key string, _ []byte) { delete(missing, key) })
+	if err := errors.Join(old.Load(ctx), own.Load(ctx)); err != nil {
+		return err
+	}
+	for key, value := range missing {
+		if err := own.Write(ctx, key, value); err != nil {
+			return err
+		}
+	}
+	_, err := p.entries(ctx, rulebook.Settings)
+	return err
+}
+
+// entries copies the monitors, panels or settings that were changed at runtime, and counts them.
 func (p *Pair) entries(ctx context.Context, of rulebook.Subject) (copied int, err error) {
 	old, err := books.OfEntries(of, p.Old.Kafka, p.Old.EntryTopics[of]).Newest(ctx)
 	if err != nil || old.Revision == 0 {

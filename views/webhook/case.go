@@ -54,7 +54,7 @@ func (r Receiver) takes(e *alert.Event, value []byte, written time.Time) bool {
 		return r.Wants(e, written)
 	}
 	c, err := parseCase(value)
-	if err != nil || r.CasesGroup() == "" || r.isPast(e, written) {
+	if err != nil || r.CasesGroup() == "" || r.isPast(e, written) || !r.isAfterSubscribing(eventCases, written) {
 		return false
 	}
 	covers := func(s *caseevents.Scope) bool {

@@ -46,6 +46,10 @@ type Webhooks struct {
 // GroupPrefix begins the name of each receiver's consumer group; the receiver's name follows.
 const GroupPrefix = "weir-webhooks-"
 
+// StoredPrefix begins the name of each receiver that was entered in the dashboard, so that it never shares a consumer
+// group with one from a file.
+const StoredPrefix = "settings-"
+
 // Times of the edge to Kafka.
 const (
 	sessionTimeout = 10 * time.Second // after which another instance takes over from one that died
@@ -100,6 +104,9 @@ type subscription struct{ topic, group string }
 func (r Receiver) subscriptions() []subscription {
 	all := []subscription{{topology.Alerts, GroupPrefix + r.Name}, {topology.IncidentEvents, r.IncidentsGroup()},
 		{topology.CaseEvents, r.CasesGroup()}, {topology.Digests, r.DigestsGroup()}}
+	if r.Since != nil { // the dashboard offers no single alerts
+		all = all[1:]
+	}
 	return slices.DeleteFunc(all, func(s subscription) bool { return s.group == "" })
 }
 
@@ -125,7 +132,11 @@ func (w *Webhooks) add(cfg Config, r Receiver, s subscription, turns *turnstile,
 		turns: turns, close: p.client.CloseIdleConnections}
 	c.courier.post = func(ctx context.Context, e *alert.Event, raw []byte) Answer {
 		c.turns.wait(ctx)
-		return p.post(ctx, e, raw, 0)
+		a := p.post(ctx, e, raw, 0)
+		if r.Answered != nil && ctx.Err() == nil {
+			r.Answered(a)
+		}
+		return a
 	}
 	c.courier.bury = c.bury
 	w.consumers = append(w.consumers, c)
@@ -178,6 +189,9 @@ func (c *consumer) run(ctx context.Context) error {
 		return err
 	}
 	c.startedAt, c.connected = time.Now(), make(chan struct{})
+	if c.receiver.Since != nil { // it was saved a moment ago, and Since leaves out what is older
+		c.startedAt = c.startedAt.Add(-time.Minute)
+	}
 	if c.cl, err = kgo.NewClient(opts...); err != nil {
 		return fmt.Errorf("webhooks: %s: %w", c.receiver.Name, err)
 	}

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -10,9 +11,11 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"weir/topology"
@@ -38,20 +41,40 @@ func newPoster(r Receiver, publicURL string) (*poster, error) {
 	_, addressErr := r.target()
 	_, keysErr := r.keys()
 	_, passwordErr := r.password()
+	proxy := http.ProxyFromEnvironment
+	if r.MayReach != nil {
+		proxy = nil
+	}
 	transport, err := r.TLS.Transport(&http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: r.Timeout, KeepAlive: 30 * time.Second}).DialContext,
+		Proxy:               proxy,
+		DialContext:         r.dialer().DialContext,
 		TLSHandshakeTimeout: r.Timeout, MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true,
 		ForceAttemptHTTP2: true, MaxConnsPerHost: maxInFlight, MaxIdleConnsPerHost: idleConns, IdleConnTimeout: time.Minute,
 	})
 	if err := errors.Join(addressErr, keysErr, passwordErr, r.authenticate(http.Header{}), err); err != nil {
 		return nil, err
 	}
-	return &poster{r, publicURL, &http.Client{
+	return &poster{r, cmp.Or(publicURL, r.PublicURL), &http.Client{
 		Transport: transport,
 		// What is meant for one address is not sent to another.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
+}
+
+// dialer returns a dialer that asks MayReach about each address after the name is resolved, so that no DNS record can
+// lead past the check.
+func (r Receiver) dialer() *net.Dialer {
+	d := &net.Dialer{Timeout: r.Timeout, KeepAlive: 30 * time.Second}
+	if r.MayReach != nil {
+		d.Control = func(_, address string, _ syscall.RawConn) error {
+			to, err := netip.ParseAddrPort(address)
+			if err != nil {
+				return err
+			}
+			return r.MayReach(to.Addr())
+		}
+	}
+	return d
 }
 
 // post sends an event once, within the receiver's timeout. Of the answer's body, that many bytes are kept; the rest, up to
@@ -187,7 +210,7 @@ func sample(now time.Time) (*alert.Event, []byte, error) {
 	a := &alert.Alert{
 		ID: "test-" + strings.ToLower(rand.Text()), Rule: "weir_test", Version: 1,
 		Title:  "Test alert from weir: no action needed",
-		Reason: "This alert was sent by the command \"weir webhooks test\".",
+		Reason: "This is a test of weir's notifications.",
 		Entity: "customer:test", Severity: "low", Score: 1, CaseScore: 1,
 		Status: alert.Open, Episode: alert.Active, Revision: 1, Started: text, Last: text, Hits: 1, Orders: 1,
 		AtRisk:      &alert.Money{Amount: "1234", Currency: "EUR", Exponent: 2},

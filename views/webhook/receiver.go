@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
 	"regexp"
@@ -54,6 +55,15 @@ type Receiver struct {
 	From         string   `yaml:"from"`
 	To           []string `yaml:"to"`
 	PasswordFile string   `yaml:"password_file"` // for the URL's user; read for each email
+
+	// These are for receivers that were entered in the dashboard.
+	PublicURL string `yaml:"-"` // for links, if weir has no public URL of its own
+	// Since has the time from which each of Events is wanted. Its consumer group may be at an older offset.
+	Since map[string]time.Time `yaml:"-"`
+	// MayReach, if set, is asked before each connection. Such a receiver uses no proxy, which would evade it.
+	MayReach func(netip.Addr) error `yaml:"-"`
+	// Answered, if set, gets the result of each delivery.
+	Answered func(Answer) `yaml:"-"`
 }
 
 // Limits and defaults of receivers.
@@ -117,12 +127,17 @@ func (r Receiver) groupFor(suffix string, events ...string) string {
 // counts as the highest.
 func (r Receiver) Wants(e *alert.Event, written time.Time) bool {
 	if isDigest(e) {
-		return slices.Contains(r.Events, digestEvents[e.Type])
+		return slices.Contains(r.Events, digestEvents[e.Type]) && r.isAfterSubscribing(digestEvents[e.Type], written)
 	}
 	if isIncident(e) { // only the severity filters, so that a receiver that gets an opening also gets its resolution
-		return r.IncidentsGroup() != "" && r.isSevere(e.Data.Severity)
+		return r.IncidentsGroup() != "" && r.isSevere(e.Data.Severity) && r.isAfterSubscribing(eventIncidents, written)
 	}
 	return slices.Contains(r.Events, kind(e)) && r.covers(e.Data.Severity, e.Data.Rule) && !r.isPast(e, written)
+}
+
+// isAfterSubscribing reports whether one of Events was written when the receiver already wanted it.
+func (r Receiver) isAfterSubscribing(event string, written time.Time) bool {
+	return written.IsZero() || !written.Before(r.Since[event].Truncate(time.Millisecond))
 }
 
 // isPast reports whether the event comes from history that was loaded later. One without a time is taken for new.
@@ -174,6 +189,9 @@ func Validate(receivers []Receiver) error {
 	}
 	return errors.Join(errs...)
 }
+
+// Check is Validate for one receiver.
+func (r Receiver) Check() error { return errors.Join(r.mistakes()...) }
 
 func (r Receiver) mistakes() []error {
 	r = r.Filled()

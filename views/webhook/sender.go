@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 
 // Sender resends individual alerts from dead letters on demand. It respects each receiver's rate limit.
 type Sender struct {
+	// Stored, if set before the first Send, returns further receivers.
+	Stored func() []Receiver
+
 	receivers []Receiver
 	publicURL string
 
@@ -38,7 +42,11 @@ func (s *Sender) Send(ctx context.Context, receiver string, value []byte) error 
 	if err != nil {
 		return err
 	}
-	for _, r := range s.receivers {
+	receivers := s.receivers
+	if s.Stored != nil {
+		receivers = slices.Concat(receivers, s.Stored())
+	}
+	for _, r := range receivers {
 		if r.Name != receiver {
 			continue
 		}

@@ -83,7 +83,7 @@ func (r Receiver) dial(ctx context.Context) (*smtp.Client, error) {
 	secure.ServerName = cmp.Or(secure.ServerName, u.Hostname())
 	connect := func(context.Context, string, string) (net.Conn, error) {
 		address := net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), smtpPorts[u.Scheme]))
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		conn, err := r.dialer().DialContext(ctx, "tcp", address)
 		if err != nil {
 			return nil, err
 		}

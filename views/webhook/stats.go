@@ -1,6 +1,10 @@
 package webhook
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"errors"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // stats are the series of all receivers.
 type stats struct {
@@ -30,9 +34,18 @@ func newStats(reg prometheus.Registerer) *stats {
 			Buckets: prometheus.ExponentialBuckets(0.005, 3, 9)}, []string{"receiver"}),
 	}
 	if reg != nil {
-		reg.MustRegister(s.deliveries, s.retries, s.lag, s.seconds)
+		s.deliveries, s.retries = shared(reg, s.deliveries), shared(reg, s.retries)
+		s.lag, s.seconds = shared(reg, s.lag), shared(reg, s.seconds)
 	}
 	return s
+}
+
+// shared registers a collector, or returns the one that other receivers of this process have registered.
+func shared[C prometheus.Collector](reg prometheus.Registerer, c C) C {
+	if are, ok := errors.AsType[prometheus.AlreadyRegisteredError](reg.Register(c)); ok {
+		return are.ExistingCollector.(C)
+	}
+	return c
 }
 
 func (s *stats) of(receiver string) *receiverStats {

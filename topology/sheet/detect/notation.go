@@ -237,6 +237,11 @@ func (t *table) timeZone(times []*column, answers Answers) string {
 		isZone := func(other *column) bool { return other.words.has("timezone zone tz") && t.Preset != "" }
 		if !hasZone && !strings.Contains(c.name, "UTC") && !slices.ContainsFunc(t.columns, isZone) &&
 			!strings.HasSuffix(c.first, "T") {
+			saysUTC := func(other *column) bool { return strings.Contains(other.name, "UTC") }
+			if zone := answers.ShopZone; zone != "" && zone != "UTC" && !slices.ContainsFunc(times, saysUTC) {
+				t.assume("times without a zone are in " + zone + ", the shop's zone (--time-zone)")
+				return zone
+			}
 			t.assume("times without a zone are in UTC (--time-zone)")
 		}
 	}

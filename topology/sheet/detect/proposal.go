@@ -15,6 +15,7 @@ type Answers struct {
 	DecimalMark string // "." or ","
 	TimeZone    string // for times that have no zone
 	Money       string // major, or minor if amounts are in cents
+	ShopZone    string // assumed without TimeZone, unless the table says UTC
 
 	// Columns overrides the source of a field. A key is a field, for each table that has the column, or "TABLE:field".
 	// An empty source means that the field has none.

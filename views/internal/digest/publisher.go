@@ -85,7 +85,7 @@ func (p *publisher) lead(ctx context.Context, term leader.Term[published]) error
 
 // due returns the digest to publish after the one with the given id, or nil if there is none yet.
 func (p *publisher) due(ctx context.Context, kind, lastID string, now time.Time) *Event {
-	period := latest(kind, now, p.Catalogue.Shop.Location())
+	period := latest(kind, now, p.Catalogue.CurrentShop().Location())
 	id := idOf(kind, period)
 	if id <= lastID || !p.hasCounted(period, now) { // ids sort by date, which a new time zone can set back
 		return nil

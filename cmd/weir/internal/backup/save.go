@@ -119,6 +119,9 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	if cfg.Facts.Retention == 0 { // the archive may have been on before
 		optional = append(optional, cfg.ArchiveTopic())
 	}
+	if !cfg.NotifiesCases() { // a receiver from the dashboard may take them
+		optional = append(optional, cfg.CasesTopic())
+	}
 	for _, s := range optional {
 		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() || s == cfg.DigestsTopic() {
 			continue

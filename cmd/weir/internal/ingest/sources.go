@@ -21,8 +21,9 @@ type Sources struct {
 	// This is for senders that can't correct their events. If it is empty, invalid events are only rejected.
 	Invalid string
 	// Webhooks maps the topics that contain raw webhooks to their providers.
-	Webhooks map[string]string
-	settings provider.Settings
+	Webhooks  map[string]string
+	settings  provider.Settings // without Payments and Shops
+	connected func() []string   // the providers; nil means none
 }
 
 // NewSources returns the configured sources. The inputs must come from cfg.Inputs.
@@ -31,13 +32,7 @@ func NewSources(cfg *configs.Config, inputs []configs.Input) Sources {
 		settings: provider.Settings{ManualCapture: cfg.Providers.AdyenCapture == "manual", Retention: cfg.Orders.Retention,
 			ManualMethods: cfg.Providers.AdyenManualMethods, AutomaticMethods: cfg.Providers.AdyenAutomaticMethods,
 			TestOrders: cfg.Providers.TestOrders}}
-	for _, name := range cfg.Connected() {
-		if provider.ByName(name).Pays {
-			s.settings.Payments = append(s.settings.Payments, name)
-		} else {
-			s.settings.Shops = append(s.settings.Shops, name)
-		}
-	}
+	s.connected = cfg.Connected
 	for i := range s.Inputs {
 		if in := &s.Inputs[i]; in.Shape == configs.Canonical && s.target(in, event.PaymentDisputed).ByReference {
 			s.settings.Aliases = true
@@ -54,9 +49,25 @@ func (s *Sources) target(in *configs.Input, t event.Type) *configs.Input {
 	return in
 }
 
+// providerSettings returns the settings with the providers that are connected now.
+func (s *Sources) providerSettings() provider.Settings {
+	settings := s.settings
+	if s.connected == nil {
+		return settings
+	}
+	for _, name := range s.connected() {
+		if provider.ByName(name).Pays {
+			settings.Payments = append(settings.Payments, name)
+		} else {
+			settings.Shops = append(settings.Shops, name)
+		}
+	}
+	return settings
+}
+
 // eventsOf converts a provider's webhook to events.
 func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) (records []jsonfile.Record, err error) {
-	events, err := p.Events(webhook.Data, s.settings)
+	events, err := p.Events(webhook.Data, s.providerSettings())
 	for i, data := range events {
 		records = append(records, jsonfile.Record{Data: data, Line: webhook.Line, More: i > 0})
 	}
@@ -65,7 +76,7 @@ func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) (recor
 
 // canonical returns only the sources in weir's own format. Events from webhooks are written to these.
 func (s *Sources) canonical() Sources {
-	only := Sources{Streams: s.Streams, settings: s.settings}
+	only := Sources{Streams: s.Streams, settings: s.settings, connected: s.connected}
 	for _, in := range s.Inputs {
 		if in.Shape == configs.Canonical {
 			only.Inputs = append(only.Inputs, in)

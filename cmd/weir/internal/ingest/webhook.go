@@ -94,13 +94,18 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 	if name == "woocommerce" { // its generated secrets can start or end with a space
 		read = w.secrets(name).SecretsWithSpaces
 	}
+	stored := w.files.Stored
+	if stored != nil && w.secrets(name) == "" && stored.HasSecret(name) {
+		setting = "the secret under Settings, Connections"
+		read = func() ([]string, error) { return stored.Secrets(name) }
+	}
 	secrets, err := w.read(read, setting)
 	if err != nil {
 		return nil, err
 	}
 	if len(secrets) == 0 {
 		return nil, refuse(http.StatusForbidden, "this server is not set up to verify %s webhooks; "+
-			"set %s to a file that contains the signing secret", name, setting)
+			"enter the signing secret under Settings, Connections, or set %s to a file that contains it", name, setting)
 	}
 	if name == "adyen" {
 		if err := w.checkLogin(r); err != nil {
@@ -122,6 +127,9 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 	})
 	if err == nil && receipt.Accepted+receipt.Ignored+len(receipt.Refused) == 0 {
 		receipt.Ignored = 1
+	}
+	if err == nil && stored != nil {
+		stored.Verified(r.Context(), name)
 	}
 	return receipt, err
 }

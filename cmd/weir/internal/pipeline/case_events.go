@@ -2,19 +2,23 @@ package pipeline
 
 import (
 	"context"
+	"slices"
 
-	"weir/configs"
 	"weir/views/caseevents"
-	"weir/views/queue"
+	"weir/views/webhook"
 )
 
-// newCaseEvents returns the function that announces cases. It returns nil without receivers, or while weir is muted.
-func newCaseEvents(cfg *configs.Config, deps Deps, cases *queue.Service) func(context.Context) error {
-	if !cfg.NotifiesCases() || cfg.Muted {
+// caseEvents returns the task that announces cases while a receiver wants them.
+func (w *wiring) caseEvents() func(context.Context) error {
+	wanted := func(receivers []webhook.Receiver) []string {
+		if slices.ContainsFunc(receivers, func(r webhook.Receiver) bool { return r.CasesGroup() != "" }) {
+			return []string{"cases"}
+		}
 		return nil
 	}
-	return func(ctx context.Context) error {
-		return caseevents.Run(ctx, caseevents.Config{Kafka: cfg.Kafka, Topic: cfg.CasesTopic(),
-			Events: cfg.CaseEventsTopic(), Snapshot: cases.Snapshots(), Logger: deps.Logger, Session: cfg.SessionTimeout})
-	}
+	cfg := w.cfg
+	return whileWanted(w, wanted, func(ctx context.Context, _ []string) error {
+		return caseevents.Run(ctx, caseevents.Config{Kafka: cfg.Kafka, Topic: cfg.CasesTopic(), Logger: w.deps.Logger,
+			Events: cfg.CaseEventsTopic(), Snapshot: w.served.Cases.Snapshots(), Session: cfg.SessionTimeout})
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/cmd/weir/internal/settings"
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/event"
@@ -17,6 +18,12 @@ import (
 
 // DeadLetters reads and replays the dead letters of an installation. What can be replayed is what its parsers would take now.
 func DeadLetters(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.Reader, error) {
+	return deadLetters(cfg, adm, log, nil)
+}
+
+// deadLetters is DeadLetters that can also resend to the receivers in the stored settings, which may be nil.
+func deadLetters(cfg *configs.Config, adm *kadm.Client, log *slog.Logger, stored *settings.Service) (
+	*deadletter.Reader, error) {
 	inputs, err := cfg.Inputs()
 	if err != nil {
 		return nil, err
@@ -33,8 +40,11 @@ func DeadLetters(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*dead
 	}
 	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
 		Logger: log}
-	if len(cfg.Webhooks) > 0 {
-		c.Deliver = webhook.NewSender(cfg.Webhooks, cfg.Serve.PublicURL).Send
+	if len(cfg.Webhooks) > 0 || stored != nil {
+		sender := webhook.NewSender(cfg.Webhooks, cfg.Serve.PublicURL)
+		if c.Deliver = sender.Send; stored != nil {
+			sender.Stored = stored.Receivers
+		}
 		for _, topic := range []string{topology.Alerts, topology.IncidentEvents, topology.CaseEvents, topology.Digests} {
 			sources[cfg.Names().In(topic)] = func(_, value []byte) error { return webhook.Check(value) }
 		}

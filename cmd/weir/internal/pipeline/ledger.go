@@ -21,7 +21,8 @@ func (w *wiring) serveLedger(records *assessments.Service) {
 	served.Ledger = ledger.New(ledger.Config{Derived: tables.Derived,
 		Answers: records.EachNotable, Progress: tables.Orders.Progress, Rules: deps.Book.InForce, Jumps: watcher.Jumps,
 		Exchange: func() (query.Exchange, error) { return served.Catalogue.Exchange(tables.Metrics, time.Now()) },
-		Zone:     served.Catalogue.Shop.Location(), Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,
+		LiveZone: func() *time.Location { return served.Catalogue.CurrentShop().Location() },
+		Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,
 
 		AlertsRebuilt: func() event.UnixMilli { return tables.Alerts.Progress().RebuiltAt }})
 	w.tasks.Add("ledger", served.Ledger.Run)

@@ -76,7 +76,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 		Tasks: tasks.Status, Gatherer: deps.Registry, Profiles: deps.Profiles, Version: version, Logger: deps.Logger,
 		Demo: deps.DemoShop != nil, DemoShop: deps.DemoShop, UpFolder: deps.UpFolder,
 		Dashboard: dashboard.Handler(base), IsFile: dashboard.IsFile, Base: base, Origins: origins,
-		Exposed: cfg.IsExposed(), QueriesPerClient: cfg.Serve.QueriesPerClient,
+		Exposed: cfg.IsExposed(), QueriesPerClient: cfg.Serve.QueriesPerClient, Invitation: deps.Invitation,
 	}}
 	w.register(tasks, panics.Counter)
 	for _, serve := range []func() error{w.serveInput, w.serveAccess, w.serveTables, w.serveCheckout} {
@@ -85,6 +85,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 			return nil, err
 		}
 	}
+	w.serveSettings()
 	w.serveBooks()
 	w.serveFindings()
 	return &Server{Handler: api.New(*w.served), Checkout: w.served.Checkout, parts: w}, nil
@@ -128,7 +129,7 @@ func (w *wiring) serveInput() error {
 	served.Uploads = imports.NewUploads(filepath.Join(cfg.DataDir, "uploads"), deps.Logger)
 	served.Uploads.Tables = cfg.Tables
 	w.tasks.Add("uploads", served.Uploads.Run)
-	served.Letters, err = DeadLetters(cfg, w.adm, deps.Logger)
+	served.Letters, err = deadLetters(cfg, w.adm, deps.Logger, deps.Settings)
 	return err
 }
 
@@ -219,6 +220,7 @@ func (w *wiring) serveBooks() {
 	if deps.Book != nil {
 		backtests := rules.NewBacktests(cfg, deps.Book, deps.Logger)
 		backtests.Order = views.VerdictRows{Views: w.tables}.Order
+		backtests.Shop = served.Catalogue.CurrentShop
 		noise := rules.NewNoiseWatch(deps.Book, w.tables, deps.Logger)
 		served.RuleBook, served.Backtests, served.AddNoise = deps.Book, backtests, noise.Annotate
 		w.tasks.Add("noisy rules", noise.Run)
@@ -245,7 +247,7 @@ func (w *wiring) serveFindings() {
 	served.Triage = newTriage(cfg, deps, tables.Alerts, w.status)
 	served.Commands = &commands{cfg.Kafka, w.kafka, cfg.Names().In(topology.Commands), commandsWithin}
 	w.tasks.AddFoundation("cases", served.Cases.Run)
-	w.tasks.Add("case events", newCaseEvents(cfg, deps, served.Cases))
+	w.tasks.Add("case events", w.caseEvents())
 	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
 	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
 
@@ -255,6 +257,9 @@ func (w *wiring) serveFindings() {
 	w.tasks.Add("digests", w.digests())
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
+	if deps.Settings != nil {
+		monitor.Connected = cfg.Connected
+	}
 	monitor.Follow(tables.Derived)
 	monitor.Features, served.Coverage = tables.Entities, monitor
 	w.register(monitor)

@@ -54,7 +54,7 @@ func newSignIn(cfg *configs.Config, deps Deps, auditor *api.Auditor) (*signin.Se
 		c.Lines = api.SecretFile(a.TokensFile).Secrets
 	}
 	var err error
-	if c.Secret, err = ownSecret(cfg, deps.Logger); err != nil {
+	if c.Secret, err = OwnSecret(cfg, deps.Logger); err != nil {
 		return nil, err
 	}
 	// Only seal tokens with a shared secret, so that other view servers can unseal them.
@@ -96,9 +96,9 @@ func secretIn(setting, file string) (string, error) {
 	return strings.TrimSpace(secret), err
 }
 
-// ownSecret returns the secret for sessions and masks. It prefers a secret that all view servers share, and otherwise
-// stores a random one in the data folder. Anyone who can read that folder can already see the unmasked data.
-func ownSecret(cfg *configs.Config, log *slog.Logger) (string, error) {
+// OwnSecret returns the secret for sessions, masks and stored secrets. It prefers one that all view servers share, and
+// otherwise stores a random one in the data folder. Anyone who can read that folder can already see the unmasked data.
+func OwnSecret(cfg *configs.Config, log *slog.Logger) (string, error) {
 	if cfg.Access.SecretFile != "" {
 		return secretIn("access.secret_file", cfg.Access.SecretFile)
 	}
@@ -133,7 +133,7 @@ func newPrivacy(cfg *configs.Config, deps Deps) (*api.Privacy, error) {
 	if !cfg.Access.On() || deps.Tokens == nil || err != nil || least == access.Viewer {
 		return nil, nil
 	}
-	secret, err := ownSecret(cfg, deps.Logger)
+	secret, err := OwnSecret(cfg, deps.Logger)
 	if err != nil {
 		return nil, err
 	}

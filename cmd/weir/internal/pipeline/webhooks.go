@@ -14,14 +14,16 @@ func Webhooks(cfg *configs.Config, deps Deps) (run func(ctx context.Context) err
 	if len(cfg.Webhooks) == 0 || !slices.Contains(cfg.Groups, "alerts") {
 		return nil, nil
 	}
-	w, err := webhook.New(webhook.Config{
-		Kafka: cfg.Kafka, Names: cfg.Names(), Receivers: cfg.Webhooks, PublicURL: cfg.Serve.PublicURL,
-		Retention: cfg.Topics.Retention, Logger: deps.Logger, Registry: deps.Registry,
-	})
+	w, err := webhook.New(deliveries(cfg, deps))
 	if err != nil {
 		return nil, err
 	}
 	return w.Run, nil
+}
+
+func deliveries(cfg *configs.Config, deps Deps) webhook.Config {
+	return webhook.Config{Kafka: cfg.Kafka, Names: cfg.Names(), Receivers: cfg.Webhooks, PublicURL: cfg.Serve.PublicURL,
+		Retention: cfg.Topics.Retention, Logger: deps.Logger, Registry: deps.Registry}
 }
 
 // receivers are the names of who is told of alerts.

@@ -14,6 +14,7 @@ import (
 	"weir/views/backtest"
 	"weir/views/jobs"
 	"weir/views/panics"
+	"weir/views/query"
 )
 
 var _ api.Backtests = (*Backtests)(nil)
@@ -31,6 +32,8 @@ const (
 type Backtests struct {
 	// Order reads a row of the orders table, for its labels. It may be nil.
 	Order func(id string) (*table.Order, error)
+	// Shop, if set, returns the current currency and rates, which replace those of the configuration.
+	Shop func() *query.Shop
 
 	cfg   *configs.Config
 	rules *Follower
@@ -50,6 +53,10 @@ func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtes
 	o, err := BacktestOptions(b.cfg)
 	if err != nil {
 		return api.Backtest{}, err
+	}
+	if b.Shop != nil {
+		shop := b.Shop()
+		o.Exchange = query.Exchange{Base: shop.Currency, Rate: shop.Rate}
 	}
 	o.MaxEvents, o.MaxTime, o.MaxAlerts, o.MemoryBytes, o.TempDir = maxBacktestEvents, maxBacktestTime, maxBacktestAlerts, backtestMemory, b.cfg.DataDir
 	if r.From != nil {

@@ -2,6 +2,7 @@ package lifetest
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -34,9 +35,22 @@ func newOwner(t *testing.T) *owner {
 	return o
 }
 
+// takeDigests adds the owner as a receiver, as the dashboard does.
 func (l *life) takeDigests(string) {
-	l.weir.environ = append(l.weir.environ,
-		fmt.Sprintf("WEIR_WEBHOOKS=[{name: owner, url: %q, events: [daily_digest, weekly_digest]}]", l.owner.url))
+	_, err := l.weir.request(http.MethodPut, "/v1/settings/receivers/owner", nil, fmt.Appendf(nil,
+		`{"format":"cloudevents", "url":%q, "events":["daily_digest", "weekly_digest"]}`, l.owner.url))
+	must(l.T, err)
+}
+
+// testOwner checks that the owner's receiver still has its secrets, and can be reached.
+func (l *life) testOwner(string) {
+	var result struct {
+		Accepted bool
+		Reply    string
+	}
+	if l.weir.ask("/v1/settings/receivers/owner/test", "", &result); !result.Accepted {
+		l.Errorf("the test didn't arrive: %s", result.Reply)
+	}
 }
 
 // expectDigests verifies the ids of all digests so far, and compares the newest with the API.

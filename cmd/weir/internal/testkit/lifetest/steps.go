@@ -45,6 +45,7 @@ var steps = map[string]func(l *life, rest string){
 	"weir erases the buyer of":        onOrders((*life).erase),
 
 	"the owner takes digests":   (*life).takeDigests,
+	"the owner gets a test":     (*life).testOwner,
 	"the owner has the digests": (*life).expectDigests,
 
 	"the shop sends a history with fraud": (*life).sendLabelledHistory,

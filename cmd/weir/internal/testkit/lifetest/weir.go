@@ -44,7 +44,8 @@ func newWeir(t *testing.T, command Command, setup string) *weir {
 	must(t, err)
 	t.Cleanup(func() { reserved.Close() })
 	kafka := reserved.Addr().String()
-	w.environ = []string{"WEIR_UP_KAFKA_LISTEN=" + kafka, "WEIR_KAFKA_BROKERS=" + kafka}
+	w.environ = []string{"WEIR_UP_KAFKA_LISTEN=" + kafka, "WEIR_KAFKA_BROKERS=" + kafka,
+		"WEIR_SERVE_ALLOWED_NETWORKS=127.0.0.1"}
 	w.setFile("ACCESS_TOKENS", "owner admin "+secret)
 	if setup != OwnEvents {
 		for provider := range strings.SplitSeq(strings.ToUpper(setup), ",") {

@@ -354,6 +354,20 @@ spec:
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
+  name: "weir-settings"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-settings"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
   name: "weir-archive"
   labels:
     strimzi.io/cluster: "kafka"
@@ -451,6 +465,8 @@ spec:
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-rules", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-settings", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-tokens", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: group, name: "weir-orders", patternType: literal}
@@ -517,6 +533,8 @@ spec:
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-rules", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
+      - resource: {type: topic, name: "weir-settings", patternType: literal}
+        operations: [Read]
       - resource: {type: topic, name: "weir-tokens", patternType: literal}
         operations: [Describe, DescribeConfigs]
       - resource: {type: group, name: "weir-alerts", patternType: literal}
@@ -569,10 +587,16 @@ spec:
         operations: [Read, Write, Create, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
+      - resource: {type: topic, name: "weir-case-events", patternType: literal}
+        operations: [Read, Write, Create]
+      - resource: {type: topic, name: "weir-cases", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
-        operations: [Read]
+        operations: [Read, Write]
       - resource: {type: topic, name: "weir-deltas", patternType: literal}
         operations: [Describe]
+      - resource: {type: topic, name: "weir-digests", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-entities-table", patternType: literal}
         operations: [Read]
       - resource: {type: topic, name: "weir-findings", patternType: literal}
@@ -580,7 +604,7 @@ spec:
       - resource: {type: topic, name: "weir-forwarded", patternType: literal}
         operations: [Write]
       - resource: {type: topic, name: "weir-incident-events", patternType: literal}
-        operations: [Write, Create]
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-incidents", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-intake-orders-table", patternType: literal}
@@ -607,10 +631,16 @@ spec:
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-rules", patternType: literal}
         operations: [Read, Write]
+      - resource: {type: topic, name: "weir-settings", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-tokens", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: group, name: "weir-alerts", patternType: literal}
         operations: [Describe]
+      - resource: {type: group, name: "weir-cases", patternType: literal}
+        operations: [Read]
+      - resource: {type: group, name: "weir-digests", patternType: literal}
+        operations: [Read]
       - resource: {type: group, name: "weir-entities", patternType: literal}
         operations: [Describe]
       - resource: {type: group, name: "weir-incidents", patternType: literal}
@@ -621,7 +651,13 @@ spec:
         operations: [Describe]
       - resource: {type: group, name: "weir-orders", patternType: literal}
         operations: [Describe]
+      - resource: {type: group, name: "weir-webhooks-settings-", patternType: prefix}
+        operations: [Read]
       - resource: {type: transactionalId, name: "weir-alert-commands-writer", patternType: literal}
+        operations: [Write]
+      - resource: {type: transactionalId, name: "weir-cases-writer", patternType: literal}
+        operations: [Write]
+      - resource: {type: transactionalId, name: "weir-digests-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-incidents-writer", patternType: literal}
         operations: [Write]
@@ -634,4 +670,6 @@ spec:
       - resource: {type: transactionalId, name: "weir-panels-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-rules-writer", patternType: literal}
+        operations: [Write]
+      - resource: {type: transactionalId, name: "weir-settings-writer", patternType: literal}
         operations: [Write]

@@ -1,0 +1,13 @@
+// Package settings has what admins change in the dashboard while weir runs: the shop's time zone, currency, exchange
+// rates and holidays, the receivers of notifications, and providers' secrets. They are a book like the rules, which
+// every process follows. A value from a file, the environment or a flag wins.
+//
+//	values.go     what a revision says, and how it is edited; pure
+//	service.go    follows the book, and tells others of changes
+//	shop.go       zone, currency and holidays
+//	rates.go      uploaded rates, and those of the European Central Bank
+//	receivers.go  email, Slack and webhooks
+//	providers.go  secrets of providers' webhooks
+//	secrets.go    encrypts what must not be readable in Kafka
+//	guard.go      keeps receivers out of the server's private network; pure
+package settings

@@ -1,0 +1,104 @@
+package settings
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/configs"
+	"weir/topology/event/provider"
+	"weir/views/api"
+)
+
+// HasSecret implements configs.StoredSecrets.
+func (s *Service) HasSecret(name string) bool { return s.values.Load().providers[name] != nil }
+
+// Secrets implements configs.StoredSecrets.
+func (s *Service) Secrets(name string) ([]string, error) {
+	stored := s.values.Load().providers[name]
+	if stored == nil {
+		return nil, nil
+	}
+	secrets := make([]string, 1)
+	return secrets, s.box.open(providerPrefix+name, stored, &secrets[0])
+}
+
+// Verified implements configs.StoredSecrets.
+func (s *Service) Verified(ctx context.Context, name string) {
+	s.noteWorked(ctx, providerID(name, s.values.Load()))
+}
+
+// providerID identifies a provider with its current secret, so that a new secret has to prove itself again.
+func providerID(name string, v *values) string {
+	return fmt.Sprintf("%s%s/%.8x", providerPrefix, name, sha256.Sum256(v.providers[name]))
+}
+
+// NeedsAliases reports whether a stored provider sends webhooks without an order id, while nothing finds their order.
+func (s *Service) NeedsAliases() bool { return slices.ContainsFunc(provider.Names(), s.needsAliases) }
+
+func (s *Service) needsAliases(name string) bool {
+	return provider.ByName(name).Omits && s.HasSecret(name) && !s.cfg.Aliases.On &&
+		s.cfg.Aliases.Use != string(configs.IntakeNever)
+}
+
+func (s *Service) providerOrigin(name string) string {
+	if s.cfg.Providers.SecretFile(name) == "" {
+		return ""
+	}
+	return s.origin("providers." + name + "_secret_file")
+}
+
+// PutProvider implements api.SettingsBook.
+func (s *Service) PutProvider(ctx context.Context, author, name string, p *api.ProviderChange) error {
+	if provider.ByName(name) == nil {
+		return huma.Error404NotFound(fmt.Sprintf("there is no provider %q; weir knows %s", name,
+			strings.Join(provider.Names(), ", ")))
+	}
+	if origin := s.providerOrigin(name); origin != "" {
+		return lockedError("this secret", origin)
+	}
+	var secret sealed
+	if p != nil {
+		inputs, err := s.cfg.Inputs()
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Shape == configs.Canonical }) {
+			return huma.Error409Conflict("webhooks need a source topic in weir's own format; add one to sources")
+		}
+		text := strings.Trim(p.Secret, "\r\n")
+		if name != "woocommerce" { // its generated secrets can start or end with a space
+			text = strings.TrimSpace(text)
+		}
+		if strings.TrimSpace(text) == "" {
+			return huma.Error422UnprocessableEntity("the secret is empty")
+		}
+		if secret, err = s.box.seal(providerPrefix+name, text); err != nil {
+			return err
+		}
+	}
+	return s.change(ctx, author, func(e *edit) error {
+		e.set(providerPrefix+name, secret)
+		return nil
+	})
+}
+
+func (s *Service) describeProviders(v *values) (all []api.ProviderSettings) {
+	for _, name := range provider.Names() {
+		p := api.ProviderSettings{Name: name, Locked: s.providerOrigin(name)}
+		p.HasSecret = p.Locked != "" || v.providers[name] != nil
+		p.Worked, _ = s.health(providerID(name, v))
+		if _, err := s.Secrets(name); err != nil && p.Locked == "" {
+			p.Problem = err.Error()
+		} else if s.needsAliases(name) && !s.RestartsForAliases {
+			p.Problem = "its disputes can't find their orders yet; stop all instances, set aliases.use to always, " +
+				"and start them again"
+		}
+		all = append(all, p)
+	}
+	return all
+}
