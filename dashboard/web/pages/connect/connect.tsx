@@ -10,10 +10,12 @@ import { Match, sourceOf } from './match.js'
 import { tell } from '../../notice.js'
 import { Past, Watch } from './past.js'
 import { Asked, Skeleton, State, copy, sentenceOf } from '../../parts.js'
+import { Providers } from './providers.js'
 import { route, set, useUnsaved } from '../../router.js'
 import { plural } from '../../say.js'
 import { catalogue } from '../../store.js'
 import { SearchField } from '../../ui/search.js'
+import { useSettings } from '../../ui/settings/settings.js'
 
 const STEPS = ['Choose records', 'Match fields', 'Test', 'Watch live', 'Get configuration']
 const LAST = STEPS.length - 1
@@ -72,6 +74,9 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
     mappings.some(m => Object.keys(m).length > 0) && !taken,
     'You haven’t saved the configuration. Leave this page?',
   )
+  const settings = useSettings()
+  const isDemo = catalogue.value?.overview.demo
+  const lacksZone = settings.now && !settings.now.setup.shop && !settings.now.read_only && !isDemo
   const isDragging = useDrop(step === 0, onFiles)
   const asked = useRef<AbortController | null>(null)
   useEffect(() => () => asked.current?.abort(), [])
@@ -125,11 +130,23 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Connect your shop</h1>
+        <h1>Connections</h1>
       </div>
+      {step === 0 && lacksZone && (
+        <div class="strip warn panel" role="status">
+          <Icon name="clock" size="14" />
+          <span>
+            The shop has no time zone yet, so its days and your files’ times are in UTC.{' '}
+            <a class="link" href="/settings">
+              Choose the time zone first
+            </a>
+          </span>
+        </div>
+      )}
       {step === 0 && <DropZone isDragging={isDragging} onFiles={onFiles} />}
+      {step === 0 && !isDemo && <Providers settings={settings} />}
       <div class="connect-live">
-        <h2>{step === 0 ? 'Or connect' : 'Connect'} live events</h2>
+        <h2>Your own events, from Kafka</h2>
         <p class="muted sm">These steps only read your data. Nothing is stored or changed.</p>
       </div>
       <ol class="stages-l">
@@ -262,7 +279,7 @@ function Topics({ busy, onChoose, onProblem }: Choosing) {
           <div class="row">
             <span class="muted sm">Reads up to 300 records per topic, from up to {MAX_TOPICS} topics at a time.</span>
             <span class="sp"></span>
-            <button class="btn pri" disabled={!chosen.length || reading || busy} aria-busy={reading || busy}>
+            <button class="btn" disabled={!chosen.length || reading || busy} aria-busy={reading || busy}>
               {reading ? 'Reading…' : busy ? 'Analyzing…' : `Analyze ${plural(chosen.length, 'topic')}`}
             </button>
           </div>
