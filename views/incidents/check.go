@@ -56,6 +56,21 @@ func (k *checker) check(c *contents, at, now time.Time) (err error) {
 	return errors.Join(err, k.evaluateMonitors(c, src, at, now))
 }
 
+// pastStep is the event time between two checks of history.
+const pastStep = 5 * time.Minute
+
+// checkPast checks the part of Config.Past that lies between the latest check and the given event time.
+func (k *checker) checkPast(c *contents, before, now time.Time) error {
+	for at := k.Past.From.Truncate(pastStep); at.Before(k.Past.To) && at.Before(before); at = at.Add(pastStep) {
+		if at.After(c.verdict.At) {
+			if err := k.check(c, at, now); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // put stores a new version of an incident, and keeps what is known about its events.
 func (c *contents) put(in Incident, detected *normal.Incident, now time.Time) {
 	r := record{Incident: in, Detected: detected}

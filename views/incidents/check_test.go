@@ -261,3 +261,20 @@ func TestTheVerdict(t *testing.T) {
 	now = noon.Add(staleAfter + time.Second)
 	expect("behind 10000 900")
 }
+
+func TestThePastIsCheckedOnce(t *testing.T) {
+	s, checks := newShop(query.Shop{}), 0
+	s.Past = Period{noon.Add(-3 * time.Hour), noon.Add(-2 * time.Hour)}
+	s.detector = scripted(func() (normal.Report, error) {
+		checks++
+		return s.report, nil
+	})
+	for _, c := range []struct {
+		reached time.Time
+		want    int
+	}{{noon.Add(-150 * time.Minute), 6}, {noon, 12}, {noon, 12}} {
+		if err := s.checkPast(s.contents, c.reached, noon); err != nil || checks != c.want {
+			t.Errorf("up to %v: %d checks (%v), want %d", c.reached, checks, err, c.want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package incidents
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"time"
 
@@ -61,7 +62,7 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 		wait := s.cfg.Every
 		// Lag is only measured every 2 s, so an import that has just begun can look finished once.
 		if ready && (m.live || wasReady) {
-			err := k.check(after, m.at, now)
+			err := errors.Join(k.checkPast(after, m.at, now), k.check(after, m.at, now))
 			if err != nil && !wasFailing {
 				s.cfg.Logger.Warn("cannot complete the check for incidents; retrying", "error", err)
 			}

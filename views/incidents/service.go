@@ -28,6 +28,9 @@ type Config struct {
 	Metrics       query.Metrics
 	Ranges        *normal.Ranges
 	Monitors      func() []Monitor // returns the current monitors; nil if there are none
+	// Past is a period of history that is checked step by step, unless a check has already been later. It may be empty.
+	// Otherwise weir checks only once it has caught up, and doesn't find the incidents that are over by then.
+	Past Period
 	// NewDetector is called when this server becomes the publisher. Only the publisher spends memory on a detector.
 	NewDetector func() Detector
 	Logger      *slog.Logger
@@ -35,6 +38,9 @@ type Config struct {
 	Session     time.Duration    // after which another view server replaces a dead publisher; 10 s by default
 	Now         func() time.Time // time.Now by default
 }
+
+// Period is a span of event time.
+type Period struct{ From, To time.Time }
 
 // Service keeps a view server's copy of the incidents, and publishes them while it is elected.
 type Service struct {
