@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/cmd/weir/internal/pipeline"
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/assessment"
@@ -18,6 +19,9 @@ import (
 	"weir/views/demo"
 	"weir/views/imports"
 )
+
+// demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
+const demoIdle = 3 * time.Second
 
 // openDemo opens the data folder's demo shop, if it has one. A new folder gets one unless a setting disables it.
 func (a *app) openDemo(now time.Time) (err error) {
@@ -49,10 +53,14 @@ func (a *app) openDemo(now time.Time) (err error) {
 	if a.demo.IsLegacy() {
 		return nil
 	}
-	if a.runsDemo() && !a.isGiven("orders.retention") {
+	isBusy := a.demo.OrdersSince() != 0
+	if a.runsDemo() && !isBusy && !a.isGiven("watermark.idle") {
+		a.Watermark.Idle = demoIdle
+	}
+	if a.runsDemo() && isBusy && !a.isGiven("orders.retention") {
 		a.Orders.Retention = demo.Retention
 	}
-	if a.runsDemo() && !a.isGiven("facts.retention") {
+	if a.runsDemo() && isBusy && !a.isGiven("facts.retention") {
 		a.Facts.Retention = demo.Retention
 	}
 	if a.Shop.Rate == nil && (a.Shop.Currency == "" || a.Shop.Currency == demo.BaseCurrency) {
@@ -84,21 +92,38 @@ func disablesDemo(path string) bool {
 	return path == "up.generate" || path == "webhooks" || strings.HasPrefix(path, "generate.")
 }
 
-// demoMemory is the soft limit of the heap while the demo runs. It trims the peak while the history loads.
-const demoMemory = 190 << 20
+// Soft limits of the heap while the demo loads its history, and afterwards. With the lower one, loading would take half
+// as long again.
+const demoLoadMemory, demoMemory = 320 << 20, 190 << 20
 
 // runDemo runs the demo shop until ctx is cancelled.
 func (a *app) runDemo(ctx context.Context) error {
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), demoMemory))
+	limitHeap := func(limit int64) {
+		if os.Getenv("GOMEMLIMIT") == "" {
+			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), limit))
+		}
 	}
+	if a.demo.IsLegacy() || a.demo.OrdersSince() != 0 { // earlier shops have little to load
+		limitHeap(demoMemory)
+	}
+	limitHeap(demoLoadMemory)
+	for a.server.Load() == nil {
+		if !retry.Pause(ctx, 10*time.Millisecond) {
+			return nil
+		}
+	}
+	server := a.server.Load()
 	sink, err := a.newKafkaSink(ctx)
 	if err != nil {
 		return err
 	}
 	sink.isHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.send, Flush: sink.flush, Metrics: a.metrics.Current().Load(),
-		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked, IsHeld: a.holdChecker()}
+		Zone: a.OrderSettings().Zone, IsBlocked: a.isBlocked, IsHeld: holdChecker(server),
+		DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
+			server.AwaitEvents(ctx, reached)
+			limitHeap(demoMemory)
+		}}
 	disconnect, err := out.ConnectRows(ctx, a.Kafka, a.Names())
 	if err != nil {
 		return firstOf(err, sink.close())
@@ -109,14 +134,12 @@ func (a *app) runDemo(ctx context.Context) error {
 
 // holdChecker returns a function that reports whether one of the demo shop's orders is held. After a start, it waits up
 // to a minute for the tables, or the orders that were held before would ship. Without a verdict, the shop ships.
-func (a *app) holdChecker() func(context.Context, string) bool {
+func holdChecker(server *pipeline.Server) func(context.Context, string) bool {
 	waitUntil := time.Now().Add(time.Minute)
 	return func(ctx context.Context, id string) bool {
 		for {
-			if server := a.server.Load(); server != nil {
-				if isHeld, err := server.IsHeld(id); err == nil {
-					return isHeld
-				}
+			if isHeld, err := server.IsHeld(id); err == nil {
+				return isHeld
 			}
 			if time.Now().After(waitUntil) || !retry.Pause(ctx, 100*time.Millisecond) {
 				return false

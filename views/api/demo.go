@@ -4,16 +4,18 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/access"
 	"weir/views/demo"
+	"weir/views/queue"
 )
 
 // ScenarioRequest is the request body of POST /v1/demo/scenarios.
 type ScenarioRequest struct {
-	Scenario string `json:"scenario" enum:"outage,attack,ring" doc:"outage: card payments in France fail for 15 minutes. attack: somebody tests stolen cards. ring: new accounts share a device and a coupon"`
+	Scenario string `json:"scenario" enum:"outage,attack,ring" doc:"outage: card payments fail for 15 minutes, during a rush of customers. attack: somebody tests stolen cards. ring: new accounts share a device and a coupon"`
 	End      bool   `json:"end,omitempty" doc:"end the scenario instead of starting it"`
 }
 
@@ -31,11 +33,30 @@ func (s *server) registerDemo(a huma.API) {
 		Summary: "Stage an outage, an attack or a ring in the demo shop"}, s.stageScenario)
 }
 
-func (s *server) getDemo(context.Context, *struct{}) (*demoOutput, error) {
+func (s *server) getDemo(ctx context.Context, _ *struct{}) (*demoOutput, error) {
 	if s.DemoShop == nil {
 		return nil, huma.Error404NotFound(noDemo)
 	}
-	return &demoOutput{s.DemoShop.Status(s.Now())}, nil
+	status := s.DemoShop.Status(s.Now())
+	for i := range status.Staged {
+		status.Staged[i].Case = s.caseOfScenario(ctx, status.Staged[i])
+	}
+	return &demoOutput{status}, nil
+}
+
+// caseOfScenario returns the id of an attack's or a ring's case, or "" if there is none yet.
+func (s *server) caseOfScenario(ctx context.Context, staged demo.Scenario) string {
+	if staged.Order == "" || s.Cases == nil {
+		return ""
+	}
+	filter, err := queue.Parse(url.Values{"order": {staged.Order}})
+	if err != nil {
+		return ""
+	}
+	if found, _, err := s.Cases.Search(ctx, filter); err == nil && len(found.Cases) > 0 {
+		return found.Cases[0].ID
+	}
+	return ""
 }
 
 func (s *server) stageScenario(ctx context.Context, in *scenarioInput) (*demoOutput, error) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"weir/topology/event"
-	"weir/topology/metric"
 	"weir/topology/sim"
 	"weir/topology/testkit/exact"
 	"weir/views/demo"
@@ -23,10 +22,6 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	none, err := metric.Compile(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var records []sim.Record
@@ -35,14 +30,13 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 		err := json.Unmarshal(value, &e)
 		if age := now.Sub(e.Time); age < time.Hour {
 			stop()
-		} else if age < 3*time.Hour { // the staged incidents are within these hours
+		} else if age < 6*time.Hour { // the waiting cases are within these hours
 			records = append(records, sim.Record{Topic: stream, Key: key, Value: slices.Clone(value),
 				Timestamp: event.UnixMilli(e.Time.UnixMilli())})
 		}
 		return err
 	}
-	err = shop.Run(ctx, demo.Output{Event: collect, Row: func(string, []byte) error { return nil },
-		Flush: func() error { return nil }, Metrics: none})
+	err = shop.Run(ctx, demo.Output{Event: collect, Flush: func() error { return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,6 +45,6 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 		got = append(got, c.Sentence)
 	}
 	slices.Sort(got)
-	check(t, "cases", got, []string{"8 customers share 1 device and 1 address",
-		"Card testing from one IP address: 3 orders, 6 declined payments", "Login after repeated failures: 1 match"})
+	check(t, "cases", got, []string{"9 customers share 1 device and 1 address",
+		"Large order right after account changes: 1 order", "Several orders from a new customer: 3 orders"})
 }

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"weir/topology/event"
@@ -13,14 +12,14 @@ const askWithin = 5 * time.Second
 
 // planned is an event that isn't due yet.
 type planned struct {
-	event.Event
+	*event.Event
 	order    *event.Event // the order.created of its order, if it has one
 	capture  *event.Event // likewise
 	succeeds bool         // it belongs to the payment that the rest of the order depends on
 }
 
 // plan adds the events of one second's orders to those that are due in each second.
-func plan(due map[int64][]planned, events []event.Event) {
+func (w *sender) plan(events []event.Event) {
 	orders, captured := map[string]*event.Event{}, map[string]*event.Event{}
 	for i := range events {
 		switch e := &events[i]; e.Type {
@@ -30,9 +29,10 @@ func plan(due map[int64][]planned, events []event.Event) {
 			captured[e.OrderID] = e
 		}
 	}
-	for _, e := range events {
+	for i := range events {
+		e := &events[i]
 		at, paid := e.At.Time().Unix(), captured[e.OrderID]
-		due[at] = append(due[at], planned{e, orders[e.OrderID], paid, paid != nil && paid.PaymentID == e.PaymentID})
+		w.due[at] = append(w.due[at], planned{e, orders[e.OrderID], paid, paid != nil && paid.PaymentID == e.PaymentID})
 	}
 }
 
@@ -49,7 +49,7 @@ func (s *Shop) happens(ctx context.Context, out Output, e *planned, now time.Tim
 		return true, nil
 	}
 	body := event.AppendJSON([]byte(`{"order":`), e.order)
-	body = event.AppendJSON(append(body, `,"payment":`...), &e.Event)
+	body = event.AppendJSON(append(body, `,"payment":`...), e.Event)
 	if !out.IsBlocked(ctx, e.PaymentID, append(body, '}')) {
 		return true, nil
 	}
@@ -58,21 +58,4 @@ func (s *Shop) happens(ctx context.Context, out Output, e *planned, now time.Tim
 		id = e.OrderID
 	}
 	return false, s.update(func(st *state) { st.Blocked[id] = e.At })
-}
-
-// postponeFirstAttack delays a new shop's attack if its second has come while the history is still being sent. The
-// checkout doesn't ask about history, so nobody would see the attack being blocked.
-func (s *Shop) postponeFirstAttack(second int64, now time.Time) error {
-	from := s.snapshot().FirstAttack
-	if from.Unix() != second {
-		return nil
-	}
-	return s.update(func(st *state) {
-		st.FirstAttack = time.Time{}
-		i := slices.IndexFunc(st.Staged, func(old Scenario) bool { return old.Scenario == Attack && old.From.Equal(from) })
-		if i >= 0 && now.Sub(from) > askWithin {
-			st.Staged[i] = newScenario(Attack, now.Add(askWithin))
-			st.FirstAttack = st.Staged[i].From
-		}
-	})
 }

@@ -28,7 +28,7 @@ func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 	end := noon.Add(3 * time.Minute)
 	b.run(t, dir, noon, end, -1)
 	b.isBlocked = nil
-	b.run(t, dir, end, end.Add(lifetime), -1)
+	b.run(t, dir, end, end.Add(busyLifetime), -1)
 
 	attempts, paid := 0, map[string]bool{}
 	for _, e := range b.events {
@@ -48,21 +48,5 @@ func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 	}
 	if attempts < 30 || attempts != len(asked)/2 {
 		t.Errorf("%d of %d attempts took place, want half", attempts, len(asked))
-	}
-}
-
-func TestFirstAttackWaitsForASlowStart(t *testing.T) {
-	s, dir, b := createShop(t)
-	must(t, s.update(func(st *state) { st.Staged = []Scenario{newScenario(Attack, st.FirstAttack)} }))
-	cards := 0
-	b.isBlocked = func(_ context.Context, _ string, body []byte) bool {
-		if strings.Contains(string(body), "198.51.100.") {
-			cards++
-		}
-		return false
-	}
-	b.run(t, dir, noon.Add(10*time.Minute), noon.Add(14*time.Minute), -1)
-	if cards != 2*quickOrders+lastCards {
-		t.Errorf("the checkout asked about %d of the attack's cards", cards)
 	}
 }

@@ -12,18 +12,11 @@ import (
 	"weir/topology/statefile"
 )
 
-const (
-	// past is the length of a new shop's history.
-	past = 5 * 7 * day
-	// recent is how far back orders are sent as events, at least. Earlier ones exist only as metric rows.
-	recent = 3 * time.Hour
-	// longestGap limits the history that is filled in after a break. It covers what normal ranges learn from.
-	longestGap = 9 * 7 * day
-	// maxStaged limits the scenarios within an order's lifetime.
-	maxStaged = 100
-)
+// maxStaged limits the scenarios within an hour.
+const maxStaged = 100
 
-// Retention is how long the demo's orders are kept by default. It limits the size of the data folder.
+// Retention is how long the busy shop of earlier versions keeps its orders by default. It limits the size of the data
+// folder.
 const Retention = 7 * day
 
 // Errors of Stage.
@@ -39,21 +32,24 @@ type state struct {
 	Sent   event.UnixMilli `json:"sent"` // Kafka has all events due before this time
 	// Accounts enables account events. Some earlier versions had none.
 	Accounts bool `json:"accounts,omitempty"`
-	// Rows is the latest period whose orders are sent as metric rows. It is nil in a legacy shop.
+	// Created is when the data folder was made. The shops of earlier versions don't have it.
+	Created time.Time `json:"created,omitzero"`
+	// Attacked and Decided are set once the first attack is staged, and once the past cases are decided.
+	Attacked bool `json:"attacked,omitempty"`
+	Decided  bool `json:"decided,omitempty"`
+	// Rows is the latest period whose orders are sent as metric rows. Only the busy shop has it.
 	Rows   *period    `json:"rows,omitempty"`
 	Staged []Scenario `json:"staged,omitempty"`
-	// FirstAttack is the start of a new shop's live attack, until that has begun.
-	FirstAttack time.Time `json:"first_attack,omitzero"`
 	// Blocked has the times from which payments, parcels and orders have no more events, by their ids.
 	Blocked map[string]event.UnixMilli `json:"blocked,omitempty"`
 }
 
-type period struct {
-	From time.Time `json:"from"`
-	Sent time.Time `json:"sent"` // Kafka has the rows of all orders before this time
-	To   time.Time `json:"to"`
-	// Previous is the end of the previous period.
-	Previous time.Time `json:"previous,omitzero"`
+// lifetime limits the time from an order's first event to its last.
+func (st *state) lifetime() time.Duration {
+	if st.Created.IsZero() {
+		return busyLifetime
+	}
+	return lifetime
 }
 
 // Shop is the demo shop of a data folder. After a restart it continues where it stopped, so no order is left open.
@@ -71,7 +67,7 @@ type Shop struct {
 type Demo struct {
 	Running  bool       `json:"running" doc:"false if the data folder has demo data, but the shop is turned off"`
 	CanStage bool       `json:"can_stage" doc:"false if the shop is turned off, or from an earlier version"`
-	Progress float64    `json:"progress" doc:"the share of the history that has been sent, from 0 to 1. meta.lag_records of any query tells how much of it isn't counted yet"`
+	Progress float64    `json:"progress" doc:"the share of the history that has been loaded, from 0 to 1. It never falls"`
 	Staged   []Scenario `json:"staged" doc:"the scenarios of the past hour, oldest first"`
 }
 
@@ -86,27 +82,20 @@ func Open(dir string) (*Shop, error) {
 	return s, nil
 }
 
-// Create adds a demo shop to a new data folder. It had an attack, a takeover and a ring a few hours ago.
+// Create adds a demo shop to a new data folder. Its history ends now.
 func Create(dir string, now time.Time) (*Shop, error) {
-	opened := now.Add(-past).Truncate(day).UTC()
-	s := &Shop{file: filepath.Join(dir, "demo.json"), state: state{
-		Opened: opened, Sent: event.UnixMilli(opened.UnixMilli()), Accounts: true,
-		Rows: &period{From: opened, Sent: opened, To: eventsFrom(now)},
-		Staged: []Scenario{newScenario(Attack, now.Add(-150*time.Minute)), newScenario(Ring, now.Add(-80*time.Minute)),
-			newScenario(takeover, now.Add(-110*time.Minute)), newScenario(Attack, now.Add(20*time.Second))},
-	}}
-	s.state.FirstAttack = s.state.Staged[len(s.state.Staged)-1].From
-	s.state.Staged[0].Until = s.state.Staged[0].From.Add(quickOrders * fraudPace * time.Second) // nothing stopped it
+	now = now.Truncate(time.Second).UTC()
+	opened := time.Unix(newTrade(now).opened, 0).UTC()
+	s := &Shop{file: filepath.Join(dir, "demo.json"),
+		state: state{Created: now, Opened: opened, Sent: event.UnixMilli(opened.UnixMilli()), Accounts: true}}
 	return s, s.update(func(*state) {})
 }
-
-// eventsFrom returns the time from which orders are sent as events, if the shop starts now.
-func eventsFrom(now time.Time) time.Time { return now.Add(-recent).Truncate(time.Hour).UTC() }
 
 // Opened returns the start of the shop's history.
 func (s *Shop) Opened() time.Time { return s.snapshot().Opened }
 
 // OrdersSince returns the time from which all orders are sent as events. Earlier ones may exist only in metrics.
+// It is 0 except in the busy shop.
 func (s *Shop) OrdersSince() event.UnixMilli {
 	if rows := s.snapshot().Rows; rows != nil {
 		return event.UnixMilli(rows.To.UnixMilli())
@@ -114,21 +103,35 @@ func (s *Shop) OrdersSince() event.UnixMilli {
 	return 0
 }
 
-// IsLegacy reports whether an earlier version created the shop.
-func (s *Shop) IsLegacy() bool { return s.snapshot().Rows == nil }
+// IsLegacy reports whether the shop is from the first versions, which had no scenarios and asked weir nothing.
+func (s *Shop) IsLegacy() bool {
+	st := s.snapshot()
+	return st.Rows == nil && st.Created.IsZero()
+}
 
 // HasAccounts reports whether the shop sends account events.
 func (s *Shop) HasAccounts() bool { return s.snapshot().Accounts }
 
+// PastIncident returns a period of the history in which weir should check for incidents. It is empty in the shops of
+// earlier versions.
+func (s *Shop) PastIncident() (from, to time.Time) {
+	if created := s.snapshot().Created; !created.IsZero() {
+		from = time.Unix(newTrade(created).pastOutage(), 0).UTC()
+		to = from.Add(3 * pastOutageLasts)
+	}
+	return from, to
+}
+
 // Status returns the progress of the history and the recent scenarios.
 func (s *Shop) Status(now time.Time) Demo {
+	d := Demo{Running: !s.Stopped, CanStage: !s.Stopped && !s.IsLegacy(), Staged: []Scenario{}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := Demo{Running: !s.Stopped, CanStage: !s.Stopped && s.state.Rows != nil, Progress: s.progress,
-		Staged: []Scenario{}}
+	d.Progress = s.progress
 	for _, staged := range s.state.Staged {
-		if !staged.From.After(now.Add(time.Second)) && now.Sub(staged.Until) < time.Hour {
-			d.Staged = append(d.Staged, staged)
+		if staged.Scenario != welcome && staged.Scenario != takeover && !staged.From.After(now.Add(time.Second)) &&
+			staged.isRecent(now) {
+			d.Staged = append(d.Staged, s.state.describe(staged))
 		}
 	}
 	return d
@@ -149,7 +152,7 @@ func (s *Shop) Stage(name string, end bool, now time.Time) error {
 		case i >= 0 && end:
 			st.Staged[i].Until = next.From
 		case i >= 0 || end:
-		case len(st.Staged) >= maxStaged:
+		case len(st.Staged) >= maxStaged && st.Staged[len(st.Staged)-maxStaged].isRecent(now):
 			refused = ErrTooMany
 		default:
 			st.Staged = append(st.Staged, next)
@@ -175,11 +178,11 @@ func (s *Shop) update(change func(*state)) error {
 		next.Rows = &rows
 	}
 	next.Staged = slices.DeleteFunc(slices.Clone(next.Staged), func(old Scenario) bool {
-		return old.Until.Add(lifetime).Before(next.Sent.Time()) // all its events are sent
+		return old.Until.Add(next.lifetime()).Before(next.Sent.Time()) // all its events are sent
 	})
 	next.Blocked = map[string]event.UnixMilli{}
 	for id, at := range s.state.Blocked {
-		if at.Add(lifetime) >= next.Sent {
+		if at.Add(next.lifetime()) >= next.Sent {
 			next.Blocked[id] = at
 		}
 	}
@@ -195,9 +198,8 @@ func (s *Shop) update(change func(*state)) error {
 func (s *Shop) report(low, high float64, from, at, to time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !at.Before(to) {
-		s.progress = high
-		return
+	if at.Before(to) {
+		high = low + (high-low)*max(0, float64(at.Sub(from))/float64(to.Sub(from)))
 	}
-	s.progress = low + (high-low)*max(0, float64(at.Sub(from))/float64(to.Sub(from)))
+	s.progress = max(s.progress, high)
 }

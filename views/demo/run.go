@@ -3,7 +3,9 @@ package demo
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"weir/topology/event"
@@ -14,13 +16,19 @@ import (
 // Output is where a shop sends its data. Its functions must not keep the values that they get.
 type Output struct {
 	Event func(stream, key string, value []byte) error
-	Row   func(key string, value []byte) error // a delta for the metrics group
-	Flush func() error                         // returns when everything sent is stored
+	Flush func() error // returns when everything sent is stored
 	// IsBlocked, if set, asks weir before a payment. It gets an idempotency key and a body for POST /v1/decide.
 	IsBlocked func(ctx context.Context, key string, body []byte) bool
 	// IsHeld, if set, asks weir before a parcel leaves.
 	IsHeld func(ctx context.Context, orderID string) bool
+	// Await, if set, waits until weir has processed all events. Meanwhile it reports the event time that it has reached.
+	Await func(ctx context.Context, reached func(time.Time))
+	// DecideCases, if set, offers each open case to decide, and makes the decisions that it returns. It reports whether
+	// it has made them all.
+	DecideCases func(ctx context.Context, decide func(Case) (Decision, bool)) bool
 
+	// Only the busy shop of earlier versions uses the remaining fields.
+	Row     func(key string, value []byte) error // a delta for the metrics group
 	Metrics *metric.Set
 	Zone    *time.Location // the shop's; nil means UTC
 
@@ -30,13 +38,14 @@ type Output struct {
 }
 
 const (
-	// resentAtMost limits the event time between two saves. After a crash, weir deduplicates what is sent again.
-	resentAtMost = 30 * time.Minute
-	saveEvery    = time.Minute
-	// recentPiece limits a transaction of the last day's rows. They are by the minute, and take much more memory.
-	recentPiece = 3 * time.Hour
-	// rowsShare is the part of the progress that metric rows account for.
-	rowsShare = 0.7
+	// These limit the event time between two saves. After a crash, weir deduplicates what is sent again. It remembers
+	// account events for only a day.
+	resentAtMost, tradeResentAtMost = 30 * time.Minute, 20 * time.Hour
+	saveEvery                       = time.Minute
+	// The progress when the history is sent, and when weir has processed it. The rest is for deciding past cases.
+	sentShare, processedShare = 0.3, 0.9
+	// firstWelcome is for how long a new shop gets extra orders. Later starts may be in a quiet hour, and get only one.
+	firstWelcome = 3 * time.Minute
 )
 
 // clock lets tests run the shop without waiting.
@@ -51,135 +60,139 @@ func (s *Shop) Run(ctx context.Context, out Output) error {
 }
 
 func (s *Shop) run(ctx context.Context, out Output, c clock) error {
-	if s.IsLegacy() {
-		return s.runLegacy(ctx, out, c)
-	}
-	for ctx.Err() == nil {
-		if err := s.update(func(st *state) { st.planRows(out.committed, c.now()) }); err != nil {
-			return err
-		}
-		if err := s.sendRows(ctx, out, c.now()); err != nil || ctx.Err() != nil {
-			return err
-		}
-		if err := s.sendEvents(ctx, out, c); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// planRows arranges for the orders of a long break to be sent as rows. It skips rows that are already committed.
-func (st *state) planRows(committed, now time.Time) {
-	if committed.After(st.Rows.Sent) {
-		st.Rows.Sent = committed
-	}
-	to := eventsFrom(now)
-	unsent := st.Sent.Time().Add(resentAtMost).Truncate(time.Hour).Add(time.Hour).UTC()
 	switch {
-	case !to.After(st.Rows.To):
-		return
-	case st.Sent.Time().Before(st.Rows.To): // no order after the rows has been sent
-		st.Rows.To = to
-	case to.After(unsent):
-		st.Rows = &period{From: unsent, Sent: unsent, To: to, Previous: st.Rows.To}
+	case s.IsLegacy():
+		return s.runLegacy(ctx, out, c)
+	case s.snapshot().Rows != nil:
+		return s.runBusy(ctx, out, c)
 	}
-	if oldest := to.Add(-longestGap); st.Rows.Sent.Before(oldest) && st.Rows.Sent.Before(st.Rows.To) {
-		st.Rows.Sent = oldest
+	t, w := newTrade(s.snapshot().Created), s.newSender(out, c.now())
+	second, err := w.catchUp(ctx, t, c)
+	if err != nil || ctx.Err() != nil {
+		return err
 	}
-}
-
-// sendRows sends the planned rows, at most a day at a time. Rows aren't deduplicated, so it stops only between pieces.
-func (s *Shop) sendRows(ctx context.Context, out Output, now time.Time) error {
-	rows := *s.snapshot().Rows
-	if !rows.Sent.Before(rows.To) {
-		return nil
+	if err := s.update(func(st *state) { st.greet(c.now()) }); err != nil {
+		return err
 	}
-	h := newHistory(out.Metrics, out.Zone)
-	if s.HasAccounts() {
-		h.addAccounts()
-	}
-	for from := rows.Sent; from.Before(rows.To) && ctx.Err() == nil; {
-		to := slices.MinFunc([]time.Time{from.Truncate(day).Add(day), rows.To}, time.Time.Compare)
-		if rows.To.Sub(from) <= day && to.Sub(from) > recentPiece {
-			to = from.Add(recentPiece)
-		}
-		if err := h.send(from, to, now, out.Row); err != nil {
-			return err
-		}
-		if err := out.storeRows(ctx, to); err != nil {
-			return err
-		}
-		if err := s.update(func(st *state) { st.Rows.Sent = to }); err != nil {
-			return err
-		}
-		s.report(0, rowsShare, rows.Sent, to, rows.To)
-		from = to
-	}
-	return nil
-}
-
-// storeRows returns when the rows of all orders before the given time are stored.
-func (out *Output) storeRows(ctx context.Context, until time.Time) error {
-	if out.commit == nil {
-		return out.Flush()
-	}
-	return out.commit(ctx, until)
-}
-
-// sendEvents sends the events of each second when it is over. It returns when ctx is cancelled, or after a long break
-// such as a laptop's sleep.
-func (s *Shop) sendEvents(ctx context.Context, out Output, c clock) error {
-	st, began := s.snapshot(), c.now()
-	first, previous := st.Sent.Time().Unix(), began
-	due := map[int64][]planned{}
-	pos := position{shop: s, out: out, sent: st.Sent, savedAt: began}
-	var value []byte
-	second := first - int64(lifetime/time.Second) // orders from before the restart are still open
+	w.seen = math.MaxInt64 // also for the parcels that are due while a laptop sleeps
+	var deciding sync.WaitGroup
+	defer deciding.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	deciding.Go(func() { s.decidePast(ctx, out) })
 	for ; ctx.Err() == nil; second++ {
-		isRows := st.Rows.From.Unix() <= second && second < st.Rows.To.Unix() ||
-			second < max(st.Opened.Unix(), st.Rows.Previous.Unix())
-		if isRows && len(due) == 0 && second >= first {
-			second, isRows = st.Rows.To.Unix(), false
-		}
-		end, now := time.Unix(second+1, 0), c.now()
-		if now.Sub(previous.Round(0)) > recent || end.After(now) && !c.pause(ctx, end.Sub(now)) {
+		if wait := time.Unix(second+1, 0).Sub(c.now()); wait > 0 && !c.pause(ctx, wait) {
 			break
 		}
-		previous = now
-		if err := s.postponeFirstAttack(second, now); err != nil {
+		if err := w.step(ctx, t.eventsOf(second, s.snapshot().Staged), second, c); err != nil {
 			return err
 		}
-		if !isRows {
-			events := eventsOf(second, s.snapshot().Staged)
-			if template, ok := arrival(second); ok && st.Accounts {
-				events = append(events, accountEvents(template, second)...)
-			}
-			plan(due, events)
-		}
-		events := due[second]
-		delete(due, second)
-		if second < first {
-			continue
-		}
-		// The save at Rows.To shows planRows that later orders may have been sent.
-		if err := pos.advance(event.UnixMilli(second*1000), now, second == st.Rows.To.Unix()); err != nil {
-			return err
-		}
-		slices.SortStableFunc(events, func(a, b planned) int { return cmp.Compare(a.At, b.At) })
-		for i := range events {
-			occurred, err := s.occur(ctx, out, &events[i], st.Sent, now)
-			for k := 0; k < len(occurred) && err == nil; k++ {
-				e := &occurred[k]
-				value = event.AppendJSON(value[:0], e)
-				err = out.Event(e.Type.Stream(), cmp.Or(e.OrderID, e.CustomerID), value)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		s.report(rowsShare, 1, st.Rows.To, end, began)
 	}
-	return pos.advance(event.UnixMilli(max(first, second)*1000), c.now(), true)
+	return w.finish(second, c)
+}
+
+// catchUp sends the events up to now, and waits until weir has processed them. It returns the next second.
+func (w *sender) catchUp(ctx context.Context, t *trade, c clock) (int64, error) {
+	staged, now := w.shop.snapshot().Staged, c.now()
+	second := max(t.opened, w.stopped.Add(-lifetime).Time().Unix()) // orders from before a restart are still open
+	for ; second < now.Unix(); second++ {
+		if second%hours == 0 {
+			if w.shop.report(0, sentShare, w.stopped.Time(), time.Unix(second, 0), now); ctx.Err() != nil {
+				break
+			}
+		}
+		if err := w.step(ctx, t.eventsOf(second, staged), second, c); err != nil {
+			return second, err
+		}
+	}
+	if err := w.finish(second, c); err != nil || w.out.Await == nil {
+		return second, err
+	}
+	w.out.Await(ctx, func(at time.Time) { w.shop.report(sentShare, processedShare, w.stopped.Time(), at, now) })
+	return second, nil
+}
+
+// greet stages something to watch after a start. It waits for the history, because the checkout can't block an attack
+// while weir is behind.
+func (st *state) greet(now time.Time) {
+	hello := newScenario(welcome, now)
+	if !st.Attacked {
+		hello.Until = hello.From.Add(firstWelcome)
+		st.Attacked, st.Staged = true, append(st.Staged, hello, newScenario(Attack, now.Add(10*time.Second)))
+	} else if !slices.ContainsFunc(st.Staged, func(s Scenario) bool { return s.Scenario == welcome && s.isRecent(now) }) {
+		st.Staged = append(st.Staged, hello)
+	}
+}
+
+// decidePast has the shop's analysts decide the cases of its history. If that fails, the next start goes on with it.
+func (s *Shop) decidePast(ctx context.Context, out Output) {
+	st := s.snapshot()
+	if !st.Decided && out.DecideCases != nil && out.DecideCases(ctx, newTrade(st.Created).decide) {
+		_ = s.update(func(st *state) { st.Decided = true }) // the shop's next save fails too, and reports why
+	}
+	s.report(0, 1, st.Created, st.Created, st.Created)
+}
+
+// sender sends the events of planned orders.
+type sender struct {
+	position
+	stopped event.UnixMilli     // earlier runs have sent all events before this time
+	seen    event.UnixMilli     // visitors may have held the orders before this time
+	due     map[int64][]planned // by second
+	value   []byte
+}
+
+func (s *Shop) newSender(out Output, now time.Time) *sender {
+	st := s.snapshot()
+	w := &sender{position: position{shop: s, out: out, sent: st.Sent, savedAt: now}, stopped: st.Sent,
+		seen: st.Sent.Add(saveEvery), due: map[int64][]planned{}}
+	if !st.Created.IsZero() {
+		w.resent = tradeResentAtMost
+	}
+	return w
+}
+
+// step plans the orders that are placed in a second, and sends the events that are due in it.
+func (w *sender) step(ctx context.Context, placed []event.Event, second int64, c clock) error {
+	if len(placed) > 0 {
+		w.plan(placed)
+	}
+	if w.due[second] == nil {
+		return nil
+	}
+	if second < w.stopped.Time().Unix() {
+		delete(w.due, second)
+		return nil
+	}
+	now := c.now()
+	if err := w.advance(event.UnixMilli(second*1000), now, false); err != nil {
+		return err
+	}
+	return w.send(ctx, second, now)
+}
+
+// send sends the events that are due in a second.
+func (w *sender) send(ctx context.Context, second int64, now time.Time) error {
+	events := w.due[second]
+	delete(w.due, second)
+	slices.SortStableFunc(events, func(a, b planned) int { return cmp.Compare(a.At, b.At) })
+	for i := range events {
+		occurred, err := w.shop.occur(ctx, w.out, &events[i], w.seen, now)
+		for k := 0; k < len(occurred) && err == nil; k++ {
+			e := &occurred[k]
+			w.value = event.AppendJSON(w.value[:0], e)
+			err = w.out.Event(e.Type.Stream(), cmp.Or(e.OrderID, e.CustomerID), w.value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finish saves that all events before a second have been sent.
+func (w *sender) finish(second int64, c clock) error {
+	return w.advance(max(w.stopped, event.UnixMilli(second*1000)), c.now(), true)
 }
 
 // position saves how far the events have been sent.
@@ -188,11 +201,12 @@ type position struct {
 	out     Output
 	sent    event.UnixMilli
 	savedAt time.Time
+	resent  time.Duration // the event time between two saves; resentAtMost if 0
 }
 
 // advance notes that all events before the given time have been sent. It saves that now and then, or if force is true.
 func (p *position) advance(to event.UnixMilli, now time.Time, force bool) error {
-	if !force && to < p.sent.Add(resentAtMost) && now.Sub(p.savedAt) < saveEvery {
+	if !force && to < p.sent.Add(cmp.Or(p.resent, resentAtMost)) && now.Sub(p.savedAt) < saveEvery {
 		return nil
 	}
 	if err := p.out.Flush(); err != nil {

@@ -9,8 +9,8 @@ import (
 
 // occur returns the events that take place when one is due. The warehouse asks weir before it ships a parcel, and
 // cancels and refunds a held order instead. It doesn't ask about orders that nobody could have seen: those that were
-// placed after the shop had stopped, and are history by now.
-func (s *Shop) occur(ctx context.Context, out Output, e *planned, stopped event.UnixMilli, now time.Time,
+// placed after the time seen, and are history by now.
+func (s *Shop) occur(ctx context.Context, out Output, e *planned, seen event.UnixMilli, now time.Time,
 ) ([]event.Event, error) {
 	ships := e.Type == event.ShipmentDispatched
 	if _, wasHeld := s.snapshot().Blocked[e.ShipmentID]; ships && wasHeld { // it is sent again after a crash
@@ -19,9 +19,9 @@ func (s *Shop) occur(ctx context.Context, out Output, e *planned, stopped event.
 	if happens, err := s.happens(ctx, out, e, now); !happens || err != nil {
 		return nil, err
 	}
-	asks := ships && out.IsHeld != nil && (now.Sub(e.At.Time()) < lateParcel || e.order.At < stopped.Add(saveEvery))
+	asks := ships && out.IsHeld != nil && (now.Sub(e.At.Time()) < lateParcel || e.order.At < seen)
 	if !asks || !out.IsHeld(ctx, e.OrderID) {
-		return []event.Event{e.Event}, nil
+		return []event.Event{*e.Event}, nil
 	}
 	return e.cancellation(), s.update(func(st *state) { st.Blocked[e.OrderID], st.Blocked[e.ShipmentID] = e.At, e.At })
 }

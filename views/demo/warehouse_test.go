@@ -20,7 +20,7 @@ func TestHeldOrdersAreCancelledAndRefundedEvenAfterABreak(t *testing.T) {
 		return held[id] != nil
 	}
 	b.run(t, dir, noon, noon.Add(9*time.Minute), -1)
-	b.run(t, dir, noon.Add(lifetime), noon.Add(lifetime+time.Minute), -1)
+	b.run(t, dir, noon.Add(busyLifetime), noon.Add(busyLifetime+time.Minute), -1)
 	for _, e := range b.events {
 		if held[e.OrderID] != nil {
 			held[e.OrderID][e.Type]++

@@ -12,9 +12,13 @@ import (
 func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps) *incidents.Service {
 	served.Ranges = normal.NewRanges(served.Catalogue)
 	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
+	var past incidents.Period
+	if deps.DemoShop != nil {
+		past.From, past.To = deps.DemoShop.PastIncident()
+	}
 	service := incidents.New(incidents.Config{Kafka: cfg.Kafka, Topic: cfg.IncidentsTopic(),
 		Events: cfg.IncidentEventsTopic(), Catalogue: served.Catalogue, Metrics: served.Metrics, Logger: deps.Logger,
-		Every: cfg.Monitors.Interval, Session: cfg.SessionTimeout, Ranges: served.Ranges,
+		Every: cfg.Monitors.Interval, Session: cfg.SessionTimeout, Ranges: served.Ranges, Past: past,
 		Monitors: func() []incidents.Monitor {
 			if served.MonitorBook == nil {
 				return nil

@@ -10,52 +10,22 @@ import (
 	"weir/topology/event"
 )
 
+// The busy shop is that of data folders from before trade.go. Each second has at most one order, which is one of a few
+// thousand templates. It must not change, or its open orders would never finish and its past wouldn't predict it.
+
 const (
 	// templates is the number of different orders, apart from their time and customer.
 	templates = 4096
-	// lifetime limits the time from an order's first event to its last. Parcels are fast, so that visitors see them.
-	lifetime = time.Hour
+	// busyLifetime limits the time from an order's first event to its last.
+	busyLifetime = time.Hour
 	// customers is the number of customers per country. They take turns, so none orders often enough to match a rule.
 	customers = 100_003
 )
-
-// BaseCurrency is the currency that Rate refers to.
-const BaseCurrency = "EUR"
-
-type market struct {
-	region, country, currency, carrier string
-	share, cards                       float64 // of all orders; of this market's orders
-	rate                               float64 // the price of one euro
-}
-
-// Every combination of labels costs a row for each hour of history, so the shop has few markets and categories.
-var markets = []market{
-	{"eu-west", "FR", "EUR", "dpd", 0.38, 0.8, 1},
-	{"eu-central", "DE", "EUR", "dhl", 0.27, 0.4, 1},
-	{"us-east", "US", "USD", "ups", 0.2, 0.7, 1.08},
-	{"eu-west", "GB", "GBP", "dpd", 0.15, 0.65, 0.85},
-}
 
 var categories = []struct {
 	name  string
 	euros float64
 }{{"fashion", 39}, {"home", 29}, {"electronics", 79}, {"books", 15}}
-
-// Rate returns the demo's invented exchange rate for a currency. It is the same on every day.
-func Rate(currency string, _ event.UnixMilli) (rate event.Rate, ok bool) {
-	rate, ok = rates[currency]
-	return rate, ok
-}
-
-var rates = func() map[string]event.Rate {
-	all := map[string]event.Rate{}
-	for _, m := range markets {
-		all[m.currency], _ = event.ParseRate(fmt.Sprint(m.rate))
-	}
-	return all
-}()
-
-const day = 24 * time.Hour
 
 // peaks has the extra chance of an order at the busiest time of each day in a cycle. Days repeat after one cycle, so
 // that weeks of history are cheap to add up. Its length doesn't divide a week, so successive weeks differ.
@@ -72,18 +42,6 @@ func arrival(second int64) (template int, ok bool) {
 	chance := 0.33 + peaks[int(days+float64(len(peaks)))%len(peaks)]*wave*wave
 	n := rand.NewPCG(uint64(second), uint64(second)*0x9e3779b97f4a7c15).Uint64()
 	return int(n % templates), float64(n>>32)/(1<<32) < chance
-}
-
-// order collects the events of one order.
-type order struct {
-	*market
-	rand    *rand.Rand
-	created event.Event
-	method  string
-	card    event.Card
-	stolen  bool            // each attempt uses another card
-	at      event.UnixMilli // of the latest event
-	events  []event.Event
 }
 
 // customerAt returns the id of the customer who orders in a given second.
@@ -127,31 +85,6 @@ func (o *order) identify(customer, ip string) {
 	o.card = event.Card{Fingerprint: "card-" + name, Country: o.country}
 }
 
-func (o *order) pick(values ...string) string { return values[o.rand.IntN(len(values))] }
-
-func (o *order) chance(p float64) bool { return o.rand.Float64() < p }
-
-// add appends an event that follows the previous one by a random time between low and high.
-func (o *order) add(low, high time.Duration, e event.Event) {
-	o.at = o.at.Add(low + time.Duration(o.rand.Float64()*float64(high-low)))
-	e.At, e.OrderID = o.at, o.created.OrderID
-	e.ID = e.OrderID + "-" + strconv.Itoa(len(o.events)+1)
-	o.events = append(o.events, e)
-}
-
-func (o *order) payment(t event.Type, attempt int) event.Event {
-	e := event.Event{Type: t, CustomerID: o.created.CustomerID, HasAmount: true, AmountMinor: o.created.AmountMinor,
-		Currency: o.currency, Method: o.method, PaymentID: o.created.OrderID + "-p" + strconv.Itoa(attempt),
-		Client: o.created.Client}
-	if o.method == "card" {
-		e.Card = o.card
-	}
-	if o.stolen {
-		e.Card.Fingerprint = "card-" + e.PaymentID
-	}
-	return e
-}
-
 // play returns the order's events. The customer tries to pay up to the given number of times. If declineCode is set,
 // every attempt fails with it.
 func (o *order) play(attempts int, declineCode string) []event.Event {
@@ -191,3 +124,68 @@ func (o *order) fulfil(attempt int) {
 
 // playNormally returns the order's events when nothing is staged. Some customers give up after one decline.
 func (o *order) playNormally() []event.Event { return o.play(1+o.rand.IntN(3), "") }
+
+// accountEvents returns the account events that follow an order: its customer logs in, or a visitor signs up.
+func accountEvents(template int, second int64) []event.Event {
+	o := newOrder(template, second)
+	o.created.OrderID += "l" // for the event ids
+	switch {
+	case o.chance(0.8): // a sparse topic would hold back the watermark
+		if o.chance(0.1) {
+			o.addToAccount(event.AccountLoginFailed, time.Second, time.Minute)
+		}
+		o.addToAccount(event.AccountLoginSucceeded, 5*time.Second, 20*time.Second)
+	case o.chance(0.3):
+		o.created.CustomerID, o.created.Client = "c-new"+strconv.FormatInt(second, 36), event.Client{}
+		o.addToAccount(event.AccountCreated, time.Second, time.Minute)
+	}
+	return o.events
+}
+
+// eventsOf returns all events of the orders placed in a given second.
+func eventsOf(second int64, staged []Scenario) (events []event.Event) {
+	isOutage := false
+	for _, s := range staged {
+		switch {
+		case !s.covers(second):
+		case s.Scenario == Outage:
+			isOutage = true
+		case s.Scenario != takeover && (second-s.From.Unix())%fraudPace == 0:
+			events = append(events, busyFraud(s, second)...)
+		}
+	}
+	template, ok := arrival(second)
+	if !ok {
+		return events
+	}
+	o := newOrder(template, second)
+	if isOutage && o.country == "FR" && o.method == "card" {
+		return append(events, o.play(2+o.rand.IntN(2), "processor_error")...)
+	}
+	return append(events, o.playNormally()...)
+}
+
+// busyFraud returns the events of one order of an attack or a ring.
+func busyFraud(s Scenario, second int64) []event.Event {
+	const american, british = templates * 3 / 4, templates * 9 / 10 // templates are sorted by market
+	start := s.From.Unix()
+	n, name := int(second-start)/fraudPace, strconv.FormatInt(start, 36)
+	if s.Scenario == Attack {
+		o := newOrder(american+n, second)
+		o.identify("c-"+name, fmt.Sprint("198.51.100.", 1+start%251))
+		o.created.OrderID += "a"
+		o.created.CustomerCreatedAt = event.UnixMilli(s.From.Add(-10 * time.Minute).UnixMilli())
+		o.created.Items = []event.Item{{ProductID: "p-004", Category: "books", Quantity: 1, PriceMinor: 199}}
+		o.created.AmountMinor, o.method, o.stolen = 199, "card", true
+		if n == quickOrders {
+			return o.play(lastCards, "incorrect_cvc")
+		}
+		return o.play(2, "incorrect_cvc")
+	}
+	o := newOrder(british+n, second)
+	o.identify(fmt.Sprint("c-", name, n), fmt.Sprint("198.18.", start%251, ".", 1+n))
+	o.created.OrderID += "r"
+	o.created.CustomerCreatedAt, o.created.Coupon = o.at.Add(-10*time.Minute), "WELCOME20"
+	o.created.Client.DeviceID, o.created.ShippingAddressHash = "d-r"+name, "a-r"+name
+	return o.play(3, "")
+}

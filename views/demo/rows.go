@@ -2,6 +2,7 @@ package demo
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -11,6 +12,145 @@ import (
 	"weir/topology/table"
 	"weir/topology/window"
 )
+
+// The busy shop has too many orders to send a night's break as events. It adds them up, and sends metric rows.
+
+const (
+	// recent is how far back orders are sent as events, at least. Earlier ones exist only as metric rows.
+	recent = 3 * time.Hour
+	// longestGap limits the history that is filled in after a break. It covers what normal ranges learn from.
+	longestGap = 9 * 7 * day
+	// recentPiece limits a transaction of the last day's rows. They are by the minute, and take much more memory.
+	recentPiece = 3 * time.Hour
+	// rowsShare is the part of the progress that metric rows account for.
+	rowsShare = 0.7
+)
+
+type period struct {
+	From time.Time `json:"from"`
+	Sent time.Time `json:"sent"` // Kafka has the rows of all orders before this time
+	To   time.Time `json:"to"`
+	// Previous is the end of the previous period.
+	Previous time.Time `json:"previous,omitzero"`
+}
+
+// eventsFrom returns the time from which orders are sent as events, if the shop starts now.
+func eventsFrom(now time.Time) time.Time { return now.Add(-recent).Truncate(time.Hour).UTC() }
+
+// runBusy sends the rows of each break, and then events.
+func (s *Shop) runBusy(ctx context.Context, out Output, c clock) error {
+	for ctx.Err() == nil {
+		if err := s.update(func(st *state) { st.planRows(out.committed, c.now()) }); err != nil {
+			return err
+		}
+		if err := s.sendRows(ctx, out, c.now()); err != nil || ctx.Err() != nil {
+			return err
+		}
+		if err := s.sendBusy(ctx, out, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planRows arranges for the orders of a long break to be sent as rows. It skips rows that are already committed.
+func (st *state) planRows(committed, now time.Time) {
+	if committed.After(st.Rows.Sent) {
+		st.Rows.Sent = committed
+	}
+	to := eventsFrom(now)
+	unsent := st.Sent.Time().Add(resentAtMost).Truncate(time.Hour).Add(time.Hour).UTC()
+	switch {
+	case !to.After(st.Rows.To):
+		return
+	case st.Sent.Time().Before(st.Rows.To): // no order after the rows has been sent
+		st.Rows.To = to
+	case to.After(unsent):
+		st.Rows = &period{From: unsent, Sent: unsent, To: to, Previous: st.Rows.To}
+	}
+	if oldest := to.Add(-longestGap); st.Rows.Sent.Before(oldest) && st.Rows.Sent.Before(st.Rows.To) {
+		st.Rows.Sent = oldest
+	}
+}
+
+// sendRows sends the planned rows, at most a day at a time. Rows aren't deduplicated, so it stops only between pieces.
+func (s *Shop) sendRows(ctx context.Context, out Output, now time.Time) error {
+	rows := *s.snapshot().Rows
+	if !rows.Sent.Before(rows.To) {
+		return nil
+	}
+	h := newHistory(out.Metrics, out.Zone)
+	if s.HasAccounts() {
+		h.addAccounts()
+	}
+	for from := rows.Sent; from.Before(rows.To) && ctx.Err() == nil; {
+		to := slices.MinFunc([]time.Time{from.Truncate(day).Add(day), rows.To}, time.Time.Compare)
+		if rows.To.Sub(from) <= day && to.Sub(from) > recentPiece {
+			to = from.Add(recentPiece)
+		}
+		if err := h.send(from, to, now, out.Row); err != nil {
+			return err
+		}
+		if err := out.storeRows(ctx, to); err != nil {
+			return err
+		}
+		if err := s.update(func(st *state) { st.Rows.Sent = to }); err != nil {
+			return err
+		}
+		s.report(0, rowsShare, rows.Sent, to, rows.To)
+		from = to
+	}
+	return nil
+}
+
+// storeRows returns when the rows of all orders before the given time are stored.
+func (out *Output) storeRows(ctx context.Context, until time.Time) error {
+	if out.commit == nil {
+		return out.Flush()
+	}
+	return out.commit(ctx, until)
+}
+
+// sendBusy sends the events of each second when it is over. It returns when ctx is cancelled, or after a long break
+// such as a laptop's sleep.
+func (s *Shop) sendBusy(ctx context.Context, out Output, c clock) error {
+	st, began := s.snapshot(), c.now()
+	first, previous := st.Sent.Time().Unix(), began
+	w := s.newSender(out, began)
+	second := first - int64(busyLifetime/time.Second) // orders from before the restart are still open
+	for ; ctx.Err() == nil; second++ {
+		isRows := st.Rows.From.Unix() <= second && second < st.Rows.To.Unix() ||
+			second < max(st.Opened.Unix(), st.Rows.Previous.Unix())
+		if isRows && len(w.due) == 0 && second >= first {
+			second, isRows = st.Rows.To.Unix(), false
+		}
+		end, now := time.Unix(second+1, 0), c.now()
+		if now.Sub(previous.Round(0)) > recent || end.After(now) && !c.pause(ctx, end.Sub(now)) {
+			break
+		}
+		previous = now
+		if !isRows {
+			events := eventsOf(second, s.snapshot().Staged)
+			if template, ok := arrival(second); ok && st.Accounts {
+				events = append(events, accountEvents(template, second)...)
+			}
+			w.plan(events)
+		}
+		if second < first {
+			delete(w.due, second)
+			continue
+		}
+		// The save at Rows.To shows planRows that later orders may have been sent.
+		if err := w.advance(event.UnixMilli(second*1000), now, second == st.Rows.To.Unix()); err != nil {
+			return err
+		}
+		if err := w.send(ctx, second, now); err != nil {
+			return err
+		}
+		s.report(rowsShare, 1, st.Rows.To, end, began)
+	}
+	return w.finish(second, c)
+}
 
 // history adds up past orders into metric rows.
 type history struct {

@@ -141,7 +141,7 @@ func TestEveryHourHasAnOrderEveryFewSeconds(t *testing.T) {
 func TestOrdersEndWithinTheirLifetime(t *testing.T) {
 	for template := range templates {
 		events := newOrder(template, epoch).playNormally()
-		if last := events[len(events)-1].At.Time(); !last.Before(time.Unix(epoch, 0).Add(lifetime)) {
+		if last := events[len(events)-1].At.Time(); !last.Before(time.Unix(epoch, 0).Add(busyLifetime)) {
 			t.Fatalf("template %d ends at %v", template, last)
 		}
 	}
@@ -197,21 +197,22 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	}
 }
 
-// createShop returns a shop with five hours of history and no scenarios.
-func createShop(t *testing.T) (*Shop, string, *broker) {
+// openShop opens a folder in which an earlier version has saved its shop.
+func openShop(t *testing.T, saved string) (*Shop, string, *broker) {
 	t.Helper()
 	dir := t.TempDir()
-	s, err := Create(dir, noon)
-	if err == nil {
-		err = s.update(func(st *state) {
-			st.Opened, st.Staged = noon.Add(-5*time.Hour).Truncate(time.Hour), nil
-			st.Rows.From, st.Rows.Sent, st.Sent = st.Opened, st.Opened, event.UnixMilli(st.Opened.UnixMilli())
-		})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(dir, "demo.json"), []byte(saved), 0o600))
+	s, err := Open(dir)
+	must(t, err)
 	return s, dir, &broker{rows: totals{}, events: map[string]event.Event{}}
+}
+
+// createShop returns a busy shop with five hours of history, none of which it has sent.
+func createShop(t *testing.T) (*Shop, string, *broker) {
+	t.Helper()
+	return openShop(t, `{"opened":"2026-05-20T07:00:00Z","sent":1779260400000,"accounts":true,
+		"rows":{"from":"2026-05-20T07:00:00Z","sent":"2026-05-20T07:00:00Z","to":"2026-05-20T09:00:00Z"},
+		"first_attack":"2026-05-20T12:30:20Z"}`)
 }
 
 func TestEveryOrderCountsOnceAcrossCrashesAndBreaks(t *testing.T) {
@@ -293,15 +294,10 @@ func TestOutageFailsOnlyFrenchCardsUntilItIsEnded(t *testing.T) {
 }
 
 func TestLegacyShopContinuesWhereItStopped(t *testing.T) {
-	dir, b := t.TempDir(), &broker{events: map[string]event.Event{}}
-	saved := `{"opened":"2026-05-19T12:30:00Z","sent":0,"accounts":true}`
-	if err := os.WriteFile(filepath.Join(dir, "demo.json"), []byte(saved), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s, dir, b := openShop(t, `{"opened":"2026-05-19T12:30:00Z","sent":0,"accounts":true}`)
 	for _, crashAfter := range []int{3, 2000, 1, -1} {
 		b.run(t, dir, noon, noon, crashAfter)
 	}
-	s, _ := Open(dir)
 	generator, err := shop.New(s.state.legacyOptions())
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,62 @@
+package demo
+
+import "time"
+
+type product struct {
+	id, name, category string
+	euros              float64 // without tax
+	returns            float64 // the share of its orders that are sent back
+}
+
+// products is sorted by popularity.
+var products = []product{
+	{"linen-shirt", "Linen shirt", "fashion", 45, 0.09},
+	{"stoneware-mug", "Stoneware mug", "kitchen", 14, 0.01},
+	{"merino-socks", "Merino socks, 3 pairs", "fashion", 22, 0.02},
+	{"cedar-candle", "Cedar candle", "home", 19, 0.01},
+	{"dotted-notebook", "Dotted notebook", "stationery", 12, 0.01},
+	{"wireless-earbuds", "Wireless earbuds", "electronics", 69, 0.05},
+	{"pour-over-set", "Pour-over coffee set", "kitchen", 38, 0.02},
+	{"wool-throw", "Wool throw", "home", 79, 0.04},
+	{"canvas-sneakers", "Canvas sneakers", "fashion", 59, 0.22},
+	{"brass-pen", "Brass pen", "stationery", 26, 0.01},
+	headphones,
+	{"iron-skillet", "Cast iron skillet", "kitchen", 42, 0.02},
+	{"desk-lamp", "Oak desk lamp", "home", 64, 0.05},
+	{"rain-jacket", "Rain jacket", "fashion", 110, 0.12},
+	{"travel-speaker", "Travel speaker", "electronics", 54, 0.04},
+	postcards,
+	{"chefs-knife", "Chef's knife", "kitchen", 72, 0.02},
+	{"linen-duvet", "Linen duvet cover", "home", 125, 0.06},
+	{"leather-backpack", "Leather backpack", "fashion", 149, 0.07},
+	watch,
+	{"weekly-planner", "Weekly planner", "stationery", 18, 0.01},
+	{"ceramic-vase", "Ceramic vase", "home", 32, 0.03},
+	{"espresso-grinder", "Espresso grinder", "kitchen", 169, 0.04},
+	camera,
+}
+
+// The products that fraudsters choose.
+var (
+	postcards  = product{"postcards", "Postcards, set of 4", "stationery", 2, 0}
+	headphones = product{"headphones", "Noise-cancelling headphones", "electronics", 189, 0.05}
+	watch      = product{"sports-watch", "GPS sports watch", "electronics", 229, 0.05}
+	camera     = product{"action-camera", "Action camera", "electronics", 279, 0.05}
+	resaleable = []product{headphones, watch, camera}
+)
+
+type carrier struct {
+	name    string
+	transit time.Duration // of its fastest parcels. The slowest take three times as long
+}
+
+// countries has what differs between markets, besides their currency.
+var countries = map[string]struct {
+	tax      float64
+	carriers []carrier
+}{
+	"FR": {0.2, []carrier{{"colissimo", 26 * time.Hour}, {"dpd", 22 * time.Hour}, {"gls", 38 * time.Hour}}},
+	"DE": {0.19, []carrier{{"dhl", 20 * time.Hour}, {"dpd", 26 * time.Hour}, {"gls", 36 * time.Hour}}},
+	"GB": {0.2, []carrier{{"evri", 40 * time.Hour}, {"dpd", 28 * time.Hour}}},
+	"US": {0.08, []carrier{{"ups", 32 * time.Hour}, {"usps", 42 * time.Hour}, {"fedex", 28 * time.Hour}}},
+}

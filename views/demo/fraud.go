@@ -1,0 +1,196 @@
+package demo
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+)
+
+// decidedBefore is the age from which a new shop's cases are decided. Younger ones wait for the visitor.
+const decidedBefore = 12 * hours
+
+// planFraud adds a day's fraud to the agenda. Each week also has a customer whom the rules suspect wrongly.
+func (t *trade) planFraud(d int64) {
+	r := t.random("fraud", t.startOf(d))
+	at := func(second int64, happen func(second int64) []event.Event) {
+		t.agenda[second] = append(t.agenda[second], func([]Scenario) []event.Event { return happen(second) })
+	}
+	series := func(start, pace int64, orders int, happen func(n int, second int64) []event.Event) {
+		for n := range orders {
+			at(start+int64(n)*pace, func(second int64) []event.Event { return happen(n, second) })
+		}
+	}
+	ring := func(start int64, orders int, how shipping) {
+		series(start, 7*minutes, orders, func(_ int, second int64) []event.Event { return t.ringOrder(start, second, how) })
+	}
+	gifts := func(start int64) {
+		series(start, 20*minutes, 3, func(_ int, second int64) []event.Event { return t.buyGift(start, second) })
+	}
+	for half := range 2 {
+		at(t.placedAt(d, 50*half+r.IntN(50), 100), t.steal)
+	}
+	start := t.startOf(d) + 10*hours + r.Int64N(3*hours) // in the busy hours, where a few more orders are normal
+	switch {
+	case d == pastDays: // the visitor's first cases
+		gifts(t.created - 5*hours)
+		ring(t.created-3*hours, 9, standard)
+		at(t.created-100*minutes, t.takeOver)
+	case d%21 == 7:
+		ring(start, t.ringSize(start), express)
+	case d%7 == 0:
+		ring(start, t.ringSize(start), standard)
+	case d%7 == 2:
+		series(start, fraudPace, quickOrders, func(n int, second int64) []event.Event {
+			return t.testCards(start, n, second)
+		})
+	case d%7 == 3:
+		at(start, t.takeOver)
+	case d%7 == 5:
+		gifts(start)
+	}
+}
+
+// steal returns the events of the fraud that the built-in rules miss: one order of something easy to resell, from a
+// new account with a stolen foreign card. Only the chargeback reveals it.
+func (t *trade) steal(second int64) []event.Event {
+	who := t.newPerson("thief", second)
+	who.method, who.card.Country = "card", foreignCountry(t.random("card", second))
+	p := t.newPurchase(second, byThief, who)
+	p.addToAccount(event.AccountCreated, 0, 0)
+	p.put(resaleable[p.rand.IntN(len(resaleable))], 1)
+	p.place()
+	p.pay()
+	if !p.ship(5*time.Hour, 36*time.Hour) {
+		return p.events
+	}
+	if p.chance(0.04) {
+		p.add(time.Hour, day, p.payment(event.PaymentFraudWarning, p.attempt))
+	}
+	p.dispute(event.DisputeFraud, 0.1)
+	return p.events
+}
+
+// testCards returns the events of the nth order of an attack.
+func (t *trade) testCards(start int64, n int, second int64) []event.Event {
+	who := t.newPerson("tester", start)
+	who.method, who.client.IP = "card", fmt.Sprint("198.51.100.", 1+start%251)
+	p := t.newPurchase(second, byTester, who)
+	p.stolen, p.card.Last4 = true, ""
+	p.put(postcards, 1)
+	p.place()
+	if n == quickOrders {
+		return p.giveUp(lastCards, "incorrect_cvc")
+	}
+	return p.giveUp(2, "incorrect_cvc")
+}
+
+// shipping says how soon a fraudster's parcel is due.
+type shipping bool
+
+const (
+	standard shipping = false // on the next day
+	express  shipping = true  // within minutes, so that visitors see what a hold does
+)
+
+func (t *trade) ringSize(start int64) int { return 5 + t.random("size", start).IntN(4) }
+
+// ringOrder returns the events of one order of a ring. Each ring has its own market and favourite product.
+func (t *trade) ringOrder(start, second int64, how shipping) []event.Event {
+	leader, who := t.newPerson("ring", start), t.newPerson("member", second)
+	who.moveTo(leader.market)
+	who.method, who.address, who.client.DeviceID = "card", leader.address, leader.client.DeviceID
+	p := t.newPurchase(second, byRing, who)
+	p.addToAccount(event.AccountCreated, 0, 0)
+	p.created.Coupon = "WELCOME20"
+	p.put(products[t.random("favourite", start).IntN(len(products)/3)], 1)
+	p.put(p.anyProduct(), 1)
+	return t.cheat(p, how)
+}
+
+// takeOver returns the events of an intruder who guesses a password, changes the account and places a large order.
+func (t *trade) takeOver(second int64) []event.Event {
+	who := t.newPerson("victim", second)
+	who.method, who.since, who.client.IP = "card", second-400*days, fmt.Sprint("203.0.113.", 1+second%251)
+	p := t.newPurchase(second, byIntruder, who)
+	for range 12 {
+		p.addToAccount(event.AccountLoginFailed, 2*time.Second, 5*time.Second)
+	}
+	for _, change := range []event.Type{event.AccountLoginSucceeded, event.AccountPasswordChanged,
+		event.AccountAddressChanged} {
+		p.addToAccount(change, 5*time.Second, 15*time.Second)
+	}
+	p.at = p.at.Add(time.Minute)
+	p.put(resaleable[p.rand.IntN(len(resaleable))], 2+p.rand.Int64N(2))
+	return t.cheat(p, standard)
+}
+
+// cheat returns the events of a fraudster's order. In the past, analysts stopped those that left them the time.
+func (t *trade) cheat(p *purchase, how shipping) []event.Event {
+	p.place()
+	p.pay()
+	switch {
+	case how == express:
+		p.ship(8*time.Minute, 16*time.Minute)
+	case p.second < t.created-decidedBefore:
+		p.cancel(3*time.Hour, 5*time.Hour, "held")
+	default:
+		p.ship(24*time.Hour, 30*time.Hour)
+	}
+	return p.events
+}
+
+// buyGift returns the events of one order of a new customer who keeps thinking of another present.
+func (t *trade) buyGift(start, second int64) []event.Event {
+	p := t.newPurchase(second, byGiftGiver, t.newPerson("giver", start))
+	p.put(p.anyProduct(), 1)
+	p.place()
+	p.pay()
+	p.ship(20*time.Hour, 30*time.Hour)
+	return p.events
+}
+
+// Case is a case that nobody has decided.
+type Case struct {
+	ID     string
+	Orders []string  // their ids
+	Last   time.Time // of its latest match
+}
+
+// Decision is what one of the shop's analysts decided about a case.
+type Decision struct {
+	Case           string
+	IsFraud        bool
+	Author, Reason string
+	At             time.Time
+}
+
+var reasons = map[buyer]string{
+	byThief:    "The bank confirms that the card was stolen.",
+	byTester:   "A bot that tries one card after another.",
+	byRing:     "One person with many accounts, for the welcome coupon.",
+	byIntruder: "We called the customer, who didn't place this order.",
+}
+
+// decide returns the decision that an analyst made within two hours of a case's last match. It returns false if the
+// case is recent, or has none of the shop's orders.
+func (t *trade) decide(c Case) (Decision, bool) {
+	var buyers []buyer
+	for _, id := range c.Orders {
+		var number int64
+		if _, err := fmt.Sscanf(id, "o-%d", &number); err == nil {
+			buyers = append(buyers, buyer(number%10))
+		}
+	}
+	if len(buyers) == 0 || c.Last.Unix() >= t.created-decidedBefore {
+		return Decision{}, false
+	}
+	r := t.random("decision", c.Last.Unix())
+	d := Decision{Case: c.ID, Author: []string{"Maya (demo)", "Jonas (demo)"}[r.IntN(2)],
+		At: c.Last.Add(time.Duration(20*minutes+r.Int64N(90*minutes)) * time.Second)}
+	if d.Reason, d.IsFraud = reasons[slices.Max(buyers)]; !d.IsFraud {
+		d.Reason = "The customer confirmed the orders by email."
+	}
+	return d, true
+}
