@@ -10,7 +10,7 @@ import { accessible, chip, close, fits, open, shows, text } from './browser.mjs'
 import { until } from './shop.mjs'
 import { verdictToOrders } from './today.mjs'
 
-const LOADING_MS = 180_000 // the history takes about 20 s of CPU time, which a busy machine stretches
+const LOADING_MS = 180_000 // the history takes about 15 s of CPU time, which a busy machine stretches
 
 /** Starts weir up in a folder, and returns its address and a function that stops it. */
 export async function up(t, folder, ...flags) {
@@ -33,6 +33,7 @@ function backdateOutage(folder) {
   const file = join(folder, 'data', 'demo.json')
   const state = JSON.parse(readFileSync(file, 'utf8'))
   const minutes = n => new Date(Date.now() + n * 60_000).toISOString()
+  state.staged ??= []
   state.staged.push({ scenario: 'outage', from: minutes(-10), until: minutes(10) })
   writeFileSync(file, JSON.stringify(state))
 }
@@ -52,21 +53,24 @@ export function demo(at) {
     await until('the history is sent', async () => (await get('/v1/demo')).progress === 1, LOADING_MS)
     // An incident's place may become more precise with the next checks.
     await until('the outage has its place', async () => {
-      const places = (await get('/v1/incidents')).incidents.map(i => i.labels)
-      return [places.some(p => p.country === 'FR' && p.method === 'card'), places]
+      const places = (await get('/v1/incidents?status=open')).incidents.map(i => i.labels)
+      return [places.some(p => p.method === 'card'), places]
     }, LOADING_MS)
     await shows(page, 'the state', chip, /^Live/)
-    const { incidents } = await get('/v1/incidents')
+    const { incidents } = await get('/v1/incidents?status=open')
     assert.deepEqual(
       incidents.map(i => i.labels),
-      [{ country: 'FR', method: 'card' }],
+      [{ method: 'card' }],
     )
 
-    const orders = async () => (await get('/v1/metrics/orders?window=all&from=now-60d')).series[0].points[0].count
+    const orders = async () => (await get('/v1/metrics/orders?window=all&from=now-90d')).series[0].points[0].count
     const before = await orders()
-    assert.ok(before > 1_000_000, `${before} orders in five weeks`)
+    assert.ok(before > 10_000, `${before} orders in ten weeks`)
     await page.click('.demo button:has-text("Stage a ring")')
-    await shows(page, 'the note', text('.demo [role=status]'), /^New accounts share/)
+    await shows(page, 'the note', text('.demo [role=status]'), /^New accounts share.*See the case$/)
+    const ring = (await get('/v1/demo')).staged.find(s => s.scenario === 'ring')
+    assert.equal(await page.getAttribute('.demo [role=status] a', 'href'), '/cases/' + ring.case)
+    assert.equal((await get('/v1/cases?q=customers+share&status=open&sort=newest')).cases[0].id, ring.case)
     await until('new orders', async () => (await orders()) > before)
     assert.deepEqual(await accessible(page, 'the banner'), [])
     await page.goto(url + '/?wall=1')
@@ -80,6 +84,10 @@ export function demo(at) {
     await page.setViewportSize({ width: 390, height: 844 })
     await shows(page, 'that the buttons share a line with the label',
       `new Set([...document.querySelectorAll('.demo > :is(:first-child, button)')].map(e => e.offsetTop)).size`, 1)
+    // What is clipped for a phone still counts as text, so this looks only at the buttons' own words.
+    await shows(page, 'the buttons’ words', `[...document.querySelectorAll('.demo button > span')].map(b =>
+      [...b.childNodes].filter(n => n.nodeType === Node.TEXT_NODE).map(n => n.data).join('')).join()`,
+      'Stage outage,Stage attack,Stage ring')
     await fits(page, 'the banner')
     await close(page)
     await stop()

@@ -1,7 +1,7 @@
 // An analyst's hour in the demo shop, by keyboard alone. It needs its own weir.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { accessible, close, fits, open, shows, text } from './browser.mjs'
@@ -22,13 +22,14 @@ export function hour(at) {
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
     const { url } = await up(t, folder)
     const get = async path => (await fetch(url + path)).json()
-    const staged = () => JSON.parse(readFileSync(join(folder, 'data', 'demo.json'), 'utf8')).staged
-    const incidents = staged().length // the demo forgets them once they are sent
-    await until('the staged incidents are over, and judged', async () => {
-      const end = Math.max(...staged().map(s => Date.parse(s.until))) + PAYING_MS
+    await until('the first attack is over, and judged', async () => {
       const [demo, list] = [await get('/v1/demo'), await get('/v1/cases?status=open')]
-      return [demo.progress === 1 && !list.meta.partial && Date.parse(list.meta.watermark) > end, list]
+      const attack = demo.staged?.find(s => s.case)
+      const end = Date.parse(attack?.until) + PAYING_MS
+      return [demo.progress === 1 && !list.meta?.partial && Date.parse(list.meta?.watermark) > end, list]
     }, LOADING_MS)
+    const incidents = (await get('/v1/cases?status=open')).total
+    assert.ok(incidents >= 4, 'a ring, a takeover, a false alarm and the attack')
     assert.ok((await get('/v1/alerts?status=open&resolved=exclude')).total > 2 * incidents, 'many more alerts')
 
     const page = await open(at().browser, url + '/', { author: 'ana' })
@@ -59,7 +60,7 @@ export async function workThrough(page, get, incidents) {
   await press('g', 'f')
   await queueHas(incidents)
   await shows(page, 'the badge', text('.rail a[title=Cases] .n'), `${incidents} open cases`)
-  const blocked = await listed()
+  const [blocked, confirmed] = [await listed(), await count('confirmed')]
 
   // Reading, and keys that stray. The demo's amounts change, so rows may swap places until one of them has the focus.
   const toTop = Array(incidents).fill('k')
@@ -103,7 +104,7 @@ export async function workThrough(page, get, incidents) {
     await queueHas(left - 1)
   }
   await shows(page, 'the empty queue', text('.cases-scroll .state b'), 'No cases need a decision')
-  assert.deepEqual([await count('open'), await count('confirmed')], [0, incidents])
+  assert.deepEqual([await count('open'), await count('confirmed')], [0, confirmed + incidents])
   const { alerts } = await get('/v1/alerts?status=open&limit=500')
   assert.deepEqual(alerts.filter(a => a.typology !== 'operations'), [], 'no fraud alert is left')
 }

@@ -40,6 +40,10 @@ function idOf(topic, filter, interval) {
   return topic.slice(-40) + '.' + h.toString(36)
 }
 
+let reported = null
+/** Sets how much of the history is loaded, in percent, while the server knows that. null means that it doesn't. */
+export function reportLoaded(percent) { reported = percent }
+
 export function connect({
   url = defaultURL(), streamURL = streamOf(url), token = '', onchange = () => {}, WebSocket: Socket = globalThis.WebSocket, EventSource: Events = globalThis.EventSource,
   now = () => Date.now(), random = Math.random, setTimeout = globalThis.setTimeout.bind(globalThis), clearTimeout = globalThis.clearTimeout.bind(globalThis),
@@ -81,6 +85,7 @@ export function connect({
   function isLoading(serverNow, counted, behindS) {
     const lag = meta?.lag_records ?? 0, isOld = !(serverNow - Date.parse(meta?.watermark) < 60_000)
     const isBehind = !(counted <= STALE_S * 1000) || isOld
+    if (reported != null) { peak = Math.max(peak, lag); loaded = reported; return true }
     if (!isBehind || lag < (peak ? 1 : BACKLOG)) { peak = loaded = 0; return false }
     peak = Math.max(peak, lag)
     loaded = Math.max(loaded, Math.floor(100 * (1 - lag / peak)))

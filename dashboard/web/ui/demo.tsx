@@ -1,33 +1,38 @@
 // A banner that marks the data as a demo, and stages an outage, an attack or a ring.
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { Fragment, h } from '../html.js'
+import { reportLoaded } from '../live.js'
 import { catalogue } from '../store.js'
 import { hasRole } from '../session.js'
 
-// The button's words before the name (a phone hides them), what happens, and where it shows.
-const SCENARIOS: Record<string, string[]> = {
-  outage: ['Stage an', 'Card payments in France are failing.', 'See Today in about two minutes', '/'],
-  attack: ['Stage an', 'Someone is testing stolen cards.', 'See the case', '/cases?rule=card_testing_ip'],
-  ring: ['Stage a', 'New accounts share one device.', 'See the case', '/cases?rule=promo_abuse_device'],
-}
+// Each scenario's article, which a phone hides.
+const ARTICLES = { outage: 'an', attack: 'an', ring: 'a' }
 
 // An attack or a ring is over within seconds, so its note stays a while longer.
 const LINGER_MS = 60_000
 
 export function DemoBanner() {
-  const answer = useAsk(catalogue.value?.overview.demo ? '/v1/demo' : null, { every: 5000 })
+  const [every, setEvery] = useState(5000)
+  const answer = useAsk(catalogue.value?.overview.demo ? '/v1/demo' : null, { every, version: every })
   const [problem, setProblem] = useState('')
   const demo: api.Demo | null = answer.data
-  if (!demo) return null
   // The server starts and ends a scenario with its next second.
-  const current = demo.staged.filter(
+  const current = (demo?.staged ?? []).filter(
     s => Date.parse(s.until) - 1000 + (s.scenario === 'outage' ? 0 : LINGER_MS) > Date.now(),
   )
-  const canStage = demo.can_stage && hasRole('analyst')
   const isOutage = current.some(s => s.scenario === 'outage')
-  const [, news, link, href] = SCENARIOS[current.at(-1)?.scenario ?? ''] ?? []
+  const news = current.at(-1)
+  const loaded = demo?.running && demo.progress < 1 && !answer.stale ? Math.floor(100 * demo.progress) : null
+  const isWaiting = loaded != null || (!!news && news.scenario !== 'outage' && !news.case)
+  useEffect(() => setEvery(isWaiting ? 500 : 5000), [isWaiting])
+  useEffect(() => {
+    reportLoaded(loaded)
+    return () => reportLoaded(null)
+  }, [loaded])
+  if (!demo) return null
+  const canStage = demo.can_stage && hasRole('analyst')
   const stage = (scenario: string, end: boolean) =>
     ask('/v1/demo/scenarios', { method: 'POST', body: { scenario, end } })
       .then(
@@ -48,31 +53,22 @@ export function DemoBanner() {
         {problem ||
           (news && (
             <>
-              <b>{news}</b>{' '}
-              <a href={href} style={{ textDecoration: 'underline' }}>
-                {link}
-              </a>
+              <b>{news.summary}</b>{' '}
+              {(news.case || news.scenario === 'outage') && (
+                <a href={news.case ? '/cases/' + news.case : '/'} style={{ textDecoration: 'underline' }}>
+                  {news.case ? 'See the case' : 'Watch Home for a minute or two'}
+                </a>
+              )}
             </>
           ))}
       </span>
-      {canStage && (
-        <span class="only-s" aria-hidden="true">
-          Stage
-        </span>
-      )}
       {canStage &&
-        Object.entries(SCENARIOS).map(([name, [label]]) => {
+        Object.entries(ARTICLES).map(([name, article]) => {
           const ends = name === 'outage' && isOutage
           return (
             <button key={name} class="btn s" onClick={() => stage(name, ends)}>
               <span>
-                {ends ? (
-                  <>
-                    End <span class="demo-long">the </span>
-                  </>
-                ) : (
-                  <span class="demo-long">{label} </span>
-                )}
+                {ends ? 'End' : 'Stage'} <span class="demo-long">{ends ? 'the' : article} </span>
                 {name}
               </span>
             </button>
