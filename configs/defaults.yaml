@@ -272,7 +272,7 @@ bench:
   hot: false
 plan:
   orders_per_day: 0
-  events_per_order: 8.4         # as in the demo shop
+  events_per_order: 8.4         # as in weir generate
   peak: 5
   core_hour: 0
 output:
