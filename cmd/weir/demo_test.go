@@ -102,7 +102,7 @@ func (r *running) checkDemoPast() {
 	r.awaitAnswer("", "/v1/incidents", `"state":"normal".*"normal":\{"low"`)
 	r.awaitAnswer("", "/v1/cases?status=open&rule=promo_abuse_device", `"stoppable":\{"amount":"[1-9]`)
 	r.awaitAnswer("", "/v1/findings", `paid_not_shipped`)
-	r.awaitAnswer("", "/v1/lists/block/entries", `Maya \(demo\)`)
+	r.awaitAnswer("", "/v1/lists/block/entries", `Demo analyst`)
 	r.awaitAnswer("", "/v1/metrics/top_products?window=all&from=now-7d", `"name":"Linen shirt"`)
 	if coverage := r.awaitAnswer("", "/v1/coverage", `(?s).*"sees".*`); strings.Contains(coverage, `"status":"blind"`) {
 		t.Error("a rule is blind")

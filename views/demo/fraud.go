@@ -187,7 +187,7 @@ func (t *trade) decide(c Case) (Decision, bool) {
 		return Decision{}, false
 	}
 	r := t.random("decision", c.Last.Unix())
-	d := Decision{Case: c.ID, Author: []string{"Maya (demo)", "Jonas (demo)"}[r.IntN(2)],
+	d := Decision{Case: c.ID, Author: []string{"Demo analyst", "Demo owner"}[r.IntN(2)],
 		At: c.Last.Add(time.Duration(20*minutes+r.Int64N(90*minutes)) * time.Second)}
 	if d.Reason, d.IsFraud = reasons[slices.Max(buyers)]; !d.IsFraud {
 		d.Reason = "The customer confirmed the orders by email."
