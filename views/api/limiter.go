@@ -27,7 +27,7 @@ const (
 // queries lists the operations that may read many rows. They are subject to the per-client limits.
 var queries = []string{"draft-rule", "preview-rule",
 	"list-cases",
-	"get-ledger", "get-report",
+	"get-ledger", "get-report", "list-advice",
 	"search", "search-by-post",
 	"query-metric", "list-alerts", "hourly-alerts", "list-entities", "get-customer-timeline",
 	"get-entity-links",

@@ -167,6 +167,7 @@ var maskings = declare(
 	impersonal[ledgerOutput](),   // likewise, with sums of money
 	impersonal[reportOutput](),
 	impersonal[ledger.Jump](),
+	impersonal[adviceOutput](),
 	shows[RuleNoise]("Text"),
 	edits("Condition From To YAML", func(_ *personal.Mask, p *RuleProposal) {
 		hideDefinition(&p.Condition)
