@@ -290,6 +290,7 @@ func (s *server) register(a huma.API) {
 	s.registerFacts(a)
 	s.registerRules(a)
 	s.registerCoverage(a)
+	s.registerAdvice(a)
 	s.registerLedger(a)
 	s.registerDefinitions(a)
 	s.registerBacktests(a)
