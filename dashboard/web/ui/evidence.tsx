@@ -49,12 +49,12 @@ function Row({ e }: { e: api.EvidenceEvent }) {
           <a
             class="link evidence-event"
             href={`${to('orders', e.order_id)}?event=${encodeURIComponent(place)}`}
-            title={`Order ${e.order_id}, ${place}`}
+            title={'Order ' + e.order_id}
           >
             {eventWord(e.type)}
           </a>
         ) : (
-          <span title={place}>{eventWord(e.type)}</span>
+          <span>{eventWord(e.type)}</span>
         )}
         {e.card ? <CardLink card={e.card} /> : e.method && <span>{e.method}</span>}
         {e.card?.country && <span class="muted">{e.card.country}</span>}

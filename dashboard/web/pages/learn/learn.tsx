@@ -1,4 +1,5 @@
 // Learns rules and a model from the shop's outcomes: starts the jobs, and shows their progress and results.
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
@@ -34,7 +35,8 @@ const PERIODS = {
 
 const jobPath = (job: { id: string }) => '/v1/learning/' + encodeURIComponent(job.id)
 
-export function Learn() {
+/** `children` come below the results. */
+export function Learn({ children }: { children?: ComponentChildren }) {
   const { params } = route.value
   const [fast, setFast] = useState(false)
   const answer = useAsk('/v1/learning', { every: fast ? 1000 : 15_000, version: fast })
@@ -52,9 +54,6 @@ export function Learn() {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <a class="btn s sq" href="/rules" aria-label="All rules">
-          <Icon name="undo" size="14" />
-        </a>
         <h1>Learn from your fraud</h1>
         <p>from disputes, fraud warnings, analysts’ decisions and uploaded labels</p>
         <span class="sp" />
@@ -81,6 +80,7 @@ export function Learn() {
             ))}
         </div>
       </Asked>
+      {children}
       {params.has('upload') && hasRole('analyst') && <Upload onClose={() => set({ upload: '' })} />}
     </main>
   )

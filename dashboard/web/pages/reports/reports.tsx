@@ -51,15 +51,8 @@ export function Reports({ id }: { id?: string }) {
   return (
     <main class="main reports" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Reports</h1>
+        <h1>{REPORTS[name]?.title ?? 'Reports'}</h1>
       </div>
-      <nav class="reports-tabs" aria-label="Reports">
-        {Object.entries(REPORTS).map(([key, { title }]) => (
-          <a href={carry(to('reports', key))} aria-current={key === name ? 'page' : undefined} data-stay>
-            {title}
-          </a>
-        ))}
-      </nav>
       {!Object.keys(REPORTS).includes(name) ? (
         <Nothing title="This report doesn’t exist">Choose one of those above.</Nothing>
       ) : !facts.value ? (
