@@ -3,6 +3,7 @@ import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, close, fits, open, shows, text } from './browser.mjs'
 import { labelledShop } from './labelled.mjs'
+import { openTab } from './pages.mjs'
 import { until } from './shop.mjs'
 
 const figures = panel => `[...document.querySelectorAll('${panel} .kpis dt + dd')].map(e => e.textContent).join('; ')`
@@ -38,7 +39,7 @@ export function learn(at) {
   test('labels become a ledger, a report, suggested rules and a model', async t => {
     const { shop, orders, chargebacks } = await labelledShop()
     t.after(() => shop.close())
-    const page = await open(at().browser, shop.url + '/rules', { author: 'ana' })
+    const page = await open(at().browser, shop.url + '/ledger', { author: 'ana' })
     const labelled = orders.filter(o => o.isFraud && !o.isDisputed)
 
     await t.test('a file of labels is checked, and then added', async () => {
@@ -67,7 +68,7 @@ export function learn(at) {
       const stopped = worth(frauds.filter(o => o.isCancelled)), through = worth(frauds.filter(o => !o.isCancelled))
       await until('the labels are in the ledger', async () =>
         (await shop.get('/v1/ledger')).orders.fraud === frauds.length, 180_000)
-      await page.goto(shop.url + '/rules')
+      await page.goto(shop.url + '/ledger')
       await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${through}`)
       await check(page, 'the ledger')
@@ -84,7 +85,7 @@ export function learn(at) {
     })
 
     await t.test('the report shows a week, and prints on one page', async () => {
-      await page.click('nav a[title="Weekly report"]')
+      await openTab(page, 'Analytics', 'Weekly report')
       await page.click('[aria-label="Previous week"]:enabled')
       await shows(page, 'the address', `location.search`, /^\?week=/)
       const monday = Date.parse(new URL(page.url()).searchParams.get('week'))
@@ -138,7 +139,7 @@ export function learn(at) {
       await check(page, 'a trained model')
       await page.click(panel + ' button:text-is("Start in shadow")')
       await shows(page, 'its state', text(panel + ' .accuracy .pill'), 'Shadow')
-      await page.goto(shop.url + '/rules')
+      await page.goto(shop.url + '/learn')
       await page.click('[aria-labelledby=p-models] button')
       await shows(page, 'its version', text('dialog .vers'), /^v1.*ana.*Current$/)
       await check(page, 'a model')
@@ -168,8 +169,10 @@ export function learn(at) {
       const buttons = `[...document.querySelectorAll('main .btn')].map(e => e.textContent.trim())
         .filter(word => /Suggest|Train|Upload|Start|Download/.test(word)).join()`
       for (const [role, path, drawn, want] of [
-        ['viewer', '/rules', '.ledger .kpis', ''],
-        ['analyst', '/rules', '.ledger .kpis', 'Suggest rules,Train a model,Upload labels'],
+        ['viewer', '/ledger', '.ledger .kpis', ''],
+        ['viewer', '/learn', '#p-models', ''],
+        ['analyst', '/rules', '.rules', 'Suggest rules,Train a model'],
+        ['analyst', '/ledger', '.ledger .kpis', 'Upload labels'],
         ['analyst', '/learn', '.learn-inputs', 'Upload labels,Download rules file'],
       ]) {
         await page.route('**/v1/session',

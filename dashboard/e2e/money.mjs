@@ -1,4 +1,4 @@
-// Overview and Funnel say what their figures cover, and lead to the orders behind them.
+// Overview says what its figures cover, and leads to the orders behind them.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { agrees, close, fits, open, shows, text } from './browser.mjs'
@@ -15,12 +15,6 @@ export function money(at) {
       const count = list => list.reduce((n, s) => n + s.points[0].count, 0)
       return `CAD orders only, ${Math.round(100 * count(series.filter(s => s.labels.currency === 'CAD')) / count(series))}%`
     })
-    await page.click('.rail a[title=Funnel]')
-    await agrees(page, 'the average order', `/average order of CA.([\\d,.]*\\d)/.exec(document.body.textContent)?.[1]`, async () => {
-      const { series } = await shop.get('/v1/metrics/aov?window=all&from=now-23h/1h&where=currency:CAD')
-      return (series[0].points[0].value / 100).toFixed(2)
-    })
-    await shows(page, 'what the funnel covers', text('[aria-labelledby=p-stages] footer'), /CAD orders only, \d+%/)
     await close(page)
   })
 

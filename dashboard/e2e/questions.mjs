@@ -66,8 +66,8 @@ export function questions(at) {
     const click = (selector, options) => (spend(1), page.click(selector, options))
     const choose = (menu, label) => (spend(2), page.selectOption(`select[aria-label="${menu}"]`, { label }))
     const report = async name => {
-      await click('.rail a[title=Reports]')
-      if (name !== 'Sales') await click(`.reports-tabs a:text-is("${name}")`)
+      await click('.rail a[title=Analytics]')
+      if (name !== 'Sales') await click(`.place-tabs a:text-is("${name}")`)
     }
     const tileIs = (label, want) => shows(page, label, tile(label), want)
     const tableIs = (id, rows, write, column = 1) => shows(page, 'the table ' + id, rowsOf(id, rows.length, column),
@@ -205,8 +205,9 @@ export function questions(at) {
     question('Which hour of Black Friday was busiest?', async () => {
       const friday = orders.filter(between('2025-11-28', '2025-11-29'))
       const [[hour, n]] = ranked(friday, o => o.time.slice(11, 13), own => own.length)
-      await click('.rail a[title=Explore]')
-      await click('.option:has(b:text-is("Orders"))')
+      await click('.find-open')
+      await page.fill('dialog.find [role=combobox]', 'orders')
+      await click('[aria-label=Figures] :text-is("Orders")')
       await choose('Time range', 'Last month')
       await shows(page, 'November', text('.metric-total > b'), count(orders.filter(between('2025-11', '2025-12'))))
       const { width } = await page.locator('.band-chart').boundingBox()
@@ -219,7 +220,7 @@ export function questions(at) {
     test('each tile equals the figure of the same name', async () => {
       await page.goto(shop.url + '/reports?range=last-month&where=region:west')
       for (const name of ['Sales', 'Products', 'Customers', 'Payments', 'Delivery']) {
-        await page.click(`.reports-tabs a:text-is("${name}")`)
+        await page.click(`.place-tabs a:text-is("${name}")`)
         await page.waitForSelector('.tile .v a')
         for (const label of await page.locator('.tile .cover[href*="figure="]').allTextContents()) {
           await page.dispatchEvent(`.tile .cover:text-is("${label}")`, 'click')
@@ -229,10 +230,11 @@ export function questions(at) {
       }
     })
 
-    question('Today and Funnel start from the last order, and agree with the reports', async () => {
+    question('Home and Stuck orders start from the last order, and agree with the reports', async () => {
       const revenue = euros(sum(captures.filter(between('2025-12-15', '2025-12-16')), e => e.amount))
       await shows(page, 'the verdict', text('h1'), `Revenue was ${revenue} on 15 Dec 2025`)
-      await click('.rail a[title=Funnel]')
+      await click('.rail a[title=Inbox]')
+      await click('.place-tabs a:text-is("Stuck orders")')
       await shows(page, 'paid and not shipped', text('.waits li:nth-child(2) a'), count(unshipped))
       assert.equal(await listed('.waits li:nth-child(2) a'), unshipped.length)
     })

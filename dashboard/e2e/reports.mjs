@@ -29,12 +29,12 @@ export function reports(at) {
 
     const reasons = { Products: /without their items/, Payments: /no captured payments/, Delivery: /no shipments/ }
     for (const [name, reason] of Object.entries(reasons)) {
-      await page.click(`.reports-tabs a:text-is("${name}")`)
+      await page.click(`.place-tabs a:text-is("${name}")`)
       await shows(page, name, text('main .state'), reason)
       assert.equal(await page.locator('.tile').count(), 0)
     }
 
-    await page.click('.reports-tabs a:text-is("Customers")')
+    await page.click('.place-tabs a:text-is("Customers")')
     await shows(page, 'returning customers', tile('Returning customers'), '1')
     await shows(page, 'the cohort', text('.reports-cohorts td'), '1')
     await shows(page, 'best customers', text('[aria-labelledby=p-best] .state'), /^Your role can’t view this/)
