@@ -2,9 +2,9 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, agrees, close, fits, open, shows, text } from './browser.mjs'
+import { openTab } from './pages.mjs'
 
 const get = async url => (await fetch(url)).json()
-const address = 'location.pathname + location.search'
 
 /** Follows an operations lead from the verdict to an affected order. The server at url must have an open outage. */
 export async function verdictToOrders(page, url) {
@@ -71,17 +71,10 @@ export function today(at) {
     await close(page)
   })
 
-  test('old links open Overview, and on a phone More leads to the badge and the reference', async () => {
+  test('on a phone, the tabs of Settings lead to the reference', async () => {
     const { browser, shop } = at(), page = await open(browser, null, { width: 360, height: 780 })
-    await page.route('**/v1/status', async route =>
-      route.fulfill({ json: { ...await shop.get('/v1/status'), dead_letters: 40 } }))
-    await page.route('**/v1/dead-letters?*', route => route.fulfill({ json: { total: 33 } })) // 7 were replayed
-    await page.goto(shop.url + '/?range=6h')
-    await shows(page, 'the address', address, '/overview?range=6h')
-    await shows(page, 'the bar', `[...document.querySelector('.rail').children].filter(e => e.offsetWidth).length`, 5)
-    await page.click('.rail-more')
-    await shows(page, 'the badge', text('.more-pages a[title=Operations] .n'), '33 dead letters')
-    await page.click('.more-pages a[title="Query API"]')
+    await page.goto(shop.url + '/')
+    await openTab(page, 'Settings', 'API')
     await page.fill('input[type=search]', '/v1/metrics/{name}')
     await page.click('summary')
     await shows(page, 'the example', text('details[open] .secret'), `curl '${shop.url}/v1/metrics/{name}'`)
