@@ -129,7 +129,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("payment success", tileOf("Payment success"), "95.0%")
 	p.until("the freshness chip", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.until("both charts", `document.querySelectorAll('.bars-t svg .lg-bar').length`, "2")
-	p.until("the funnel", `[...document.querySelectorAll('.fun b')].map(e => e.textContent).slice(0, 3).join(' ')`, "1,800 50.0 % 900")
+	p.until("the funnel", `[...document.querySelectorAll('.fun b')].map(e => e.textContent).slice(0, 3).join(' ')`, "1,800 50.0% 900")
 	p.until("categories", `document.querySelector('.bars li').textContent`, "Outdoor€3,000")
 
 	put("revenue", 0, 1, 1_50, "card", "eu", "DE", "EUR")
@@ -152,7 +152,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("what was held", tileOf("Revenue"), "$421.00")
 
 	db.Present(6)
-	p.until("recovery", `document.querySelector('.fresh').textContent`, "Recovering· 6/8 partitions")
+	p.until("recovery", `document.querySelector('.fresh').textContent`, "Recovering· 75%")
 	db.Present(8)
 	p.until("no trouble", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.mustFit()
@@ -183,7 +183,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/overview", 1280, 900)
 	p.until("what is waited for", `[...document.querySelectorAll('.state b')].map(e => e.textContent)[0]`,
 		"No order totals in this range")
-	p.until("no events", `document.querySelector('.fresh').textContent`, "Live· no events yet")
+	p.until("no events", `document.querySelector('.fresh').textContent`, "No orders yet")
 	now := time.Now().UTC()
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("orders", w.Name, now.Truncate(w.Length), "eu", "DE", "web", "EUR"), 8, 0)
@@ -191,6 +191,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	}
 	s.Watermark(now)
 	p.until("the first order", tileOf("Revenue"), "€8.00")
+	p.until("a live shop", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	for _, e := range p.errors() {
 		t.Errorf("the browser reports: %s", e)
 	}
@@ -217,11 +218,11 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 	}{
 		{"a busy shop", -time.Hour, -time.Hour, "Live\n· 0.0 s behind", "true", "0", ""},
 		{"a backlog", -time.Hour, 12 * time.Minute, "Behind\n· 12 min, catching up", "false", "0",
-			"weir is working through a backlog, so the latest numbers will still rise. See Operations for details."},
+			"weir is working through a backlog, so the latest numbers will still rise. See System health for details."},
 		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live\n· quiet for 12 min", "false", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 		{"records that wait", 12 * time.Minute, 11 * time.Second, "Stale\n· 12 min", "false", "some",
-			"Records are waiting to be processed, or the lag is unknown. See Operations for details."},
+			"Events are waiting to be processed, or the delay is unknown. See System health for details."},
 		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live\n· quiet for 3 h", "false", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 	} {

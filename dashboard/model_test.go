@@ -133,8 +133,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`["Mar 11, 2024",""]`},
 		{"CSV cells are escaped for spreadsheets", `['0012', 'MAR-1', '=1+1', 'a,b', 12.5, null].map(csv.cell)`,
 			`["\"=\"\"0012\"\"\"","\"=\"\"MAR-1\"\"\"","'=1+1","\"a,b\"","12.5",""]`},
-		{"lag is summed over all groups", `flow.waitingIn({ edges: [{ lag_records: 1690000 }, { lag_records: 2 }] })`,
-			`1690002`},
 	} {
 		if got := p.eval(`JSON.stringify(` + c.expression + `)`); got != c.want {
 			t.Errorf("%s: %s\n got %s\nwant %s", c.name, c.expression, got, c.want)

@@ -6,23 +6,29 @@ import (
 	"testing"
 )
 
-// An entry in pages.js is all that a page needs to get a navigation link and a window title.
+// An entry in pages.js is all that a page needs to get a tab and a window title.
 func TestNavigationOpensEveryPage(t *testing.T) {
 	list, err := os.ReadFile("web/app/pages.js")
 	if err != nil {
 		t.Fatal(err)
 	}
-	titles := regexp.MustCompile(`title: '(\w+)'(?:, short: '\w+')?, icon:`).FindAllStringSubmatch(string(list), -1)
-	if len(titles) < 6 {
-		t.Fatalf("found %d navigation entries in pages.js, want at least 6", len(titles))
+	tabs := regexp.MustCompile(`place: '(\w+)', title: '([\w ]+)'`).FindAllStringSubmatch(string(list), -1)
+	if len(tabs) < 20 {
+		t.Fatalf("found %d tabs in pages.js, want at least 20", len(tabs))
 	}
 	s := openDesk().serve(t, "127.0.0.1:0")
-	p := startBrowser(t).open(s.url+"/", 1280, 900)
-	for _, m := range titles {
-		link := `document.querySelector('nav a[title="` + m[1] + `"]')`
-		p.until("a link to "+m[1], `String(!!`+link+`)`, "true")
-		p.eval(link + `.click()`)
-		p.until(m[1], `String(document.title === '`+m[1]+` · weir' && `+link+`.ariaCurrent === 'page' &&
-			!!document.querySelector('h1') && !document.querySelector('.alone'))`, "true")
+	p := startBrowser(t).open(s.url+"/", 360, 780)
+	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Fraud; Settings")
+	for _, m := range tabs {
+		place, title := m[1], m[2]
+		p.point(`.rail a[title="`+place+`"]`, true)
+		p.until("the place "+place, texts(".rail [aria-current]"), place)
+		if title != place {
+			p.eval(`[...document.querySelectorAll('.place-tabs a')].find(a => a.textContent === '` + title + `').click()`)
+			p.until("the tab, on screen", `(a => a.textContent + (r => r.left >= 0 && r.right <= innerWidth)(
+				a.getBoundingClientRect()))(document.querySelector('.place-tabs [aria-current]'))`, title+"true")
+		}
+		p.until(title, `document.title + (!!document.querySelector('h1') && !document.querySelector('.alone'))`,
+			title+" · weirtrue")
 	}
 }

@@ -182,10 +182,10 @@ func TestBrowserShowsOperations(t *testing.T) {
 	p.until("time left", panelOf("p-rec")+`.querySelector('footer').textContent`, "115K/s in total33 s left")
 	p.until("what holds the watermark", panelOf("p-skew")+`.querySelector('footer').textContent`,
 		"shipments p4 is holding back the watermark, 41 s behind the newest event")
-	p.until("clients", panelOf("p-live")+`.querySelector('dl').innerText.replace(/\s+/g, ' ')`, "Clients 148 Sent 212 kB/s Merged 3.1 % Gaps 0 since start")
+	p.until("clients", panelOf("p-live")+`.querySelector('dl').innerText.replace(/\s+/g, ' ')`, "Clients 148 Sent 212 kB/s Merged 3.1% Gaps 0 since start")
 	p.until("why connections were closed", panelOf("p-live")+`.querySelector('footer').textContent`,
 		"444 subscriptions · closed by this server: 2 × 4410 too slow")
-	p.until("a receiver", `document.querySelector('.hooks').innerText.replace(/\s+/g, ' ')`, "Fraud-desk 3 alerts behind, 2.0 s")
+	p.until("a receiver", `document.querySelector('.hooks').innerText.replace(/\s+/g, ' ')`, "Fraud-desk 3 events behind, 2.0 s")
 	p.mustBeNamed()
 	p.mustFit()
 

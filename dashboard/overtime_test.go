@@ -165,51 +165,21 @@ func TestBrowserShowsTheTableBehindAChart(t *testing.T) {
 	p.noErrors()
 }
 
-// A window without orders has no share, which is not a share of nothing: the line of the period before has a gap there.
-func TestBrowserDrawsNoShareOfNoOrders(t *testing.T) {
-	db, head := querytest.New(), time.Date(2026, 3, 3, 12, 30, 20, 0, time.UTC)
-	const week = 7 * 24 * 60
-	for _, minutesAgo := range []int{2, week + 10, week + 40, 2 * week} {
-		at := head.Add(-time.Duration(minutesAgo) * time.Minute)
-		db.Count("funnel", at, 4, 0, "created", "eu", "DE")
-		db.Count("funnel", at, 4, 0, "paid", "eu", "DE")
-		db.Count("orders", at, 4, 0, "eu", "DE", "web", "EUR")
-	}
-	db.Watermark(head)
-	s := serve(t, db, "127.0.0.1:0")
-	p := startBrowser(t).open(s.url+"/funnel?range=1h", 1280, 900)
-	p.until("the line: two quarter hours with a gap between them", `(document.querySelector('[aria-labelledby=p-over] .lg-dash')?.getAttribute('d') ?? '').replace(/[\d. ]+/g, ' ').trim()`,
-		strings.TrimSpace(strings.Repeat("M"+strings.Repeat(" L", 14)+" ", 2)))
-	p.noErrors()
-}
-
+// The funnel's own page has become a panel of Overview.
 func TestBrowserShowsTheFunnel(t *testing.T) {
 	s, head := openShop(t)
-	p := startBrowser(t).open(s.url+"/funnel?range=1h", 1280, 900)
-	row := func(stage string, column int) string {
-		return fmt.Sprintf(`[...document.querySelectorAll('.stages tbody tr')].find(r => r.textContent.startsWith('%s'))?.cells[%d].textContent`, stage, column)
-	}
-	p.until("all created", row("Created", 3), "100 %")
-	p.until("how long to pay", `String(/^\d+ m( \d+ s)?$/.test(document.querySelector('.times td')?.textContent))`, "true")
-	p.until("what is ordered, as an estimate because the dollars have no rate", `String(/^≈ €/.test(`+row("Created", 5)+`))`, "true")
-	p.until("what later stages are worth, as an estimate", `String(/^≈ €/.test(`+row("Delivered", 5)+`))`, "true")
-	p.until("leaks", `[...document.querySelectorAll('h2')].map(e => e.textContent).slice(-3).join()`,
-		"Alerts: not captured,Alerts: late dispatch,Alerts: sent unpaid")
-	created := p.eval(row("Created", 2))
+	p := startBrowser(t).open(s.url+"/funnel?range=1h", 360, 780)
+	const created = `document.querySelector('.fun .st b')?.textContent`
+	p.until("Overview, with the range", `location.pathname + location.search`, "/overview?range=1h")
+	p.until("all created", `document.querySelector('.fun .st .muted')?.textContent`, "100%")
+	before := number(t, p.eval(created))
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("funnel", w.Name, head.Truncate(w.Length), "created", "eu-west", "DE"), 5000, 0)
 	}
-	p.until("five thousand more", `String(Number(`+row("Created", 2)+`.replace(',', '')) - 5000)`, fmt.Sprint(number(t, created)))
-	p.eval(`[...document.querySelectorAll('.seg button')].find(b => b.textContent === 'Delivered').click()`)
-	p.until("the stage in the address", address("stage"), "delivered")
-	p.until("its title", `document.getElementById('p-over').textContent`, "Delivered so far")
+	p.until("five thousand more", created+`.replace(',', '')`, fmt.Sprint(before+5000))
 	p.mustFit()
 	p.mustBeNamed()
 	p.noErrors()
-
-	narrow := p.browser.open(s.url+"/funnel?range=1h", 360, 780)
-	narrow.until("the stages", row("Created", 3), "100 %")
-	narrow.mustFit()
 }
 
 func number(t *testing.T, text string) int {
@@ -335,11 +305,11 @@ func TestBrowserUnderAPath(t *testing.T) {
 	db.Watermark(time.Now())
 	s := serve(t, db, "127.0.0.1:0", func(d *api.Deps, _ *live.Config) { d.Base, d.Dashboard = "/weir", dashboard.Handler("/weir") })
 	p := startBrowser(t).open(s.url+"/weir/", 1280, 900)
-	p.until("the connection", `document.querySelector('.fresh')?.textContent.split('·')[0]`, "Live")
+	p.until("the connection", `document.querySelector('.fresh')?.textContent`, "No orders yet")
 	p.until("the first page's request", `performance.getEntriesByType('resource').find(
 		r => r.name.includes('/weir/v1/incidents'))?.responseStatus + ''`, "200")
-	p.eval(`document.querySelector('.rail a[title=Funnel]').click()`)
-	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent, performance.getEntriesByType('navigation').length].join()`, "/weir/funnel,Funnel,1")
+	p.eval(`document.querySelector('.rail a[title=Inbox]').click()`)
+	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent, performance.getEntriesByType('navigation').length].join()`, "/weir/inbox,To do,1")
 	p.eval(`document.querySelector('.rail a[title=Orders]').click()`)
 	p.until("a page with a script of its own", `document.querySelector('h1')?.textContent`, "Orders")
 	p.noErrors()

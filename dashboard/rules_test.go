@@ -122,7 +122,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	p.eval(`window.confirm = says => { window.asked = says; return false }; [...document.querySelectorAll('.vers .btn')].at(-1).click()`)
 	p.until("the differences to the first version", `[...document.querySelectorAll('.diff .ins, .diff .del')].map(e => e.textContent).join('; ')`, "removed: when: count(1h) >= 4; added: when: count(1h) >= 3")
 	p.mustFit()
-	p.eval(`document.querySelector('.rail a[href="/cases"]').click()`)
+	p.eval(`document.querySelector('.rail a[href="/inbox"]').click()`)
 	const stays = "/rules/velocity: This rule has unsaved changes. Discard them?"
 	p.until("the unsaved edit to be asked about", `location.pathname + ': ' + window.asked`, stays)
 	p.eval(`window.asked = ''; history.back()`)
@@ -132,8 +132,8 @@ func TestBrowserEditsARule(t *testing.T) {
 	p.eval(`[...document.querySelectorAll('button')].find(b => b.textContent === 'Edit').click()`)
 	const typed = `String(document.querySelector('textarea')?.value.includes('>= 3'))`
 	p.until("the edit, with times of another zone", typed, "true")
-	p.eval(`window.confirm = () => true; document.querySelector('.rail a[href="/cases"]').click()`)
-	p.until("that it can be left", `location.pathname`, "/cases")
+	p.eval(`window.confirm = () => true; document.querySelector('.rail a[href="/inbox"]').click()`)
+	p.until("that it can be left", `location.pathname`, "/inbox")
 	p.visit(s.url + "/rules/velocity")
 	p.until("the rule as it is", `String(document.querySelector('textarea')?.value.includes('>= 4'))`, "true")
 }
@@ -158,12 +158,12 @@ func TestBrowserShowsARulesAlertsByHour(t *testing.T) {
 		strings.Join(strings.Fields(strings.Trim(fmt.Sprint(want), "[]")), ","))
 	from := d.now.Add(-6 * time.Hour)
 	p.until("its words", `[...document.querySelectorAll('tbody .by-hour')].map(e => e.textContent.trim()).join('; ')`,
-		fmt.Sprintf("Peak: 4 alerts per hour, %s to %s; no alerts", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
+		fmt.Sprintf("Peak: 4 matches per hour, %s to %s; no matches", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
 	p.mustFit()
 	p.mustBeNamed()
 	narrow := p.browser.open(s.url+"/rules", 360, 780)
 	narrow.until("a row without scrolling", `[...document.querySelectorAll('.rules tbody tr:first-child td')].filter(c => c.checkVisibility()).map(c => c.innerText.trim().split(/\s*\n\s*/).join(' ')).join('; ')`,
-		fmt.Sprintf("Velocity v2 Shadow; 8; Peak: 4 alerts per hour, %s to %s", from.Format("15:04"),
+		fmt.Sprintf("Velocity v2 Shadow; 8; Peak: 4 matches per hour, %s to %s", from.Format("15:04"),
 			from.Add(time.Hour).Format("15:04")))
 	narrow.until("all of it to be seen", `(t => String(t.scrollWidth <= t.clientWidth && t.querySelector('td.name').offsetWidth > 150))(document.querySelector('.rules').parentElement)`, "true")
 }

@@ -45,7 +45,7 @@ func TestBrowserSignsInAgainAfterItsTokenWasRevoked(t *testing.T) {
 		p.until("the enabled sign-in button", `String(!document.querySelector('.sign button').disabled)`, "true")
 		p.eval(`document.querySelector('.sign button').click()`)
 		p.until("the name in the header", header, "ann")
-		p.until("the live connection", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
+		p.until("the live connection", `document.querySelector('.fresh').textContent`, "No orders yet")
 	}
 	first := issueToken("first")
 	p := startBrowser(t).open(s.url+"/rules/velocity", 1280, 900)
@@ -132,12 +132,12 @@ func TestBrowserReconnectsWhileItsSessionIsActive(t *testing.T) {
 		pushed.Limits.IdentifyEvery = time.Millisecond
 	})
 	provider.RedirectURL = s.url + signin.CallbackPath
-	const isLive = `document.querySelector('.fresh')?.textContent.split('·')[0] ?? ''`
+	const chip = `document.querySelector('.fresh')?.textContent ?? ''`
 	p := startBrowser(t).open(s.url+signin.Page, 1280, 900)
 	p.until("the single sign-on button", `document.querySelector('.sign a.btn')?.textContent ?? ''`,
 		"Continue with single sign-on")
 	p.eval(`document.querySelector('.sign a.btn').click()`)
-	p.until("the live connection", isLive, "Live")
+	p.until("the live connection", chip, "No orders yet")
 	minutesAhead.Store(15)
 	// This renews the cookie, as the page's own requests do.
 	p.eval(`fetch('/v1/session').then(r => r.json()).then(s => s.name)`)
@@ -147,7 +147,7 @@ func TestBrowserReconnectsWhileItsSessionIsActive(t *testing.T) {
 			t.Fatal("the page did not reconnect")
 		}
 	}
-	p.until("the live connection to return", isLive, "Live")
+	p.until("the live connection to return", chip, "No orders yet")
 	if at := p.eval(`location.pathname`); at != "/" {
 		t.Errorf("the page navigated to %s, want /", at)
 	}

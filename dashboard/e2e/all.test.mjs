@@ -20,6 +20,7 @@ import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
 import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
+import { places } from './places.mjs'
 import { questions } from './questions.mjs'
 import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
@@ -34,6 +35,7 @@ before(async () => { [shop, browser] = await Promise.all([Shop.open(), launch()]
 after(async () => { await browser?.close(); await shop?.close() })
 
 look(at)
+places(at)
 today(at)
 money(at)
 cases(at)

@@ -1,4 +1,4 @@
-// The queue of cases beside a colleague, and operations findings. Each test undoes what it decides.
+// The queue of cases beside a colleague, and stuck orders. Each test undoes what it decides.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { close, open, openIn, profile, shows, text } from './browser.mjs'
@@ -57,7 +57,7 @@ export function cases(at) {
     await close(page)
   })
 
-  test('a rule’s findings are listed, closed together, and reopened by the undo', async () => {
+  test('a rule’s stuck orders are in the Inbox, listed, closed together, and reopened by the undo', async () => {
     const { browser, shop } = at()
     const charge = JSON.parse(shop.before.findLast(line => /"payment.captured".*"card"/.test(line)))
     const time = new Date(Date.parse(charge.time) + 1000)
@@ -65,14 +65,14 @@ export function cases(at) {
     await openCases(shop)
     const duplicates = async () => (await shop.get('/v1/findings')).findings.find(f => f.rule === 'duplicate_charge')
     const found = await until('the duplicate charge is found', duplicates)
-    const page = await open(browser, shop.url + '/cases?tab=operations', { author: 'ana' })
-    const row = page.locator('.cases-finding', { hasText: `${found.title}: ${found.orders} order` })
-    await row.locator('a').click()
-    await shows(page, 'its alerts', `document.querySelectorAll('.q[data-id]').length`, found.alerts)
+    const page = await open(browser, shop.url + '/inbox', { author: 'ana' })
+    const row = page.locator('.item', { hasText: `${found.title}: ${found.orders} order` })
+    await row.locator('a.btn').click()
+    await shows(page, 'its orders', `document.querySelectorAll('.alert-table tbody tr').length`, found.alerts)
     await page.goBack()
     await row.locator('button').click()
     await page.keyboard.press('Enter')
-    await shows(page, 'the notice', toast, new RegExp(`^Closed ${found.alerts} finding`))
+    await shows(page, 'the notice', toast, new RegExp(`^Closed ${found.alerts} `))
     await row.waitFor({ state: 'detached' })
     await page.keyboard.press('z')
     await row.waitFor()

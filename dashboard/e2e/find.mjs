@@ -63,6 +63,40 @@ export function find(at) {
     await close(page)
   })
 
+  test('search finds figures, rules, settings, products, coupons and amounts', async () => {
+    const { browser, shop } = at()
+    const orders = shop.before.filter(line => line.includes('"order.created"')).map(line => JSON.parse(line))
+    const { total, coupon, items: [{ product_id: product }] } = orders.find(o => o.coupon && o.currency === 'EUR')
+    const page = await open(browser, shop.url + '/inbox', { author: 'ana' })
+    await drawn(page)
+    for (const [typed, want] of Object.entries({
+      revenue: '/explore/revenue', 'refund rate': '/explore/refund_rate', 'card testing': /^\/rules\/card_testing/,
+      shopify: '/connect', tokens: '/people', inbox: '/inbox', [product]: '/explore/product_sales',
+    })) {
+      await search(page, typed + '\n')
+      await shows(page, typed, path, want)
+      await page.waitForSelector('dialog.find', { state: 'detached' })
+    }
+    assert.equal(new URL(page.url()).searchParams.get('where'), 'product_id:' + product)
+
+    const sentence = text('.orders-says h2')
+    await search(page, 'chargeback')
+    await page.waitForSelector('[aria-label=Figures] :text-is("Dispute rate")')
+    await page.fill(FIELD, coupon.toLowerCase())
+    await page.click(`[aria-label=Coupons] :text-is("${coupon}")`)
+    await shows(page, 'the coupon’s orders', sentence,
+      `${orders.filter(o => o.coupon === coupon).length} orders, with coupon ${coupon}`)
+    await search(page, `€${total}\n`)
+    await shows(page, 'the orders of that amount', sentence,
+      new RegExp(`^${orders.filter(o => Number(o.total) === Number(total)).length} orders?, with total ${total}$`))
+
+    const amounts = { '€1,284.60': '1284.60', '49,90 EUR': '49.90', 'R$ 1.284': '1284', 12: '12',
+      'o-12': '', '1.2.3': '' }
+    assert.deepEqual(await page.evaluate(async texts => texts.map((await import('/ui/find/more.js')).amountIn),
+      Object.keys(amounts)), Object.values(amounts))
+    await close(page)
+  })
+
   test('search on a phone narrows to one kind, and survives a failure', async () => {
     const { browser, shop } = at()
     const start = (await shop.get('/v1/orders?limit=1')).orders[0].id.slice(0, 2)

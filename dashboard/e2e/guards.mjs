@@ -25,8 +25,9 @@ export function guards(at) {
     await close(page)
   })
 
-  test('a late second key does nothing, and undo is one request', async () => {
-    const { page, shop } = await visit('/fraud')
+  test('a late second key does nothing', async () => {
+    const [{ id }] = (await at().shop.get('/v1/alerts?status=open&resolved=exclude&rule=card_testing_ip')).alerts
+    const { page, shop } = await visit('/fraud/' + id)
     const posts = []
     page.on('request', r => r.method() === 'POST' && posts.push(new URL(r.url()).pathname))
     await shows(page, 'the alert', `!!document.querySelector('.decide')`, true)
@@ -36,21 +37,16 @@ export function guards(at) {
         document.body.dispatchEvent(Object.defineProperty(press, 'timeStamp', { value: timeStamp }))
       }
     })
-    const ids = await page.evaluate(`[...document.querySelectorAll('.q')].slice(0, 3).map(q => q.dataset.id)`)
-    for (const key of 'xjxjx') await page.keyboard.press(key)
-    await shows(page, 'the selection', text('.bulk b'), '3 selected')
-    await page.keyboard.press('c')
-    await page.click('dialog[open] form button:last-of-type')
-    await shows(page, 'the notice', text('.toast > span'), 'Marked as fraud: 3 alerts')
+    await page.keyboard.press('e')
+    await shows(page, 'the notice', text('.toast > span'), 'Closed')
     await page.keyboard.press('u')
-    await shows(page, 'the notice', text('.toast > span'), 'Undone for 3 alerts')
-    assert.deepEqual(posts, ['/v1/alerts/decisions', '/v1/alerts/undo'])
-    for (const id of ids)
-      await until(`${id} is open`, async () => (await shop.get('/v1/alerts/' + id)).alert.status === 'open')
+    await shows(page, 'the notice', text('.toast > span'), 'Undone')
+    assert.deepEqual(posts, [`/v1/alerts/${id}/decisions`, '/v1/alerts/undo'])
+    await until(`${id} is open`, async () => (await shop.get('/v1/alerts/' + id)).alert.status === 'open')
     await close(page)
   })
 
-  test('Operations has the history of the lag', async () => {
+  test('System health has the history of the lag', async () => {
     const { page, shop } = await visit('/operations')
     await until('the lag is measured', async () => (await shop.get('/v1/status/lag')).points.length > 0)
     const chart = `document.querySelector('[aria-labelledby=p-lag] .ch')?.ariaLabel`

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { accessible, close, open, shows, text } from './browser.mjs'
-import { drawn } from './pages.mjs'
+import { drawn, openTab } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 
 const PRODUCTS = ['Teapot', 'Kettle', 'Teapot', '=Mug', 'Teapot', 'Kettle', 'Spoon']
@@ -93,9 +93,9 @@ export const history = at =>
       await shows(page, 'the year before', text('.metric-total'), new RegExp(euros(on('2024-03-05')) + ' in .* 2024'))
       await page.click('.rail [title=Orders]')
       await shows(page, 'the month’s orders', LISTED, idsOf(MARCH))
-      await page.click('.rail [title=Funnel]')
+      await openTab(page, 'Analytics', 'Overview')
       assert.equal(await page.inputValue(RANGE), 'month')
-      await page.click('.rail [title=Explore]')
+      await openTab(page, 'Analytics', 'Explore')
       await page.click('.option:has(b:text-is("Orders"))')
       await shows(page, 'another figure', TOTAL, String(MARCH.length))
       await page.focus('.band-chart')
@@ -128,7 +128,7 @@ export const history = at =>
       await page.click('.metric-rows td.r a')
       await shows(page, 'the row’s orders', LISTED, idsOf(large('VIP')))
 
-      await page.click('.rail [title=Explore]')
+      await openTab(page, 'Analytics', 'Explore')
       await page.click('.option:has(b:text-is("Top products"))')
       const sold = name => MARCH.filter(o => o.product === name)
       await shows(
@@ -175,10 +175,10 @@ export const history = at =>
       await close(page)
     })
 
-    test('Alert me first keeps a question live, with its past', async () => {
+    test('Monitor this first keeps a question live, with its past', async () => {
       const page = await visit('/explore/orders?where=coupon:VIP'),
         want = ORDERS.filter(o => o.coupon === 'VIP').length
-      await page.click('text=Alert me')
+      await page.click('text=Monitor this')
       await page.click('text=Add metric and continue')
       await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), /orders vip/i)
       await shows(page, 'the new metric', TOTAL, String(want))

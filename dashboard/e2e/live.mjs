@@ -2,7 +2,7 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { agrees, chip, close, open, shows, text, tile } from './browser.mjs'
-import { drawn } from './pages.mjs'
+import { OLD_DATA, drawn } from './pages.mjs'
 
 const created = text('.fun b')
 const agreed = (page, shop) => agrees(page, 'orders created', created, async () => (await shop.created(24)).toLocaleString('en-GB'))
@@ -26,13 +26,14 @@ export function live(at) {
   })
 
   test('the address holds the state: a link opens the same page', async () => {
-    const { browser, shop } = at(), { alerts } = await shop.get('/v1/alerts?status=open&severity=high&limit=50')
-    const path = `/fraud/${alerts.at(-1).id}?sort=risk&severity=high`
+    const { browser, shop } = at(), { cases } = await shop.get('/v1/cases?status=open&severity=medium')
+    const path = `/cases?sort=newest&severity=medium&case=${cases.at(-1).id}`
     const page = await open(browser, shop.url + path, { author: 'ana' })
     await drawn(page)
-    await shows(page, 'the chosen alert', `document.querySelector('.q[aria-selected=true]')?.dataset.id`, alerts.at(-1).id)
-    await shows(page, 'the filter', text('.q-chips .chip'), 'High')
-    await shows(page, 'the order', `document.querySelector('.q-head select').value`, 'risk')
+    await shows(page, 'the chosen case', `document.querySelector('.cases-row[aria-current] a')?.id`,
+      'case-' + cases.at(-1).id)
+    await shows(page, 'the filter', text('.q-chips .chip'), 'Severity: Medium')
+    await shows(page, 'the order', `document.querySelector('.cases-list header select').value`, 'newest')
     await shows(page, 'the address', `location.pathname + location.search`, path)
     await page.goto(shop.url + '/?range=6h&currency=USD')
     await drawn(page)
@@ -52,11 +53,11 @@ export function live(at) {
     await shows(page, 'the chip', chip, /^Reconnecting(in \d+ s|now)$/)
     assert.match(await page.evaluate(created), /^[1-9][\d,]*$/, 'the last values stay')
     await shop.start()
-    await shows(page, 'the chip', chip, /^(Live|Stale)/)
+    await shows(page, 'the chip', chip, /^(Old data|Stale)/)
     page.serverAway = false
     await shop.send(shop.next(150))
     assert.notEqual(await agreed(page, shop), before)
-    await shows(page, 'the chip', chip, /^Live· (.* behind|quiet for .*)$/) // quiet, where nothing has happened for 5 s by now
+    await shows(page, 'the chip', chip, OLD_DATA)
     await close(page)
   })
 }

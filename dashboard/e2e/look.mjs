@@ -2,7 +2,7 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, agrees, chip, close, fits, openIn, profile, shows, text, tile } from './browser.mjs'
-import { drawn, pages } from './pages.mjs'
+import { OLD_DATA, drawn, pages } from './pages.mjs'
 
 /** What format.js of the page makes of a value: numbers are compared, and how they are written is the page's own affair. */
 const written = (page, expression) => page.evaluate(`import('/format.js').then(f => ${expression})`)
@@ -22,22 +22,19 @@ const RIGHT = {
     await agrees(page, 'the queue', `[...document.querySelectorAll('.cases-what a')].map(a => a.textContent).join('; ')`,
       async () => (await shop.get('/v1/cases?status=open')).cases.map(c => c.sentence).join('; '))
   },
-  async findings(page, shop) {
+  async stuck(page, shop) {
     const { findings } = await shop.get('/v1/findings')
-    await shows(page, 'a row for each rule', `document.querySelectorAll('.cases-finding').length`, findings.length)
+    await shows(page, 'a row for each rule', `document.querySelectorAll('.item').length`, findings.length)
   },
   async fraud(page, shop) {
-    const { alerts } = await shop.get('/v1/alerts?status=open&status=acknowledged&resolved=exclude&sort=priority&limit=100')
-    const rows = await written(page, `${JSON.stringify(alerts.map(a => [a.title, a.case_score, a.score, a.at_risk]))}.map(([t, c, s, m]) => [t, Math.max(c, s), f.exact(m)].join(' ')).join('; ')`)
-    await shows(page, 'the queue', `[...document.querySelectorAll('.q')].map(q => ['.rule', '.score b', '.amt'].map(s => q.querySelector(s).textContent).join(' ')).join('; ')`, rows)
     const id = await page.evaluate(`location.pathname.split('/')[2]`), { alert } = await shop.get('/v1/alerts/' + id)
-    await shows(page, 'the alert', text('.dhead .title'), alert.title)
+    await shows(page, 'the alert', text('h1'), alert.title)
     await shows(page, 'its reasons', `document.querySelectorAll('.reason .m').length > 0`, true)
   },
   async order(page, shop) {
     const o = await shop.get('/v1/orders/' + await page.evaluate(`location.pathname.split('/')[2]`))
     await shows(page, 'the total', `document.querySelector('.facts dd').firstChild.textContent.trim()`, await written(page, `f.exact(${JSON.stringify(o.facts.total)})`))
-    await shows(page, 'each event by its place', `[...document.querySelectorAll('.lrow button.tpo')].map(e => e.textContent).sort().join(' ')`, o.timeline.map(e => `${e.topic}/${e.partition}@${e.offset}`).sort().join(' '))
+    await shows(page, 'each event', `document.querySelectorAll('.lrow button.tpo').length`, o.timeline.length)
   },
   async customer(page, shop) {
     const c = await shop.get(`/v1/entities/customer/${await page.evaluate(`location.pathname.split('/')[2]`)}/links`)
@@ -54,6 +51,8 @@ const RIGHT = {
     const coverage = await shop.get('/v1/coverage')
     assert.ok(coverage.rules.some(r => r.status === 'sees'))
     await shows(page, 'the blind rules', `document.querySelectorAll('.sees .pill.bad').length`, coverage.rules.filter(r => r.status === 'blind').length)
+  },
+  async coverage(page) {
     await shows(page, 'the sample', text('[aria-labelledby=p-coverage] .body > p'), /^Checked against [\d,]+ orders/)
   },
   async rule(page, shop) {
@@ -71,7 +70,9 @@ export function look(at) {
       await t.test(name, async () => {
         const page = await openIn(ana, shop.url + path)
         await drawn(page)
-        await shows(page, 'the freshness chip', chip, /^Live· (.* behind|quiet for .*)$/) // quiet, where nothing happens any more
+        await shows(page, 'the freshness chip', chip, OLD_DATA)
+        if (!['operations', 'connect'].includes(name))
+          assert.doesNotMatch(await page.innerText('body'), /partition|records behind|\/\d+@\d/i)
         await RIGHT[name]?.(page, shop)
         assert.deepEqual(await accessible(page, name), [], 'axe')
         await fits(page, name)

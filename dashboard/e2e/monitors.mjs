@@ -1,4 +1,4 @@
-// Monitors: from "Alert me" and its preview to changing and removing one.
+// Monitors: from "Monitor this" and its preview to changing and removing one.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, close, open, shows, text } from './browser.mjs'
@@ -10,7 +10,7 @@ export function monitors(at) {
     const page = await open(browser, shop.url + '/monitors', { author: 'ana' })
     const saved = async () => (await shop.get('/v1/monitors')).monitors.map(m => [m.id, m.limit, m.version])
     await drawn(page)
-    await page.click('button:has-text("Alert me")')
+    await page.click('button:has-text("Monitor this")')
     await page.selectOption('[aria-label=Condition]', 'above')
     await page.fill('[aria-label=Limit]', 'many')
     await shows(page, 'the mistake', text('.monitor-preview [role=status]'), /^Limit: write a plain number/)
@@ -21,7 +21,7 @@ export function monitors(at) {
     await page.fill('[aria-label="Quiet until"]', '07:00')
     await page.getByLabel('Recovers at').fill('700000')
     await shows(page, 'the hint', text('dialog .monitor-hint'), /^No receiver takes incidents/)
-    assert.deepEqual(await accessible(page, 'Alert me'), [], 'axe')
+    assert.deepEqual(await accessible(page, 'Monitor this'), [], 'axe')
     await page.click('button:has-text("Turn on")')
     await page.click('a:has-text("Orders above 900000")')
     assert.deepEqual(await saved(), [['orders_above', '900000', 1]])

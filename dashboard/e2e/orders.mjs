@@ -59,6 +59,26 @@ export function orders(at) {
     await close(page)
   })
 
+  test('saved views list their orders, and an amount narrows them', async () => {
+    const page = await visit('/orders?range=1h')
+    const views = { Held: 'risk_status=held', 'To review': 'risk_status=review', Disputed: 'state=disputed',
+      'Not shipped': 'state=unshipped' }
+    for (const [tab, params] of Object.entries(views)) {
+      await page.click(`.place-tabs a:text-is("${tab}")`)
+      await shows(page, 'the address', 'location.search', '?' + params)
+      await shows(page, tab, IDS, idsOf(await list(params)))
+    }
+    await page.click('.orders-tools .chip.add')
+    await page.selectOption('dialog [name=label]', { label: 'Total is at least' })
+    await page.fill('dialog input[name=value]', '100')
+    await page.keyboard.press('Enter')
+    const { orders } = await list('state=unshipped&limit=1000')
+    const large = orders.filter(o => o.total.amount >= 100 * 10 ** o.total.exponent).slice(0, 50)
+    await shows(page, 'the large ones', IDS, idsOf({ orders: large }))
+    await shows(page, 'the view', text('.place-tabs [aria-current]'), 'Not shipped')
+    await close(page)
+  })
+
   test('new orders arrive live, but not under the pointer', async () => {
     const { shop } = at(), before = await list(), page = await visit('/orders')
     await shows(page, 'the newest orders', IDS, idsOf(before))

@@ -3,6 +3,9 @@ import { until } from './shop.mjs'
 
 const HONEST = 6, CARD_TESTS = 12
 
+/** What the top bar says about the shared shop, whose orders are months old. */
+export const OLD_DATA = /^Old data· last order \d+ Mar 2026$/
+
 /** The number of checkouts that `pages` asks about. */
 export const CHECKOUTS = 1 + HONEST + CARD_TESTS
 
@@ -16,7 +19,6 @@ export async function pages(shop) {
   return [
     { name: 'today', path: '/' },
     { name: 'overview', path: '/overview?range=1h' },
-    { name: 'funnel', path: '/funnel?range=1h' },
     { name: 'reports', path: '/reports/sales' },
     { name: 'reports-customers', path: '/reports/customers' },
     { name: 'monitors', path: '/monitors' },
@@ -24,8 +26,10 @@ export async function pages(shop) {
     { name: 'explore', path: '/explore' },
     { name: 'explore-metric', path: '/explore/payment_success_rate?range=6h&compare=previous' },
     { name: 'explore-facts', path: '/explore/net_sales?range=today&by=channel&compare=previous' },
+    { name: 'inbox', path: '/inbox' },
     { name: 'cases', path: '/cases' },
-    { name: 'findings', path: '/cases?tab=operations' },
+    { name: 'stuck', path: '/stuck' },
+    { name: 'incidents', path: '/incidents' },
     { name: 'case', path: '/cases/' + cases[0].id },
     { name: 'fraud', path: '/fraud/' + alert.id },
     { name: 'orders', path: '/orders' },
@@ -34,6 +38,9 @@ export async function pages(shop) {
     { name: 'decision', path: '/decisions/' + answers.at(-1).id },
     { name: 'customer', path: '/customers/' + customer },
     ...(ip ? [{ name: 'entity', path: '/entities/ip/' + encodeURIComponent(ip.entity.slice(3)) }] : []),
+    { name: 'ledger', path: '/ledger' },
+    { name: 'coverage', path: '/coverage' },
+    { name: 'matches', path: `/fraud?rule=${alert.rule}&tab=all` },
     { name: 'rules', path: '/rules' },
     { name: 'rule', path: '/rules/' + alert.rule },
     { name: 'rule-new', path: '/rules/new' },
@@ -62,6 +69,12 @@ async function checkouts(shop, order) {
     ...Array.from({ length: CARD_TESTS }, (_, i) => request('test-' + i, '1.50', '203.0.113.199')),
   ]) answers.push(await shop.decide(body, body.order?.order_id ?? order))
   return answers
+}
+
+/** Goes to a place, and then to one of its tabs. */
+export async function openTab(page, place, tab) {
+  await page.click(`.rail a[title=${place}]`)
+  await page.click(`.place-tabs[aria-label=${place}] a:text-is("${tab}")`)
 }
 
 /** When a page has drawn what it asked for. */

@@ -34,6 +34,7 @@ async function settle(shop) {
   await waitFor(shop, '/v1/facts', a => a.last_order && !a.partial)
   await waitFor(shop, '/v1/coverage', a => !a.sample.partial)
   await waitFor(shop, '/v1/ledger', a => a.orders.total > 0)
+  await waitFor(shop, '/v1/advice', a => !a.partial)
   await waitFor(shop, '/v1/status/lag', a => a.points.length > 0)
   await until('the search is complete', async () => !(await shop.post('/v1/search', { q: 'c-' })).partial, PATIENCE_MS)
   return watermark
@@ -64,6 +65,12 @@ assert.equal(await settle(shop), watermark, 'event time moved during the recordi
 // The shop has no answer that differs, so the story that shows some rewrites these.
 canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')
 canned.rest['/v1/alerts?limit=1'] = await shop.get('/v1/alerts?limit=1') // for the filters of Cases, once opened
+for (const where of ['product~c-', 'product_id~c-', 'coupon~c-']) { // what the stories of Ctrl K ask besides
+  const [table, by, value] = where.startsWith('coupon') ? ['orders', 'coupon', 'count']
+    : ['items', 'product_id,product', 'sum(quantity)']
+  const path = `/v1/facts/${table}?` + new URLSearchParams({ where, by, value: 'n=' + value, sort: '-n', limit: 5 })
+  canned.rest[path] = await shop.get(path)
+}
 canned.rest['POST /v1/search'] = await shop.post('/v1/search', { q: 'c-' })
 const records = [{ type: 'OrderPlaced', buyer: { id: '84f21' }, ship_to: 'NL' }, { type: 'OrderPaid' }, { type: 'CartSaved' }]
   .map((r, i) => JSON.stringify({ ...r, order_no: 'A-100482', created: 1773325921 + i, total_cents: 41280, cur: 'EUR' })).join('\n')

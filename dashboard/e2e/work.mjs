@@ -1,82 +1,37 @@
-// An analyst's work by the keyboard: triage, decisions that are undone, many at once, a rule that is edited, an order looked into.
+// An analyst's work by the keyboard: decisions on one match, a rule that is edited, an order looked into.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { close, open, shows, text } from './browser.mjs'
 import { drawn } from './pages.mjs'
 import { until } from './shop.mjs'
 
-const chosen = `document.querySelector('.q[aria-selected=true]')?.dataset.id`, toast = text('.toast > span')
+const toast = text('.toast > span')
 const status = (shop, id) => shop.get('/v1/alerts/' + id).then(a => a.alert.status)
 const becomes = (shop, id, want) => until(`${id} is ${want}`, async () => { const s = await status(shop, id); return [s === want, s] })
+const anOpenMatch = async shop =>
+  (await shop.get('/v1/alerts?status=open&sort=risk')).alerts.find(a => a.typology !== 'operations').id
 
 export function work(at) {
-  test('triage by keys', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/fraud', { author: 'ana' })
+  test('one match is snoozed by key, and marked as fraud with a reason', async () => {
+    const { browser, shop } = at(), id = await anOpenMatch(shop)
+    const page = await open(browser, `${shop.url}/fraud/${id}`, { author: 'ana' })
     await drawn(page)
-    const ids = await page.evaluate(`[...document.querySelectorAll('.q')].map(q => q.dataset.id)`), press = key => page.keyboard.press(key)
-    await shows(page, 'the first alert', chosen, ids[0])
-    await press('j')
-    await shows(page, 'the second after j', chosen, ids[1])
-    await press('j')
-    await press('k')
-    await shows(page, 'the second again after k', chosen, ids[1])
-    await shows(page, 'it in the address', `location.pathname`, '/fraud/' + ids[1])
-    await shows(page, 'the alert', `document.querySelector('.dhead').textContent.includes('2 of ' + document.querySelectorAll('.q').length) && !!document.querySelector('.dhead .title')`, true)
-    await shows(page, 'the focus on its row', `document.activeElement.id`, 'q-' + ids[1])
-    await press('o')
-    await shows(page, 'the focus on the alert', `document.activeElement.className`, /title/)
-
-    await press('a')
-    await shows(page, 'the notice', toast, /^Acknowledged: /)
-    await becomes(shop, ids[1], 'acknowledged')
-    await press('z')
-    await shows(page, 'the notice', toast, 'Undone')
-    await becomes(shop, ids[1], 'open')
-    await shows(page, 'its state', text('.dhead .pill'), 'Open')
-    await shows(page, 'that nothing is being decided', `document.querySelectorAll('.decide button[aria-busy=true], .decide .duo button:disabled').length`, 0)
-
-    await press('s')
+    await page.keyboard.press('s')
     await shows(page, 'the notice', toast, /^Snoozed until /)
-    await becomes(shop, ids[1], 'snoozed')
-    await shows(page, 'the next one', chosen, ids[2])
-    await press('u')
-    await becomes(shop, ids[1], 'open')
-
-    await press('?')
-    await shows(page, 'the list of keys', `document.querySelector('dialog[open]')?.ariaLabel`, 'Keyboard shortcuts')
-    await press('Escape')
-    await shows(page, 'it to be closed', `!!document.querySelector('dialog[open]')`, false)
-    await press('/')
-    await shows(page, 'the search', `document.activeElement.id`, 'q-search')
-    await page.keyboard.type(ids[3])
-    await shows(page, 'what it finds', `[...document.querySelectorAll('.q')].map(q => q.dataset.id).join()`, ids[3])
-    await shows(page, 'it in the address', `new URLSearchParams(location.search).get('q')`, ids[3])
-    await close(page)
-  })
-
-  test('a reason, a decision, and many at once', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/fraud?sort=risk', { author: 'ana' })
-    await drawn(page)
-    const ids = await page.evaluate(`[...document.querySelectorAll('.q')].map(q => q.dataset.id)`)
-    await shows(page, 'the first alert', chosen, ids[0])
-    await page.fill('.decide input', 'stolen card')
-    await page.click('.decide .dan')
-    await shows(page, 'the notice', toast, /^Marked as fraud: /)
-    await becomes(shop, ids[0], 'confirmed')
-    const { alert } = await shop.get('/v1/alerts/' + ids[0])
-    assert.deepEqual([alert.history.at(-1).author, alert.history.at(-1).reason], ['ana', 'stolen card'])
-    await shows(page, 'the next one', chosen, ids[1])
-    await page.focus('#q-' + ids[1])
-    await page.keyboard.press('x')
-    await page.keyboard.press('j')
-    await page.keyboard.press('x')
-    await shows(page, 'how many are selected', text('.bulk b'), '2 selected')
-    await page.keyboard.press('f')
-    await page.click('dialog[open] .pri, dialog[open] form button:last-of-type')
-    await shows(page, 'the notice', toast, 'Marked as not fraud: 2 alerts')
-    for (const id of ids.slice(1, 3)) await becomes(shop, id, 'false_positive')
+    await becomes(shop, id, 'snoozed')
     await page.keyboard.press('z')
-    for (const id of ids.slice(1, 3)) await becomes(shop, id, 'open')
+    await shows(page, 'the notice', toast, 'Undone')
+    await becomes(shop, id, 'open')
+    await shows(page, 'its state', text('.head .pill'), 'Open')
+
+    await page.fill('.decide input', 'stolen card')
+    await page.click('.decide button:has-text("Mark as fraud")')
+    await shows(page, 'the notice', toast, 'Marked as fraud')
+    await becomes(shop, id, 'confirmed')
+    const { alert } = await shop.get('/v1/alerts/' + id)
+    assert.deepEqual([alert.history.at(-1).author, alert.history.at(-1).reason], ['ana', 'stolen card'])
+    await page.click('text=Open the case')
+    await page.waitForSelector(`.case-page a[href="/fraud/${id}"]`)
     await close(page)
   })
 
@@ -150,12 +105,12 @@ export function work(at) {
   })
 
   test('from an alert to its event: the order, its JSON', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/fraud', { author: 'ana' })
+    const { browser, shop } = at(), [{ id }] = (await shop.get('/v1/alerts?rule=card_testing_ip')).alerts
+    const page = await open(browser, `${shop.url}/fraud/${id}`, { author: 'ana' })
     await drawn(page)
     const place = new URL(await page.getAttribute('.ev a.evidence-event', 'href'), shop.url).searchParams.get('event')
     await page.click('.ev a.evidence-event')
     await shows(page, 'the order', `location.pathname.startsWith('/orders/')`, true)
-    await shows(page, 'the event that was followed', text('.lrow.sel .tpo'), place)
     await page.click('.lrow.sel button.tpo')
     const event = JSON.parse(await page.textContent('dialog[open] pre'))
     assert.equal(`${event.topic}/${event.partition}@${event.offset}`, place)

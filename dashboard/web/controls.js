@@ -7,7 +7,7 @@ import { useAsk, query } from './api.js'
 import { RANGES } from './model.js'
 import { sentence } from './say.js'
 import { addFilter, catalogue, choose, dropFilter, filters, fresh, held, local, ordersAt, paused, rangeName, retry,
-  setLocal, setPaused, shownSpan, waiting } from './store.js'
+  setLocal, setPaused, shownSpan } from './store.js'
 import { route } from './router.js'
 import { shop } from './shop.js'
 import * as f from './format.js'
@@ -89,7 +89,7 @@ function AddFilter({ onClose }) {
     <label>Filter by<select class="field" value=${label} onChange=${e => choosing(e.target.value)}>${known.map(([l]) => html`<option value=${l}>${sentence(l)}</option>`)}</select></label>
     <label>Value${typed ? html`<input class="field" name="value" required list="values" autocomplete="off" placeholder="Type to search" /><datalist id="values">${options}</datalist>`
       : html`<select class="field" name="value" required disabled=${!values?.length}>${options ?? html`<option>${of.error ? of.error.message : 'Loading values…'}</option>`}</select>`}</label>
-    <p class="muted sm">Filters on the same label match any of their values. Filters on different labels must all match. Panels that can’t apply a filter show a note.</p>
+    <p class="muted sm">Filters on the same field match any of their values. Filters on different fields must all match. Panels that can’t apply a filter show a note.</p>
     <div class="row"><span class="sp"></span><button class="btn pri" disabled=${!typed && !values?.length}>Add filter</button></div></form><//>`
 }
 
@@ -99,11 +99,10 @@ export function View({ onClose }) {
   return html`<${Dialog} title="Data status" onClose=${onClose}><div class="col form">
     <div class="only-s"><${Updates} /></div>
     <dl class="dl"><dt>Status</dt><dd><b class="b">${word}</b> ${more}</dd>
-      <dt>Processed up to</dt><dd>${at(m?.watermark)}</dd><dt>Latest record written</dt><dd>${at(m?.as_of)}</dd><dt>Last caught up</dt><dd>${m?.caught_up_at ? at(m.caught_up_at) : 'unknown'}</dd>
-      ${m && html`<dt>Records behind</dt><dd>${f.number(waiting.value)}</dd><dt>Partitions</dt><dd>${m.partitions.present} of ${m.partitions.expected}</dd>`}</dl>
-    ${v.quietS != null && html`<p class="muted sm">All events have been processed. The shop isn’t sending new ones.</p>`}
-    ${v.catchingUp && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/operations">Operations</a> for details.</p>`}
-    ${v.state === 'stale' && html`<p class="muted sm">Records are waiting to be processed, or the lag is unknown. See <a class="link" href="/operations">Operations</a> for details.</p>`}
+      <dt>Processed up to</dt><dd>${at(m?.watermark)}</dd></dl>
+    ${v.quietS != null && !v.isEmpty && html`<p class="muted sm">All events have been processed. The shop isn’t sending new ones.</p>`}
+    ${v.catchingUp && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/operations">System health</a> for details.</p>`}
+    ${v.state === 'stale' && html`<p class="muted sm">Events are waiting to be processed, or the delay is unknown. See <a class="link" href="/operations">System health</a> for details.</p>`}
     ${(v.state === 'reconnecting' || v.state === 'offline') && html`<button class="btn" onClick=${retry}><${Icon} name="refresh" size="14" />Reconnect now</button>`}
     <div class="row"><span>Time zone</span><span class="sp"></span><div class="seg" role="group" aria-label="Time zone">
       <button aria-pressed=${!local.value} onClick=${() => setLocal(false)}>${shop.value.time_zone.replaceAll('_', ' ')}</button><button aria-pressed=${local.value} onClick=${() => setLocal(true)}>Local</button></div></div>

@@ -11,9 +11,6 @@ export const WORST = ['unowned', 'stalled', 'rebalancing', 'catching_up', 'runni
 export const verdictOf = ({ verdict, seconds_left: left }) =>
   ({ keeps_up: 'Keeping up', catches_up: `Will catch up in ${durationText(left ?? 0)}`, falls_behind: 'Falling behind: records arrive faster than they are processed', stuck: 'Stuck' })[verdict] ?? ''
 
-/** Records that wait anywhere on the way from the source topics to the pages. */
-export const waitingIn = status => status.edges.reduce((n, e) => n + e.lag_records, 0)
-
 /** What a group's inputs say of each partition: {p, instance, lag, state, inputs}. The worst of them counts. */
 export function partitionsOf(group) {
   const by = new Map()

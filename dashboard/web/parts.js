@@ -2,7 +2,7 @@
 import { html } from './html.js'
 import { Icon } from './icons.js'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { age, brief, hms, moment, percent, stamp, zoneWord } from './format.js'
+import { age, brief, day, hms, moment, percent, stamp, zoneWord } from './format.js'
 import { Table, Tools, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
@@ -112,11 +112,13 @@ export function words(f) {
   const p = f.meta?.partitions
   switch (f.state) {
     case 'live': if (f.loading != null) return ['rec', 'refresh', 'Loading history,', ` ${f.loading}%`]
-      if (f.quietS != null) return ['live quiet', 'dot', 'Live', html`· quiet<span class="hide-s"> for</span> ${brief(f.quietS)}`]
       if (f.catchingUp) return ['rec', 'refresh', 'Behind', html`· ${age(f.behindS)}<span class="hide-s">, catching up</span>`]
+      if (f.isEmpty) return ['idle', 'clock', 'No orders yet', '']
+      if (f.endedAt) return ['idle', 'clock', 'Old data', `· last order ${day(f.endedAt, true)}`]
+      if (f.quietS != null) return ['live quiet', 'dot', 'Live', html`· quiet<span class="hide-s"> for</span> ${brief(f.quietS)}`]
       return ['live', 'dot', 'Live', f.behindS == null ? '· no events yet' : `· ${age(f.behindS)} behind`]
     case 'stale': return ['stale', 'clock', 'Stale', '· ' + age(f.behindS)]
-    case 'recovering': return ['rec', 'refresh', 'Recovering', html`· ${p.present}/${p.expected}<span class="hide-s"> partitions</span>`]
+    case 'recovering': return ['rec', 'refresh', 'Recovering', `· ${Math.floor(100 * p.present / p.expected)}%`]
     case 'reconnecting': return ['wait', 'plug', 'Reconnecting', f.retryInS > 0 ? `in ${f.retryInS} s` : 'now']
     case 'offline': return ['off', 'off', 'Offline', f.reason ? '· ' + f.reason : '']
     default: return ['wait', 'plug', 'Connecting', '']
@@ -130,9 +132,9 @@ export const unfiltered = (ignored, applied) => applied.length
 
 /** The strip under a panel's title when its data is not what it seems: not all of it, not of now, or not by every filter. */
 export const Strip = ({ f, ignored = [], applied = [], since = 0 }) => {
-  const p = f.meta?.partitions, away = p ? p.expected - p.present : 0, apart = [since && `Counting started ${moment(since)}. Earlier values are missing.`, ignored.length && unfiltered(ignored, applied)].filter(Boolean).join(' ')
+  const apart = [since && `Counting started ${moment(since)}. Earlier values are missing.`, ignored.length && unfiltered(ignored, applied)].filter(Boolean).join(' ')
   if (f.state === 'recovering') return html`<div class="strip info"><${Icon} name="refresh" size="14" />
-      <span class="ell">${p.present} of ${p.expected} partitions. ${['None', 'One is', 'Two are', 'Three are', 'Four are'][away] ?? away + ' are'} recovering, so these numbers may be too low.</span></div>`
+      <span class="ell">weir is still loading part of its data, so these numbers may be too low.</span></div>`
   if (f.state === 'reconnecting' || f.state === 'offline') return html`<div class="strip warn"><${Icon} name="clock" size="14" /><span class="ell">${apart} Disconnected. Showing the last known values.</span></div>`
   if (f.state === 'stale' && f.meta?.as_of) return html`<div class="strip warn"><${Icon} name="clock" size="14" />
       <span class="ell">${apart} As of ${hms(Date.parse(f.meta.as_of))}, ${age(f.behindS)} ago. Waiting for newer data.</span></div>`
@@ -160,9 +162,6 @@ export const Person = ({ name, mine }) => name ? html`<span class="who" title=${
     <span class="sr"> ${name}</span></span>` : html`<span class="who none" title="Unassigned"><span class="sr">Unassigned</span></span>`
 
 export const EntityLink = ({ of, full }) => { const { kind, id } = entityOf(of); return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}>${full ? id : short(id)}</a>` }
-
-/** topic/partition@offset, linked to the order whose event it is. */
-export const Place = ({ p }) => { const text = `${p.topic}/${p.partition}@${p.offset}`; return p.order_id ? html`<a class="tpo" href=${`${to('orders', p.order_id)}?event=${encodeURIComponent(text)}`} title=${'Order ' + p.order_id}>${text}</a>` : html`<span class="tpo">${text}</span>` }
 
 /**
  * A modal dialog of the browser's own: it keeps the focus inside, gives it back, and closes by Escape.

@@ -13,18 +13,14 @@ export const comparing = sort => {
 }
 
 /**
- * What to show next of rows (id → alert): {ids, rows, waiting}. While hold is set the order stays: rows change in their places, those that
+ * What to show next of rows (id → case): {ids, rows, waiting}. While hold is set the order stays: rows change in their places, those that
  * left the answer stay as they were, marked gone, and those that came are counted in waiting.
- * Without a sort, rows keep the order that they have.
  */
-export function arrange(view, rows, sort, hold) {
-  if (!hold || !view.ids.length) {
-    const ids = sort ? [...rows.values()].sort(comparing(sort)).map(r => r.id) : [...rows.keys()]
-    return { ids, rows: new Map(rows), waiting: 0 }
-  }
+export function arrange(view, rows, hold) {
+  if (!hold || !view.ids.length) return { ids: [...rows.keys()], rows: new Map(rows), waiting: 0 }
   const shown = new Map(view.ids.map(id => [id, rows.get(id) ?? { ...view.rows.get(id), gone: true }]))
   return { ids: view.ids, rows: shown, waiting: [...rows.keys()].filter(id => !shown.has(id)).length }
 }
 
-/** Takes alerts away that a decision of one's own has finished. */
+/** Takes rows away that a decision of one's own has finished. */
 export const without = (view, ids) => ({ ...view, ids: view.ids.filter(id => !ids.includes(id)) })

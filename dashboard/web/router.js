@@ -16,6 +16,8 @@ export const route = signal(read())
 const pages = {}
 /** Says which pages there are, by address. They aren't imported here: that would load the list with every page's script. */
 export const declare = all => Object.assign(pages, all)
+/** Returns every entry of that table as [address, page]. */
+export const allPages = () => Object.entries(pages)
 /** The page of the first part of a path. */
 export const pageOf = name => pages['/' + name]
 

@@ -7,7 +7,6 @@ import { RANGES, beginOf, conditions, currencyIn, hasPrevious, isKept, minuteOf,
   written } from './model.js'
 import { facts, lastOrder, readFacts, rememberRange, withRange } from './range.js'
 import { startOfDay, zoneBy } from './format.js'
-import { waitingIn } from './flow.js'
 import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
 import { paused } from './paused.js'
@@ -31,9 +30,8 @@ export const state = computed(() => fresh.value.state)
 /** Whether what is seen is not what is: no connection, or counting lags. A quiet shop is no such thing. */
 export const aged = computed(() => ['offline', 'reconnecting', 'stale'].includes(state.value))
 export const frames = signal(0) // grows with every repaint
-export const waiting = signal(null) // records that are not counted yet; null: not known
 export const open = signal(null) // alerts that wait for somebody: {total, critical}; null: not known
-/** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first; null if unknown. */
+/** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first few; null if unknown. */
 export const openCases = signal(null)
 
 const kept = name => { try { return localStorage.getItem(name) ?? '' } catch { return '' } } // private windows keep nothing
@@ -220,7 +218,7 @@ export function countOpen() {
 
 function countCases() {
   if (!caseBell?.sub.ready || caseBell.sub.error) return
-  ask('/v1/cases?status=open&limit=1').then(({ body }) => { openCases.value = body }, () => {}) // the last count stays
+  ask('/v1/cases?status=open&limit=5').then(({ body }) => { openCases.value = body }, () => {}) // the last count stays
 }
 
 async function countAlerts() {
@@ -231,17 +229,6 @@ async function countAlerts() {
     const body = await res.json()
     open.value = { total: body.total, critical: body.facets.severity.critical ?? 0 }
   } catch (e) { if (e.status === 503) open.value = null } // without an answer the last count stays
-}
-
-/**
- * Counts the records that wait, in all groups: the freshness of an answer only tells of those that this server has
- * not read.
- */
-async function countWaiting() {
-  try {
-    const res = await fetch(at('/v1/status'))
-    waiting.value = res.ok ? waitingIn(await res.json()) : null
-  } catch { waiting.value = null }
 }
 
 /** Changes what the pages over time show: a range, from and to (both or none), a currency, filters. It is the address that changes. */
@@ -367,8 +354,7 @@ export async function start() {
       await new Promise(done => setTimeout(done, Math.min(5000, 500 * 2 ** attempt)))
     }
   }
-  countWaiting()
-  setInterval(() => { if (!document.hidden && !paused.value && !signedOut()) { countOpen(); countWaiting() } }, 5000)
+  setInterval(() => { if (!document.hidden && !paused.value && !signedOut()) countOpen() }, 5000)
   let ticks = 0 // a new shop's currency and first payment are shown soon; later changes are rare
   setInterval(() => {
     const isNew = !shop.value.payments || !shop.value.base_currency
@@ -397,16 +383,20 @@ export function readCatalogue() {
 }
 
 let newest = null // freshness changes with every frame; it is told twice a second, and at once when its state is another
+/** Adds whether there are current orders. The connection is just as live without any, or with those of an old file. */
+const withOrders = f => ({ ...f, isEmpty: !catalogue.peek()?.overview.currency && !facts.peek()?.last_order,
+  endedAt: facts.peek()?.partial ? 0 : lastOrder(f.serverNow) })
+
 function hear(f) {
   newest = f
   if (f.reason === SIGN_IN && fresh.peek().reason !== SIGN_IN)
     readSession().then(() => { if (session.value?.signed_in) live?.retry() }) // the page was in use, so its session goes on
-  if (f.state !== fresh.peek().state) fresh.value = f
+  if (f.state !== fresh.peek().state) fresh.value = withOrders(f)
 }
 
 function begin(body) {
   live = connect({ url: new URL(at('/v1/ws'), location.href).href.replace(/^http/, 'ws'), onchange: hear })
-  setInterval(() => { if (newest) fresh.value = newest }, 500)
+  setInterval(() => { if (newest) fresh.value = withOrders(newest) }, 500)
   bell = followAlerts({ status: 'open', sort: 'newest', limit: '1' }, 1000, () => paused.value || countAlerts())
   caseBell = followCases({ status: 'open', limit: '1' }, () => paused.value || countCases())
   adopt(body)

@@ -1,18 +1,21 @@
-// One alert: its facts, why it fired, what it is connected to, and what became of it.
+// The page of one alert, which users know as a rule's match: its facts, why the rule matched,
+// what it is connected to, and what became of it.
 import { useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
-import { Asked, EntityLink, Meter, Person, Pill, copy } from '../parts.js'
+import { Asked, EntityLink, Meter, Pill, copy } from '../parts.js'
 import { Graph } from './graph.js'
 import { useAsk, query } from '../api.js'
-import { me, present } from '../store.js'
+import { present } from '../store.js'
 import { tell } from '../notice.js'
 import { to } from '../router.js'
+import { Decide } from '../pages/matches/decide.js'
+import { changes } from '../ui/cases/decide.js'
 import { Drivers } from '../ui/drivers.js'
 import { EvidenceRows } from '../ui/evidence.js'
 import { ListActions } from '../ui/listed.js'
 import * as f from '../format.js'
-import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate,
+import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindNoun, kindWord, plural, predicate,
   reading, sentence, short, value } from '../say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
@@ -21,44 +24,65 @@ function ordersAtRisk({ orders, at_risk: risk }) {
   return html`<span title="The other orders are in a different currency or have no total">${orders - left} of ${orders} orders</span>`
 }
 
-const isInCase = a => !a.shadow && a.status !== 'withdrawn' && a.typology !== 'operations'
-
-export function Head({ a, place, onBack, onNext, onContext, onAssign }) {
-  const now = present()
-  return html`<header class="dhead"><div class="row top-row">
-    <button class="btn s sq only-s" onClick=${onBack} aria-label="Back to the queue"><${Icon} name="undo" size="14" /></button>
-    <${Severity} of=${a.severity} /><h2 tabindex="-1" class="ell title" title=${a.title}>${a.title}</h2>
-        <${Pill} of=${STATUS[a.status]} />${a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}${a.held && html`<${Pill} of=${['', 'Suppressed', 'pause']} />`}
-    <span class="sp"></span>${place && html`<span class="sm muted nw">${place}</span>`}
-    ${isInCase(a) && html`<a class="link sm nw" href=${to('cases', 'k-' + a.id)}>View case</a>`}
-    ${onNext && html`<button class="btn s sq" onClick=${onNext} aria-label="Next alert"><${Icon} name="down" size="14" /></button>`}
-    <button class="btn s sq only-m" onClick=${onContext} aria-label="Show related entities"><${Icon} name="share" size="14" /></button>
-    <button class="btn s sq hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard', {})} aria-label="Copy link">
-        <${Icon} name="link" size="14" /></button></div>
-  <dl class="facts">
-    <div><dt>Score</dt><dd title="This alert’s score. The combined score covers all rules that match the same entity.">${a.score} <small>${a.case_score > a.score ? `combined ${a.case_score}` : 'of 100'}</small></dd></div>
-    <div><dt>At risk</dt><dd>${f.exact(a.at_risk)} <small>${ordersAtRisk(a)}</small></dd></div>
-    <div><dt>${kindWord(entityOf(a.entity).kind)}</dt><dd><${EntityLink} of=${a.entity} /></dd></div>
-    <div><dt>Episode${a.episode === 'ended' ? ' (ended)' : ''}</dt><dd>${f.ago(a.started, now)} <small>${plural(a.hits, 'hit')}</small></dd></div>
-    <div><dt>Assignee</dt><dd class="row"><${Person} name=${a.assignee} mine=${a.assignee === me.value} />
-        <small class="ell">${a.assignee ? a.assignee === me.value ? 'You' : a.assignee : 'Unassigned'}</small>
-        <button class="link sm" onClick=${onAssign} title="Shortcut: i">${a.assignee && a.assignee === me.value ? 'Unassign' : 'Assign to me'}</button></dd></div>
-  </dl><${ListActions} entity=${a.entity} reason=${a.title} /></header>`
+/** Returns the page that a match belongs to, and the words of a link to it. */
+function ownerOf(a) {
+  if (a.shadow || a.status === 'withdrawn') return [to('rules', a.rule), 'Open the rule']
+  if (a.typology === 'operations') return ['/stuck?' + query({ rule: a.rule }), 'Show stuck orders']
+  return [to('cases', 'k-' + a.id), 'Open the case']
 }
 
+export function Match({ id }) {
+  const asked = useAsk('/v1/alerts/' + encodeURIComponent(id), { every: 5000, version: changes.value })
+  const { alert, resolved, evidence, case: others } = asked.data ?? {}, a = alert && { ...alert, resolved }
+  return html`<main class="main" id="main" tabindex="-1">
+    ${a ? html`<${Head} a=${a} key=${id} />` : html`<div class="head"><h1>Rule match</h1></div>`}
+    <${Asked} of=${asked} missing="Match not found" height=${300}>${a && html`<div class="grid" key=${id}>
+      <section class="panel c8 match-why" aria-label="Reasons"><${Why} a=${a} evidence=${evidence} />
+        ${others.alerts.length > 0 && html`<${Others} of=${others} />`}</section>
+      <${Context} a=${a} /></div>`}<//></main>`
+}
+
+function Head({ a }) {
+  const [href, word] = ownerOf(a)
+  const copyLink = async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')
+  return html`<div class="head wrap"><${Severity} of=${a.severity} /><h1 class="title">${a.title}</h1>
+    <${Pill} of=${STATUS[a.status]} />${a.shadow && html`<${Pill} of=${['info', 'Shadow', 'eye']} />`}
+    ${a.held && html`<${Pill} of=${['', 'Suppressed', 'pause']} />`}<span class="sp"></span>
+    <button class="btn s hide-s" onClick=${copyLink}><${Icon} name="link" size="12" />Copy link</button>
+    <a class="btn s pri" href=${href}>${word}</a></div>
+  <section class="panel dhead" aria-label="Summary"><dl class="facts">
+    <div><dt>Score</dt><dd title="The combined score covers all rules that match the same entity.">
+      ${a.score} <small>${a.case_score > a.score ? `combined ${a.case_score}` : 'of 100'}</small></dd></div>
+    <div><dt>At risk</dt><dd>${f.exact(a.at_risk)} <small>${ordersAtRisk(a)}</small></dd></div>
+    <div><dt>${kindWord(entityOf(a.entity).kind)}</dt><dd><${EntityLink} of=${a.entity} /></dd></div>
+    <div><dt>First matched</dt><dd>${f.ago(a.started, present())} ago${' '}
+      <small>${a.hits > 1 && plural(a.hits, 'time')}</small></dd></div>
+    ${a.snoozed_until && html`<div><dt>Snoozed until</dt>
+      <dd class="until">${f.moment(Date.parse(a.snoozed_until))}</dd></div>`}
+  </dl><${ListActions} entity=${a.entity} reason=${a.title} /><${Decide} of=${a} /></section>`
+}
+
+/** What else the rules say about the entity. */
+const Others = ({ of }) => html`<div class="reason sunk">
+  <b class="b">Other matches on this ${kindNoun(entityOf(of.entity).kind)}</b>${' '}
+  <span class="sm muted nw">combined score ${of.score}</span>
+  <ul class="rel">${of.alerts.slice(0, 6).map(o => html`<li key=${o.id}><a href=${to('fraud', o.id)}>
+      <${Severity} of=${o.severity} /><span class="ell">${o.title}</span>
+      <span class="sm muted ell">${STATUS[o.status][1]}${o.shadow ? ', shadow' : ''}</span></a></li>`)}</ul></div>`
+
 /** Explains an alert. `evidence` is the field of that name in GET /v1/alerts/{id}. */
-export function Why({ a, evidence = { first: a.explanation, latest: a.latest, triggers: a.triggers } }) {
+function Why({ a, evidence = { first: a.explanation, latest: a.latest, triggers: a.triggers } }) {
   const [which, choose] = useState('')
   const latest = evidence.latest?.length ? evidence.latest : null
   const entries = which !== 'first' && latest ? latest : evidence.first
   const shown = entries.filter(p => !isDriver(p)), drivers = entries.filter(isDriver)
   const triggers = shown.some(p => p.events?.length) ? [] : (evidence.triggers ?? []).toReversed()
   const measured = shown.filter(tells), plain = shown.filter(p => !tells(p))
-  return html`<div class="row why-head"><h2>Why this fired</h2>
+  return html`<div class="row why-head"><h2>Why it matched</h2>
       <span class="muted sm ell">${shown.length === 1 ? '' : shown.length === 2 ? 'both met' : `all ${shown.length} met`}</span>
       <span class="sp"></span>
-    ${latest && html`<div class="seg s" role="group" aria-label="Hit to explain">
-        <button aria-pressed=${which === 'first'} onClick=${() => choose('first')}>First hit</button>
+    ${latest && html`<div class="seg s" role="group" aria-label="Match to explain">
+        <button aria-pressed=${which === 'first'} onClick=${() => choose('first')}>First</button>
         <button aria-pressed=${which !== 'first'} onClick=${() => choose('latest')}>Latest</button></div>`}
     <a class="link sm nw" href=${to('rules', a.rule)}>Rule v${a.version}</a></div>
   ${a.reason && html`<p class="sm muted said">${sentence(a.reason)}${a.typology && html` · ${sentence(a.typology)}`}${isOver(a) && ', now ended'}</p>`}
@@ -80,7 +104,7 @@ function Reason({ p, owner }) {
   const [all, showAll] = useState(false)
   const said = predicate(p), events = [...(p.events ?? [])].reverse(), total = p.events_total ?? events.length
   const where = reading(p.feature)?.where
-  const times = said.ratio == null ? '' : !said.over ? `${f.number(said.ratio * 100)} % of the limit` : said.ratio === 1 ? 'at the limit' : `${f.number(said.ratio, said.ratio < 10 ? 1 : 0)}× the limit`
+  const times = said.ratio == null ? '' : !said.over ? `${f.number(said.ratio * 100)}% of the limit` : said.ratio === 1 ? 'at the limit' : `${f.number(said.ratio, said.ratio < 10 ? 1 : 0)}× the limit`
   return html`<div class="reason"><div class="meter"><div class="t">
       <b>${said.what}</b>${said.limit && html`<span class="muted">· ${said.limit}${said.of ? `, the ${said.of}` : ''}</span>`}
       <span class="x">${times}</span></div>
@@ -100,25 +124,22 @@ function range(from, to) {
   return `${f.moment(a)} – ${f.newDay(b, a) ? f.moment(b) : f.hms(b)}`
 }
 
-export function Context({ a, open, onClose, onSelect }) {
+function Context({ a }) {
   const related = useAsk(`/v1/alerts/${a.id}/related?limit=100`, { version: a.hits })
   const past = useAsk('/v1/alerts?' + query({ rule: a.rule, last_from: 'now-30d', shadow: 'include', limit: 1 }))
   const entities = withCited(related.data?.entities ?? [], a), others = related.data?.alerts ?? []
-  const standing = others.filter(o => o.status === 'open' || o.status === 'acknowledged')
-  return html`<aside class=${'ctx' + (open ? ' open' : '')} aria-label="Context">
-    <div class="row"><h2>Related entities</h2><span class="sp"></span>
-        <span class="sm muted">${related.data && 'from ' + plural(related.data.orders.length, 'order')}</span>
-        <button class="btn ghost s sq only-m" onClick=${onClose} aria-label="Close"><${Icon} name="x" size="14" /></button></div>
+  return html`<section class="panel c4 ctx" aria-label="Context">
+    <div class="row"><h2>Connected to</h2><span class="sp"></span>
+        <span class="sm muted">${related.data && 'from ' + plural(related.data.orders.length, 'order')}</span></div>
     <${Asked} of=${related} height=${224}><${Graph} centre=${a.entity} entities=${entities} alerts=${others} /><//>
-    ${others.length > 0 && html`<div class="sect"><div class="row"><h2>Related alerts</h2>
-        <span class="sp"></span>${standing.length > 1 && html`<button class="link sm" onClick=${() => onSelect([a, ...standing])}>Select all ${standing.length + 1}</button>`}</div>
-      <ul class="rel">${others.slice(0, 8).map(o => html`<li key=${o.id}><a href=${to('fraud', o.id) + location.search} data-stay>
+    ${others.length > 0 && html`<div class="sect"><div class="row"><h2>Related matches</h2></div>
+      <ul class="rel">${others.slice(0, 8).map(o => html`<li key=${o.id}><a href=${to('fraud', o.id)}>
           <${Severity} of=${o.severity} /><span class="ell">${o.title}</span>
           <span class="sm muted ell">${short(entityOf(o.entity).id)}${o.shared_orders.length ? ', ' + plural(o.shared_orders.length, 'order') : ''}${o.status !== 'open' ? ', ' + STATUS[o.status][1].toLowerCase() : ''}${o.shadow ? ', shadow' : ''}</span></a></li>`)}</ul>
       ${others.length > 8 && html`<p class="sm muted">and ${others.length - 8} more</p>`}</div>`}
     <${Timeline} a=${a} />
     <${Past} of=${past} />
-  </aside>`
+  </section>`
 }
 
 /** The events that the explanation names, and those at which the hits came about. */

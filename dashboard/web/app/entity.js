@@ -1,24 +1,22 @@
 // A customer, a card, an address or the like: what rules read of it now, its orders, people, alerts and events.
 import { useState } from 'preact/hooks'
 import { html } from '../html.js'
-import { Icon, Severity } from '../icons.js'
-import { Asked, EntityLink, Panel, Person, Pill, Place, State } from '../parts.js'
-import { useAsk } from '../api.js'
-import { me, present } from '../store.js'
+import { Icon } from '../icons.js'
+import { Asked, Panel, Pill, State } from '../parts.js'
+import { query, useAsk } from '../api.js'
+import { present } from '../store.js'
 import { route, to } from '../router.js'
 import { Cases } from '../pages/entity/cases.js'
 import { Neighbors, Orders, linksPath } from '../pages/entity/links.js'
 import { ListActions } from '../ui/listed.js'
+import { MatchTable } from '../ui/matches.js'
 import * as f from '../format.js'
-import { STATUS, entityOf, eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence } from '../say.js'
+import { eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence, short } from '../say.js'
 
 export function Entity() {
   const { path } = route.value, customer = path[0] === 'customers', kind = customer ? 'customer' : path[1], id = customer ? path[1] : path.slice(2).join('/')
-  const answer = useAsk(!id ? null : customer ? '/v1/customers/' + encodeURIComponent(id) : `/v1/entities/${encodeURIComponent(kind)}/${encodeURIComponent(id)}`, { every: 5000 })
+  const answer = useAsk(customer ? '/v1/customers/' + encodeURIComponent(id) : `/v1/entities/${encodeURIComponent(kind)}/${encodeURIComponent(id)}`, { every: 5000 })
   const hasLinks = !!linksPath(kind, id), linked = useAsk(linksPath(kind, id), { every: 5000 }), links = linked.data
-  if (!id) return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>${customer ? 'Customers' : 'Entities'}</h1></div>
-      <section class="panel"><div class="body"><${State} icon="search" title="Nothing selected">
-      <a class="link" href="/orders">Find an order or a customer</a>.<//></div></section></main>`
   // Only entities that rules track have a row of their own. The others are known from their orders alone.
   const hasOnlyOrders = answer.error?.status === 404 && links?.orders_total > 0
   const isLooking = answer.error?.status === 404 && hasLinks && !links && !linked.error
@@ -56,7 +54,7 @@ function Facts({ e, links, alerts, customer }) {
   const country = e.country || links?.orders[0]?.country
   const fact = (name, value, note) => html`<div><dt>${name}</dt><dd>${value} <small>${note}</small></dd></div>`
   return html`<section class="panel facts-panel"><dl class="facts">
-    ${fact('Alerts', count(Math.max(alerts.length, links?.alerts_total ?? 0), links?.truncated),
+    ${fact('Rule matches', count(Math.max(alerts.length, links?.alerts_total ?? 0), links?.truncated),
       open ? count(open, hasMore) + ' open' : hasMore ? '' : 'none open')}
     ${links && fact('Orders', count(links.orders_total, isPartial), 'on record')}
     ${links && fact(customer ? 'Linked people' : 'People', count(links.people_total, links.truncated || isPartial))}
@@ -67,30 +65,19 @@ function Facts({ e, links, alerts, customer }) {
 
 /** Lists alerts. While those of the entity's links are `pending`, it doesn't claim that there are none. */
 const Alerts = ({ list, entity, pending }) => html`<section class="panel" aria-labelledby="p-alerts">
-  <header><h2 id="p-alerts">Alerts</h2><p>newest first</p></header>
+  <header><h2 id="p-alerts">Rule matches</h2><p>newest first</p></header>
   ${list.length === 0 ? pending ? html`<${Asked} of=${{ error: pending.error }} />`
-    : html`<div class="body"><${State} icon="check" title="No alerts">No rule has flagged this entity.<//></div>`
-  : html`<div class="scroll alert-table"><table class="tbl"><thead><tr><th scope="col" class="minor">Severity</th>
-      <th scope="col">Alert</th><th scope="col" class="minor">Status</th>
-      <th scope="col" class="minor">Last hit (${f.zoneWord()})</th><th scope="col" class="r minor">Score</th>
-      <th scope="col" class="r">At risk</th><th scope="col" class="minor">
-      <span class="sr">Assignee</span></th></tr></thead><tbody>${list.map(a => html`<tr key=${a.id}>
-      <td class="minor"><${Severity} of=${a.severity} /></td><td class="name">
-      <a class="link" href=${to('fraud', a.id)}>${a.title}</a>
-      ${a.entity !== entity && html`<div class="sm muted about">${kindWord(entityOf(a.entity).kind)}${' '}
-        <${EntityLink} of=${a.entity} /></div>`}
-      <span class="below sm muted">${sentence(a.severity)} · ${STATUS[a.status][1]}${a.shadow ? ' · Shadow' : ''}</span>
-      </td><td class="minor">
-      <${Pill} of=${STATUS[a.status]} />${a.shadow && html` <${Pill} of=${['info', 'Shadow']} />`}</td>
-      <td class="muted minor">${f.moment(Date.parse(a.last))}</td><td class="r b minor">${a.score}</td>
-      <td class="r">${f.exact(a.at_risk)}</td><td class="r minor">
-      <${Person} name=${a.assignee} mine=${a.assignee === me.value} /></td></tr>`)}</tbody></table></div>`}</section>`
+    : html`<div class="body"><${State} icon="check" title="No rule has matched" /></div>`
+  : html`<${MatchTable} list=${list} entity=${entity} />`}</section>`
+
+const eventLink = p => `${to('orders', p.order_id)}?${query({ event: `${p.topic}/${p.partition}@${p.offset}` })}`
 
 const Events = ({ list }) => html`<section class="panel" aria-labelledby="p-events"><header><h2 id="p-events">Recent events</h2>
     <p>up to 100 that rules use</p></header>
     <div class="body">${list.length === 0 ? html`<${State} icon="inbox" title="No stored events">Either no rule uses these events, or they have expired.<//>`
   : list.map(p => html`<div class="ev wide" key=${p.topic + p.partition + p.offset}><span class="muted">${f.moment(Date.parse(p.time))}</span>
-      <span class="ell">${eventWord(p.type)}</span><${Place} p=${p} /></div>`)}</div></section>`
+      <span class="ell">${eventWord(p.type)}</span>
+      ${p.order_id && html`<a class="link mono" href=${eventLink(p)}>${short(p.order_id)}</a>`}</div>`)}</div></section>`
 
 const shown = x => x.value == null ? '–' : x.type === 'money' ? f.exact(x.value) : x.type === 'duration' ? f.durationText(x.value) : x.type === 'time' ? f.moment(Date.parse(x.value)) : x.type === 'number' ? f.number(x.value, 2) : String(x.value)
 function Features({ e }) {

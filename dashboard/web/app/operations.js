@@ -18,7 +18,7 @@ export function Operations() {
   const chosen = route.value.params.get('group'), group = s?.groups.find(g => plain(g.name) === chosen) ?? s?.groups.find(g => partitionsOf(g).some(p => p.state !== 'running')) ?? s?.groups[0]
   const change = s?.changes?.[0], events = s?.groups.find(g => plain(g.name) === 'orders')?.records_per_second
   return html`<main class="main" id="main" tabindex="-1">
-  <div class="head"><h1>Operations</h1>${s && html`<p>${[events != null && `${perSecond(events).replace('/s', '')} events/s in`, plural(new Set(s.groups.flatMap(g => g.partitions.map(p => p.instance).filter(Boolean))).size, 'instance'),
+  <div class="head"><h1>System health</h1>${s && html`<p>${[events != null && `${perSecond(events).replace('/s', '')} events/s in`, plural(new Set(s.groups.flatMap(g => g.partitions.map(p => p.instance).filter(Boolean))).size, 'instance'),
     change && `${f.newDay(Date.parse(change.at), Date.now())} ${f.hms(Date.parse(change.at))} ${[change.joined.length && change.joined.join(', ') + ' joined', change.left.length && change.left.join(', ') + ' left'].filter(Boolean).join(', ')} ${plain(change.group)}`,
     s.awaiting_order > 0 && `${plural(s.awaiting_order, 'event')} waiting for an order`].filter(Boolean).join(' · ')}</p>`}
     <span class="sp"></span><a class="btn s" href="/v1/topology" target="_blank" rel="noopener"><${Icon} name="code" size="12" />View topology as JSON</a></div>
@@ -56,7 +56,7 @@ function Recoveries({ of }) {
   const leftOf = r => r.seconds_left == null ? '–' : f.durationText(r.seconds_left)
   return html`<${Panel} id="p-rec" title="Recovery" what="tables and groups that are behind" footer=${list.length > 0 && html`${perSecond(sum)} in total<span class="sp"></span><b class="b total">${isNaN(end) ? 'time left unknown' : f.durationText(end) + ' left'}</b>`}>
     <${Asked} of=${of} height="160">${list.length === 0 ? html`<${State} icon="check" title="Everything is up to date">All tables are loaded, and all groups are keeping up.<//>`
-    : html`<ul class="recs">${list.slice(0, 5).map(r => html`<li key=${r.kind + r.name + r.partition}><div class="row sm"><b class="b ell">${plain(r.name)}/p${r.partition}</b><span class="muted nw">${r.progress == null ? '' : f.percent(r.progress, 0) + ' %'}</span>
+    : html`<ul class="recs">${list.slice(0, 5).map(r => html`<li key=${r.kind + r.name + r.partition}><div class="row sm"><b class="b ell">${plain(r.name)}/p${r.partition}</b><span class="muted nw">${r.progress == null ? '' : f.percent(r.progress, 0) + '%'}</span>
       <span class="sp"></span><span class="muted nw">${r.state === 'stalled' ? 'stalled' : perSecond(r.records_per_second)}</span><span class="b nw left">${leftOf(r)}</span></div>
       <div class="prog" role="img" aria-label=${`${STATES[r.state]?.[1]}, ${f.number(r.lag_records)} records behind`}><i style=${{ width: (r.progress ?? 0) * 100 + '%' }}></i></div></li>`)}
       ${list.length > 5 && html`<li class="sm muted">and ${f.number(list.length - 5)} more partitions</li>`}</ul>`}<//><//>`
@@ -84,8 +84,8 @@ function Clients({ of, past }) {
     <${Asked} of=${of} height="100">${!l ? html`<${State} icon="plug" title="Live updates are off">This process doesn’t serve WebSocket connections.<//>` : html`<dl class="kpis">
       ${kpi('Clients', f.number(l.connections), '', past.map(p => p.connections))}
       ${kpi('Sent', l.bytes_per_second == null ? '–' : f.number(l.bytes_per_second / 1000, l.bytes_per_second < 1e4 ? 1 : 0), 'kB/s', past.map(p => p.bytes_per_second))}
-      ${kpi('Merged', l.merged_share == null ? '0' : f.percent(l.merged_share), '%', past.map(p => p.merged_share ?? 0))}
+      ${kpi('Merged', (l.merged_share == null ? '0' : f.percent(l.merged_share)) + '%', '', past.map(p => p.merged_share ?? 0))}
       ${kpi('Gaps', f.number(l.gaps), 'since start', past.map(p => p.gaps))}</dl>`}
     ${hooks.length > 0 && html`<ul class="hooks">${hooks.map(h => html`<li class="row sm"><${Icon} name="bolt" size="14" /><span class="ell">${sentence(h.receiver)}</span><span class="sp"></span>
-      <span class=${h.lag_records > 0 && (h.lag_seconds ?? 0) > 60 ? 'warn b' : 'muted'}>${h.instances === 0 ? 'no instance is delivering' : h.lag_records === 0 ? 'all alerts delivered' : plural(h.lag_records, 'alert') + ' behind' + (h.lag_seconds ? ', ' + f.age(h.lag_seconds) : '')}</span></li>`)}</ul>`}<//><//>`
+      <span class=${h.lag_records > 0 && (h.lag_seconds ?? 0) > 60 ? 'warn b' : 'muted'}>${h.instances === 0 ? 'no instance is delivering' : h.lag_records === 0 ? 'all delivered' : plural(h.lag_records, 'event') + ' behind' + (h.lag_seconds ? ', ' + f.age(h.lag_seconds) : '')}</span></li>`)}</ul>`}<//><//>`
 }

@@ -52,8 +52,8 @@ function Order() {
       <div class="grid"><${Timeline} o=${o} decisions=${decisions} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
         <div class="c4 col gap">
           <${Findings} o=${o} of=${alerts} alerts=${found} /><${Money} o=${o} /><${Items} o=${o} /><${Where} o=${o} /><${Attributes} of=${o.attributes} /></div></div>`}<//>
-    ${raw && html`<${Dialog} title=${raw.topic ? `${eventWord(raw.type)} · ${raw.topic}/${raw.partition}@${raw.offset}` : 'Order ' + id} wide onClose=${() => showRaw(null)}>
-        <div class="row raw-head"><span class="sm muted">as returned by the query API</span><span class="sp"></span>
+    ${raw && html`<${Dialog} title=${raw.topic ? eventWord(raw.type) : 'Order ' + id} wide onClose=${() => showRaw(null)}>
+        <div class="row raw-head"><span class="sm muted">as returned by the API</span><span class="sp"></span>
         <button class="btn s" onClick=${async () => tell(await copy(JSON.stringify(raw, null, 2)) ? 'Copied' : 'Couldn’t copy to the clipboard')}>
         <${Icon} name="copy" size="12" />Copy</button></div><pre class="raw" tabindex="0">${JSON.stringify(raw, null, 2)}</pre><//>`}
   </main>`
@@ -75,8 +75,8 @@ function Facts({ o }) {
         <dd>${c.customer_id ? html`<${EntityLink} of=${'customer:' + c.customer_id} />` : html`<small>no id</small>`}</dd></div>
     <div><dt>Created</dt><dd>${f.moment(Date.parse(c.created_at))} <small>${f.zoneWord()}</small></dd></div>
     <div><dt>Paid after</dt><dd>${after(o, 'payment.captured', s.paid_at) ?? html`<small>${c.total.unknown && s.captured.amount !== '0' ? 'total unknown' : 'not paid'}</small>`}</dd></div>
-    <div><dt>Dispatched after</dt><dd>${after(o, 'shipment.dispatched', s.dispatched_at) ??
-        html`<small>${c.terms?.shipping === 'none' ? 'nothing to ship' : 'not dispatched'}</small>`}</dd></div>
+    <div><dt>Shipped after</dt><dd>${after(o, 'shipment.dispatched', s.dispatched_at) ??
+        html`<small>${c.terms?.shipping === 'none' ? 'nothing to ship' : 'not shipped'}</small>`}</dd></div>
     <div><dt>${s.delivered_at ? 'Delivered after' : 'Promised'}</dt>
         <dd>${s.delivered_at ? after(o, 'shipment.delivered', s.delivered_at) : c.promised_at ? f.moment(Date.parse(c.promised_at)) : html`<small>no date</small>`}${c.promised_at && s.delivered_at && !isAssumed(o, 'shipment.delivered', s.delivered_at) && (Date.parse(s.delivered_at) > Date.parse(c.promised_at) ? html` <small class="warn">late</small>` : html` <small>on time</small>`)}</dd></div>
   </dl></section>`
@@ -105,7 +105,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const lane = (i, r) => LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && first[l] < last[l] && i >= first[l] && i <= last[l] ? ' v' + (i === first[l] ? ' s' : i === last[l] ? ' e' : '') : '') + (r?.lane === l ? ' n' + (l === 3 ? ' tri' : l === 2 ? ' sq' : '') + (r.todo || r.answer || r.e && (!r.e.counted || HOLLOW.test(r.e.type)) ? ' hol' : '') : '')} style=${{ '--lc': `var(${c})` }}></i>`)
   const said = [
     plural(o.timeline.length, 'event'), o.state.duplicates && plural(o.state.duplicates, 'duplicate') + ' ignored',
-    answers.more && `the newest ${answers.list.length} answers`,
+    answers.more && `the newest ${answers.list.length} checkout requests`,
     late && `${late} late`, replayed && `replayed ${f.durationText(replayed / 1000)} later`,
   ].filter(Boolean).join(', ')
   const box = useRef(null)
@@ -129,7 +129,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
         : r.todo ? html`<div class="row"><span class="ty">Delivery</span></div><div class="row">
             <span class="ell">promised ${r.t > present() ? 'in ' + f.durationText((r.t - present()) / 1000) : f.durationText((present() - r.t) / 1000) + ' ago'}</span></div>`
         : html`<div class="row"><span class="ty ell">${eventWord(r.e.type)}</span>${r.tells && html`<${Pill} of=${['warn', 'Late ' + f.durationText(r.late / 1000), 'clock']} />`}${r.e.time_assumed && html`<${Pill} of=${['', 'Time assumed']} />`}${r.e.undone && html`<${Pill} of=${['', r.e.stated ? 'Already counted' : 'Undone', 'undo']} />`}${!r.e.counted && html`<${Pill} of=${['', 'Waiting for order', 'clock']} />`}<span class="sp"></span>
-            <button class="tpo link" onClick=${() => onRaw(r.e)} aria-label=${`${eventWord(r.e.type)} as JSON, ${r.place}`}>${r.place}</button></div>
+            <button class="tpo link" onClick=${() => onRaw(r.e)} aria-label=${`${eventWord(r.e.type)} as JSON`}>JSON</button></div>
             <div class="row details"><span>${told(r.e, o) || '–'}</span>
             ${paymentWarnings(r.e).map(word => html`<${Pill} of=${['warn', word, 'warn']} />`)}</div>`}</div></li>` })}
       ${o.state.duplicates > 0 && html`<li class="lrow"><div class="tm">
@@ -140,7 +140,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
 }
 
 function Delay({ r, arrival }) {
-  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'answered' : 'decided'}</span>`
+  if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'checkout' : 'decided'}</span>`
   if (!r.e.arrived_at) return html`<span>–</span>`
   if (arrival) return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
   const s = Math.max(0, r.late) / 1000
@@ -153,7 +153,7 @@ function Findings({ o, of, alerts }) {
   const isShown = rule => [...alerts, ...reasons].some(x => x.rule === rule)
   const rules = [...new Set(o.state.raised.map(r => r.rule))].filter(rule => !isShown(rule))
   if (list.length + rules.length === 0 && !of.error) return null
-  return html`<${Panel} id="p-found" title=${reasons.length ? 'Other alerts' : 'Alerts'}>
+  return html`<${Panel} id="p-found" title=${reasons.length ? 'Other rule matches' : 'Rule matches'}>
       <${Asked} of=${of} height=${60}><ul class="rel">${list.map(a => html`<li key=${a.id}><a href=${to('fraud', a.id)}><${Severity} of=${a.severity} />
         <span class="ell">${a.title}</span><span class="sm muted ell">${STATUS[a.status][1]}, score ${a.score}${a.shadow ? ', shadow' : ''}</span></a></li>`)}${rules.map(r => html`<li key=${r}>
         <a href=${to('rules', r)}><${Icon} name="rule" size="14" /><span class="ell">${sentence(r)}</span>

@@ -1,68 +1,137 @@
-// Every page, by its address. An icon puts it into the navigation; other pages name the entry that they are `under`.
-// After g, its `key` opens it. Pages `overTime` share range, currency and filters. `load` gets a page's script when it is first opened.
-// A page with a `range` shares only the range, and opens with that one until the user chooses another.
-// On phones, only pages marked `phone` are in the bar; the others are under More. A `divider` starts a group.
-// Where people sign in, a page with a `role` is in the navigation of those who have it.
-// `item` loads another page for the addresses that end with an id.
+// The six places, and every page by its address. docs/adding-a-page.md describes the fields.
 // Pages whose addresses end with an id are also in `pages` of dashboard.go, since an id may look like a file's name.
+
+/** The icon of each place. A place opens the first of its tabs that the user's role may see. */
+export const PLACES = {
+  Home: 'pulse', Inbox: 'inbox', Orders: 'box', Analytics: 'metric', Fraud: 'shield', Settings: 'gear',
+}
+
 const entity = () => import('./entity.js').then(m => m.Entity)
 
+/** A page with a `place` is one of its tabs, in this order. A tab without `load` is a view of another page. */
 export const PAGES = {
   '/': {
-    title: 'Today', icon: 'pulse', key: 't', phone: true,
+    place: 'Home', title: 'Home', key: 't',
     load: () => import('../pages/today/today.js').then(m => m.Today),
   },
-  '/overview': {
-    title: 'Overview', icon: 'home', key: 'o', overTime: true, phone: true,
-    load: () => import('./overview.js').then(m => m.Overview),
-  },
-  '/reports': {
-    title: 'Reports', icon: 'table', key: 's', range: '30d',
-    load: () => import('../pages/reports/reports.js').then(m => m.Reports),
-  },
-  '/explore': {
-    title: 'Explore', icon: 'zoom', key: 'e', range: '24h',
-    load: () => import('../pages/explore/explore.js').then(m => m.Explore),
-  },
-  '/funnel': {
-    title: 'Funnel', icon: 'funnel', key: 'n', overTime: true, load: () => import('./funnel.js').then(m => m.Funnel),
-  },
-  '/monitors': {
-    title: 'Monitors', icon: 'bell', key: 'a', load: () => import('../pages/monitors/monitors.js').then(m => m.Monitors),
+
+  '/inbox': {
+    place: 'Inbox', title: 'To do', key: 'i', words: 'suggestions',
+    load: () => import('../pages/inbox/inbox.js').then(m => m.Inbox),
   },
   '/cases': {
-    title: 'Cases', icon: 'shield', key: 'f', phone: true,
+    place: 'Inbox', title: 'Cases', key: 'f', words: 'queue',
     load: () => import('../pages/cases/cases.js').then(m => m.Cases),
     item: () => import('../pages/case/case.js').then(m => m.Case),
   },
-  '/fraud': { title: 'Alerts', under: 'cases', load: () => import('./fraud.js').then(m => m.Fraud) },
+  '/stuck': {
+    place: 'Inbox', title: 'Stuck orders', words: 'late parcels unpaid duplicate charges',
+    load: () => import('../pages/inbox/stuck.js').then(m => m.Stuck),
+  },
+  '/incidents': {
+    place: 'Inbox', title: 'Incidents', words: 'past outages cost',
+    load: () => import('../pages/inbox/inbox.js').then(m => m.Incidents),
+  },
+
   '/orders': {
-    title: 'Orders', icon: 'box', key: 'd', range: 'all', phone: true,
+    place: 'Orders', title: 'All orders', key: 'd', range: 'all', words: 'export',
     load: () => import('./order.js').then(m => m.Page),
   },
-  '/decisions': {
-    title: 'Decisions', icon: 'gate', key: 'k',
-    load: () => import('../pages/decisions/decisions.js').then(m => m.Decisions),
+  '/orders?risk_status=held': { place: 'Orders', title: 'Held', words: 'hold' },
+  '/orders?risk_status=review': { place: 'Orders', title: 'To review' },
+  '/orders?state=unshipped': { place: 'Orders', title: 'Not shipped', words: 'unshipped' },
+  '/orders?state=disputed': { place: 'Orders', title: 'Disputed', words: 'disputes chargebacks' },
+  '/customers': { title: 'Customers', under: '/orders', load: entity },
+  '/entities': { title: 'Entities', under: '/orders', load: entity },
+
+  '/reports': {
+    place: 'Analytics', title: 'Sales', key: 's', range: '30d', words: 'reports',
+    keeps: ['range', 'from', 'to', 'compare', 'where', 'tz'],
+    load: () => import('../pages/reports/reports.js').then(m => m.Reports),
+  },
+  '/reports/products': { place: 'Analytics', title: 'Products', words: 'reports best sellers' },
+  '/reports/customers': { place: 'Analytics', title: 'Customers', words: 'reports returning cohorts' },
+  '/reports/payments': { place: 'Analytics', title: 'Payments', words: 'reports declines disputes chargebacks' },
+  '/reports/delivery': { place: 'Analytics', title: 'Delivery', words: 'reports shipping carriers' },
+  '/overview': {
+    place: 'Analytics', title: 'Overview', key: 'on', overTime: true, words: 'funnel charts',
+    load: () => import('./overview.js').then(m => m.Overview),
+  },
+  '/explore': {
+    place: 'Analytics', title: 'Explore', key: 'e', range: '24h', words: 'figures metrics questions',
+    load: () => import('../pages/explore/explore.js').then(m => m.Explore),
   },
   '/report': {
-    title: 'Weekly report', icon: 'report', key: 'w',
+    place: 'Analytics', title: 'Weekly report', key: 'w', words: 'print',
     load: () => import('../pages/report/report.js').then(m => m.WeeklyReport),
   },
-  '/customers': { title: 'Customers', under: 'orders', load: entity },
-  '/entities': { title: 'Entities', under: 'orders', load: entity },
-  '/rules': { title: 'Rules', icon: 'rule', key: 'r', divider: true, load: () => import('./rules.js').then(m => m.Rules) },
-  '/learn': { title: 'Learn', under: 'rules', load: () => import('../pages/learn/learn.js').then(m => m.Learn) },
-  '/lists': { title: 'Lists', icon: 'list', key: 'l', load: () => import('../pages/lists/lists.js').then(m => m.Lists) },
-  '/metric-definitions': {
-    title: 'Metrics', icon: 'metric', key: 'm', load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
+
+  '/ledger': {
+    place: 'Fraud', title: 'Results', words: 'ledger savings stopped precision',
+    load: () => import('../pages/rules/tabs.js').then(m => m.Results),
   },
-  '/connect': { title: 'Connect', icon: 'plug', key: 'c', role: 'admin', load: () => import('../pages/connect/connect.js').then(m => m.Connect) },
-  '/operations': {
-    title: 'Operations', icon: 'ops', key: 'p', load: () => import('./operations.js').then(m => m.Operations),
+  '/rules': { place: 'Fraud', title: 'Rules', key: 'r', load: () => import('./rules.js').then(m => m.Rules) },
+  '/coverage': {
+    place: 'Fraud', title: 'Coverage', words: 'blind silent missing fields',
+    load: () => import('../pages/rules/tabs.js').then(m => m.Gaps),
+  },
+  '/learn': {
+    place: 'Fraud', title: 'Suggestions and models', words: 'learn suggest train upload chargebacks',
+    load: () => import('./suggestions.js').then(m => m.Suggestions),
+  },
+  '/lists': {
+    place: 'Fraud', title: 'Lists', key: 'l', words: 'block allow',
+    load: () => import('../pages/lists/lists.js').then(m => m.Lists),
+  },
+  '/decisions': {
+    place: 'Fraud', title: 'Checkout log', key: 'k', words: 'decisions',
+    load: () => import('../pages/decisions/decisions.js').then(m => m.Decisions),
+  },
+  '/fraud': {
+    title: 'Matches', under: '/rules', itemUnder: '/cases',
+    load: () => import('../pages/matches/matches.js').then(m => m.Matches),
+    item: () => import('./alert.js').then(m => m.Match),
+  },
+
+  '/connect': {
+    place: 'Settings', title: 'Connections', key: 'c', role: 'admin',
+    words: 'shopify woocommerce stripe adyen paypal kafka webhooks import csv',
+    load: () => import('../pages/connect/connect.js').then(m => m.Connect),
+  },
+  '/monitors': {
+    place: 'Settings', title: 'Monitors', key: 'a', words: 'alerting limits',
+    load: () => import('../pages/monitors/monitors.js').then(m => m.Monitors),
   },
   '/people': {
-    title: 'Access', icon: 'users', role: 'admin',
+    place: 'Settings', title: 'Team', words: 'people users access roles tokens sign-in audit log',
     load: () => import('../pages/people/people.js').then(m => m.People),
   },
-  '/query-api': { title: 'Query API', icon: 'code', load: () => import('../pages/api/api.js').then(m => m.Api) },
+  '/metric-definitions': {
+    place: 'Settings', title: 'Metric definitions', key: 'm', words: 'metrics',
+    load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
+  },
+  '/query-api': {
+    place: 'Settings', title: 'API', words: 'query reference endpoints',
+    load: () => import('../pages/api/api.js').then(m => m.Api),
+  },
+  '/operations': {
+    place: 'Settings', title: 'System health', key: 'p', words: 'operations kafka lag partitions dead letters',
+    load: () => import('./operations.js').then(m => m.Operations),
+  },
+}
+
+/** Returns the path that now serves an address of an earlier version, if it has moved. Its parameters still apply. */
+export function movedTo({ path: [page, id, entity], params }) {
+  if (page === 'entities' ? entity : id) return
+  const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
+  switch (page) {
+    case '': return has('range', 'from', 'to', 'currency', 'where', 'top', 'table') && '/overview'
+    case 'funnel': return '/overview'
+    // Cases can't show what shadow rules or operations rules matched, so these filters keep their plain list.
+    case 'fraud': return !has('rule', 'kind', 'shadow', 'min_score') && tab !== 'resolved' && '/cases'
+    case 'cases': return tab === 'operations' && '/stuck'
+    case 'rules': return has('from', 'to') && '/ledger'
+    case 'customers': return '/reports/customers'
+    case 'entities': return '/orders'
+  }
 }

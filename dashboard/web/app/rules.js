@@ -5,13 +5,11 @@ import { Icon, Severity } from '../icons.js'
 import { Asked, Dialog, Panel, Pill, Spark, State } from '../parts.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../ui/definition.js'
 import { SearchField } from '../ui/search.js'
-import { Backtest } from './backtest.js'
 import { ActionField, RuleAction } from '../pages/rules/action.js'
-import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from '../pages/rules/coverage.js'
+import { CoverageOfRule, Sees, useCoverage } from '../pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
 import { LearnButtons } from '../pages/rules/learn.js'
-import { AtCheckout, Jumps, LedgerOfAll, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
-import { Models } from '../pages/rules/models.js'
+import { AtCheckout, Jumps, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
 import { Noise } from '../pages/rules/noise.js'
 import { lazy } from '../ui/lazy.js'
 import { ask, query, useAsk } from '../api.js'
@@ -20,6 +18,7 @@ import { present } from '../store.js'
 import * as f from '../format.js'
 import { RULE_STATE, STATUS, plural, sentence } from '../say.js'
 
+const Backtest = lazy(() => import('./backtest.js').then(m => m.Backtest))
 const Preview = lazy(() => import('../pages/rules/preview.js').then(m => m.Preview))
 
 export function Rules() {
@@ -43,8 +42,8 @@ function useHours() {
 /** Alerts by hour as a line from zero, and in words when they were most. */
 function Hours({ counts, from }) {
   const most = Math.max(...counts), at = from + counts.indexOf(most) * 3600e3
-  if (!most) return html`<span class="muted sm">no alerts</span>`
-  const says = `Peak: ${plural(most, 'alert')} per hour, ${f.clock(at)} to ${f.clock(at + 3600e3)}`
+  if (!most) return html`<span class="muted sm">no matches</span>`
+  const says = `Peak: ${plural(most, 'match', 'matches')} per hour, ${f.clock(at)} to ${f.clock(at + 3600e3)}`
   return html`<div title=${says}><${Spark} list=${counts} zero /><span class="sr">${says}</span></div>`
 }
 
@@ -62,13 +61,12 @@ function List() {
     <${Asked} of=${rules} height=${300}>
     ${rules.data?.problem && html`<div class="strip bad panel" role="alert"><${Icon} name="warn" size="14" />
         <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
-    <${Warnings} of=${coverage} /><${Jumps} rules=${all} /><${Noise} rules=${all} from=${rules} />
-    <${LedgerOfAll} of=${ledger} shown=${id => !q || shown.some(r => r.id === id)} />
+    <${Jumps} rules=${all} /><${Noise} rules=${all} from=${rules} />
     <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
         <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
     : html`<div class="scroll"><table class="tbl rules"><thead><tr><th scope="col">Rule</th><th scope="col" class="hide-s">State</th><th scope="col" class="hide-s">Severity</th>
-        <th scope="col" class="r hide-s">Alerts, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th>
-        <th scope="col" class="r hide-s" title="The share of decided alerts that analysts confirmed">Confirmed</th>
+        <th scope="col" class="r hide-s">Matches, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th>
+        <th scope="col" class="r hide-s" title="The share of decided matches that analysts confirmed">Confirmed</th>
         <th scope="col" class="r hide-s">Sees</th><th scope="col" class="r hide-s">Changed</th></tr></thead>
       <tbody>${shown.map(r => { const off = r.state === 'draft' || r.state === 'retired', n = (right?.[r.id] ?? 0) + (wrong?.[r.id] ?? 0), counts = hours?.of(r.id)
         return html`<tr key=${r.id}><td class="b name">
@@ -79,10 +77,10 @@ function List() {
             <${Pill} of=${RULE_STATE[r.state]} /></td><td class="hide-s"><${Severity} of=${r.severity} /></td>
             <td class="r hide-s">${off ? '–' : counts && f.number(counts.at(-1))}</td><td class="r">${off ? '–' : counts && f.number(sum(counts))}</td>
             <td class="by-hour">${!off && counts && html`<${Hours} counts=${counts} from=${hours.from} />`}</td>
-            <td class="r hide-s">${n ? html`<b class="b">${f.percent((right?.[r.id] ?? 0) / n, 0)} %</b> <span class="muted sm">of ${n}</span>` : html`<span class="muted sm">no decisions</span>`}</td>
+            <td class="r hide-s">${n ? html`<b class="b">${f.percent((right?.[r.id] ?? 0) / n, 0)}%</b> <span class="muted sm">of ${n}</span>` : html`<span class="muted sm">no decisions</span>`}</td>
             <td class="r hide-s sees"><${Sees} of=${coverage} id=${r.id} /></td>
             <td class="r muted sm hide-s">${[r.author, r.changed_at && f.day(Date.parse(r.changed_at))].filter(Boolean).join(', ')}</td></tr>` })}</tbody></table></div>`}</section>
-    <${Models} of=${rules.data?.models} /><${Coverage} of=${coverage} /><//></main>`
+    <//></main>`
 }
 
 const BLANK = `id: new_rule
@@ -120,9 +118,9 @@ function Rule({ id, draft }) {
       <div class="grid"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
         <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
             <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
-            <li>With <code>state: shadow</code>, its alerts are recorded separately and aren’t published.</li>
+            <li>With <code>state: shadow</code>, its matches are recorded, but open no case.</li>
             <li>A new feature, such as <code>count(7d, card)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
-            <li>Review the shadow alerts, then make the rule live.</li></ol><//>`}</div></div>
+            <li>Review those matches, then make the rule live.</li></ol><//>`}</div></div>
       ${d.text && html`<${Backtest} id=${fresh ? target || 'new' : id} fresh=${fresh} yaml=${d.text} edited=${edited} blocked=${d.check.problems.length > 0} />`}<//>
     ${asking != null && html`<${Move} to=${asking} now=${r?.state} onClose=${() => askFor(null)} onMove=${move} />`}<${Apply} d=${d} /></main>`
 }
@@ -134,13 +132,13 @@ function Figures({ id, r }) {
   const open = of({ shadow: 'include', resolved: 'exclude', status: 'open,acknowledged' })
   const s = all?.facets.status ?? {}, right = s.confirmed ?? 0, wrong = s.false_positive ?? 0, both = shadow?.alerts.filter(a => a.case_score > 0).length ?? 0, only = (shadow?.alerts.length ?? 0) - both
   return html`<section class="panel facts-panel"><dl class="kpis">
-    <div><dt>Alerts, 24 h</dt><dd>${day ? f.number(day.total) : '–'} <small>${all ? `${f.number(all.total)} in total` : ''}</small></dd></div>
-    <div><dt>Confirmed by analysts</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + ' %' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
+    <div><dt>Matches, 24 h</dt><dd>${day ? f.number(day.total) : '–'} <small>${all ? `${f.number(all.total)} in total` : ''}</small></dd></div>
+    <div><dt>Confirmed by analysts</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + '%' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
     <div><dt>Open now</dt><dd>${open ? f.number(open.total) : '–'} <small>
-        <a class="link" href=${`/fraud?rule=${encodeURIComponent(id)}${r.state === 'shadow' ? '&shadow=include' : ''}`}>View alerts</a></small></dd></div>
+        <a class="link" href=${`/fraud?rule=${encodeURIComponent(id)}${r.state === 'shadow' ? '&shadow=include' : ''}`}>View matches</a></small></dd></div>
     <div><dt>Severity</dt><dd class="sev-dd"><${Severity} of=${r.severity} /> <small>${r.entity}, score ${r.score}</small></dd></div></dl>
     ${shadow?.total > 0 && html`<div class="shadow-row"><div class="row"><h2>Shadow compared with live</h2>
-        <span class="sm muted">${shadow.total > shadow.alerts.length ? `the first ${shadow.alerts.length} of ${f.number(shadow.total)}, ` : ''}alerts in the last 7 days</span></div>
+        <span class="sm muted">${shadow.total > shadow.alerts.length ? `the first ${shadow.alerts.length} of ${f.number(shadow.total)}, ` : ''}matches in the last 7 days</span></div>
       <div class="venn" role="img" aria-label=${`${both} on entities that live rules also flagged, ${only} on other entities`}>${both > 0 && html`<span class="v-both" style=${{ flex: both }}>${both}</span>`}${only > 0 && html`<span class="v-only" style=${{ flex: only }}>${only}</span>`}</div>
       <div class="legend"><span><i class="key v-both"></i>Also flagged by live rules</span><span>
           <i class="key v-only"></i>Only in shadow</span></div></div>`}</section>`
@@ -148,16 +146,16 @@ function Figures({ id, r }) {
 
 function Latest({ id }) {
   const of = useAsk('/v1/alerts?' + query({ rule: id, shadow: 'include', sort: 'recent', limit: 6 }), { every: 10_000 }), now = present()
-  return html`<${Panel} id="p-latest" title="Latest alerts" controls=${html`<a class="link sm" href=${`/fraud?rule=${encodeURIComponent(id)}&shadow=include`}>View all${of.data ? ` (${f.number(of.data.total)})` : ''}</a>`}>
+  return html`<${Panel} id="p-latest" title="Latest matches" controls=${html`<a class="link sm" href=${`/fraud?rule=${encodeURIComponent(id)}&shadow=include&tab=all&sort=recent`}>View all${of.data ? ` (${f.number(of.data.total)})` : ''}</a>`}>
       <${Asked} of=${of} height=${80}>${of.data?.alerts.length ? html`<ul class="al">${of.data.alerts.map(a => html`<li key=${a.id}>
       <${Severity} of=${a.severity} /><span class="col">
-      <a class="ell plain" href=${to('fraud', a.id) + (a.shadow ? '?shadow=include' : '')}>${a.entity.slice(a.entity.indexOf(':') + 1)}</a>
+      <a class="ell plain" href=${to('fraud', a.id)}>${a.entity.slice(a.entity.indexOf(':') + 1)}</a>
       <span class="sm muted ell">${STATUS[a.status][1]}${a.shadow ? ', shadow' : ''}</span></span><span class="col r">
       <span class="b">${f.exact(a.at_risk)}</span>
-      <span class="sm muted">${f.ago(a.last, now)}</span></span></li>`)}</ul>` : html`<${State} icon="inbox" title="None yet">This rule hasn’t raised any alerts.<//>`}<//><//>`
+      <span class="sm muted">${f.ago(a.last, now)}</span></span></li>`)}</ul>` : html`<${State} icon="inbox" title="None yet">This rule hasn’t matched anything.<//>`}<//><//>`
 }
 
-const STATES = { draft: 'saved, but not evaluated', shadow: 'evaluated, but alerts aren’t published', live: 'evaluated, and alerts are published', paused: 'temporarily not evaluated', retired: 'no longer evaluated' }
+const STATES = { draft: 'saved, but not evaluated', shadow: 'evaluated, but its matches open no case', live: 'evaluated, and its matches open cases', paused: 'temporarily not evaluated', retired: 'no longer evaluated' }
 
 function Move({ to, now, onClose, onMove }) {
   const [why, setWhy] = useState(''), [state, setState] = useState(to || (now ?? 'shadow'))

@@ -7,6 +7,7 @@ import { STATES, WORST, partitionsOf, perSecond, plain } from '../flow.js'
 import { age, number } from '../format.js'
 
 const WIDE = 960, WIDTHS = [120, 132, 124, 132, 120], HEIGHT = 364
+const FINDINGS = 'findings' // a topic
 const GROUPS = { orders: [1, 94, 100], metrics: [2, 24, 68], entities: [2, 110, 76], alerts: [2, 214, 84] }
 const TABLES = { metrics: [3, 32, 52], entities: [3, 122, 52], alerts: [3, 206, 52], orders: [3, 304, 52] }
 const thick = rate => Math.min(6, 1 + Math.log10(1 + (rate ?? 0)) * 0.9)
@@ -24,14 +25,14 @@ export function Topology({ s, graph, chosen }) {
   const tables = Object.entries(TABLES).filter(([name]) => has(name)).map(([name, a]) => ({ name, ...at(...a), e: edge(name, name + '-table'), t: s.tables.find(t => plain(t.name) === name + '-table') }))
   const g = Object.fromEntries(groups.map(n => [n.name, n])), t = Object.fromEntries(tables.map(n => [n.name, n])), server = at(4, 192, 104), bus = X[3] + WIDTHS[3] + 30
   const between = [g.orders && g.metrics && [g.orders, g.metrics, 22, 34, 'deltas', edge('deltas', 'metrics')], g.orders && g.entities && [g.orders, g.entities, 42, 38, 'observations', edge('observations', 'entities')],
-    g.orders && g.alerts && [g.orders, g.alerts, 84, 42, 'findings', edge('orders', 'findings')]].filter(Boolean)
-  const decisions = edge('view server', 'alert-commands'), found = edge('entities', 'findings'), meta = s.tables.find(t => plain(t.name) === 'metrics-table')
+    g.orders && g.alerts && [g.orders, g.alerts, 84, 42, FINDINGS, edge('orders', FINDINGS)]].filter(Boolean)
+  const decisions = edge('view server', 'alert-commands'), found = edge('entities', FINDINGS), meta = s.tables.find(t => plain(t.name) === 'metrics-table')
   return html`<div class="scroll topo-s" tabindex="0" role="region" aria-label="Topology diagram"><div class="topo ch" ref=${root}><svg width=${w} height=${HEIGHT} viewBox=${`0 0 ${w} ${HEIGHT}`} role="group" aria-label="Data flow between topics, groups, tables and the view server">
     ${['Topics', 'Join', 'Derive', 'Tables', 'Serve'].map((word, i) => html`<text x=${X[i]} y="12">${word}</text>`)}
     ${g.orders && sources.map((n, i) => html`<${Way} from=${n} to=${g.orders} b=${30 + i * 40 / Math.max(1, sources.length - 1)} e=${n.e} note=${n.e && plain(n.e.to) !== 'orders' && 'via intake'} />`)}
     ${between.map(([from, to, a, b, word, e]) => html`<${Way} from=${from} to=${to} a=${a} b=${b} e=${e} word=${word} />`)}
     ${g.entities && g.alerts && html`<path class="edge" d=${`M${g.entities.x + 62} 186V210`} stroke-width=${thick(found?.records_per_second)} /><${Head} x=${g.entities.x + 62} y="214" down />
-      <text class="t" x=${g.entities.x + 70} y="204">findings ${perSecond(found?.records_per_second)}</text>`}
+      <text class="t" x=${g.entities.x + 70} y="204">${FINDINGS} ${perSecond(found?.records_per_second)}</text>`}
     ${tables.filter(n => n.name !== 'orders').map(n => html`<${Way} from=${g[n.name]} to=${n} a=${n.y + 26 - g[n.name].y} e=${n.e} />`)}
     ${t.orders && html`<path class="edge" d=${`M${g.orders.x + 66} 194V312Q${g.orders.x + 66} 330 ${g.orders.x + 84} 330H${t.orders.x - 5}`} stroke-width=${thick(t.orders.e?.records_per_second)} /><${Head} x=${t.orders.x - 1} y="330" />
       <text class="t" x=${g.orders.x + 192} y="324">order rows</text><text x=${g.orders.x + 192} y="346">${perSecond(t.orders.e?.records_per_second)}</text>`}
@@ -54,7 +55,7 @@ function Way({ from, to, a = from.h / 2, b, e, word, note }) {
   const x1 = from.x + from.w, y1 = from.y + a, x2 = to.x - 1, y2 = to.y + (b ?? y1 - to.y), t = Math.min(56, x2 - x1 - 8), hot = e?.lagging
   return html`<path class=${'edge' + (hot ? ' lag' : '')} d=${`M${x1} ${y1}C${x1 + t / 2} ${y1} ${x1 + t / 2} ${y2} ${x1 + t} ${y2}H${x2 - 4}`} stroke-width=${thick(e?.records_per_second)} /><${Head} x=${x2} y=${y2} hot=${hot} />
     ${note && html`<text x=${x1 + 8} y=${y1 - 6}>${note}</text>`}
-    ${word && html`<text class="t" x=${x1 + t + 4} y=${y2 - 6}>${word}</text><text class=${hot ? 'lag' : ''} x=${x1 + t + 4} y=${y2 + 16}>${e ? word === 'findings' ? perSecond(e.records_per_second) : told(e) : '–'}</text>`}`
+    ${word && html`<text class="t" x=${x1 + t + 4} y=${y2 - 6}>${word}</text><text class=${hot ? 'lag' : ''} x=${x1 + t + 4} y=${y2 + 16}>${e ? word === FINDINGS ? perSecond(e.records_per_second) : told(e) : '–'}</text>`}`
 }
 
 function Node({ n, icon, lines, rec, hot, picked, onPick }) {

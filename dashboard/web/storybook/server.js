@@ -13,6 +13,8 @@ export const keyOf = ({ topic, filter }) => topic + '?' + new URLSearchParams(Ob
  */
 export function serve(canned, state) {
   const told = { asked: [], sockets: new Set(), at: performance.now(), posts: [] }
+  const behind = Date.now() - Date.parse(newest(canned)) // the server's clock is that of the recording, so its orders are current
+  const ago = ms => new Date(Date.now() - behind - ms).toISOString()
   const meta = () => state.meta({ watermark: newest(canned), as_of: ago(400), caught_up_at: ago(900), lag_records: 0, partitions: { present: 12, expected: 12 } })
   const answer = (body, status = 200, headers = {}) => { told.at = performance.now(); return new Response(JSON.stringify(body), { status, headers: { 'Content-Type': 'application/json', ...headers } }) }
 
@@ -90,7 +92,6 @@ export function serve(canned, state) {
   }
 }
 
-const ago = ms => new Date(Date.now() - ms).toISOString()
 const newest = canned => Object.values(canned.frames).map(f => f.watermark).filter(Boolean).sort().at(-1)
 
 /** What was recorded for the same path with other parameters; that it was not this one is remembered. */

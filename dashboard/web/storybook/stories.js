@@ -28,14 +28,15 @@ function empty(body, path) {
   return ONE.test(path) ? [NOT_FOUND, 404] : none(body)
 }
 
+const earlier = (time, ms) => new Date(Date.parse(time) - ms).toISOString()
 const click = word => page => page.click(word)
 /** name → [what it shows, how the server behaves, what is done on the page when it has drawn]. Of the words, those of the chip. */
 export const STATES = {
   live: { chip: /^Live/ },
   loading: { chip: /^(Live|Connecting)/, server: { rest: 'never', frames: 'never' } },
-  empty: { chip: /^Live/, server: { body: empty, rows: () => [] } },
-  quiet: { chip: /^Live· quiet for 12 min/, server: { meta: m => ({ ...m, as_of: new Date(Date.now() - 12 * 60e3).toISOString() }) } },
-  stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: new Date(Date.now() - 14_000).toISOString(), caught_up_at: new Date(Date.now() - 14_000).toISOString(), lag_records: 421 }) } },
+  empty: { chip: /^No orders yet/, server: { body: empty, rows: () => [] } },
+  quiet: { chip: /^Live· quiet for 12 min/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 12 * 60e3) }) } },
+  stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 14_000), caught_up_at: earlier(m.as_of, 14_000), lag_records: 421 }) } },
   recovering: { chip: /^Recovering/, server: { meta: m => ({ ...m, lag_records: 98_233, partitions: { present: 9, expected: 12 } }) } },
   reconnecting: { chip: /^Reconnecting/, then: page => page.away(1006) },
   offline: { chip: /^Offline/, then: page => page.away(4401) },
@@ -47,9 +48,9 @@ export const STATES = {
 
 const decided = (path, body, canned) => {
   const seen = canned.rest[path.replace('/decisions', '')]?.alert
-  return [{ taken: true, alert: { ...seen, status: 'acknowledged', revision: seen.revision + 1, history: [...seen.history, { at: seen.last, what: body.action, author: body.author }] } }]
+  return [{ taken: true, alert: { ...seen, status: 'closed', revision: seen.revision + 1, history: [...seen.history, { at: seen.last, what: body.action, author: body.author }] } }]
 }
-const refused = () => [{ type: 'about:blank', title: 'Conflict', status: 409, detail: 'the alert has changed; review it again' }, 409]
+const refused = () => [{ type: 'about:blank', title: 'Conflict', status: 409, detail: 'it has changed; review it again' }, 409]
 const invalid = () => [{ valid: false, effects: [], problems: [{ line: 3, column: 9, rule: 'velocity', path: 'when', message: 'unknown name cardz: did you mean cards?' }] }]
 /** Accepts every check, replays the POSTs that change nothing, and refuses all others. */
 function valid(path, body, canned) {
@@ -102,6 +103,14 @@ const OPEN = { dispatched_at: null, delivered_at: null, cancelled_at: null }
 const unshipped = risk_status => o =>
   o.timeline ? { ...o, risk_status, status: 'paid', state: { ...o.state, ...OPEN } } : o
 const UNENFORCED = { summary: 'Holds the order. Nothing enforces this hold.', enforcement: { by: [], unenforced: 1 } }
+const OUTAGE = { id: 'i-1', kind: 'failing', status: 'open', severity: 'critical', title: 'Card payments in France are failing',
+  summary: '0 of 44 succeeded since 10:11 UTC. Normally 95% do.', metric: 'payment_success_rate', labels: {},
+  since: '2026-03-03T10:11:00Z', ended_at: null, lost: { amount: '407000', currency: 'EUR', exponent: 2, about: true } }
+const STUCK = { rule: 'paid_not_shipped', title: 'Paid but not shipped', reason: 'paid, but not shipped in time', severity: 'medium',
+  alerts: 23, orders: 23, money: { amount: '427500', currency: 'EUR', exponent: 2 }, oldest: '2026-03-02T09:00:00Z' }
+const SUGGESTED = { id: 'w-1', kind: 'suggest', title: 'weir found better rules', text: 'They held on a later period.' }
+const replacing = bodies => ({ body: (o, path) => ({ ...o, ...bodies[path] }) })
+const BUSY = { '/v1/incidents': { incidents: [OUTAGE] }, '/v1/findings': { findings: [STUCK] }, '/v1/advice': { advice: [SUGGESTED] } }
 /** Pages on which something was done: page → name → {server, then}. */
 const OPENED = {
   today: {
@@ -109,18 +118,20 @@ const OPENED = {
     'search-nothing': { server: searched({ groups: [], whole_ids_only: true }), then: search('c-') },
     'search-partial': { server: searched({ partial: true }), then: search('c-') },
   },
+  inbox: { busy: { server: replacing(BUSY) } },
+  incidents: { past: { server: replacing({ '/v1/incidents': { incidents: [{ ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z' }] } }) } },
   cases: { selected: { then: page => page.key('x') }, filters: { then: page => page.key('/') } },
   case: { block: { then: async page => { page.key('b'); await page.waitFor('dialog[open]') } } },
   fraud: {
     model: { server: { body: scored } },
-    keys: { then: page => page.key('?') }, filters: { then: page => page.key('/') }, selected: { then: page => page.key('x') },
-    who: { author: '', then: page => page.key('a') }, undo: { server: { post: decided }, then: page => page.key('a') }, conflict: { server: { post: refused }, then: page => page.key('a') },
+    keys: { then: page => page.key('?') }, who: { author: '', then: page => page.key('e') },
+    undo: { server: { post: decided }, then: page => page.key('e') }, conflict: { server: { post: refused }, then: page => page.key('e') },
   },
   decisions: { observing: { server: { body: observing } }, differing: { server: { body: differing } } },
   decision: { model: { server: { body: scored } } },
-  rules: { jump: { server: { body: jumping } }, model: { then: click('fraud') },
-    viewer: { server: as({ role: 'viewer' }) } },
+  rules: { jump: { server: { body: jumping } }, viewer: { server: as({ role: 'viewer' }) } },
   learn: {
+    model: { then: click('fraud') }, viewer: { server: as({ role: 'viewer' }) },
     running: { server: newestJob({ state: 'running', step: 'reading orders', done: 62, total: 100 }) },
     failed: { server: newestJob({ state: 'failed', problem: 'there are no orders to learn from' }) },
     nothing: { server: { body: nothingHolds } }, analyst: { server: as({ role: 'analyst' }) },
@@ -147,7 +158,8 @@ const SERVER = { body: same, row: same, meta: same, post: valid }
 /** Pages that differ from another in a form only: the states that are worth a story. */
 const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'],
   learn: ['live', 'loading', 'empty', 'error', 'long'], report: ['live', 'loading', 'empty', 'error', 'long', 'huge'],
-  decision: ['live', 'long'] }
+  decision: ['live', 'long'], incidents: ['live', 'error'], matches: ['live', 'empty', 'long'],
+  ledger: ['live', 'loading', 'empty', 'error', 'long', 'huge'], coverage: ['live', 'loading', 'empty', 'error', 'long'] }
 
 /** All stories: {name: 'page/state', path, server, then, chip, author}. */
 export function stories(pages) {

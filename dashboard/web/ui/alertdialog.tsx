@@ -1,4 +1,4 @@
-// The "Alert me" dialog: a monitor as a short form, with its preview.
+// The "Monitor this" dialog: a monitor as a short form, with its preview.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
@@ -32,7 +32,7 @@ export function AlertDialog(props: Props) {
   const metrics = useAsk('/v1/metrics')
   const info = metrics.data?.metrics.find((m: api.MetricInfo) => m.name === props.metric)
   return (
-    <Dialog title="Alert me" onClose={props.onClose} wide>
+    <Dialog title="Monitor this" onClose={props.onClose} wide>
       <Asked of={metrics} height={300}>
         <Form {...props} info={info ?? {}} />
       </Asked>
@@ -112,7 +112,7 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
         body: { yaml: yamlOf({ title: name, ...monitor }), author },
       })
       onClose()
-      tell('The monitor is on. You can change it under Monitors.')
+      tell('The monitor is on. You can change it under Settings, Monitors.')
     } catch (error) {
       const { message, problem } = error as Error & { problem?: Partial<api.Refusal> }
       setFailure(problem?.problems?.[0]?.message ?? message)
@@ -124,7 +124,7 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
     <form class="col form" onSubmit={save}>
       <div class="monitor-sentence">
         <span>
-          when <b class="b">{subjectOf(monitor)}</b> is
+          Open an incident when <b class="b">{subjectOf(monitor)}</b> is
         </span>
         <select class="field" aria-label="Condition" value={when} onChange={e => setWhen(e.currentTarget.value)}>
           {Object.entries(CONDITIONS).map(([value, words]) => (
@@ -169,7 +169,7 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
       {complete ? (
         <Preview of={preview} />
       ) : (
-        <p class="monitor-preview muted">Enter a limit to see when it would have fired.</p>
+        <p class="monitor-preview muted">Enter a limit to see when it would have opened an incident.</p>
       )}
       <label>
         Title of the incident

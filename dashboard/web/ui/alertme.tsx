@@ -1,4 +1,4 @@
-// The "Alert me" button. Its dialog's code loads on the first click.
+// The "Monitor this" button. Its dialog's code loads on the first click.
 import { useState } from 'preact/hooks'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
@@ -10,14 +10,14 @@ import { hasRole } from '../session.js'
 export function AlertMe({ compact, ...watched }: Watched & { compact?: boolean }) {
   const [open, setOpen] = useState<{ AlertDialog: typeof AlertDialog } | null>(null)
   if (!hasRole('analyst')) return null
-  const name = compact ? `Alert me about ${watched.metric.replaceAll('_', ' ')}` : undefined
+  const name = compact ? `Monitor ${watched.metric.replaceAll('_', ' ')}` : undefined
   const load = () =>
     import('./alertdialog.js').then(setOpen, () => tell('Couldn’t open the dialog. Reload the page.', { bad: true }))
   return (
     <>
       <button class={compact ? 'btn s sq ghost' : 'btn s'} aria-label={name} title={name} onClick={load}>
         <Icon name="bell" size={compact ? '14' : '12'} />
-        {!compact && 'Alert me'}
+        {!compact && 'Monitor this'}
       </button>
       {open && <open.AlertDialog {...watched} onClose={() => setOpen(null)} />}
     </>

@@ -13,7 +13,7 @@ export const ORDER_STATUS: Record<string, string[]> = {
   waiting: ['warn', 'Waiting for order', 'clock'],
   created: ['', 'Created', 'box'],
   paid: ['good', 'Paid', 'check'],
-  dispatched: ['info', 'Dispatched', 'truck'],
+  dispatched: ['info', 'Shipped', 'truck'],
   partly_delivered: ['warn', 'Partly delivered', 'truck'],
   delivered: ['good', 'Delivered', 'check'],
   cancelled: ['bad', 'Cancelled', 'x'],

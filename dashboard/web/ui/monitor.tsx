@@ -1,4 +1,4 @@
-// What the "Alert me" dialog and the Monitors page share: a monitor in words, and its preview.
+// What the "Monitor this" dialog and the Monitors page share: a monitor in words, and its preview.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask } from '../api.js'
@@ -136,8 +136,8 @@ export const NoReceiver = () => (
   <div class="strip warn monitor-hint">
     <Icon name="warn" size="14" />
     <span>
-      No receiver takes incidents, so they only appear on Today. To be notified by email, Slack or webhook, add{' '}
-      <code>incidents</code> to a receiver’s <code>events</code> setting.
+      No receiver takes incidents, so they only appear on Home and in the Inbox. To be notified by email, Slack or
+      webhook, add <code>incidents</code> to a receiver’s <code>events</code> setting.
     </span>
   </div>
 )

@@ -28,7 +28,7 @@ export function Api() {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Query API</h1>
+        <h1>API</h1>
         <p>Everything on these pages is also available to your programs.</p>
         <span class="sp" />
         <SearchField

@@ -1,21 +1,20 @@
 // The queue: one row for each case, a preview of the current one, and decisions on one, several or all that match.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query } from '../../api.js'
 import * as f from '../../format.js'
-import { Fragment, h } from '../../html.js'
+import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { useKeys } from '../../notice.js'
 import { Asked, State, sentenceOf } from '../../parts.js'
 import { go, route, set, to } from '../../router.js'
 import { plural } from '../../say.js'
 import { me } from '../../store.js'
-import { changes, targetOf } from '../../ui/cases/decide.js'
+import { targetOf } from '../../ui/cases/decide.js'
 import { type Subject, subjectOf, useDecisions } from '../../ui/cases/dock.js'
 import { Totals } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
 import { Chips, Choice, Filters } from './filters.js'
-import { Findings } from './findings.js'
 import { Preview, useWide } from './preview.js'
 import { MAX_ROWS, PAGE, SORTS, type Shown, TABS, type Tab, useCases, useStillRows, viewOf } from './queue.js'
 import { Group, Row, focusRow, groupsOf } from './rows.js'
@@ -35,7 +34,6 @@ export function Cases() {
   const scope = query({ ...filter, sort, tab })
   const asked = useCases({ ...filter, sort }, limit)
   const list = asked.data
-  const findings = useAsk('/v1/findings', { every: 5000, version: changes.value })
 
   const box = useRef<HTMLDivElement>(null)
   const [selection, select] = useState(NONE)
@@ -47,14 +45,14 @@ export function Cases() {
     !!document.querySelector('dialog[open], .cases-preview:hover') ||
     !!box.current?.matches(':hover, :focus-within') ||
     Number(box.current?.scrollTop) > 8
-  const still = useStillRows(tab === 'operations' ? undefined : list?.cases, scope, asked.limit, isBusy)
-  const groups = groupsOf(still.rows, tab === 'fraud' ? visit : undefined, isNew)
+  const still = useStillRows(list?.cases, scope, asked.limit, isBusy)
+  const groups = groupsOf(still.rows, tab === 'open' ? visit : undefined, isNew)
   const rows = groups.flatMap(g => g.rows)
   const { current, place, moveTo, keepFocus } = useCursor(rows, params.get('case'))
 
   useLayoutEffect(() => select(NONE), [scope])
   useEffect(() => {
-    if (list && tab === 'fraud' && !Object.keys(narrowed).length && !still.waiting && !document.hidden)
+    if (list && tab === 'open' && !Object.keys(narrowed).length && !still.waiting && !document.hidden)
       recordVisit(Math.max(Date.parse(list.meta.watermark ?? '') || 0, ...rows.map(c => Date.parse(c.newest_alert))))
   }, [list, still.waiting])
 
@@ -116,8 +114,7 @@ export function Cases() {
 
   const wide = useWide()
   const counts = {
-    fraud: list?.counts.open,
-    operations: findings.data?.findings.length,
+    open: list?.counts.open,
     mine: list ? (list.counts.assigned[me.value] ?? 0) : undefined,
     snoozed: list?.counts.snoozed,
   }
@@ -126,21 +123,12 @@ export function Cases() {
       <section class="cases-list" aria-label="Queue">
         <header>
           <h1>Cases</h1>
-          <p class="cases-total muted">
-            {list && list.total > 0 && tab !== 'operations' && tab !== 'closed' && <Totals of={list} />}
-          </p>
-          {tab !== 'operations' && (
-            <>
-              <Choice name="sort" label="Sort by" hidden value={sort} options={Object.entries(SORTS)} />
-              <button class="btn s" aria-expanded={filtering} onClick={() => setFiltering(!filtering)}>
-                <Icon name="filter" size="12" />
-                Filter
-              </button>
-            </>
-          )}
-          <a class="btn ghost s" href="/fraud">
-            Alerts
-          </a>
+          <p class="cases-total muted">{list && list.total > 0 && tab !== 'closed' && <Totals of={list} />}</p>
+          <Choice name="sort" label="Sort by" hidden value={sort} options={Object.entries(SORTS)} />
+          <button class="btn s" aria-expanded={filtering} onClick={() => setFiltering(!filtering)}>
+            <Icon name="filter" size="12" />
+            Filter
+          </button>
         </header>
         <div class="cases-tabs">
           <Tabs tab={tab} counts={counts} />
@@ -153,48 +141,42 @@ export function Cases() {
             )}
           </div>
         </div>
-        {tab === 'operations' ? (
-          <Findings asked={{ ...findings }} /> // a copy: a component with unchanged props is skipped
-        ) : (
-          <>
-            <Chips narrowed={narrowed} />
-            {filtering && <Filters narrowed={narrowed} onClose={() => setFiltering(false)} />}
-            {list?.meta.partial && (
-              <div class="strip info">
-                <Icon name="refresh" size="14" />
-                weir is still catching up, so cases may be missing and amounts may change.
-              </div>
-            )}
-            <div class="cases-scroll" ref={box} onPointerLeave={still.redraw}>
-              {!list && asked.error?.status === 503 ? (
-                <State icon="refresh" title="Cases aren’t available yet" height={240}>
-                  {sentenceOf(asked.error.message)} Retrying automatically.
-                </State>
-              ) : (
-                <Asked of={asked}>
-                  {groups.map(({ title, rows, isNew }) => (
-                    <Group key={title} title={title} rows={rows} selected={selected} onSelect={setSelected}>
-                      {rows.map(c => (
-                        <Row
-                          key={c.id}
-                          of={c}
-                          isNew={isNew}
-                          current={c === current}
-                          selected={selected.includes(c)}
-                          onToggle={toggle}
-                          onPoint={() => set({ case: c.id })}
-                          wide={wide}
-                        />
-                      ))}
-                    </Group>
-                  ))}
-                  {rows.length === 0 && !list?.meta.partial && <Empty tab={tab} narrowed={narrowed} />}
-                  {list && <More list={list} limit={limit} />}
-                </Asked>
-              )}
-            </div>
-          </>
+        <Chips narrowed={narrowed} />
+        {filtering && <Filters narrowed={narrowed} onClose={() => setFiltering(false)} />}
+        {list?.meta.partial && (
+          <div class="strip info">
+            <Icon name="refresh" size="14" />
+            weir is still catching up, so cases may be missing and amounts may change.
+          </div>
         )}
+        <div class="cases-scroll" ref={box} onPointerLeave={still.redraw}>
+          {!list && asked.error?.status === 503 ? (
+            <State icon="refresh" title="Cases aren’t available yet" height={240}>
+              {sentenceOf(asked.error.message)} Retrying automatically.
+            </State>
+          ) : (
+            <Asked of={asked}>
+              {groups.map(({ title, rows, isNew }) => (
+                <Group key={title} title={title} rows={rows} selected={selected} onSelect={setSelected}>
+                  {rows.map(c => (
+                    <Row
+                      key={c.id}
+                      of={c}
+                      isNew={isNew}
+                      current={c === current}
+                      selected={selected.includes(c)}
+                      onToggle={toggle}
+                      onPoint={() => set({ case: c.id })}
+                      wide={wide}
+                    />
+                  ))}
+                </Group>
+              ))}
+              {rows.length === 0 && !list?.meta.partial && <Empty tab={tab} narrowed={narrowed} />}
+              {list && <More list={list} limit={limit} />}
+            </Asked>
+          )}
+        </div>
         {count > 0 && (
           <div class="cases-bulk case-actions" role="group" aria-label="Selected cases">
             <b class="b">{selection.all ? `All ${plural(count, 'case')}` : plural(count, 'case')}</b>
@@ -252,7 +234,7 @@ function useCursor(rows: Shown[], id: string | null) {
 
 function Tabs({ tab, counts }: { tab: Tab; counts: Partial<Record<Tab, number>> }) {
   const names = Object.keys(TABS) as Tab[]
-  const show = (name: Tab) => set({ tab: name === 'fraud' ? '' : name, case: '', limit: '', sort: '' }, false)
+  const show = (name: Tab) => set({ tab: name === 'open' ? '' : name, case: '', limit: '', sort: '' }, false)
   function onKeyDown(e: KeyboardEvent) {
     const step = { ArrowLeft: names.length - 1, ArrowRight: 1 }[e.key]
     if (!step || e.altKey) return
@@ -261,10 +243,10 @@ function Tabs({ tab, counts }: { tab: Tab; counts: Partial<Record<Tab, number>> 
     ;((e.currentTarget as Element).children[next] as HTMLElement).focus()
   }
   return (
-    <div class="tabs" role="tablist" aria-label="Lists" onKeyDown={onKeyDown}>
+    <div class="seg s" role="tablist" aria-label="Lists" onKeyDown={onKeyDown}>
       {names.map(name => (
         <button role="tab" aria-selected={name === tab} tabIndex={name === tab ? 0 : -1} onClick={() => show(name)}>
-          {TABS[name]} {counts[name] != null && <span class="n">{f.number(counts[name])}</span>}
+          {TABS[name]} {counts[name] != null && f.number(counts[name])}
         </button>
       ))}
     </div>
@@ -272,7 +254,7 @@ function Tabs({ tab, counts }: { tab: Tab; counts: Partial<Record<Tab, number>> 
 }
 
 const EMPTY = {
-  fraud: ['No cases need a decision', 'New ones appear here as soon as a rule raises an alert.'],
+  open: ['No cases need a decision', 'New ones appear here as soon as a rule opens one.'],
   mine: ['Nothing is assigned to you', 'Press i on a case to take it.'],
   snoozed: ['No snoozed cases', 'A snoozed case waits here until its time is up.'],
   closed: ['No closed cases', 'Cases appear here once somebody has decided on them.'],
@@ -292,10 +274,10 @@ function Empty({ tab, narrowed }: { tab: keyof typeof EMPTY; narrowed: Record<st
         </button>
       }
     >
-      No case in the tab {TABS[tab]} matches these filters.
+      No case under {TABS[tab]} matches these filters.
     </State>
   ) : (
-    <State icon={tab === 'fraud' ? 'check' : 'inbox'} title={EMPTY[tab][0]} height={240}>
+    <State icon={tab === 'open' ? 'check' : 'inbox'} title={EMPTY[tab][0]} height={240}>
       {EMPTY[tab][1]}
     </State>
   )

@@ -1,11 +1,11 @@
 // The queue's filters: a form to set them, and a chip for each one that is set.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { set } from '../../router.js'
 import { SEVERITY, sentence } from '../../say.js'
+import { stuck } from '../../ui/inbox.js'
 import { FILTERS } from './queue.js'
 
 type Narrowed = Record<string, string>
@@ -48,7 +48,7 @@ export function Filters({ narrowed, onClose }: { narrowed: Narrowed; onClose: ()
   const [text, setText] = useState(narrowed.q ?? '')
   const field = useRef<HTMLInputElement>(null)
   const rules = Object.keys(useAsk('/v1/alerts?limit=1').data?.facets.rule ?? {}).sort()
-  const stuck = (useAsk('/v1/findings').data?.findings ?? []).map((row: api.RuleFindings) => row.rule)
+  const operations = stuck.value.data?.findings.map(row => row.rule) ?? []
   useEffect(() => field.current!.focus(), [])
   useEffect(() => setText(narrowed.q ?? ''), [narrowed.q])
   useEffect(() => {
@@ -86,7 +86,7 @@ export function Filters({ narrowed, onClose }: { narrowed: Narrowed; onClose: ()
           name="rule"
           label="Rule"
           value={narrowed.rule ?? ''}
-          options={[any, ...rules.filter(r => !stuck.includes(r)).map(r => [r, sentence(r)])]}
+          options={[any, ...rules.filter(r => !operations.includes(r)).map(r => [r, sentence(r)])]}
         />
       </div>
     </form>

@@ -9,7 +9,7 @@ import { changes } from '../../ui/cases/decide.js'
 export const PAGE = 100
 export const MAX_ROWS = 500
 
-export const TABS = { fraud: 'Fraud', operations: 'Operations', mine: 'Mine', snoozed: 'Snoozed', closed: 'Closed' }
+export const TABS = { open: 'Open', mine: 'Mine', snoozed: 'Snoozed', closed: 'Closed' }
 export type Tab = keyof typeof TABS
 
 export const SORTS = {
@@ -32,7 +32,7 @@ export const FILTERS = {
 export function viewOf(params: URLSearchParams) {
   const among = <T extends object>(name: string, known: T) =>
     Object.keys(known).find(key => key === params.get(name)) as keyof T | undefined
-  const tab = among('tab', TABS) ?? 'fraud'
+  const tab = among('tab', TABS) ?? 'open'
   const narrowed = Object.fromEntries(
     Object.keys(FILTERS).flatMap(name => (params.get(name) ? [[name, params.get(name)!]] : [])),
   )
@@ -89,12 +89,12 @@ export function useStillRows(
     const rows = new Map(cases.map(c => [c.id, c]))
     const isUndone = state.decided.some(id => rows.has(id) && !state.view.ids.includes(id))
     const mayMove = state.releasing || isUndone || limit !== state.limit || !isBusy()
-    const view = arrange(state.view, rows, '', !mayMove)
+    const view = arrange(state.view, rows, !mayMove)
     state.view = without(
       view,
       state.decided.filter(id => !rows.has(id)),
     )
-    if (!state.view.ids.length) state.view = arrange(EMPTY, rows, '', false)
+    if (!state.view.ids.length) state.view = arrange(EMPTY, rows, false)
     Object.assign(state, { limit, releasing: false }, isUndone && { decided: [] })
   }
   return {

@@ -25,7 +25,7 @@ export function Cases({ entity }: { entity: string }) {
             </a>
             <Pill of={c.reopened ? ['warn', 'Reopened', 'undo'] : STATUS[c.status]} />
             <span class="sm muted">
-              {plural(c.counts.alerts, 'alert')} · {plural(c.counts.orders, 'order')}
+              {plural(c.rules.length, 'rule')} · {plural(c.counts.orders, 'order')}
             </span>
           </li>
         ))}

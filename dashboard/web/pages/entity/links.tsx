@@ -189,9 +189,9 @@ function Neighbor({ n }: { n: api.LinkedEntity }) {
         {n.last4 ? cardName({ last4: n.last4, fingerprint: id }) : id}
       </a>
       {n.open_alerts > 0 ? (
-        <Pill of={['warn', plural(n.open_alerts, 'open alert')]} />
+        <Pill of={['warn', plural(n.open_alerts, 'open match', 'open matches')]} />
       ) : (
-        n.alerts > 0 && <Pill of={['', plural(n.alerts, 'alert')]} />
+        n.alerts > 0 && <Pill of={['', plural(n.alerts, 'match', 'matches')]} />
       )}
       <span class="sm muted">
         {kindWord(kind)} · {orders}

@@ -1,7 +1,7 @@
-// The Monitors page lists monitors and past incidents, and shows the definition, preview and versions of one monitor.
+// The Monitors page lists monitors, and shows the definition, preview, versions and incidents of one.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -11,6 +11,8 @@ import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Subject } from '../../ui/definition.js'
+import { openIncidents } from '../../ui/inbox.js'
+import { IncidentHistory } from '../../ui/items.js'
 import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
 import { hasRole } from '../../session.js'
@@ -34,32 +36,33 @@ for: 15m
 `
 
 const POLL_MS = 5000
-const MAX_INCIDENTS = 50
 
 export function Monitors() {
   const [, id] = route.value.path
   return id ? <One id={id} key={id} /> : <List />
 }
 
-/** Shows whether a monitor is firing. It shows nothing until the open incidents are known. */
-function Status({ m, open }: { m: api.CurrentMonitor; open?: { state: string; incidents: api.Incident[] } }) {
+/** Shows whether a monitor has an open incident. It shows nothing until the open incidents are known. */
+function Status({ m }: { m: api.CurrentMonitor }) {
+  const open = openIncidents.value.data
   if (m.problem) return <Pill of={['warn', 'Broken', 'warn']} />
   if (m.paused) return <Pill of={['', 'Paused', 'pause']} />
   if (!open) return null
-  if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Firing', 'bell']} />
+  if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Incident open', 'bell']} />
   const checked = open.state !== 'behind' && open.state !== 'no_data'
-  return <Pill of={checked ? ['', 'Not firing'] : ['info', 'Waiting for data', 'clock']} />
+  return <Pill of={checked ? ['', 'No incident'] : ['info', 'Waiting for data', 'clock']} />
 }
 
 function List() {
   const answer = useAsk(MONITORS.list, { every: POLL_MS })
-  const open = useAsk('/v1/incidents', { every: POLL_MS })
   const all: api.CurrentMonitor[] = answer.data?.monitors ?? []
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
         <h1>Monitors</h1>
-        <p>Times in {f.zoneWord()}</p>
+        <a class="link sm" href="/incidents">
+          Past incidents
+        </a>
         <span class="sp"></span>
         {hasRole('analyst') && <New />}
       </div>
@@ -68,8 +71,8 @@ function List() {
           <Asked of={answer}>
             {all.length === 0 ? (
               <State icon="bell" title="No monitors yet">
-                weir already watches orders, payments and parcels. To watch something else, choose Alert me here or on
-                any chart.
+                weir already watches orders, payments and parcels. To watch something else, choose Monitor this here or
+                on any chart.
               </State>
             ) : (
               <Listing titles={['Monitor', 'State', ['Changed', 'hide-s']]}>
@@ -85,7 +88,7 @@ function List() {
                       </span>
                     </td>
                     <td>
-                      <Status m={m} open={open.data} />
+                      <Status m={m} />
                     </td>
                     <td class="muted sm hide-s">
                       {[m.author, m.changed_at && f.day(Date.parse(m.changed_at))].filter(Boolean).join(', ')}
@@ -97,7 +100,6 @@ function List() {
             {answer.data && !answer.data.notifies && <NoReceiver />}
           </Asked>
         </Panel>
-        <Incidents />
       </div>
     </main>
   )
@@ -128,54 +130,6 @@ function New() {
   )
 }
 
-/** Lists the incidents of one monitor, or all of them. */
-function Incidents({ monitor }: { monitor?: string }) {
-  const answer = useAsk('/v1/incidents?' + query({ status: 'all', monitor, limit: MAX_INCIDENTS }), { every: POLL_MS })
-  const all: api.Incident[] = answer.data?.incidents ?? []
-  const what = all.length === MAX_INCIDENTS ? `the latest ${MAX_INCIDENTS}` : 'past 90 days'
-  return (
-    <Panel id="p-incidents" title="Incidents" what={what} span={12}>
-      <Asked of={answer}>
-        {all.length === 0 ? (
-          <State icon="check" title="No incidents" />
-        ) : (
-          <Listing titles={['Incident', 'Since', 'Lasted', ['Found by', 'hide-s']]}>
-            {all.map(i => (
-              <tr key={i.id} class="monitor-row">
-                <td>
-                  <a class="plain b" href={'/?' + query({ incident: i.id })}>
-                    {i.title}
-                  </a>
-                  <span class="muted sm block">{i.summary}</span>
-                </td>
-                <td>{f.stamp(Date.parse(i.since), 0)}</td>
-                <td>
-                  {i.decision ? (
-                    <Pill of={['', 'Not a problem']} />
-                  ) : i.ended_at ? (
-                    f.durationText((Date.parse(i.ended_at) - Date.parse(i.since)) / 1000)
-                  ) : (
-                    <Pill of={['bad', 'Open']} />
-                  )}
-                </td>
-                <td class="hide-s">
-                  {i.monitor ? (
-                    <a class="link" href={to('monitors', i.monitor)}>
-                      {i.monitor}
-                    </a>
-                  ) : (
-                    'weir'
-                  )}
-                </td>
-              </tr>
-            ))}
-          </Listing>
-        )}
-      </Asked>
-    </Panel>
-  )
-}
-
 /** Returns a monitor's YAML with or without `paused`, and keeps everything else as it was written. */
 const withPause = (yaml: string, paused: boolean) =>
   yaml.replace(/^paused:.*\n?/m, '').trimEnd() + (paused ? '\npaused: true\n' : '\n')
@@ -183,7 +137,6 @@ const withPause = (yaml: string, paused: boolean) =>
 function One({ id }: { id: string }) {
   const d = useDefinition(MONITORS, id, FIRST)
   const m = d.now as unknown as api.CurrentMonitor | null
-  const open = useAsk('/v1/incidents', { every: POLL_MS })
   const previewed = hasRole('analyst') ? d.text : ''
   const preview = usePreview(previewed)
   return (
@@ -193,7 +146,7 @@ function One({ id }: { id: string }) {
           <Icon name="undo" size="14" />
         </a>
         <h1 class="ell">{d.fresh ? 'New monitor' : (m?.title ?? id)}</h1>
-        {m && <Status m={m} open={open.data} />}
+        {m && <Status m={m} />}
         <span class="sp"></span>
         {m && !d.edited && hasRole('analyst') && (
           <>
@@ -226,8 +179,8 @@ function One({ id }: { id: string }) {
             )}
             {!d.fresh && <Versions d={d} mark={() => <Pill of={['good', 'Current', 'check']} />} />}
           </div>
-          {!d.fresh && <Incidents monitor={id} />}
         </div>
+        {!d.fresh && <IncidentHistory monitor={id} />}
       </Asked>
       <Apply d={d} />
     </main>

@@ -32,7 +32,7 @@ export const AnswerEntry = ({ of, shown = [] }: { of: api.AssessmentRecord; show
 
 /** Lists the answers about an order that has no events. That is usual after a block. */
 export const AnswersAlone = ({ list, more }: { list: api.AssessmentRecord[]; more: boolean }) => (
-  <Panel id="p-answers" title="Answers to the checkout" what={more ? `the newest ${list.length}` : ''} span={12}>
+  <Panel id="p-answers" title="What the checkout was told" what={more ? `the newest ${list.length}` : ''} span={12}>
     <p class="muted">The checkout asked about this order, but weir hasn’t processed any events for it.</p>
     <ul class="reasons">
       {list.map(a => (

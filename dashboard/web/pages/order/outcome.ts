@@ -6,8 +6,8 @@ const SOURCES: Record<string, string> = {
   dispute: 'a dispute',
   fraud_warning: 'an early fraud warning',
   analyst: 'an analyst’s decision',
-  upload: 'an uploaded label',
-  shop: 'a label that your shop sent',
+  upload: 'an uploaded file',
+  shop: 'your shop’s own report',
   cancellation: 'a cancellation for fraud',
   marked: 'a refund, rejection or report for fraud',
 }

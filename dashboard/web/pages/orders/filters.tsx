@@ -11,7 +11,7 @@ import { catalogue } from '../../store.js'
 import { facts } from '../../range.js'
 import { filterWord, titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
-import { STATES, type Selection, labelWord, select } from './selection.js'
+import { STATES, type Selection, labelWord, select, stateWord } from './selection.js'
 
 /** Searches while the user types. Enter opens the order with exactly that id, if there is one. */
 export function Search({ q }: { q: string }) {
@@ -94,7 +94,7 @@ export function Chips({ of }: { of: Selection }) {
     <>
       {of.metric && <Chip text={`Metric: ${titleOf(of.metric)}`} without={{ metric: '', table: tableOf(of.metric) }} />}
       {of.state.map(state => (
-        <Chip text={sentence(state)} without={{ state: of.state.filter(s => s !== state) }} />
+        <Chip text={sentence(stateWord(state))} without={{ state: of.state.filter(s => s !== state) }} />
       ))}
       {of.where.map(c => (
         <Chip
@@ -120,6 +120,9 @@ function useValues(label: string): string[] {
   return [...new Set(series.map(s => s.labels[label] ?? ''))].filter(v => v !== '(other)').sort()
 }
 
+/** Only the stored facts compare amounts, so these filters switch the list to them. */
+const TOTALS = { 'total>=': 'Total is at least', 'total<=': 'Total is at most' }
+
 function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => void }) {
   const [label, setLabel] = useState('') // empty for the state
   const sources: api.MetricSource[] = useAsk('/v1/metric-sources').data?.sources ?? []
@@ -127,12 +130,17 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
   const fields = facts.value?.tables.find(t => t.name === table)?.fields.filter(one => one.kind === 'text') ?? []
   const labels = [...new Set(current.source ? fields.map(one => one.name) : sources.flatMap(s => s.labels))].sort()
   const values = useValues(label)
+  const hasTotals = !current.metric && table === 'orders' && !current.outcome.length
   function add(e: Event) {
     e.preventDefault()
     const value = String(new FormData(e.target as HTMLFormElement).get('value')).trim()
     onClose()
     if (!label) select({ state: [...new Set([...current.state, value])] })
-    else select({ where: [...current.where.filter(([l, v]) => l !== label || v !== value), [label, value]] })
+    else
+      select({
+        where: [...current.where.filter(([l, v]) => l !== label || v !== value), [label, value]],
+        ...(label in TOTALS && { source: 'facts', table }),
+      })
   }
   return (
     <Dialog title="Add filter" onClose={onClose}>
@@ -141,6 +149,7 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
           Filter by
           <select class="field" name="label" value={label} onChange={e => setLabel(e.currentTarget.value)}>
             <option value="">State</option>
+            {hasTotals && Object.entries(TOTALS).map(([value, word]) => <option value={value}>{word}</option>)}
             {labels.map(l => (
               <option value={l}>{labelWord(l)}</option>
             ))}
@@ -153,7 +162,7 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
           ) : (
             <select class="field" name="value">
               {STATES.map(state => (
-                <option value={state}>{sentence(state)}</option>
+                <option value={state}>{sentence(stateWord(state))}</option>
               ))}
             </select>
           )}
@@ -163,7 +172,7 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
             <option value={v} />
           ))}
         </datalist>
-        <p class="muted sm">Filters on the same label match any of their values. All other filters must match too.</p>
+        <p class="muted sm">Filters on the same field match any of their values. All other filters must match too.</p>
         <div class="row">
           <span class="sp" />
           <button class="btn pri">Add filter</button>

@@ -61,7 +61,7 @@ export function Orders({ recent }: { recent: string[] }) {
             {list && <Summary of={chosen} list={list} isHeld={isHeld} />}
           </Asked>
         )}
-        <div {...hold}>{list && (orders.length > 0 ? <Table orders={orders} /> : <div class="body">{empty}</div>)}</div>
+        <div {...hold}>{list && (orders.length > 0 ? <Table orders={orders} /> : <div class="pad">{empty}</div>)}</div>
         <Pages cursor={chosen.cursor} next={list?.next_cursor ?? ''} />
       </section>
     </main>

@@ -28,6 +28,9 @@ export interface Selection {
 
 export const STATES = ['paid', 'unpaid', 'unshipped', 'dispatched', 'delivered', 'cancelled', 'refunded', 'disputed']
 
+const STATE_WORDS: Record<string, string> = { dispatched: 'shipped' }
+export const stateWord = (state: string) => STATE_WORDS[state] ?? state
+
 export function selection(): Selection {
   const { params } = route.value
   const one = (name: string) => params.get(name) ?? ''
@@ -90,7 +93,18 @@ export function describe(s: Selection, list: api.OrderList) {
   const when = period(list)
   const what = [
     list.meta.partial && 'At least',
-    plural(list.total, [s.state.filter(state => state !== 'created').join(', '), 'order'].join(' ').trim()),
+    plural(
+      list.total,
+      [
+        s.state
+          .filter(state => state !== 'created')
+          .map(stateWord)
+          .join(', '),
+        'order',
+      ]
+        .join(' ')
+        .trim(),
+    ),
     s.metric
       ? `counted in “${titleOf(s.metric)}”`
       : when && (s.table === 'events' || s.time ? 'with a matching event' : 'created'),

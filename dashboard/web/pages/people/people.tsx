@@ -13,8 +13,8 @@ import { hasRole, session, signOut, signOutEverywhere } from '../../session.js'
 
 const ROLES = ['viewer', 'analyst', 'admin']
 const CAN: [string, string][] = [
-  ['View charts, orders, customers and alerts', 'viewer'],
-  ['Decide on alerts', 'analyst'],
+  ['View charts, orders, customers and cases', 'viewer'],
+  ['Decide on cases, orders and incidents', 'analyst'],
   ['Check and backtest rules', 'analyst'],
   ['Try a checkout’s request', 'analyst'],
   ['Read dead letters', 'analyst'],
@@ -37,7 +37,7 @@ export function People() {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>People and access</h1>
+        <h1>Team</h1>
         <span class="sp" />
         {who?.person && (
           <button class="btn s" onClick={leaveEverywhere}>
@@ -121,7 +121,7 @@ function Roles() {
         ))}
       </Listing>
       <p class="sm muted">
-        A token with the role Checkout can only ask for decisions and verdicts, and send events. It can’t sign in.
+        A token with the role Checkout can only ask about orders, and send events. It can’t sign in.
       </p>
     </Panel>
   )

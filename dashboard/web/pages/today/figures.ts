@@ -109,13 +109,9 @@ export function amount(minor: number, currency: string, exponent: number) {
   return f.moneyOf(major.toFixed(Math.abs(major) >= 1000 ? 0 : exponent), currency)
 }
 
-/** Formats an estimate with three significant digits and without cents, so that it doesn't look exact. */
-export function estimate(minor: number, currency: string, exponent: number) {
-  const major = Number(f.major(minor, exponent).toPrecision(3))
-  return f.moneyOf(major.toFixed(Math.abs(major) >= 10 ? 0 : exponent), currency)
-}
-
-export const weekdayOf = (t: number) => new Intl.DateTimeFormat('en', { weekday: 'long', timeZone: f.zone() }).format(t)
+const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday']
+/** Names a weekday in English, because it is part of a sentence. */
+export const weekdayOf = (t: number) => WEEKDAYS[new Date(t + f.offset(t)).getUTCDay()]
 
 /** Writes a time, with its date if that isn't the day shown. */
 export const timeOn = (day: Day, t: number) => (t >= day.start && t < day.end ? f.clock(t) : f.stamp(t, 0))

@@ -6,12 +6,14 @@ import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { tell, who } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
+import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
+import { estimate } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { RecentChart } from './charts.js'
-import { DAY, type Day, HOUR, type Labels, definition, estimate, nameOf, timeOn, watermark } from './figures.js'
+import { DAY, type Day, HOUR, type Labels, definition, nameOf, timeOn, watermark } from './figures.js'
 
 const REASONS = {
   sale: 'A sale or a campaign',
@@ -85,7 +87,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
             </a>
           )}
           {incident.monitor ? (
-            <a class="btn s" href="/monitors">
+            <a class="btn s" href={to('monitors', incident.monitor)}>
               Show monitor
             </a>
           ) : (

@@ -13,13 +13,23 @@ export const SUCCESS = 'payment_success_rate'
 const MAX_COUNTRIES = 6
 const MAX_METHODS = 4
 
-export function Numbers({ day, span, totals }: { day: Day; span: number; totals: Totals }) {
+export function Numbers({
+  day,
+  span,
+  totals,
+  isAlarmed,
+}: {
+  day: Day
+  span: number
+  totals: Totals
+  isAlarmed: boolean
+}) {
   const rows = [
     sales(),
     { metric: 'orders', title: 'Orders placed' },
     ...(shop.value.payments ? [{ metric: SUCCESS, title: 'Payments that succeed' }] : []),
     { metric: 'aov', title: 'Average order' },
-    { metric: 'shipments_dispatched', title: 'Parcels sent' },
+    { metric: 'shipments_dispatched', title: 'Shipped' },
     { metric: 'on_time_rate', title: 'Parcels on time' },
   ]
   // Older rows are coarser, so last week's figures may end earlier in the day. The title says when.
@@ -41,7 +51,9 @@ export function Numbers({ day, span, totals }: { day: Day; span: number; totals:
             </tr>
           </thead>
           <tbody>
-            {rows.map(row => definition(row.metric) && <Row key={row.metric} {...row} day={day} totals={totals} />)}
+            {rows.map(
+              row => definition(row.metric) && <Row key={row.metric} {...row} {...{ day, totals, isAlarmed }} />,
+            )}
           </tbody>
         </table>
       </div>
@@ -49,13 +61,15 @@ export function Numbers({ day, span, totals }: { day: Day; span: number; totals:
   )
 }
 
-function Row({ metric, title, day, totals }: { metric: string; title: string; day: Day; totals: Totals }) {
+/** A figure just below its range is usually chance. It is only marked with `isAlarmed`, when the headline agrees. */
+function Row(props: { metric: string; title: string; day: Day; totals: Totals; isAlarmed: boolean }) {
+  const { metric, title, day, totals, isAlarmed } = props
   const range = soFar(day)
   const own = useSoFar(totals[metric] ? null : metric, day)
   const { answer, value, normal } = totals[metric] ?? own
   const write = writer(answer)
   const roughly = (v: number) => write(v, answer?.unit === 'money' && v >= 1e6 ? v : undefined)
-  const low = normal && value != null && value < normal.low
+  const low = isAlarmed && normal && value != null && value < normal.low && roughly(value) !== roughly(normal.low)
   const note = coverageNote(answer)
   return (
     <tr>

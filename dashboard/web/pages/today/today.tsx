@@ -1,6 +1,5 @@
 // The home page: are we selling normally, and if not, where, since when, and at what cost?
 import { computed } from '@preact/signals'
-import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
@@ -12,16 +11,21 @@ import { route, set } from '../../router.js'
 import { catalogue, fresh, overTime } from '../../store.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { OrderFeed } from '../../ui/feed.js'
+import { openIncidents } from '../../ui/inbox.js'
+import { Heading } from '../../ui/items.js'
+import { lazy } from '../../ui/lazy.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { coverageNote, shop } from '../../shop.js'
 import { OpenCases } from './cases.js'
 import { RecentChart, SPAN } from './charts.js'
+import { Earlier, useResolved } from './earlier.js'
 import { type Day, definition, sales, useDay, useMetric, useSoFar, weekdayOf, writer } from './figures.js'
-import { IncidentRow } from './incidents.js'
 import { Matrix, Numbers, SUCCESS } from './numbers.js'
 import { UnjudgedBanner, useStatus } from '../../ui/unjudged.js'
 import { Verdict } from './verdict.js'
+
+const IncidentRow = lazy(() => import('./incidents.js').then(m => m.IncidentRow))
 
 /** With fewer orders an hour, charts show hours instead of minutes. */
 const BUSY = 60
@@ -31,15 +35,22 @@ const loaded = computed(() => (fresh.value as { loading?: number }).loading)
 
 export function Today() {
   const day = useDay()
-  const asked = useAsk('/v1/incidents?status=open', { every: 5000 })
+  const asked = openIncidents.value
+  const resolved = useResolved(day)
   const wall = route.value.params.has('wall')
   useKeys({ u: undoLast, ...(wall && { Escape: () => set({ wall: '' }) }) })
   const isLoading = day?.past && loaded.value != null // the page would race through the past days
-  const ready = day && !isLoading && catalogue.value.overview.currency && (asked.data || asked.error)
+  const ready = day && !isLoading && catalogue.value.overview.currency && (asked.data || asked.error) && resolved
   return (
     <main class={'main today' + (wall ? ' today-wall' : '')} id="main" tabIndex={-1}>
       {ready ? (
-        <Report day={day} list={asked.stale ? null : asked.data} reload={asked.reload} wall={wall} />
+        <Report
+          day={day}
+          list={asked.stale ? null : asked.data}
+          resolved={resolved}
+          reload={asked.reload}
+          wall={wall}
+        />
       ) : (
         <Wait wall={wall} />
       )}
@@ -58,7 +69,7 @@ function Wait({ wall }: { wall: boolean }) {
   return (
     <>
       <div class="head">
-        <h1>Today</h1>
+        <h1>Home</h1>
         {wall && <WallControls wall />}
       </div>
       <section class="panel pad today-wait">
@@ -81,17 +92,6 @@ function Wait({ wall }: { wall: boolean }) {
         )}
       </section>
     </>
-  )
-}
-
-function Heading(props: { id?: string; title: string; note: string; children?: ComponentChildren }) {
-  return (
-    <div class="today-heading" id={props.id}>
-      <h2>{props.title}</h2>
-      <p>{props.note}</p>
-      <span class="sp" />
-      {props.children}
-    </div>
   )
 }
 
@@ -125,8 +125,14 @@ function Freshness() {
   )
 }
 
-function Report(props: { day: Day; list: api.IncidentList | null; reload: () => void; wall: boolean }) {
-  const { day, list, wall } = props
+function Report(props: {
+  day: Day
+  list: api.IncidentList | null
+  resolved: api.Incident[]
+  reload: () => void
+  wall: boolean
+}) {
+  const { day, list, resolved, wall } = props
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
   const closed = id && !open.some(i => i.id === id)
@@ -153,10 +159,10 @@ function Report(props: { day: Day; list: api.IncidentList | null; reload: () => 
       </div>
       <Staleness />
       {wall && <WallWarnings />}
-      <Verdict day={day} list={list} totals={totals} />
+      <Verdict day={day} list={list} resolved={resolved} totals={totals} />
       {closed && (
         <>
-          <Heading title="Linked incident" note="" />
+          <Heading title="Linked incident" />
           <Asked of={linked} missing="Incident not found">
             {linked.data && rows([linked.data])}
           </Asked>
@@ -169,6 +175,7 @@ function Report(props: { day: Day; list: api.IncidentList | null; reload: () => 
         </>
       )}
       {!wall && <OpenCases />}
+      {!wall && <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />}
       {!wall && <Live day={day} incidents={open} small={small} />}
       {!(wall && open.length) && (
         <>
@@ -177,7 +184,7 @@ function Report(props: { day: Day; list: api.IncidentList | null; reload: () => 
             note="normal: the same weekday and hours in the past 8 weeks"
           />
           <div class="grid">
-            <Numbers day={day} totals={totals} span={matrix ? 7 : 12} />
+            <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={list?.state === 'below_normal'} />
             {matrix && <Matrix day={day} incidents={open} />}
           </div>
         </>
@@ -191,7 +198,7 @@ function Live({ day, incidents, small }: { day: Day; incidents: api.Incident[]; 
     { metric: 'orders', title: 'Orders' },
     sales(),
     shop.value.payments ? { metric: SUCCESS, title: 'Payment success' } : { metric: 'aov', title: 'Average order' },
-    { metric: 'shipments_dispatched', title: 'Parcels sent' },
+    { metric: 'shipments_dispatched', title: 'Shipped' },
   ].filter(chart => day.now < day.end && definition(chart.metric))
   const note = small ? 'the past hour, and the day before it' : `the past ${SPAN} minutes, and the 3 hours before them`
   return (

@@ -9,21 +9,10 @@ import { plural } from '../../say.js'
 import { openedAt } from '../../store.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
+import { incidentLink, totalLoss } from '../../ui/items.js'
 import { coverageNote } from '../../shop.js'
 import { DayChart } from './charts.js'
-import {
-  type Day,
-  HOUR,
-  type Totals,
-  estimate,
-  iso,
-  sales,
-  soFar,
-  timeOn,
-  useMetric,
-  weekdayOf,
-  writer,
-} from './figures.js'
+import { type Day, HOUR, type Totals, iso, sales, soFar, timeOn, useMetric, weekdayOf, writer } from './figures.js'
 
 interface Words {
   tone: 'good' | 'bad' | 'warn' | 'muted'
@@ -34,11 +23,11 @@ interface Words {
 }
 
 /** Puts today's state into words. */
-function judge(list: api.IncidentList | null, day: Day): Words {
+function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[]): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
     <a class="link" href="/operations">
-      Operations
+      System health
     </a>
   )
   if (!list) return { ...unsure, state: 'Unknown', text: <>weir couldn’t check for incidents. See {operations}.</> }
@@ -73,7 +62,7 @@ function judge(list: api.IncidentList | null, day: Day): Words {
     const text = (
       <>
         {worst.summary} {hour}
-        <a class="link" href={'/?incident=' + encodeURIComponent(worst.id)} data-stay>
+        <a class="link" href={incidentLink(worst)} data-stay>
           See what’s wrong
         </a>
       </>
@@ -101,7 +90,9 @@ function judge(list: api.IncidentList | null, day: Day): Words {
   const text = <>{hour}No country, payment method, category or carrier has a problem.</>
   if (off && actual > normal!.high)
     return { tone: 'good', icon: 'up', state: 'Above normal', headline: `Orders are ${off}% above normal`, text }
-  return { tone: 'good', icon: 'check', state: 'Normal', headline: 'Everything is normal', text }
+  const ended = Math.max(...earlier.map(i => Date.parse(i.ended_at!)))
+  const headline = earlier.length ? `Back to normal since ${f.clock(ended)}` : 'Everything is normal'
+  return { tone: 'good', icon: 'check', state: 'Normal', headline, text }
 }
 
 /** Explains why the page shows an earlier day, and leads to the history before it and to live data. */
@@ -126,14 +117,6 @@ function OnlyHistory({ day }: { day: Day }) {
   )
 }
 
-/** Writes the sum of the incidents' losses. Returns '' if there are none, or if they are in several currencies. */
-function totalLoss(incidents: api.Incident[]) {
-  const losses = incidents.flatMap(i => i.lost ?? [])
-  if (new Set(losses.map(l => l.currency)).size !== 1) return ''
-  const sum = losses.reduce((n, l) => n + Number(l.amount), 0)
-  return estimate(sum, losses[0].currency, losses[0].exponent)
-}
-
 function Fact({ name, href, bad, children }: { name: string; href: string; bad?: boolean; children: string }) {
   return (
     <div>
@@ -147,8 +130,18 @@ function Fact({ name, href, bad, children }: { name: string; href: string; bad?:
   )
 }
 
-/** `list` is null if the incidents couldn't be loaded. */
-export function Verdict({ day, list, totals }: { day: Day; list: api.IncidentList | null; totals: Totals }) {
+interface Props {
+  day: Day
+  /** It is null if the incidents couldn't be loaded. */
+  list: api.IncidentList | null
+  /** The incidents that ended on this day. */
+  resolved: api.Incident[]
+  totals: Totals
+}
+
+export function Verdict({ day, list, resolved, totals }: Props) {
+  const earlier = resolved.filter(i => !i.decision)
+  const cost = totalLoss(earlier)
   const { metric, title } = sales()
   const range = soFar(day)
   const { [metric]: money, orders } = totals
@@ -166,7 +159,7 @@ export function Verdict({ day, list, totals }: { day: Day; list: api.IncidentLis
           headline: `${title} was ${total} on ${date}`,
           text: <OnlyHistory day={day} />,
         }
-      : judge(list, day)
+      : judge(list, day, earlier)
   const incidents = list?.incidents ?? []
   const lost = totalLoss(incidents)
   const since = Math.min(...incidents.map(i => Date.parse(i.since)))
@@ -181,6 +174,14 @@ export function Verdict({ day, list, totals }: { day: Day; list: api.IncidentLis
         </span>
         <h1 id="verdict">{words.headline}</h1>
         <p>{words.text}</p>
+        {earlier.length > 0 && incidents.length === 0 && (
+          <p>
+            <a class="link" href="#earlier">
+              {plural(earlier.length, 'incident')} {day.past ? 'that day' : 'earlier today'}
+            </a>
+            {cost && ` cost about ${cost}`}.
+          </p>
+        )}
         <dl class="today-facts">
           <Fact name={title + when} href={ordersLink({ metric, ...range })}>
             {total}

@@ -20,10 +20,12 @@ export interface Item {
   result?: api.SearchResult
 }
 
-const GROUPS: Record<string, string> = { ip: 'IP addresses', address: 'Addresses' }
-const ICONS: Record<string, string> = { case: 'shield', alert: 'bell' }
+const GROUPS: Record<string, string> = { ip: 'IP addresses', address: 'Addresses', alert: 'Rule matches' }
+const ICONS: Record<string, string> = { case: 'shield', alert: 'rule' }
 
 export const groupOf = (kind: string) => GROUPS[kind] ?? kindWord(kind) + 's'
+
+export const nameOf = (kind: string) => (kind === 'alert' ? 'Rule match' : kindWord(kind))
 
 export function statusOf({ kind, status }: Pick<api.SearchResult, 'kind' | 'status'>) {
   const words: Record<string, string[]> = kind === 'order' ? ORDER_STATUS : STATUS
@@ -41,7 +43,7 @@ const join = (...parts: unknown[]) => parts.filter(Boolean).join(', ')
 
 function detailOf(r: api.SearchResult) {
   if (r.kind !== 'order')
-    return r.title ?? join(r.orders && plural(r.orders, 'order'), r.alerts && plural(r.alerts, 'alert'))
+    return r.title ?? join(r.orders && plural(r.orders, 'order'), r.alerts && plural(r.alerts, 'match', 'matches'))
   return [r.total && exact(r.total), r.entity && `by ${entityOf(r.entity).id}`].filter(Boolean).join(' ')
 }
 
@@ -66,7 +68,7 @@ const action = (icon: string, name: string, href: string, words = ''): Item => (
 /** Returns the actions that pages offer, as far as the user's role allows them. */
 export const pageActions = () => [
   ...(hasRole('analyst') ? [action('plus', 'New rule', '/rules/new', 'create add')] : []),
-  ...(hasRole('analyst') ? [action('bell', 'New monitor', '/monitors/new', 'create add alert me')] : []),
+  ...(hasRole('analyst') ? [action('bell', 'New monitor', '/monitors/new', 'create add alerting')] : []),
   ...(hasRole('admin') ? [action('metric', 'New metric', '/metric-definitions/new', 'create add')] : []),
   action('list', 'Open the block list', '/lists?list=block', 'blocked unblock'),
 ]
@@ -89,7 +91,8 @@ export function actionsFor(text: string, best?: api.SearchResult) {
 export function matching(commands: Item[], text: string) {
   const wanted = text.toLowerCase().split(/\s+/)
   const has = (words: string) => wanted.every(start => ` ${words}`.toLowerCase().includes(' ' + start))
-  const named = commands.filter(c => has(c.name))
+  const isWhole = (c: Item) => Number(c.name.toLowerCase() === text.toLowerCase())
+  const named = commands.filter(c => has(c.name)).sort((a, b) => isWhole(b) - isWhole(a))
   return [...named, ...commands.filter(c => !named.includes(c) && has(`${c.name} ${c.words ?? ''}`))]
 }
 
@@ -100,7 +103,7 @@ let opened: api.SearchResult[] | undefined
 const recentResults = (): api.SearchResult[] => (opened ??= draftOf('find') ?? [])
 
 /** Returns the results that the user opened last, without figures, which may be outdated. */
-export const recent = () => recentResults().map(r => ({ ...itemOf(r), group: 'Recent', aside: kindWord(r.kind) }))
+export const recent = () => recentResults().map(r => ({ ...itemOf(r), group: 'Recent', aside: nameOf(r.kind) }))
 
 /** Adds a result to the recent ones. Personal ids stay in memory; the others survive a reload of this tab. */
 export function remember({ kind, id, title }: api.SearchResult) {

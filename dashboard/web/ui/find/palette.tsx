@@ -9,8 +9,20 @@ import { sentenceOf } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { entityOf, kindWord, plural } from '../../say.js'
 import { PROMPT, type FindProps } from './props.js'
-import { actionsFor, groupOf, itemOf, matching, pageActions, recent, remember, statusOf, timeOf } from './items.js'
+import {
+  actionsFor,
+  groupOf,
+  itemOf,
+  matching,
+  nameOf,
+  pageActions,
+  recent,
+  remember,
+  statusOf,
+  timeOf,
+} from './items.js'
 import type { Item } from './items.js'
+import { useMore } from './more.js'
 
 const TYPING_MS = 120
 const RETRY_MS = 2000
@@ -47,7 +59,7 @@ function useSearch(text: string, kind = '') {
   return { ...reply, pending: !!text && (reply.text !== text || reply.kind !== kind) }
 }
 
-const keyOf = (item: Item) => `${item.group}/${item.name}`
+const keyOf = (item: Item) => `${item.group}/${item.name}/${item.result ? '' : item.detail}`
 
 function grouped(items: Item[]) {
   const groups = new Map<string, Item[]>()
@@ -70,14 +82,16 @@ export function Palette({ commands, early, close }: Props) {
   const text = typed.trim()
   const all = useSearch(text)
   const narrowed = useSearch(kind && text, kind)
-  const { answer, error, pending } = kind ? narrowed : all
+  const { answer, error, pending: searching } = kind ? narrowed : all
+  const more = useMore(kind ? '' : text)
+  const pending = searching || more.pending
 
   const results = text ? (answer?.groups.flatMap(g => g.results) ?? []) : []
   const offered = [...commands(), ...pageActions()]
   // Commands need no request. They come first, so that results that arrive later don't move them.
-  const local = !text ? [...recent(), ...offered] : kind ? [] : matching(offered, text)
-  const follow = text && !kind && !pending ? actionsFor(text, results[0]) : []
-  const groups = grouped([...local, ...results.map(itemOf), ...follow])
+  const local = !text ? [...recent(), ...offered] : kind ? [] : matching([...offered, ...more.named], text)
+  const follow = text && !kind && !searching ? actionsFor(text, results[0]) : []
+  const groups = grouped([...local, ...results.map(itemOf), ...more.stored, ...follow])
   const items = groups.flatMap(([, list]) => list)
   const current = items.find(item => keyOf(item) === chosen) ?? items[0]
   const idOf = (item: Item) => `find-${items.indexOf(item)}`
@@ -94,7 +108,8 @@ export function Palette({ commands, early, close }: Props) {
 
   // Enter waits for the answer to what is in the field, so that it never opens a result of an earlier text.
   useLayoutEffect(() => {
-    if (!entered || (pending && !chosen && !local.includes(current))) return
+    const isSettled = chosen || local.includes(current) || !(current?.result ? searching : pending)
+    if (!entered || !isSettled) return
     setEntered(false)
     if (current && (chosen || !follow.includes(current))) open(current)
   })
@@ -162,7 +177,15 @@ export function Palette({ commands, early, close }: Props) {
       <div class="find-body">
         <div class="find-main">
           <div role="status">
-            {text && !pending && <Outcome answer={answer} error={error} commands={local.length} narrowed={!!kind} />}
+            {text && !pending && (
+              <Outcome
+                answer={answer}
+                error={error}
+                commands={local.length + more.stored.length}
+                narrowed={!!kind}
+                failed={more.failed}
+              />
+            )}
           </div>
           <div id="find-list" role="listbox" aria-label="Results" aria-busy={pending} hidden={!items.length}>
             {groups.map(([group, list]) => (
@@ -200,7 +223,7 @@ export function Palette({ commands, early, close }: Props) {
           <span class="kbd">↵</span> open
         </span>
         <span class="sp hide-s" />
-        <span>Type the start of an id, or a whole email address</span>
+        <span>Type a name, an amount, the start of an id, or an email address</span>
       </div>
     </>
   )
@@ -218,13 +241,14 @@ function Name({ name, start }: { name: string; start: string }) {
 }
 
 /** Says how the search went: to screen readers always, and to everybody if something is missing. */
-function Outcome(props: Pick<Reply, 'answer' | 'error'> & { commands: number; narrowed: boolean }) {
-  const { answer, error, commands, narrowed } = props
+function Outcome(props: Pick<Reply, 'answer' | 'error'> & { commands: number; narrowed: boolean; failed: boolean }) {
+  const { answer, error, commands, narrowed, failed } = props
   if (!answer) return <p class="find-note bad">Couldn’t search. {sentenceOf(error)}</p>
   const found = answer.groups.reduce((n, g) => n + g.results.length, commands)
   const notes = [
     found === 0 && (answer.partial ? 'Nothing found yet.' : 'Nothing found.'),
     answer.partial && 'weir is still catching up, so results may be missing.',
+    failed && 'Couldn’t search products, coupons and amounts.',
     found === 0 && answer.whole_ids_only && 'Your role finds customers, cards and devices by their whole id only.',
     narrowed && answer.groups[0]?.more && `These are the first ${found}. Type more of the id to see others.`,
   ].filter(Boolean)
@@ -240,13 +264,13 @@ function Preview({ of: r, onCase }: { of?: api.SearchResult; onCase: (id: string
     ['Total', r.total && exact(r.total)],
     [about && kindWord(about.kind), about?.id],
     ['Orders', r.orders != null && number(r.orders)],
-    ['Alerts', r.alerts != null && number(r.alerts)],
+    ['Rule matches', r.alerts != null && number(r.alerts)],
     [r.kind === 'order' ? 'Created' : r.title ? 'Started' : 'Last order', timeOf(r)],
   ].filter(([, value]) => value)
   const inCase = r.case
   return (
     <section class="find-preview" aria-label="Preview">
-      <span class="sm muted">{kindWord(r.kind)}</span>
+      <span class="sm muted">{nameOf(r.kind)}</span>
       <h2>{r.title ?? r.id}</h2>
       {r.severity && <Severity of={r.severity} bare={false} />}
       <dl>

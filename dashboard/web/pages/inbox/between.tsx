@@ -4,11 +4,10 @@ import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { written } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { shop } from '../../shop.js'
-import { converts, currency, filters, forOrders } from '../../store.js'
+import { catalogue } from '../../store.js'
 import { Count } from '../../time.js'
 
 const WAITS = [
@@ -22,14 +21,14 @@ const WAITS = [
   },
   {
     name: 'owing',
-    word: 'Dispatched, not paid',
+    word: 'Shipped, not paid',
     icon: 'warn',
     where: 'dispatched:true,paid:false',
     needs: ['payments', 'shipments'],
   },
   {
     name: 'underway',
-    word: 'Dispatched, not delivered',
+    word: 'Shipped, not delivered',
     icon: 'truck',
     where: 'dispatched:true,delivered:false',
     needs: ['deliveries'],
@@ -41,16 +40,12 @@ const RECEIVED =
   query({ value: ['dispatches=count(if dispatched:true)', 'deliveries=count(if delivered:true)'] })
 const REFRESH_MS = 120_000
 
-/** Ignores the page's range, because the orders that have waited longest matter most. */
+/** Counts orders of any date. That includes imported ones, which no rule sees. */
 export function Between() {
-  const { last_order, partial, tables } = facts.value ?? {}
-  const fields = tables?.find(t => t.name === 'orders')?.fields ?? []
-  const where = (filters.value as [string, string][])
-    .map(forOrders)
-    .filter(([label]) => fields.some(one => one.name === label))
-    .map(c => written([c]))
+  const { last_order, partial } = facts.value ?? {}
+  const { rates: converts, base_currency: base } = shop.value
   const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])
-  const path = '/v1/facts/orders?' + query({ value, where, convert: converts.value })
+  const path = '/v1/facts/orders?' + query({ value, convert: converts })
   const answer = useAsk(last_order ? path : null, { every: REFRESH_MS, version: partial })
   const received = useAsk(last_order ? RECEIVED : null, { version: partial })
   const { dispatches, deliveries } = received.data?.rows[0]?.values ?? {}
@@ -60,8 +55,9 @@ export function Between() {
     deliveries,
   }
   const { rows = [], warnings = [] }: Partial<api.FactRows> = answer.data ?? {}
-  const [code, exponent] = [currency.value, f.exponentOf(currency.value)]
-  const own = rows.find(row => converts.value || row.currency === code)?.values
+  const code = base || catalogue.value.overview.currency
+  const exponent = f.exponentOf(code)
+  const own = rows.find(row => converts || row.currency === code)?.values
   const list = WAITS.map(w => {
     const n = rows.reduce((sum, row) => sum + Number(row.values[w.name]), 0)
     const amount = own ? own[w.name + '_value'] : 0
@@ -73,7 +69,7 @@ export function Between() {
     head: [
       'Status',
       { word: 'Orders', r: true },
-      { word: `Value (${code}${converts.value ? '' : ' orders only'})`, r: true },
+      { word: `Value (${code}${converts ? '' : ' orders only'})`, r: true },
     ],
     rows: list.filter(w => !w.missing).map(w => [w.word, w.n, w.amount && f.major(w.amount, exponent)]),
   })
@@ -81,7 +77,8 @@ export function Between() {
     <Panel
       id="p-between"
       title="Between stages"
-      what="orders of any date"
+      what="all orders of any date, late or not"
+      span={12}
       footer={warnings.join(' ')}
       of={[{ ready: !!answer.data }]}
       table={table}
@@ -92,7 +89,7 @@ export function Between() {
             {list.map(w => (
               <li key={w.name}>
                 <Icon name={w.icon} />
-                <span class="ell">{w.word}</span>
+                <span>{w.word}</span>
                 {w.missing ? (
                   <span class="sm muted">no {w.missing} received</span>
                 ) : (
@@ -100,10 +97,7 @@ export function Between() {
                     <b class="b">
                       <Count
                         n={w.n}
-                        href={
-                          '/orders?' +
-                          query({ source: 'facts', table: 'orders', where: [...where, ...w.where.split(',')] })
-                        }
+                        href={'/orders?' + query({ source: 'facts', table: 'orders', where: w.where.split(',') })}
                       />
                     </b>
                     <span class="sm muted">

@@ -1,0 +1,145 @@
+// What the search dialog finds besides ids and pages: figures, rules, products, coupons and amounts.
+import { useEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
+import { ask, query, useAsk } from '../../api.js'
+import { written } from '../../model.js'
+import { facts, withRange } from '../../range.js'
+import { to } from '../../router.js'
+import { RULE_STATE, plural, sentence } from '../../say.js'
+import { catalogue } from '../../store.js'
+import { hasCases } from '../inbox.js'
+import { titleOf } from '../metric/view.js'
+import { type Item, matching } from './items.js'
+
+const EACH = 5
+/** Longer than for ids, because each of these searches scans the stored orders. */
+const TYPING_MS = 300
+
+/** What else people call the figures whose names contain a word. */
+const SYNONYMS = {
+  dispute: 'chargebacks',
+  revenue: 'sales turnover',
+  aov: 'basket',
+  payments_failed: 'declines',
+  shipments: 'shipped',
+}
+
+function figures(): Item[] {
+  const all: { name: string; description: string }[] = [
+    ...(catalogue.value?.metrics ?? []),
+    ...(facts.value?.figures ?? []),
+  ]
+  return [...new Map(all.map(one => [one.name, one])).values()].map(({ name, description }) => ({
+    group: 'Figures',
+    icon: 'metric',
+    name: titleOf(name),
+    detail: description,
+    words: [
+      name,
+      description,
+      ...Object.entries(SYNONYMS).map(([word, more]) => (name.includes(word) ? more : '')),
+    ].join(' '),
+    href: withRange(to('explore', name)),
+  }))
+}
+
+const ruleItem = (r: api.Rule): Item => ({
+  group: 'Rules',
+  icon: 'rule',
+  name: r.title || sentence(r.id),
+  aside: RULE_STATE[r.state][1],
+  words: `${r.id} ${sentence(r.id)} ${sentence(r.typology)}`,
+  href: to('rules', r.id),
+})
+
+/** Returns the amount in a text such as "€1,284.60" or "49,90 EUR", with a decimal point. Otherwise returns ''. */
+export function amountIn(text: string) {
+  const [, whole, cents] =
+    /^(?:[A-Z]{0,2}\p{Sc} ?|[A-Z]{3} )?(\d+|\d{1,3}(?:[.,]\d{3})+)(?:[.,](\d\d?))?(?: ?\p{Sc}| [A-Z]{3})?$/iu.exec(
+      text,
+    ) ?? []
+  return whole ? whole.replace(/\D/g, '') + (cents ? '.' + cents : '') : ''
+}
+
+const ordersWith = (label: string, value: string) =>
+  '/orders?' + query({ source: 'facts', table: 'orders', where: written([[label, value]]) })
+
+/** Looks for the text among the amounts, products and coupons of the stored orders. */
+async function scan(text: string, signal: AbortSignal): Promise<Item[]> {
+  const rows = async (table: string, label: string, value: string, more = {}): Promise<api.FactRow[]> =>
+    (await ask(`/v1/facts/${table}?` + query({ where: written([[label, value]]), ...more }), { signal })).body.rows
+  const best = (by: string, value: string) => ({ by, value: 'n=' + value, sort: '-n', limit: EACH })
+  const products = (label: string) => rows('items', label, text, best('product_id,product', 'sum(quantity)'))
+  const amount = amountIn(text)
+  const [totals, named, numbered, coupons] = await Promise.all([
+    amount ? rows('orders', 'total', amount) : [],
+    products('product~'),
+    products('product_id~'),
+    rows('orders', 'coupon~', text, best('coupon', 'count')),
+  ])
+  const orders = totals.reduce((n, row) => n + Number(row.values.count), 0)
+  const byId = new Map([...named, ...numbered].map(row => [row.labels.product_id + row.labels.product, row]))
+  return [
+    ...(orders
+      ? [
+          {
+            group: 'Amounts',
+            icon: 'card',
+            name: `Orders with a total of ${amount}`,
+            aside: plural(orders, 'order'),
+            href: ordersWith('total', amount),
+          },
+        ]
+      : []),
+    ...[...byId.values()].slice(0, EACH).map(({ labels: { product_id: id, product }, values }) => ({
+      group: 'Products',
+      icon: 'box',
+      name: product,
+      detail: id === product || id === '(none)' ? '' : id,
+      aside: plural(Number(values.n), 'unit'),
+      href:
+        '/explore/product_sales?' +
+        query({
+          range: 'all',
+          where: written([id === '(none)' ? ['product', product] : ['product_id', id]]),
+          by: 'region',
+        }),
+    })),
+    ...coupons.map(({ labels: { coupon }, values }) => ({
+      group: 'Coupons',
+      icon: 'flag',
+      name: coupon,
+      aside: plural(Number(values.n), 'order'),
+      href: ordersWith('coupon', coupon),
+    })),
+  ]
+}
+
+/** Returns what a text finds. `named` needs no request once the dialog is open, and `stored` comes later. */
+export function useMore(text: string) {
+  const rules = useAsk(hasCases.value ? '/v1/rules' : null)
+  // An email or IP address must not end up in a URL.
+  const scanned = text.length > 1 && !/@|:|^\d+\.\d+\.\d+\./.test(text) && facts.value?.last_order ? text : ''
+  const [reply, setReply] = useState({ text: '', items: [] as Item[], failed: false })
+  useEffect(() => {
+    if (!scanned) return
+    const stop = new AbortController()
+    const timer = setTimeout(async () => {
+      const items = await scan(scanned, stop.signal).catch(() => null)
+      if (!stop.signal.aborted) setReply({ text: scanned, items: items ?? [], failed: !items })
+    }, TYPING_MS)
+    return () => {
+      clearTimeout(timer)
+      stop.abort()
+    }
+  }, [scanned])
+  const isCurrent = reply.text === scanned
+  // A number is an order's id or an amount, even if it occurs in the description of a figure or a rule.
+  const lists: Item[][] = /\p{L}{2}/u.test(text) ? [figures(), rules.data?.rules.map(ruleItem) ?? []] : []
+  return {
+    named: lists.flatMap(list => matching(list, text).slice(0, EACH)),
+    stored: isCurrent ? reply.items : [],
+    failed: isCurrent && reply.failed,
+    pending: !!text && ((!!scanned && !isCurrent) || (hasCases.value && !rules.data && !rules.error)),
+  }
+}

@@ -1,0 +1,114 @@
+// Everything that needs a person. The shell loads it once, so that the badge, the Inbox and Home agree.
+import { computed, signal } from '@preact/signals'
+import { useLayoutEffect } from 'preact/hooks'
+import type * as api from 'weir/api'
+import { useAsk } from '../api.js'
+import { h } from '../html.js'
+import { Icon } from '../icons.js'
+import { route } from '../router.js'
+import { plural } from '../say.js'
+import { hasRole } from '../session.js'
+import { catalogue, fresh, openCases } from '../store.js'
+
+type Loaded<T> = Omit<ReturnType<typeof useAsk>, 'data'> & { data: T | null }
+
+const NOT_YET = { data: null, etag: '', error: null, stale: false, reload() {} }
+
+export const openIncidents = signal<Loaded<api.IncidentList>>(NOT_YET)
+export const stuck = signal<Loaded<api.FindingList>>(NOT_YET)
+export const advice = signal<Loaded<api.AdviceList>>(NOT_YET)
+const deadLetters = signal(0)
+
+/** Whether the server has cases. Without fraud detection, requests about them would only fail. */
+export const hasCases = computed(() => !!openCases.value)
+/** Advice needs a pass over all orders, which would slow down a backlog and be outdated after it. */
+const mayAdvise = computed(() => hasCases.value && (fresh.value as { loading?: number }).loading == null)
+
+export type Suggestion = Omit<api.AdviceItem, 'kind'> & { kind: api.AdviceItem['kind'] | 'dead' }
+
+const HIDDEN = 'weir-hidden-suggestions'
+
+function readHidden(): string[] {
+  try {
+    return [...JSON.parse(localStorage.getItem(HIDDEN) ?? '[]')]
+  } catch {
+    return []
+  }
+}
+
+/** The ids of the suggestions that the user has hidden in this browser. */
+export const hidden = signal(readHidden())
+
+export function setHidden(ids: string[]) {
+  hidden.value = ids
+  try {
+    localStorage.setItem(HIDDEN, JSON.stringify(ids))
+  } catch {
+    // private windows keep nothing
+  }
+}
+
+/** All suggestions, including hidden ones. */
+export const suggestions = computed((): Suggestion[] => {
+  const n = deadLetters.value
+  const title = `${plural(n, 'event')} couldn’t be processed`
+  const dead: Suggestion = { id: 'dead:' + n, kind: 'dead', title, text: 'No figure or rule counts them.' }
+  return [...(n ? [dead] : []), ...(advice.value.data?.advice ?? [])]
+})
+
+/** The number of things to do. All orders that one rule found stuck count as one. */
+export const toDo = computed(
+  () =>
+    (openIncidents.value.data?.incidents.length ?? 0) +
+    (openCases.value?.total ?? 0) +
+    (stuck.value.data?.findings.length ?? 0) +
+    suggestions.value.filter(s => !hidden.value.includes(s.id)).length,
+)
+
+function usePolled<T>(into: { value: Loaded<T> }, path: string | null, every: number, version?: unknown) {
+  const asked = useAsk(path, { every, version })
+  useLayoutEffect(() => void (into.value = { ...asked }), [asked.data, asked.error])
+}
+
+/** Keeps the signals above current. It draws nothing. */
+export function InboxLoader({ status }: { status: api.Status | null }) {
+  const [page] = route.value.path
+  usePolled(openIncidents, catalogue.value && '/v1/incidents?status=open', 5000)
+  usePolled(stuck, hasCases.value ? '/v1/findings' : null, 10_000)
+  const list = advice.value.data
+  const pace = list?.partial ? 5000 : 60_000
+  usePolled(
+    advice,
+    mayAdvise.value ? '/v1/advice' : null,
+    pace,
+    `${pace} ${page === 'inbox'} ${status?.rules?.revision}`,
+  )
+  useLayoutEffect(() => {
+    // A hidden suggestion shows again if its cause ends and then returns.
+    const holds = (id: string) => id.startsWith('dead:') || list?.advice.some(a => a.id === id)
+    if (list && !list.partial && !hidden.value.every(holds)) setHidden(hidden.value.filter(holds))
+  }, [list])
+
+  // Listing dead letters is audited, so they are only counted when their total changes, and where they are replayed.
+  const total = (hasRole('analyst') && status?.dead_letters) || 0
+  const isWatched = page === 'operations'
+  const { data } = useAsk(total ? '/v1/dead-letters?replayed=exclude&limit=1' : null, {
+    every: isWatched ? 5000 : 0,
+    version: `${total} ${isWatched}`,
+  })
+  useLayoutEffect(() => void (deadLetters.value = data?.total ?? 0), [data])
+  return null
+}
+
+/** Counts the things to do. It turns red while an incident is open, so that an outage shows on every page. */
+export function InboxBadge() {
+  const incidents = openIncidents.value.data?.incidents ?? []
+  if (!toDo.value) return null
+  return (
+    <span class={incidents.length ? 'n urgent' : 'n'} title={incidents[0]?.title}>
+      {incidents.length > 0 && <Icon name="warn" size="12" />}
+      {toDo.value > 99 ? '99+' : toDo.value}
+      <span class="sr"> to do{incidents.length > 0 && `, with ${plural(incidents.length, 'open incident')}`}</span>
+    </span>
+  )
+}

@@ -1,0 +1,159 @@
+// The rows that the Inbox and Home are made of: an incident, a case, or anything else with a title and a figure.
+import type { ComponentChildren } from 'preact'
+import type * as api from 'weir/api'
+import { query, useAsk } from '../api.js'
+import * as f from '../format.js'
+import { Fragment, h } from '../html.js'
+import { Icon, Severity } from '../icons.js'
+import { Asked, State } from '../parts.js'
+import { to } from '../router.js'
+import { changeWord, entityOf, kindWord, plural, short } from '../say.js'
+import { present } from '../store.js'
+import { caseMoney, stoppableText } from './cases/money.js'
+
+export function Heading(props: { id?: string; title: string; note?: ComponentChildren; children?: ComponentChildren }) {
+  return (
+    <div class="items-heading" id={props.id}>
+      <h2>{props.title}</h2>
+      <p>{props.note}</p>
+      <span class="sp" />
+      {props.children}
+    </div>
+  )
+}
+
+interface ItemProps {
+  /** Without a severity, the row has an icon. */
+  severity?: string | false
+  icon?: string
+  title: string
+  href: string
+  text: ComponentChildren
+  figure?: ComponentChildren
+  note?: ComponentChildren
+  /** Buttons. */
+  children?: ComponentChildren
+}
+
+export const Item = ({ severity, icon = 'check', title, href, text, figure, note, children }: ItemProps) => (
+  <li class="item">
+    <span title={severity || undefined}>
+      {severity ? <Severity of={severity} bare /> : <Icon name={icon} />}
+      {severity && <span class="sr">{severity}</span>}
+    </span>
+    <div class="item-what">
+      <a class="plain b" href={href}>
+        {title}
+      </a>
+      <p class="sm muted">{text}</p>
+    </div>
+    {(figure || note) && (
+      <div class="item-figure">
+        <b>{figure}</b>
+        <span class="sm muted">{note}</span>
+      </div>
+    )}
+    {children && <div class="item-actions">{children}</div>}
+  </li>
+)
+
+/** Formats an estimate with three significant digits and without cents, so that it doesn't look exact. */
+export function estimate(minor: number, currency: string, exponent: number) {
+  const major = Number(f.major(minor, exponent).toPrecision(3))
+  return f.moneyOf(major.toFixed(Math.abs(major) >= 10 ? 0 : exponent), currency)
+}
+
+/** Writes the sum of the incidents' losses. Returns '' if there are none, or if they are in several currencies. */
+export function totalLoss(incidents: api.Incident[]) {
+  const losses = incidents.flatMap(i => (i.decision ? [] : (i.lost ?? [])))
+  if (new Set(losses.map(l => l.currency)).size !== 1) return ''
+  const sum = losses.reduce((n, l) => n + Number(l.amount), 0)
+  return estimate(sum, losses[0].currency, losses[0].exponent)
+}
+
+export const incidentLink = (i: api.Incident) => '/?' + query({ incident: i.id })
+
+export function IncidentItem({ of: i }: { of: api.Incident }) {
+  const since = Date.parse(i.since)
+  const lost = totalLoss([i])
+  const state = i.decision
+    ? `Not a problem, says ${i.decision.author}`
+    : i.ended_at
+      ? 'Resolved after ' + f.durationText((Date.parse(i.ended_at) - since) / 1000)
+      : 'Open'
+  const isOpen = i.status === 'open'
+  return (
+    <Item
+      severity={isOpen && i.severity}
+      title={i.title}
+      href={incidentLink(i)}
+      text={isOpen ? i.summary : `${f.day(since, true)} · ${state} · ${i.summary}`}
+      figure={
+        lost && (
+          <>
+            {i.lost!.about && <small>about </small>}
+            <span class={isOpen ? 'bad' : undefined}>{lost}</span>
+          </>
+        )
+      }
+      note={lost && (isOpen ? 'lost so far' : 'lost')}
+    />
+  )
+}
+
+export function CaseItem({ of: c }: { of: api.CaseSummary }) {
+  const { kind, id } = entityOf(c.entity)
+  const decided = !c.reopened && c.verdict
+  return (
+    <Item
+      severity={!decided && c.severity}
+      icon="shield"
+      title={c.sentence}
+      href={to('cases', c.id)}
+      text={
+        decided
+          ? `${changeWord(decided.what)} by ${decided.author} at ${f.clock(Date.parse(decided.time))}`
+          : [
+              `${c.reopened ? 'Reopened' : 'Opened'} ${f.ago(c.reopened ? c.newest_alert : c.started, present())} ago`,
+              c.counts.members > 1 ? plural(c.counts.members, 'customer') : `${kindWord(kind)} ${short(id, 18)}`,
+              c.assignee && 'assigned to ' + c.assignee,
+            ]
+              .filter(Boolean)
+              .join(' · ')
+      }
+      figure={c.at_risk.orders > 0 && caseMoney(c.at_risk)}
+      note={stoppableText(c)}
+    />
+  )
+}
+
+const MAX_INCIDENTS = 200
+
+/** Lists open and past incidents with their cost: all of them, or those of one monitor. */
+export function IncidentHistory({ monitor }: { monitor?: string }) {
+  const asked = useAsk('/v1/incidents?' + query({ status: 'all', monitor, limit: MAX_INCIDENTS }), { every: 5000 })
+  const all: api.Incident[] = asked.data?.incidents ?? []
+  const lost = totalLoss(all)
+  const period = all.length === MAX_INCIDENTS ? `The latest ${MAX_INCIDENTS}` : 'The past 90 days'
+  return (
+    <section aria-label="Incidents">
+      <Heading
+        title={period}
+        note={all.length > 0 && plural(all.length, 'incident') + (lost && `, about ${lost} lost`)}
+      />
+      <div class={all.length ? 'panel' : 'panel pad'}>
+        <Asked of={asked}>
+          {all.length === 0 ? (
+            <State icon="check" title="No incidents" />
+          ) : (
+            <ul>
+              {all.map(i => (
+                <IncidentItem key={i.id} of={i} />
+              ))}
+            </ul>
+          )}
+        </Asked>
+      </div>
+    </section>
+  )
+}
