@@ -182,7 +182,7 @@ func TestBrowserListsARulesMatches(t *testing.T) {
 func TestBrowserWithoutFraud(t *testing.T) {
 	s := serve(t, openDesk().db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/inbox", 1280, 860)
-	p.until("an inbox that asks only for incidents", texts(".state b"), "Nothing needs you")
+	p.until("an inbox that asks only for incidents", texts(".state b"), "Nothing so far")
 	p.noErrors()
 	p.visit(s.url + "/fraud")
 	p.until("what is missing", texts(".cases-scroll .state b"), "Cases aren’t available yet")

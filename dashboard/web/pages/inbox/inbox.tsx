@@ -55,7 +55,11 @@ export function Inbox() {
 
 const Clear = () => (
   <section class="panel pad inbox-clear">
-    <State icon="check" title={openCases.value?.meta.partial ? 'Nothing so far' : 'Nothing needs you'} height={240}>
+    <State
+      icon="check"
+      title={openCases.value?.meta.partial === false ? 'Nothing needs you' : 'Nothing so far'}
+      height={240}
+    >
       Incidents, cases, stuck orders and weir’s suggestions appear here.
     </State>
   </section>

@@ -213,7 +213,7 @@ export function Palette({ commands, early, close }: Props) {
             ))}
           </div>
         </div>
-        {text && <Preview of={current?.result} onCase={id => open({ href: to('cases', id) })} />}
+        {results.length > 0 && <Preview of={current?.result} onCase={id => open({ href: to('cases', id) })} />}
       </div>
       <div class="find-foot">
         <span class="hide-s">
