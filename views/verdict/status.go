@@ -188,7 +188,7 @@ func (s *standing) changeFor(some []dated) *table.StatusChange {
 	action, _, weighed := s.judge.weigh(s.order, reasons)
 	var answered assessment.Action
 	isUnpaid := s.passedMs() == 0
-	if a := s.answer; isUnpaid && a != nil && a.Fallback == "" && a.At.UnixMilli() > int64(outcome.ReleasedAt(s.row)) {
+	if a := s.answer; isUnpaid && a != nil && isFounded(a) && a.At.UnixMilli() > int64(outcome.ReleasedAt(s.row)) {
 		answered = a.Action
 	}
 	isDecline := func(e *table.Entry) bool { return e.EventType() == event.PaymentFailed }
@@ -214,6 +214,13 @@ func (s *standing) changeFor(some []dated) *table.StatusChange {
 		}
 	}
 	return c
+}
+
+// isFounded reports whether a rule or list chose an answer's action. One may do so even if weir couldn't check the
+// rest in time; otherwise a fallback's action says nothing about the order.
+func isFounded(a *assessment.Record) bool {
+	asksForIt := func(r assessment.Reason) bool { return r.Action == a.Action }
+	return a.Fallback == "" || slices.ContainsFunc(a.Reasons, asksForIt)
 }
 
 func (s *standing) refusal(status outcome.Status) *table.StatusChange {

@@ -133,6 +133,14 @@ var statusStories = map[string]string{
 		12:01 is blocked
 		13:00 answer none
 		13:01 is blocked`,
+	"a rule's block counts although other checks timed out": ordered + `
+		12:00:01 answer block
+		12:00:02 is blocked
+		12:00:03 fallback block block
+		12:01 is blocked`,
+	"a fallback alone refuses nothing": ordered + `
+		12:00:01 fallback block review
+		12:01 is approved`,
 	"a challenge ends with the payment": ordered + `
 		12:00:01 answer challenge
 		12:00:02 is challenged
@@ -208,6 +216,10 @@ func (s *statusShop) step(line string) {
 			s.answers = []assessment.Record{{Assessment: assessment.Assessment{At: s.now,
 				Action: assessment.Action(words[2]), Reasons: []assessment.Reason{{Rule: "large", Score: 75}}}}}
 		}
+	case "fallback": // the answer's action, and that of its only reason
+		s.answers = []assessment.Record{{Assessment: assessment.Assessment{At: s.now, Fallback: "timeout",
+			Action:  assessment.Action(words[2]),
+			Reasons: []assessment.Reason{{Rule: "large", Action: assessment.Action(words[3])}}}}}
 	case "gets":
 		if _, v, _ := s.look(); string(v.Action) != words[2] {
 			s.t.Errorf("%s: got %s", line, describe(v))
