@@ -46,7 +46,7 @@ type Maturity struct {
 
 // String explains the maturity, for reports.
 func (m Maturity) String() string {
-	text := "paid orders without a label count as good after " + inDays(m.After)
+	text := "paid orders without a report of fraud count as good after " + inDays(m.After)
 	switch m.Basis {
 	case Estimated:
 		return fmt.Sprintf("%s (%d%% of %d fraud reports arrived in that time)", text, percentArrived, m.Reports)

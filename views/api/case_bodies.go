@@ -113,9 +113,9 @@ func caseLinks(all []cases.Link) CaseLinks {
 	})}
 }
 
-func blockedLinks(c *cases.Case) CaseLinks {
-	return CaseLinks{Total: len(c.Block),
-		Items: mapped(firstOf(c.Block, maxCaseLinks), func(entity *string) CaseLink { return CaseLink{Entity: *entity} })}
+func blockedLinks(entities []string) CaseLinks {
+	link := func(entity *string) CaseLink { return CaseLink{Entity: *entity} }
+	return CaseLinks{Total: len(entities), Items: mapped(firstOf(entities, maxCaseLinks), link)}
 }
 
 func caseMembers(c *cases.Case, p Paging) (CaseMembers, error) {

@@ -10,7 +10,7 @@ type CaseAction struct {
 
 // CaseBlock says what to block, and for how long.
 type CaseBlock struct {
-	Kinds []string `json:"kinds,omitempty" enum:"card,device,customer" maxItems:"3" doc:"default: card and device"`
+	Kinds []string `json:"kinds,omitempty" enum:"card,device,customer,address,ip" maxItems:"5" doc:"default: card, device"`
 	For   string   `json:"for,omitempty" maxLength:"32" doc:"a duration such as 90d, or forever; default: 30d"`
 }
 

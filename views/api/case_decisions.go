@@ -266,8 +266,8 @@ func (s *server) selectCases(ctx context.Context, b *CasesDecision) (selected []
 			return nil, err
 		}
 		if t.Revision != "" && t.Revision != c.Revision {
-			return nil, huma.Error412PreconditionFailed(fmt.Sprintf("case %s has new alerts, or somebody else has "+
-				"decided it; nothing was changed. Review it again", t.ID))
+			return nil, huma.Error412PreconditionFailed(fmt.Sprintf("case %s has new evidence, or somebody else "+
+				"has decided it; nothing was changed. Review it again", t.ID))
 		}
 		selected = append(selected, c)
 	}

@@ -86,6 +86,9 @@ type CaseDetail struct {
 	Members CaseMembers  `json:"members" doc:"the first page"`
 	Orders  CaseOrders   `json:"orders" doc:"the first page"`
 	Alerts  CaseAlerts   `json:"alerts" doc:"the first page"`
+
+	Optional CaseLinks `json:"optional" doc:"what a block lists only if its kinds include address or ip"`
+
 	Days    []CaseDay    `json:"days" doc:"the latest 90 days with activity, oldest first, in the shop's time zone"`
 	History []CaseChange `json:"history" doc:"up to 200 entries, newest first"`
 	Meta    query.Meta   `json:"meta"`

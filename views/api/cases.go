@@ -112,7 +112,7 @@ func (s *server) findCase(ctx context.Context, id string) (*queue.Entry, queue.S
 	case err != nil:
 		return nil, state, s.problem(err)
 	case e == nil:
-		detail := fmt.Sprintf("there is no case %q; its alerts may have expired or been withdrawn", id)
+		detail := fmt.Sprintf("there is no case %q; its evidence may have expired or been withdrawn", id)
 		return nil, state, s.notFound(detail, id, state.Progress)
 	}
 	return e, state, nil
@@ -191,9 +191,9 @@ func (s *server) getCase(ctx context.Context, in *caseInput) (*caseOutput, error
 	}
 	now, first := s.Now(), Paging{Limit: casePageSize}
 	d := CaseDetail{Case: caseSummary(e), Shipped: caseMoney(&e.Shipped), Against: append([]string{}, e.Against...),
-		Shared: caseLinks(e.Shared), Ignored: caseLinks(e.Ignored), Block: blockedLinks(e.Case),
+		Shared: caseLinks(e.Shared), Ignored: caseLinks(e.Ignored), Block: blockedLinks(e.Block),
 		Spared: caseLinks(e.Spared), Days: caseDays(e.Case, s.Catalogue.Shop.Location()), History: caseHistory(e, now),
-		Reasons: reasons, Meta: state.Meta()}
+		Optional: blockedLinks(e.Optional), Reasons: reasons, Meta: state.Meta()}
 	d.Members, _ = caseMembers(e.Case, first) // only a cursor can be invalid
 	d.Orders, _ = caseOrders(e.Orders, first)
 	d.Alerts, _ = caseAlerts(e.Case, first, now)

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"net/http"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/spelling"
 	"weir/views/query"
 	"weir/views/search"
 	"weir/views/triage"
@@ -83,9 +83,6 @@ func (s *server) closeFindings(ctx context.Context, in *closeFindingsInput) (*ca
 	if err != nil {
 		return nil, err
 	}
-	out.Body.Cases, out.Body.Summary = 0, fmt.Sprintf("Closed %d findings.", out.Body.Alerts)
-	if out.Body.Alerts == 1 {
-		out.Body.Summary = "Closed 1 finding."
-	}
+	out.Body.Cases, out.Body.Summary = 0, "Closed "+spelling.Count(out.Body.Alerts, "match")+"."
 	return out, nil
 }

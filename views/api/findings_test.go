@@ -138,7 +138,7 @@ func TestClosingFindingsSparesNewerAlertsAndOtherRules(t *testing.T) {
 	}
 	var closed api.CasesDecided
 	r := s.post(t, "/v1/findings/late/close", nil, body, &closed)
-	if r.Code != http.StatusAccepted || closed.Summary != "Closed 3 findings." || closed.Decision == "" {
+	if r.Code != http.StatusAccepted || closed.Summary != "Closed 3 matches." || closed.Decision == "" {
 		t.Errorf("got %d %s, want 202 and a decision on 3 findings", r.Code, r.Body)
 	}
 	got := s.findings(t)

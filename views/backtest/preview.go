@@ -35,6 +35,7 @@ type PreviewStep struct {
 	Unknown PreviewOrders `json:"unknown" doc:"all other matched orders"`
 	Missed  PreviewOrders `json:"missed" doc:"fraudulent orders that the rule didn't match in time"`
 	Case    PreviewOrders `json:"case" doc:"matched orders that belong to the case"`
+	Added   PreviewOrders `json:"added" doc:"matched orders that are in no case of the live rules"`
 
 	GoodCustomers int64   `json:"good_customers" doc:"distinct customers of the good orders"`
 	NewFraud      int64   `json:"new_fraud" doc:"matched fraudulent orders that are in no case"`
@@ -135,6 +136,9 @@ func (p *previewer) add(o previewOrder, matched uint8) {
 		}
 		if p.inCase[o.id] {
 			step.Case.add(o)
+		}
+		if p.Decisions[o.id] == 0 {
+			step.Added.add(o)
 		}
 	}
 }

@@ -124,6 +124,7 @@ func TestAPreviewClassifiesEachOrderOnce(t *testing.T) {
 		Good:    PreviewOrders{2, 16_00, 1, []string{"cleared", "kept"}},
 		Unknown: PreviewOrders{2, 72_00, 0, []string{"lost", "open"}},
 		Missed:  PreviewOrders{1, 128_00, 0, []string{"missed"}},
+		Added:   PreviewOrders{3, 12_00, 1, []string{"disputed", "kept", "lost"}},
 		Case:    PreviewOrders{1, 64_00, 0, []string{"open"}}, GoodCustomers: 1, NewFraud: 1, PerDay: 7.0 / 4}}
 	if !reflect.DeepEqual(p.Steps, want) || p.Days != 4 || p.Orders != 8 || p.CaseOrders != 2 {
 		t.Errorf("got %+v\nwant %+v", p, want)

@@ -29,6 +29,8 @@ type Case struct {
 	Block   []string // the cards and devices that a block would list, as kind:id, sorted
 	Spared  []Link   // the cards and devices that a block leaves out, with the reason
 	Against []string // sentences about what speaks against fraud; they have no ids
+	// Optional has the shipping and IP addresses that a block lists only on request, because strangers may share them.
+	Optional []string
 	// Entities lists everything that its alerts are about or its orders involve, as kind:id, sorted.
 	Entities []string
 

@@ -255,31 +255,51 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 		if kind == kindIP && t.Members > 1 {
 			c.Ignored = append(c.Ignored, because(whyIP))
 		}
+		// A fraudster's IP address is worth blocking only if he keeps using it.
+		isReused := t.Members > 1 || slices.ContainsFunc(c.Reasons, func(r Reason) bool {
+			return r.Alert.Typology == typologyCardTesting || r.Alert.Entity == t.Entity
+		})
+		if kind == kindIP && isReused && !table.IsStandIn(idOf(t.Entity)) && j.whySpared(t) == "" {
+			c.Optional = append(c.Optional, t.Entity)
+		}
 		return false
 	}
 	hub := j.crowdOf(t.Entity).hub
 	if why := cmp.Or(hub, refused); why != "" {
 		c.Ignored = append(c.Ignored, because(why))
 	}
-	if (kind == kindCard || kind == kindDevice) && !table.IsStandIn(idOf(t.Entity)) {
-		switch {
-		case hub != "":
-			c.Spared = append(c.Spared, because(hub))
-		case t.victims:
-			c.Spared = append(c.Spared, because(whyVictim))
-		case !t.suspect:
-			c.Spared = append(c.Spared, because(whyCleared))
-		case !t.firm && t.Members < 2:
-			c.Spared = append(c.Spared, because(whyUnproven))
-		case t.bystanders:
-			c.Spared = append(c.Spared, because(whyOneLink))
-		case j.crowdOf(t.Entity).users > 4*max(t.Members, 1):
-			c.Spared = append(c.Spared, because(whyOthers))
+	if !isPerson(t.Entity) && !table.IsStandIn(idOf(t.Entity)) {
+		switch why := j.whySpared(t); {
+		case kind == kindAddress:
+			if why == "" {
+				c.Optional = append(c.Optional, t.Entity)
+			}
+		case why != "":
+			c.Spared = append(c.Spared, because(why))
 		default:
 			c.Block = append(c.Block, t.Entity)
 		}
 	}
 	return hub == "" && t.Members > 1
+}
+
+// whySpared returns why blocking a thing could hurt honest shoppers, or "" if it is safe.
+func (j *Joiner) whySpared(t *thing) string {
+	switch crowd := j.crowdOf(t.Entity); {
+	case crowd.hub != "":
+		return crowd.hub
+	case t.victims:
+		return whyVictim
+	case !t.suspect:
+		return whyCleared
+	case !t.firm && t.Members < 2:
+		return whyUnproven
+	case t.bystanders:
+		return whyOneLink
+	case crowd.users > 4*max(t.Members, 1):
+		return whyOthers
+	}
+	return ""
 }
 
 // markOwnersOrders marks the orders of a stolen account that came from its owner's device, or from another device than

@@ -371,7 +371,23 @@ func TestCaseSaysWhoSharesWhat(t *testing.T) {
 	check(t, "reasons", reasons, []string{"busy_card 1", "odd 5", "busy_address 1"})
 	check(t, "block", c.Block, []string{"card:k1", "card:k2", "device:d-a", "device:d-b", "device:d1"})
 	check(t, "at risk", c.AtRisk, Money{Minor: 5000, Currency: "EUR", Orders: 5})
-	check(t, "against", c.Against, []string{"No payment has been disputed so far.", "No payment was declined."})
+	check(t, "against", c.Against, []string{"No payment was declined."})
+	check(t, "optional", c.Optional, []string{"address:drop"})
+}
+
+func TestOnlyAnOldCaseIsHelpedByHavingNoDispute(t *testing.T) {
+	s := newScript()
+	s.buy("a", odd, "card=k1 device=d1")
+	s.wait(15)
+	s.buy("b", odd, "card=k1 device=d1")
+	check(t, "against", only(t, s.run(t).build(t)).Against,
+		[]string{"No payment has been disputed, although the first is over two weeks old.", "No payment was declined."})
+}
+
+func TestACardTestersIPAddressCanBeBlocked(t *testing.T) {
+	s := newScript()
+	s.crowd("t", 4, "ip=203.0.113.9 address= device=bot decline=do_not_honor")
+	check(t, "optional", only(t, s.run(t).build(t)).Optional, []string{"ip:203.0.113.9"})
 }
 
 func TestMoneyCountsWhatCanStillBeLost(t *testing.T) {

@@ -66,10 +66,12 @@ func against(c *Case, visits []visit, bystanders int) (facts []string) {
 			spelling.Number(n)+" of "+spelling.Number(len(c.Members))+".")
 	}
 	if n := countIf(c.Alerts, func(a *Alert) bool { return a.Status == alert.FalsePositive }); n > 0 && n < len(c.Alerts) {
-		facts = append(facts, "An analyst marked "+counted(n, "earlier alert")+" as not fraud.")
+		facts = append(facts, "An analyst marked "+counted(n, "earlier match")+" as not fraud.")
 	}
-	if paid > 0 && complete && !slices.ContainsFunc(visits, func(v visit) bool { return v.disputed }) {
-		facts = append(facts, "No payment has been disputed so far.")
+	// Disputes take weeks to arrive, so their absence says nothing about a young case.
+	hadTime := slices.ContainsFunc(visits, func(v visit) bool { return v.paid && c.Last-v.Placed >= settleTime })
+	if hadTime && complete && !slices.ContainsFunc(visits, func(v visit) bool { return v.disputed }) {
+		facts = append(facts, "No payment has been disputed, although the first is over two weeks old.")
 	}
 	if paid > 0 && complete && declines(c) == 0 {
 		facts = append(facts, "No payment was declined.")

@@ -98,8 +98,8 @@ func (t *Table) split(p Periods, usesYoung bool) (*Split, error) {
 }
 
 func tooShort(gap time.Duration) string {
-	return fmt.Sprintf("The history is too short: labels take %s to arrive, and that much time must lie between a "+
-		"training period and a test period. "+howToSettle, window.FormatSpan(gap))
+	return fmt.Sprintf("The history is too short: outcomes take %s to arrive, and that much time must lie between "+
+		"a training period and a test period. "+howToSettle, window.FormatSpan(gap))
 }
 
 // Check returns an error unless the times that are set are in order.
@@ -145,7 +145,7 @@ func (t *Table) Summary(s *Split) string {
 }
 
 const howToSettle = "If your chargebacks arrive sooner, shorten outcomes.maturity. If you know which orders were good, " +
-	"label them too, with false in the column fraud."
+	"upload them too, with false in the column fraud."
 
 // assignTraining fills in the training period's rows, and shortens it if its last orders are too young.
 func (t *Table) assignTraining(s *Split) {

@@ -49,7 +49,8 @@ func Run(ctx context.Context, u *Understanding, to Destination, progress func(Pr
 		return nil, fmt.Errorf("%w\nthe import may be incomplete; run it again, nothing will be counted twice", err)
 	}
 	from, until := im.report.days()
-	im.report.Page = "/overview?from=" + from.Format(time.DateOnly) + "&to=" + until.Format(time.DateOnly)
+	const layout = "2006-01-02T15:04Z" // these are days of UTC, and the dashboard reads a bare date in the shop's zone
+	im.report.Page = "/overview?from=" + from.Format(layout) + "&to=" + until.Format(layout)
 	return im.report, nil
 }
 

@@ -148,7 +148,7 @@ func TestTablesAndEventsAreCountedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !r.IsExact() || r.Read != 6 || r.Orders != 4 || r.Counted != 4 || r.Known != known ||
-			!slices.Equal(r.Money, want) || r.Page != "/overview?from=2024-03-13&to=2024-04-02" {
+			!slices.Equal(r.Money, want) || r.Page != "/overview?from=2024-03-13T00:00Z&to=2024-04-02T00:00Z" {
 			t.Errorf("with %d known orders: %+v", known, r)
 		}
 	}

@@ -137,6 +137,9 @@ func (c *contents) view(r *record) Incident {
 		if in.EndedAt == nil {
 			in.EndedAt = &in.Decision.Time
 		}
+		if in.Monitor == "" { // a monitor's title is its author's text
+			in.Title = inThePast(in.Title)
+		}
 	}
 	latestStart := in.Since
 	if in.Monitor != "" { // Since is only the start of the measured period

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -69,6 +68,11 @@ func title(d *normal.Incident) string {
 	return capitalized(what + " are below normal")
 }
 
+// inThePast rewrites a title for an incident that is over. The stored title stays in the present tense, because a
+// dismissal can be undone.
+var inThePast = strings.NewReplacer("No events are arriving", "No events arrived", " are selling ", " sold ",
+	" are failing", " were failing", " have stopped", " stopped", " are below normal", " were below normal").Replace
+
 // summary returns an incident's figures beside the normal ones.
 func summary(d *normal.Incident, at time.Time, zone *time.Location) string {
 	when := period(d.Since, d.Ended, at, zone)
@@ -95,7 +99,7 @@ func summary(d *normal.Incident, at time.Time, zone *time.Location) string {
 func period(since, ended, at time.Time, zone *time.Location) string {
 	from, to, layout := since.In(zone), cmp.Or(ended, at).In(zone), "15:04"
 	if from.Format(time.DateOnly) != to.Format(time.DateOnly) {
-		layout = "2 Jan 15:04"
+		layout = "Jan 2 15:04"
 	}
 	if ended.IsZero() {
 		return "since " + from.Format(layout+" MST")
@@ -103,13 +107,7 @@ func period(since, ended, at time.Time, zone *time.Location) string {
 	return "from " + from.Format(layout) + " to " + to.Format(layout+" MST")
 }
 
-// count formats a number with commas between thousands.
-func count(n int64) string {
-	if n > -1000 && n < 1000 {
-		return strconv.FormatInt(n, 10)
-	}
-	return fmt.Sprintf("%s,%03d", count(n/1000), max(n%1000, -n%1000))
-}
+func count(n int64) string { return spelling.Number(int(n)) }
 
 // capitalized capitalizes a sentence, unless it begins with a name such as iDEAL.
 func capitalized(sentence string) string {

@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func TestTitlesAndSummaries(t *testing.T) {
 			Failed: 30, Of: 100},
 		"Parcels with DHL have stopped: None from 12:50 to 13:00 CET. Normally about 46.": {Kind: normal.Missing,
 			Metric: "shipments_dispatched", Labels: labels{"carrier": "DHL"}, Expected: 45.7, Ended: noon},
-		"Orders via app with no country are below normal: 520 since 11 Mar 13:00 CET. Normally about 1,040.": {
+		"Orders via app with no country are below normal: 520 since Mar 11 13:00 CET. Normally about 1,040.": {
 			Kind: normal.Missing, Metric: "orders", Labels: labels{"channel": "app", "country": "(none)"}, Actual: 520,
 			Expected: 1040, Since: noon.AddDate(0, 0, -1)},
 		"Items in audio are selling for much less than normal: " +
@@ -35,6 +36,10 @@ func TestTitlesAndSummaries(t *testing.T) {
 		}
 		if got := title(&d) + ": " + summary(&d, noon, time.FixedZone("CET", 3600)); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+		ended := (&contents{}).view(&record{Incident: Incident{Title: title(&d), EndedAt: &noon}}).Title
+		if strings.Contains(ended, " are ") || strings.Contains(ended, " have ") {
+			t.Errorf("a resolved incident is in the present tense: %s", ended)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func adviceOnUnproven(l *line, b *Bounds, why string) Advice {
 	case l.canHoldOut():
 		return Advice{holdOut, "Add a hold-out", why + " A hold-out lets a few matches through to find out."}
 	default:
-		why += " Decide their cases, or label them, to find out."
+		why += " Decide their cases, or upload their outcomes, to find out."
 	}
 	return Advice{tooEarly, "Too early to say", why}
 }

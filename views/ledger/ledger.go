@@ -131,15 +131,15 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	imported := s.imported.count(p)
 	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
 		spelling.Count(imported, "imported order"))
-	add(p.from < s.kept, "expired", "Orders before %s are left out, because they or their alerts may have expired.",
+	add(p.from < s.kept, "expired", "Orders before %s are left out, because they or their matches may have expired.",
 		s.date(s.kept))
 	add(slices.ContainsFunc(s.gaps, func(g period) bool { return g.from < p.to && p.from < g.to }), "dropped",
-		"Some alerts had too many matches to keep them all, so their rules matched more orders than shown. Fraud that "+
+		"Some rules matched too often to keep every match, so they matched more orders than shown. Fraud that "+
 			"may be among those doesn't count as missed.")
-	add(!s.answersComplete, "answers", "This server is still loading the answers given at checkout, so blocked orders "+
+	add(!s.answersComplete, "answers", "This server is still loading the checkout log, so blocked orders "+
 		"may be missing.")
 	since := event.UnixMilli(s.answersSince.UnixMilli())
-	add(!s.answersSince.IsZero() && p.from < since, "answers", "Answers given at checkout before %s have expired "+
+	add(!s.answersSince.IsZero() && p.from < since, "answers", "The checkout log before %s has expired "+
 		"(decide.retention), so earlier blocked orders may be missing.", s.date(since))
 	all := &l.All
 	leftOut := all.Stopped.LeftOut + all.Flagged.LeftOut + all.Failed.LeftOut + all.Missed.LeftOut + all.Good.LeftOut +

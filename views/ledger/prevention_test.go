@@ -37,7 +37,7 @@ func TestHoldsCountWithoutAMatchIfTheyCameInTime(t *testing.T) {
 func TestAdviceDoesNotRestOnTheOrdersThatGotPastARule(t *testing.T) {
 	const bounds = ". Such orders get no chargeback, so its precision is between 0% and 87%. "
 	const propose = "A hold-out lets a few matches through to find out."
-	const decide = "Decide their cases, or label them, to find out."
+	const decide = "Decide their cases, or upload their outcomes, to find out."
 	for _, c := range []struct{ action, steps, advice, why string }{
 		{"challenge", "fail3ds", holdOut, "80 failed a challenge" + bounds + propose},
 		{"challenge", "challenged:r", holdOut, "80 failed a challenge" + bounds + propose},

@@ -106,7 +106,7 @@ func highlightsOf(l *Ledger) []Highlight {
 		add("good", r.ID, r.Title, "matched good orders: %s.", r.Good.text())
 	}
 	if r := topRule(l, func(r *Rule) *Sum { return &r.Blocked }); r != nil {
-		add("blocked", r.ID, r.Title, "refused orders at checkout that have no label: %s.", r.Blocked.text())
+		add("blocked", r.ID, r.Title, "refused orders at checkout that have no outcome: %s.", r.Blocked.text())
 	}
 	if r := topRule(l, func(r *Rule) *Sum { return &r.Challenged }); r != nil {
 		add("challenged", r.ID, r.Title, "challenged orders that didn't pass: %s.", r.Challenged.text())

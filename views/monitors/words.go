@@ -16,7 +16,7 @@ func (t *test) summary(r result) string {
 	text := fmt.Sprintf("%s in the past %s.", t.format(r.Value), t.m.For)
 	if t.wait > 0 {
 		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", t.format(r.Value),
-			window.FormatSpan(r.Until.Sub(r.Since)), r.Until.In(t.Catalogue.Shop.Location()).Format("2 Jan 15:04 MST"))
+			window.FormatSpan(r.Until.Sub(r.Since)), r.Until.In(t.Catalogue.Shop.Location()).Format("Jan 2 15:04 MST"))
 	} else if r.pending > 0 {
 		text += fmt.Sprintf(" Usually about %.0f%% of the payments have arrived by now.", 100*(1-r.pending))
 	}

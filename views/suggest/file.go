@@ -72,11 +72,11 @@ func (s *search) source(r *SuggestedRule) string {
 		return from.UTC().Format(time.DateOnly) + " to " + to.UTC().Add(-time.Millisecond).Format(time.DateOnly)
 	}
 	p := s.result.Split
-	text := fmt.Sprintf("Suggested from the orders of %s. From %s, it caught %s and hit %s.",
+	text := fmt.Sprintf("Suggested from the orders of %s. From %s, it caught %s and matched %s.",
 		span(p.TrainFrom, p.TrainTo), span(p.TestFrom, p.TestTo), spelling.Count(r.Test.Caught.Orders, "fraud"),
 		spelling.Count(r.Test.GoodHit.Orders, "good order"))
 	if r.Tested != "" {
-		text += " Its thresholds were then fitted on all labels."
+		text += " Its thresholds were then fitted on all outcomes."
 	}
 	return text
 }

@@ -31,7 +31,7 @@ func (s *search) refit(ctx context.Context, tested conditions, cost float64) (r 
 		if s.refitter, err = newMiner(ctx, s.all.table, s.all, s.Progress); err != nil {
 			return nil, err
 		}
-		s.refitter.step = "fitting thresholds on all labels"
+		s.refitter.step = "fitting thresholds on all outcomes"
 	}
 	m, left := s.refitter, s.refitter.allOrders()
 	price := m.price(left)

@@ -105,13 +105,13 @@ func (s *search) lackOfLabels() string {
 	training, test := s.training.counts, s.test.counts
 	switch {
 	case !training.reaches(minTraining) || !test.reaches(minTest):
-		return fmt.Sprintf("Too few labels. The training period has %s, and needs %s. The test period has %s, and "+
-			"needs %s. Upload past chargebacks, import older orders, or try again later.", training.frauds(),
+		return fmt.Sprintf("Too few known outcomes. The training period has %s, and needs %s. The test period has "+
+			"%s, and needs %s. Upload past chargebacks, import older orders, or try again later.", training.frauds(),
 			minTraining.frauds(), test.frauds(), minTest.frauds())
 	case training.Orders < 2*training.Frauds || test.Orders < 2*test.Frauds:
-		return fmt.Sprintf("Too few labels. Only %d orders of the training period and %d of the test period are known "+
-			"to be good, and each period needs at least as many good orders as frauds. Orders become good with "+
-			"age, or by a label.", training.Orders-training.Frauds, test.Orders-test.Frauds)
+		return fmt.Sprintf("Too few known outcomes. Only %d orders of the training period and %d of the test period "+
+			"are known to be good, and each period needs at least as many good orders as frauds. Orders become good "+
+			"with age, or by an upload.", training.Orders-training.Frauds, test.Orders-test.Frauds)
 	}
 	return ""
 }
@@ -234,12 +234,12 @@ func (s *search) conclude() error {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("The training period has only %s. Results vary widely below %s.",
 			r.Training.frauds(), advisedTraining.frauds()))
 	}
-	const advice = " More labels, or fields that tell fraud apart, such as card, device or IP address, may help."
+	const advice = " More outcomes, or fields that tell fraud apart, such as card, device or IP address, may help."
 	switch {
 	case len(s.proposed) > 0:
 		r.Verdict = Found
-		r.Warnings = append(r.Warnings, "Expect a lower precision and more good orders hit on new orders, because the "+
-			"test period also chose among the rules. Watch them in shadow first.")
+		r.Warnings = append(r.Warnings, "Expect a lower precision and more good orders matched from now on, because "+
+			"the test period also chose among the rules. Watch them in shadow first.")
 		if s.final != nil {
 			r.Final = new(FinalFitOf(s.final))
 		}
@@ -265,7 +265,7 @@ func (s *search) measureTogether() {
 	if len(r.Rules) == 1 {
 		verb = " holds on the test period. It"
 	}
-	r.Summary = fmt.Sprintf("%s%s caught %d of %d frauds, and hit %d of %d good orders.",
+	r.Summary = fmt.Sprintf("%s%s caught %d of %d frauds, and matched %d of %d good orders.",
 		spelling.Count(len(r.Rules), "rule"), verb,
 		r.Together.Caught.Orders, r.Test.Frauds, r.Together.GoodHit.Orders, r.Test.Orders-r.Test.Frauds)
 	if len(s.Current.Rules) == 0 {

@@ -91,8 +91,8 @@ func TestPlantedPatternsBecomeRulesWithTheirFigures(t *testing.T) {
 	if want := []string{"card_payments_1h >= 3", "seller_frauds_7d >= 4"}; !slices.Equal(conditionsOf(s), want) {
 		t.Fatalf("got %q, want %q", conditionsOf(s), want)
 	}
-	const summary = "2 rules hold on the test period. Together they caught 90 of 90 frauds, and hit 4 of 1910 good " +
-		"orders. That adds 50 frauds and 4 good orders to what the live rules match."
+	const summary = "2 rules hold on the test period. Together they caught 90 of 90 frauds, and matched 4 of 1910 " +
+		"good orders. That adds 50 frauds and 4 good orders to what the live rules match."
 	if s.Verdict != Found || s.Summary != summary {
 		t.Errorf("%s: %s", s.Verdict, s.Summary)
 	}

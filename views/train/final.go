@@ -16,15 +16,15 @@ func (r *Training) refit(ctx context.Context, tested *fitted, s *dataset.Split, 
 	}
 	f, err := fit(ctx, s.Final.Table, s.Final.Rows, func(step string, done, total int64) {
 		if o.Progress != nil {
-			o.Progress(step+" on all labels", done, total)
+			o.Progress(step+" on all outcomes", done, total)
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
 	if f.threshold = r.Measured.equivalentThreshold(f.score(s.Test)); f.threshold == 0 {
-		r.Warnings = append(r.Warnings, "The file has the tested model. One that was fitted on all labels did clearly "+
-			"worse on the test period, so fraud may have changed since.")
+		r.Warnings = append(r.Warnings, "The file has the tested model. One that was fitted on all outcomes did "+
+			"clearly worse on the test period, so fraud may have changed since.")
 		return tested, nil
 	}
 	r.Final = &FinalModel{FinalFit: suggest.FinalFitOf(s.Final), Threshold: f.threshold, Inputs: f.inputs}

@@ -149,7 +149,7 @@ func TestVerdicts(t *testing.T) {
 			func(_ *rand.Rand, _ int, row *dataset.Row, count *float32) { row.Caught = *count >= 4 }},
 		{"the rules catch a part, and hit no good order", Offered, "in average precision",
 			func(_ *rand.Rand, i int, row *dataset.Row, _ *float32) { row.Caught = row.Fraud && i%3 == 0 }},
-		{"the rules catch a part", Offered, "at no more good orders hit",
+		{"the rules catch a part", Offered, "at no more of those",
 			func(_ *rand.Rand, i int, row *dataset.Row, count *float32) { row.Caught = *count >= 6 || i%50 == 0 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -36,9 +36,9 @@ func (r *Training) missingLabels() string {
 	}{{"training", r.Training, minTraining}, {"test", r.Test, minTest}} {
 		good := p.has.Orders - p.has.Frauds
 		if p.has.Frauds < p.need.Frauds || p.has.Fraudsters < p.need.Fraudsters || good < minGood {
-			return fmt.Sprintf("Too few labels to train a model. The %s period needs %d frauds by %d fraudsters and "+
-				"%d good orders, but has %d, %d and %d. Add labels, or use a longer history.", p.name, p.need.Frauds,
-				p.need.Fraudsters, minGood, p.has.Frauds, p.has.Fraudsters, good)
+			return fmt.Sprintf("Too few known outcomes to train a model. The %s period needs %d frauds by %d "+
+				"fraudsters and %d good orders, but has %d, %d and %d. Upload outcomes, or use a longer history.",
+				p.name, p.need.Frauds, p.need.Fraudsters, minGood, p.has.Frauds, p.has.Fraudsters, good)
 		}
 	}
 	return ""
@@ -47,7 +47,7 @@ func (r *Training) missingLabels() string {
 // verdict decides whether to offer a model, from the scores of the test period's orders, oldest first.
 func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 	own, current := &m.Figures, &m.Current
-	result := fmt.Sprintf("In the test period, the model caught %d of %d frauds and hit %d of %d good orders.",
+	result := fmt.Sprintf("In the test period, the model caught %d of %d frauds and matched %d of %d good orders.",
 		own.Caught.Orders, own.Recall.Of, own.GoodHit.Orders, own.GoodShare.Of)
 	people := fraudsters(test, from(m.Threshold))
 	early := figures(test[:len(test)/2], from(m.Threshold)).Recall
@@ -64,11 +64,12 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 			"%.0f%% in the second, so the pattern has ended.", result, 100*early.Value, 100*late.Value)
 	}
 	caught := m.AtSameCost
-	comparison := fmt.Sprintf("The rules in force caught %d and hit %d; at no more good orders hit, the model "+
-		"catches %d.", current.Caught.Orders, current.GoodHit.Orders, caught)
+	comparison := fmt.Sprintf("The rules in force caught %d and matched %d good orders; at no more of those, the "+
+		"model catches %d.", current.Caught.Orders, current.GoodHit.Orders, caught)
 	if current.Precision.Of < minComparable {
 		caught = own.Caught.Orders
-		comparison = fmt.Sprintf("The rules in force caught %d and hit %d.", current.Caught.Orders, current.GoodHit.Orders)
+		comparison = fmt.Sprintf("The rules in force caught %d and matched %d good orders.", current.Caught.Orders,
+			current.GoodHit.Orders)
 	}
 	// Rules are a score with two values, so they have an average precision too.
 	ofRules := current.Recall.Value*current.Precision.Value + (1-current.Recall.Value)*m.FraudRate
@@ -77,7 +78,8 @@ func (m *MeasuredModel) verdict(test []scored) (verdict, summary string) {
 		return Offered, "The model beats the rules in force. " + result + " " + comparison
 	case m.AveragePrecision.Low > ofRules && own.Caught.Orders > current.Caught.Orders:
 		return Offered, fmt.Sprintf("The model beats the rules in force in average precision, %.2f against %.2f, "+
-			"but hits more good orders. Run it beside them. %s %s", m.AveragePrecision.Value, ofRules, result, comparison)
+			"but matches more good orders. Run it beside them. %s %s", m.AveragePrecision.Value, ofRules, result,
+			comparison)
 	}
 	return NotBetter, "The model holds, but doesn't beat the rules in force. " + result + " " + comparison
 }

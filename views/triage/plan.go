@@ -39,7 +39,7 @@ func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 			out.Block = append(out.Block, kind+":"+rule.EntityID(id))
 		}
 	}
-	for _, entity := range c.Block {
+	for _, entity := range slices.Concat(c.Block, c.Optional) {
 		block(entity)
 	}
 	for _, m := range c.Members {
@@ -126,7 +126,7 @@ func (p *plan) addCase(number int, c Case, current []*table.Alert, blocks func(p
 		d.Action = alert.Comment
 		if strings.TrimSpace(d.Reason) == "" {
 			if d.Reason = "changed the block list"; len(p.changes.Put)-len(p.marked) == listed {
-				d.Reason = "changed the labels of its orders"
+				d.Reason = "changed the outcomes of its orders"
 			}
 		}
 		p.commands = append(p.commands, d)

@@ -14,7 +14,7 @@ import (
 	"weir/views/cases"
 )
 
-const overturnsOne = " This overturns 1 alert that was confirmed as fraud."
+const overturnsOne = " This overturns 1 match that was confirmed as fraud."
 
 func TestConfirmBlocksAndHoldsAndOneUndoRevertsIt(t *testing.T) {
 	w := newWorld(t)
@@ -123,8 +123,8 @@ func TestUndoSkipsWhatHasChangedSince(t *testing.T) {
 	w.decideAlert("reopen", "b")
 	w.decideAlert("confirm", "b") // the same status again, but somebody else's decision
 	w.rows["customer:c"].Alerts[0].Status = alert.Withdrawn
-	w.undo(id, "Undid the decision on 1 case and unblocked 1 card. 2 alerts had changed in the meantime, and stay as "+
-		"they are.")
+	w.undo(id, "Undid the decision on 1 case and unblocked 1 card. 2 matches had changed in the meantime, and stay "+
+		"as they are.")
 	if got, want := w.state(true), "a=open@ben b=confirmed@ben c=withdrawn@ben"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -213,13 +213,19 @@ func TestAFencedDecisionIsPlannedAgain(t *testing.T) {
 }
 
 func TestCaseOfSparesVictimsAndShippedOrders(t *testing.T) {
-	c := &cases.Case{Block: []string{"card:1", "device:1"},
+	c := &cases.Case{Block: []string{"card:1", "device:1"}, Optional: []string{"address:1", "ip:1"},
 		Members: []cases.Member{{Entity: "customer:thief"}, {Entity: "customer:victim", TakenOver: true},
 			{Entity: "customer:cleared", Cleared: true}, {Entity: "order:guest"}},
 		Orders: []cases.Order{{ID: "paid", Stoppable: true}, {ID: "shipped"}}}
 	got := CaseOf(c, []string{"card", "customer"}, true)
 	if want := "[card:1 customer:thief] [paid]"; fmt.Sprint(got.Block, got.Hold) != want {
 		t.Errorf("got %+v, want %s", got, want)
+	}
+	if got := CaseOf(c, []string{"ip"}, false); fmt.Sprint(got.Block) != "[ip:1]" {
+		t.Errorf("got %+v, want only the IP address", got)
+	}
+	if got := countKinds(map[string]int{"address": 1, "ip": 2}); got != "1 shipping address and 2 IP addresses" {
+		t.Errorf("the summary says %q", got)
 	}
 	if got := CaseOf(c, nil, false); len(got.Block)+len(got.Hold) > 0 {
 		t.Errorf("got %+v without block and hold", got)
@@ -264,9 +270,9 @@ func TestConfirmingAReopenedCaseKeepsItsFalsePositives(t *testing.T) {
 	w.decide("false_positive", "", w.raise("a"))
 	w.decide("confirm", "Marked 1 case as fraud.", w.raise("a", "b"))
 	w.expect("a=false_positive b=confirmed")
-	w.decide("confirm", "Marked 1 case as fraud. This overturns 1 alert that was marked as not fraud.", w.raise("a", "b"))
+	w.decide("confirm", "Marked 1 case as fraud. This overturns 1 match that was marked as not fraud.", w.raise("a", "b"))
 	got, err := w.Preview(t.Context(), w.request("false_positive", w.raise("a", "b", "c")))
-	if want := "Marks 1 case as not fraud. This overturns 2 alerts that were confirmed as fraud."; got.Summary != want {
+	if want := "Marks 1 case as not fraud. This overturns 2 matches that were confirmed as fraud."; got.Summary != want {
 		t.Errorf("got %q and %v, want %q", got.Summary, err, want)
 	}
 }
@@ -276,6 +282,6 @@ func TestUndoCountsFindings(t *testing.T) {
 	id := w.decide("close", "", w.raise("a", "b"))
 	clear(w.cases)
 	for range 2 {
-		w.undo(id, "Undid the decision on 2 findings.")
+		w.undo(id, "Undid the decision on 2 matches.")
 	}
 }

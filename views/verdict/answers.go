@@ -126,9 +126,9 @@ func (r *reader) answered(o *order, known []reason) (reasons []reason) {
 				continue
 			case found.Action == assessment.Approve:
 			case found.Alert != "":
-				found.Text += " To release the order, close the alert or mark it as a false positive."
+				found.Text += " To release the order, close its case or mark that as not fraud."
 			case canAllow:
-				found.Text += " There is no alert. To release the order, put its card or customer on the allow list."
+				found.Text += " There is no case. To release the order, put its card or customer on the allow list."
 			default:
 				continue // nobody could release the order
 			}

@@ -26,7 +26,7 @@ var reportTexts = map[outcome.Source][2]string{
 // reasons have a confirmed alert, which says the same.
 func (o *order) reports(others []reason) (reasons []reason) {
 	for _, x := range outcome.Against(o.row) {
-		words := cmp.Or(reportTexts[x.Source], [2]string{"Labelled as fraud", "The shop labelled the order as fraud."})
+		words := cmp.Or(reportTexts[x.Source], [2]string{"Reported as fraud", "The shop reported the order as fraud."})
 		found := reason{assessment.Reason{Source: assessment.FromOrder, Title: words[0], Text: words[1],
 			Action: assessment.Block, Score: 100}, int64(x.Since)}
 		switch report, at := outcome.FraudReport(o.row); {

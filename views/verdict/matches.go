@@ -26,8 +26,8 @@ func (r *reader) matches(o *order) (reasons []reason) {
 		}
 		if e := o.find(entity, func(e *table.Entry) bool { return alerts.MayHaveDropped(c, e.AtMs) }); e != nil {
 			reasons = append(reasons, reason{assessment.Reason{Source: assessment.FromEntity, Entity: entity,
-				Action: assessment.Review, Title: "Too many alerts",
-				Text: "Alerts from the time of the order were dropped to make room for newer ones."}, e.AtMs})
+				Action: assessment.Review, Title: "Too many matches",
+				Text: "Matches from the time of the order were dropped to make room for newer ones."}, e.AtMs})
 		}
 	}
 	return reasons
