@@ -14,6 +14,8 @@ const clipboard = { permissions: ['clipboard-read', 'clipboard-write'] }
 export function explore(at) {
   test('Explore agrees with the API, filters by a row, and exports what it shows', async () => {
     const { browser, shop } = at(), page = await open(browser, `${shop.url}/explore?q=placed+orders`, clipboard)
+    await shows(page, 'the card’s figure', `[...document.querySelectorAll('.option')]
+      .find(o => o.firstChild.textContent === 'Orders')?.children[1].textContent`, /^[1-9][\d,]*$/)
     await page.click('.option:has(b:text-is("Orders"))')
     await shows(page, 'the heading', text('h1'), 'Orders')
     await page.goto(`${shop.url}/explore/orders?${HOURS}&step=1h&by=channel&compare=previous`)
@@ -23,6 +25,9 @@ export function explore(at) {
     await shows(page, 'the comparison', text('.metric-total .muted.sm'), new RegExp(`^${before} in .*12:00–18:00$`))
     const { series } = await shop.get(`/v1/metrics/orders?window=all&${HOURS}&by=channel`)
     await shows(page, 'the rows', rows, series.map(s => `${s.labels.channel}=${s.points[0].count}`).sort().join())
+
+    await shows(page, 'the differences', `[...document.querySelectorAll('.metric-rows tbody tr')]
+      .reduce((sum, r) => sum + Number(r.cells[5].textContent.replace('−', '-')), 0)`, now - before)
 
     const [file] = await Promise.all([page.waitForEvent('download'), page.click('[aria-label="Save Over time as CSV"]')])
     const lines = readFileSync(await file.path(), 'utf8').trim().split('\r\n').slice(1).map(line => line.split(','))
@@ -107,6 +112,10 @@ export function explore(at) {
         shorterMonth: before('2026-03-31T09:00Z', 'range=month', 'previous'),
         wholeMonth: before('2026-03-10T09:00Z', 'range=last-month', 'previous'),
         leapYear: before('2025-03-10T09:00Z', 'range=last-month', 'year'),
+        localDay: (zoneBy(() => false, () => 'America/Sao_Paulo'),
+          iso(view('orders', 'count', '', 'from=2026-03-02').from)),
+        oneCountry: viewIn({ name: 'orders', labels: ['region', 'country', 'channel'] }, new URLSearchParams(),
+          ['country', 'region']).by,
         command: curl("http://weir/?where=a:it's $HOME `x`", true),
       }
     })
@@ -115,6 +124,7 @@ export function explore(at) {
       outage: 'outage!,large,fine,tiny', learning: 'outage!,fine', gone: 'gone!,halved,grew!', upIsBad: 'rose!,fell!',
       kolkata: '2026-03-09T18:30 24 × hour Asia/Kolkata', shortDay: '2026-03-28T23:00 23 × 1h undefined', weekEarlier: '2026-03-23T13:00',
       tooOld: '2025-03-10T00:00 366 × day UTC', likeOverview: '2026-03-03T10:00 168 × 1h undefined', expired: null, prorated: 9 * 60 + 5,
+      localDay: '2026-03-02T03:00', oneCountry: ['channel'],
       runningMonth: '2026-02-28T23:00 2026-03-10T10:00', shorterMonth: '2026-01-31T23:00 2026-02-28T23:00',
       wholeMonth: '2025-12-31T23:00 2026-01-31T23:00', leapYear: '2024-01-31T23:00 2024-02-29T23:00',
     })

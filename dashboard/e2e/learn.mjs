@@ -45,20 +45,20 @@ export function learn(at) {
       const choose = content =>
         page.setInputFiles('input[type=file]',
           { name: 'chargebacks.csv', mimeType: 'text/csv', buffer: Buffer.from(content) })
-      await page.click('text=Upload labels')
+      await page.click('text=Upload outcomes')
       page.serverAway = true // the refusal is expected
       await choose('name,city\nAna,Porto\n')
       await shows(page, 'the refusal', text('dialog [role=alert]'), /order_id/)
       page.serverAway = false
       await choose(chargebacks + '<b>o-none</b>\n')
       await shows(page, 'the unknown order', text('dialog .warn'), 'Unknown orders include <b>o-none</b>.')
-      await check(page, 'Upload labels')
+      await check(page, 'Upload outcomes')
       assert.equal((await shop.get('/v1/orders/' + labelled[0].id)).labels, undefined, 'a dry run adds nothing')
-      await page.click(`text=Add ${labelled.length} labels`)
-      await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} labels`)
+      await page.click(`text=Add ${labelled.length} outcomes`)
+      await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} outcomes`)
       await page.goto(`${shop.url}/orders/${labelled[0].id}`)
       await shows(page, 'the outcome', text('.order-outcome'), /^Fraud Known since .*uploaded label/)
-      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Labelled as fraudfrom an uploaded label')
+      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Outcome: fraudfrom an uploaded label')
       await check(page, 'a labelled order')
     })
 
@@ -75,7 +75,7 @@ export function learn(at) {
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
       await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${flagged}`)
-      await shows(page, 'its precision', figures('.ledger'), /\d+ % \([\d.]+–[\d.]+\)$/)
+      await shows(page, 'its precision', figures('.ledger'), /\d+% \([\d.]+–[\d.]+%\)$/)
       await page.selectOption('[aria-labelledby=p-back] select', '')
       await page.click('[aria-labelledby=p-back] button:text-is("Run")')
       await shows(page, 'the fraud that a backtest catches', text('[aria-labelledby=p-back] .accuracy td.r'),
@@ -91,12 +91,22 @@ export function learn(at) {
       const week = frauds.filter(o => o.time >= monday && o.time < monday + 7 * 86400e3)
       await shows(page, 'the money that got through', `${figures('.report')}.split('; ')[1]`,
         worth(week.filter(o => !o.isCancelled)))
+      const placed = orders.filter(o => o.time >= monday && o.time < monday + 7 * 86400e3 && !o.isCancelled)
+      await shows(page, 'the sales', text('.report-sales'), `We sold ${worth(placed)} in ${placed.length} paid orders.`)
+      await shows(page, 'the incidents', text('.report-incidents'), 'No incidents')
+      assert.doesNotMatch(await page.textContent('.report-sheet'), /\d (EUR|%)|\d{4}-\d\d-\d\d/, 'one format each')
       await check(page, 'the report')
 
+      const incidents = [1, 2, 3, 4].map(n => ({ id: 'i-' + n,
+        since: new Date(monday + n * 3600e3), ended_at: new Date(monday + 86400e3),
+        title: 'Bank transfer payments in the United Arab Emirates were failing more often than normal',
+        lost: { amount: n + '00000', currency: 'EUR', exponent: 2 } }))
+      await page.route('**/v1/incidents?status=all&limit=1000', route => route.fulfill({ json: { incidents } }))
       await page.route('**/v1/report*',
         async route => route.fulfill({ json: crowd(await (await route.fetch()).json()) }))
       await page.reload()
-      await shows(page, 'the rules left out', text('.report-sheet .link'), 'The ledger has 30 more rules.')
+      await shows(page, 'the rules left out', text('.report-sheet p > .link'), 'Results has 34 more rules.')
+      await shows(page, 'the costliest incident', text('.report-incidents li'), /about €4,000\.00 lost\.$/)
       await shows(page, 'that a rule to change is listed', text('.report-sheet td .bad'), 'Back to shadow')
       await page.evaluate(`document.documentElement.dataset.theme = 'dark'`)
       await page.emulateMedia({ media: 'print' })
@@ -160,7 +170,7 @@ export function learn(at) {
       const date = n => new Date(orders[0].time + n * 86400e3).toISOString().slice(0, 10)
       await page.goto(`${shop.url}/learn?train_to=${date(2)}&test_from=${date(10)}`)
       await page.click('[aria-labelledby=p-suggest] button:text-is("Run again")')
-      await shows(page, 'the verdict', text('[aria-labelledby=p-suggest] .learn-verdict'), 'Too few labels')
+      await shows(page, 'the verdict', text('[aria-labelledby=p-suggest] .learn-verdict'), 'Too few known outcomes')
       assert.equal(await page.locator('[aria-labelledby=p-suggest] .pri').count(), 0, 'nothing to start')
     })
 
@@ -169,8 +179,8 @@ export function learn(at) {
         .filter(word => /Suggest|Train|Upload|Start|Download/.test(word)).join()`
       for (const [role, path, drawn, want] of [
         ['viewer', '/rules', '.ledger .kpis', ''],
-        ['analyst', '/rules', '.ledger .kpis', 'Suggest rules,Train a model,Upload labels'],
-        ['analyst', '/learn', '.learn-inputs', 'Upload labels,Download rules file'],
+        ['analyst', '/rules', '.ledger .kpis', 'Suggest rules,Train a model,Upload outcomes'],
+        ['analyst', '/learn', '.learn-inputs', 'Upload outcomes,Download rules file'],
       ]) {
         await page.route('**/v1/session',
           route => route.fulfill({ json: { required: true, signed_in: true, name: 'ben', role } }))

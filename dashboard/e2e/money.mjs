@@ -1,7 +1,7 @@
 // Overview and Funnel say what their figures cover, and lead to the orders behind them.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { agrees, close, fits, open, shows, text } from './browser.mjs'
+import { agrees, close, fits, open, shows, text, tile } from './browser.mjs'
 
 const REVENUE = '.tile[aria-label^=Revenue]'
 const paramsOf = async (page, selector) => new URL(await page.getAttribute(selector, 'href'), page.url()).searchParams
@@ -27,7 +27,6 @@ export function money(at) {
   test('a tile describes one thing, opens its metric, and counts lead to their orders', async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/overview?range=today&where=country:DE')
     await shows(page, 'the heading', text('.head p'), /00:00–\d\d:\d\d UTC$/)
-    await shows(page, 'open alerts', text('.tile[aria-label="Open alerts"] .d'), /^(\d+|none) critical$/)
     await shows(page, 'the funnel', text('.fun'), /^Created/)
     assert.doesNotMatch(await page.evaluate(text('.fun')), /p50/, 'the funnel shows the times of other orders')
     const paid = '.fun .st:has-text("Paid") a'
@@ -40,10 +39,23 @@ export function money(at) {
     await close(page)
   })
 
+  test('the tiles have the orders and the average order of the whole range', async () => {
+    const { browser, shop } = at(), day = 'from=2026-03-02&to=2026-03-03'
+    const page = await open(browser, `${shop.url}/overview?${day}&currency=EUR`)
+    const total = async (metric, where = '') =>
+      (await shop.get(`/v1/metrics/${metric}?window=all&${day}${where}`)).series[0].points[0].value
+    await shows(page, 'orders', tile('Orders'), (await total('orders')).toLocaleString('en-GB'))
+    await shows(page, 'the average order', tile('Average order'),
+      '€' + (await total('aov', '&where=currency:EUR') / 100).toFixed(2))
+    await close(page)
+  })
+
   test('a copied link keeps its time range, and changes close together share a label', async () => {
     const { browser, shop } = at(), page = await open(browser, '', { permissions: ['clipboard-read', 'clipboard-write'] })
     const status = await shop.get('/v1/status'), { meta } = await shop.get('/v1/metrics')
     const revisions = [0, 1, 2].map(revision => ({ revision, at: new Date(Date.parse(meta.watermark) - 3600e3).toISOString() }))
+    const effects = [{ kind: 'rule', id: 'trial', change: 'added', to: 'shadow' }] // which gets no mark
+    revisions.push({ ...revisions[2], revision: 3, effects })
     await page.route('**/v1/status', r => r.fulfill({ json: { ...status, rules: { ...status.rules, revision: 2 } } }))
     await page.route('**/v1/rulebook/revisions', r => r.fulfill({ json: { revisions } }))
     await page.goto(shop.url + '/overview?range=24h')

@@ -24,6 +24,8 @@ export function newRule(at) {
     await shows(page, 'its tests', text('.verdict .good'), 'Valid, 2 tests passed')
     await shows(page, 'the preview', status, 'Up to date')
     await shows(page, 'the case’s orders', text('.preview-case'), /^It matches [1-9]\d* of the case’s \d+ orders/)
+    await shows(page, 'what it adds', text('.preview-adds'),
+      /^It adds (nothing to|[1-9]\d* orders? .* to the cases of) your live rules/)
     assert.deepEqual(await accessible(page, 'New rule'), [], 'axe')
 
     const lower = Number(/\) >= (\d+)/.exec(draft.yaml)[1]) - 1

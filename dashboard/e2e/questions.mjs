@@ -246,7 +246,7 @@ export function questions(at) {
       await shows(page, 'the funnel', text('.fun .st a'), count(friday))
       assert.equal(await listed('.fun .st a'), friday.length)
       await shows(page, 'the heading', text('.head p'), /compared with a year earlier$/)
-      assert.match(await page.textContent('main'), /Items per hour/)
+      assert.match(await page.textContent('main'), /Items, in range/)
       assert.doesNotMatch(await page.textContent('main'), /be filtered|but not by|ouldn’t load/)
     })
   })

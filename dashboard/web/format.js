@@ -58,13 +58,16 @@ export function moneyAxis(minor, currency, exponent = 2, top = 0) {
 
 export const moneyText = (...a) => { const m = money(...a); return m.text + m.unit }
 
+/** Returns a share as a number of percent, for places that set the unit apart. Elsewhere, use percentText. */
 export const percent = (v, digits = 1) => v == null || !isFinite(v) ? '–' : fmt({ minimumFractionDigits: digits, maximumFractionDigits: digits }).format(v * 100)
+/** Formats a share from 0 to 1: 94.8%. */
+export const percentText = (v, digits) => percent(v, digits) + (v == null || !isFinite(v) ? '' : '%')
 
-/** Seconds as the two largest units: [['5','h'],['12','m']] */
+/** Seconds as the two largest units: [['5','h'],['12','min']] */
 export function duration(s) {
   if (s == null || !isFinite(s)) return [['–', '']]
   if (s < 10) return [[number(s, 1), 's']]
-  const units = [['d', 86400], ['h', 3600], ['m', 60], ['s', 1]]
+  const units = [['d', 86400], ['h', 3600], ['min', 60], ['s', 1]]
   const i = units.findIndex(([, n]) => s >= n)
   const [u, n] = units[i]
   const first = Math.floor(s / n), out = [[number(first), u]]
@@ -112,6 +115,8 @@ export function fromWall(wall) {
   const early = wall - offset(wall - DAY), late = wall - offset(wall + DAY)
   return early + offset(early) !== wall && late + offset(late) === wall ? late : early
 }
+/** Parses a time in an address, or returns NaN. A date alone means midnight in the zone, not in UTC. */
+export const parseTime = text => /^\d{4}-\d\d-\d\d$/.test(text) ? fromWall(Date.parse(text)) : Date.parse(text ?? '')
 /** Returns the same clock time n days later. */
 export const shiftDays = (t, n) => fromWall(t + offset(t) + n * DAY)
 /** Returns the start of the day that contains t, or of the nth day after it. */
@@ -129,6 +134,8 @@ export function shiftMonths(t, n) {
 
 export const clock = t => date(t, { hour: '2-digit', minute: '2-digit' })
 export const day = (t, year = false, more = {}) => date(t, { day: 'numeric', month: 'short', ...(year && { year: 'numeric' }), ...more })
+/** Formats a calendar date such as 2026-03-02, which must not move with the time zone. */
+export const dateText = (text, year = false, more = {}) => day(Date.parse(text), year, { timeZone: 'UTC', ...more })
 /** Names the day that starts at t, in UTC or in the zone. A start may be an hour off after a clock change. */
 export const wholeDay = (t, year) =>
   day(t % DAY ? Math.round((t + offset(t)) / DAY) * DAY : t, year, { timeZone: 'UTC' })

@@ -1,5 +1,5 @@
 // From rows to what the page shows. Pure: no clock, no DOM, no server.
-import { offset, shiftDays, shiftMonths, startOfDay, startOfMonth, zone } from './format.js'
+import { offset, parseTime, shiftDays, shiftMonths, startOfDay, startOfMonth, zone } from './format.js'
 
 const QUARTER = 900e3, HOUR = 3600e3, DAY = 86400e3
 
@@ -20,7 +20,6 @@ export const RANGES = [
   { name: 'all', label: 'All time' },
 ]
 export const STEP = { '1m': 60e3, '1h': 3600e3, '1d': 86400e3 }
-export const STEP_WORD = { '1m': 'minute', '1h': 'hour', '1d': 'day' }
 export const STEP_NAME = { '1m': '1 min windows', '1h': '1 h windows', '1d': '1 day windows' }
 
 export const rangeOf = name => RANGES.find(r => r.name === name) ?? RANGES[0]
@@ -69,7 +68,7 @@ const iso = t => new Date(t).toISOString()
 export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0, orders = {}) {
   const yearly = params.get('compare') === 'year' && { months: 12 }
   const base = { ...rangeOf(params.get('range') ?? usual), ...yearly }, localDays = zone() !== 'UTC' && !utcDays
-  const custom = ['from', 'to'].map(name => Date.parse(params.get(name) ?? ''))
+  const custom = ['from', 'to'].map(name => parseTime(params.get(name)))
   const isNamed = !(custom[0] < custom[1]) && (!base.ms || orders.last)
   const [asked, b] = isNamed ? spanOf(base.name, watermark, orders) : custom
   const oldest = floorTo(keptSince, DAY) + DAY, isCut = asked < keptSince && oldest < b, a = isCut ? oldest : asked
@@ -191,9 +190,9 @@ export const written = list => list.map(([label, value]) =>
 
 /**
  * The windows to show: `count` of them, up to the one that the watermark (or a row somewhat ahead of it) falls into. Ranges count
- * back from the data, not from the clock, so that a replay of old data is seen. `since` is the time of the shop's first order.
+ * back from the data, not from the clock, so that a replay of old data is seen.
  */
-export function timeline(range, watermark, rowSets, since = 0) {
+export function timeline(range, watermark, rowSets) {
   const step = STEP[range.window], count = Math.round(range.ms / step)
   let first = range.from ?? range.start
   if (!first) {
@@ -211,7 +210,7 @@ export function timeline(range, watermark, rowSets, since = 0) {
   const grain = Math.max(step, QUARTER) // of the earlier period's rows
   const startsBefore = starts.map(t => range.tz ? earlier(range, t) : floorTo(earlier(range, t), grain))
   return { step, count, first, last: first + (count - 1) * step, end: startOf(count), starts, closed, watermark,
-    startsBefore, grain, isToday: range.name === 'today', established: since > 0 && since < first,
+    startsBefore, grain, isToday: range.name === 'today',
     beforeWord: isWeekly(range) ? 'A week earlier' : range.months === 12 ? 'A year earlier' : 'Previous period' }
 }
 
@@ -242,25 +241,6 @@ export const sum = (list, from = 0, to = list.length) => { let s = 0; for (let i
 export const closedSums = (s, line) =>
   s.anyBefore && line.closed > 0 ? [sum(s.now, 0, line.closed), sum(s.before, 0, line.closed)] : null
 
-/** How many closed windows tell what is going on now. */
-export const RECENT = 5
-
-/**
- * The mean of the last few closed windows: what is going on now, without the jumps of a single window. Those before a
- * shop's first one don't count.
- */
-export function recent(s, line, n = RECENT) {
-  const to = line.closed || (line.isToday ? 1 : line.count)
-  const from = Math.max(0, to - n, s.anyBefore || line.established ? 0 : s.now.findIndex(v => v > 0))
-  const mean = to > from ? sum(s.now, from, to) / (to - from) : null
-  return mean ?? sum(s.now, line.closed) // everything is in the open window: a shop's first one
-}
-export function recentBefore(s, line, n = RECENT) {
-  if (!s.anyBefore || !line.closed) return null
-  const to = line.closed, from = Math.max(0, to - n)
-  return to > from ? sum(s.before, from, to) / (to - from) : null
-}
-
 /** part / whole, window by window and in all; null where there is nothing below. */
 export function share(part, whole, line) {
   const ratio = (a, b) => b > 0 ? a / b : null
@@ -290,6 +270,14 @@ export function nice(max) {
   return (f <= 1 ? 1 : f <= 1.5 ? 1.5 : f <= 2 ? 2 : f <= 3 ? 3 : f <= 4 ? 4 : f <= 5 ? 5 : f <= 6 ? 6 : f <= 8 ? 8 : 10) * p
 }
 
+/** Returns the end of an axis of seconds, and its number of parts, so that each tick is a round duration. */
+export function durationAxis(max, most) {
+  const steps = [1, 5, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200]
+  const step = steps.find(s => s * most >= max) ?? Math.ceil(nice(max / most / 86400)) * 86400
+  const count = Math.max(1, Math.ceil(max / step))
+  return [count * step, count]
+}
+
 /** Places the labels of marks, [{x, word}], left of `end`. Marks whose labels would overlap share one: "3 changes". */
 export function markLabels(marks, end, charWidth) {
   const place = group => {
@@ -306,7 +294,7 @@ export function markLabels(marks, end, charWidth) {
   return labels
 }
 
-export const STAGES = [['created', 'Created'], ['paid', 'Paid'], ['dispatched', 'Dispatched'], ['delivered', 'Delivered']]
+export const STAGES = [['created', 'Created'], ['paid', 'Paid'], ['dispatched', 'Shipped'], ['delivered', 'Delivered']]
 
 /**
  * How many orders came to each stage, of those created in a range and in the one before. young: of each stage, the

@@ -1,5 +1,5 @@
 // How alerts, rules and events are told in words. Pure.
-import { duration, moneyOf, number } from './format.js'
+import { dateText, duration, moneyOf, number, stamp, zoneWord } from './format.js'
 
 export const SEVERITY = { critical: ['crit', 'Critical'], high: ['high', 'High'], medium: ['med', 'Medium'], low: ['low', 'Low'] }
 export const STATUS = {
@@ -26,7 +26,7 @@ export const plural = (n, one, many = one + 's') => `${number(n)} ${n === 1 ? on
 export const EVENTS = {
   'order.created': 'Order created', 'order.updated': 'Order changed', 'order.cancelled': 'Order cancelled', 'payment.attempted': 'Payment attempted',
   'payment.authorized': 'Payment authorized', 'payment.captured': 'Payment captured', 'payment.failed': 'Payment failed', 'payment.refunded': 'Refunded',
-  'payment.disputed': 'Payment disputed', 'shipment.created': 'Shipment created', 'shipment.dispatched': 'Dispatched', 'shipment.in_transit': 'In transit',
+  'payment.disputed': 'Payment disputed', 'shipment.created': 'Shipment created', 'shipment.dispatched': 'Shipped', 'shipment.in_transit': 'In transit',
   'shipment.delivered': 'Delivered', 'shipment.failed': 'Delivery failed', 'shipment.returned': 'Returned',
   'account.created': 'Account created', 'account.login_succeeded': 'Login', 'account.login_failed': 'Login failed',
   'account.password_changed': 'Password changed', 'account.email_changed': 'Email changed', 'account.address_changed': 'Address changed',
@@ -37,8 +37,8 @@ export const EVENTS = {
   'payment.review_opened': 'Provider’s review opened', 'payment.review_closed': 'Provider’s review closed',
   'payment.marked_fraud': 'Payment marked as fraud', 'payment.marked_safe': 'Payment marked as safe',
   'payment.setup_attempted': 'Attempt to save a card', 'payment.setup_failed': 'Saving a card failed',
-  'order.labelled_fraud': 'Labelled as fraud', 'order.labelled_good': 'Labelled as good',
-  'order.unlabelled': 'Label taken back',
+  'order.labelled_fraud': 'Outcome: fraud', 'order.labelled_good': 'Outcome: good',
+  'order.unlabelled': 'Outcome taken back',
 }
 export const eventWord = type => EVENTS[type] ?? type
 
@@ -85,7 +85,7 @@ export function readingWords(r) {
     case 'count': return things + over
     case 'distinct': return (VALUES[r.value] ?? 'different ' + value) + over
     case 'sum': return `${value === 'total' || value === 'amount' ? '' : value + ' '}of ${things}${over}`
-    case 'since_first': case 'since_last': return `since the ${r.agg.slice(6)} of ${things}${over}`
+    case 'since_first': case 'since_last': return `since the ${r.agg.slice(6)} ${one(things)}${over}`
     case 'percentile': return `${Number(r.quantile) === 0.5 ? 'median' : `p${r.quantile * 100}`} of ${value}${over}`
     case 'mean': case 'stddev': return `${r.agg === 'mean' ? 'mean' : 'standard deviation'} of ${value ?? things}${over}`
     default: return `${r.agg === 'max' ? 'highest' : r.agg === 'min' ? 'lowest' : r.agg === 'last' ? 'last' : r.agg} ${value ?? things}${over}`
@@ -100,6 +100,21 @@ export function value(text) {
   if (/^-?\d+(\.\d+)?$/.test(text)) return number(Number(text), 6)
   return amountOf(text) != null ? spanWord(text) : text
 }
+
+const CURRENCIES = new Set(Intl.supportedValuesOf('currency'))
+const AMOUNT = /(?<![\w.,-])(-?\d+(?:\.\d+)?) ([A-Z]{3})\b/g
+const DATE = /(?<![\w/=-])(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?: UTC|[:.\d]*Z))?(?![\w-])/g
+
+/**
+ * Puts the amounts and dates of a server's sentence into the page's formats. The server writes "733.96 EUR" and
+ * "2026-12-28", because the command line and webhooks get the same sentence, and it doesn't know the reader's language.
+ */
+export const prose = (text = '') => text
+  .replace(AMOUNT, (all, amount, currency) => CURRENCIES.has(currency) ? moneyOf(amount, currency) : all)
+  .replace(DATE, (all, date, time) => {
+    const t = Date.parse(`${date}T${time ?? '00:00'}Z`)
+    return isNaN(t) ? all : time ? `${stamp(t, 0)} ${zoneWord()}` : dateText(date, true)
+  })
 
 /** The number behind such a value: money in major units, a duration in seconds; null where there is none. */
 export function amountOf(text) {
@@ -116,6 +131,7 @@ const MODEL = /^model_score\(["'`](\w+)["'`]\)$/
 /** Reports whether an entry of an explanation is an input that raised a model's score, rather than a condition. */
 export const isDriver = p => !p.operator && MODEL.test(p.feature ?? '')
 
+const ORIGINS = { checkout: 'Ordered at the online checkout', renewal: 'Renewal of a subscription' }
 const LIMITS = { '>': 'more than', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'is', '!=': 'not', in: 'in', 'not in': 'not in' }
 
 /**
@@ -133,10 +149,14 @@ export function predicate(p) {
   else if (MODEL.test(left)) what = `Model ${MODEL.exec(left)[1]} scores ${seen}`
   else if (left === 'payment.attempts' && p.operator) what = plural(a, 'payment attempt') + ' on one order'
   else if (left === 'order_cards' && p.operator) what = plural(a, 'card') + ' on one order'
-  else if (!r) what = p.operator ? `${sentence(fieldWord(left))} ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
+  else if (left === 'terms.origin' && ORIGINS[seen]) what = ORIGINS[seen]
+  else if (!r) what = p.operator ? `${sentence(fieldWord(left))} is ${seen}` : sentence(p.text) + (p.observed && p.observed !== 'true' ? ': ' + seen : '')
   else if (r.agg === 'distinct' && !VALUES[r.value]) what = `${seen} ${readingWords(r)}` // no plural to undo
   else if (r.agg === 'count' || r.agg === 'distinct') { const words = readingWords(r); what = `${seen} ${p.observed === '1' ? one(words) : words}` }
-  else if (r.agg === 'sum' || r.agg.startsWith('since')) what = `${seen} ${readingWords(r)}`
+  else if (r.agg.startsWith('since') && a != null) {
+    const event = `${kindNoun(r.kind)}’s ${readingWords({ ...r, previous: false }).replace('since the ', '')}`
+    what = a === 0 && !r.previous ? `This is the ${event}` : `The ${event} was ${seen} earlier`
+  } else if (r.agg === 'sum') what = `${seen} ${readingWords(r)}`
   else what = `${sentence(readingWords(r))}: ${seen}`
   const isPlain = p.operator === '==' && p.observed === p.threshold && right?.startsWith('"') // says it twice
   const limit = p.operator && !isPlain ? `${LIMITS[p.operator] ?? p.operator} ${value(p.threshold)}` : ''
@@ -146,13 +166,14 @@ export function predicate(p) {
 }
 
 /** What a change in an alert's history was. */
-export const changeWord = what => ({ opened: 'Alert opened', ended: 'Episode ended', merged: 'Merged with another alert', withdrawn: 'Withdrawn: the rule no longer matches', acknowledge: 'Acknowledged', confirm: 'Marked as fraud',
+export const changeWord = what => ({ opened: 'Rule matched', ended: 'Stopped matching', merged: 'Merged with another match', withdrawn: 'Withdrawn: the rule no longer matches', acknowledge: 'Acknowledged', confirm: 'Marked as fraud',
   false_positive: 'Marked as not fraud', snooze: 'Snoozed', close: 'Closed', reopen: 'Reopened', assign: 'Assigned', comment: 'Comment' }[what] ?? sentence(what))
 
-/** What a revision of the rule book did, in a few words: "Card testing paused". */
+/** Says what a revision did to live rules: "Card testing paused". Returns '' if it changed only other rules. */
 export function ruleChange({ revision, effects = [] }) {
-  const rules = effects.filter(e => e.kind === 'rule')
-  if (!rules.length) return `Rules, revision ${revision}`
+  if (!effects.some(e => e.kind === 'rule')) return `Rules, revision ${revision}`
+  const rules = effects.filter(e => e.kind === 'rule' && [e.from, e.to].includes('live'))
+  if (!rules.length) return ''
   if (rules.length > 1) return plural(rules.length, 'rule') + ' changed'
   const [{ id, from, to, change }] = rules
   return `${sentence(id)} ${to && to !== from ? to : change}`

@@ -5,7 +5,7 @@ import { State, Strip, copy } from './parts.js'
 import { Filters, rangeWord } from './controls.js'
 import { tell, useKeys } from './notice.js'
 import {
-  catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, openedAt, range, sourceFor
+  catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, range, sourceFor
 } from './store.js'
 import { route, set } from './router.js'
 import { exploreLink, ordersLink } from './links.js'
@@ -18,7 +18,7 @@ export const rowsOf = name => feeds[name]?.rows ?? NO_ROWS
 
 /** Returns what every panel needs to know about the range and the currency. The feeds' newest rows may extend it. */
 export function viewOf(mark, ...names) {
-  const r = range.value, cur = currency.value, line = m.timeline(r, mark || Date.now(), names.map(rowsOf), openedAt())
+  const r = range.value, cur = currency.value, line = m.timeline(r, mark || Date.now(), names.map(rowsOf))
   const exponent = currencies().get(cur) ?? f.exponentOf(cur)
   return { r, cur, exponent, line, mark, previous: compares(r), ask: m.queries(r, line) }
 }

@@ -9,7 +9,7 @@ import { asDocument } from '../editor.js'
 import { route, set } from '../router.js'
 import { Row, Table } from '../ui/ledger/accuracy.js'
 import * as f from '../format.js'
-import { plural, predicate } from '../say.js'
+import { plural, predicate, prose } from '../say.js'
 
 const SPANS = [['1', 'last hour'], ['24', 'last 24 h'], ['168', 'last 7 days'], ['720', 'last 30 days'], ['', 'all stored events']]
 const STATES = { running: ['info', 'Running', 'refresh'], done: ['good', 'Done', 'check'], cancelled: ['warn', 'Stopped', 'x'], failed: ['bad', 'Failed', 'warn'] }
@@ -29,7 +29,7 @@ export function Backtest({ id, fresh, yaml, edited, blocked }) {
   const stop = async () => { try { await ask('/v1/rules/backtest/' + encodeURIComponent(job), { method: 'DELETE' }); answer.reload() } catch (e) { refuse(e.message) } }
   const r = b?.report, running = b?.state === 'running'
   return html`<div class="grid"><section class="panel c12" aria-labelledby="p-back"><header><h2 id="p-back">Backtest</h2>
-      <p class="ell">${r ? `${f.moment(Date.parse(r.from))} – ${f.moment(Date.parse(r.to))} ${f.zoneWord()}, ${plural(r.events, 'event')} in ${f.durationText(r.seconds)}` : 'runs the rule on past events, without publishing alerts'}</p>
+      <p class="ell">${r ? `${f.moment(Date.parse(r.from))} – ${f.moment(Date.parse(r.to))} ${f.zoneWord()}, ${plural(r.events, 'event')} in ${f.durationText(r.seconds)}` : 'runs the rule on past events, without opening cases'}</p>
       ${b && html`<${Pill} of=${STATES[b.state]} />`}<span class="sp"></span>
       <label class="btn s pick"><span class="sr">Time range</span>
           <select value=${hours} onChange=${e => setHours(e.target.value)}>${SPANS.map(([h, w]) => html`<option value=${h}>${w}</option>`)}</select>
@@ -49,7 +49,7 @@ function Progress({ b }) {
   const share = b.total ? Math.min(1, b.events / b.total) : 0, left = share > 0.02 ? (Date.now() - Date.parse(b.started)) / 1000 * (1 - share) / share : null
   return html`<div class="body"><div class="row sm">
       <b class="b">${b.total ? plural(b.events, 'event') + ' of about ' + f.number(b.total) : 'Reading the topics'}</b><span class="sp"></span>
-      <span class="muted">${b.total ? f.percent(share, 0) + ' %' : ''}${left != null ? `, about ${f.durationText(Math.max(1, Math.round(left)))} left` : ''}</span></div>
+      <span class="muted">${b.total ? f.percentText(share, 0) : ''}${left != null ? `, about ${f.durationText(Math.max(1, Math.round(left)))} left` : ''}</span></div>
     <div class="prog" role="progressbar" aria-label="Backtest" aria-valuemin="0" aria-valuemax="100" aria-valuenow=${Math.round(share * 100)}>
         <i style=${{ width: share * 100 + '%' }}></i></div></div>`
 }
@@ -60,10 +60,10 @@ function Report({ r, id }) {
   const before = then && then.state === 'live' ? then : null, kpi = (k, v, more) => html`<div><dt>${k}</dt>
       <dd>${v} <small>${more}</small></dd></div>`, wins = sums(now.at_risk)
   return html`<div class="body">
-    ${(r.warnings ?? []).map(w => html`<p class="warn sm">${sentenceOf(w)}</p>`)}${now.broken > 0 && html`<p class="bad sm">${plural(now.broken, 'evaluation')} failed because of an error in the rule.</p>`}
-    <dl class="kpis">${kpi('Alerts per day', f.number(now.alerts_per_day, now.alerts_per_day < 10 ? 1 : 0), before ? `live ${f.number(before.alerts_per_day, before.alerts_per_day < 10 ? 1 : 0)}` : `${plural(now.alerts, 'alert')} in total`)}
-      ${labels ? kpi('Precision', f.percent(labels.precision, 0) + ' %', before?.labels ? `live ${f.percent(before.labels.precision, 0)} %` : '') : kpi('Flagged', f.number(now.entities), `${now.entities === 1 ? 'entity' : 'entities'}, ${plural(now.orders, 'order')}`)}
-      ${labels ? kpi('Recall', f.percent(labels.recall, 0) + ' %', before?.labels ? `live ${f.percent(before.labels.recall, 0)} %` : '') : kpi('Other rules agree', f.number(now.shared.entities), `of ${f.number(now.entities)}`)}
+    ${(r.warnings ?? []).map(w => html`<p class="warn sm">${prose(sentenceOf(w))}</p>`)}${now.broken > 0 && html`<p class="bad sm">${plural(now.broken, 'evaluation')} failed because of an error in the rule.</p>`}
+    <dl class="kpis">${kpi('Matches per day', f.number(now.alerts_per_day, now.alerts_per_day < 10 ? 1 : 0), before ? `live ${f.number(before.alerts_per_day, before.alerts_per_day < 10 ? 1 : 0)}` : `${plural(now.alerts, 'match', 'matches')} in total`)}
+      ${labels ? kpi('Precision', f.percentText(labels.precision, 0), before?.labels ? `live ${f.percentText(before.labels.precision, 0)}` : '') : kpi('Flagged', f.number(now.entities), `${now.entities === 1 ? 'entity' : 'entities'}, ${plural(now.orders, 'order')}`)}
+      ${labels ? kpi('Recall', f.percentText(labels.recall, 0), before?.labels ? `live ${f.percentText(before.labels.recall, 0)}` : '') : kpi('Other rules agree', f.number(now.shared.entities), `of ${f.number(now.entities)}`)}
       ${kpi('At risk', wins[0] ?? '–', wins.length > 1 ? html`<span title=${wins.join(' + ')}>+${wins.length - 1}</span>` : '')}</dl>
     ${o && html`<div class="shadow-row"><div class="row"><h2>Compared with the current rules</h2>
         <span class="sm muted">entities flagged by any live rule</span></div><${Overlap} o=${o} /></div>`}
@@ -72,13 +72,13 @@ function Report({ r, id }) {
         <p class="sm muted">${sentenceOf(r.maturity)}</p></div>`}
     ${labels?.curve.length ? html`<div class="shadow-row">
         <${Curve} points=${labels.curve} /></div>` : !now.outcomes && html`
-        <p class="sm muted shadow-row">No labelled fraud data is available, so accuracy is unknown. Review the rule’s shadow alerts, or run <code>weir rules backtest</code> with labels to see precision and recall by threshold.</p>`}
+        <p class="sm muted shadow-row">No outcomes are known, so accuracy is unknown. Review the rule’s matches in shadow, or run <code>weir rules backtest</code> with a file of outcomes to see precision and recall by threshold.</p>`}
     ${now.samples.length > 0 && html`<div class="shadow-row"><div class="row"><h2>Sample matches</h2>
         <span class="sm muted">${now.samples.length} of ${f.number(now.alerts)}</span></div><div class="scroll"><table class="tbl flush"><thead><tr>
-        <th scope="col">Time (${f.zoneWord()})</th><th scope="col">Entity</th><th scope="col">Reason</th><th scope="col" class="r">Hits</th>
+        <th scope="col">Time (${f.zoneWord()})</th><th scope="col">Entity</th><th scope="col">Reason</th><th scope="col" class="r">Events</th>
         <th scope="col" class="r">Score</th><th scope="col" class="r">At risk</th></tr></thead>
       <tbody>${now.samples.map(a => html`<tr key=${a.id}><td class="muted">${f.moment(Date.parse(a.started))}</td><td>
-          <${EntityLink} of=${a.entity} /></td><td class="ell name">${a.explanation.map(p => predicate(p).what).join(', ') || a.reason}</td>
+          <${EntityLink} of=${a.entity} /></td><td class="ell name">${a.explanation.map(p => predicate(p).what).join(', ') || prose(a.reason)}</td>
           <td class="r">${f.number(a.hits)}</td><td class="r">${a.score}</td>
           <td class="r">${f.exact(a.at_risk)}</td></tr>`)}</tbody></table></div></div>`}</div>`
 }
@@ -97,11 +97,11 @@ function Curve({ points }) {
   const key = e => { const step = { ArrowRight: 1, ArrowUp: 1, ArrowLeft: -1, ArrowDown: -1 }[e.key]; if (step) { e.preventDefault(); at(i + step) } }
   const near = e => { const r = e.currentTarget.getBoundingClientRect(), s = (e.clientX - r.left) / r.width * W; at(all.reduce((b, q, n) => Math.abs(x(q.score) - s) < Math.abs(x(all[b].score) - s) ? n : b, 0)) }
   return html`<div class="row"><h2>Threshold</h2>
-      <span class="sm muted">with a minimum score of ${p.score}: ${plural(p.alerts, 'alert')}, precision ${f.percent(p.precision, 0)} %, recall ${f.percent(p.recall, 0)} %${p.value_caught?.length ? `, ${sums(p.value_caught)[0]} caught` : ''}</span></div>
-    <div class="ch curve" tabindex="0" role="slider" aria-label="Minimum alert score" aria-valuemin=${lo} aria-valuemax=${hi} aria-valuenow=${p.score} aria-valuetext=${`score ${p.score}: precision ${f.percent(p.precision, 0)} %, recall ${f.percent(p.recall, 0)} %`} onKeyDown=${key} onClick=${near}>
+      <span class="sm muted">with a minimum score of ${p.score}: ${plural(p.alerts, 'match', 'matches')}, precision ${f.percentText(p.precision, 0)}, recall ${f.percentText(p.recall, 0)}${p.value_caught?.length ? `, ${sums(p.value_caught)[0]} caught` : ''}</span></div>
+    <div class="ch curve" tabindex="0" role="slider" aria-label="Minimum score" aria-valuemin=${lo} aria-valuemax=${hi} aria-valuenow=${p.score} aria-valuetext=${`score ${p.score}: precision ${f.percentText(p.precision, 0)}, recall ${f.percentText(p.recall, 0)}`} onKeyDown=${key} onClick=${near}>
         <svg viewBox=${`0 0 ${W} ${H}`} aria-hidden="true">
       ${[0, 0.25, 0.5, 0.75, 1].map(v => html`<path class="grid-l" d=${`M${LEFT} ${y(v)}H${W - 90}`} />
-          <text x=${LEFT - 6} y=${y(v) + 4} text-anchor="end">${f.percent(v, 0)} %</text>`)}
+          <text x=${LEFT - 6} y=${y(v) + 4} text-anchor="end">${f.percentText(v, 0)}</text>`)}
       <path class="cu p" d=${line('precision')} /><path class="cu r" d=${line('recall')} /><path class="cross on" d=${`M${x(p.score)} 10V${BASE}`} />
       ${all.map(q => html`<circle class="cd p" cx=${x(q.score)} cy=${y(q.precision)} r="3" />
           <rect class="cd r" x=${x(q.score) - 3} y=${y(q.recall) - 3} width="6" height="6" />`)}

@@ -1,8 +1,8 @@
-// The overview: six tiles, revenue and orders over time, the funnel, what sells and when, and the newest alerts.
-import { useEffect, useRef } from 'preact/hooks'
+// The overview: six tiles, revenue and orders over time, the funnel, and what sells and when.
+import { useEffect } from 'preact/hooks'
 import { html } from '../html.js'
-import { Icon, Severity } from '../icons.js'
-import { Panel, Delta, Stateful, State, relative, sentenceOf, useStill } from '../parts.js'
+import { Icon } from '../icons.js'
+import { Panel, Delta, Stateful, State, relative, useStill } from '../parts.js'
 import { TimeBars } from '../chart.js'
 import { Heat, Scale } from './heat.js'
 import { Tiles } from './tiles.js'
@@ -13,12 +13,10 @@ import {
 import { FunnelPanel, followFunnel } from './funnel.js'
 import { Logins, hasLogins, loginMetrics } from '../pages/overview/logins.js'
 import {
-  addFilter, aged, again, converts, dropFilter, feeds, filters, follow, followAlerts, frames, fresh, hasFilter, open,
-  ordersAt, present, state, unfollow
+  addFilter, aged, again, converts, dropFilter, feeds, filters, follow, frames, fresh, hasFilter, ordersAt, unfollow
 } from '../store.js'
-import { comparing } from '../queue.js'
-import { route, set, to } from '../router.js'
-import { SEVERITY, entityOf, isOver, sentence, short } from '../say.js'
+import { route, set } from '../router.js'
+import { sentence } from '../say.js'
 import { useMarks } from './marks.js'
 import { TeamPanels } from '../ui/metric/panels.js'
 import { shop } from '../shop.js'
@@ -47,10 +45,10 @@ function wanted(v, top) {
   both('orders', v.counted, 'bars', {}, 100)
   both('revenue', v.money, 'bars', { by: 'currency', ...money }, 100)
   add('money', v.money, { ...ask.total, by: 'currency' }, 1000)
+  both('ordered', 'gmv', 'bars', { by: 'currency', ...money })
   both('captured', 'payments_captured', 'bars')
   both('failed', 'payments_failed', 'bars')
   both('unanswered', 'payments_unanswered', 'bars')
-  if (!open.value) both('shipments', 'shipments_dispatched', 'bars')
   both('deliveries', 'deliveries', 'bars', { by: 'on_time' })
   add('ship', 'time_to_ship', { ...ask.sketchBars, quantiles }, 1000)
   both('shipAll', 'time_to_ship', 'sketchTotal', { quantiles }, 1000)
@@ -76,24 +74,22 @@ function look() {
     counted: items ? 'items_sold' : 'orders', money, moneyWord: money === 'gmv' ? 'Order value' : 'Revenue',
     leftOut: leftOut('revenue', v, items ? 'items' : 'orders'),
     orders: s('orders', items ? m.amount : m.count), revenue: s('revenue', m.amount, inCurrency),
-    captured: s('captured', m.count), failed: s('failed', m.count), unanswered: s('unanswered', m.count), shipments: s('shipments', m.count), ship: s('ship', row => row.value ?? 0),
+    ordered: s('ordered', m.amount, inCurrency), priced: s('ordered', m.count, inCurrency),
+    captured: s('captured', m.count), failed: s('failed', m.count), unanswered: s('unanswered', m.count), ship: s('ship', row => row.value ?? 0),
     late: s('deliveries', m.count, row => row.labels.on_time === 'false'), dated: s('deliveries', m.count, row => row.labels.on_time !== 'unknown' && row.labels.on_time !== '(none)') }
 }
 
 export function Overview() {
   frames.value // repaint
-  const newest = useRef(null), top = topBy(), v = look(), list = wanted(v, top)
+  const top = topBy(), v = look(), list = wanted(v, top)
   useEffect(() => { follow(list) }, [JSON.stringify([list, filters.value, ordersAt().stored])])
-  useEffect(() => {
-    newest.current = followAlerts({ status: 'open', resolved: 'exclude', sort: 'newest', limit: '5' }, 500)
-    return () => { unfollow(); newest.current.close() }
-  }, [])
+  useEffect(() => unfollow, [])
   const zoom = useZoom(), marks = useMarks()
   return html`
 <main class=${'main' + (aged.value ? ' aged' : '')} id="main" tabindex="-1"><${PageHead} title="Overview" v=${v} />
 <div class="grid"><${Tiles} v=${v} /></div>
 <div class="grid"><div class="c8 col gap"><${Revenue} v=${v} zoom=${zoom} marks=${marks} /><${Orders} v=${v} zoom=${zoom} marks=${marks} /></div><${FunnelPanel} v=${v} height=${416} /></div>
-<div class="grid"><${Top} v=${v} by=${top} /><${Latest} list=${newest.current} /><${Hours} v=${v} /></div>
+<div class="grid"><${Top} v=${v} by=${top} /><${Hours} v=${v} /></div>
 <${Logins} v=${v} zoom=${zoom} /><${TeamPanels} /></main>`
 }
 
@@ -137,23 +133,13 @@ function Top({ v, by }) {
   const all = m.top(feeds.top?.rows, rowsBefore('top'), by, v.inCurrency, v.ask.scale), [box, list] = useStill(all, c => c.name, 7, v.r.name + by + v.cur), most = Math.max(1, ...all.map(c => c.value))
   const write = x => f.moneyText(x, v.cur, v.exponent), flip = name => (hasFilter(by, name) ? dropFilter : addFilter)(by, name)
   const choice = html`<label class="btn s pick"><span class="sr">Rank by</span><select value=${by} onChange=${e => set({ top: e.target.value === 'category' ? '' : e.target.value })}>${Object.entries(TOPS).map(([k, [, word]]) => html`<option value=${k}>${word}</option>`)}</select><${Icon} name="down" size="12" /></label>`
-  return html`<${Panel} id="p-top" title="Top" choice=${choice} what=${`${VERBS[topMetric(by)]}, ${currencyNote('top', v)}`} height=${272} strip=${strip('top')}
-      of=${[feeds.top]} table=${() => ({ name: 'top-' + by, head: [sentence(by), { word: v.cur, r: true, write: (_, row) => html`<a class="link" href=${ordersOf(v, topMetric(by), { ...currencyOf(v), [by]: row[0] })}>${write(row[1] * 10 ** v.exponent)}</a>` }, { word: 'Change', r: true, write: x => (x > 0 ? '+' : '') + f.percent(x) + ' %' }], rows: all.map(c => [c.name, f.major(c.value, v.exponent), c.change]) })}>
+  return html`<${Panel} id="p-top" span=${6} title="Top" choice=${choice} what=${`${VERBS[topMetric(by)]}, ${currencyNote('top', v)}`} height=${272} strip=${strip('top')}
+      of=${[feeds.top]} table=${() => ({ name: 'top-' + by, head: [sentence(by), { word: v.cur, r: true, write: (_, row) => html`<a class="link" href=${ordersOf(v, topMetric(by), { ...currencyOf(v), [by]: row[0] })}>${write(row[1] * 10 ** v.exponent)}</a>` }, { word: 'Change', r: true, write: x => (x > 0 ? '+' : '') + f.percentText(x) }], rows: all.map(c => [c.name, f.major(c.value, v.exponent), c.change]) })}>
     <${Stateful} feeds=${[feeds.top]} retry=${again} empty=${all.length === 0 && html`<${NothingSold} v=${v} />`}>
       <ul class="bars wide" ref=${box}>${list.map(c => html`<li key=${c.name}><button aria-pressed=${hasFilter(by, c.name)} onClick=${() => flip(c.name)} title=${(hasFilter(by, c.name) ? 'Remove filter ' : 'Filter by ') + c.name}>
         <span class="ell">${c.name}</span><span class="bar" style=${{ width: Math.max(1, c.value / most * 100) + '%' }}></span><span class="val">${write(c.value)}</span>${c.change == null ? html`<span></span>` : html`<${Delta} v=${c.change} text=${relative(c.change)} muted />`}</button></li>`)}</ul>
     <//>
   <//>`
-}
-
-/** The newest alerts that wait for somebody. */
-function Latest({ list }) {
-  const now = present(), all = list?.ready ? [...list.rows.values()].sort(comparing('newest')) : [], [box, shown] = useStill(all, a => a.id, 5)
-  const p = list?.meta?.partitions, body = list?.error ? html`<${State} icon=${list.error.status === 503 ? 'inbox' : 'warn'} title=${list.error.status === 503 ? 'Alerts aren’t available yet' : 'Couldn’t load alerts'}>${sentenceOf(list.error.detail)} Retrying automatically.<//>`
-    : !list?.ready ? html`<div class="sk c"></div>` : shown.length === 0 ? html`<${State} icon="inbox" title="No open alerts" action=${html`<a class="btn s" href="/fraud?tab=closed">Show closed alerts</a>`}>Nothing needs review right now.<//>`
-    : html`<ul class="al tight">${shown.map(a => html`<li key=${a.id}><${Severity} of=${a.severity} bare /><span class="col"><a class="ell plain" href=${to('fraud', a.id)}>${a.title}</a><span class="sm muted ell"><b class="b">${SEVERITY[a.severity]?.[1]}</b> · ${short(entityOf(a.entity).id)}${isOver(a) ? ' · ended' : a.typology ? ' · ' + a.typology.replaceAll('_', ' ') : ''}</span></span><span class="col r"><span class="b" title=${f.exact(a.at_risk)}>${a.at_risk ? f.moneyText(a.at_risk.amount, a.at_risk.currency, a.at_risk.exponent) : '–'}</span><span class="sm muted">${f.ago(a.started, now)}</span></span></li>`)}</ul>`
-  return html`<${Panel} id="p-alerts" title="Latest alerts" what=${filters.value.length > 0 && 'not filtered'} height=${272} controls=${html`<a class="link sm" href="/fraud">${open.value ? `View all ${f.number(open.value.total)} open` : 'View all'}</a>`}
-    strip=${p && p.present < p.expected && state.value === 'live' && html`<div class="strip info"><${Icon} name="refresh" size="14" />${p.present} of ${p.expected} partitions loaded. Some alerts are missing.</div>`}><div ref=${box}>${body}</div><//>`
 }
 
 /** Which categories sell at which hour: the 24 hours up to the end of the range. */
@@ -168,7 +154,7 @@ function Hours({ v }) {
     : html`<${NothingSold} v=${v} />`
   let peak = [0, 0]
   of.cells.forEach((row, i) => row.forEach((x, j) => { if (x > of.cells[peak[0]][peak[1]]) peak = [i, j] }))
-  return html`<${Panel} id="p-hours" title="Category by hour" height=${272} strip=${strip('heat')} footer=${of.max > 0 && html`<${Scale} from=${f.moneyAxis(0, v.cur, v.exponent, of.max)} to=${f.moneyAxis(of.max, v.cur, v.exponent, of.max)} /><span class="sp"></span><span class="ell">${currencyNote('heat', v)}, items sold</span>`}
+  return html`<${Panel} id="p-hours" span=${6} title="Category by hour" height=${272} strip=${strip('heat')} footer=${of.max > 0 && html`<${Scale} from=${f.moneyAxis(0, v.cur, v.exponent, of.max)} to=${f.moneyAxis(of.max, v.cur, v.exponent, of.max)} /><span class="sp"></span><span class="ell">${currencyNote('heat', v)}, items sold</span>`}
       of=${[feeds.heat]} table=${() => ({ name: 'category-by-hour', head: ['Category', { word: 'Hour', time: true }, { word: v.cur, r: true, write: (_, row) => write(row[2] * 10 ** v.exponent) }, 'Final'], rows: of.names.flatMap((n, i) => of.cells[i].map((x, j) => [n, first + j * 3600e3, f.major(x, v.exponent), j < closed ? 'yes' : 'open'])) })}>
     <${Stateful} feeds=${isExpired ? [] : [feeds.heat]} retry=${again} empty=${of.max === 0 && nothing}>
       <${Heat} of=${of} first=${first} closed=${closed} write=${write} pick=${flip} picked=${n => hasFilter('category', n)}

@@ -1,8 +1,7 @@
 // The six tiles of the overview: a value, its change against the earlier period, and how it went.
 import { html } from '../html.js'
 import { Spark, Tile, points, relative, unfiltered } from '../parts.js'
-import { query, useAsk } from '../api.js'
-import { feeds, open, aged, state } from '../store.js'
+import { feeds, aged, state } from '../store.js'
 import { currencyOf, exploreOf, filtersOf, ordersOf, rowsBefore } from '../time.js'
 import * as m from '../model.js'
 import * as f from '../format.js'
@@ -12,7 +11,7 @@ const one = rows => rows?.values().next().value
 const NO_COMPARISON = { note: 'no comparison yet' }
 
 export function Tiles({ v }) {
-  const { line } = v, per = m.STEP_WORD[v.r.window], span = v.r.from ? 'in range' : v.r.label.toLowerCase(), away = aged.value
+  const { line } = v, span = v.r.from ? 'in range' : v.r.label.toLowerCase(), away = aged.value
   const past = list => m.thin(list.slice(0, Math.max(2, line.closed || list.length)))
   const spark = list => html`<${Spark} list=${past(list)} quiet=${away} />`
   /** The tile opens `metric` in Explore. Its number opens `orders`: by default, all that the metric counted. */
@@ -41,11 +40,9 @@ export function Tiles({ v }) {
     return { value: [[f.percent(s.now), s.now == null ? '' : '%']], ...compared, spark: spark(s.list) }
   }
   return [
-    tile(['orders'], `${v.things} per ${per}`, v.counted, () => {
-      const now = m.recent(v.orders, line), n = f.short(Math.round(now)), stopped = now === 0 && m.sum(v.orders.now) > 0
-      const orders = ordersOf(v, v.counted, {}, line.starts[Math.max(0, line.closed - m.RECENT)], line.starts[line.closed || line.count])
-      return { value: [[now < 10 ? f.number(now, 1) : n.text, n.unit]], orders, spark: spark(v.orders.now),
-        ...(stopped ? { note: `none in the last ${m.RECENT} ${per}s` } : change([now, m.recentBefore(v.orders, line)])) }
+    tile(['orders'], `${v.things}, ${span}`, v.counted, () => {
+      const n = f.short(m.sum(v.orders.now))
+      return { value: [[n.text, n.unit]], ...change(m.closedSums(v.orders, line) ?? []), spark: spark(v.orders.now) }
     }),
     tile(['revenue', 'money'], `${v.moneyWord}, ${span}`, v.money, () => {
       const p = f.money(m.sum(v.revenue.now), v.cur, v.exponent)
@@ -53,17 +50,19 @@ export function Tiles({ v }) {
       const below = v.leftOut ? html`<div class="spark sm muted">${v.leftOut}</div>` : spark(v.revenue.now)
       return { value: [[p.text, p.unit]], ...(v.cur ? change(m.closedSums(v.revenue, line) ?? []) : { note: 'no currency yet' }), spark: below }
     }, currencyOf(v)),
+    tile(['ordered'], 'Average order', 'aov', () => {
+      const s = m.share(v.ordered, v.priced, line), p = f.money(s.now, v.cur, v.exponent)
+      const compared = s.now == null ? { note: 'no orders yet' } : change([s.now, s.before])
+      const orders = ordersOf(v, 'gmv', currencyOf(v))
+      return { value: [[p.text, p.unit]], orders, ...compared, spark: spark(s.list) }
+    }, currencyOf(v)),
     tile(['captured', 'failed'], 'Payment success', 'payment_success_rate',
       () => share(v.captured, m.plus(m.plus(v.captured, v.failed), v.unanswered), 1, 'no payments yet')),
-    tile(['shipAll'], 'Time to ship, p50', 'time_to_ship', () => {
+    tile(['shipAll'], 'Median time to ship', 'time_to_ship', () => {
       const now = one(feeds.shipAll.rows)?.value ?? null, was = one(rowsBefore('shipAll'))?.value ?? null
       const compared = now == null ? { note: 'nothing shipped yet' } : was == null ? NO_COMPARISON
         : { delta: { v: (now - was) / (was || 1), text: minutes(now - was), good: -1 } }
       return { value: f.duration(now), ...compared, spark: spark(v.ship.now.map(x => x || null)) }
-    }),
-    open.value ? html`<${OpenAlerts} v=${v} quiet=${away} />` : tile(['shipments'], `Shipments, ${span}`, 'shipments_dispatched', () => {
-      const n = f.short(m.sum(v.shipments.now))
-      return { value: [[n.text, n.unit]], ...change(m.closedSums(v.shipments, line) ?? []), spark: spark(v.shipments.now) }
     }),
     tile(['deliveries'], 'Late deliveries', 'on_time_rate',
       () => ({ ...share(v.late, v.dated, -1, 'no promised dates'), orders: ordersOf(v, 'deliveries', { on_time: 'false' }) })),
@@ -71,12 +70,3 @@ export function Tiles({ v }) {
 }
 
 const Waiting = ({ label }) => html`<section class="panel tile" aria-label=${label} aria-busy="true"><div class="k">${label}</div><div class="v"><div class="sk w"></div></div><div class="spark sk"></div></section>`
-
-/** Shows how many alerts are open now. There is no record of that number's past, so the tile has no change. */
-function OpenAlerts({ v, quiet }) {
-  const { total, critical } = open.value, { from, to } = m.bounds(v.r)
-  const raised = useAsk('/v1/alerts?' + query({ started_from: from, started_to: to, limit: 1 }), { every: 15_000 }).data?.total
-  return html`<section class="panel tile" aria-label="Open alerts"><div class="k"><a class="cover" href="/fraud">Open alerts</a></div><div class=${'v' + (quiet ? ' muted' : '')}>${f.number(total)}</div>
-    <div class="d ell"><span class="delta"><span>${critical ? `${f.number(critical)} critical` : total ? 'none critical' : 'all clear'}</span></span></div>
-    <div class="spark sm muted">${raised != null && `${f.number(raised)} raised in this range`}</div></section>`
-}

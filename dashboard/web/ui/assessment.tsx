@@ -5,7 +5,7 @@ import { exact, exponentOf, number } from '../format.js'
 import { Fragment, h } from '../html.js'
 import { EntityLink, Pill } from '../parts.js'
 import { to } from '../router.js'
-import { amountOf, sentence, value } from '../say.js'
+import { amountOf, prose, sentence, value } from '../say.js'
 import { Drivers, ofModel } from './drivers.js'
 import { ANSWERS, type Action } from './risk.js'
 
@@ -22,9 +22,9 @@ const FALLBACKS: Record<string, string> = {
 
 const SOURCES: Record<string, string> = {
   order: 'an earlier event of this order',
-  entity: 'an active alert',
+  entity: 'an open case',
   later: 'a later order',
-  answer: 'the answer at checkout',
+  answer: 'the check at checkout',
   analyst: 'an analyst’s decision',
 }
 
@@ -87,14 +87,14 @@ export function Reasons({ of }: { of: api.AssessmentReason[] }) {
               {sentence([r.action, r.score > 0 && `score ${r.score}`].filter(Boolean).join(', '))}
             </span>
           </div>
-          {r.text !== r.title && <p class="sm">{r.text}</p>}
+          {r.text !== r.title && <p class="sm">{prose(r.text)}</p>}
           <Observed of={r} />
           <p class="row wrap sm muted">
             {SOURCES[r.source] && <span>From {SOURCES[r.source]}</span>}
             {r.entity && !r.entity.startsWith('order:') && <EntityLink of={r.entity} full />}
             {r.alert && (
               <a class="link" href={to('fraud', r.alert)}>
-                View alert
+                View the evidence
               </a>
             )}
           </p>

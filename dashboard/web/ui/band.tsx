@@ -4,7 +4,7 @@ import type * as api from 'weir/api'
 import { parts, times, useHatch, useSize, windowWord } from '../chart.js'
 import { clock, stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
-import { nice } from '../model.js'
+import { durationAxis, nice } from '../model.js'
 import { fresh } from '../store.js'
 
 /** A point to draw: one of a metric, or one computed from those. */
@@ -26,6 +26,8 @@ export interface BandProps {
   to?: string | number
   /** The metric is a count or a sum, so a past window without a point is 0 rather than a gap. */
   additive?: boolean
+  /** The metric's unit. Seconds get an axis of round durations. */
+  unit?: string
   /** The start and end of an incident. */
   since?: string | null
   until?: string | null
@@ -191,10 +193,12 @@ function describe(s: Slot, { format, previous, marks = [] }: BandProps, now: num
 /** Lays out the axes. */
 function frameOf(props: BandProps, slots: Slot[], first: number, end: number, width: number, height: number) {
   const values = slots.flatMap(s => [s.value ?? 0, s.before ?? 0, s.normal?.high ?? 0])
-  const max = nice(Math.max(props.limit ?? 0, ...values))
+  const highest = Math.max(props.limit ?? 0, ...values)
+  const isLow = height < 170
+  const [max, count]: number[] =
+    props.unit === 'seconds' ? durationAxis(highest, isLow ? 2 : 5) : [nice(highest), isLow ? 2 : parts(nice(highest))]
   const least = Math.min(props.limit ?? 0, ...values)
   const min = least < 0 ? -nice(-least) : 0
-  const count: number = height < 170 ? 2 : parts(max)
   const levels = min ? [min, 0, max] : Array.from({ length: count + 1 }, (_, i) => (max * i) / count)
   const labelled = levels.map(value => ({ value, text: props.format(value, max) }))
   // A tick is left out if its label is rounded to that of a neighbor.
@@ -217,6 +221,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
   const xy = (s: Slot | undefined, v: number | null | undefined): XY | null =>
     s && v != null ? [x(position(s)), y(v)] : null
   const affected = (s?: Slot) => !!s && s.end > since && s.start < until
+  // An unfinished window is a ring apart from the line, because a line to it would look like a fall.
   const partial = (s: Slot) => props.additive && s.end > now
   const drawn = slots.filter(s => !partial(s))
   const last = drawn.filter(s => s.value != null).at(-1)
@@ -283,9 +288,13 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         )}
       />
       <path class="band-line bad" d={line(drawn.map(s => (affected(s) ? xy(s, s.value) : null)))} />
-      {ring && <path class="band-line open" d={line([dot, ring])} />}
       {ring && <circle class="band-ring" cx={ring[0]} cy={ring[1]} r="3" />}
-      {dot && !ring && <circle class={affected(last) ? 'band-dot bad' : 'band-dot'} cx={dot[0]} cy={dot[1]} r="3.5" />}
+      {ring && !props.compact && (
+        <text x={ring[0] - 8} y={ring[1] - 6} text-anchor="end">
+          so far
+        </text>
+      )}
+      {dot && <circle class={affected(last) ? 'band-dot bad' : 'band-dot'} cx={dot[0]} cy={dot[1]} r="3.5" />}
       {props.marks
         ?.filter(m => visible(ms(m.time)))
         .map(m => (

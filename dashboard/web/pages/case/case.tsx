@@ -34,7 +34,7 @@ export function Case({ id }: { id: string }) {
     <main class="main case-page case-docked" id="main" tabIndex={-1}>
       <div class="head">
         <a class="link sm" href="/cases">
-          Cases
+          Inbox
         </a>
         <span class="muted sm ell">{current}</span>
         <span class="sp" />
@@ -125,7 +125,7 @@ function Notes({ of: { case: c, meta }, id }: { of: api.CaseDetail; id: string }
     <>
       {meta.partial && note('warn', 'refresh', 'weir is still catching up, so this case may be incomplete.')}
       {id !== c.id && note('info', 'link', `Case ${id} is now part of this case.`)}
-      {c.reopened && note('warn', 'undo', <>This case has open alerts again. {verdict}</>)}
+      {c.reopened && note('warn', 'undo', <>This case has new evidence. {verdict}</>)}
       {!c.reopened && verdict && note('info', 'check', verdict)}
       {!!blocked && note('info', 'gate', `${plural(blocked, 'order was', 'orders were')} blocked at checkout.`)}
       {c.snoozed_until &&
@@ -147,7 +147,11 @@ function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const figures = [
     [title, caseMoney(sum), ordersOf(sum) + someHeld],
     ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
-    ['First alert', date(c.started), `${plural(c.counts.alerts, 'alert')} by ${plural(c.rules.length, 'rule')}`],
+    [
+      'First match',
+      date(c.started),
+      `${plural(c.counts.alerts, 'match', 'matches')} of ${plural(c.rules.length, 'rule')}`,
+    ],
     [
       newest ? 'Last order' : 'Last activity',
       `${ago(newest ?? c.last, present())} ago`,

@@ -1,6 +1,6 @@
 // A case's activity by day, as a table of bars.
 import type * as api from 'weir/api'
-import { number } from '../../format.js'
+import { dateText, number } from '../../format.js'
 import { h } from '../../html.js'
 import { Panel } from '../../parts.js'
 
@@ -27,10 +27,6 @@ function columnsOf(days: api.CaseDay[]): { columns: Partial<api.CaseDay>[]; what
   const dates = Array.from({ length }, (_, i) => new Date(last - (length - 1 - i) * DAY_MS).toISOString().slice(0, 10))
   return { columns: dates.map(day => days.find(d => d.day === day) ?? { day }), what: '' }
 }
-
-/** Formats a date, which is in the shop's time zone already. */
-const part = (day: string, options: Intl.DateTimeFormatOptions) =>
-  new Date(day).toLocaleDateString(undefined, { ...options, timeZone: 'UTC' })
 
 export function Days({ of }: { of: api.CaseDay[] }) {
   const { columns, what } = columnsOf(of)
@@ -59,8 +55,8 @@ export function Days({ of }: { of: api.CaseDay[] }) {
             <td />
             {columns.map(({ day }, i) => (
               <th scope="col" key={day}>
-                {part(day!, { day: 'numeric' })}
-                {(i === 0 || differs(i, 7)) && <div>{part(day!, { month: 'short' })}</div>}
+                {dateText(day!, false, { month: undefined })}
+                {(i === 0 || differs(i, 7)) && <div>{dateText(day!, false, { day: undefined })}</div>}
                 {differs(i, 4) && <div>{day!.slice(0, 4)}</div>}
               </th>
             ))}

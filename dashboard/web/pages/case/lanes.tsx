@@ -53,7 +53,7 @@ export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string;
     >
       <Asked of={asked}>
         {rows.length === 0 ? (
-          <p class="muted">The alerts name no customer or order.</p>
+          <p class="muted">The evidence names no customer or order.</p>
         ) : (
           <div class="scroll">
             <table class={'tbl flush case-lanes' + (lanes.length > MAX_LABELLED_LANES ? ' case-narrow' : '')}>

@@ -5,7 +5,7 @@ import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Meter, Panel } from '../../parts.js'
 import { to } from '../../router.js'
-import { isDriver, plural, predicate, sentence, value } from '../../say.js'
+import { isDriver, plural, predicate, prose, sentence, value } from '../../say.js'
 import { Drivers } from '../../ui/drivers.js'
 import { EvidenceRows } from '../../ui/evidence.js'
 import { FEW, useFew } from '../../ui/few.js'
@@ -43,15 +43,15 @@ function Why({ of }: { of: api.CaseReason }) {
         <a class="link b" href={to('fraud', alert.id)}>
           {alert.title}
         </a>
-        {alerts > 1 && <span class="x">{plural(alerts, 'alert')}</span>}
+        {alerts > 1 && <span class="x">{plural(alerts, 'match', 'matches')}</span>}
       </div>
       {ratio == null ? (
-        <p class="sm muted">{sentence(alert.reason)}</p>
+        <p class="sm muted">{prose(sentence(alert.reason))}</p>
       ) : (
         <>
           <Meter ratio={ratio} over={over} label={`${value(deciding.observed)} against ${value(deciding.threshold)}`} />
           <p class="sm">
-            <b class="b">{what}</b> <span class="muted">· alert if {limit}</span>
+            <b class="b">{what}</b> <span class="muted">· matches if {limit}</span>
           </p>
         </>
       )}
@@ -65,7 +65,7 @@ export function Evidence({ of }: { of: api.CaseReason[] }) {
   const reason = of.find(r => r.alert.id === chosen) ?? of[0]
   const conditions = conditionsOf(reason)
   const choice = of.length > 1 && (
-    <select class="field" aria-label="Alert" value={reason.alert.id} onChange={e => choose(e.currentTarget.value)}>
+    <select class="field" aria-label="Rule" value={reason.alert.id} onChange={e => choose(e.currentTarget.value)}>
       {of.map(({ alert }) => (
         <option value={alert.id}>{alert.title}</option>
       ))}
@@ -125,9 +125,15 @@ export const Ignored = ({ of }: { of: Page<api.CaseLink> }) => (
   </Panel>
 )
 
-export const Blocked = ({ of: { block, spared } }: { of: api.CaseDetail }) => (
+export const Blocked = ({ of: { block, optional, spared } }: { of: api.CaseDetail }) => (
   <Panel id="p-block" title="What a block covers" what={block.total > FEW && plural(block.total, 'item')} span={12}>
     {block.total > 0 ? <Links of={block} /> : <p class="muted">No card or device can safely be blocked.</p>}
+    {optional.total > 0 && (
+      <>
+        <h3 class="case-note">Only if you tick them</h3>
+        <Links of={optional} />
+      </>
+    )}
     {spared.total > 0 && (
       <>
         <h3 class="case-note">Left out</h3>

@@ -80,9 +80,9 @@ export function Alerts({ of, path, version }: Props) {
     of: 'alerts',
   })
   return (
-    <Panel id="p-alerts" title="Alerts" what={number(of.alerts.total)} span={12} footer={pager}>
+    <Panel id="p-alerts" title="Matches" what={number(of.alerts.total)} span={12} footer={pager}>
       <Asked of={asked}>
-        <Listing titles={['Alert', ['About', 'hide-s'], ['Started', 'hide-s'], 'Status']}>
+        <Listing titles={['Rule', ['About', 'hide-s'], ['Started', 'hide-s'], 'Status']}>
           {items.map(a => (
             <tr key={a.id}>
               <td>
@@ -108,7 +108,7 @@ export function Alerts({ of, path, version }: Props) {
   )
 }
 
-const CHANGES: Record<string, string> = { opened: 'Case opened', alert: 'New alert', undo: 'Decision undone' }
+const CHANGES: Record<string, string> = { opened: 'Case opened', alert: 'New evidence', undo: 'Decision undone' }
 
 export function History({ of }: { of: api.CaseDetail }) {
   return (

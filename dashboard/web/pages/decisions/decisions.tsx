@@ -1,4 +1,4 @@
-// The Decisions page shows what weir answers while the customer waits at the checkout.
+// The checkout log shows what weir answers while the customer waits at the checkout.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
@@ -21,8 +21,8 @@ export function Decisions({ id }: { id?: string }) {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Decisions</h1>
-        <p>weir’s answers while the customer waits at the checkout</p>
+        <h1>Checkout log</h1>
+        <p>each payment that weir checked while the customer waited</p>
         <span class="sp" />
         {newest && (
           <div class="seg" role="group" aria-label="Period">
@@ -35,11 +35,11 @@ export function Decisions({ id }: { id?: string }) {
         )}
       </div>
       <Asked of={first} height={400}>
-        {first.data?.partial && <Note icon="refresh">This server is still loading, so answers may be missing.</Note>}
+        {first.data?.partial && <Note icon="refresh">This server is still loading, so checks may be missing.</Note>}
         {newest?.would && (
           <Note icon="eye">
-            <b class="b">weir is only observing.</b> It approves every payment, and records what it would have answered.
-            To act on the answers, set <code>decide.mode</code> to <code>enforce</code>.
+            <b class="b">weir is only observing.</b> It approves every payment, and records what it would have done. To
+            stop payments, set <code>decide.mode</code> to <code>enforce</code>.
           </Note>
         )}
         {newest && <Overview window={window} />}
@@ -81,11 +81,11 @@ function Overview({ window }: { window: string }) {
 
 /** Explains how to connect a checkout. */
 const Start = () => (
-  <Panel id="p-start" title="No answers yet" span={8}>
-    <p>Let your checkout ask weir before it charges a card. Each answer then appears here, with its reasons.</p>
+  <Panel id="p-start" title="No checks yet" span={8}>
+    <p>Let your checkout ask weir before it charges a card. Each check then appears here, with its reasons.</p>
     <ol class="steps decisions-start">
       <li>
-        If sign-in is on, create a token with the role Checkout under Access, or run:
+        If sign-in is on, create a token with the role Checkout under Settings → Team, or run:
         <code class="block">weir tokens create shop --role checkout</code>
       </li>
       <li>

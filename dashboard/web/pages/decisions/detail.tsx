@@ -45,7 +45,7 @@ export const Explained = ({ of }: { of: Assessment }) => (
 
 function hindsight({ later }: api.AssessmentRecord) {
   if (!later) return 'Not compared. That needs the order’s events, which a blocked attempt may never send.'
-  const result = later.differs ? `the answer would have been ${later.action}` : 'the answer was the same'
+  const result = later.differs ? `weir would have chosen ${later.action}` : 'the result was the same'
   return `Once the events had arrived, ${result}. ${difference(later)}`
 }
 
@@ -88,8 +88,8 @@ export function Detail({ id }: { id: string }) {
   const answer = useAsk('/v1/assessments/' + encodeURIComponent(id), { every: 5000 })
   const found: api.AssessmentRecord | null = answer.data
   return (
-    <Dialog title="Answer" wide onClose={() => go('/decisions' + location.search)}>
-      <Asked of={answer} missing="Answer not found">
+    <Dialog title="Check at checkout" wide onClose={() => go('/decisions' + location.search)}>
+      <Asked of={answer} missing="Check not found">
         {found && (
           <div class="col form">
             <Explained of={found} />

@@ -80,7 +80,7 @@ export function Latest() {
         onPointerEnter={e => point(e.pointerType === 'mouse')}
         onPointerLeave={() => point(false)}
       >
-        <Asked of={answer}>{list.length ? <Rows list={list} /> : <State icon="inbox" title="No such answers" />}</Asked>
+        <Asked of={answer}>{list.length ? <Rows list={list} /> : <State icon="inbox" title="No such checks" />}</Asked>
       </div>
     </Panel>
   )
@@ -97,7 +97,7 @@ const Rows = ({ list }: { list: api.AssessmentRecord[] }) => (
         <th scope="col" class="r">
           Amount
         </th>
-        <th scope="col">Answer</th>
+        <th scope="col">Risk status</th>
         <th scope="col" class="hide-s">
           Why
         </th>
@@ -177,7 +177,7 @@ export function Differing({ of: { from, compared, differing, missed } }: { of: a
           </ul>
         ) : (
           <State icon={compared ? 'check' : 'clock'} title={compared ? 'No differences' : 'Nothing compared yet'}>
-            When an order’s events arrive, weir judges them again and compares the result with its answer.
+            When an order’s events arrive, weir judges them again and compares the two results.
           </State>
         )}
       </Asked>

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import { TimeBars } from '../../chart.js'
-import { durationText, number, percent, span } from '../../format.js'
+import { durationText, number, percentText, span } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
@@ -23,8 +23,8 @@ const count = (c: Counts, action: Action) =>
 
 /** Formats a share, without rounding it to none or all. */
 export function share(n: number, of: number) {
-  if (n > 0 && n / of < 0.001) return `< ${percent(0.001)} %`
-  return n < of && n / of > 0.999 ? `> ${percent(0.999)} %` : percent(n / of) + ' %'
+  if (n > 0 && n / of < 0.001) return '< ' + percentText(0.001)
+  return n < of && n / of > 0.999 ? '> ' + percentText(0.999) : percentText(n / of)
 }
 
 const Figure = ({ title, value, children }: { title: string; value: string; children: ComponentChildren }) => (
@@ -55,11 +55,11 @@ export function Figures({ of }: { of: api.AssessmentSummary }) {
   return (
     <section class="panel facts-panel" aria-label="Key figures">
       <dl class="kpis decisions-figures">
-        <Figure title="Answers" value={number(total)}>
+        <Figure title="Checks" value={number(total)}>
           {span(Date.parse(of.from), Date.parse(of.to), 0)}
         </Figure>
         <Figure title="Median time" value={latency ? millis(latency.p50_us) : '–'}>
-          {latency && `99 % within ${millis(latency.p99_us)}`}
+          {latency && `99% within ${millis(latency.p99_us)}`}
         </Figure>
         <Figure title="Fallbacks" value={number(fallbacks)}>
           {fallbacks ? `${share(fallbacks, total)} weren’t fully checked` : total > 0 && 'all were fully checked'}
@@ -80,20 +80,20 @@ function lineOf({ series, step_seconds }: api.AssessmentSummary) {
   return { first, step, last: first + (series.length - 1) * step, count: series.length, closed: series.length }
 }
 
-const None = () => <State icon="inbox" title="No answers in this period" />
+const None = () => <State icon="inbox" title="No checks in this period" />
 
 export function Answers({ of, range }: { of: api.AssessmentSummary; range: string }) {
   const layers = ACTIONS.slice(1)
     .reverse()
     .map(a => ({ word: ANSWERS[a][1], class: 'decisions-' + a, values: of.series.map(p => count(p, a)) }))
-  const step = of.step_seconds === 60 ? 'minute' : durationText(of.step_seconds).replace('m', 'min')
+  const step = of.step_seconds === 60 ? 'minute' : durationText(of.step_seconds)
   const title = 'Not approved, per ' + step
   const footer =
     observed(of) > 0 &&
     observed(of) < of.total &&
-    `In observing mode, ${plural(observed(of), 'payment')} went through. They count as weir would have answered.`
+    `In observing mode, ${plural(observed(of), 'payment')} went through. They count as weir would have treated them.`
   return (
-    <Panel id="p-answers" title="Answers" footer={footer}>
+    <Panel id="p-answers" title="Risk status" footer={footer}>
       {of.total === 0 ? (
         <None />
       ) : (
@@ -133,7 +133,7 @@ export function Latency({ of, range }: { of: api.AssessmentSummary; range: strin
   return (
     <Panel
       id="p-latency"
-      title="Time to answer"
+      title="Time per check"
       what="inside weir"
       footer={of.total > 0 && 'Bars: 99th percentile. Dashed line: median.'}
     >
@@ -147,7 +147,7 @@ export function Latency({ of, range }: { of: api.AssessmentSummary; range: strin
             before={of.series.map(p => (p.total ? p.p50_us : null))}
             write={write}
             axis={write}
-            label="Time to answer"
+            label="Time per check"
             range={range}
           />
         </div>

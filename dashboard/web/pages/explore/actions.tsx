@@ -1,4 +1,4 @@
-// What can be done with a view: share it, keep it live, be alerted, and add it to the dashboard.
+// What can be done with a view: share it, keep it live, monitor it, and add it to the dashboard.
 import { useState } from 'preact/hooks'
 import { at } from '../../base.js'
 import { Fragment, h } from '../../html.js'
@@ -72,7 +72,7 @@ export function Actions({ view, period }: { view: View; period: Period | null })
     <>
       {period && <Share view={view} period={period} />}
       {may('admin') && !isLive(view, view.by) && button('live', 'bolt', 'Keep this live')}
-      {may('analyst') && metric.kind !== 'top' && button('alert', 'bell', 'Alert me')}
+      {may('analyst') && metric.kind !== 'top' && button('alert', 'bell', 'Monitor this')}
       {may('analyst') && button('panel', 'plus', 'Add to dashboard')}
       {purpose && dialog(purpose)}
     </>

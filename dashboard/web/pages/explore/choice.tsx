@@ -1,10 +1,14 @@
 // The first page of Explore: some common questions, and all figures by topic.
+import { useState } from 'preact/hooks'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { State } from '../../parts.js'
 import { withRange } from '../../range.js'
 import { go, route, set, to } from '../../router.js'
-import { fieldsOf, titleOf } from '../../ui/metric/view.js'
+import { loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
+import type { Catalogue } from '../../ui/metric/load.js'
+import { overlaps } from '../../ui/metric/period.js'
+import { fieldsOf, formatOf, titleOf, viewIn } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
 
@@ -28,7 +32,19 @@ const TOPICS = Object.entries({
 })
 const topicOf = (m: Metric) => TOPICS.filter(([, names]) => names.test(m.name)).at(-1)?.[0] ?? 'Other'
 
-export function Choice({ metrics, missing }: { metrics: Metric[]; missing?: string }) {
+/** Reports whether one number sums up a metric. A funnel counts an order once for each stage. */
+const hasTotal = (m: Metric) => m.kind !== 'top' && !m.labels.includes('stage') && (m.factsOnly || !overlaps(m))
+
+/** Shows a metric's value in the page's range. It loads once for each range, because there are dozens of them. */
+function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) {
+  const [first] = useState(catalogue)
+  const view = { ...viewIn(metric, pageParams()), where: [], compare: 'none' }
+  const figure = useLoaded(view, first, (...asked) => loadFigures(...asked, [])).data?.figures[0]
+  return <span class="explore-total">{figure && formatOf(metric, figure)(figure.value)}</span>
+}
+
+export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?: string }) {
+  const { metrics } = catalogue
   const q = route.value.params.get('q') ?? ''
   const words = q.toLowerCase().split(/[\s_]+/)
   const textOf = (m: Metric) => [m.name, m.description, ...m.labels].join(' ').toLowerCase()
@@ -79,6 +95,7 @@ export function Choice({ metrics, missing }: { metrics: Metric[]; missing?: stri
                 {some.map(m => (
                   <a class="option" key={m.name} href={addressOf(m)}>
                     <b class="b">{titleOf(m.name)}</b>
+                    {hasTotal(m) && <Total metric={m} catalogue={catalogue} />}
                     <span class="muted sm">{m.description}</span>
                   </a>
                 ))}
@@ -89,7 +106,7 @@ export function Choice({ metrics, missing }: { metrics: Metric[]; missing?: stri
       })}
       {shown.length + questions.length === 0 && (
         <State icon="inbox" title="No matching metrics">
-          You can search by name, description or label.
+          You can search by name, description or field.
         </State>
       )}
     </>

@@ -1,14 +1,15 @@
 // Explore shows any figure over time and by any field. Without a figure, it offers a choice of them.
+import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, State } from '../../parts.js'
-import { withRange } from '../../range.js'
-import { to } from '../../router.js'
+import { facts, withRange } from '../../range.js'
+import { route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Controls, change, zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
-import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
+import { pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -20,10 +21,21 @@ const Choice = lazy(() => import('./choice.js').then(m => m.Choice))
 const Entries = lazy(() => import('../../ui/metric/entries.js').then(m => m.Entries))
 const Split = lazy(() => import('./split.js').then(m => m.Split))
 
+const USUAL_FIELDS = ['country', 'region', 'channel', 'method']
+const VARIETY = '/v1/facts/orders?' + query({ value: USUAL_FIELDS.map(field => `${field}=distinct(${field})`) })
+
+/** Returns the fields in which all orders agree, and which make a useless breakdown. Returns null while it loads. */
+function useUniform(isNeeded: boolean) {
+  const path = isNeeded && facts.value?.last_order ? VARIETY : null
+  const { data, error } = useFacts(path, { from: 0, to: Infinity })
+  return !path || data || error ? USUAL_FIELDS.filter(field => data?.rows[0]?.values[field] <= 1) : null
+}
+
 export function Explore({ id }: { id?: string }) {
   const answer = useCatalogue()
   const catalogue: Catalogue | null = answer.data
   const metric = catalogue?.metrics.find(m => m.name === id)
+  const uniform = useUniform(!!id && !route.value.params.has('by'))
   return (
     <main class="main explore" id="main" tabIndex={-1}>
       {!catalogue && (
@@ -32,14 +44,16 @@ export function Explore({ id }: { id?: string }) {
         </div>
       )}
       <Asked of={answer} height={300}>
-        {catalogue && metric && <One view={viewIn(metric, pageParams())} catalogue={catalogue} />}
-        {catalogue && !metric && <Choice metrics={catalogue.metrics} missing={id} />}
+        {catalogue && metric && (
+          <One view={viewIn(metric, pageParams(), uniform ?? [])} catalogue={catalogue} canSplit={!!uniform} />
+        )}
+        {catalogue && !metric && <Choice catalogue={catalogue} missing={id} />}
       </Asked>
     </main>
   )
 }
 
-function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
+function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; canSplit: boolean }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
   const unknown = view.where.find(one => !fieldsOf(metric).includes(fieldOf(one)))
@@ -96,7 +110,7 @@ function One({ view, catalogue }: { view: View; catalogue: Catalogue }) {
           >
             {chart => metric.kind === 'top' && <Entries view={view} chart={chart} limit={20} />}
           </MetricChart>
-          {period && fieldsOf(metric).length > 0 && <Split view={view} catalogue={catalogue} />}
+          {period && canSplit && fieldsOf(metric).length > 0 && <Split view={view} catalogue={catalogue} />}
         </div>
       )}
     </>

@@ -36,7 +36,7 @@ async function add({ name, definitions }: api.LiveOutputBody, author: string): P
     if (metric) return metric
     await new Promise(done => setTimeout(done, 500))
   }
-  throw new Error(`The metric ${name} was saved, but hasn’t started yet. Look for it under Metrics.`)
+  throw new Error(`The metric ${name} was saved, but hasn’t started yet. Look for it under Metric definitions.`)
 }
 
 export function KeepLive({ view, purpose, onClose }: { view: View; purpose: Purpose; onClose: () => void }) {

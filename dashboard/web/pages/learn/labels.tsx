@@ -11,10 +11,10 @@ import { plural } from '../../say.js'
 /** The counts in the response of POST /v1/labels. */
 const COUNTS = {
   orders: 'Orders in the file',
-  fraud: 'Labelled as fraud',
-  good: 'Labelled as good',
+  fraud: 'Fraud',
+  good: 'Good',
   unknown_orders: 'Unknown to weir, and skipped',
-  unchanged: 'Labelled like this already',
+  unchanged: 'Already have this outcome',
   overruled: 'Skipped, because other evidence takes precedence',
   duplicates: 'Repeated rows',
   contradictions: 'Both fraud and good in the file',
@@ -42,7 +42,7 @@ export function Upload({ onClose }: { onClose: () => void }) {
         body: file.current,
       })
       if (isDryRun) return show({ receipt: body })
-      tell(`Added ${plural(body.sent, 'label')}`)
+      tell(`Added ${plural(body.sent, 'outcome')}`)
       onClose()
     } catch (e) {
       show({ problem: (e as Error).message })
@@ -57,7 +57,7 @@ export function Upload({ onClose }: { onClose: () => void }) {
   }
 
   return (
-    <Dialog title="Upload labels" wide onClose={onClose}>
+    <Dialog title="Upload outcomes" wide onClose={onClose}>
       <div class="col form">
         <p>
           Choose a CSV, Excel or NDJSON file with a column <code>order_id</code>, such as your provider’s chargebacks.
@@ -112,7 +112,7 @@ export function Upload({ onClose }: { onClose: () => void }) {
             Close
           </button>
           <button class="btn pri" disabled={!receipt?.sent} onClick={() => send(false)}>
-            Add {receipt ? plural(receipt.sent, 'label') : 'labels'}
+            Add {receipt ? plural(receipt.sent, 'outcome') : 'outcomes'}
           </button>
         </div>
       </div>

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
-import { clock, day, fromWall, percent, zoneWord } from '../../format.js'
+import { clock, day, fromWall, percentText, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State, sentenceOf } from '../../parts.js'
@@ -52,15 +52,12 @@ export function Learn() {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <a class="btn s sq" href="/rules" aria-label="All rules">
-          <Icon name="undo" size="14" />
-        </a>
-        <h1>Learn from your fraud</h1>
-        <p>from disputes, fraud warnings, analysts’ decisions and uploaded labels</p>
+        <h1>Suggestions and models</h1>
+        <p>learned from disputes, fraud warnings, decided cases and uploaded outcomes</p>
         <span class="sp" />
         {hasRole('analyst') && (
           <button class="btn s" onClick={() => set({ upload: '1' })}>
-            Upload labels
+            Upload outcomes
           </button>
         )}
       </div>
@@ -183,7 +180,7 @@ function Progress({ of: { step, done, total } }: { of: api.LearningJob }) {
       <div class="row sm">
         <b class="b">{sentence(step || 'starting')}</b>
         <span class="sp" />
-        {total > 0 && <span class="muted">{percent(share, 0)} %</span>}
+        {total > 0 && <span class="muted">{percentText(share, 0)}</span>}
       </div>
       <div
         class="prog"

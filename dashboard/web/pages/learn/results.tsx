@@ -7,7 +7,7 @@ import { Fragment, h } from '../../html.js'
 import { tell, who } from '../../notice.js'
 import { Pill, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
-import { RULE_STATE, plural, sentence } from '../../say.js'
+import { RULE_STATE, plural, prose, sentence } from '../../say.js'
 import { download } from '../../table.js'
 import { Row, Table } from '../../ui/ledger/accuracy.js'
 import { percentOf } from '../../ui/ledger/figures.js'
@@ -18,7 +18,7 @@ type Result = api.Suggestions | api.Training
 const VERDICTS: Record<string, string> = {
   found: 'These rules held on a later period',
   offered: 'The model beats your rules',
-  too_few_labels: 'Too few labels',
+  too_few_labels: 'Too few known outcomes',
   nothing_holds: 'Nothing holds',
   nothing_new: 'Nothing new',
   not_better: 'The model doesn’t beat your rules',
@@ -42,7 +42,7 @@ const Verdict = ({ of: { verdict, summary, split, training, test, final, warning
       </p>
     )}
     {warnings?.map(text => (
-      <p class="sm">{sentenceOf(text)}</p>
+      <p class="sm">{prose(sentenceOf(text))}</p>
     ))}
   </div>
 )
@@ -92,7 +92,7 @@ function Actions({ of, path, rules, reload }: { of: Result; path: string; rules:
         Download rules file
       </button>
       <span class="sm muted">
-        {hasRole('admin') ? '' : 'Only an admin can start rules. '}A rule in shadow affects no order. Its ledger shows
+        {hasRole('admin') ? '' : 'Only an admin can start rules. '}A rule in shadow affects no order. Its results show
         when it can go live.
       </span>
     </div>
@@ -201,7 +201,7 @@ export function Trained({ of, path, started }: { of: api.Training; path: string;
                 <span class="prog">
                   <i style={{ width: importance * 100 + '%' }} />
                 </span>
-                <span class="r">{percentOf(importance)} %</span>
+                <span class="r">{percentOf(importance)}</span>
               </li>
             ))}
           </ol>

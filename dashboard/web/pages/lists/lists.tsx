@@ -8,7 +8,7 @@ import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { entityPath, kindWord, plural, sentence } from '../../say.js'
+import { entityPath, kindWord, plural, prose, sentence } from '../../say.js'
 import { addEntries, entriesPath, expiryOf, removeEntry } from '../../ui/listed.js'
 import { Listing } from '../../ui/listing.js'
 import { SearchField } from '../../ui/search.js'
@@ -113,7 +113,7 @@ function Entries({ list, changed }: { list: api.StoredList; changed: () => void 
       <Asked of={answer}>
         {entries.length === 0 ? (
           <State icon={q ? 'search' : 'inbox'} title={q ? 'No matching entries' : 'No stored entries'}>
-            {q ? 'Try the whole value.' : 'Analysts add values here, or from an alert. Rules add them with add_to.'}
+            {q ? 'Try the whole value.' : 'Analysts add values here, or from a case. Rules add them with add_to.'}
           </State>
         ) : (
           <Listing titles={['Value', ['Reason', 'hide-s'], ['Added', 'hide-s'], 'Expires', ['Remove', 'sr']]}>
@@ -161,7 +161,7 @@ function Row({ entry: e, reload }: { entry: api.StoredEntry; reload: () => void 
       <td class="lists-value hide-s">
         {e.alert ? (
           <a class="link" href={to('fraud', e.alert)}>
-            {e.reason || e.rule}
+            {prose(e.reason) || e.rule}
           </a>
         ) : (
           e.reason

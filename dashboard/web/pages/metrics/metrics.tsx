@@ -60,7 +60,7 @@ function List() {
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Metrics</h1>
+        <h1>Metric definitions</h1>
         <p>
           {all.length > 0 && plural(all.length, 'metric')}
           {filling > 0 && `, ${filling} backfilling`}
@@ -329,7 +329,7 @@ function Remove({ d, onClose }: { d: Edited; onClose: () => void }) {
   return (
     <Dialog title={`Remove ${d.id}`} onClose={onClose}>
       <form class="col form" onSubmit={submit}>
-        <p>weir will stop counting this metric. Charts and alerts that use it won’t get new values.</p>
+        <p>weir will stop counting this metric. Charts and monitors that use it won’t get new values.</p>
         <label>
           Reason
           <span class="field">

@@ -1,4 +1,4 @@
-// The weekly report: what the rules stopped and missed in one week, on one printed page.
+// The weekly report: one week's sales, incidents and fraud, on one printed page.
 import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
@@ -6,14 +6,15 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Delta, Mark } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { plural, sentence } from '../../say.js'
+import { plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
-import { Advice, Amount, Figure, Precision, dateText, gotThrough } from '../../ui/ledger/figures.js'
+import { Advice, Amount, Figure, Precision, gotThrough } from '../../ui/ledger/figures.js'
 import { needsChange, percentOf, prevented, sumText } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
+import { Incidents, Sales } from './shop.js'
 
 /** As many rules as fit on a Letter page when all other texts are at their longest. */
-const MAX_RULES = 10
+const MAX_RULES = 6
 
 const sundayOf = (monday: string) => new Date(Date.parse(monday) + 6 * 86400e3).toISOString()
 
@@ -83,17 +84,20 @@ function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
 
 function Sheet({ of }: { of: api.LedgerReport }) {
   const { ledger, highlights } = of
+  const notes = [ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')
   return (
     <article class="panel report-sheet">
       <header>
         <Mark />
-        <b class="b">Fraud report</b>
+        <b class="b">Weekly report</b>
         <span class="sp" />
         <span class="muted">
-          Week of {dateText(of.week)} to {dateText(sundayOf(of.week), true)}
+          Week of {f.dateText(of.week)} to {f.dateText(sundayOf(of.week), true)}
           {!of.complete && ', so far'}
         </span>
       </header>
+      <Sales of={ledger} />
+      <Incidents of={ledger} />
       <h2 class="report-headline">{headline(ledger)}</h2>
       <p class="muted">{lead(of)}</p>
       <Figures of={of} />
@@ -110,7 +114,7 @@ function Sheet({ of }: { of: api.LedgerReport }) {
             {highlights.map(({ title, text }) => (
               <li>
                 <p>
-                  <b class="b">{title}</b> {text}
+                  <b class="b">{title}</b> {prose(text)}
                 </p>
               </li>
             ))}
@@ -121,8 +125,8 @@ function Sheet({ of }: { of: api.LedgerReport }) {
       <footer>
         Stopped: proven fraud that was blocked, or cancelled after a match and before it shipped. Got through: other
         fraud that was shipped, or paid and not held. Precision comes with its 95% interval, or as a range if orders
-        were prevented. {[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')} Days are in{' '}
-        {ledger.time_zone} time. Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
+        were prevented. {prose(notes)} Days are in {ledger.time_zone} time. Outcomes as of{' '}
+        {f.day(Date.parse(ledger.as_of), true)}.
       </footer>
     </article>
   )
@@ -139,12 +143,12 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: api.Ledg
     return (
       <>
         {plural(now.orders, 'order')}{' '}
-        {v != null && <Delta v={v} text={f.percent(Math.abs(v), 0) + ' %'} good={isSettled ? good : 0} muted={false} />}
+        {v != null && <Delta v={v} text={f.percentText(Math.abs(v), 0)} good={isSettled ? good : 0} muted={false} />}
       </>
     )
   }
-  const decided = `${f.number(decisions.decided)} of ${plural(decisions.alerts, 'alert')} decided`
-  const share = all.good_share && `${percentOf(all.good_share.value)} % of ${plural(orders.good, 'good order')}`
+  const decided = `${f.number(decisions.decided)} of ${plural(decisions.alerts, 'match', 'matches')} decided`
+  const share = all.good_share && `${percentOf(all.good_share.value)} of ${plural(orders.good, 'good order')}`
   return (
     <dl class="kpis">
       <Figure name="Fraud stopped" note={change(a => a.stopped, 0)}>
@@ -227,7 +231,7 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
       {omitted.length > 0 && (
         <p class="sm">
           <a class="link" href={'/rules?' + query({ from, to: until })}>
-            The ledger has {plural(omitted.length, 'more rule')}
+            Results has {plural(omitted.length, 'more rule')}
             {changes > 0 && `, including ${f.number(changes)} to change`}.
           </a>
         </p>

@@ -2,6 +2,7 @@
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
+import { prose } from '../../say.js'
 import { facts } from '../../range.js'
 import { Behind } from '../../ui/metric/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
@@ -51,7 +52,7 @@ export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
       what="share of new customers who ordered again"
       span={12}
       of={[{ ready: !!loaded.data }]}
-      footer={[note, ...warnings.filter(w => !said.includes(w))].join(' ')}
+      footer={prose([note, ...warnings.filter(w => !said.includes(w))].join(' '))}
       table={() => fileOf(view, BY, [CUSTOMERS], rows, warnings)}
     >
       <Asked of={loaded}>
@@ -76,7 +77,7 @@ export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
                   {shares.map((share, i) => (
                     <td style={{ background: `var(--h${Math.ceil((SHADES * share) / most)})` }}>
                       <Behind href={share > 0 && ordersOf(view, CUSTOMERS, span, slice(start, i + 1))}>
-                        {f.percent(share)}%
+                        {f.percentText(share)}
                       </Behind>
                     </td>
                   ))}

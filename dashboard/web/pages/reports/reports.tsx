@@ -51,7 +51,7 @@ export function Reports({ id }: { id?: string }) {
   return (
     <main class="main reports" id="main" tabIndex={-1}>
       <div class="head">
-        <h1>Reports</h1>
+        <h1>{REPORTS[name]?.title ?? 'Reports'}</h1>
       </div>
       <nav class="reports-tabs" aria-label="Reports">
         {Object.entries(REPORTS).map(([key, { title }]) => (

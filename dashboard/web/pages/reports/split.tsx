@@ -6,7 +6,7 @@ import { conditions } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { route, set } from '../../router.js'
-import { sentence } from '../../say.js'
+import { prose, sentence } from '../../say.js'
 import { Behind } from '../../ui/metric/notes.js'
 import { valueWord } from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
@@ -40,11 +40,11 @@ const LIMIT: Column<Row> = {
   value: limitOf,
   cell(row) {
     const [limit, rate] = [limitOf(row), row.values.dispute_rate]
-    if (!limit || rate == null) return <span class="muted">{limit ? f.percent(limit, 2) + '%' : 'Not set'}</span>
+    if (!limit || rate == null) return <span class="muted">{limit ? f.percentText(limit, 2) : 'Not set'}</span>
     const used = Number(rate) / limit
     const [tone, word] =
       used >= 1 ? ['bad', used > 1 ? 'Over' : 'At'] : used >= NEAR ? ['warn', 'Near'] : ['good', 'Below']
-    return <span class={'pill ' + tone}>{`${word} ${f.percent(limit, 2)}%`}</span>
+    return <span class={'pill ' + tone}>{`${word} ${f.percentText(limit, 2)}`}</span>
   },
 }
 
@@ -144,7 +144,7 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
       span={split.span ?? 6}
       controls={choice}
       of={[{ ready: !!data }]}
-      footer={[split.note, ...warnings.filter(w => !said.includes(w))].join(' ').trim()}
+      footer={prose([split.note, ...warnings.filter(w => !said.includes(w))].join(' ').trim())}
       table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}
     >
       <Asked of={loaded}>

@@ -63,7 +63,7 @@ export function currencyOf(view: View) {
 /** Formats a value. Dispute rates get two decimals, because their limits are around 1%. */
 export function write(view: View, { name, unit }: Measure, value: number | null) {
   if (value != null && unit === 'time') return f.stamp(value, 0)
-  if (value != null && name === 'dispute_rate') return f.percent(value, 2) + '%'
+  if (value != null && name === 'dispute_rate') return f.percentText(value, 2)
   return formatOf({ ...view.metric, unit }, currencyOf(view))(value)
 }
 

@@ -12,7 +12,7 @@ const CHOICES: Record<string, string> = {
   challenge: 'Challenge the shopper',
   block: 'Block the payment',
   approve: 'Approve, whatever else matches',
-  none: 'Only raise an alert',
+  none: 'Only open a case',
 }
 
 /** Matches the rule's own key. A band's is indented. */
@@ -33,7 +33,7 @@ export function RuleAction({ of }: { of: api.Rule }) {
     <>
       {actions.map(action => {
         const [kind, , icon] = ANSWERS[action as Action] ?? ['']
-        return [' ', <Pill of={[kind, action === 'none' ? 'Alert only' : sentence(action), icon]} />]
+        return [' ', <Pill of={[kind, action === 'none' ? 'Case only' : sentence(action), icon]} />]
       })}
     </>
   )
@@ -48,7 +48,7 @@ export function ActionField({ d }: { d: Edited }) {
     rule?.band_actions?.length && 'Some bands have an action of their own.',
     rule?.before_payment === false &&
       action !== 'none' &&
-      'This rule can’t match before payment. Its alerts affect verdicts and later payments.',
+      'This rule can’t match before payment. Its matches affect the order’s risk status and later payments.',
   ].filter(Boolean)
   return (
     <div class="row wrap rule-action">

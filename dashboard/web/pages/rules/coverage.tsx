@@ -1,7 +1,7 @@
 // Which rules can fire on the events that arrive, what they lack, and which providers have gone silent.
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
-import { age, number, stamp } from '../../format.js'
+import { age, number, percentText, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill } from '../../parts.js'
@@ -52,7 +52,7 @@ export function Sees({ of, id, onlyProblems }: { of: Answer; id: string; onlyPro
   if (onlyProblems && !['partial', 'warming', 'blind'].includes(r?.status ?? '')) return null
   if (!r) return <span class="muted">–</span>
   const percent = Math.floor((100 * r.seen) / r.relevant)
-  const share = r.seen > 0 && percent === 0 ? '< 1 %' : `${number(percent)} %`
+  const share = r.seen > 0 && percent === 0 ? '< ' + percentText(0.01, 0) : percentText(percent / 100, 0)
   const missing = r.missing.map(m => m.name).join(', ')
   return (
     <span title={missing && 'Missing: ' + missing}>

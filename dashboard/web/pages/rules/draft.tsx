@@ -7,6 +7,7 @@ import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { Asked, copy } from '../../parts.js'
 import { to } from '../../router.js'
+import { prose } from '../../say.js'
 import { EditButtons, type Edited } from '../../ui/definition.js'
 import { hasRole } from '../../session.js'
 
@@ -55,7 +56,7 @@ export function Traits({ d, draft }: { d: Edited; draft: Draft }) {
         return (
           <button class={'chip add' + (used ? ' on' : '')} aria-pressed={used} title={when} onClick={toggle}>
             <Icon name={used ? 'check' : 'plus'} size="12" />
-            {words}
+            {prose(words)}
           </button>
         )
       })}

@@ -8,7 +8,7 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Pill } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { RULE_STATE, plural, sentence } from '../../say.js'
+import { RULE_STATE, plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, gotThrough, percentOf, prevented } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
@@ -42,7 +42,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
   return (
     <section class="panel ledger" aria-labelledby="p-ledger">
       <header>
-        <h2 id="p-ledger">Ledger</h2>
+        <h2 id="p-ledger">Results</h2>
         {ledger && (
           <p>
             {plural(ledger.orders.total, 'order')}, {dateOf(Date.parse(ledger.from))} to{' '}
@@ -53,11 +53,11 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
         <span class="sp" />
         {!rule && hasRole('analyst') && (
           <a class="btn s" href="/learn?upload=1">
-            Upload labels
+            Upload outcomes
           </a>
         )}
         <label class="btn s pick">
-          <span class="sr">Period of the ledger</span>
+          <span class="sr">Period of the results</span>
           <select value={isCustom ? 'custom' : from} onChange={e => set({ from: e.currentTarget.value, to: '' })}>
             {isCustom && <option value="custom">Custom period</option>}
             {Object.entries(PERIODS).map(([value, text]) => (
@@ -71,7 +71,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
         <Asked of={answer}>
           {render(ledger)}
           <footer>
-            <p>{[ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')}</p>
+            <p>{prose([ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' '))}</p>
           </footer>
         </Asked>
       ) : (
@@ -85,7 +85,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
 
 /** Shows an account's four main figures. The second differs between one rule and all. */
 function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string; sum: api.LedgerSum; note: string }) {
-  const share = of.good_share ? `, ${percentOf(of.good_share.value)} % of good orders` : ''
+  const share = of.good_share ? `, ${percentOf(of.good_share.value)} of good orders` : ''
   return (
     <dl class="kpis">
       <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
@@ -94,7 +94,7 @@ function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string;
       <Figure name={name} note={plural(sum.orders, 'order') + note}>
         <Amount of={sum} />
       </Figure>
-      <Figure name="Good orders hit" note={plural(of.good_customers, 'customer') + share}>
+      <Figure name="Good orders matched" note={plural(of.good_customers, 'customer') + share}>
         <Amount of={of.good} />
       </Figure>
       <Figure name="Precision" note={`${number(of.matched)} matched, ${number(of.pending.orders)} pending`}>
@@ -148,7 +148,7 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
               <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
                 Got through
               </th>
-              <th class="r hide-s">Good orders hit</th>
+              <th class="r hide-s">Good orders matched</th>
               <th class="r hide-s" title="Other matched orders without an outcome">
                 Pending
               </th>
@@ -228,7 +228,7 @@ function Details({ r }: { r: api.LedgerRule }) {
   )
 }
 
-/** Says what a rule's matches led to at checkout. Such orders often send no events, and so raise no alerts. */
+/** Says what a rule's matches led to at checkout. Such orders often send no events, and so open no case. */
 export function AtCheckout({ of, id }: { of: Loaded; id: string }) {
   const r = of.ledger?.rules.find(r => r.id === id && r.state === 'live')
   const text = [
@@ -236,7 +236,7 @@ export function AtCheckout({ of, id }: { of: Loaded; id: string }) {
     r?.challenged.orders && plural(r.challenged.orders, 'failed challenge'),
   ].filter(Boolean)
   return text.length > 0 ? (
-    <small class="block muted w4" title="In the ledger’s period, without those proven to be fraud">
+    <small class="block muted w4" title="In the period of Results, without those proven to be fraud">
       {text.join(', ')}
     </small>
   ) : null

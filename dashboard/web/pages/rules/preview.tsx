@@ -1,6 +1,6 @@
 // Shows what the rule in the editor would have matched in the past 14 days, and the curve of its threshold.
 import type * as api from 'weir/api'
-import { day, exact, number } from '../../format.js'
+import { day, durationText, exact, number, percentText } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Panel, Pill, sentenceOf } from '../../parts.js'
@@ -16,7 +16,7 @@ export function Preview({ d, caseId }: { d: Edited; caseId?: string }) {
   const sweep = useSweep(d, caseId)
   if (!hasRole('analyst') || !d.text) return null
   const { result, step, current, on, running, error } = sweep
-  const share = running?.total ? ` ${Math.min(99, Math.floor((100 * running.events) / running.total))}%` : ''
+  const share = running?.total ? ' ' + percentText(Math.min(0.99, running.events / running.total), 0) : ''
   let status = ['info', 'Running' + share, 'refresh']
   if (current) status = ['good', 'Up to date', 'check']
   else if (sweep.invalid) status = ['warn', 'Rule is invalid', 'warn']
@@ -63,6 +63,7 @@ function Results({
     o.orders > 0 && o.left_out === o.orders ? 'amount unknown' : exact({ ...r, amount: o.amount })
   const worth = (o: api.PreviewOrders) =>
     money(o) + (o.left_out > 0 && o.left_out < o.orders ? ` and ${number(o.left_out)} of unknown value` : '')
+  const matched = step.fraud.orders + step.good.orders + step.unknown.orders
   const date = (time: string) => day(Date.parse(time))
   const notes = [
     sweep.partial && `The preview stopped at its ${sweep.partial}, so later events are missing.`,
@@ -86,7 +87,7 @@ function Results({
           </dd>
         </div>
         <div>
-          <dt>Good customers hit</dt>
+          <dt>Good customers matched</dt>
           <dd>
             {plural(step.good_customers, 'customer')} <small>{plural(step.good.orders, 'order')}</small>
           </dd>
@@ -100,10 +101,19 @@ function Results({
         <div>
           <dt>To review</dt>
           <dd>
-            {number(step.per_day, 1)} <small>a day</small>
+            {number(step.per_day, 1)} <small>{r.days < 1 ? 'in ' + durationText(r.days * 86400) : 'a day'}</small>
           </dd>
         </div>
       </dl>
+      {matched > 0 && (
+        <p class={'preview-adds' + (step.added.orders ? ' caught' : '')}>
+          <Icon name={step.added.orders ? 'plus' : 'flat'} size="14" />
+          {step.added.orders
+            ? `It adds ${plural(step.added.orders, 'order')} (${worth(step.added)}) to the cases of your live rules` +
+              (step.new_fraud ? `, ${number(step.new_fraud)} of them known as fraud.` : '.')
+            : 'It adds nothing to your live rules: every order that it matches is already in a case.'}
+        </p>
+      )}
       {hasCase && (
         <p class={'preview-case' + (step.case.orders ? ' caught' : '')}>
           <Icon name={step.case.orders ? 'check' : 'warn'} size="14" />
@@ -114,11 +124,12 @@ function Results({
         </p>
       )}
       {r.thresholds.length > 0 && <Curve sweep={sweep} r={r} step={step} />}
+      <Examples title="Orders that it adds" of={step.added} />
       <Examples title="Good orders that it matches" of={step.good} />
       <Examples title={`Fraud that it misses (${worth(step.missed)})`} of={step.missed} />
       <p class="sm muted">
         Fraud means confirmed, or reported by the card’s issuer. Good means marked as not fraud, or delivered without an
-        open alert, refund or dispute so far.
+        open case, refund or dispute so far.
       </p>
     </div>
   )

@@ -141,7 +141,7 @@ const HowToEnforce = ({ of }: { of: api.Enforcement }) => (
     ) : (
       <>
         To enforce holds, connect Shopify, WooCommerce or a webhook in the <code>verdicts</code> settings, or have your
-        shop ask for a verdict before it ships.
+        shop ask for the order’s risk status before it ships.
       </>
     )}
   </small>

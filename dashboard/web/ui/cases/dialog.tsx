@@ -9,11 +9,17 @@ export const VERBS: Partial<Record<Action, string>> = {
   confirm: 'Mark as fraud',
   false_positive: 'Mark as not fraud',
   snooze: 'Snooze',
-  close: 'Close without a verdict',
+  close: 'Close without deciding',
   reopen: 'Reopen',
 }
 
-const KINDS = { card: 'Cards', device: 'Devices', customer: 'Customers' }
+const KINDS = {
+  card: 'Cards',
+  device: 'Devices',
+  customer: 'Customers',
+  address: 'Shipping addresses',
+  ip: 'IP addresses',
+}
 const PERIODS = { '7d': '7 days', '30d': '30 days', '90d': '90 days', forever: 'good' }
 
 /** What "Block" does unless the analyst changes it. */
@@ -73,6 +79,11 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
               ))}
             </select>
           </div>
+          {(kinds.includes('address') || kinds.includes('ip')) && (
+            <p class="sm muted">
+              Strangers may share an address or an IP address, now or later. A short block is safer.
+            </p>
+          )}
         </fieldset>
       )}
       {action === 'snooze' && (

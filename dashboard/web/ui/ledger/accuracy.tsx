@@ -34,7 +34,7 @@ export const Row = ({ of, children }: { of?: api.Figures; children: ComponentChi
         <Proportion of={of.recall} />
       </td>
       <Orders of={of.good_hit} />
-      <td class="r">{of.good_share.of ? percentOf(of.good_share.value) + ' %' : '–'}</td>
+      <td class="r">{of.good_share.of ? percentOf(of.good_share.value) : '–'}</td>
       <td class="r">
         <Proportion of={of.precision} />
       </td>
@@ -47,7 +47,7 @@ export const Table = ({ title, children }: { title: string; children: ComponentC
       <thead>
         <tr>
           <th>{title}, with 95% intervals</th>
-          {['Fraud caught', 'Missed', 'Recall', 'Good orders hit', 'Share of good', 'Precision'].map(name => (
+          {['Fraud caught', 'Missed', 'Recall', 'Good orders matched', 'Share of good', 'Precision'].map(name => (
             <th class="r">{name}</th>
           ))}
         </tr>

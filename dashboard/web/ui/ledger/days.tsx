@@ -1,8 +1,8 @@
 // Charts the money of each day: what was stopped or prevented above the line, and fraud that went through below it.
 import type * as api from 'weir/api'
-import { moneyAxis } from '../../format.js'
+import { dateText, moneyAxis } from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { dateText, prevented, sumText } from './figures.js'
+import { prevented, sumText } from './figures.js'
 
 interface Props {
   days: api.LedgerDay[]

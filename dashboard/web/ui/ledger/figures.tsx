@@ -46,20 +46,21 @@ export const Amount = ({ of }: { of: api.LedgerSum }) => (
   <span title={moneyNote(of)}>{of.orders ? caseMoney(of) : '–'}</span>
 )
 
-/** Writes a share from 0 to 1 as a number of percent. Rounding never turns a few orders into none, or most into all. */
+/** Writes a share from 0 to 1 as a percentage. Rounding never turns a few orders into none, or most into all. */
 export function percentOf(share: number) {
   // An interval's end can miss 0 or 1 by a rounding error.
   const zeros = (x: number) => (x < 1e-9 ? 0 : Math.floor(-Math.log10(x)))
-  return f.percent(share, Math.max(zeros(share), zeros(2 * (1 - share)) - 1))
+  return f.percentText(share, Math.max(zeros(share), zeros(2 * (1 - share)) - 1))
 }
 
-export const intervalText = ({ low, high }: { low: number; high: number }) => `${percentOf(low)}–${percentOf(high)}`
+export const intervalText = ({ low, high }: { low: number; high: number }) =>
+  `${percentOf(low).slice(0, -1)}–${percentOf(high)}`
 
 /** Shows a share with its 95% interval, or `otherwise` if it rests on no orders. */
 export const Proportion = ({ of, otherwise = '–' }: { of?: api.Proportion; otherwise?: string }) =>
   of?.of ? (
-    <span title={`Of ${plural(of.of, 'order')}. The 95% interval is ${intervalText(of)} %.`}>
-      {percentOf(of.value)} % <small class="muted w4">({intervalText(of)})</small>
+    <span title={`Of ${plural(of.of, 'order')}. The 95% interval is ${intervalText(of)}.`}>
+      {percentOf(of.value)} <small class="muted w4">({intervalText(of)})</small>
     </span>
   ) : (
     <small class="muted w4">{otherwise}</small>
@@ -71,7 +72,7 @@ export const Precision = ({ of: { bounds, precision }, otherwise }: { of: api.Le
     <span
       title={`${f.number(bounds.unproven)} of ${plural(bounds.of, 'order')} were prevented, and may be fraud or good.`}
     >
-      {percentOf(bounds.low)} to {percentOf(bounds.high)} %
+      {percentOf(bounds.low)} to {percentOf(bounds.high)}
     </span>
   ) : (
     <Proportion of={precision} otherwise={otherwise} />
@@ -92,7 +93,3 @@ export const Advice = ({ of: { advice } }: { of: api.LedgerRule }) => (
     {advice.text}
   </span>
 )
-
-/** Writes a calendar date such as 2026-03-02, which must not move with the user's time zone. */
-export const dateText = (date: string, year = false, more = {}) =>
-  f.day(Date.parse(date), year, { timeZone: 'UTC', ...more })

@@ -5,7 +5,6 @@ import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
-import { sentence } from '../../say.js'
 import { Bar, Sortable, sorted } from '../sortable.js'
 import type { Column } from '../sortable.js'
 import { Change, comparisonWord, inFile } from './chart.js'
@@ -37,7 +36,7 @@ async function loadReasons(get: Get, view: View, period: Period, catalogue: api.
     const by = [...new Set([...view.by, ...metric.labels.filter(label => label === 'decline_code')])]
     const { figures } = await loadFigures(get, { ...view, metric, compare: 'none' }, period, catalogue, by)
     for (const { labels, count } of figures) {
-      const word = metric.name === 'payments_failed' ? valueWord(labels.decline_code ?? '(none)') : 'no answer'
+      const word = metric.name === 'payments_failed' ? valueWord(labels.decline_code ?? '(none)') : 'no response'
       if (count > (reasons.get(keyOf(view, labels))?.count ?? 0)) reasons.set(keyOf(view, labels), { word, count })
     }
   }
@@ -48,6 +47,8 @@ const keyOf = (view: View, labels: Row['labels']) => JSON.stringify(view.by.map(
 
 const nameOf = (view: View, { labels, name }: Row) =>
   view.by.map(label => (label === 'product_id' && name) || valueWord(labels[label])).join(' · ')
+
+const differenceOf = ({ value, base }: Row) => (value == null || base == null ? null : value - base)
 
 async function loadRows(get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) {
   const [loaded, total, reasons] = await Promise.all([
@@ -82,7 +83,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
   const columns: (Column<Row> | false | null)[] = [
     {
       name: 'name',
-      word: view.by.map(sentence).join(' · '),
+      word: view.by.map(titleOf).join(' · '),
       text: true,
       value: row => (view.by[0] === 'weekday' ? WEEKDAYS.indexOf(row.labels.weekday) : '') + nameOf(view, row),
       cell: row => (
@@ -107,7 +108,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
       word: 'Share',
       minor: true,
       value: row => row.value,
-      cell: row => row.value != null && <span class="muted">{f.percent(row.value / sum)}%</span>,
+      cell: row => row.value != null && <span class="muted">{f.percentText(row.value / sum)}</span>,
     },
     compared && {
       name: 'before',
@@ -131,6 +132,22 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
           : (value - base) / (view.metric.unit === 'ratio' ? 1 : Math.abs(base) || 1e-9),
       cell: row => (row.few ? <span class="muted sm">too few</span> : <Change view={view} row={row} />),
     },
+    // The change of a rate is in points, and so is absolute already.
+    compared &&
+      view.metric.unit !== 'ratio' && {
+        name: 'difference',
+        word: 'Difference',
+        minor: true,
+        value: differenceOf,
+        cell: row => {
+          const d = differenceOf(row)
+          return (
+            d != null && (
+              <span class="muted">{(d < 0 ? '−' : d > 0 ? '+' : '') + formatOf(view.metric, row)(Math.abs(d))}</span>
+            )
+          )
+        },
+      },
     reasons && {
       name: 'error',
       word: 'Most common error',
@@ -166,7 +183,7 @@ function fileOf(view: View, rows: Row[], warnings: string[]) {
     name: [view.metric.name, 'by', ...view.by].join('-'),
     warnings,
     head: [
-      ...view.by.map(sentence),
+      ...view.by.map(titleOf),
       ...(isNamed ? ['Name'] : []),
       ...(isMoney ? ['Currency'] : []),
       ...[titleOf(view.metric.name), view.compare === 'none' ? 'Comparison' : comparisonWord(view), 'Events'],
@@ -183,7 +200,7 @@ function fileOf(view: View, rows: Row[], warnings: string[]) {
 /** Shows the worst rows only, without a frame. */
 export function WorstRows(props: Props) {
   const loaded = useLoaded(props.view, props.catalogue, loadRows)
-  const columns = useColumns(props, loaded.data).filter(c => c.name !== 'share')
+  const columns = useColumns(props, loaded.data).filter(c => !['share', 'difference'].includes(c.name))
   const rows = loaded.data?.rows ?? []
   return (
     <Asked of={loaded} height={80}>

@@ -179,6 +179,7 @@ export function MetricChart({ view, catalogue, note, onPick, beside, above, chil
           points={chart.points}
           format={formatOf(view.metric, chart.figures[0])}
           label={`${titleOf(view.metric.name)} over time, ${spanWord(chart.period)}`}
+          unit={view.metric.unit}
           additive={!isAverage(view) && !overlaps(view.metric)}
           filled={!isAverage(view) && !chart.points.some(p => p.normal)}
           previous={comparisonWord(view)}

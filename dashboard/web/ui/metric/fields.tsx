@@ -1,8 +1,7 @@
 // The fields that a figure can be split and filtered by, as the options of a menu.
 import { Fragment, h } from '../../html.js'
 import { facts } from '../../range.js'
-import { sentence } from '../../say.js'
-import { fieldsOf } from './view.js'
+import { fieldsOf, titleOf } from './view.js'
 import type { Metric } from './view.js'
 
 /** Returns a field's description, if the facts have it. */
@@ -37,7 +36,7 @@ export function FieldOptions({ metric, split, except }: { metric: Metric; split?
           names.length > 0 && (
             <optgroup label={group}>
               {names.map(name => (
-                <option value={name}>{sentence(name)}</option>
+                <option value={name}>{titleOf(name)}</option>
               ))}
             </optgroup>
           )

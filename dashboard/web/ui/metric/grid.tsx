@@ -55,9 +55,9 @@ function One({ panel, catalogue }: { panel: api.Panel; catalogue: api.MetricsOut
   if (!metric || lost)
     return (
       <Panel id={id} title={title} span={6} controls={removal}>
-        <State icon="inbox" title={metric ? 'Label removed' : 'Metric removed'}>
-          {metric ? `${panel.metric} has no label ${lost}.` : `There is no metric ${panel.metric}.`} Restore it under
-          Metrics, or remove this panel.
+        <State icon="inbox" title={metric ? 'Field removed' : 'Metric removed'}>
+          {metric ? `${panel.metric} has no field ${lost}.` : `There is no metric ${panel.metric}.`} Restore it under
+          Metric definitions, or remove this panel.
         </State>
       </Panel>
     )

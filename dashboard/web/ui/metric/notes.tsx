@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { sentenceOf } from '../../parts.js'
+import { prose } from '../../say.js'
 
 /** Shows a number as a link to its orders, if they can be listed. */
 export const Behind = ({ href, children }: { href?: string | false; children: ComponentChildren }) =>
@@ -20,7 +21,7 @@ export function Warnings({ of = [] }: { of?: unknown[] }) {
   return text ? (
     <div class="strip info metric-caveats">
       <Icon name="warn" size="14" />
-      {text}
+      {prose(text)}
     </div>
   ) : null
 }

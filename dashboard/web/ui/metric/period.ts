@@ -77,7 +77,7 @@ function stepsOf(m: Metric, from: number, watermark: number): Step[] {
     .filter(w => isKept(m, w, from, watermark))
     .map(w => ({
       name: w.name,
-      word: f.durationText(w.length_seconds).replace(/ m$/, ' min'),
+      word: f.durationText(w.length_seconds),
       ms: w.every_seconds * 1000,
     }))
   if (overlaps(m)) return stored

@@ -60,11 +60,14 @@ export const fieldsOf = (m: Metric) => [...new Set([...m.labels, ...(m.fields ??
 export const isLive = ({ metric, where }: Pick<View, 'metric' | 'where'>, by: string[] = []) =>
   !metric.factsOnly && [...where.map(([label]) => label), ...by].every(label => metric.labels.includes(label))
 
-/** Picks the labels that usually locate a problem, leaving out those that are filtered to one value. */
-function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filter[]) {
-  const usual = table === 'items' ? ['product'] : name === 'dispute_rate' ? ['card_brand'] : ['region', 'channel']
+/** Picks the labels that usually locate a problem, leaving out those that have or are filtered to one value. */
+function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filter[], uniform: string[]) {
+  const usual =
+    table === 'items' ? ['product'] : name === 'dispute_rate' ? ['card_brand'] : ['region', 'channel', 'method']
   const isFree = (l: string) => l !== 'currency' && where.filter(([label]) => label === l).length !== 1
-  const free = (factsOnly ? usual : labels).filter(isFree)
+  const all = (factsOnly ? usual : labels).filter(isFree)
+  const varied = all.filter(l => !uniform.includes(l))
+  const free = varied.length ? varied : all
   if (name === 'time_to_deliver' && free.includes('carrier') && free.includes('region')) return ['carrier', 'region']
   if (free.includes('country') && free.includes('method')) return ['country', 'method']
   const first = ['stage', 'carrier', 'decline_code', 'country'].find(l => free.includes(l)) ?? free[0]
@@ -90,11 +93,14 @@ const FACT_WINDOWS = Object.entries({ '1m': 60, '1h': 3600 }).map(([name, s]): a
   kept_seconds: 2e9,
 }))
 
-/** Reads a view from the parameters of an address. Invalid choices fall back to their defaults. */
-export function viewIn(metric: Metric, params: URLSearchParams): View {
+/**
+ * Reads a view from the parameters of an address. Invalid choices fall back to their defaults. `uniform` has the fields
+ * in which all of the shop's orders agree.
+ */
+export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[] = []): View {
   const oneOf = (name: string, choices: string[]) => choices.find(c => c === params.get(name))
   const where = conditions(params.getAll('where').join(',')) as Filter[]
-  const [from, to] = ['from', 'to'].map(name => Date.parse(params.get(name) ?? ''))
+  const [from, to] = ['from', 'to'].map(name => f.parseTime(params.get(name)))
   const by = [...new Set(params.getAll('by').flatMap(list => list.split(',')))].filter(l =>
     fieldsOf(metric).includes(l),
   )
@@ -114,7 +120,7 @@ export function viewIn(metric: Metric, params: URLSearchParams): View {
     ...(from > 0 && !(to <= from) && { from, to: to || undefined }),
     step: params.get('step') ?? '',
     where,
-    by: by.length || params.get('by') === 'none' ? by.slice(0, 2) : usualBreakdown(metric, where),
+    by: by.length || params.get('by') === 'none' ? by.slice(0, 2) : usualBreakdown(metric, where, uniform),
     compare: oneOf('compare', comparisons) ?? usual,
     quantile: oneOf('quantile', Object.keys(QUANTILES)) ?? '0.5',
     worse: oneOf('worse', ['up', 'down']) ?? worseOf(metric, where),
@@ -128,10 +134,21 @@ export const whereParam = (where: Filter[]): string[] => where.map(filter => wri
 export const byLabel = (where: Filter[]): Record<string, string[]> =>
   Object.fromEntries(where.map(([label]) => [label, where.filter(w => w[0] === label).map(w => w[1])]))
 
-/** Formats a metric's name as a title: gmv → GMV, time_to_ship → Time to ship. */
-export const titleOf = (name: string): string => (/^(gmv|aov)$/.test(name) ? name.toUpperCase() : sentence(name))
+const TITLES = new Map(
+  Object.entries({
+    gmv: 'GMV',
+    aov: 'AOV',
+    shipments_dispatched: 'Parcels shipped',
+    dispatched: 'Shipped',
+    dispatched_at: 'Shipped at',
+  }),
+)
 
-export const valueWord = (value: string) => ({ '(none)': 'Unknown', '(other)': 'Others' })[value] ?? value
+/** Formats the name of a metric or field as a title: gmv → GMV, time_to_ship → Time to ship. */
+export const titleOf = (name: string): string => TITLES.get(name) ?? sentence(name)
+
+export const valueWord = (value: string) =>
+  ({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' })[value] ?? value
 
 export const OPERATORS: Record<string, string> = {
   '': 'is',
@@ -145,7 +162,7 @@ export const OPERATORS: Record<string, string> = {
 
 export function filterWord(filter: Filter) {
   const operator = filter[0].slice(fieldOf(filter).length)
-  return `${sentence(fieldOf(filter))}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(filter[1])}`
+  return `${titleOf(fieldOf(filter))}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(filter[1])}`
 }
 
 export interface Currency {
@@ -158,7 +175,7 @@ export function formatOf({ unit }: api.MetricInfo, { currency, exponent }: Curre
   return (value: number | null, top?: number): string => {
     if (value == null) return '–'
     if (unit === 'seconds') return f.durationText(value)
-    if (unit === 'ratio') return f.percent(value, top != null && top >= 0.1 ? 0 : 1) + '%'
+    if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
     if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
     return f.exact({ amount: BigInt(Math.round(value)).toString(), currency, exponent })

@@ -5,7 +5,7 @@ import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, points } from '../../parts.js'
-import { sentence } from '../../say.js'
+import { prose, sentence } from '../../say.js'
 import { Warnings } from './notes.js'
 import { filterWord, formatOf } from './view.js'
 
@@ -70,7 +70,7 @@ export function Why({ figure, params, onSlice }: Props) {
       {answer && (
         <div class="metric-why">
           <Warnings of={answer.warnings} />
-          <p class="why-sentence">{answer.sentence}</p>
+          <p class="why-sentence">{prose(answer.sentence)}</p>
           <Effects of={answer} onSlice={onSlice} />
           <p class="muted sm">
             Compared with {[answer.compared.from, answer.compared.to].map(t => f.stamp(Date.parse(t), 0)).join(' to ')}.

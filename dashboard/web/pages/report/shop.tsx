@@ -1,0 +1,83 @@
+// The weekly report's sales and incidents. They are the same figures as in the weekly digest.
+import type * as api from 'weir/api'
+import { query, useAsk } from '../../api.js'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { ordersLink } from '../../links.js'
+import { Asked } from '../../parts.js'
+import { facts } from '../../range.js'
+import { plural, prose } from '../../say.js'
+import { shop } from '../../shop.js'
+import { Behind, Warnings } from '../../ui/metric/notes.js'
+
+/** As many as fit on the printed page. */
+const MAX_INCIDENTS = 3
+const REFRESH_MS = 60_000
+
+/** Shows the week's sales, and why they differ from those of the week before. */
+export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
+  const [amount, count, noun] = shop.value.payments
+    ? ['total_sales', 'paid_orders', 'paid order']
+    : ['gmv', 'orders', 'order']
+  const ask = (path: string, params: object) =>
+    facts.value?.last_order ? `/v1/metrics/${path}?` + query({ from, to, tz, ...params }) : null
+  const [before_from, before_to] = [from, to].map(time => new Date(f.shiftDays(Date.parse(time), -7)).toISOString())
+  const sales = useAsk(ask(amount + '/why', { before_from, before_to, convert: true }), { every: REFRESH_MS })
+  const counted = useAsk(ask(count, { source: 'facts', window: 'all' }), { every: REFRESH_MS })
+  if (!facts.value?.last_order) return null
+  const why: api.WhyOutputBody | null = sales.data
+  const orders: number = counted.data?.series[0]?.points[0]?.value ?? 0
+  const currency = why?.currency ?? ''
+  const money = f.exact({ amount: String(Math.round(why?.after ?? 0)), currency, exponent: f.exponentOf(currency) })
+  return (
+    <Asked of={sales.data ? counted : sales} height={60}>
+      <h2 class="report-headline report-sales">
+        {orders > 0 ? (
+          <>
+            We sold {money} in{' '}
+            <Behind href={ordersLink({ source: 'facts', metric: count, from, to })}>{plural(orders, noun)}</Behind>.
+          </>
+        ) : (
+          'No sales this week.'
+        )}
+      </h2>
+      {orders > 0 && (
+        <p class="muted">
+          {why?.before == null
+            ? 'There is no whole week before it to compare with.'
+            : 'Against the week before: ' + prose(why.sentence)}
+        </p>
+      )}
+      <Warnings of={why?.warnings} />
+    </Asked>
+  )
+}
+
+/** Lists the week's incidents, the costliest first. Those that were dismissed don't count. */
+export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
+  const answer = useAsk('/v1/incidents?status=all&limit=1000', { every: REFRESH_MS })
+  if (!answer.data) return null
+  // A monitor's `since` is only the start of the period that it measured.
+  const startOf = (i: api.Incident) => Date.parse(i.monitor ? i.opened_at : i.since)
+  const endOf = (i: api.Incident) => (i.ended_at ? Date.parse(i.ended_at) : Infinity)
+  const all = (answer.data.incidents as api.Incident[])
+    .filter(i => !i.decision && startOf(i) < Date.parse(to) && endOf(i) > Date.parse(from))
+    .sort((a, b) => Number(b.lost?.amount ?? 0) - Number(a.lost?.amount ?? 0))
+  return (
+    <section class="report-incidents">
+      <h3>
+        {all.length ? plural(all.length, 'incident') : 'No incidents'}
+        {all.length > MAX_INCIDENTS && `, of which these ${MAX_INCIDENTS} cost the most`}
+      </h3>
+      <ul class="report-points">
+        {all.slice(0, MAX_INCIDENTS).map(i => (
+          <li key={i.id}>
+            <b class="b">{i.title}</b>{' '}
+            {i.ended_at ? f.span(startOf(i), endOf(i), 0) : 'since ' + f.stamp(startOf(i), 0)}
+            {i.lost && `, about ${f.exact(i.lost)} lost`}.
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}
