@@ -2,7 +2,7 @@
 import { html } from './html.js'
 import { Icon } from './icons.js'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { age, brief, hms, moment, percent, stamp, zoneWord } from './format.js'
+import { age, brief, hms, moment, percent, percentText, stamp, zoneWord } from './format.js'
 import { Table, Tools, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
@@ -57,7 +57,7 @@ export const Delta = ({ v, text, good = 0, muted }) => {
     <${Icon} name=${dir > 0 ? 'up' : dir < 0 ? 'dn' : 'flat'} /><span class="sr">${dir > 0 ? 'up' : dir < 0 ? 'down' : 'unchanged'} </span>${text}
     ${better !== 0 && html` <span>${better > 0 ? 'better' : 'worse'}</span>`}</span>`
 }
-export const relative = v => v == null ? '' : percent(Math.abs(v)) + ' %'
+export const relative = v => v == null ? '' : percentText(Math.abs(v))
 export const points = v => v == null ? '' : percent(Math.abs(v)) + ' pp'
 
 /** A line of values; gaps where there is none. The last point is marked. zero: its ground is zero, as counts want it, and not the least value. */

@@ -6,7 +6,7 @@ import { SIGN_IN, connect } from './live.js'
 import { RANGES, beginOf, conditions, currencyIn, hasPrevious, isKept, minuteOf, rangeIn, rangeOf, spanOf,
   written } from './model.js'
 import { facts, lastOrder, readFacts, rememberRange, withRange } from './range.js'
-import { startOfDay, zoneBy } from './format.js'
+import { parseTime, startOfDay, zoneBy } from './format.js'
 import { waitingIn } from './flow.js'
 import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
@@ -293,7 +293,7 @@ export const rangeName = () => RANGES.find(r => r.name === route.value.params.ge
 /** Returns the start and end of the page's range, in milliseconds. */
 export function shownSpan() {
   today.value // ranges move on with the day
-  const [from, to] = ['from', 'to'].map(name => Date.parse(route.value.params.get(name) ?? ''))
+  const [from, to] = ['from', 'to'].map(name => parseTime(route.value.params.get(name)))
   const [start, end] = spanOf(from ? 'all' : rangeName(), watermarkOf(fresh.peek()), ordersAt())
   return { from: from || start, to: to || end }
 }

@@ -12,7 +12,7 @@ import { Drivers } from '../ui/drivers.js'
 import { EvidenceRows } from '../ui/evidence.js'
 import { ListActions } from '../ui/listed.js'
 import * as f from '../format.js'
-import { STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate,
+import { prose, STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindWord, plural, predicate,
   reading, sentence, short, value } from '../say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {
@@ -61,7 +61,7 @@ export function Why({ a, evidence = { first: a.explanation, latest: a.latest, tr
         <button aria-pressed=${which === 'first'} onClick=${() => choose('first')}>First hit</button>
         <button aria-pressed=${which !== 'first'} onClick=${() => choose('latest')}>Latest</button></div>`}
     <a class="link sm nw" href=${to('rules', a.rule)}>Rule v${a.version}</a></div>
-  ${a.reason && html`<p class="sm muted said">${sentence(a.reason)}${a.typology && html` · ${sentence(a.typology)}`}${isOver(a) && ', now ended'}</p>`}
+  ${a.reason && html`<p class="sm muted said">${prose(sentence(a.reason))}${a.typology && html` · ${sentence(a.typology)}`}${isOver(a) && ', now ended'}</p>`}
   ${measured.map((p, i) => html`<${Reason} key=${entries === latest ? 'l' + i : i} p=${p} owner=${a.entity} />`)}
   ${drivers.length > 0 && html`<div class="reason"><${Drivers} of=${drivers} /></div>`}
   ${plain.length > 0 && html`<div class="reason">${plain.map(p => { const said = predicate(p); return html`<div class="also" key=${p.text}><span>

@@ -8,4 +8,5 @@ export function useMarks() {
   const rules = useAsk(open.value ? '/v1/status' : null, { every: 60_000 }).data?.rules
   const book = useAsk(rules?.revision > 0 ? '/v1/rulebook/revisions' : null, { version: String(rules?.revision) })
   return (book.data?.revisions ?? []).filter(r => r.at && r.revision > 0).map(r => ({ at: Date.parse(r.at), word: ruleChange(r) }))
+    .filter(mark => mark.word)
 }

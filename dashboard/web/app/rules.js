@@ -5,7 +5,6 @@ import { Icon, Severity } from '../icons.js'
 import { Asked, Dialog, Panel, Pill, Spark, State } from '../parts.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../ui/definition.js'
 import { SearchField } from '../ui/search.js'
-import { Backtest } from './backtest.js'
 import { ActionField, RuleAction } from '../pages/rules/action.js'
 import { Coverage, CoverageOfRule, Sees, Warnings, useCoverage } from '../pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
@@ -20,6 +19,7 @@ import { present } from '../store.js'
 import * as f from '../format.js'
 import { RULE_STATE, STATUS, plural, sentence } from '../say.js'
 
+const Backtest = lazy(() => import('./backtest.js').then(m => m.Backtest))
 const Preview = lazy(() => import('../pages/rules/preview.js').then(m => m.Preview))
 
 export function Rules() {

@@ -124,7 +124,7 @@ const OPENED = {
     running: { server: newestJob({ state: 'running', step: 'reading orders', done: 62, total: 100 }) },
     failed: { server: newestJob({ state: 'failed', problem: 'there are no orders to learn from' }) },
     nothing: { server: { body: nothingHolds } }, analyst: { server: as({ role: 'analyst' }) },
-    upload: { then: click('Upload labels') },
+    upload: { then: click('Upload outcomes') },
   },
   order: {
     raw: { then: click('View JSON') }, held: { server: { body: unshipped('held') } },

@@ -109,6 +109,7 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
         <BandChart
           points={tested.points}
           format={formatOf(tested)}
+          unit={tested.unit}
           label="The metric in the past weeks"
           periods={tested.fired}
           limit={tested.limit ?? undefined}

@@ -7,7 +7,7 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State } from '../../parts.js'
 import { route, to } from '../../router.js'
-import { plural } from '../../say.js'
+import { prose, plural } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Subject } from '../../ui/definition.js'
@@ -146,7 +146,7 @@ function Incidents({ monitor }: { monitor?: string }) {
                   <a class="plain b" href={'/?' + query({ incident: i.id })}>
                     {i.title}
                   </a>
-                  <span class="muted sm block">{i.summary}</span>
+                  <span class="muted sm block">{prose(i.summary)}</span>
                 </td>
                 <td>{f.stamp(Date.parse(i.since), 0)}</td>
                 <td>

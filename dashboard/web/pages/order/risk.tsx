@@ -3,6 +3,7 @@ import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { EntityLink, Pill } from '../../parts.js'
 import { to } from '../../router.js'
+import { prose } from '../../say.js'
 import { hasRole } from '../../session.js'
 import { Observed, sourceLink } from '../../ui/assessment.js'
 import { useFew } from '../../ui/few.js'
@@ -97,7 +98,9 @@ function Reason({ of, said }: { of: api.AssessmentReason[]; said: string[] }) {
   const [first] = of
   const href = first.alert ? to('fraud', first.alert) : sourceLink(first)
   const entities = distinct(of.map(r => r.entity ?? '')).filter(e => e && !e.startsWith('order:'))
-  const texts = distinct(of.map(r => r.text)).filter(text => !said.includes(text))
+  const texts = distinct(of.map(r => r.text))
+    .filter(text => !said.includes(text))
+    .map(prose)
   return (
     <li>
       <div class="row wrap">

@@ -58,7 +58,7 @@ export function search(s: Selection, more = {}) {
   // A running range stays open, because the newest orders are ahead of the watermark.
   const isOver = s.range.startsWith('last-') || ordersAt().last
   const times = isNamed && { from: new Date(from).toISOString(), to: isOver ? new Date(to).toISOString() : '' }
-  return encode(s, { range: '', ...times, tz: s.source && f.zone(), ...more })
+  return encode(s, { range: '', ...times, tz: (s.source || s.from || s.to) && f.zone(), ...more })
 }
 
 /** Changes the selection, and returns to its first page unless the change has a cursor. */

@@ -6,7 +6,7 @@ import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { tell, who } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
-import { plural } from '../../say.js'
+import { prose, plural } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
@@ -75,7 +75,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
             {incident.title}
           </a>
         </h3>
-        <p>{incident.summary}</p>
+        <p>{prose(incident.summary)}</p>
         <Evidence incident={incident} day={day} />
         <div class="today-actions">
           {incident.orders && (

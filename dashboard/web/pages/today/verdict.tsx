@@ -5,7 +5,7 @@ import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
-import { plural } from '../../say.js'
+import { prose, plural } from '../../say.js'
 import { openedAt } from '../../store.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
@@ -72,7 +72,7 @@ function judge(list: api.IncidentList | null, day: Day): Words {
   if (worst) {
     const text = (
       <>
-        {worst.summary} {hour}
+        {prose(worst.summary)} {hour}
         <a class="link" href={'/?incident=' + encodeURIComponent(worst.id)} data-stay>
           See what’s wrong
         </a>
