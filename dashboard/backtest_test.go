@@ -79,13 +79,13 @@ func TestBrowserRunsABacktest(t *testing.T) {
 	}
 	p.mustFit()
 	tried.ends(t, found)
-	p.until("what it found", `[...document.querySelectorAll('[aria-labelledby=p-back] .kpis dd')].map(e => e.textContent).join('; ')`, "41 live 19; 87 % ; 74 % ; €1,234.56 ")
+	p.until("what it found", `[...document.querySelectorAll('[aria-labelledby=p-back] .kpis dd')].map(e => e.textContent).join('; ')`, "41 live 19; 87% ; 74% ; €1,234.56 ")
 	p.until("what it changes", `document.querySelector('[aria-labelledby=p-back] .venn').ariaLabel`,
 		"Current rules only: 2, Both: 19, Only with this change: 9")
 	p.until("a sample", `[...document.querySelectorAll('[aria-labelledby=p-back] td')].map(e => e.textContent).join(' ')`, "Jan 2, 2025 10:00:00 c-7 3 orders in 1 h 3 60 €50.00")
 	p.eval(`document.querySelector('.curve').focus()`)
 	p.eval(`document.querySelector('.curve').dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true }))`)
-	p.until("the next threshold", `document.querySelector('.curve').getAttribute('aria-valuetext')`, "score 50: precision 87 %, recall 74 %")
+	p.until("the next threshold", `document.querySelector('.curve').getAttribute('aria-valuetext')`, "score 50: precision 87%, recall 74%")
 	p.mustFit()
 	p.mustBeNamed()
 
@@ -120,20 +120,20 @@ func TestWordsOfPredicates(t *testing.T) {
 		`{"text":"count(30d) >= 3","feature":"count(payment.refunded, payment.disputed by customer, 30d)","observed":"4","operator":">=","threshold":"3"}`:                                   "4 refunds or disputes in 30 d|at least 3|1.3333333333333333",
 		`{"text":"sum(total, 1h) >= 100","feature":"sum(total of order.created by customer where channel != \"web\", 1h)","observed":"612.50 EUR","operator":">=","threshold":"100.00 EUR"}`: "€612.50 of orders in 1 h|at least €100.00|6.125",
 		`{"text":"total > x","feature":"percentile(total of order.created by customer, 0.95, 30d, previous)","observed":"12.00 EUR","operator":">","threshold":"6.00 EUR"}`:                  "P95 of total in 30 d, before this event: €12.00|more than €6.00|2",
-		`{"text":"customer_age < 1d","observed":"3h20m","operator":"<","threshold":"1d"}`:                                                                                                    "Account age 3 h 20 min|below 1 d|0.1388888888888889",
-		`{"text":"billing_country != shipping_country","observed":"DE","operator":"!=","threshold":"RO"}`:                                                                                    "Billing country DE|not RO|null",
+		`{"text":"customer_age < 1d","observed":"3h20m","operator":"<","threshold":"1d"}`:                                                                                                    "Account age is 3 h 20 min|below 1 d|0.1388888888888889",
+		`{"text":"billing_country != shipping_country","observed":"DE","operator":"!=","threshold":"RO"}`:                                                                                    "Billing country is DE|not RO|null",
 		`{"text":"known(card)","observed":"true"}`:                                    "Card fingerprint is present||null",
 		`{"text":"order_cards >= 5","observed":"20","operator":">=","threshold":"5"}`: "20 cards on one order|at least 5|4",
 		`{"text":"terms.origin == \"checkout\"",` +
-			`"observed":"checkout","operator":"==","threshold":"checkout"}`: "Order origin checkout||null",
+			`"observed":"checkout","operator":"==","threshold":"checkout"}`: "Ordered at the online checkout||null",
 		`{"text":"decline.reason != \"fraud\"",` +
-			`"observed":"expired","operator":"!=","threshold":"fraud"}`: "Decline reason expired|not fraud|null",
+			`"observed":"expired","operator":"!=","threshold":"fraud"}`: "Decline reason is expired|not fraud|null",
 		`{"text":"not known(customer)","observed":"true"}`: "Customer id is missing||null",
 		`{"text":"n >= 1","feature":"count(account.address_changed by customer, 3h)",` +
 			`"observed":"1","operator":">=","threshold":"1"}`: "1 address change in 3 h|at least 1|null",
 		`{"text":"n > 0","feature":"distinct(status of order.created by ip, 3h)",` +
 			`"observed":"1","operator":">","threshold":"0"}`: "1 different status in 3 h|more than 0|null",
-		`{"text":"ip not in @office","observed":"1.2.3.4","operator":"not in","threshold":"@office"}`: "IP address 1.2.3.4|not in @office|null",
+		`{"text":"ip not in @office","observed":"1.2.3.4","operator":"not in","threshold":"@office"}`: "IP address is 1.2.3.4|not in @office|null",
 	} {
 		got := p.eval(`import('/say.js').then(m => { const s = m.predicate(` + in + `); return [s.what, s.limit, s.ratio].map(String).join('|') })`)
 		if got != want {

@@ -125,7 +125,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("revenue in the currency of most orders", tileOf("Revenue"), "€6,000")
 	p.until("what it leaves out", `document.querySelector('[aria-label^=Revenue].tile .spark').textContent`,
 		"EUR orders only, 86%")
-	p.until("orders per minute", tileOf("Orders per minute"), "35")
+	p.until("orders", tileOf("Orders"), "2,100")
 	p.until("payment success", tileOf("Payment success"), "95.0%")
 	p.until("the freshness chip", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.until("both charts", `document.querySelectorAll('.bars-t svg .lg-bar').length`, "2")
@@ -168,12 +168,12 @@ func TestBrowserComesBackToARestartedServer(t *testing.T) {
 	db.Add(key, 15, 0)
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview?range=1h", 360, 780)
-	p.until("orders per minute", tileOf("Orders per minute"), "15")
+	p.until("orders", tileOf("Orders"), "15")
 	s.stop()
 	p.until("the chip to tell", `document.querySelector('.fresh').textContent.startsWith('Reconnecting')`, "true")
 	db.Add(key, 5, 0)
 	s.start()
-	p.until("what changed meanwhile", tileOf("Orders per minute"), "20")
+	p.until("what changed meanwhile", tileOf("Orders"), "20")
 	p.until("the chip to be calm", `document.querySelector('.fresh').textContent.startsWith('Live')`, "true")
 	p.mustFit()
 }

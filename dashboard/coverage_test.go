@@ -31,7 +31,7 @@ func TestBrowserShowsBlindRulesAndSilentProviders(t *testing.T) {
 		func(served *api.Deps, _ *live.Config) { served.Coverage = findings })
 	p := startBrowser(t).asAna(1280, 900)
 	p.visit(s.url + "/rules")
-	p.until("the shares", `[...document.querySelectorAll('.sees')].map(e => e.textContent).sort().join()`, "25 %,Blind")
+	p.until("the shares", `[...document.querySelectorAll('.sees')].map(e => e.textContent).sort().join()`, "25%,Blind")
 	p.until("the silent provider",
 		`document.querySelector('[role=alert]').textContent.replace(/since .*\. /, 'since then. ')`,
 		"WooCommerce has sent nothing since then. Enable it.")

@@ -384,13 +384,13 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p.until("its name", heading, "o.1/x")
 	p.until("its state", `document.querySelector('.head .pill').textContent`, "Dispatched")
 	p.until("the timeline", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`,
-		"Order created; Payment captured; Dispatched; Delivery")
+		"Order created; Payment captured; Shipped; Delivery")
 	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`,
-		"+0.1 s; +1 m; +14 m; promised")
-	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 m")
+		"+0.1 s; +1 min; +14 min; promised")
+	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 min")
 	p.until("the event of the address", `document.querySelector('.lrow.sel .tpo').textContent`, "shipments/3@11")
 	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "3 events, 2 duplicates ignored, 1 late")
-	p.until("money", `[...document.querySelectorAll('[aria-labelledby=p-money] td')].map(e => e.textContent).join(' ')`, "Total €412.80 Captured €412.80 Refunded €10.00 Paid in full 1 m")
+	p.until("money", `[...document.querySelectorAll('[aria-labelledby=p-money] td')].map(e => e.textContent).join(' ')`, "Total €412.80 Captured €412.80 Refunded €10.00 Paid in full 1 min")
 	p.until("findings", `[...document.querySelectorAll('[aria-labelledby=p-found] a')].map(e => e.getAttribute('href')).join()`, "/fraud/one,/rules/amount_mismatch")
 	p.until("the shop's own fields", `document.querySelector('[aria-labelledby=p-own] dl')?.textContent`, "Warehouse<b>berlin")
 	p.until("which event has them", `document.querySelector('.lrow.sel .row:last-child').textContent`, "carrier postra · warehouse <b>berlin")
@@ -434,24 +434,6 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 		p.visit(s.url + path)
 		p.until(path+" may still come", `document.querySelector('.state b')?.textContent`, "weir is still catching up")
 	}
-}
-
-func TestBrowserTellsTheLatestAlerts(t *testing.T) {
-	d := openDesk()
-	d.add(d.anAlert("one", "ip:1.1.1.1", "o-1", "critical", 90, 900_00))
-	s := d.serve(t, "127.0.0.1:0")
-	p := startBrowser(t).open(s.url+"/overview", 1280, 900)
-	p.until("the alert", `document.querySelector('.al a')?.getAttribute('href')`, "/fraud/one")
-	p.until("how many are open", `document.querySelector('.tile[aria-label="Open alerts"] .v')?.textContent + document.querySelector('.tile[aria-label="Open alerts"] .d').textContent`, "11 critical")
-	two := d.anAlert("two", "ip:2.2.2.2", "o-1", "low", 10, 100_00)
-	two.StartedMs = d.ago(0)
-	d.add(two)
-	p.until("the newer one before it", `[...document.querySelectorAll('.al a')].map(e => e.textContent).join()`, "Card testing two,Card testing one")
-	p.mustFit()
-	p.mustBeNamed()
-	p.point(".al a", true)
-	p.until("the alert's page", `location.pathname`, "/fraud/two")
-	p.noErrors()
 }
 
 // A page of the application is found whatever an id looks like; a file that is not there is not.

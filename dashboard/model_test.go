@@ -17,14 +17,13 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			f.zoneBy(() => false, () => zone)
 			try { return run() } finally { f.zoneBy(() => false, () => 'UTC') }
 		}
-		const of = (now, before) => ({ now, before: before ?? now.map(() => 0), any: true, anyBefore: !!before })
 		const rows = (label, values) => new Map(Object.entries(values).map(([name, n], i) => [i, { labels: { [label]: name, currency: 'EUR' }, value: n, count: n }]))
 		const line = { step: 60e3, count: 4, closed: 4, first: 0, last: 180e3, watermark: 240e3 }
 		const added = [{ name: 'books', windows: [{ name: '1h', counted_since: new Date(5e6).toISOString() }] }, { name: 'orders', windows: [{ name: '1h' }] }]
 		const at = minutes => new Date(minutes * 60e3).toISOString()
 		const late = (...events) => m.lateness(events.map(([time, arrived], i) =>
 			({ type: i ? 'payment.captured' : 'order.created', time: at(time), arrived_at: at(arrived) })))
-		Object.assign(window, { m, say, f, flow, csv, lineOf, ask, inZone, of, line, rows, added, late })
+		Object.assign(window, { m, say, f, flow, csv, lineOf, ask, inZone, line, rows, added, late })
 	})()`)
 	p.until("the modules to load", `String(!!window.m)`, "true")
 	for _, c := range []struct{ name, expression, want string }{
@@ -41,12 +40,19 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`m.top(rows('method', { card: 5 }), rows('method', { paypal: 9, card: 4 }), 'method', () => true)`,
 			`[{"name":"paypal","value":0,"change":-1},{"name":"card","value":5,"change":0.25}]`},
 
-		{"rate ignores minutes before the first order", `m.recent(of([0, 0, 250, 250]), line)`, `250`},
-		{"rate ignores the open window",
-			`m.recent(of([7, 0, 0, 0, 0, 0, 3], [9, 9, 9, 9, 9, 9, 9]), { ...line, count: 7, closed: 6 })`, `0`},
-		{"rate uses the open window if there is no other data",
-			`m.recent(of([0, 0, 3]), { ...line, count: 3, closed: 2 })`, `3`},
-		{"rate includes quiet minutes if there is earlier data", `m.recent(of([0, 0, 250, 250], [9, 9, 9, 9]), line)`, `125`},
+		{"a server's sentence gets the page's formats",
+			`say.prose('Lost 733.96 EUR since 2026-12-28, until 2024-01-05 13:10 UTC. Order 2026-12-28-7 has 12 ABC.')`,
+			`"Lost €733.96 since Dec 28, 2026, until Jan 5, 2024 13:10 UTC. Order 2026-12-28-7 has 12 ABC."`},
+		{"percentages", `[0.948, null].map(v => f.percentText(v))`, `["94.8%","–"]`},
+		{"a date in an address is a day of the shop",
+			`inZone('America/Sao_Paulo', () => m.minuteOf(lineOf('from=2026-03-02&to=2026-03-03', '2026-03-09').first))`,
+			`"2026-03-02T03:00Z"`},
+		{"an axis of durations has round ticks", `[480, 57.8 * 86400].map(s => m.durationAxis(s, 5))`,
+			`[[480,4],[5184000,4]]`},
+		{"a shadow rule leaves no mark", `say.ruleChange({ effects: [{ kind: 'rule', id: 'a', to: 'shadow' }] })`, `""`},
+		{"an entity's first order", `['0s', '2h'].map(observed => say.predicate({ text: 'x < 3h', observed, operator: '<',
+			feature: 'since_first(order.created by device, 30d)', threshold: '3h' }).what)`,
+			`["This is the device’s first order in 30 d","The device’s first order in 30 d was 2 h earlier"]`},
 
 		{"funnel hides a drop that recent orders explain",
 			`m.funnel(rows('stage', { created: 10, paid: 5 }),

@@ -194,7 +194,7 @@ func TestBrowserShowsOperations(t *testing.T) {
 	p.until("another group by key", `new URLSearchParams(location.search).get('group')`, "metrics")
 	p.until("its partitions", panelOf("p-parts")+`.querySelector('.legend').innerText.replace(/\s+/g, ' ')`, "Running 12")
 	p.until("how it does", panelOf("p-parts")+`.querySelector('footer').lastElementChild.textContent`,
-		"Will catch up in 1 m 30 s · numbers show the lag in records")
+		"Will catch up in 1 min 30 s · numbers show the lag in records")
 
 	m.change(func() { m.settled = true })
 	p.until("calm", panelOf("p-rec")+`.querySelector('.state b')?.textContent`, "Everything is up to date")

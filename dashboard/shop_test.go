@@ -52,7 +52,7 @@ func TestBrowserShowsTheShopsDaysInItsCurrency(t *testing.T) {
 		"67% of orders, no rate for GBP")
 	p.until("no change, because only today lacks a rate", captionOf("Revenue"), "no comparison yet")
 	p.visit(s.url + "/overview?range=today&currency=INR")
-	p.until("the exact amount", tileOf("Revenue")+" + "+captionOf("Revenue"), "₹200.00down 60.0 %")
+	p.until("the exact amount", tileOf("Revenue")+" + "+captionOf("Revenue"), "₹200.00down 60.0%")
 	p.visit(s.url + "/overview?range=30d&currency=INR&table=p-revenue")
 	p.until("the days", `[...document.querySelectorAll('[aria-labelledby=p-revenue] tbody a')]
 		.map(a => a.closest('tr').cells[0].textContent + ' ' + a.textContent).join('; ')`,

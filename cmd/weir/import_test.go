@@ -44,7 +44,7 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 	wantOutput(t, run(file), 1, "answer with --currency", "nothing was sent")
 	wantOutput(t, run("--currency", "EUR", file), 1, "--token-file")
 	wantOutput(t, run("--currency", "EUR", "--token-file", token, file), 0, "4 rows read, 4 used", "orders 3 3",
-		"ordered 42.75 EUR 42.75 EUR", up.api+"/overview?from=2024-03-13&to=2024-12-01")
+		"ordered 42.75 EUR 42.75 EUR", up.api+"/overview?from=2024-03-13T00:00Z&to=2024-12-01T00:00Z")
 
 	// The live feed reports another total for one order. A later export corrects another, and has a bad row.
 	live := `{"id":"live","type":"order.created","time":"2024-11-30T00:00:00Z","order_id":"A-3",` +

@@ -72,7 +72,7 @@ export function cases(at) {
     await page.goBack()
     await row.locator('button').click()
     await page.keyboard.press('Enter')
-    await shows(page, 'the notice', toast, new RegExp(`^Closed ${found.alerts} finding`))
+    await shows(page, 'the notice', toast, new RegExp(`^Closed ${found.alerts} match`))
     await row.waitFor({ state: 'detached' })
     await page.keyboard.press('z')
     await row.waitFor()

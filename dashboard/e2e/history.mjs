@@ -175,10 +175,10 @@ export const history = at =>
       await close(page)
     })
 
-    test('Alert me first keeps a question live, with its past', async () => {
+    test('Monitor this first keeps a question live, with its past', async () => {
       const page = await visit('/explore/orders?where=coupon:VIP'),
         want = ORDERS.filter(o => o.coupon === 'VIP').length
-      await page.click('text=Alert me')
+      await page.click('text=Monitor this')
       await page.click('text=Add metric and continue')
       await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), /orders vip/i)
       await shows(page, 'the new metric', TOTAL, String(want))

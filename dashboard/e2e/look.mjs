@@ -15,7 +15,6 @@ const RIGHT = {
       const [captured, failed, unanswered] = await Promise.all(['captured', 'failed', 'unanswered'].map(what => shop.total('payments_' + what)))
       return written(page, `f.percent(${captured / (captured + failed + unanswered)}) + '%'`)
     })
-    await agrees(page, 'open alerts', tile('Open alerts'), async () => String((await shop.get('/v1/alerts?status=open&resolved=exclude&limit=1')).total))
     await agrees(page, 'orders created', text('.fun b'), async () => written(page, `f.number(${await shop.created(1)})`))
   },
   async cases(page, shop) {

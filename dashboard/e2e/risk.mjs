@@ -48,7 +48,7 @@ export function risk(at) {
       await shows(page, 'the list', texts('.orders-risk'), times(RING, 'Held Fraud'))
       await page.click('a:text-is("ord-ring5")')
       await shows(page, 'the order', STATE, 'Held; Fraud')
-      await shows(page, 'its labels', `${texts('.lrow .ty')}.match(/Labelled/g).length`, 1)
+      await shows(page, 'its labels', `${texts('.lrow .ty')}.match(/Outcome: /g).length`, 1)
       assert.equal(await page.getAttribute('text=Open the case', 'href'), '/cases/' + ring.id)
       await page.click('.order-why .few-more')
       await page.waitForSelector('text=Show fewer reasons')
