@@ -7,7 +7,7 @@ import { Icon, Severity } from '../../icons.js'
 import { tell, who } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
-import { plural } from '../../say.js'
+import { plural, prose } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { estimate } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
@@ -77,7 +77,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
             {incident.title}
           </a>
         </h3>
-        <p>{incident.summary}</p>
+        <p>{prose(incident.summary)}</p>
         <Evidence incident={incident} day={day} />
         <div class="today-actions">
           {incident.orders && (
