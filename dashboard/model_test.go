@@ -68,7 +68,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`0.5`},
 		{"share of recent orders", `m.youngShare(line, 60)`, `0.25`},
 		{"old range has no recent orders", `m.youngShare({ ...line, watermark: 9e6 }, 60)`, `0`},
-		{"previous period omits windows that are too recent to compare", `m.aligned([1, 1, 1, 1], line, 60)`, `[1,1,1,null]`},
 
 		{"metric added during the range",
 			`m.countedSince(added, { metric: 'books', filter: { window: '1h', from: 'now-7200s' } }, 10e6)`, `5000000`},

@@ -24,6 +24,7 @@ import { places } from './places.mjs'
 import { questions } from './questions.mjs'
 import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
+import { setup } from './setup.mjs'
 import { Shop } from './shop.mjs'
 import { storybook } from './storybook.mjs'
 import { today } from './today.mjs'
@@ -56,6 +57,7 @@ demo(at)
 history(at)
 hour(at)
 importing(at)
+setup(at)
 questions(at)
 reports(at)
 learn(at)

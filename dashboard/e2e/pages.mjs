@@ -50,7 +50,9 @@ export async function pages(shop) {
     { name: 'metrics', path: '/metric-definitions' },
     { name: 'metric', path: '/metric-definitions/revenue' },
     { name: 'metric-new', path: '/metric-definitions/new' },
+    { name: 'settings', path: '/settings' },
     { name: 'connect', path: '/connect' },
+    { name: 'notifications', path: '/notifications' },
     { name: 'operations', path: '/operations' },
     { name: 'people', path: '/people' },
   ]

@@ -41,9 +41,9 @@ async function settle(shop) {
 }
 
 /** Opens a page, and records what it asks for while it loads. A failed request fails the recording. */
-async function record(url, withheld) {
+async function record(url) {
   const page = await open(browser, null, { author: 'ana' })
-  await page.addInitScript(tap, withheld)
+  await page.addInitScript(tap)
   await page.goto(url)
   await drawn(page)
   await page.waitForFunction(() => window.tapped.pending.size === 0)
@@ -59,8 +59,6 @@ const watermark = await settle(shop)
 const canned = { pages: await pages(shop), rest: {}, frames: {} }
 await waitFor(shop, '/v1/assessments/summary', a => a.total === CHECKOUTS && !a.fallbacks)
 for (const { path } of canned.pages) await record(shop.url + path)
-// Overview follows shipments until it knows the number of alerts. Whether it gets that far is a race, so force it.
-await record(shop.url + '/overview?range=1h', '/v1/alerts?status=open&resolved=exclude&limit=1')
 assert.equal(await settle(shop), watermark, 'event time moved during the recording')
 // The shop has no answer that differs, so the story that shows some rewrites these.
 canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assessments?limit=3')

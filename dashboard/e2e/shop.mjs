@@ -64,10 +64,13 @@ export class Shop {
   async start(generate = 0) {
     this.process = spawn(BINARY, ['up', '--instance', 'weir-0', '--generate', String(generate), '--seed', '7', '--rhythm=false', '--partitions', '4', '--data', join(this.folder, 'data'), '--listen', this.listen, '--kafka-listen', this.kafka],
       { env: { ...env, ...this.settings }, cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] })
-    this.log = ''
+    this.log = this.printed = ''
     this.process.stderr.on('data', d => { this.log = (this.log + d).slice(-20_000) })
     const process_ = this.process, said = new Promise((done, fail) => {
-      createInterface({ input: process_.stdout }).on('line', line => line.startsWith('stop it') && done())
+      createInterface({ input: process_.stdout }).on('line', line => {
+        this.printed += line + '\n'
+        if (line.startsWith('stop it')) done()
+      })
       process_.once('exit', code => fail(new Error(`weir up ended with ${code}:\n${this.log}`)))
     })
     await said

@@ -1,9 +1,8 @@
 /**
  * Runs in a page before its scripts, and collects the server's answers and snapshots in `window.tapped`. The page has
  * loaded when `pending` is empty: no request, subscription or short timer is left that could lead to another request.
- * A request for the path `withheld` never gets an answer.
  */
-export function tap(withheld) {
+export function tap() {
   const POLLING_MS = 1000 // timers of this length or more only repeat requests
   const { fetch, setTimeout, clearTimeout } = window
   const { answers, snapshots, pending } = window.tapped = { answers: {}, snapshots: [], pending: new Set() }
@@ -16,7 +15,6 @@ export function tap(withheld) {
   window.clearTimeout = id => { pending.delete(id); clearTimeout(id) }
 
   window.fetch = async (path, { signal, ...options } = {}) => {
-    if (path === withheld) return new Promise(() => {})
     const url = new URL(path, location.href)
     pending.add(url)
     try {

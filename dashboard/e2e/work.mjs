@@ -87,7 +87,7 @@ export function work(at) {
     // Four rules need a payment provider's risk level and checks, which the generated shop doesn't send.
     await shows(page, 'that rules work', text('.works'), /\d+ of \d+ metrics ?64 of 68 fraud rules/)
     await page.click('text=Test on the past 24 hours')
-    await shows(page, 'that all is understood', text('.kpis'), /Parsed ?100.0 %/)
+    await shows(page, 'that all is understood', text('.kpis'), /Parsed ?100.0%/)
     await page.click('button:has-text("Watch live") >> nth=-1')
     await shows(page, 'orders of the last hour', text('.panel.c8 footer'), /\d+ orders? in the last hour/)
     await page.click('button:has-text("Choose records")')

@@ -86,7 +86,7 @@ let choice = () => false, shopZone = () => 'UTC'
 export const isLocal = () => choice()
 /** Sets the functions that say whether to use the browser's zone, and which zone is the shop's. */
 export function zoneBy(isLocal, ofShop = shopZone) { choice = isLocal; shopZone = ofShop }
-const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
+export const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
 /** Returns the IANA name of the zone that times are shown in. */
 export const zone = () => isLocal() ? browserZone : shopZone()
 /** Names the zone. An abbreviation such as CET would be wrong for half of the year. */

@@ -321,10 +321,6 @@ export function youngShare(line, seconds) {
   return Math.min(1, Math.max(0, (end + seconds * 1000 - line.watermark) / length))
 }
 
-/** A list of the period before, without the windows whose counterparts are younger than a stage takes. */
-export const aligned = (before, line, seconds) =>
-  before.map((v, i) => Math.min(line.first + (i + 1) * line.step, line.watermark) + seconds * 1000 <= line.watermark ? v : null)
-
 /**
  * What sells, the most first: [{name, value, change}]. What no longer does keeps the place that it had. The earlier
  * values are multiplied by `scale`.

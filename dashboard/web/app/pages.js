@@ -93,10 +93,19 @@ export const PAGES = {
     item: () => import('./alert.js').then(m => m.Match),
   },
 
+  '/settings': {
+    place: 'Settings', title: 'Shop', role: 'admin',
+    words: 'time zone timezone base currency exchange rates ecb holidays closed peak days',
+    load: () => import('../pages/settings/shop.js').then(m => m.ShopSettings),
+  },
   '/connect': {
     place: 'Settings', title: 'Connections', key: 'c', role: 'admin',
     words: 'shopify woocommerce stripe adyen paypal kafka webhooks import csv',
     load: () => import('../pages/connect/connect.js').then(m => m.Connect),
+  },
+  '/notifications': {
+    place: 'Settings', title: 'Notifications', role: 'admin', words: 'email e-mail smtp slack webhooks digest notify',
+    load: () => import('../pages/settings/notifications.js').then(m => m.Notifications),
   },
   '/monitors': {
     place: 'Settings', title: 'Monitors', key: 'a', words: 'alerting limits',

@@ -145,6 +145,7 @@ const OPENED = {
   rule: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhen: cardz > 2\n') } },
   metric: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhere: cardz > 2\n') }, remove: { then: click('Remove') } },
   connect: { matched: { server: { post: recognized }, then: click('Analyze') }, paste: { then: click('Paste') } },
+  notifications: { email: { then: click('Add email') } },
   people: {
     admin: { server: as({}) }, viewer: { server: as({ role: 'viewer' }) }, exposed: { server: as({ required: false, exposed: true, signed_in: false, name: '' }) },
     create: { server: as({}), then: click('New token') }, revoke: { server: as({}), then: click('Revoke') },

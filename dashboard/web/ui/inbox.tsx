@@ -24,6 +24,12 @@ export const hasCases = computed(() => !!openCases.value)
 /** Advice needs a pass over all orders, which would slow down a backlog and be outdated after it. */
 const mayAdvise = computed(() => hasCases.value && (fresh.value as { loading?: number }).loading == null)
 
+/** That pass also keeps something of every order in the server's memory, so in a large shop only the Inbox asks. */
+const isLarge = computed(() => {
+  const currencies: api.CurrencyCount[] = catalogue.value?.overview.currencies ?? []
+  return currencies.reduce((sum, c) => sum + c.orders, 0) > 200_000
+})
+
 export type Suggestion = Omit<api.AdviceItem, 'kind'> & { kind: api.AdviceItem['kind'] | 'dead' }
 
 const HIDDEN = 'weir-hidden-suggestions'
@@ -79,7 +85,7 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
   const pace = list?.partial ? 5000 : 60_000
   usePolled(
     advice,
-    mayAdvise.value ? '/v1/advice' : null,
+    mayAdvise.value && (page === 'inbox' || !isLarge.value) ? '/v1/advice' : null,
     pace,
     `${pace} ${page === 'inbox'} ${status?.rules?.revision}`,
   )

@@ -7,7 +7,7 @@ import { Fragment, h } from '../html.js'
 import { Icon, Severity } from '../icons.js'
 import { Asked, State } from '../parts.js'
 import { to } from '../router.js'
-import { changeWord, entityOf, kindWord, plural, short } from '../say.js'
+import { changeWord, entityOf, kindWord, plural, prose, short } from '../say.js'
 import { present } from '../store.js'
 import { caseMoney, stoppableText } from './cases/money.js'
 
@@ -87,7 +87,7 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
       severity={isOpen && i.severity}
       title={i.title}
       href={incidentLink(i)}
-      text={isOpen ? i.summary : `${f.day(since, true)} · ${state} · ${i.summary}`}
+      text={(isOpen ? '' : `${f.day(since, true)} · ${state} · `) + prose(i.summary)}
       figure={
         lost && (
           <>

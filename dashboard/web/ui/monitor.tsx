@@ -5,6 +5,7 @@ import { ask } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
+import { hasRole } from '../session.js'
 import { sentenceOf } from '../parts.js'
 import { plural, sentence } from '../say.js'
 import { BandChart } from './band.js'
@@ -137,8 +138,14 @@ export const NoReceiver = () => (
   <div class="strip warn monitor-hint">
     <Icon name="warn" size="14" />
     <span>
-      No receiver takes incidents, so they only appear on Home and in the Inbox. To be notified by email, Slack or
-      webhook, add <code>incidents</code> to a receiver’s <code>events</code> setting.
+      Nobody is notified of incidents, so they only appear on Home and in the Inbox.{' '}
+      {hasRole('admin') ? (
+        <a class="link" href="/notifications">
+          Add email or Slack
+        </a>
+      ) : (
+        'An admin can add email or Slack.'
+      )}
     </span>
   </div>
 )

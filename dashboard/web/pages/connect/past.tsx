@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask } from '../../api.js'
 import { TimeBars } from '../../chart.js'
-import { hms, moneyOf, number, percent } from '../../format.js'
+import { hms, moneyOf, number, percentText } from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Skeleton, State, sentenceOf } from '../../parts.js'
@@ -64,12 +64,12 @@ export function Past(props: Trying) {
         </header>
         <dl class="body kpis">
           <Figure name="Read" value={number(read)} more={`in ${number(trial.milliseconds / 1000, 1)} s`} />
-          <Figure name="Parsed" value={useful ? percent(understood / useful) + ' %' : '–'} more={number(understood)} />
+          <Figure name="Parsed" value={useful ? percentText(understood / useful) : '–'} more={number(understood)} />
           <Figure name="Rejected" value={number(refused)} more={ignored ? `${number(ignored)} ignored` : ''} />
           <Figure name="Orders" value={number(trial.orders)} more={totalsOf(trial)} />
         </dl>
         {payments > 0 && trial.orders > 0 && (
-          <footer>{percent(matched / payments)} % of payments match an order from the same 24 hours</footer>
+          <footer>{percentText(matched / payments)} of payments match an order from the same 24 hours</footer>
         )}
       </section>
       <section class="panel" aria-labelledby="p-aside">

@@ -6,7 +6,7 @@ import { Icon } from '../../icons.js'
 import { tell, undoLast, useKeys } from '../../notice.js'
 import { Asked, State } from '../../parts.js'
 import { to } from '../../router.js'
-import { plural } from '../../say.js'
+import { plural, prose } from '../../say.js'
 import { openCases } from '../../store.js'
 import { Totals } from '../../ui/cases/money.js'
 import { advice, hasCases, hidden, openIncidents, setHidden, stuck, suggestions, toDo } from '../../ui/inbox.js'
@@ -127,7 +127,7 @@ function Suggestions() {
           {shown.map(s => {
             const [icon, href = to('rules', s.rule)] = KINDS[s.kind]
             return (
-              <Item key={s.id} icon={icon} title={s.title} href={href} text={s.text}>
+              <Item key={s.id} icon={icon} title={s.title} href={href} text={prose(s.text)}>
                 <button class="btn s ghost" onClick={() => (isHidden(s) ? restore(s) : hide(s))}>
                   {isHidden(s) ? 'Restore' : 'Hide'}
                   <span class="sr">: {s.title}</span>

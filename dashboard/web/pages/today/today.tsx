@@ -26,6 +26,7 @@ import { UnjudgedBanner, useStatus } from '../../ui/unjudged.js'
 import { Verdict } from './verdict.js'
 
 const IncidentRow = lazy(() => import('./incidents.js').then(m => m.IncidentRow))
+const Setup = lazy(() => import('../../ui/settings/setup.js').then(m => m.Setup))
 
 /** With fewer orders an hour, charts show hours instead of minutes. */
 const BUSY = 60
@@ -60,8 +61,9 @@ export function Today() {
 
 /** Stands in for the report until there are orders, and weir knows how far they reach. */
 function Wait({ wall }: { wall: boolean }) {
+  const isEmpty = loaded.value == null && !catalogue.value.overview.currency
   const connect = hasRole('admin') && (
-    <a class="btn pri" href="/connect">
+    <a class="btn" href="/connect">
       <Icon name="plug" />
       Import or connect your shop
     </a>
@@ -72,6 +74,7 @@ function Wait({ wall }: { wall: boolean }) {
         <h1>Home</h1>
         {wall && <WallControls wall />}
       </div>
+      {isEmpty && !wall && hasRole('admin') && <Setup isEmpty />}
       <section class="panel pad today-wait">
         {loaded.value != null ? (
           <State
@@ -158,7 +161,7 @@ function Report(props: {
         <WallControls wall={wall} />
       </div>
       <Staleness />
-      {wall && <WallWarnings />}
+      {wall ? <WallWarnings /> : hasRole('admin') && <Setup isEmpty={false} />}
       <Verdict day={day} list={list} resolved={resolved} totals={totals} />
       {closed && (
         <>

@@ -1,5 +1,6 @@
 // Parts of the forms for settings.
 import type { ComponentChildren, JSX } from 'preact'
+import { browserZone } from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
@@ -69,7 +70,7 @@ export function ZoneAndCurrency({ settings }: { settings: Settings }) {
           name="zone"
           list="settings-zones"
           required
-          defaultValue={time_zone || Intl.DateTimeFormat().resolvedOptions().timeZone}
+          defaultValue={time_zone || browserZone}
           disabled={!!(locked.time_zone || read_only)}
           hint={
             locked.time_zone ? (
