@@ -15,6 +15,8 @@ A-2,2019-03-02 00:30:00,20.00,BRL
 A-3,2019-03-14 12:00:00,10.00,USD
 `
 const TITLE = 'Orders <b>arrive</b> & Bcc: eve@example.com'
+// After an import, a monitor waits for a whole minute of live orders, which ends up to two minutes after the first.
+const LIVE_MINUTE_MS = 240_000
 const PASSWORD = 'correct horse:@/'
 
 /** Starts a mail server that wants a login. Its emails are collected with their quoted-printable line breaks undone. */
@@ -89,6 +91,18 @@ export function setup(at) {
     await shows(page, 'the newest change', text('[aria-labelledby=p-changes] li'), /^Set closed days and peak days ?Ann/)
     await check('the shop')
 
+    await page.goto(shop.url)
+    await shows(page, 'the steps', progress, '2 of 4 done')
+    let soldAt = 0
+    const sell = async () => { // an order every two seconds, however often it is called
+      if (Date.now() - soldAt < 2000) return
+      soldAt = Date.now()
+      await api('/v1/events', 'POST',
+        { id: 'e-' + soldAt, type: 'order.created', order_id: 'L-' + soldAt, time: soldAt, currency: 'BRL', total: '12.50' })
+    }
+    await sell()
+    await until('the live order is noticed', async () => (await api('/v1/settings')).setup.live)
+
     await page.goto(shop.url + '/notifications')
     await page.click('text=Add email')
     for (const [name, value] of Object.entries({ to: 'ann@shop.example', from: 'weir@shop.example', host: '127.0.0.1',
@@ -102,13 +116,13 @@ export function setup(at) {
     await shows(page, 'the receiver', text('.settings-list .pill'), 'Works')
     assert.ok(!JSON.stringify(await api('/v1/settings')).includes('horse'), 'the password is never shown')
 
-    await page.goto(shop.url)
-    await shows(page, 'the steps', progress, '3 of 4 done')
-    await api('/v1/events', 'POST', [5, 0].map(age => ({ id: 'live-' + age, type: 'order.created', order_id: 'L-' + age,
-      time: Date.now() - age * 60e3, currency: 'BRL', total: '12.50' })))
-    await until('the first run is done', async () => (await api('/v1/settings')).setup.live)
-    await api('/v1/monitors/any', 'PUT', { yaml: `title: '${TITLE}'\nmetric: orders\nwhen: above\nlimit: 0\nfor: 15m` })
-    const email = await until('the incident’s email', async () => mail.emails.find(e => e.raw.includes('arrive')))
+    assert.deepEqual((await api('/v1/settings')).setup,
+      { hidden: false, shop: true, history: true, live: true, notifications: true })
+    await api('/v1/monitors/any', 'PUT', { yaml: `title: '${TITLE}'\nmetric: orders\nwhen: above\nlimit: 0\nfor: 1m` })
+    const email = await until('the incident’s email', async () => {
+      await sell()
+      return mail.emails.find(e => e.raw.includes('arrive'))
+    }, LIVE_MINUTE_MS)
     const headers = email.raw.split('\r\n\r\n')[0].replaceAll('\r\n ', ' ')
     assert.deepEqual(email.to, ['ann@shop.example'])
     assert.ok(headers.includes('Subject: ' + TITLE) && !/^Bcc:/m.test(headers), headers)

@@ -33,6 +33,7 @@ func (s *server) openFacts(ctx context.Context) (*factReader, error) {
 	if s.Facts == nil {
 		return nil, huma.Error503ServiceUnavailable("this server has no store of facts; only streaming metrics work here")
 	}
+	shop := s.Catalogue.CurrentShop() // first, so that no result at earlier rates is kept under it
 	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
 	if err != nil {
 		return nil, s.problem(err)
@@ -43,7 +44,7 @@ func (s *server) openFacts(ctx context.Context) (*factReader, error) {
 	}
 	engine := scan.Engine{Exchange: exchange}
 	cached := func(ctx context.Context, q facts.Query) (facts.Result, error) {
-		return s.results.run(ctx, engine, source, q)
+		return s.results.run(ctx, engine, source, shop, q)
 	}
 	reader := &figures.Reader{Source: source, Scan: cached, RebuiltAt: int64(s.Orders.Progress().RebuiltAt)}
 	if s.Orders.Progress().CatchingUp(s.Now()) {

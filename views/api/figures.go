@@ -74,7 +74,8 @@ func (s *server) figureSources(ctx context.Context, req figures.Request) (figure
 	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now(),
 		AwaitsOrders: s.awaitsOrders()}
 	src.Stream = func(q *query.Query) (*query.Answer, error) {
-		return s.recent.get(q, src.Progress, func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
+		return s.recent.get(q, s.Catalogue.CurrentShop(), src.Progress,
+			func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
 	}
 	src.FirstOrder = func() (*time.Time, error) {
 		overview, err := s.overview.get(s, src.Progress)

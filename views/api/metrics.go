@@ -69,7 +69,8 @@ func (s *server) queryMetric(ctx context.Context, in *metricInput) (*metricOutpu
 	if err := in.enough(progress, s.Now()); err != nil {
 		return nil, err
 	}
-	answer, err := s.recent.get(q, progress, func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
+	answer, err := s.recent.get(q, s.Catalogue.CurrentShop(), progress,
+		func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
 	if err == nil && in.Normal && s.Ranges != nil {
 		answer, err = s.Ranges.Annotate(s.Metrics, q, in.params(), answer, s.Now())
 	}

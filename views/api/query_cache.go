@@ -25,8 +25,9 @@ const (
 )
 
 type cacheKey struct {
-	def *metric.Metric // a changed definition gives a different result
-	key string
+	def  *metric.Metric // a changed definition gives a different result
+	shop *query.Shop    // so do changed rates
+	key  string
 }
 
 type cacheEntry struct {
@@ -36,9 +37,10 @@ type cacheEntry struct {
 
 // get returns the cached result of q if the table hasn't changed since it was computed, and otherwise runs the query.
 // The result is shared, so callers must not modify it.
-func (r *queryCache) get(q *query.Query, p query.Progress, run func() (*query.Answer, error)) (*query.Answer, error) {
+func (r *queryCache) get(q *query.Query, shop *query.Shop, p query.Progress,
+	run func() (*query.Answer, error)) (*query.Answer, error) {
 	p.Definitions = nil // already covered by cacheKey.def
-	key := cacheKey{q.Def, q.Key()}
+	key := cacheKey{q.Def, shop, q.Key()}
 	r.mu.Lock()
 	a := r.entries[key]
 	if a == nil || a.progress != p {
