@@ -13,7 +13,7 @@ func TestSecretSurvivesRestartsAndPrefersTheClientSecret(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(t.Output(), nil))
 	server := func(dir, secretFile string) string {
 		t.Helper()
-		secret, err := ownSecret(&configs.Config{DataDir: dir, Access: configs.Access{ClientSecretFile: secretFile}},
+		secret, err := OwnSecret(&configs.Config{DataDir: dir, Access: configs.Access{ClientSecretFile: secretFile}},
 			log)
 		if err != nil || len(secret) < 20 {
 			t.Fatalf("%q %v", secret, err)
