@@ -25,7 +25,7 @@ import (
 	"weir/views/query"
 )
 
-// OrderLister finds orders, newest first.
+// OrderLister finds orders, newest first unless the filter has a ranking.
 type OrderLister interface {
 	List(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
 		each func(id string, o *table.Order)) (orderlist.Result, error)
@@ -39,6 +39,7 @@ type OrderList struct {
 	Orders     []ListedOrder `json:"orders"`
 	NextCursor string        `json:"next_cursor" doc:"cursor for the next page; empty on the last page"`
 	Total      int           `json:"total" doc:"number of matching orders across all pages"`
+	Sum        *CaseMoney    `json:"sum,omitempty" doc:"with sum=true: the current totals of the orders on all pages, at the exchange rates of the days they were created. Missing if it can't be computed"`
 	From       *time.Time    `json:"from,omitempty" doc:"start of the range that was searched"`
 	To         *time.Time    `json:"to,omitempty" doc:"end of the range that was searched"`
 	KeptSince  *time.Time    `json:"kept_since,omitempty" doc:"orders without an event since then have expired, though metrics still count them. Only set if the range starts earlier"`
@@ -81,6 +82,8 @@ type orderListInput struct {
 	Q      string   `query:"q" maxLength:"1024" doc:"part of an order id, or a whole customer id"`
 	Limit  int      `query:"limit" minimum:"1" maximum:"50000" doc:"orders per page: by default 50, at most 1,000. If format is csv, excel or ndjson, both are 50,000"`
 	Cursor string   `query:"cursor" maxLength:"2048" pattern:"^[A-Za-z0-9_-]*$" doc:"value of next_cursor from the previous page"`
+	Sort   string   `query:"sort" enum:"-created_at,created_at,-total,total" doc:"a minus means descending; default -created_at. Totals are compared in the base currency. Those without an exchange rate come last, by currency, followed by orders without a total"`
+	Sum    bool     `query:"sum" doc:"also add up the totals of all matching orders. Exports ignore it"`
 
 	RiskStatus []string `query:"risk_status,explode" maxItems:"5" doc:"approved, review, challenged, held or blocked"`
 	Outcome    []string `query:"outcome,explode" maxItems:"3" doc:"pending, fraud or good"`
@@ -100,7 +103,7 @@ type orderListOutput struct{ Body OrderList }
 
 func (s *server) registerOrderList(a huma.API) {
 	route(a, access.Viewer, huma.Operation{OperationID: "list-orders", Method: http.MethodGet, Path: "/v1/orders",
-		Tags: []string{"orders"}, Summary: "List orders, newest first", Errors: []int{503},
+		Tags: []string{"orders"}, Summary: "List orders, by default newest first", Errors: []int{503},
 		Description: "While the store of facts catches up, meta.partial is true and orders may be missing."}, s.listOrders)
 }
 
@@ -118,7 +121,7 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	} else if limit > maxOrders {
 		return nil, wrongField("query.limit", "must be at most 1,000; for more, use format=csv or ndjson", limit)
 	}
-	after, err := parseOrderCursor(in.Cursor)
+	page, err := s.orderPage(in, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +129,7 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	if in.Source == figures.Facts {
 		list = s.listFromFacts
 	}
-	out, err := list(ctx, in, after, limit)
+	out, err := list(ctx, in, &page)
 	isPartial := out.Meta.Partial
 	switch {
 	case ctx.Err() != nil:
@@ -137,21 +140,20 @@ func (s *server) listOrders(ctx context.Context, in *orderListInput) (*orderList
 		return nil, tryAgain(huma.Error503ServiceUnavailable(
 			"orders are still being indexed, or some can't be read; try again in a moment"))
 	}
+	page.addSum(&out)
 	out.Meta = progress.Meta()
 	out.Meta.Partial = out.Meta.Partial || isPartial
 	return &orderListOutput{out}, nil
 }
 
 // listFromRows lists orders that are still in the orders table.
-func (s *server) listFromRows(ctx context.Context, in *orderListInput, after *orderlist.Key, limit int) (
-	out OrderList, err error,
-) {
+func (s *server) listFromRows(ctx context.Context, in *orderListInput, page *orderPage) (out OrderList, err error) {
 	watermark := s.Orders.Progress().Watermark
 	q, err := s.orderQuery(ctx, in, watermark)
 	if err != nil {
 		return out, err
 	}
-	q.RiskStatuses, q.Outcomes = in.RiskStatus, in.Outcome
+	q.RiskStatuses, q.Outcomes, q.Ranking = in.RiskStatus, in.Outcome, page.ranking
 	outcomeOf := s.shownOutcomes(ctx, in)
 	needsAge := slices.ContainsFunc(q.Outcomes, func(kind string) bool { return kind != string(outcome.Fraud) })
 	if needsAge {
@@ -165,7 +167,7 @@ func (s *server) listFromRows(ctx context.Context, in *orderListInput, after *or
 		return out, s.problem(err)
 	}
 	out = OrderList{Orders: []ListedOrder{}, From: instant(int64(q.From)), To: instant(int64(q.To))}
-	result, err := s.OrderList.List(ctx, filter, after, limit, func(id string, o *table.Order) {
+	result, err := s.OrderList.List(ctx, filter, page.after, page.limit, func(id string, o *table.Order) {
 		listed := listedOrder(id, o)
 		listed.Outcome = outcomeOf(o)
 		out.Orders = append(out.Orders, listed)
@@ -178,7 +180,7 @@ func (s *server) listFromRows(ctx context.Context, in *orderListInput, after *or
 		about = append(about, "customer:"+id)
 	}
 	auditOrderList(ctx, out.Orders, q.Customer, about)
-	out.Total, out.NextCursor = result.Total, orderCursor(result.Next)
+	out.Total, out.NextCursor = result.Total, page.cursor(result.Next)
 	out.Meta.Partial = result.Partial || needsAge && s.Labels != nil && q.Maturity.After == 0 // still being estimated
 	if kept := watermark.Add(-s.OrderRetention); s.OrderRetention > 0 && q.From < kept {
 		out.KeptSince = instant(int64(kept))

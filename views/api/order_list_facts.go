@@ -24,9 +24,7 @@ import (
 const unknownOutcome outcome.Kind = "unknown"
 
 // listFromFacts lists the orders behind a figure or a query on a table.
-func (s *server) listFromFacts(ctx context.Context, in *orderListInput, after *orderlist.Key, limit int) (
-	out OrderList, err error,
-) {
+func (s *server) listFromFacts(ctx context.Context, in *orderListInput, page *orderPage) (out OrderList, err error) {
 	r, err := s.openFacts(ctx)
 	if err != nil {
 		return out, err
@@ -41,25 +39,17 @@ func (s *server) listFromFacts(ctx context.Context, in *orderListInput, after *o
 			return out, s.problem(err)
 		}
 	}
-	var cursor facts.Key
-	if after != nil {
-		cursor = facts.Key{ID: after.ID, CreatedAt: after.Created}
-	}
-	page, err := selection.List(ctx, r.Engine, r.Reader, cursor, limit)
+	keys, next, total, err := page.keysFromFacts(ctx, r, selection)
 	if err != nil {
 		return out, s.problem(err)
 	}
 	period, extent := selection.Period, r.Source.Extent()
-	out = OrderList{Total: page.Total, From: instant(period.From), To: instant(period.To), Warnings: r.Warnings,
-		Meta: query.Meta{Partial: extent.Partial}, showsArchive: true}
+	out = OrderList{Total: total, From: instant(period.From), To: instant(period.To), Warnings: r.Warnings,
+		NextCursor: page.cursor(next), Meta: query.Meta{Partial: extent.Partial}, showsArchive: true}
 	if period.From < extent.KeptSince {
 		out.KeptSince = instant(extent.KeptSince)
 	}
-	if page.More {
-		last := page.Keys[len(page.Keys)-1]
-		out.NextCursor = orderCursor(&orderlist.Key{Created: last.CreatedAt, ID: last.ID})
-	}
-	if err := s.describeOrders(ctx, in, r.Source, page.Keys, &out); err != nil {
+	if err := s.describeOrders(ctx, in, r.Source, keys, &out); err != nil {
 		return out, s.problem(err)
 	}
 	auditOrderList(ctx, out.Orders, selection.Customer, querySubjects(selection.Query))

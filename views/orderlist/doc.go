@@ -1,4 +1,4 @@
-// Package orderlist finds orders by time, state, label and metric, newest first.
+// Package orderlist finds orders by time, state, label and metric, and sorts them.
 //
 // A server scans the store of facts, to which Columns adds what filters need. Index answers the same filters from
 // memory, with less than 100 bytes for a typical order; tests use it as the oracle.
@@ -7,6 +7,7 @@
 //	risk.go     risk statuses and outcomes
 //	columns.go  the columns in the store
 //	stored.go   runs a filter over those columns
+//	ranking.go  sorts the matches, and adds up their totals
 //	list.go     checks the results against the rows, and makes pages of them
 //	index.go    stores orders in memory
 //	pool.go     stores shared combinations

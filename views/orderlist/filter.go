@@ -32,6 +32,8 @@ type Query struct {
 	// An order must have one of RiskStatuses and one of Outcomes, unless they are empty.
 	RiskStatuses, Outcomes []string
 	Maturity               outcome.Maturity // decides which orders are good by age
+	// Ranking, if set, sorts the list and adds up its totals. The filter then serves only one list at a time.
+	Ranking *Ranking
 }
 
 // states has the test for each state. An order can be in several: a delivered order is usually paid too.
@@ -80,6 +82,7 @@ type Filter struct {
 	statuses           uint32     // one of these bits, if any
 	outcomes           []outcome.Kind
 	maturity           outcome.Maturity
+	ranking            *Ranking
 }
 
 // period is a half-open range of Unix milliseconds.
@@ -105,7 +108,7 @@ func wrong(param, format string, args ...any) error {
 
 // Compile checks the query. Errors are *query.ParamError.
 func (q *Query) Compile() (*Filter, error) {
-	f := &Filter{fields: metric.Fields(), created: always, partOfID: q.PartOfID, customer: q.Customer}
+	f := &Filter{fields: metric.Fields(), created: always, partOfID: q.PartOfID, customer: q.Customer, ranking: q.Ranking}
 	during := always
 	if q.From != 0 {
 		during.from = int64(q.From)

@@ -1,9 +1,12 @@
 package orderlist
 
 import (
+	"cmp"
 	"context"
+	"math"
 
 	"weir/topology/table"
+	"weir/views/internal/facts"
 	"weir/views/links"
 )
 
@@ -19,13 +22,33 @@ type Result struct {
 	Partial bool // the index is being built, so orders may be missing
 }
 
-// List passes up to limit matching orders to the callback, newest first, starting after the key if there is one. It
-// reads each order from the table and checks it again, so it never shows an erased or outdated row.
+// List passes up to limit matching orders to the callback, starting after the key if there is one. They come newest
+// first, unless the filter has a ranking. It reads each order from the table and checks it again, so it never shows an
+// erased or outdated row.
 func (x *Index) List(ctx context.Context, f *Filter, after *Key, limit int, rows Rows,
 	each func(id string, o *table.Order),
 ) (Result, error) {
-	keys, total := x.scan(f, after, limit+1)
-	return f.readPage(ctx, keys, total, limit, rows, each)
+	if f.ranking == nil {
+		keys, total := x.scan(f, after, limit+1)
+		return f.readPage(ctx, keys, total, limit, rows, each)
+	}
+	all, _ := x.scan(f, nil, math.MaxInt/2) // the index has no totals, so every row must be read
+	f.ranking.Start(after, limit+1)
+	for _, k := range all {
+		o, err := f.read(ctx, k, rows)
+		if err != nil {
+			return Result{}, err
+		}
+		if o == nil {
+			continue
+		}
+		minor := int64(facts.Missing)
+		if o.Created && o.HasTotal(false) {
+			minor = o.TotalMinor
+		}
+		f.ranking.Add([]byte(k.ID), k.Position, k.Created, minor, []byte(o.Currency))
+	}
+	return f.readPage(ctx, f.ranking.Keys(), f.ranking.orders, limit, rows, each)
 }
 
 // readPage passes the orders of the first keys to the callback, unless they no longer match.
@@ -37,21 +60,27 @@ func (f *Filter) readPage(ctx context.Context, keys []Key, total, limit int, row
 		keys, r.Next = keys[:limit], &keys[limit-1]
 	}
 	for _, k := range keys {
-		if err := ctx.Err(); err != nil {
-			return r, err
-		}
-		o, _, err := rows.Get(k.ID)
+		o, err := f.read(ctx, k, rows)
 		if err != nil {
 			return r, err
 		}
-		if int(k.Position) < len(o.GetEarlier()) {
-			o = o.Earlier[k.Position]
-		}
-		if o != nil && links.TimeOf(o) == k.Created && f.matches(k.ID, o) {
+		if o != nil {
 			each(k.ID, o)
 		} else {
 			r.Total--
 		}
 	}
 	return r, nil
+}
+
+// read returns a key's order, or nil if it is gone or no longer matches.
+func (f *Filter) read(ctx context.Context, k Key, rows Rows) (*table.Order, error) {
+	o, _, err := rows.Get(k.ID)
+	if int(k.Position) < len(o.GetEarlier()) {
+		o = o.Earlier[k.Position]
+	}
+	if err = cmp.Or(ctx.Err(), err); err != nil || o == nil || links.TimeOf(o) != k.Created || !f.matches(k.ID, o) {
+		return nil, err
+	}
+	return o, nil
 }

@@ -210,7 +210,7 @@ func TestTheIndexAgreesWithTheRowsThroughChanges(t *testing.T) {
 		for id, row := range stored {
 			for i, o := range append(slices.Clone(row.GetEarlier()), row) {
 				if o != nil && f.matches(id, o) {
-					keys = append(keys, Key{o.CreatedAtMs, id, uint8(i)})
+					keys = append(keys, Key{Created: o.CreatedAtMs, ID: id, Position: uint8(i)})
 				}
 			}
 		}

@@ -15,6 +15,11 @@ type Key struct {
 	Created  int64 // Unix milliseconds
 	ID       string
 	Position uint8 // among the orders with this id
+
+	// These are set only in a list that is sorted by total. Group is empty if Total is in the base currency. Otherwise it
+	// is the currency that has no exchange rate, or noTotal.
+	Group string
+	Total int64
 }
 
 // compare sorts the newest first.
@@ -22,7 +27,9 @@ func (k Key) compare(o Key) int {
 	return cmp.Or(cmp.Compare(o.Created, k.Created), strings.Compare(o.ID, k.ID), cmp.Compare(o.Position, k.Position))
 }
 
-func (p *page) key(i int) Key { return Key{p.slots[i].created, string(p.id(i)), p.position(i)} }
+func (p *page) key(i int) Key {
+	return Key{Created: p.slots[i].created, ID: string(p.id(i)), Position: p.position(i)}
+}
 
 // check is a metric.Test on a list of hashes.
 type check struct {

@@ -2,6 +2,7 @@ package orderlist
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -26,36 +27,38 @@ func (c *Columns) List(ctx context.Context, source facts.Source, f *Filter, afte
 func (c *Columns) scan(ctx context.Context, source facts.Source, f *Filter, after *Key, limit int) (
 	keys []Key, total int, err error,
 ) {
-	s, oldest := c.newBlockFilter(f), always.from // older orders can't be among the first
-	cut := func() {
-		if slices.SortFunc(keys, Key.compare); len(keys) >= limit {
-			keys, oldest = keys[:limit], keys[limit-1].Created
-		}
+	s, ranking := c.newBlockFilter(f), cmp.Or(f.ranking, new(Ranking))
+	var totals, currencies int
+	if f.ranking != nil {
+		totals, currencies = s.need("total"), s.need(facts.Currency)
 	}
+	ranking.Start(after, limit)
 	read := facts.Read{Table: facts.Orders, Columns: s.columns, Time: facts.CreatedAt,
 		Period: facts.Period{From: max(f.created.from, 0), To: f.created.to}}
 	err = source.Scan(ctx, read, func(b *facts.Block) error {
 		s.start(b)
-		for _, row := range slices.Backward(b.Rows) {
+		for i := range b.Rows {
+			row := b.Rows[len(b.Rows)-1-i]
+			if ranking.Ascending { // the sooner the page is found, the fewer keys are copied
+				row = b.Rows[i]
+			}
 			if !s.passes(row) {
 				continue
 			}
-			total++
-			at := s.number(createdVector, row)
-			if at < oldest || after != nil && at > after.Created {
-				continue
+			// This is Ranking.Add, but it doesn't touch what most orders don't need.
+			ranking.orders++
+			created, group, value := s.number(createdVector, row), "", int64(0)
+			if f.ranking != nil {
+				group, value = ranking.addTotal(created, s.number(totals, row), s.text(currencies, row))
 			}
-			k := Key{at, string(s.text(idVector, row)), uint8(s.number(bitsVector, row) >> positionShift)}
-			if after == nil || after.compare(k) < 0 {
-				if keys = append(keys, k); len(keys) >= 2*limit {
-					cut()
-				}
+			if created >= ranking.oldest {
+				position := uint8(s.number(bitsVector, row) >> positionShift)
+				ranking.offer(s.text(idVector, row), Key{Created: created, Position: position, Group: group, Total: value})
 			}
 		}
 		return ctx.Err()
 	})
-	cut()
-	return keys, total, err
+	return ranking.Keys(), ranking.orders, err
 }
 
 // blockFilter is a filter, prepared for one scan of stored orders.

@@ -10,8 +10,31 @@ import (
 // Row returns an order's value in a column. It is valid only during the callback that receives it.
 type Row func(column string) facts.Cell
 
-// Read calls each for every wanted order, with its value in the map. It skips the blocks that can't have any.
-func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]T, each func(T, Row)) error {
+// Totals calls each with the total of every order in the list. An unknown total is facts.Missing.
+func Totals(ctx context.Context, source facts.Source, keys []facts.Key,
+	each func(key facts.Key, minor int64, currency string),
+) error {
+	left := make(map[facts.Key]int, len(keys)) // orders may share a key, and not all of them need be listed
+	for _, key := range keys {
+		left[key]++
+	}
+	return Read(ctx, source, left, func(n int, row Row) {
+		if key := keyOf(row); n > 0 {
+			left[key]--
+			each(key, row("total").Number, row(facts.Currency).Text)
+		}
+	}, facts.OrderID, facts.CreatedAt, "total", facts.Currency)
+}
+
+func keyOf(row Row) facts.Key {
+	return facts.Key{ID: row(facts.OrderID).Text, CreatedAt: row(facts.CreatedAt).Number}
+}
+
+// Read calls each for every wanted order, with its value in the map. It skips the blocks that can't have any. It reads
+// all columns, or only the named ones, which must include those of the key.
+func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]T, each func(T, Row),
+	only ...string,
+) error {
 	var times []int64
 	for key := range wanted {
 		times = append(times, key.CreatedAt)
@@ -22,6 +45,10 @@ func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]
 		return i == len(times) || created.To != 0 && times[i] >= created.To
 	}}
 	columns, indexes := source.Schema().Columns[facts.Orders], map[string]int{}
+	if only != nil {
+		isUnused := func(c facts.Column) bool { return !slices.Contains(only, c.Name) }
+		columns = slices.DeleteFunc(slices.Clone(columns), isUnused)
+	}
 	for i, c := range columns {
 		read.Columns, indexes[c.Name] = append(read.Columns, c.Name), i
 	}
@@ -35,11 +62,10 @@ func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]
 			return facts.Cell{Number: b.Vectors[i].Numbers[current]}
 		}
 		for _, current = range b.Rows {
-			at := row(facts.CreatedAt).Number
-			if _, ok := slices.BinarySearch(times, at); !ok {
+			if _, ok := slices.BinarySearch(times, row(facts.CreatedAt).Number); !ok {
 				continue
 			}
-			if value, ok := wanted[facts.Key{ID: row(facts.OrderID).Text, CreatedAt: at}]; ok {
+			if value, ok := wanted[keyOf(row)]; ok {
 				each(value, row)
 			}
 		}
