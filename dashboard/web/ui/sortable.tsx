@@ -37,6 +37,27 @@ export const Bar = ({ share }: { share: number }) => (
   <i class="metric-bar" style={{ width: `${Math.max(0, 100 * share)}%` }} />
 )
 
+interface HeadingProps {
+  of: Pick<Column<never>, 'name' | 'word' | 'text'>
+  class: string
+  sort: string
+  onSort: (sort: string) => void
+}
+
+/** Shows a column's heading, which sorts by that column or reverses the order. */
+export function Heading({ of: c, class: classes, sort, onSort }: HeadingProps) {
+  const order = sort === c.name ? 'ascending' : sort === '-' + c.name ? 'descending' : undefined
+  const next = (order ? order === 'descending' : c.text) ? c.name : '-' + c.name
+  return (
+    <th scope="col" class={classes + ' sorts'} aria-sort={order}>
+      <button onClick={() => onSort(next)}>
+        {c.word}
+        {order && <Icon name={order === 'ascending' ? 'up' : 'dn'} size="12" />}
+      </button>
+    </th>
+  )
+}
+
 interface Props<R> {
   columns: Column<R>[]
   rows: R[]
@@ -55,23 +76,15 @@ export function Sortable<R>({ columns, rows, keyOf, limit = rows.length, sort: g
     R[],
   ]
   const classOf = (c: Column<R>) => (c.text ? 'ell' : 'r') + (c.minor ? ' hide-s' : '')
-  const heading = (c: Column<R>) => {
-    const order = sort === c.name ? 'ascending' : sort === '-' + c.name ? 'descending' : undefined
-    const next = (order ? order === 'descending' : c.text) ? c.name : '-' + c.name
-    return (
-      <th scope="col" class={classOf(c)} aria-sort={order}>
-        <button onClick={() => (onSort ?? setOwn)(next)}>
-          {c.word}
-          {order && <Icon name={order === 'ascending' ? 'up' : 'dn'} size="12" />}
-        </button>
-      </th>
-    )
-  }
   return (
     <div class="scroll" ref={box}>
       <table class="tbl flush metric-rows">
         <thead>
-          <tr>{columns.map(heading)}</tr>
+          <tr>
+            {columns.map(c => (
+              <Heading of={c} class={classOf(c)} sort={sort} onSort={onSort ?? setOwn} />
+            ))}
+          </tr>
         </thead>
         <tbody>
           {shown.map(row => (
