@@ -79,6 +79,38 @@ export function orders(at) {
     await close(page)
   })
 
+  test('headings sort all pages and the export, and the sum is that of all pages', async () => {
+    const some = await list('state=paid&limit=1000')
+    const all = [...some.orders, ...(await list('state=paid&limit=1000&cursor=' + some.next_cursor)).orders]
+    assert.equal(all.length, some.total)
+    for (const width of [1280, 360]) {
+      const page = await visit('/orders?state=paid', { width })
+      const { sum } = await list('state=paid&sum=true'), isBase = o => o.total.currency === sum.currency
+      const amounts = all.filter(isBase).reduce((n, o) => n + Number(o.total.amount), 0)
+      const money = (amounts / 100).toLocaleString('en-GB', { style: 'currency', currency: sum.currency })
+      await shows(page, 'the sum', `${text('.orders-sum b')}.split(' + ')[0]`, money)
+      const sortBy = word => page.click(`.order-table th:visible button:text-is("${word}")`)
+      const largest = all.filter(isBase).sort((a, b) => b.total.amount - a.total.amount)
+      await sortBy('Total')
+      await shows(page, 'the largest', IDS, idsOf({ orders: largest.slice(0, 50) }))
+      await shows(page, 'the address', 'location.search', '?state=paid&sort=-total')
+      await shows(page, 'the focus', 'document.activeElement.parentElement.ariaSort', 'descending')
+      await shows(page, 'the view', text('.place-tabs [aria-current]'), 'All orders')
+      assert.deepEqual(await accessible(page, 'the sorted list'), [])
+      const csv = await (await fetch(await page.evaluate(`document.querySelector('a[download]').href`))).text()
+      assert.equal(csv.split('\n')[1].split(',')[0], largest[0].id)
+      await page.click('button:text-is("Next")')
+      await shows(page, 'the next largest', `${IDS}.split(' ')[0]`, largest[50].id)
+      await sortBy('Total')
+      await shows(page, 'the smallest', `${IDS}.split(' ')[0]`, largest.at(-1).id)
+      await sortBy('Created')
+      await shows(page, 'the newest', IDS, idsOf({ orders: all.slice(0, 50) }))
+      await sortBy('Created')
+      await shows(page, 'the oldest', IDS, idsOf({ orders: all.slice(-50).reverse() }))
+      await close(page)
+    }
+  })
+
   test('new orders arrive live, but not under the pointer', async () => {
     const { shop } = at(), before = await list(), page = await visit('/orders')
     await shows(page, 'the newest orders', IDS, idsOf(before))

@@ -1,5 +1,5 @@
-// The Orders page lists the newest orders that match the address, live.
-import { useRef } from 'preact/hooks'
+// The Orders page lists the orders that match the address, live.
+import { useEffect, useRef } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import * as f from '../../format.js'
@@ -8,23 +8,50 @@ import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { facts } from '../../range.js'
+import { shop } from '../../shop.js'
 import { present } from '../../store.js'
+import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
+import { Heading } from '../../ui/sortable.js'
 import { Chips, Choice, Search } from './filters.js'
-import { type Selection, describe, search, select, selection } from './selection.js'
+import { NEWEST, type Selection, describe, search, select, selection, sortWord } from './selection.js'
 
 const MAX_EXPORTED = 50_000
 
-/** Returns how often to refresh the list. The orders behind a number need a scan, and a closed past rarely changes. */
-const paceOf = ({ source, to }: Selection) =>
-  !source || facts.value?.partial ? undefined : Date.parse(to) <= present() ? 0 : 30_000
+/**
+ * Returns how often to refresh a list of so many orders. Adding up or sorting many takes time, the orders behind a
+ * number need a scan, and a closed past rarely changes.
+ */
+function paceOf({ source, to, sort }: Selection, size: number) {
+  if (!source) return size <= 20_000 ? undefined : sort ? 10_000 : 5000
+  return facts.value?.partial ? undefined : Date.parse(to) <= present() ? 0 : 30_000
+}
 
 /** Shows the list. `recent` has the ids of the orders that were last opened in this browser. */
 export function Orders({ recent }: { recent: string[] }) {
   const chosen = selection()
-  const { answer, list, orders, hold, isHeld } = useOrders(`/v1/orders?${search(chosen)}`, paceOf(chosen))
-  const isFiltered = search(chosen) !== ''
+  const size = useRef(0)
+  const path = `/v1/orders?${search(chosen, { sum: true })}`
+  const { answer, list, orders, hold, isHeld } = useOrders(path, paceOf(chosen, size.current))
+  size.current = list?.total ?? size.current
+  const isFiltered = search({ ...chosen, sort: '' }) !== ''
+  // The table is gone while its new order loads, so the heading that was clicked needs the focus again.
+  const clicked = useRef<string | null>(null)
+  useEffect(() => {
+    if (!list || clicked.current !== chosen.sort) return
+    clicked.current = null
+    for (const button of hold.ref.current?.querySelectorAll<HTMLElement>('[aria-sort] button') ?? []) button.focus()
+  })
+  function sortBy(sort: string) {
+    clicked.current = sort.replace(NEWEST, '')
+    select({ sort: clicked.current })
+  }
+  const unsort = (
+    <button class="btn s" onClick={() => sortBy(NEWEST)}>
+      Show newest first
+    </button>
+  )
   const showAll = (
     <a class="btn s" href="/orders">
       Show all orders
@@ -39,7 +66,9 @@ export function Orders({ recent }: { recent: string[] }) {
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
         <h1>Orders</h1>
-        <p>newest first, {f.zoneWord()} time</p>
+        <p>
+          {sortWord(chosen.sort)} first, {f.zoneWord()} time
+        </p>
         <span class="sp" />
         {list && list.total > 0 && !list.meta.partial && <Exports of={chosen} total={list.total} />}
       </div>
@@ -53,7 +82,7 @@ export function Orders({ recent }: { recent: string[] }) {
       {!isFiltered && <Links title="Recently viewed" page="orders" ids={recent} />}
       <section class="panel" aria-label="Matching orders">
         {!list && [400, 422].includes(answer.error?.status) ? (
-          <State icon="filter" title="Can’t list these orders" height={240} action={showAll}>
+          <State icon="filter" title="Can’t list these orders" height={240} action={chosen.sort ? unsort : showAll}>
             {sentenceOf(answer.error.message)}
           </State>
         ) : (
@@ -61,20 +90,39 @@ export function Orders({ recent }: { recent: string[] }) {
             {list && <Summary of={chosen} list={list} isHeld={isHeld} />}
           </Asked>
         )}
-        <div {...hold}>{list && (orders.length > 0 ? <Table orders={orders} /> : <div class="pad">{empty}</div>)}</div>
-        <Pages cursor={chosen.cursor} next={list?.next_cursor ?? ''} />
+        <div {...hold}>
+          {list &&
+            (orders.length > 0 ? (
+              <Table orders={orders} sort={chosen.sort || NEWEST} onSort={sortBy} />
+            ) : (
+              <div class="pad">{empty}</div>
+            ))}
+        </div>
+        <Pages of={chosen} next={list?.next_cursor ?? ''} />
       </section>
     </main>
   )
 }
 
 function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isHeld: boolean }) {
+  const { sum } = list
+  const isMixed = list.orders.some(o => o.total && !o.total.unknown && o.total.currency !== sum?.currency)
+  const byTotal = of.sort.endsWith('total')
   const notes = [
     list.meta.partial &&
       'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
     ...(list.warnings ?? []).map(sentenceOf),
+    sum && moneyNote(sum),
+    byTotal && !!sum?.orders_left_out && 'These come last, sorted within each currency.',
+    shop.value.rates &&
+      sum &&
+      isMixed &&
+      `Totals are ${byTotal ? 'sorted and ' : ''}added up in ${sum.currency}, at the rate of each order’s day.`,
     list.orders.some(o => o.archived) && 'Archived orders have no page: only their figures are kept.',
     of.metric && 'An order is listed once, even if several of its events or items count.',
+    sum &&
+      (of.metric || /items|events/.test(of.table)) &&
+      'The sum is of whole orders, so it can differ from the figure.',
     list.kept_since &&
       !of.source &&
       list.from &&
@@ -83,7 +131,14 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
   return (
     <div class="orders-says">
       <div class="row">
-        <h2>{describe(of, list)}</h2>
+        <div>
+          <h2>{describe(of, list)}</h2>
+          {sum && list.total > 0 && (!sum.unknown || sum.unconverted) && (
+            <span class="orders-sum">
+              , <b class="b">{caseMoney(sum)}</b> in total
+            </span>
+          )}
+        </div>
         <span class="sp" />
         <span class="sm muted nw" style={{ visibility: isHeld ? 'visible' : 'hidden' }}>
           Rows paused
@@ -103,7 +158,9 @@ function Exports({ of, total }: { of: Selection; total: number }) {
   )
   return (
     <>
-      <span class="sm muted">Export {total > MAX_EXPORTED && `the newest ${f.number(MAX_EXPORTED)}`}</span>
+      <span class="sm muted">
+        Export {total > MAX_EXPORTED && `the ${sortWord(of.sort)} ${f.number(MAX_EXPORTED)}`}
+      </span>
       {link('csv', 'CSV')}
       {link('excel', 'Excel')}
     </>
@@ -130,23 +187,33 @@ function Links({ title, page, ids }: { title: string; page: string; ids: string[
   )
 }
 
-function Table({ orders }: { orders: api.ListedOrder[] }) {
+interface TableProps {
+  orders: api.ListedOrder[]
+  sort: string
+  onSort: (sort: string) => void
+}
+
+const CREATED = { name: 'created_at', word: 'Created' }
+
+function Table({ orders, ...sorting }: TableProps) {
+  const minor = (title: string) => (
+    <th scope="col" class="minor">
+      {title}
+    </th>
+  )
   const created = (o: api.ListedOrder) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
   return (
     <div class="scroll order-table">
       <table class="tbl">
         <thead>
           <tr>
-            <th scope="col">Order</th>
+            {minor('Order')}
+            <Heading of={CREATED} class="orders-first" {...sorting} />
             <th scope="col">State</th>
-            {['Risk', 'Created', 'Customer', 'Country', 'Last method', 'Last decline'].map(title => (
-              <th scope="col" class="minor">
-                {title}
-              </th>
-            ))}
-            <th scope="col" class="r">
-              Total
-            </th>
+            {minor('Risk')}
+            <Heading of={CREATED} class="minor" {...sorting} />
+            {['Customer', 'Country', 'Last method', 'Last decline'].map(minor)}
+            <Heading of={{ name: 'total', word: 'Total' }} class="r" {...sorting} />
           </tr>
         </thead>
         <tbody>
@@ -189,28 +256,28 @@ function Table({ orders }: { orders: api.ListedOrder[] }) {
   )
 }
 
-function Pages({ cursor, next }: { cursor: string; next: string }) {
+function Pages({ of: { cursor, sort }, next }: { of: Selection; next: string }) {
   const previous = useRef(new Map<string, string>()).current
   if (!cursor && !next) return null
   function turn(to: string) {
     select({ cursor: to })
     scrollTo(0, 0)
   }
-  function older() {
+  function forward() {
     previous.set(next, cursor)
     turn(next)
   }
   return (
     <nav class="orders-pages" aria-label="Pages of orders">
       <button class="btn s" disabled={!cursor} onClick={() => turn('')}>
-        Newest
+        {sort ? 'First' : 'Newest'}
       </button>
       <span class="sp" />
       <button class="btn s" disabled={!previous.has(cursor)} onClick={() => turn(previous.get(cursor) ?? '')}>
-        Newer
+        {sort ? 'Previous' : 'Newer'}
       </button>
-      <button class="btn s" disabled={!next} onClick={older}>
-        Older
+      <button class="btn s" disabled={!next} onClick={forward}>
+        {sort ? 'Next' : 'Older'}
       </button>
     </nav>
   )

@@ -23,8 +23,15 @@ export interface Selection {
   range: string
   from: string
   to: string
+  /** As in the API, but empty for the newest first. */
+  sort: string
   cursor: string
 }
+
+export const NEWEST = '-created_at'
+
+const SORT_WORDS: Record<string, string> = { created_at: 'oldest', '-total': 'largest', total: 'smallest' }
+export const sortWord = (sort: string) => SORT_WORDS[sort] ?? 'newest'
 
 export const STATES = ['paid', 'unpaid', 'unshipped', 'dispatched', 'delivered', 'cancelled', 'refunded', 'disputed']
 
@@ -48,6 +55,7 @@ export function selection(): Selection {
     range: one('range'),
     from: one('from'),
     to: one('to'),
+    sort: one('sort').replace(NEWEST, ''),
     cursor: one('cursor'),
   }
 }
