@@ -174,7 +174,7 @@ func TestBrowserComesBackToARestartedServer(t *testing.T) {
 	db.Add(key, 5, 0)
 	s.start()
 	p.until("what changed meanwhile", tileOf("Orders"), "20")
-	p.until("the chip to be calm", `document.querySelector('.fresh').textContent.startsWith('Live')`, "true")
+	p.until("the chip to be calm", `document.querySelector('.fresh').classList.contains('wait')`, "false")
 	p.mustFit()
 }
 

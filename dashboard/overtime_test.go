@@ -310,7 +310,7 @@ func TestBrowserUnderAPath(t *testing.T) {
 		r => r.name.includes('/weir/v1/incidents'))?.responseStatus + ''`, "200")
 	p.eval(`document.querySelector('.rail a[title=Inbox]').click()`)
 	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent, performance.getEntriesByType('navigation').length].join()`, "/weir/inbox,To do,1")
-	p.eval(`document.querySelector('.rail a[title=Orders]').click()`)
-	p.until("a page with a script of its own", `document.querySelector('h1')?.textContent`, "Orders")
+	p.eval(`document.querySelector('.rail a[title=Settings]').click()`)
+	p.until("a page with a script of its own", `document.querySelector('#p-zone')?.id`, "p-zone")
 	p.noErrors()
 }

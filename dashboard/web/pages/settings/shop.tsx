@@ -208,25 +208,28 @@ function effectWords({ id, change }: { id: string; change: string }) {
 }
 
 function Changes({ revision }: { revision: number }) {
-  const asked = useAsk('/v1/settings/revisions', { version: revision })
+  const asked = useAsk(revision ? '/v1/settings/revisions' : null, { version: revision })
   const all: api.Revision[] = asked.data?.revisions?.filter((r: api.Revision) => r.at) ?? []
   return (
     <Panel id="p-changes" title="Latest changes" what="to these settings, notifications and connections" span={6}>
-      <Asked of={asked} height={80}>
-        {all.length === 0 && <p class="muted">Nothing has been changed here yet.</p>}
-        <ul class="settings-list">
-          {all.slice(0, 5).map(r => (
-            <li key={r.revision}>
-              <div class="col">
-                {sentence(r.effects?.map(effectWords).join(', ') || 'Changed')}
-                <span class="muted sm">
-                  {r.author}, {moment(Date.parse(r.at!))}
-                </span>
-              </div>
-            </li>
-          ))}
-        </ul>
-      </Asked>
+      {!revision ? (
+        <p class="muted">Nothing has been changed here yet.</p>
+      ) : (
+        <Asked of={asked} height={80}>
+          <ul class="settings-list">
+            {all.slice(0, 5).map(r => (
+              <li key={r.revision}>
+                <div class="col">
+                  {sentence(r.effects?.map(effectWords).join(', ') || 'Changed')}
+                  <span class="muted sm">
+                    {r.author}, {moment(Date.parse(r.at!))}
+                  </span>
+                </div>
+              </li>
+            ))}
+          </ul>
+        </Asked>
+      )}
     </Panel>
   )
 }
