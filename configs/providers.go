@@ -20,8 +20,8 @@ type StoredSecrets interface {
 	HasSecret(provider string) bool
 	// Secrets returns nothing if the provider has no stored secret.
 	Secrets(provider string) ([]string, error)
-	// Verified notes that a webhook had a valid signature.
-	Verified(ctx context.Context, provider string)
+	// Verified notes that a webhook had a valid signature, and whether any of its events was accepted.
+	Verified(ctx context.Context, provider string, isCounted bool)
 }
 
 // SecretFile returns the path of the file with a provider's webhook secrets. If it is "", only a stored secret lets

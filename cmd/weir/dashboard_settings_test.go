@@ -48,6 +48,8 @@ func TestStripeConnectedInTheDashboardFindsTheOrdersOfItsDisputes(t *testing.T) 
 	up.says(`(using the aliases group)`)
 	up.ready()
 	up.sendStripe(http.StatusUnauthorized, "whsec_other", "charge.succeeded", charge)
+	up.sendStripe(http.StatusOK, secret, "customer.created", `"id":"cus_1"`)
+	up.awaitAnswer("", "/v1/settings", `"worked":null,"problem":"the secret is right, but`)
 	up.sendStripe(http.StatusOK, secret, "charge.succeeded", charge)
 	up.stop()
 

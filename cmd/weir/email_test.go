@@ -66,7 +66,7 @@ func TestAnOwnerGetsATestAnIncidentAndADigestByEmail(t *testing.T) {
 	receiver := fmt.Sprintf("webhooks: [{name: owner, format: email, url: 'smtp+insecure://%s', from: weir@shop.example, "+
 		"to: [ann@shop.example], events: [incidents, daily_digest]}]\n", box.address)
 	r := weir(t, invocation{args: []string{"webhooks", "test", "owner", "--config", writeFile(t, "weir.yaml", receiver)}})
-	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.has("Subject: LOW: Test alert") {
+	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.has("Subject: Test alert") {
 		t.Fatalf("the test: %+v", r)
 	}
 

@@ -82,8 +82,9 @@ func TestKillingThePublisherDuringAnIncident(t *testing.T) {
 	first.kill()
 	replayed(t, config, broker, salesBetween(t, paused, now, 5*time.Second, now))
 	second.wait("the incident is resolved", func() bool { return len(got()) >= 2 })
-	const title = " Card payments in France are failing"
-	if want := []string{incidents.TypeOpened + title, incidents.TypeResolved + title}; !slices.Equal(got(), want) {
+	want := []string{incidents.TypeOpened + " Card payments in France are failing",
+		incidents.TypeResolved + " Card payments in France were failing"}
+	if !slices.Equal(got(), want) {
 		t.Errorf("got %q, want %q", got(), want)
 	}
 	if second.must("/v1/incidents?status=all", &list); len(list.Incidents) != 1 || list.Incidents[0].ID != in.ID {

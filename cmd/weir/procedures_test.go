@@ -80,7 +80,7 @@ var procedures = map[string]string{
 }
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"architecture: Erasing a customer", "dashboard: Breakdown", "decide: Precedence",
+var explanations = []string{"architecture: Erasing a customer", "decide: Precedence",
 	"normal: The method", "settings: Settings and commands"}
 
 func TestEveryProcedureHasATest(t *testing.T) {

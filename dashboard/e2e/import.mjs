@@ -62,7 +62,7 @@ export function importing(at) {
     const { orders } = await (await fetch(url + '/v1/orders?where=country:FR')).json()
     assert.deepEqual(orders.map(o => o.id), ['A-2'], 'the corrected column')
     await page.goto(url + '/orders/A-2')
-    await shows(page, 'a step without a time', text('.facts'), /Dispatched after ?time unknown/)
+    await shows(page, 'a step without a time', text('.facts'), /Shipped after ?time unknown/)
     await close(page)
     await stop()
   })

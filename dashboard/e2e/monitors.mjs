@@ -20,7 +20,7 @@ export function monitors(at) {
     await page.fill('[aria-label="Quiet from"]', '22:00')
     await page.fill('[aria-label="Quiet until"]', '07:00')
     await page.getByLabel('Recovers at').fill('700000')
-    await shows(page, 'the hint', text('dialog .monitor-hint'), /^No receiver takes incidents/)
+    await shows(page, 'the hint', text('dialog .monitor-hint'), /^Nobody is notified of incidents/)
     assert.deepEqual(await accessible(page, 'Monitor this'), [], 'axe')
     await page.click('button:has-text("Turn on")')
     await page.click('a:has-text("Orders above 900000")')

@@ -6,6 +6,7 @@
 //	country.go      countries by IP address
 //	card.go         card details by BIN
 //	rates.go        exchange rates
+//	quoted.go       rates that are kept elsewhere, against any base currency
 //	approximate.go  built-in exchange rates, for when no file has one
 //	csv.go          finds the columns of a CSV file or workbook
 //

@@ -76,7 +76,7 @@ type ProviderSettings struct {
 	Name      string     `json:"name"`
 	HasSecret bool       `json:"has_secret"`
 	Locked    string     `json:"locked" doc:"where it is configured, if it can't be changed here"`
-	Worked    *time.Time `json:"worked" doc:"when the first webhook with a valid signature arrived; null if none has"`
+	Worked    *time.Time `json:"worked" doc:"when the first webhook with an event arrived; null if none has"`
 	Problem   string     `json:"problem"`
 }
 

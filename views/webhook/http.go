@@ -204,11 +204,13 @@ func try(ctx context.Context, r Receiver, publicURL string) (Answer, error) {
 	return p.post(ctx, e, raw, maxAnswerBytes), nil
 }
 
+const sampleRule = "weir_test"
+
 // sample is an alert that says it is none.
 func sample(now time.Time) (*alert.Event, []byte, error) {
 	text := now.Format(time.RFC3339)
 	a := &alert.Alert{
-		ID: "test-" + strings.ToLower(rand.Text()), Rule: "weir_test", Version: 1,
+		ID: "test-" + strings.ToLower(rand.Text()), Rule: sampleRule, Version: 1,
 		Title:  "Test alert from weir: no action needed",
 		Reason: "This is a test of weir's notifications.",
 		Entity: "customer:test", Severity: "low", Score: 1, CaseScore: 1,

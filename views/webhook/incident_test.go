@@ -82,9 +82,11 @@ func TestIncidentsOpenAndResolveAtEveryKindOfReceiver(t *testing.T) {
 	})
 
 	const title = "Card payments in France are failing"
-	for i, want := range []struct{ kind, slack string }{{incidents.TypeOpened, title},
-		{incidents.TypeResolved, "Resolved: " + title}} {
-		if e, err := parseIncident([]byte(got("desk")[i])); err != nil || e.Type != want.kind || e.Data.Title != title {
+	const past = "Card payments in France were failing"
+	for i, want := range []struct{ kind, title, slack string }{{incidents.TypeOpened, title, title},
+		{incidents.TypeResolved, past, "Resolved: " + past}} {
+		if e, err := parseIncident([]byte(got("desk")[i])); err != nil || e.Type != want.kind ||
+			e.Data.Title != want.title {
 			t.Errorf("got %s (%v), want %s", got("desk")[i], err, want.kind)
 		}
 		body := got("chat")[i]

@@ -54,6 +54,9 @@ func (p *poster) mail(ctx context.Context, e *alert.Event, raw []byte) Answer {
 	if err != nil {
 		return Answer{Err: err}
 	}
+	if e.Data != nil && e.Data.Alert != nil && e.Data.Rule == sampleRule { // people shouldn't take a test for fraud
+		n = notice{Title: n.Title, Parts: []part{{Text: e.Data.Reason}}}
+	}
 	m, err := p.receiver.emailOf(e.ID, n)
 	if err != nil {
 		return Answer{Err: err}

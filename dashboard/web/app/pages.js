@@ -133,14 +133,14 @@ export const PAGES = {
 export function movedTo({ path: [page, id, entity], params }) {
   if (page === 'entities' ? entity : id) return
   const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
-  switch (page) {
-    case '': return has('range', 'from', 'to', 'currency', 'where', 'top', 'table') && '/overview'
-    case 'funnel': return '/overview'
+  switch ('/' + page) {
+    case '/': return has('range', 'from', 'to', 'currency', 'where', 'top', 'table') && '/overview'
+    case '/funnel': return '/overview'
     // Cases can't show what shadow rules or operations rules matched, so these filters keep their plain list.
-    case 'fraud': return !has('rule', 'kind', 'shadow', 'min_score') && tab !== 'resolved' && '/cases'
-    case 'cases': return tab === 'operations' && '/stuck'
-    case 'rules': return has('from', 'to') && '/ledger'
-    case 'customers': return '/reports/customers'
-    case 'entities': return '/orders'
+    case '/fraud': return !has('rule', 'kind', 'shadow', 'min_score') && tab !== 'resolved' && '/cases'
+    case '/cases': return tab === 'operations' && '/stuck'
+    case '/rules': return has('from', 'to') && '/ledger'
+    case '/customers': return '/reports/customers'
+    case '/entities': return '/orders'
   }
 }

@@ -129,7 +129,7 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 		receipt.Ignored = 1
 	}
 	if err == nil && stored != nil {
-		stored.Verified(r.Context(), name)
+		stored.Verified(r.Context(), name, receipt.Accepted > 0)
 	}
 	return receipt, err
 }

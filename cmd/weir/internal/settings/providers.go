@@ -28,8 +28,14 @@ func (s *Service) Secrets(name string) ([]string, error) {
 }
 
 // Verified implements configs.StoredSecrets.
-func (s *Service) Verified(ctx context.Context, name string) {
-	s.noteWorked(ctx, providerID(name, s.values.Load()))
+func (s *Service) Verified(ctx context.Context, name string, isCounted bool) {
+	id := providerID(name, s.values.Load())
+	if isCounted {
+		s.noteWorked(ctx, id)
+	} else if worked, _ := s.health(id); worked == nil {
+		s.noteFailure(id, "the secret is right, but its webhooks have had nothing to count so far; "+
+			"test orders and test payments are ignored")
+	}
 }
 
 // providerID identifies a provider with its current secret, so that a new secret has to prove itself again.
@@ -91,7 +97,7 @@ func (s *Service) describeProviders(v *values) (all []api.ProviderSettings) {
 	for _, name := range provider.Names() {
 		p := api.ProviderSettings{Name: name, Locked: s.providerOrigin(name)}
 		p.HasSecret = p.Locked != "" || v.providers[name] != nil
-		p.Worked, _ = s.health(providerID(name, v))
+		p.Worked, p.Problem = s.health(providerID(name, v))
 		if _, err := s.Secrets(name); err != nil && p.Locked == "" {
 			p.Problem = err.Error()
 		} else if s.needsAliases(name) && !s.RestartsForAliases {

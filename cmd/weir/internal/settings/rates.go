@@ -163,7 +163,8 @@ func (s *Service) PutRates(ctx context.Context, author string, file []byte) erro
 		}
 		t, err := checkedRates(file, base)
 		if err != nil {
-			return huma.Error422UnprocessableEntity("the rates weren't changed: " + err.Error())
+			return huma.Error422UnprocessableEntity(fmt.Sprintf("the rates weren't changed: %v. weir reads the ECB's "+
+				"files, and tables with the columns date, currency and rate, which is the price of 1 %s", err, base))
 		}
 		if err := s.store(ctx, ratesKey+upload, t.packed); err != nil {
 			return err

@@ -74,7 +74,7 @@ function Wait({ wall }: { wall: boolean }) {
         <h1>Home</h1>
         {wall && <WallControls wall />}
       </div>
-      {isEmpty && !wall && hasRole('admin') && <Setup isEmpty />}
+      {!wall && hasRole('admin') && <Setup isEmpty={isEmpty} />}
       <section class="panel pad today-wait">
         {loaded.value != null ? (
           <State

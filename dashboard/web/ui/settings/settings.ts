@@ -3,15 +3,14 @@ import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
 import { sentenceOf } from '../../parts.js'
-import { hasRole } from '../../session.js'
 import { shop } from '../../shop.js'
 import { me } from '../../store.js'
 
 export type Settings = ReturnType<typeof useSettings>
 
-/** Keeps the settings current. Only admins may read them, so `now` stays null for others. */
+/** Keeps the settings current. Only admins may read them, so others get an error instead of `now`. */
 export function useSettings(every = 5000) {
-  const asked = useAsk(hasRole('admin') ? '/v1/settings' : null, { every })
+  const asked = useAsk('/v1/settings', { every })
   const [, redraw] = useState(0)
   /** Sends a request to a path below /v1/settings, and shows the settings that it led to. Throws if it is refused. */
   async function send(method: string, path: string, body?: unknown) {
