@@ -59,7 +59,7 @@ export function learn(at) {
       await shows(page, 'the notice', text('.toast span'), `Added ${labelled.length} outcomes`)
       await page.goto(`${shop.url}/orders/${labelled[0].id}`)
       await shows(page, 'the outcome', text('.order-outcome'), /^Fraud Known since .*uploaded file/)
-      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Outcome: fraudfrom an uploaded label')
+      await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Outcome: fraudfrom an uploaded file')
       await check(page, 'a labelled order')
     })
 
