@@ -82,10 +82,10 @@ func TestKillingThePublisherDuringAnIncident(t *testing.T) {
 	first.kill()
 	replayed(t, config, broker, salesBetween(t, paused, now, 5*time.Second, now))
 	second.wait("the incident is resolved", func() bool { return len(got()) >= 2 })
-	want := []string{incidents.TypeOpened + " Card payments in France are failing",
+	titles := []string{incidents.TypeOpened + " Card payments in France are failing",
 		incidents.TypeResolved + " Card payments in France were failing"}
-	if !slices.Equal(got(), want) {
-		t.Errorf("got %q, want %q", got(), want)
+	if !slices.Equal(got(), titles) {
+		t.Errorf("got %q, want %q", got(), titles)
 	}
 	if second.must("/v1/incidents?status=all", &list); len(list.Incidents) != 1 || list.Incidents[0].ID != in.ID {
 		t.Errorf("got %+v, want only incident %s", list.Incidents, in.ID)
