@@ -11,7 +11,7 @@ import { catalogue } from '../../store.js'
 import { facts } from '../../range.js'
 import { filterWord, titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
-import { STATES, type Selection, labelWord, select, stateWord } from './selection.js'
+import { STATES, type Selection, labelWord, select, shownFilters, stateWord } from './selection.js'
 
 /** Searches while the user types. Enter opens the order with exactly that id, if there is one. */
 export function Search({ q }: { q: string }) {
@@ -96,10 +96,12 @@ export function Chips({ of }: { of: Selection }) {
       {of.state.map(state => (
         <Chip text={sentence(stateWord(state))} without={{ state: of.state.filter(s => s !== state) }} />
       ))}
-      {of.where.map(c => (
+      {shownFilters(of).map(c => (
         <Chip
           text={filterWord([c[0].replace(/_id$/, ''), c[1]])}
-          without={{ where: of.where.filter(other => other !== c) }}
+          without={{
+            where: of.where.filter(other => other !== c && !(c[0] === 'product' && other[0] === 'product_id')),
+          }}
         />
       ))}
       <button class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>

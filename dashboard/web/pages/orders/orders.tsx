@@ -9,9 +9,10 @@ import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../part
 import { to } from '../../router.js'
 import { facts } from '../../range.js'
 import { shop } from '../../shop.js'
-import { present } from '../../store.js'
+import { openedAt, present } from '../../store.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
+import { formatOf, whereParam } from '../../ui/metric/view.js'
 import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
 import { Heading } from '../../ui/sortable.js'
 import { Chips, Choice, Search } from './filters.js'
@@ -104,10 +105,29 @@ export function Orders({ recent }: { recent: string[] }) {
   )
 }
 
+/** Returns the figure that led to the list, or '' if it is just the number of orders or can't have the same filters. */
+function useFigure(of: Selection, { from, to, total, sum, meta }: api.OrderList) {
+  const figure = facts.value?.figures.find(one => one.name === of.metric)
+  const isWhole = of.source && from && !meta.partial && !of.q && !of.state.length && !of.risk_status.length
+  const convert = of.where.filter(([label]) => label === 'currency').length !== 1
+  const params = { source: 'facts', window: 'all', from, to, where: whereParam(of.where), tz: f.zone(), convert }
+  const isOneNumber = figure && !['top', 'quantiles'].includes(figure.kind)
+  const path = isWhole && isOneNumber ? `/v1/metrics/${of.metric}?${query(params)}` : null
+  const answer: api.Answer | null = useAsk(path, { version: `${total} ${sum?.amount}` }).data
+  if (answer?.series.length !== 1) return ''
+  const [{ labels, points, exponent = 2 }] = answer.series
+  const value = points[0]?.value
+  if (value == null || (!answer.unit && Number(value) === total)) return ''
+  return formatOf(answer, { currency: labels.currency ?? shop.value.base_currency, exponent })(Number(value))
+}
+
 function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isHeld: boolean }) {
   const { sum } = list
+  const figure = useFigure(of, list)
   const isMixed = list.orders.some(o => o.total && !o.total.unknown && o.total.currency !== sum?.currency)
   const byTotal = of.sort.endsWith('total')
+  const isOfParts = of.metric || /items|events/.test(of.table)
+  const kept = Date.parse(list.kept_since ?? '')
   const notes = [
     list.meta.partial &&
       'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
@@ -119,20 +139,18 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
       isMixed &&
       `Totals are ${byTotal ? 'sorted and ' : ''}added up in ${sum.currency}, at the rate of each order’s day.`,
     list.orders.some(o => o.archived) && 'Archived orders have no page: only their figures are kept.',
-    of.metric && 'An order is listed once, even if several of its events or items count.',
-    sum &&
-      (of.metric || /items|events/.test(of.table)) &&
-      'The sum is of whole orders, so it can differ from the figure.',
-    list.kept_since &&
+    isOfParts && 'An order is listed once, even if several of its events or items count.',
+    sum && isOfParts && 'The sum is of whole orders, so it can differ from the figure.',
+    openedAt() < kept &&
       !of.source &&
       list.from &&
-      `Orders with no event since ${f.day(Date.parse(list.kept_since), true)} have expired. Metrics still count them.`,
+      `Orders that weir last heard about before ${f.day(kept, true)} may have expired. Metrics still count them.`,
   ]
   return (
     <div class="orders-says">
       <div class="row">
         <div>
-          <h2>{describe(of, list)}</h2>
+          <h2>{describe(of, list, figure)}</h2>
           {sum && list.total > 0 && (!sum.unknown || sum.unconverted) && (
             <span class="orders-sum">
               , <b class="b">{caseMoney(sum)}</b> in total

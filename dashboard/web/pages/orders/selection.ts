@@ -88,18 +88,31 @@ function period({ from, to }: api.OrderList) {
   return start ? `since ${start}` : end ? `before ${end}` : ''
 }
 
-/** Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country FR or DE". */
-export function describe(s: Selection, list: api.OrderList) {
+/** Returns the filters to show. A product's id only keeps products of the same name apart. */
+export const shownFilters = ({ where }: Selection) =>
+  where.filter(([label]) => label !== 'product_id' || !where.some(([other]) => other === 'product'))
+
+/**
+ * Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country FR or DE". `figure` is the value of
+ * the selection's metric, if that is known.
+ */
+export function describe(s: Selection, list: api.OrderList, figure = '') {
   const values = new Map<string, string[]>()
   for (const field of ['risk_status', 'outcome'] as const) if (s[field].length) values.set(field, s[field])
-  for (const [label, value] of s.where) values.set(label, [...(values.get(label) ?? []), value])
-  const details = [...values].map(([label, some]) => {
+  for (const [label, value] of shownFilters(s)) values.set(label, [...(values.get(label) ?? []), value])
+  const flags: string[] = []
+  const details: string[] = []
+  for (const [label, some] of values) {
     const [field, operator = ''] = label.split(/([!<>=~]+)$/)
-    return `${labelWord(field).toLowerCase()}${operator && ' that ' + OPERATORS[operator]} ${some.join(' or ')}`
-  })
+    const [word, value, isNot] = [labelWord(field).toLowerCase(), some.join(' or '), operator === '!']
+    if (/^(true|false)$/.test(value)) flags.push((value === 'true') === isNot ? 'not ' + word : word)
+    else if (value === '(none)') details.push((isNot ? 'a known ' : 'no ') + word)
+    else details.push(`${word}${operator && ' that ' + OPERATORS[operator]} ${value}`)
+  }
   if (s.q) details.push(`“${s.q}” in the order id or as the customer`)
   const when = period(list)
   const what = [
+    figure && `${titleOf(s.metric)}: ${figure} in`,
     list.meta.partial && 'At least',
     plural(
       list.total,
@@ -114,9 +127,11 @@ export function describe(s: Selection, list: api.OrderList) {
         .trim(),
     ),
     s.metric
-      ? `counted in “${titleOf(s.metric)}”`
+      ? !figure && `counted in “${titleOf(s.metric)}”`
       : when && (s.table === 'events' || s.time ? 'with a matching event' : 'created'),
     when,
   ]
-  return what.filter(Boolean).join(' ') + (details.length ? `, with ${all.format(details)}` : '')
+  return [what.filter(Boolean).join(' '), ...flags, ...(details.length ? ['with ' + all.format(details)] : [])].join(
+    ', ',
+  )
 }

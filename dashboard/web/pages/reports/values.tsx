@@ -64,7 +64,7 @@ export function currencyOf(view: View) {
 export function write(view: View, { name, unit }: Measure, value: number | null) {
   if (value != null && unit === 'time') return f.stamp(value, 0)
   if (value != null && name === 'dispute_rate') return f.percentText(value, 2)
-  return formatOf({ ...view.metric, unit }, currencyOf(view))(value)
+  return formatOf({ unit }, currencyOf(view))(value)
 }
 
 /** Returns the address of the orders behind a value. `slice` has the labels of its row. */

@@ -162,7 +162,10 @@ export const OPERATORS: Record<string, string> = {
 
 export function filterWord(filter: Filter) {
   const operator = filter[0].slice(fieldOf(filter).length)
-  return `${titleOf(fieldOf(filter))}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(filter[1])}`
+  const [title, value] = [titleOf(fieldOf(filter)), filter[1]]
+  if (/^(true|false)$/.test(value)) return `${title}: ${(value === 'true') === !operator ? 'Yes' : 'No'}`
+  if (operator === '!' && value === '(none)') return title + ' is known'
+  return `${title}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(value)}`
 }
 
 export interface Currency {
@@ -171,7 +174,7 @@ export interface Currency {
 }
 
 /** Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. */
-export function formatOf({ unit }: api.MetricInfo, { currency, exponent }: Currency) {
+export function formatOf({ unit }: { unit: string }, { currency, exponent }: Currency) {
   return (value: number | null, top?: number): string => {
     if (value == null) return '–'
     if (unit === 'seconds') return f.durationText(value)
