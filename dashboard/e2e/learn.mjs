@@ -72,6 +72,12 @@ export function learn(at) {
       await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${through}`)
       await check(page, 'the ledger')
+      const shares = await page.evaluate(async () => {
+        const { goodShare } = await import('/ui/ledger/figures.js')
+        return [2124, 500].map(pending =>
+          goodShare({ good_share: { value: 1 } }, { orders: { total: 2126, pending }, notes: [{ kind: 'young' }] }))
+      })
+      assert.deepEqual(shares, ['', '100%'], 'no share of good orders while most are too young')
       await page.click('.ledger a:text-is("Large order")')
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
       await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,

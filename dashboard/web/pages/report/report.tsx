@@ -9,7 +9,7 @@ import { route, set, to } from '../../router.js'
 import { plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, gotThrough } from '../../ui/ledger/figures.js'
-import { needsChange, percentOf, prevented, sumText } from '../../ui/ledger/figures.js'
+import { goodShare, needsChange, prevented, sumText } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
 import { Incidents, Sales } from './shop.js'
 
@@ -148,7 +148,7 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: api.Ledg
     )
   }
   const decided = `${f.number(decisions.decided)} of ${plural(decisions.alerts, 'match', 'matches')} decided`
-  const share = all.good_share && `${percentOf(all.good_share.value)} of ${plural(orders.good, 'good order')}`
+  const share = goodShare(all, ledger) && `${goodShare(all, ledger)} of ${plural(orders.good, 'good order')}`
   return (
     <dl class="kpis">
       <Figure name="Fraud stopped" note={change(a => a.stopped, 0)}>

@@ -1,6 +1,5 @@
 // The ledger on the Rules page and on a rule's page: what rules stopped, what they let through, and whom they bothered.
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query, useAsk } from '../../api.js'
 import { day, number } from '../../format.js'
@@ -10,7 +9,8 @@ import { Asked, Pill } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { RULE_STATE, plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
-import { Advice, Amount, Figure, Precision, gotThrough, percentOf, prevented } from '../../ui/ledger/figures.js'
+import { Advice, Amount, Figure, Precision, goodShare, gotThrough } from '../../ui/ledger/figures.js'
+import { needsChange, prevented } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
 import { hasRole } from '../../session.js'
 
@@ -19,7 +19,6 @@ const PERIODS: Record<string, string> = {
   'now-29d/1d': 'Last 30 days',
   'now-6d/1d': 'Last 7 days',
 }
-const FEW = 6
 
 /** Loads the ledger for the period in the page's address. */
 export function useLedger(rule?: string) {
@@ -71,6 +70,10 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
         <Asked of={answer}>
           {render(ledger)}
           <footer>
+            <p>
+              Precision is the share of matches that were fraud, with its 95% interval in brackets. It is only a range,
+              such as “24% to 65%”, if some matches were prevented: nobody knows whether those were fraud.
+            </p>
             <p>{prose([ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' '))}</p>
           </footer>
         </Asked>
@@ -83,9 +86,17 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
   )
 }
 
+interface FiguresProps {
+  of: api.LedgerAccount
+  ledger: api.Ledger
+  name: string
+  sum: api.LedgerSum
+  note: string
+}
+
 /** Shows an account's four main figures. The second differs between one rule and all. */
-function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string; sum: api.LedgerSum; note: string }) {
-  const share = of.good_share ? `, ${percentOf(of.good_share.value)} of good orders` : ''
+function Figures({ of, ledger, name, sum, note }: FiguresProps) {
+  const share = goodShare(of, ledger)
   return (
     <dl class="kpis">
       <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
@@ -94,7 +105,10 @@ function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string;
       <Figure name={name} note={plural(sum.orders, 'order') + note}>
         <Amount of={sum} />
       </Figure>
-      <Figure name="Good orders matched" note={plural(of.good_customers, 'customer') + share}>
+      <Figure
+        name="Good orders matched"
+        note={plural(of.good_customers, 'customer') + (share && `, ${share} of good orders`)}
+      >
         <Amount of={of.good} />
       </Figure>
       <Figure name="Precision" note={`${number(of.matched)} matched, ${number(of.pending.orders)} pending`}>
@@ -104,28 +118,32 @@ function Figures({ of, name, sum, note }: { of: api.LedgerAccount; name: string;
   )
 }
 
-export const LedgerOfAll = ({ of, shown }: { of: Loaded; shown: (id: string) => boolean }) => (
-  <Frame
-    of={of}
-    render={({ all, rules }) => (
-      <>
-        <div class="body">
-          <Figures
-            of={all}
-            name="Fraud that got through"
-            sum={gotThrough(all)}
-            note={`, ${number(all.missed.orders)} of them unmatched`}
-          />
-          <Prevented of={all} />
-        </div>
-        <Lines rules={rules.filter(r => r.matched > 0 && shown(r.id))} />
-      </>
-    )}
-  />
-)
+export const LedgerOfAll = ({ of }: { of: Loaded }) => <Frame of={of} render={ledger => <All ledger={ledger} />} />
+
+function All({ ledger }: { ledger: api.Ledger }) {
+  const { all, rules } = ledger
+  return (
+    <>
+      <div class="body">
+        <Figures
+          of={all}
+          ledger={ledger}
+          name="Fraud that got through"
+          sum={gotThrough(all)}
+          note={`, ${number(all.missed.orders)} of them unmatched`}
+        />
+        <Prevented of={all} />
+      </div>
+      <Lines rules={rules.filter(r => r.matched > 0).sort(weakFirst)} />
+    </>
+  )
+}
+
+/** Puts first the rules that need a change, and then those that matched the most good orders. */
+const weakFirst = (a: api.LedgerRule, b: api.LedgerRule) =>
+  Number(needsChange(b)) - Number(needsChange(a)) || b.good.orders - a.good.orders
 
 function Lines({ rules }: { rules: api.LedgerRule[] }) {
-  const [all, setAll] = useState(false)
   if (!rules.length) return null
   const count = (n: number) => <td class="r hide-s">{n ? number(n) : '–'}</td>
   const money = (s: api.LedgerSum, hide = ' hide-s') => (
@@ -134,73 +152,72 @@ function Lines({ rules }: { rules: api.LedgerRule[] }) {
     </td>
   )
   return (
-    <>
-      <div class="scroll">
-        <table class="tbl">
-          <thead>
-            <tr>
-              <th>Rule</th>
-              <th class="r hide-s">Matched</th>
-              <th class="r">Stopped</th>
-              <th class="r hide-s" title="Held, blocked, cancelled, or failed a challenge. Not counted as savings">
-                Prevented
-              </th>
-              <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
-                Got through
-              </th>
-              <th class="r hide-s">Good orders matched</th>
-              <th class="r hide-s" title="Other matched orders without an outcome">
-                Pending
-              </th>
-              <th class="r">Precision</th>
-              <th class="r hide-s">Advice</th>
+    <div class="scroll">
+      <table class="tbl">
+        <thead>
+          <tr>
+            <th>Rule</th>
+            <th class="r hide-s">Matched</th>
+            <th class="r">Stopped</th>
+            <th class="r hide-s" title="Held, blocked, cancelled, or failed a challenge. Not counted as savings">
+              Prevented
+            </th>
+            <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
+              Got through
+            </th>
+            <th class="r hide-s">Good orders matched</th>
+            <th class="r hide-s" title="Other matched orders without an outcome">
+              Pending
+            </th>
+            <th class="r">Precision</th>
+            <th class="r hide-s">Advice</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rules.map(r => (
+            <tr key={r.id}>
+              <td class="name">
+                <a class="plain b" href={to('rules', r.id)}>
+                  {r.title || sentence(r.id)}
+                </a>{' '}
+                {r.state !== 'live' && <Pill of={RULE_STATE[r.state as 'live'] ?? ['', sentence(r.state)]} />}
+              </td>
+              {count(r.matched)}
+              {money(r.stopped, '')}
+              {money(prevented(r))}
+              {money(r.flagged)}
+              {money(r.good)}
+              {count(r.pending.orders)}
+              <td class="r">
+                <Precision of={r} />
+              </td>
+              <td class="r hide-s">
+                <Advice of={r} />
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {(all ? rules : rules.slice(0, FEW)).map(r => (
-              <tr key={r.id}>
-                <td class="name">
-                  <a class="plain b" href={to('rules', r.id)}>
-                    {r.title || sentence(r.id)}
-                  </a>{' '}
-                  {r.state !== 'live' && <Pill of={RULE_STATE[r.state as 'live'] ?? ['', sentence(r.state)]} />}
-                </td>
-                {count(r.matched)}
-                {money(r.stopped, '')}
-                {money(prevented(r))}
-                {money(r.flagged)}
-                {money(r.good)}
-                {count(r.pending.orders)}
-                <td class="r">
-                  <Precision of={r} />
-                </td>
-                <td class="r hide-s">
-                  <Advice of={r} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
-      {rules.length > FEW && (
-        <button class="btn ghost s ledger-more" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? 'Show fewer rules' : `Show ${plural(rules.length - FEW, 'more rule')}`}
-        </button>
-      )}
-    </>
+          ))}
+        </tbody>
+      </table>
+    </div>
   )
 }
 
 export const LedgerOfRule = ({ id }: { id: string }) => (
   <Frame
     of={useLedger(id)}
-    render={({ rules: [r] }) => (
-      <div class="body">{r ? <Details r={r} /> : <p class="muted">This rule judged no orders in this period.</p>}</div>
+    render={ledger => (
+      <div class="body">
+        {ledger.rules[0] ? (
+          <Details r={ledger.rules[0]} ledger={ledger} />
+        ) : (
+          <p class="muted">This rule judged no orders in this period.</p>
+        )}
+      </div>
     )}
   />
 )
 
-function Details({ r }: { r: api.LedgerRule }) {
+function Details({ r, ledger }: { r: api.LedgerRule; ledger: api.Ledger }) {
   const line = (text: string, s: api.LedgerSum) =>
     s.orders > 0 && (
       <li>
@@ -209,7 +226,7 @@ function Details({ r }: { r: api.LedgerRule }) {
     )
   return (
     <>
-      <Figures of={r} name="Matched fraud that got through" sum={r.flagged} note="" />
+      <Figures of={r} ledger={ledger} name="Matched fraud that got through" sum={r.flagged} note="" />
       <Prevented of={r} />
       <ul class="ledger-notes sm">
         <li>

@@ -9,7 +9,7 @@ export const Results = () => (
       <h1>Results</h1>
       <p>What the rules stopped, what got through, and whom they bothered</p>
     </div>
-    <LedgerOfAll of={useLedger()} shown={() => true} />
+    <LedgerOfAll of={useLedger()} />
   </main>
 )
 

@@ -53,6 +53,15 @@ export function percentOf(share: number) {
   return f.percentText(share, Math.max(zeros(share), zeros(2 * (1 - share)) - 1))
 }
 
+/**
+ * Returns an account's share of the good orders, or '' while most orders are too young to count as good. The few that
+ * do are then those that analysts have judged, mostly because they matched.
+ */
+export function goodShare({ good_share }: api.LedgerAccount, { orders, notes }: api.Ledger) {
+  const isEarly = 2 * orders.pending > orders.total && notes.some(note => note.kind === 'young')
+  return good_share && !isEarly ? percentOf(good_share.value) : ''
+}
+
 export const intervalText = ({ low, high }: { low: number; high: number }) =>
   `${percentOf(low).slice(0, -1)}–${percentOf(high)}`
 
