@@ -131,4 +131,25 @@ export function places(at) {
     await shows(page, 'all incidents', text('.items-heading p'), '2 incidents, about €8,140 lost')
     await close(page)
   })
+
+  test('Home names a low figure and last night’s incident, and shows a linked incident first', async () => {
+    const { browser, shop } = at(), page = await open(browser)
+    const { watermark } = (await shop.get('/v1/metrics')).meta
+    const night = { ...OUTAGE, status: 'resolved', since: '2026-03-02T23:11:00Z', ended_at: '2026-03-02T23:26:00Z' }
+    await serveIncidents(page, [night])
+    await page.route('**/v1/incidents/i-1', route => route.fulfill({ json: night }))
+    await page.route('**/v1/metrics/payment_success_rate?window=all*normal=true*', async route => {
+      const json = await (await route.fetch()).json()
+      Object.assign(json.series[0].points[0], { value: 0.779, normal: { low: 0.892, mid: 0.93, high: 0.972 } })
+      await route.fulfill({ json })
+    })
+    await page.clock.setSystemTime(new Date(watermark))
+    await page.goto(shop.url + '/?incident=i-1')
+    await shows(page, 'the headline', text('h1'), 'Orders are coming in normally')
+    await shows(page, 'the figure', text('.today-verdict p'), /succeed \(77\.9%, normally 89\.2% – 97\.2%\)/)
+    await shows(page, 'the cost', text('.today-verdict p + p'), '1 incident in the past 24 hours cost about €4,070.')
+    await shows(page, 'what is first', text(':is(.today-incident h3, h1)'), OUTAGE.title)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+    await close(page)
+  })
 }

@@ -1,17 +1,23 @@
-// What is over, but happened on the day shown: resolved incidents and decided cases.
+// What is over, but happened on the day shown or in the past 24 hours: resolved incidents and decided cases.
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { h } from '../../html.js'
 import { hasCases, openIncidents } from '../../ui/inbox.js'
 import { CaseItem, Heading, IncidentItem } from '../../ui/items.js'
-import type { Day } from './figures.js'
+import { DAY, type Day } from './figures.js'
 
 const EVERY_MS = 15_000
 const MAX_CASES = 5
 
-const isOn = (day: Day, time?: string | null) => Date.parse(time ?? '') >= day.start && Date.parse(time!) < day.end
+function isOn(day: Day, time?: string | null) {
+  const t = Date.parse(time ?? '')
+  return t >= Math.min(day.start, day.past ? Infinity : day.now - DAY) && t < day.end
+}
 
-/** Returns the incidents that ended on a day, or null until they are known. It reloads as soon as an open one ends. */
+/** Reports whether an incident ended before the day began. */
+export const endedBefore = (day: Day, i: api.Incident) => Date.parse(i.ended_at!) < day.start
+
+/** Returns the incidents that ended lately, or null until they are known. It reloads as soon as an open one ends. */
 export function useResolved(day: Day | null): api.Incident[] | null {
   const version = openIncidents.value.data?.incidents.map(i => i.id).join()
   const { data, error } = useAsk('/v1/incidents?status=resolved&limit=50', { every: EVERY_MS, version })
@@ -24,9 +30,10 @@ export function Earlier({ day, incidents }: { day: Day; incidents: api.Incident[
   const latest: api.CaseSummary[] = useAsk(hasCases.value ? path : null, { every: EVERY_MS }).data?.cases ?? []
   const cases = latest.filter(c => isOn(day, c.verdict?.time))
   if (incidents.length + cases.length === 0) return null
+  const isLonger = incidents.some(i => endedBefore(day, i)) || cases.some(c => Date.parse(c.verdict!.time) < day.start)
   return (
     <section aria-label="Earlier">
-      <Heading id="earlier" title={day.past ? 'Earlier that day' : 'Earlier today'}>
+      <Heading id="earlier" title={day.past ? 'Earlier that day' : isLonger ? 'Past 24 hours' : 'Earlier today'}>
         <a class="link sm" href="/incidents">
           Past incidents
         </a>

@@ -82,12 +82,35 @@ export function soFar(day: Day, daysBack = 0) {
   return { from: iso(from), to: `now-${(day.start - from) / 1000}s` }
 }
 
-/** Keeps a metric's figure for the day so far current, with its normal range. */
-export const useSoFar = (metric: string | null, day: Day) =>
-  useMetric(metric, { window: 'all', ...soFar(day), normal: true }, 3000)
+export const SUCCESS = 'payment_success_rate'
 
-/** The figures that the page shows twice, by metric. They are fetched once, so that both places agree. */
-export type Totals = Record<string, ReturnType<typeof useSoFar>>
+/** Returns the day's figures by metric. They are fetched once, so that the headline and the table agree. */
+export function useTotals(day: Day) {
+  const rows = [
+    sales(),
+    { metric: 'orders', title: 'Orders placed' },
+    { metric: SUCCESS, title: 'Payments that succeed' },
+    { metric: 'aov', title: 'Average order' },
+    { metric: 'shipments_dispatched', title: 'Shipped' },
+    { metric: 'on_time_rate', title: 'Parcels on time' },
+  ].map(row => {
+    const isShown = !!definition(row.metric) && (row.metric !== SUCCESS || shop.value.payments)
+    const figure = useMetric(isShown ? row.metric : null, { window: 'all', ...soFar(day), normal: true }, 3000)
+    const { answer, value, normal } = figure
+    const roughly = (v: number) => writer(answer)(v, answer?.unit === 'money' && v >= 1e6 ? v : undefined)
+    const isLow = !!normal && value != null && value < normal.low && roughly(value) !== roughly(normal.low)
+    return {
+      ...row,
+      ...figure,
+      isShown,
+      isLow,
+      usual: normal ? `${roughly(normal.low)} – ${roughly(normal.high)}` : '–',
+    }
+  })
+  return Object.fromEntries(rows.map(row => [row.metric, row]))
+}
+
+export type Totals = ReturnType<typeof useTotals>
 
 /** Returns a function that writes the values of a response. With `top`, it writes a tick of an axis. */
 export function writer(answer: api.Answer | null) {

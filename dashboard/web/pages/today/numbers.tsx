@@ -5,11 +5,10 @@ import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
-import { coverageNote, shop } from '../../shop.js'
-import { type Day, definition, nameOf, sales, soFar, timeOn, useMetric } from './figures.js'
-import { type Totals, useSoFar, weekdayOf, writer } from './figures.js'
+import { coverageNote } from '../../shop.js'
+import { type Day, SUCCESS, nameOf, soFar, timeOn, useMetric } from './figures.js'
+import { type Totals, weekdayOf, writer } from './figures.js'
 
-export const SUCCESS = 'payment_success_rate'
 const MAX_COUNTRIES = 6
 const MAX_METHODS = 4
 
@@ -24,14 +23,6 @@ export function Numbers({
   totals: Totals
   isAlarmed: boolean
 }) {
-  const rows = [
-    sales(),
-    { metric: 'orders', title: 'Orders placed' },
-    ...(shop.value.payments ? [{ metric: SUCCESS, title: 'Payments that succeed' }] : []),
-    { metric: 'aov', title: 'Average order' },
-    { metric: 'shipments_dispatched', title: 'Shipped' },
-    { metric: 'on_time_rate', title: 'Parcels on time' },
-  ]
   // Older rows are coarser, so last week's figures may end earlier in the day. The title says when.
   const [week] = useMetric('orders', { window: 'all', ...soFar(day, 7) }, 60e3).points
   const cutOff = week && day.now < day.end ? ` to ${f.clock(Date.parse(week.end))}` : ''
@@ -51,8 +42,8 @@ export function Numbers({
             </tr>
           </thead>
           <tbody>
-            {rows.map(
-              row => definition(row.metric) && <Row key={row.metric} {...row} {...{ day, totals, isAlarmed }} />,
+            {Object.values(totals).map(
+              row => row.isShown && <Row key={row.metric} of={row} day={day} isAlarmed={isAlarmed} />,
             )}
           </tbody>
         </table>
@@ -62,14 +53,10 @@ export function Numbers({
 }
 
 /** A figure just below its range is usually chance. It is only marked with `isAlarmed`, when the headline agrees. */
-function Row(props: { metric: string; title: string; day: Day; totals: Totals; isAlarmed: boolean }) {
-  const { metric, title, day, totals, isAlarmed } = props
+function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: boolean }) {
+  const { metric, title, answer, value } = of
   const range = soFar(day)
-  const own = useSoFar(totals[metric] ? null : metric, day)
-  const { answer, value, normal } = totals[metric] ?? own
-  const write = writer(answer)
-  const roughly = (v: number) => write(v, answer?.unit === 'money' && v >= 1e6 ? v : undefined)
-  const low = isAlarmed && normal && value != null && value < normal.low && roughly(value) !== roughly(normal.low)
+  const low = isAlarmed && of.isLow
   const note = coverageNote(answer)
   return (
     <tr>
@@ -82,10 +69,10 @@ function Row(props: { metric: string; title: string; day: Day; totals: Totals; i
       <td class={'r today-now' + (low ? ' bad' : '')}>
         <a class="plain" href={ordersLink({ metric, ...range })}>
           {low && <small title="Below normal">↓ </small>}
-          {write(value)}
+          {writer(answer)(value)}
         </a>
       </td>
-      <td class="r muted">{normal ? `${roughly(normal.low)} – ${roughly(normal.high)}` : '–'}</td>
+      <td class="r muted">{of.usual}</td>
       <Earlier metric={metric} range={soFar(day, 1)} />
       <Earlier metric={metric} range={soFar(day, 7)} />
     </tr>

@@ -6,13 +6,16 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { prose, plural } from '../../say.js'
-import { openedAt } from '../../store.js'
+import { to as pathOf } from '../../router.js'
+import { openCases, openedAt } from '../../store.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { incidentLink, totalLoss } from '../../ui/items.js'
 import { coverageNote } from '../../shop.js'
 import { DayChart } from './charts.js'
-import { type Day, HOUR, type Totals, iso, sales, soFar, timeOn, useMetric, weekdayOf, writer } from './figures.js'
+import { endedBefore } from './earlier.js'
+import { type Day, HOUR, SUCCESS, type Totals, iso, sales, soFar } from './figures.js'
+import { timeOn, useMetric, weekdayOf, writer } from './figures.js'
 
 interface Words {
   tone: 'good' | 'bad' | 'warn' | 'muted'
@@ -22,8 +25,33 @@ interface Words {
   text: ComponentChildren
 }
 
+/** Names the day's figures that are below their range without an incident, and the likely reason. */
+function Low({ figures }: { figures: Totals[string][] }) {
+  const cases: api.CaseSummary[] = (figures.some(one => one.metric === SUCCESS) && openCases.value?.cases) || []
+  const attack = cases.find(c => c.typologies.includes('card_testing'))
+  const named = figures.map(
+    one => `${one.title.toLowerCase()} (${writer(one.answer)(one.value)}, normally ${one.usual})`,
+  )
+  return (
+    <>
+      Low so far today: {named.join(', ')}.{' '}
+      {attack ? (
+        <>
+          Declines from{' '}
+          <a class="link" href={pathOf('cases', attack.id)}>
+            card testing
+          </a>{' '}
+          may be the reason.
+        </>
+      ) : (
+        'No part of the shop stands out, so this may be chance.'
+      )}
+    </>
+  )
+}
+
 /** Puts today's state into words. */
-function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[]): Words {
+function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[], totals: Totals): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
     <a class="link" href="/operations">
@@ -51,7 +79,7 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[])
       <a class="today-figure" href={ordersLink({ metric: 'orders', from: to - HOUR, to })}>
         {plural(actual, 'order')}
       </a>{' '}
-      in the past hour.{' '}
+      in the hour to {f.clock(to)}.{' '}
       {normal && `On ${weekdayOf(to)}s, this hour brings ${f.number(normal.low)} to ${f.number(normal.high)}. `}
     </>
   )
@@ -87,11 +115,22 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[])
     )
     return { tone: 'warn', icon: 'dn', state: 'Below normal', headline: `Orders are ${off}% below normal`, text }
   }
-  const text = <>{hour}No country, payment method, category or carrier has a problem.</>
+  const lows = Object.values(totals).filter(one => one.isLow)
+  const text = (
+    <>
+      {hour}
+      {lows.length ? <Low figures={lows} /> : 'No country, payment method, category or carrier has a problem.'}
+    </>
+  )
   if (off && actual > normal!.high)
     return { tone: 'good', icon: 'up', state: 'Above normal', headline: `Orders are ${off}% above normal`, text }
   const ended = Math.max(...earlier.map(i => Date.parse(i.ended_at!)))
-  const headline = earlier.length ? `Back to normal since ${f.clock(ended)}` : 'Everything is normal'
+  const headline =
+    ended >= day.start
+      ? `Back to normal since ${f.clock(ended)}`
+      : lows.length
+        ? 'Orders are coming in normally'
+        : 'Everything is normal'
   return { tone: 'good', icon: 'check', state: 'Normal', headline, text }
 }
 
@@ -134,7 +173,7 @@ interface Props {
   day: Day
   /** It is null if the incidents couldn't be loaded. */
   list: api.IncidentList | null
-  /** The incidents that ended on this day. */
+  /** The incidents that ended on this day, or in the past 24 hours. */
   resolved: api.Incident[]
   totals: Totals
 }
@@ -159,7 +198,7 @@ export function Verdict({ day, list, resolved, totals }: Props) {
           headline: `${title} was ${total} on ${date}`,
           text: <OnlyHistory day={day} />,
         }
-      : judge(list, day, earlier)
+      : judge(list, day, earlier, totals)
   const incidents = list?.incidents ?? []
   const lost = totalLoss(incidents)
   const since = Math.min(...incidents.map(i => Date.parse(i.since)))
@@ -177,7 +216,12 @@ export function Verdict({ day, list, resolved, totals }: Props) {
         {earlier.length > 0 && incidents.length === 0 && (
           <p>
             <a class="link" href="#earlier">
-              {plural(earlier.length, 'incident')} {day.past ? 'that day' : 'earlier today'}
+              {plural(earlier.length, 'incident')}{' '}
+              {day.past
+                ? 'that day'
+                : earlier.some(i => endedBefore(day, i))
+                  ? 'in the past 24 hours'
+                  : 'earlier today'}
             </a>
             {cost && ` cost about ${cost}`}.
           </p>
