@@ -20,8 +20,8 @@ import { coverageNote, shop } from '../../shop.js'
 import { OpenCases } from './cases.js'
 import { RecentChart, SPAN } from './charts.js'
 import { Earlier, useResolved } from './earlier.js'
-import { type Day, definition, sales, useDay, useMetric, useSoFar, weekdayOf, writer } from './figures.js'
-import { Matrix, Numbers, SUCCESS } from './numbers.js'
+import { type Day, SUCCESS, definition, sales, useDay, useMetric, useTotals, weekdayOf, writer } from './figures.js'
+import { Matrix, Numbers } from './numbers.js'
 import { UnjudgedBanner, useStatus } from '../../ui/unjudged.js'
 import { Verdict } from './verdict.js'
 
@@ -142,7 +142,7 @@ function Report(props: {
   const linked = useAsk(closed ? '/v1/incidents/' + encodeURIComponent(id) : null, { every: 5000 })
   const pace = useMetric('orders', { window: 'all', from: 'now-24h' }, 60e3).value
   const small = pace != null && pace < 24 * BUSY
-  const totals = { [sales().metric]: useSoFar(sales().metric, day), orders: useSoFar('orders', day) }
+  const totals = useTotals(day)
   const changed = () => [props.reload(), linked.reload()]
   const rows = (incidents: api.Incident[]) => (
     <ul class="panel">
@@ -162,15 +162,16 @@ function Report(props: {
       </div>
       <Staleness />
       {wall ? <WallWarnings /> : hasRole('admin') && <Setup isEmpty={false} />}
-      <Verdict day={day} list={list} resolved={resolved} totals={totals} />
       {closed && (
         <>
           <Heading title="Linked incident" />
           <Asked of={linked} missing="Incident not found">
             {linked.data && rows([linked.data])}
           </Asked>
+          <Heading title={day.past ? 'Latest day' : 'Right now'} />
         </>
       )}
+      <Verdict day={day} list={list} resolved={resolved} totals={totals} />
       {open.length > 0 && (
         <>
           <Heading id="wrong" title="What’s wrong" note="biggest loss first" />
