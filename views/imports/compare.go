@@ -131,10 +131,15 @@ func (c *census) add(want *join.Order, stored []Totals) {
 // moneyMetrics names the built-in metric for each of moneyKinds.
 var moneyMetrics = [...]string{"gmv", "revenue", "refunds"}
 
+// overDays returns the query for a metric's total over the import's days.
+func (r *Report) overDays() url.Values {
+	from, to := r.days()
+	return url.Values{"window": {"all"}, "from": {from.Format(time.DateOnly)}, "to": {to.Format(time.DateOnly)}}
+}
+
 // readMetrics adds up the metrics over the import's days.
 func (im *importing) readMetrics(ctx context.Context, c *census) error {
-	from, to := im.report.days()
-	params := url.Values{"window": {"all"}, "from": {from.Format(time.DateOnly)}, "to": {to.Format(time.DateOnly)}}
+	params := im.report.overDays()
 	for kind, name := range append(moneyMetrics[:], "orders") {
 		answer, err := im.to.Metric(ctx, name, params)
 		if err != nil {

@@ -35,6 +35,7 @@ type Status struct {
 	DeadLetters int64      `json:"dead_letters" doc:"records that could not be processed, since the installation began"`
 	KeptDays    int        `json:"kept_days" doc:"how long the metric orders is kept, counted back from the newest event; 0 if it isn't defined"`
 	Demo        bool       `json:"demo" doc:"the data comes from the demo shop of weir up"`
+	TimeZone    string     `json:"time_zone,omitempty" doc:"the shop's time zone"`
 }
 
 // Refusal is an event that the destination didn't accept.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"weir/topology/retry"
@@ -48,10 +49,33 @@ func Run(ctx context.Context, u *Understanding, to Destination, progress func(Pr
 	if err != nil {
 		return nil, fmt.Errorf("%w\nthe import may be incomplete; run it again, nothing will be counted twice", err)
 	}
-	from, until := im.report.days()
-	const layout = "2006-01-02T15:04Z" // these are days of UTC, and the dashboard reads a bare date in the shop's zone
-	im.report.Page = "/overview?from=" + from.Format(layout) + "&to=" + until.Format(layout)
+	im.report.Page = im.page(ctx, before.status)
 	return im.report, nil
+}
+
+// page returns the dashboard's address for the shop's days that contain the import. If none of the files' currencies
+// can be converted, it selects one of them, because all amounts would be 0 in the base currency.
+func (im *importing) page(ctx context.Context, status *Status) string {
+	r := im.report
+	zone, err := time.LoadLocation(status.TimeZone)
+	if err != nil {
+		zone = time.UTC
+	}
+	midnight := func(t time.Time, daysLater int) string {
+		year, month, date := t.In(zone).Date()
+		return time.Date(year, month, date+daysLater, 0, 0, 0, 0, zone).UTC().Format("2006-01-02T15:04Z")
+	}
+	page := "/overview?from=" + midnight(r.First, 0) + "&to=" + midnight(r.Last, 1)
+	params := r.overDays()
+	params.Set("convert", "true")
+	answer, err := im.to.Metric(ctx, "gmv", params)
+	if err != nil || answer == nil || answer.Converted == nil || len(r.Money) == 0 {
+		return page // the import has succeeded all the same
+	}
+	if slices.ContainsFunc(r.Money, func(s Sum) bool { return !slices.Contains(answer.Converted.Missing, s.Currency) }) {
+		return page
+	}
+	return page + "&currency=" + r.Money[0].Currency
 }
 
 // begin checks that the destination can take the import, and records what it has already.

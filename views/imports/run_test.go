@@ -27,6 +27,7 @@ type steppedWeir struct {
 	status Status
 	loses  func(e *event.Event) bool // events that are accepted but never counted
 	forget string                    // an order that the metrics lack
+	noRate []string                  // currencies that can't be converted
 }
 
 func newSteppedWeir() *steppedWeir {
@@ -75,7 +76,7 @@ func (w *steppedWeir) Totals(_ context.Context, ids []string) (all []Totals, _ e
 }
 
 func (w *steppedWeir) Metric(_ context.Context, name string, _ url.Values) (*query.Answer, error) {
-	answer := &query.Answer{}
+	answer := &query.Answer{Converted: &query.Converted{Missing: w.noRate}}
 	for id, row := range w.rows {
 		sums := map[string]int64{"gmv": row.CreatedTotalMinor, "revenue": row.CapturedMinor, "refunds": row.RefundedMinor}
 		if id != w.forget && row.Created {
@@ -135,6 +136,20 @@ func TestOrderWithMoneyInSeveralCurrenciesIsOneOrder(t *testing.T) {
 	}
 	if r.Orders != 2 || r.Counted != 2 {
 		t.Errorf("want 2 orders on both sides:\n%s", r.Text())
+	}
+}
+
+func TestThePageShowsTheShopsDaysInACurrencyOfTheFiles(t *testing.T) {
+	for noRate, currency := range map[string]string{"": "", "JPY": "", "EUR JPY": "&currency=EUR"} {
+		w := newSteppedWeir()
+		w.status.TimeZone, w.noRate = "Pacific/Honolulu", strings.Fields(noRate)
+		r, err := importInto(t, w, filesOf(t, "orders.csv", paidOrders))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := "/overview?from=2024-03-12T10:00Z&to=2024-03-15T10:00Z" + currency; r.Page != want {
+			t.Errorf("without a rate for %q: got %s, want %s", noRate, r.Page, want)
+		}
 	}
 }
 
