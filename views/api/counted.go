@@ -62,6 +62,7 @@ func (d destination) Status(ctx context.Context) (*imports.Status, error) {
 	s := d.s
 	orders, metrics := s.Orders.Progress().Meta(), s.Metrics.Progress().Meta()
 	out := &imports.Status{Time: s.Now().UTC(), LagRecords: max(orders.LagRecords, metrics.LagRecords), Demo: s.Demo}
+	out.TimeZone = s.Catalogue.CurrentShop().Location().String()
 	if orders.CaughtUpAt != nil && metrics.CaughtUpAt != nil && !orders.Partial && !metrics.Partial {
 		if out.CaughtUpAt = orders.CaughtUpAt; metrics.CaughtUpAt.Before(*orders.CaughtUpAt) {
 			out.CaughtUpAt = metrics.CaughtUpAt
