@@ -131,6 +131,11 @@ export function questions(at) {
       await tableIs('products', ranked(lines, l => l.name, valueOf).slice(0, 10), euros)
       await click('th button:text("Units sold")')
       await tableIs('products', ranked(lines, l => l.name, own => sum(own, l => l.quantity)).slice(0, 3), String, 2)
+      const [[name, units]] = ranked(lines, l => l.name, own => sum(own, l => l.quantity))
+      await click('[aria-labelledby=p-products] tbody tr:first-child > :nth-child(3) a')
+      await shows(page, 'the heading', text('.orders-says h2'),
+        new RegExp(`^Units sold: ${units} in \\d+ orders from .*, with product ${name}$`))
+      assert.deepEqual(await page.locator('.chip.on').allTextContents(), ['Metric: Units sold', 'Product: ' + name])
     })
 
     question('How many declined orders were paid after all?', async () => {
@@ -191,6 +196,8 @@ export function questions(at) {
       await click('th button:text("Refund rate")')
       const rates = ranked(lines, l => l.name, own => valueOf(own.filter(isRefunded)) / valueOf(own))
       await tableIs('products', rates.slice(0, 5), percent, 4)
+      await page.goto(shop.url + '/explore/product_refund_rate?range=30d')
+      await shows(page, 'the note', text('.metric-caveats'), /Recent orders can still be refunded/)
     })
 
     question('Which paid orders haven’t shipped?', async () => {

@@ -14,7 +14,7 @@ import { Behind, Warnings } from './notes.js'
 import { useOrdersLink } from './orders.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
-import { judge } from './ranking.js'
+import { isUnsettled, judge } from './ranking.js'
 import type { Row } from './ranking.js'
 import { COMPARISONS, QUANTILES, formatOf, isAverage, titleOf } from './view.js'
 import type { View } from './view.js'
@@ -79,6 +79,7 @@ function caveatsOf(view: View, { answer: { meta, source }, warnings, period }: C
       `This metric’s windows overlap, so figures cover only the last ${period.step.word} window.`,
     cohorts && !view.where.some(([label]) => label === 'stage') && 'An order counts once for each stage it reached.',
     (cohorts || view.metric.name === 'conversion') && 'Recent orders may still reach later stages.',
+    isUnsettled(view) && 'Recent orders can still be refunded or disputed, so this figure may rise.',
   ].filter(Boolean)
 }
 

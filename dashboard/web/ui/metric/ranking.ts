@@ -50,6 +50,14 @@ function noiseOf(view: View, { count, baseCount, normal }: Figure, value: number
   return Math.max(usual, Math.sqrt(Math.abs(rate * (1 - rate))) * scale, 1 / count)
 }
 
+/** How long refunds and disputes commonly take. */
+const SETTLED_MS = 90 * 86400e3
+
+/** Reports whether a figure counts refunds or disputes on the day of their order, and so can still rise. */
+export const isUnsettled = ({ metric, where, to = Infinity }: View) =>
+  (metric.name === 'product_refund_rate' || where.some(([label]) => /^(refunded|disputed)/.test(label))) &&
+  to > Date.now() - SETTLED_MS
+
 /** Judges a figure against its base. An average without one is judged against `overall`. */
 export function judge(view: View, figure: Figure, overall: number | null = null): Row {
   const { value, count } = figure
@@ -57,7 +65,8 @@ export function judge(view: View, figure: Figure, overall: number | null = null)
   const few = (isAverage(view) ? count : Math.max(count, figure.baseCount ?? Infinity)) < MIN_EVENTS
   if (value == null || base == null) return { ...figure, loss: 0, clear: false, few }
   const harm = view.worse === 'up' ? value - base : base - value
-  const clear = !few && Math.abs(harm) > DEVIATIONS * noiseOf(view, figure, value, base)
+  const isEarly = value < base && isUnsettled(view)
+  const clear = !few && !isEarly && Math.abs(harm) > DEVIATIONS * noiseOf(view, figure, value, base)
   return { ...figure, loss: isAverage(view) ? harm * count : harm, clear, few }
 }
 
