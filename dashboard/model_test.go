@@ -43,6 +43,8 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		{"a server's sentence gets the page's formats",
 			`say.prose('Lost 733.96 EUR since 2026-12-28, until 2024-01-05 13:10 UTC. Order 2026-12-28-7 has 12 ABC.')`,
 			`"Lost €733.96 since Dec 28, 2026, until Jan 5, 2024 13:10 UTC. Order 2026-12-28-7 has 12 ABC."`},
+		{"a server's spans get the page's format", `say.prose('Good after 10d 13h (now 4320h0m0s), in the past 15m.')`,
+			`"Good after 10 d 13 h (now 180 d), in the past 15 min."`},
 		{"percentages", `[0.948, null].map(v => f.percentText(v))`, `["94.8%","–"]`},
 		{"a date in an address is a day of the shop",
 			`inZone('America/Sao_Paulo', () => m.minuteOf(lineOf('from=2026-03-02&to=2026-03-03', '2026-03-09').first))`,

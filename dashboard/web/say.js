@@ -104,13 +104,15 @@ export function value(text) {
 const CURRENCIES = new Set(Intl.supportedValuesOf('currency'))
 const AMOUNT = /(?<![\w.,-])(-?\d+(?:\.\d+)?) ([A-Z]{3})\b/g
 const DATE = /(?<![\w/=-])(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?: UTC|[:.\d]*Z))?(?![\w-])/g
+const SPAN = /(?<=\b(?:after|past|now) )\d+[dhms](?: ?\d+[hms])*\b/g
 
 /**
- * Puts the amounts and dates of a server's sentence into the page's formats. The server writes "733.96 EUR" and
+ * Puts the amounts, spans and dates of a server's sentence into the page's formats. The server writes "733.96 EUR" and
  * "2026-12-28", because the command line and webhooks get the same sentence, and it doesn't know the reader's language.
  */
 export const prose = (text = '') => text
   .replace(AMOUNT, (all, amount, currency) => CURRENCIES.has(currency) ? moneyOf(amount, currency) : all)
+  .replace(SPAN, span => spanWord(span.replaceAll(' ', '')))
   .replace(DATE, (all, date, time) => {
     const t = Date.parse(`${date}T${time ?? '00:00'}Z`)
     return isNaN(t) ? all : time ? `${stamp(t, 0)} ${zoneWord()}` : dateText(date, true)

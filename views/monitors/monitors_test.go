@@ -149,6 +149,8 @@ func TestFixedLimits(t *testing.T) {
 		"metric: shipments_dispatched, when: below, limit: 1":          "unknown", // the shop has never sent one
 
 		rate + "limit: 80%, where: ['country:FR']":               "firing: 70% in the past 15m. The limit is 80%.",
+		rate + "limit: 80%":                                      "firing: 65.6% in",
+		rate + "limit: 65.65%":                                   "firing: 65.63% in the past 15m. The limit is 65.65%.",
 		rate + "limit: 70%, where: ['country:FR']":               "quiet",
 		rate + "limit: 80%, where: ['country:ES']":               "unknown",
 		rate + "limit: 80%, where: ['country:IT']":               "unknown",

@@ -13,9 +13,16 @@ import (
 
 // summary describes a result, such as "72% in the past 15m. The limit is 80%."
 func (t *test) summary(r result) string {
-	text := fmt.Sprintf("%s in the past %s.", t.format(r.Value), t.m.For)
+	measured := func(v float64) string {
+		// A rate has one decimal, as on the dashboard, unless it is small or would then look like the limit.
+		if t.def.Unit == "ratio" && v >= 0.1 && (r.normal != nil || math.Abs(v-r.Limit) >= 0.001) {
+			v = math.Round(v*1000) / 1000
+		}
+		return t.format(v)
+	}
+	text := fmt.Sprintf("%s in the past %s.", measured(r.Value), t.m.For)
 	if t.wait > 0 {
-		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", t.format(r.Value),
+		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", measured(r.Value),
 			window.FormatSpan(r.Until.Sub(r.Since)),
 			r.Until.In(t.Catalogue.CurrentShop().Location()).Format("Jan 2 15:04 MST"))
 	} else if r.pending > 0 {
@@ -25,7 +32,7 @@ func (t *test) summary(r result) string {
 		text = "The p" + decimal(t.m.Quantile*100) + " was " + text
 	}
 	if r.normal != nil {
-		text += fmt.Sprintf(" Normal is %s to %s.", t.format(r.normal.Low), t.format(r.normal.High))
+		text += fmt.Sprintf(" Normal is %s to %s.", measured(r.normal.Low), measured(r.normal.High))
 	} else {
 		text += fmt.Sprintf(" The limit is %s.", t.format(r.Limit))
 		if t.recovery != t.limit {

@@ -41,9 +41,9 @@ export function FunnelPanel({ v, height }) {
       of=${[feeds.funnel]} table=${() => ({ name: 'funnel', head: ['Stage', ordersColumn(v), { word: 'Share of created', r: true, write: percent }, { word: 'Share of previous stage', r: true, write: percent }], rows: steps.map(s => [s.label, s.count, s.share, s.step]) })}>
     <${Stateful} feeds=${[feeds.funnel]} retry=${again} empty=${steps[0].count === 0 && html`<${Empty} v=${v} what="No orders" />`}>
       <div class="fun">${steps.map((s, i) => html`
-        ${i > 0 && html`<div class="cv"><${Icon} name="dn" size="12" /><b>${f.percent(s.step)}%</b>
+        ${i > 0 && html`<div class="cv"><${Icon} name="dn" size="12" /><b>${f.percentText(s.step)}</b>
           <span class="sp"></span>${signed(s.moved, points(s.moved))}</div>`}
-        <div><div class="st"><span>${s.label}</span><span><b><${Reached} v=${v} stage=${s.stage} n=${s.count} /></b> <span class="muted sm">${f.percent(s.share, s.share === 1 ? 0 : 1)}%</span></span><${Track} s=${s} /></div></div>`)}</div>
+        <div><div class="st"><span>${s.label}</span><span><b><${Reached} v=${v} stage=${s.stage} n=${s.count} /></b> <span class="muted sm">${f.percentText(s.share, s.share === 1 ? 0 : 1)}</span></span><${Track} s=${s} /></div></div>`)}</div>
     <//>
   <//>`
 }

@@ -5,7 +5,7 @@ import { Icon } from '../icons.js'
 import { Asked, Dialog, Panel, State, sentenceOf } from '../parts.js'
 import { ask, query, useAsk } from '../api.js'
 import { route, set, to } from '../router.js'
-import { plural } from '../say.js'
+import { plural, prose } from '../say.js'
 import { tell, who } from '../notice.js'
 import { me } from '../store.js'
 import * as f from '../format.js'
@@ -14,6 +14,8 @@ const REASONS = { json: 'Not a JSON object', missing_field: 'Missing field', unk
   bad_value: 'Invalid value', too_large: 'Too large', key_mismatch: 'Key doesn’t match the order id', schema: 'Unknown or mismatched schema', expired: 'Older than order retention', refused: 'Order size limit reached', panic: 'Internal error', webhook: 'Webhook delivery failed' }
 const PAGE = 25, MOST = 200
 const since = t => Date.now() - Date.parse(t) < 43200e3 ? f.hms(Date.parse(t)) : f.moment(Date.parse(t))
+// Other reasons quote the record, which must stay as it was sent.
+const detail = l => l?.reason === 'expired' ? prose(l.detail) : l?.detail
 const where = p => `${p.topic}/${p.partition}@${p.offset}`
 
 /** Replays what the body names, in the name of whoever asks, and tells what became of it. */
@@ -38,9 +40,9 @@ export function DeadLetters() {
       footer=${d && (d.left_out > 0 || d.unread > 0) && html`<span>${d.unread > 0 ? `${f.number(d.unread)} records are still loading. ` : ''}${d.left_out > 0 ? `About ${f.number(d.left_out)} older dead letters aren’t included.` : ''}</span>`}>
     <${Asked} of=${of} height="120">${reasons.length === 0 ? html`<${State} icon="check" title="No dead letters">Records that weir can’t process appear here with the reason. They don’t block other records.<//>`
     : html`<div class="scroll" tabindex="0" role="region" aria-label="Dead letters by reason"><table class="tbl flush dead"><thead><tr><th>Latest</th><th>Reason</th><th class="hide-s">Source</th><th class="r">Count</th><th><span class="sr">Replay</span></th></tr></thead><tbody>
-      ${reasons.map(([r, c]) => { const l = newest(r), open = r === reason; return html`<tr key=${r}><td class="muted">${since(c.last)}</td><td class="name"><div class="row"><button class="btn ghost s" aria-expanded=${open} onClick=${() => { more(PAGE); set({ reason: open ? '' : r }) }}><${Icon} name="down" size="12" /><b class="b">${REASONS[r] ?? r}</b></button><span class="ell muted hide-s" title=${l?.detail}>${l?.detail}</span></div></td>
+      ${reasons.map(([r, c]) => { const l = newest(r), open = r === reason; return html`<tr key=${r}><td class="muted">${since(c.last)}</td><td class="name"><div class="row"><button class="btn ghost s" aria-expanded=${open} onClick=${() => { more(PAGE); set({ reason: open ? '' : r }) }}><${Icon} name="down" size="12" /><b class="b">${REASONS[r] ?? r}</b></button><span class="ell muted hide-s" title=${detail(l)}>${detail(l)}</span></div></td>
         <td class="hide-s"><span class="tpo">${l && where(l.place)}</span></td><td class="r">${f.number(c.count)}</td><td class="r">${c.can_replay > 0 ? html`<${Again} body=${{ reason: [r] }} count=${c.can_replay} of=${'with reason ' + r} />` : html`<span class="sm muted">needs a fix</span>`}</td></tr>
-        ${open && shown.slice(0, n).map(l => html`<tr class="sub" key=${l.id}><td class="muted">${since(l.at)}</td><td class="name"><div class="row"><button class="link ell" onClick=${() => set({ letter: l.id })} title=${l.detail}>${l.detail || l.id}</button>${l.replay_of && html`<span class="pill warn">replayed before</span>`}</div></td>
+        ${open && shown.slice(0, n).map(l => html`<tr class="sub" key=${l.id}><td class="muted">${since(l.at)}</td><td class="name"><div class="row"><button class="link ell" onClick=${() => set({ letter: l.id })} title=${detail(l)}>${detail(l) || l.id}</button>${l.replay_of && html`<span class="pill warn">replayed before</span>`}</div></td>
           <td class="hide-s"><span class="tpo">${where(l.place)}</span></td><td class="r"></td><td class="r">${l.replay.can ? html`<${Again} body=${{ ids: [l.id] }} count=${1} of=${l.id} />` : ''}</td></tr>`)}
         ${open && c.count > n && html`<tr class="sub"><td></td><td colspan="4">${shown.length > n ? html`<button class="link sm" onClick=${() => more(n + PAGE)}>Show more (${f.number(c.count)} in total)</button>` : html`<span class="sm muted">For older ones, use /v1/dead-letters?reason=${r}</span>`}</td></tr>`}` })}
     </tbody></table></div>`}<//>
@@ -54,7 +56,7 @@ function Letter({ id, onClose, onReplay }) {
   const of = useAsk('/v1/dead-letters/' + id.split('@').map(encodeURIComponent).join('/')), l = of.data
   const again = async force => { await onReplay(force); of.reload() }
   return html`<${Dialog} title=${'Dead letter ' + id} wide onClose=${onClose}><${Asked} of=${of} missing="Dead letter not found" height="200">${l && html`<div class="col form">
-    <p><b class="b">${REASONS[l.reason] ?? l.reason}</b> <span class="muted">${l.detail}</span></p><p>${l.what_to_do}</p>
+    <p><b class="b">${REASONS[l.reason] ?? l.reason}</b> <span class="muted">${detail(l)}</span></p><p>${l.what_to_do}</p>
     <dl class="dl"><dt>Rejected</dt><dd>${f.moment(Date.parse(l.at))}</dd><dt>Source</dt><dd class="tpo">${where(l.place)}</dd><dt>Key</dt><dd class="mono ell">${bytes(l.key) || 'none'}</dd>
       ${l.order_id && html`<dt>Order</dt><dd><a class="link" href=${to('orders', l.order_id)}>${l.order_id}</a></dd>`}${l.headers.map(h => html`<dt>${h.name}</dt><dd class="mono ell">${bytes(h.value)}</dd>`)}
       ${l.replay_of && html`<dt>Replayed before</dt><dd>as ${l.replay_of}, ${plural(l.replays, 'time')}</dd>`}</dl>

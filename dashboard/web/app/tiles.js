@@ -62,7 +62,8 @@ export function Tiles({ v }) {
       const now = one(feeds.shipAll.rows)?.value ?? null, was = one(rowsBefore('shipAll'))?.value ?? null
       const compared = now == null ? { note: 'nothing shipped yet' } : was == null ? NO_COMPARISON
         : { delta: { v: (now - was) / (was || 1), text: minutes(now - was), good: -1 } }
-      return { value: f.duration(now), ...compared, spark: spark(v.ship.now.map(x => x || null)) }
+      const value = f.duration(now).map(([n, unit]) => [n, unit && ' ' + unit])
+      return { value, ...compared, spark: spark(v.ship.now.map(x => x || null)) }
     }),
     tile(['deliveries'], 'Late deliveries', 'on_time_rate',
       () => ({ ...share(v.late, v.dated, -1, 'no promised dates'), orders: ordersOf(v, 'deliveries', { on_time: 'false' }) })),

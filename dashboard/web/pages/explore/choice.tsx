@@ -1,5 +1,6 @@
 // The first page of Explore: some common questions, and all figures by topic.
 import { useState } from 'preact/hooks'
+import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { State } from '../../parts.js'
@@ -40,7 +41,13 @@ function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) 
   const [first] = useState(catalogue)
   const view = { ...viewIn(metric, pageParams()), where: [], compare: 'none' }
   const figure = useLoaded(view, first, (...asked) => loadFigures(...asked, [])).data?.figures[0]
-  return <span class="explore-total">{figure && formatOf(metric, figure)(figure.value)}</span>
+  // Most sessions have one order, so their median length is 0.
+  const isCount = metric.name === 'buying_sessions'
+  return (
+    <span class="explore-total">
+      {figure && (isCount ? number(figure.count) : formatOf(metric, figure)(figure.value))}
+    </span>
+  )
 }
 
 export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?: string }) {

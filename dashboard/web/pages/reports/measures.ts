@@ -114,7 +114,7 @@ const MEASURES = {
   ),
   spent: measure('Spent', { ...spent, instead: 'gmv' }, 'payments'),
 
-  revenue: measure('Captured', events('sum', 'amount', 'type:payment.captured', 'money'), 'payments'),
+  revenue: measure('Revenue', events('sum', 'amount', 'type:payment.captured', 'money'), 'payments'),
   payments_captured: measure('Payments', payments('captured'), 'payments'),
   payments_failed: measure('Declines', payments('failed'), 'declines'),
   payment_success_rate: measure(

@@ -151,6 +151,8 @@ function Fraud({ of }: { of: api.FraudCoverage[] }) {
 }
 
 function needText(missing: api.Missing, rules: api.RuleCoverage[]) {
+  if (rules.every(r => r.seen > 0))
+    return `${missing.kind}; ${plural(rules.length, 'rule')} can fire, but not on the orders that lack it`
   const blind = countBlind(rules)
   return `${missing.kind}, needed by ${plural(rules.length, 'rule')}${blind ? ` (${blind} blind)` : ''}`
 }
