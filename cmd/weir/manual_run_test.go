@@ -50,6 +50,7 @@ var elsewhere = map[string]string{
 	"weir backup":            "TestBackupOfUpUnderLoadResumesExactly",
 	"weir restore":           "TestBackupOfUpUnderLoadResumesExactly",
 	"weir up --data":         "TestBackupOfUpUnderLoadResumesExactly starts the restored folder",
+	"weir up --generate 0":   "TestDashboardInABrowser sets up an empty weir",
 	"weir dead-letters show": "TestDeadLetters: the manual's id is only an example",
 }
 

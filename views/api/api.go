@@ -357,7 +357,8 @@ func malformed(ctx huma.Context) (name, detail string) {
 func methodsAt(mux *http.ServeMux, r *http.Request) []string {
 	var out []string
 	fewest := math.MaxInt
-	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete} {
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch,
+		http.MethodDelete} {
 		asked := &http.Request{Method: method, URL: r.URL, Host: r.Host}
 		_, pattern := mux.Handler(asked)
 		wildcards := strings.Count(pattern, "{")

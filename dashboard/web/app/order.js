@@ -42,6 +42,7 @@ function Order() {
   useEffect(() => { if (o) remember(id) }, [o?.order_id])
   return html`<main class="main" id="main" tabindex="-1">
     <div class="head"><h1 class="ell" title=${id}>${id}</h1>${o && html`<${Pill} of=${toned(ORDER_STATUS[o.status], o.risk_status)} />`}${o?.state.cancelled_at && o.status !== 'cancelled' && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
+      ${o?.timeline.some(e => e.type === 'payment.disputed' && !e.undone) && html`<${Pill} of=${['bad', 'Disputed', 'flag']} />`}
       ${termWords(o?.facts?.terms).map(word => html`<${Pill} of=${['', word]} />`)}<span class="sp"></span>
       <button class="btn s hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')}>
           <${Icon} name="link" size="12" />Copy link</button><button class="btn s" onClick=${() => showRaw(o)} disabled=${!o}>

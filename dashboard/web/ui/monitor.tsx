@@ -140,8 +140,8 @@ export const NoReceiver = () => (
     <span>
       Nobody is notified of incidents, so they only appear on Home and in the Inbox.{' '}
       {hasRole('admin') ? (
-        <a class="link" href="/notifications">
-          Add email or Slack
+        <a class="link" href="/notifications" target="_blank">
+          Add email or Slack (new tab)
         </a>
       ) : (
         'An admin can add email or Slack.'

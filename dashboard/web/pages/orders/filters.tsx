@@ -153,7 +153,7 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
             <option value="">State</option>
             {hasTotals && Object.entries(TOTALS).map(([value, word]) => <option value={value}>{word}</option>)}
             {labels.map(l => (
-              <option value={l}>{labelWord(l)}</option>
+              <option value={l}>{l === 'product_id' ? 'Product id' : labelWord(l)}</option>
             ))}
           </select>
         </label>

@@ -163,6 +163,14 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
         </span>
       </div>
       <p class="sm muted">{notes.filter(Boolean).join(' ')}</p>
+      {!of.source && !of.metric && Date.parse(list.to ?? '') <= Date.parse(facts.value?.last_order ?? '') && (
+        <p class="sm">
+          There are orders after this range.{' '}
+          <button class="link" onClick={() => select({ range: 'all', from: '', to: '' })}>
+            Show all dates
+          </button>
+        </p>
+      )}
     </div>
   )
 }

@@ -135,13 +135,18 @@ function All({ ledger }: { ledger: api.Ledger }) {
         <Prevented of={all} />
       </div>
       <Lines rules={rules.filter(r => r.matched > 0).sort(weakFirst)} />
+      {rules.some(r => r.matched > 0 && r.state === 'shadow') && (
+        <p class="sm muted pad">Rules in shadow are on trial. They bother nobody, and the totals leave them out.</p>
+      )}
     </>
   )
 }
 
-/** Puts first the rules that need a change, and then those that matched the most good orders. */
+/** Puts live rules first; among them, those that need a change, and then those that matched the most good orders. */
 const weakFirst = (a: api.LedgerRule, b: api.LedgerRule) =>
-  Number(needsChange(b)) - Number(needsChange(a)) || b.good.orders - a.good.orders
+  Number(b.state === 'live') - Number(a.state === 'live') ||
+  Number(needsChange(b)) - Number(needsChange(a)) ||
+  b.good.orders - a.good.orders
 
 function Lines({ rules }: { rules: api.LedgerRule[] }) {
   if (!rules.length) return null

@@ -28,7 +28,8 @@ export interface Day {
 /** The watermark to the minute, or 0 until it is known. */
 export const watermark = computed(() => {
   const mark = (fresh.value as Partial<api.Answer>).meta?.watermark ?? catalogue.value?.meta.watermark
-  return Math.floor((Date.parse(mark ?? '') || 0) / MINUTE) * MINUTE
+  // After a first import, the watermark is unknown for half a minute.
+  return Math.floor((Date.parse(mark ?? '') || lastOrder(Date.now())) / MINUTE) * MINUTE
 })
 
 export const iso = (t: number) => new Date(t).toISOString().replace('.000', '')
