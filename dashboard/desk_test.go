@@ -113,17 +113,6 @@ func (d *desk) alert(entity, id string, f func(a *table.Alert)) {
 	})
 }
 
-func (d *desk) status(entity, id string) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, a := range d.cases[entity].GetAlerts() {
-		if a.Id == id {
-			return a.Status
-		}
-	}
-	return ""
-}
-
 func (d *desk) moment() search.Moment {
 	return search.Moment{Watermark: event.UnixMilli(d.now.UnixMilli()), Now: time.Now()}
 }
