@@ -96,13 +96,12 @@ func (s *server) registerSettings(a huma.API) {
 
 	upload := op("put-rates", http.MethodPut, rates, "Replace the uploaded exchange rates")
 	upload.MaxBodyBytes, upload.BodyReadTimeout = maxRatesFile, time.Minute
-	upload.Errors = append(upload.Errors, http.StatusBadRequest)
 	route(a, access.Admin, upload, func(ctx context.Context, in *putRatesInput) (*settingsOutput, error) {
 		return s.changeSettings(ctx, in.request, in.Author, "", func(by string) error {
 			return s.Settings.PutRates(ctx, by, append([]byte{}, in.RawBody...))
 		})
 	})
-	a.OpenAPI().Paths[upload.Path].Put.RequestBody.Content["application/octet-stream"].Schema.MinLength = new(1)
+	a.OpenAPI().Paths[upload.Path].Put.RequestBody.Required = false // an empty file is refused like an invalid one
 	route(a, access.Admin, op("delete-rates", http.MethodDelete, rates, "Remove the uploaded exchange rates"),
 		func(ctx context.Context, in *settingsInput) (*settingsOutput, error) {
 			return s.changeSettings(ctx, in.request, in.Author, "", func(by string) error {
