@@ -63,7 +63,8 @@ export function risk(at) {
         await shows(page, 'what is held', HELD, 'Held; €600.00; 6 orders, 6 known as fraud')
         await shows(page, 'what was stopped, and what got through', texts('.kpis dt + dd'), /^–; –; /)
       }
-      await shows(page, 'the headline', text('.report-headline'), /we held 6 orders and bothered no good customers/)
+      await shows(page, 'the headline', text('.report-headline:not(.report-sales)'),
+        /we held 6 orders and bothered no good customers/)
     })
 
     await t.test('an undo takes that back everywhere', async () => {
