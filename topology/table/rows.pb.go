@@ -52,7 +52,9 @@ type Order struct {
 	EmailDomain         string  `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`
 	CustomerCreatedAtMs int64   `protobuf:"varint,17,opt,name=customer_created_at_ms,json=customerCreatedAtMs,proto3" json:"customer_created_at_ms,omitempty"`
 	Client              *Client `protobuf:"bytes,18,opt,name=client,proto3" json:"client,omitempty"`
-	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"` // unset if the shop sent none
+	Store               string  `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`   // which of the shop's stores took the order
+	Number              string  `protobuf:"bytes,52,opt,name=number,proto3" json:"number,omitempty"` // what customers and staff call the order, if that isn't its id
+	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"`   // unset if the shop sent none
 	// State, recomputed from entries.
 	CapturedMinor     int64           `protobuf:"varint,20,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`      // in the order's currency
 	RefundedMinor     int64           `protobuf:"varint,21,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`      // in the order's currency
@@ -234,6 +236,20 @@ func (x *Order) GetClient() *Client {
 		return x.Client
 	}
 	return nil
+}
+
+func (x *Order) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *Order) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
 }
 
 func (x *Order) GetTerms() *Terms {
@@ -822,6 +838,7 @@ type Entry struct {
 	Imported       bool                   `protobuf:"varint,39,opt,name=imported,proto3" json:"imported,omitempty"`                               // the event is history, and no live event has reported it
 	TimeAssumed    bool                   `protobuf:"varint,40,opt,name=time_assumed,json=timeAssumed,proto3" json:"time_assumed,omitempty"`      // at_ms is the time of an earlier step: it says nothing about durations or deadlines
 	Supplied       uint32                 `protobuf:"varint,41,opt,name=supplied,proto3" json:"supplied,omitempty"`                               // of an update: the order's facts that it was the first to give, one bit each
+	Store          string                 `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`                                      // as the event gave it
 	Breakdown      *Breakdown             `protobuf:"bytes,42,opt,name=breakdown,proto3" json:"breakdown,omitempty"`                              // of an order's total or a refund's amount
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1146,6 +1163,13 @@ func (x *Entry) GetSupplied() uint32 {
 		return x.Supplied
 	}
 	return 0
+}
+
+func (x *Entry) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
 }
 
 func (x *Entry) GetBreakdown() *Breakdown {
@@ -4166,8 +4190,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xfa\n" +
-	"\n" +
+	"weir.table\"\xa8\v\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -4191,7 +4214,9 @@ const file_rows_proto_rawDesc = "" +
 	"email_hash\x18\x10 \x01(\tR\temailHash\x12!\n" +
 	"\femail_domain\x182 \x01(\tR\vemailDomain\x123\n" +
 	"\x16customer_created_at_ms\x18\x11 \x01(\x03R\x13customerCreatedAtMs\x12*\n" +
-	"\x06client\x18\x12 \x01(\v2\x12.weir.table.ClientR\x06client\x12'\n" +
+	"\x06client\x18\x12 \x01(\v2\x12.weir.table.ClientR\x06client\x12\x14\n" +
+	"\x05store\x183 \x01(\tR\x05store\x12\x16\n" +
+	"\x06number\x184 \x01(\tR\x06number\x12'\n" +
 	"\x05terms\x18\x13 \x01(\v2\x11.weir.table.TermsR\x05terms\x12%\n" +
 	"\x0ecaptured_minor\x18\x14 \x01(\x03R\rcapturedMinor\x12%\n" +
 	"\x0erefunded_minor\x18\x15 \x01(\x03R\rrefundedMinor\x12\x1c\n" +
@@ -4256,7 +4281,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xd8\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xee\n" +
 	"\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
@@ -4307,7 +4332,8 @@ const file_rows_proto_rawDesc = "" +
 	"\x0esnapshot_at_ms\x18& \x01(\x03R\fsnapshotAtMs\x12\x1a\n" +
 	"\bimported\x18' \x01(\bR\bimported\x12!\n" +
 	"\ftime_assumed\x18( \x01(\bR\vtimeAssumed\x12\x1a\n" +
-	"\bsupplied\x18) \x01(\rR\bsupplied\x123\n" +
+	"\bsupplied\x18) \x01(\rR\bsupplied\x12\x14\n" +
+	"\x05store\x183 \x01(\tR\x05store\x123\n" +
 	"\tbreakdown\x18* \x01(\v2\x15.weir.table.BreakdownR\tbreakdown\"\xd5\x01\n" +
 	"\tBreakdown\x12\x1b\n" +
 	"\ttax_minor\x18\x01 \x01(\x03R\btaxMinor\x12\x17\n" +

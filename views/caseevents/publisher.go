@@ -14,7 +14,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/election"
-	"weir/views/internal/leader"
 )
 
 const (
@@ -40,7 +39,7 @@ type Config struct {
 // Run takes part in the election until ctx ends, and publishes events while this server is elected.
 func Run(ctx context.Context, cfg Config) error {
 	cfg.Settle = cmp.Or(cfg.Settle, defaultSettle)
-	loop := leader.Loop[*ledger]{
+	loop := election.Loop[*ledger]{
 		Election: election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "cases",
 			Session: cmp.Or(cfg.Session, defaultSession), Logger: cfg.Logger},
 		Topics: []client.TopicSpec{cfg.Topic, cfg.Events}, Disabled: "cases aren't sent to webhooks",
@@ -55,7 +54,7 @@ func (cfg *Config) newLedger() *ledger {
 }
 
 // publish announces changed cases until ctx ends or a write fails.
-func (cfg *Config) publish(ctx context.Context, term leader.Term[*ledger]) error {
+func (cfg *Config) publish(ctx context.Context, term election.Term[*ledger]) error {
 	for quietSince, started := time.Now(), false; ; {
 		if s, err := cfg.Snapshot(ctx); err == nil {
 			for updates := range slices.Chunk(term.State.advance(s, time.Now()), casesPerCommit) {

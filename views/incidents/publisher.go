@@ -13,7 +13,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/election"
-	"weir/views/internal/leader"
 	"weir/views/internal/tasks"
 )
 
@@ -24,8 +23,8 @@ const (
 )
 
 // loop returns the loop that elects and runs the publisher.
-func (s *Service) loop() *leader.Loop[*book] {
-	return &leader.Loop[*book]{
+func (s *Service) loop() *election.Loop[*book] {
+	return &election.Loop[*book]{
 		Election: election.Election{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "incidents",
 			Session: s.cfg.Session, Logger: s.cfg.Logger},
 		Topics: []client.TopicSpec{s.cfg.Topic, s.cfg.Events}, Disabled: "incidents are shown, but not stored or sent",
@@ -33,7 +32,7 @@ func (s *Service) loop() *leader.Loop[*book] {
 }
 
 // publish continues from what earlier publishers have committed, until ctx ends or a write fails.
-func (s *Service) publish(ctx context.Context, term leader.Term[*book]) error {
+func (s *Service) publish(ctx context.Context, term election.Term[*book]) error {
 	// From here on the publisher applies its own writes. Reading them back later would undo newer ones.
 	take := term.Follower.Take
 	term.Follower.Take = func(r *kgo.Record) {

@@ -18,7 +18,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/election"
-	"weir/views/internal/leader"
 	"weir/views/internal/tasks"
 	"weir/views/jobs"
 	"weir/views/suggest"
@@ -122,7 +121,7 @@ func (w *weekly) elect(ctx context.Context) (isAllowed bool, err error) {
 	ctx, leave := context.WithTimeout(ctx, 2*maxWeeklyTime)
 	defer leave()
 	isAllowed = true
-	loop := leader.Loop[*results]{
+	loop := election.Loop[*results]{
 		Election: election.Election{Kafka: w.Kafka, Topic: w.Topic.Name, Of: "weekly suggestions", Session: w.Session,
 			Logger: w.Logger},
 		Topics: []client.TopicSpec{w.Topic}, Disabled: "no weekly search for better rules",
@@ -131,7 +130,7 @@ func (w *weekly) elect(ctx context.Context) (isAllowed bool, err error) {
 			leave()
 		},
 		New: func() *results { return new(results) }, Apply: (*results).apply,
-		Lead: func(ctx context.Context, term leader.Term[*results]) error {
+		Lead: func(ctx context.Context, term election.Term[*results]) error {
 			if term.State.isDue() {
 				if err := w.lead(ctx, term.Writer); err != nil {
 					return err

@@ -30,21 +30,36 @@ func (e *Endpoint) Close() { e.p.client.CloseIdleConnections() }
 
 // Post sends a signed message.
 func (e *Endpoint) Post(ctx context.Context, id, contentType string, body []byte) Answer {
-	return e.send(ctx, 0, func(ctx context.Context, u *url.URL) (*http.Request, error) {
+	a, _ := e.send(ctx, 0, func(ctx context.Context, u *url.URL) (*http.Request, error) {
 		return e.p.requestOf(ctx, message{u, contentType, body}, id, time.Now())
 	})
+	return a
 }
 
 // Call sends an unsigned request to a path below the receiver's address, and keeps the response's body.
 func (e *Endpoint) Call(ctx context.Context, method, path string, query url.Values, h http.Header, body []byte) Answer {
-	return e.send(ctx, maxCallBytes, func(ctx context.Context, u *url.URL) (*http.Request, error) {
-		u = u.JoinPath(path)
-		u.RawQuery = query.Encode()
-		req, err := http.NewRequestWithContext(ctx, method, u.String(), bytes.NewReader(body))
+	a, _ := e.Exchange(ctx, Request{method, path, query, h, body}, maxCallBytes)
+	return a
+}
+
+// Request is an unsigned request to a path below a receiver's address.
+type Request struct {
+	Method, Path string
+	Query        url.Values
+	Header       http.Header
+	Body         []byte
+}
+
+// Exchange is like Call, but keeps up to limit bytes of the response's body, and returns its header too.
+func (e *Endpoint) Exchange(ctx context.Context, r Request, limit int64) (Answer, http.Header) {
+	return e.send(ctx, limit, func(ctx context.Context, u *url.URL) (*http.Request, error) {
+		u = u.JoinPath(r.Path)
+		u.RawQuery = r.Query.Encode()
+		req, err := http.NewRequestWithContext(ctx, r.Method, u.String(), bytes.NewReader(r.Body))
 		if err != nil {
 			return nil, e.p.withoutAddress(err)
 		}
-		maps.Copy(req.Header, h)
+		maps.Copy(req.Header, r.Header)
 		req.Header.Set("User-Agent", "weir")
 		return req, nil
 	})
@@ -52,18 +67,18 @@ func (e *Endpoint) Call(ctx context.Context, method, path string, query url.Valu
 
 func (e *Endpoint) send(ctx context.Context, keep int64,
 	build func(context.Context, *url.URL) (*http.Request, error),
-) Answer {
+) (Answer, http.Header) {
 	ctx, cancel := context.WithTimeout(ctx, e.p.receiver.Timeout)
 	defer cancel()
 	u, err := e.p.receiver.target()
 	if err != nil {
-		return Answer{Err: err}
+		return Answer{Err: err}, nil
 	}
 	req, err := build(ctx, u)
 	if err != nil {
-		return Answer{Err: err}
+		return Answer{Err: err}, nil
 	}
-	return e.p.do(req, time.Now(), keep)
+	return e.p.exchange(req, time.Now(), keep)
 }
 
 // Accepted reports whether the receiver took the request.

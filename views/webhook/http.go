@@ -116,9 +116,15 @@ func (p *poster) postAlerts(ctx context.Context, alerts []prometheusAlert) Answe
 }
 
 func (p *poster) do(req *http.Request, started time.Time, keep int64) Answer {
+	a, _ := p.exchange(req, started, keep)
+	return a
+}
+
+// exchange is like do, but also returns the response's header.
+func (p *poster) exchange(req *http.Request, started time.Time, keep int64) (Answer, http.Header) {
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return Answer{Err: p.withoutAddress(err), Took: time.Since(started)}
+		return Answer{Err: p.withoutAddress(err), Took: time.Since(started)}, nil
 	}
 	defer resp.Body.Close()
 	body := io.LimitReader(resp.Body, max(keep, maxAnswerBytes))
@@ -127,7 +133,7 @@ func (p *poster) do(req *http.Request, started time.Time, keep int64) Answer {
 		_, _ = io.Copy(io.Discard, body)
 	}
 	wait := retryAfter(resp.Header.Get("Retry-After"), time.Now())
-	return Answer{Status: resp.StatusCode, RetryAfter: wait, Took: time.Since(started), Body: string(kept)}
+	return Answer{Status: resp.StatusCode, RetryAfter: wait, Took: time.Since(started), Body: string(kept)}, resp.Header
 }
 
 func (p *poster) request(ctx context.Context, e *alert.Event, raw []byte, now time.Time) (*http.Request, error) {

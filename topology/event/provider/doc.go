@@ -3,6 +3,7 @@
 // /v1/intake/{sender}. The package does no I/O.
 //
 //	provider.go             the list of providers, and their settings
+//	store.go                the stores of a shop that has several
 //	signature.go            signature verification
 //	record.go               the canonical record, and helpers for parsing webhooks
 //	email.go                the hashes of an email address, for erasure

@@ -40,6 +40,13 @@ type Settings struct {
 	Retention time.Duration
 	// TestOrders includes test orders and payments. By default they are dropped so that they don't count as sales.
 	TestOrders bool
+	// Stores lists the stores that were ever connected with a key.
+	Stores []Store
+
+	// Topic is the webhook's type, if its headers name one, such as order.deleted. Files and topics have no headers.
+	Topic string
+	// Site is where the webhook is from, as SiteOf writes it, if that is known apart from its body.
+	Site string
 }
 
 var providers = []Provider{

@@ -21,6 +21,8 @@ type record struct {
 	Snapshot  snapshot  `json:"snapshot,omitzero"`
 	Breakdown breakdown `json:"breakdown,omitzero"`
 
+	Store               text    `json:"store,omitempty"`
+	Number              text    `json:"number,omitempty"`
 	CustomerID          text    `json:"customer_id,omitempty"`
 	Currency            text    `json:"currency,omitempty"`
 	Total               text    `json:"total,omitempty"`

@@ -12,7 +12,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/election"
-	"weir/views/internal/leader"
 )
 
 const (
@@ -52,7 +51,7 @@ type publisher struct {
 // After a downtime, that is only the newest of each kind.
 func Run(ctx context.Context, cfg Config, sources *Sources) error {
 	p := &publisher{cfg, sources, map[string]time.Time{}}
-	loop := leader.Loop[published]{
+	loop := election.Loop[published]{
 		Election: election.Election{Kafka: cfg.Kafka, Topic: cfg.Topic.Name, Of: "digests", Session: cfg.Session,
 			Logger: cfg.Logger},
 		Topics: []client.TopicSpec{cfg.Topic}, Disabled: "digests aren't sent",
@@ -60,7 +59,7 @@ func Run(ctx context.Context, cfg Config, sources *Sources) error {
 	return loop.Run(ctx)
 }
 
-func (p *publisher) lead(ctx context.Context, term leader.Term[published]) error {
+func (p *publisher) lead(ctx context.Context, term election.Term[published]) error {
 	for pauses := (retry.Growing{First: firstCheck, Longest: checkEvery}); retry.Pause(ctx, pauses.Next()); {
 		for _, kind := range p.Kinds {
 			e := p.due(ctx, kind, term.State[kind], time.Now())

@@ -104,7 +104,7 @@ func (s *Schema) add(f *Fact, t Table, r *row) {
 // summarize works out what an order's events and items add up to. The order's method and brand are those of its
 // largest capture or, until there is one, of its latest payment.
 func summarize(id string, o *table.Order) *row {
-	r := &row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: saleTime(o)}
+	r := &row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: o.SoldAtMs()}
 	var largest *table.Entry
 	for _, e := range o.Entries {
 		if e.Undone {

@@ -35,29 +35,6 @@ func salesColumns() []definition {
 	}
 }
 
-// saleTime returns when an order's first money arrived, or 0 if it isn't a sale. Waiting for the full total would
-// leave out deposits, and payments that are a cent short.
-func saleTime(o *table.Order) int64 {
-	if !o.Created || o.CancelledAtMs != 0 {
-		return 0
-	}
-	for _, e := range o.Entries {
-		if event.Type(e.Type) == event.PaymentCaptured && !e.Undone && (e.AmountMinor > 0 || e.NoAmount && !e.Summary) {
-			return e.AtMs
-		}
-	}
-	return o.PaidAtMs
-}
-
-// saleTotal returns an order's total before refunds. Some shop systems lower the total with each refund, which must
-// not be subtracted twice.
-func saleTotal(o *table.Order) int64 {
-	if !o.HasTotal(false) {
-		return o.CapturedMinor
-	}
-	return max(o.TotalMinor, min(o.CapturedMinor, o.TotalMinor+o.RefundedMinor))
-}
-
 // sale returns the order's sales before refunds. It uses the latest breakdown of that total, or else scales the latest
 // breakdown of another.
 func (r *row) sale() sales {
@@ -65,7 +42,7 @@ func (r *row) sale() sales {
 	if r.soldAt == 0 || !o.HasTotal(false) && o.CapturedMinor == 0 {
 		return sales{}
 	}
-	total := saleTotal(o)
+	total := o.SaleTotal()
 	var best *table.Entry
 	for _, e := range o.Entries {
 		if e.Breakdown == nil || e.Undone || e.Currency != o.Currency || event.Type(e.Type).IsPayment() {
@@ -110,7 +87,7 @@ func refundsOf(o *table.Order, sale sales) (refunds map[*table.Entry]sales, rest
 func (r *row) itemRefund() int64 {
 	amount, isKnown := metric.ItemAmount(r.item)
 	if refunded := r.Order.RefundedMinor; refunded > 0 {
-		return known(share(amount, refunded, max(refunded, saleTotal(r.Order))), isKnown)
+		return known(share(amount, refunded, max(refunded, r.Order.SaleTotal())), isKnown)
 	}
 	return known(0, isKnown)
 }

@@ -14,7 +14,6 @@ import (
 	"weir/topology/table"
 	"weir/views/election"
 	"weir/views/internal/derived"
-	"weir/views/internal/leader"
 	"weir/views/internal/tasks"
 	"weir/views/verdict"
 )
@@ -75,7 +74,7 @@ func (s *Service) Run(ctx context.Context) error {
 	for _, t := range s.cfg.Targets {
 		defer t.Close()
 	}
-	loop := leader.Loop[map[string][]byte]{
+	loop := election.Loop[map[string][]byte]{
 		Election: election.Election{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "holds", Session: s.cfg.Session,
 			Logger: s.cfg.Logger},
 		Topics: []client.TopicSpec{s.cfg.Topic}, Disabled: "no orders are held",
@@ -86,7 +85,7 @@ func (s *Service) Run(ctx context.Context) error {
 }
 
 // lead continues from what earlier leaders have sent, until ctx ends or a write fails.
-func (s *Service) lead(ctx context.Context, term leader.Term[map[string][]byte]) (err error) {
+func (s *Service) lead(ctx context.Context, term election.Term[map[string][]byte]) (err error) {
 	write := func(ctx context.Context, values map[string][]byte) error {
 		return writeTopic(ctx, term.Writer, s.cfg.Topic.Name, values)
 	}

@@ -1,4 +1,4 @@
-package leader
+package election
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 
 	"weir/topology/broker"
 	"weir/topology/client"
-	"weir/views/election"
 	"weir/views/panics"
 )
 
@@ -27,7 +26,7 @@ func TestALeaderOutlivesARefusalAndAPanic(t *testing.T) {
 	refusal := errors.New("no permission")
 	var loaded []string
 	l := Loop[*[]string]{
-		Election: election.Election{Kafka: client.Config{Brokers: []string{b.Addr()}}, Topic: "notes", Of: "notes",
+		Election: Election{Kafka: client.Config{Brokers: []string{b.Addr()}}, Topic: "notes", Of: "notes",
 			Session: 6 * time.Second, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))},
 		Topics:     []client.TopicSpec{{Name: "notes", Partitions: 1, Cleanup: client.Compact}},
 		OnPrepared: func(context.Context) error { return refusal },

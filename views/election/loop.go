@@ -1,6 +1,4 @@
-// Package leader runs a feature that only one view server may perform at a time, and that keeps its state in a
-// compacted topic.
-package leader
+package election
 
 import (
 	"context"
@@ -12,14 +10,14 @@ import (
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
-	"weir/views/election"
 )
 
 const loadTimeout = time.Minute
 
-// Loop describes a feature whose state has the type S.
+// Loop runs a feature that only one view server may perform at a time, and that keeps its state, of type S, in a
+// compacted topic.
 type Loop[S any] struct {
-	Election election.Election
+	Election Election
 	Topics   []client.TopicSpec // all that the leader writes, including the election's
 
 	// Disabled says what users miss while Kafka refuses access; for example "no orders are held".
@@ -39,7 +37,7 @@ type Loop[S any] struct {
 // Term is what a leader starts with.
 type Term[S any] struct {
 	State    S // everything that earlier leaders have committed
-	Writer   *election.Writer
+	Writer   *Writer
 	Follower *compacted.Follower // has loaded State; run it to apply later records too
 }
 

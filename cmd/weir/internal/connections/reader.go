@@ -1,0 +1,109 @@
+package connections
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// Provider is what this package needs to know about a shop system or payment provider.
+type Provider struct {
+	Name  string // as in package provider
+	Title string // for people, such as WooCommerce
+	// Interval is the pause between two polls that found nothing more.
+	Interval time.Duration
+	// CountsFromOne means that two stores can have orders with the same id.
+	CountsFromOne bool
+
+	// Normalize completes and checks what somebody has entered, without a request.
+	Normalize func(Login) (Login, error)
+	// NewReader returns a reader that sends all its requests with the client.
+	NewReader func(*Client, Login, Options) Reader
+	// Ref returns the provider's own id of the order or payment that an event is about, given the event's id and
+	// payment id. It returns "" for an event that didn't come from this provider.
+	Ref func(eventID, paymentID string) string
+}
+
+// Login is an address and a key.
+type Login struct {
+	URL    string `json:"url"`
+	Key    string `json:"key,omitempty"` // a consumer key or client id, if the provider has one
+	Secret string `json:"secret"`
+}
+
+// Options has the settings that change what a reader asks for.
+type Options struct {
+	TestOrders bool // providers.test_orders
+}
+
+// Reader reads one store or account. It keeps no position of its own, and isn't safe for concurrent use.
+//
+// It returns what it reads as the bodies of the provider's webhooks. Package provider then gives each fact the same
+// event id, however it arrives.
+type Reader interface {
+	// Check tries each permission that weir needs, and describes the account.
+	Check(ctx context.Context) (Account, error)
+	// History returns a page of all that was created before a time. The first cursor is "".
+	History(ctx context.Context, cursor string, before time.Time) (Page, error)
+	// Changes returns a page of what has changed since the cursor or, if that is "", since the given time. The last
+	// page's cursor starts the next poll. It must not pass a change that an empty or shifted page has left out.
+	Changes(ctx context.Context, cursor string, since time.Time) (Page, error)
+	// Books returns the provider's own sales and refunds from one midnight in the account's zone up to the next.
+	Books(ctx context.Context, from, to time.Time) ([]Line, error)
+	// Fetch returns the current state of a line's order or payment. If the provider says for certain that an order no
+	// longer exists, it returns a body that deletes it.
+	Fetch(ctx context.Context, l Line) ([][]byte, error)
+	// Subscribe looks at the webhooks that go to weir, and repairs them if it may.
+	Subscribe(ctx context.Context, want Subscription) (Subscribed, error)
+}
+
+// Account describes a store or an account. Only ID must be known.
+type Account struct {
+	// ID is the same for every key of the account. For a store, it is its address as provider.SiteOf writes it.
+	ID       string   `json:"id"`
+	Title    string   `json:"title,omitempty"`
+	TimeZone string   `json:"time_zone,omitempty"` // an IANA name, or an offset such as +05:30
+	Currency string   `json:"currency,omitempty"`
+	Limits   []string `json:"limits,omitempty"` // sentences on what this key can't read, and how to change that
+}
+
+// Page is one step through the history or the changes.
+type Page struct {
+	Bodies [][]byte
+	Cursor string // where to go on; at most 64 KiB, and without personal data
+	More   bool   // another page follows at once
+
+	Count int // of the orders or payments on this page that no earlier page had
+	Total int // of those in the whole history; 0 if unknown
+}
+
+// Line is a sale or a refund in somebody's books.
+type Line struct {
+	Ref string `json:"ref"` // as Provider.Ref returns it
+	// Number is the order's id in weir, without its store's prefix. It is "" if the provider doesn't know it.
+	Number   string    `json:"number,omitempty"`
+	At       time.Time `json:"at"`
+	IsRefund bool      `json:"is_refund,omitempty"`
+	// Amount is in minor units as weir counts them, and never negative. A shop system's sale is the order's total before
+	// refunds, at its first payment; a cancelled order has no lines. A payment provider's sale is a capture.
+	Amount   int64  `json:"amount"`
+	Currency string `json:"currency"`
+}
+
+// ErrBooksPending means that the provider hasn't finished its own figures for a day.
+var ErrBooksPending = errors.New("the provider's report doesn't have this day yet")
+
+// Subscription says which webhooks weir wants.
+type Subscription struct {
+	// URL is where they go. If it is "", weir has no public address, and looks for those whose URL ends with Path.
+	URL, Path string
+	Secret    string // that signs them; "" until Subscribe has returned one
+	MayChange bool   // the owner lets weir create and enable them
+}
+
+// Subscribed is the state of the webhooks after Subscribe.
+type Subscribed struct {
+	Active, Disabled int
+	// Secret signs the webhooks that weir has created. If it differs from Subscription.Secret, it is stored.
+	Secret string
+}
