@@ -33,6 +33,8 @@ var laterFacts = [...]func(o *table.Order, remove bool) bool{
 		return has
 	},
 	fact(func(o *table.Order) *string { return &o.EmailDomain }),
+	fact(func(o *table.Order) *string { return &o.Store }),
+	fact(func(o *table.Order) *string { return &o.Number }),
 }
 
 func fact[T comparable](field func(*table.Order) *T) func(*table.Order, bool) bool {

@@ -31,7 +31,7 @@ func completesOrder(row *table.Order, ev *event.Event) bool {
 }
 
 // textFacts pairs each of the order's string facts with the event's value for it.
-func textFacts(row *table.Order, ev *event.Event) [12]struct {
+func textFacts(row *table.Order, ev *event.Event) [14]struct {
 	of    *string
 	value string
 } {
@@ -47,6 +47,7 @@ func textFacts(row *table.Order, ev *event.Event) [12]struct {
 		{&row.Country, ev.Country}, {&row.BillingCountry, ev.BillingCountry}, {&row.ShippingCountry, ev.ShippingCountry},
 		{&row.Channel, ev.Channel}, {&row.Category, ev.Category}, {&row.Coupon, ev.Coupon},
 		{&row.ShippingAddressHash, ev.ShippingAddressHash}, {&row.EmailHash, ev.EmailHash}, {&row.EmailDomain, domain},
+		{&row.Store, ev.Store}, {&row.Number, ev.Number},
 	}
 }
 

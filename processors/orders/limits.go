@@ -27,7 +27,8 @@ func overflows(row *table.Order, in *Input) bool {
 	grows := entry + len(in.Record.Topic) + len(ev.ID) + len(ev.Method) + len(ev.PaymentID) + len(ev.DeclineCode) + len(ev.Carrier) + len(ev.ShipmentID) +
 		len(ev.CancelReason) + len(card.Fingerprint) + len(card.BIN) + len(card.Last4) + len(card.Funding) +
 		len(client.IP) + len(client.DeviceID) + len(client.SessionID) + len(client.UserAgent) +
-		len(partID(ev)) + len(ev.CustomerID) + len(ev.EmailHash) + len(ev.EmailDomain) + len(card.Brand)
+		len(partID(ev)) + len(ev.CustomerID) + len(ev.EmailHash) + len(ev.EmailDomain) + len(card.Brand) +
+		len(ev.Store) + len(ev.Number)
 	for _, a := range ev.Attributes {
 		grows += item + len(a.Name) + len(a.Value)
 	}

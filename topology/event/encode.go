@@ -16,6 +16,9 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	w.text("type", e.Type.String())
 	w.time("time", e.At)
 	w.text("order_id", e.OrderID)
+	if fieldSpecs[fieldStore].of[of] {
+		w.text("store", e.Store)
+	}
 	if e.SnapshotAt != 0 || e.ImportedAt != 0 || e.TimeAssumed || e.Summary {
 		w.snapshot(e)
 	}
@@ -74,6 +77,7 @@ func (w *writer) breakdown(e *Event) {
 }
 
 func (w *writer) order(e *Event) {
+	w.text("number", e.Number)
 	if e.HasAmount {
 		w.money("total", e.AmountMinor, e.Currency)
 	}

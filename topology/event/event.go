@@ -34,6 +34,9 @@ const (
 	OrderLabelledGood  Type = 6
 	OrderUnlabelled    Type = 7 // withdraws its sender's label
 
+	OrderDeleted  Type = 8 // takes the whole order back
+	OrderRestored Type = 9 // undoes the deletions at or before its time
+
 	PaymentAttempted  Type = 10
 	PaymentAuthorized Type = 11
 	PaymentCaptured   Type = 12
@@ -82,6 +85,7 @@ type Event struct {
 	Type    Type
 	At      UnixMilli
 	OrderID string
+	Store   string // which of the shop's stores the order belongs to
 	// SnapshotAt is set if the event was read from the state of an order or payment, as it was at that time. Later
 	// snapshots repeat the event, possibly with other values.
 	SnapshotAt UnixMilli
@@ -100,6 +104,7 @@ type Event struct {
 	Breakdown   Breakdown // of an order's total or a refund's amount
 
 	// orders
+	Number                                     string // what customers call the order, if that isn't its id
 	Channel, Region, Country, Category, Coupon string
 	PromisedAt                                 UnixMilli
 	Items                                      []Item

@@ -98,6 +98,10 @@ const (
 	fieldDiscount
 	fieldCardBrand
 	fieldItemName
+
+	// Shops' events may have had members of these names before weir read them. They are in no FieldSet.
+	fieldStore
+	fieldNumber
 	fields // how many
 )
 
@@ -286,6 +290,9 @@ var fieldSpecs = [fields]fieldSpec{
 	fieldDiscount:  {"breakdown.discount", formPart, withMoney},
 	fieldCardBrand: {"card.brand", formText, ofPayments},
 	fieldItemName:  {"items.name", formText, ofOrderLines},
+
+	fieldStore:  {"store", formText, withOrder},
+	fieldNumber: {"number", formText, ofOrders},
 }
 
 var fieldsByName = func() map[string]field {
@@ -307,6 +314,10 @@ func (f field) ofItem() bool {
 
 // required tells whether no event of its streams does without the field.
 func (f field) required() bool { return f <= fieldOrderID }
+
+// isLenient reports whether a member of the field's name may mean something else to the shop. Unless a mapping names
+// it, weir reads such a member only if it fits, and never complains.
+func (f field) isLenient() bool { return f == fieldStore || f == fieldNumber }
 
 // textual tells whether the event keeps the field's own text.
 func (f field) textual() bool { return f.form() <= formAddress }
@@ -406,6 +417,10 @@ func (e *Event) detailText(f field) *string {
 		return &e.Terms.Origin
 	case fieldTermsBuyer:
 		return &e.Terms.Buyer
+	case fieldStore:
+		return &e.Store
+	case fieldNumber:
+		return &e.Number
 	case fieldCardBrand:
 		return &e.Card.Brand
 	case fieldCardExpiry:

@@ -338,6 +338,10 @@ func (c *compilation) field(f field) error {
 	if f == fieldItems {
 		return c.items(expression)
 	}
+	isGuess := f.isLenient() && !set && expression != ""
+	if isGuess && c.record.root.names.find([]byte(expression)) != nil { // the mapping reads it as something else
+		expression = ""
+	}
 	tree := c.record
 	if f.ofItem() {
 		tree = c.line
@@ -354,6 +358,9 @@ func (c *compilation) field(f field) error {
 		var err error
 		if terms, err = tree.terms(sources, f.textual()); err != nil {
 			return fmt.Errorf("fields.%s: %w", f, err)
+		}
+		if isGuess { // Redact must still find a card's number and a house number
+			tree.added, tree.root.names.find([]byte(expression)).mayRepeat = nil, true
 		}
 		c.parser.noteSecrets(tree.added, f)
 		c.parser.expect(tree, f.content())

@@ -228,7 +228,9 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 			if s.field.essential() {
 				return m
 			}
-			e.omit(m)
+			if !s.field.isLenient() || p.mapping.Fields[s.field.String()] != "" {
+				e.omit(m)
+			}
 		}
 	}
 	if hasPlain || strings.IndexByte(e.EmailHash, '@') >= 0 {

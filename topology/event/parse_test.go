@@ -446,8 +446,8 @@ func TestTypesHaveNamesAndStreams(t *testing.T) {
 		}
 		count[kind.Stream()]++
 	}
-	if count["orders"] != 7 || count["payments"] != 18 || count["shipments"] != 7 || count["accounts"] != 6 ||
-		count["inventory"] != 1 || len(Types()) != 34 {
+	if count["orders"] != 9 || count["payments"] != 18 || count["shipments"] != 7 || count["accounts"] != 6 ||
+		count["inventory"] != 1 || len(Types()) != 36 {
 		t.Errorf("types by stream: %v", count)
 	}
 }

@@ -96,6 +96,8 @@ type part struct {
 
 // node is a place in a record that some field is read from, or that lies on the way to one.
 type node struct {
+	mayRepeat bool // if the name is given twice, the first value counts
+
 	path  string
 	slot  int  // where its value is noted
 	text  bool // some field keeps its text

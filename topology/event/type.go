@@ -11,6 +11,8 @@ var typeNames = [...]string{
 	OrderUpdated:   "order.updated",
 	OrderCancelled: "order.cancelled",
 	OrderReopened:  "order.reopened",
+	OrderDeleted:   "order.deleted",
+	OrderRestored:  "order.restored",
 
 	OrderLabelledFraud: "order.labelled_fraud",
 	OrderLabelledGood:  "order.labelled_good",
@@ -155,6 +157,9 @@ func (t Type) ForRules() Type {
 
 // IsLabel reports whether events of the type only say whether an order is fraud.
 func (t Type) IsLabel() bool { return t >= OrderLabelledFraud && t <= OrderUnlabelled }
+
+// IsAboutDeletion reports whether events of the type only say whether an order is deleted.
+func (t Type) IsAboutDeletion() bool { return t == OrderDeleted || t == OrderRestored }
 
 // IsShipment reports whether events of the type are of the stream of shipments.
 func (t Type) IsShipment() bool { return t >= ShipmentCreated && t < AccountCreated }

@@ -16,7 +16,7 @@ type span struct {
 }
 
 const (
-	maxSlots     = 141 // places looked at in a record
+	maxSlots     = 143 // places looked at in a record
 	maxLineSlots = 17  // places looked at in an order's line
 )
 
@@ -122,7 +122,7 @@ func (w *walk) record(root *node) bool {
 func (w *walk) value(i int, n *node, depth int) int {
 	at := &w.spans[n.slot]
 	if at.kind != jsonscan.None {
-		return w.again(i, n)
+		return w.again(i, n, depth)
 	}
 	if i < len(w.data) {
 		c := w.data[i]
@@ -203,7 +203,14 @@ func embedded(data []byte) []byte {
 }
 
 // again refuses a name that is given twice: readers differ in which value they take, so neither is safe.
-func (w *walk) again(i int, n *node) int {
+func (w *walk) again(i int, n *node, depth int) int {
+	if n.mayRepeat {
+		end, _, fault := jsonscan.Value(w.data, i, depth)
+		if fault != jsonscan.OK {
+			return w.fail(end, fault)
+		}
+		return end
+	}
 	w.twice = n.path
 	return w.fail(i, jsonscan.Syntax)
 }

@@ -89,6 +89,21 @@ func (o *Order) Creation() *Entry {
 	return nil
 }
 
+// DeletedAtMs returns when the order was deleted, or 0 if it isn't.
+func (o *Order) DeletedAtMs() int64 {
+	for _, e := range o.GetEntries() {
+		if event.Type(e.Type) == event.OrderDeleted && !e.Undone {
+			return e.AtMs
+		}
+	}
+	return 0
+}
+
+// HasEvents reports whether weir knows more of the order than that it was deleted or restored.
+func (o *Order) HasEvents() bool {
+	return slices.ContainsFunc(o.GetEntries(), func(e *Entry) bool { return !event.Type(e.Type).IsAboutDeletion() })
+}
+
 // HasAge reports whether the time from the order's creation to the event is known. Exports often have dates without a
 // time of day, so an imported event may seem to precede its order, and a parcel to leave in no time.
 func (o *Order) HasAge(e *Entry) bool {
