@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -298,4 +299,17 @@ func lowerLetter(r rune) rune {
 		return unicode.ToLower(r)
 	}
 	return -1
+}
+
+// StripeAmount converts an amount in Stripe's minor units to weir's.
+func StripeAmount(amount int64, currency string) int64 {
+	return toMinor(major(text(strconv.FormatInt(amount, 10)), text(currency), stripeDecimals), text(currency))
+}
+
+// IsThin reports whether a body is one of Stripe's thin events. These only name their object, so weir ignores them.
+func IsThin(body []byte) bool {
+	var e struct {
+		Object text `json:"object"`
+	}
+	return unmarshal(body, &e) == nil && e.Object == "v2.core.event"
 }
