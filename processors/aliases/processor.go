@@ -51,31 +51,16 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 	if err != nil {
 		return err
 	}
-	waited := len(row.Waiting)
-	s.in = Input{Key: r.Key, Reference: &reference, Watermark: p.Watermark(), Waiting: p.Counter(CounterWaiting),
-		Bytes: p.Counter(CounterWaitingBytes)}
-	Step(&g.settings, row, &s.in, &s.out)
-	if s.out.Refused != nil {
+	before := waitingIn(row)
+	s.in = Input{Key: r.Key, Reference: &reference, Watermark: p.Watermark(), Now: event.UnixMilli(p.Now().UnixMilli()),
+		Waiting: p.Counter(CounterWaiting), Bytes: p.Counter(CounterWaitingBytes)}
+	if Step(&g.settings, row, &s.in, &s.out); s.out.Refused != nil {
 		refuse(p, reference.Stray, s.out.Refused)
 		return nil
 	}
-	switch {
-	case len(row.Waiting) > waited:
-		p.Count(CounterWaiting, 1)
-		p.Count(CounterWaitingBytes, size(reference.Stray))
-	case waited > 0:
-		stopWaiting(p, s.out.Place[:waited-len(row.Waiting)])
-	}
-	for _, stray := range s.out.Place {
-		if id, order := ownOrder(stray); order != nil && id == row.OrderId {
-			p.Place(topology.Forwarded, id, order)
-		}
-		p.Place(topology.Forwarded, row.OrderId, stray)
-	}
-	for _, alias := range s.out.Tell {
-		if err := refer(p, alias, &table.Reference{OrderId: row.OrderId, AtMs: row.AtMs, Indirect: true}); err != nil {
-			return err
-		}
+	countWaiting(p, before, waitingIn(row))
+	if err := send(p, row, &s.in, &s.out); err != nil {
+		return err
 	}
 	if n := len(s.out.Place); n > 0 {
 		p.Count(CounterPlaced, int64(n))
@@ -84,6 +69,35 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 		return nil
 	}
 	return write(p, r.Key, row)
+}
+
+// send forwards what a step has released.
+func send(p logic.Input, row *table.Alias, in *Input, out *Output) error {
+	if out.Left != "" && len(out.Place) > 0 {
+		at := max(in.Watermark, event.UnixMilli(row.AtMs))
+		p.Place(topology.Forwarded, out.Left, deletion(out.Left, out.Place[0], at))
+	}
+	for _, stray := range out.Place {
+		for _, order := range []nested{orderIn(stray, "own_order"), nameIn(stray)} {
+			if order.created != nil && order.ID == row.OrderId {
+				p.Place(topology.Forwarded, order.ID, order.created)
+			}
+		}
+		p.Place(topology.Forwarded, row.OrderId, stray)
+	}
+	claim := &table.Reference{OrderId: row.OrderId, AtMs: row.AtMs, Indirect: true}
+	if hasStopgap(row) {
+		claim.Others = []string{in.Key}
+	}
+	for _, alias := range out.Tell {
+		if err := refer(p, alias, claim); err != nil {
+			return err
+		}
+	}
+	if out.Pass != "" {
+		return refer(p, out.Pass, in.Reference)
+	}
+	return nil
 }
 
 func refer(p logic.Partition, alias string, r *table.Reference) error {
@@ -119,11 +133,21 @@ func write(p logic.Partition, key string, row *table.Alias) error {
 	return p.Set(key, value)
 }
 
-// stopWaiting subtracts events from the waiting counters.
-func stopWaiting(p logic.Partition, strays []*table.Stray) {
-	for _, stray := range strays {
-		p.Count(CounterWaiting, -1)
-		p.Count(CounterWaitingBytes, -size(stray))
+// load is the number and the total size of a row's waiting events.
+type load struct{ events, bytes int64 }
+
+func waitingIn(row *table.Alias) load {
+	if row.OrderId != "" { // it has at most copies
+		return load{}
+	}
+	return load{int64(len(row.Waiting)), totalSize(row.Waiting)}
+}
+
+// countWaiting updates the waiting counters after a row has changed.
+func countWaiting(p logic.Partition, before, after load) {
+	if before != after {
+		p.Count(CounterWaiting, after.events-before.events)
+		p.Count(CounterWaitingBytes, after.bytes-before.bytes)
 	}
 }
 
@@ -150,8 +174,9 @@ func (g *processor) Timer(p logic.Partition, key string, stored []byte) error {
 		return p.Corrupt(key, stored, err)
 	}
 	route := slices.Concat(row.Others, []string{key})
+	before := waitingIn(&row)
 	expired := Timer(&g.settings, &row, p.Watermark())
-	stopWaiting(p, expired)
+	countWaiting(p, before, waitingIn(&row))
 	for _, stray := range expired {
 		alias, r := overdue(stray, route)
 		if err := refer(p, alias, r); err != nil {

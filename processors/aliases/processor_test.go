@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"weir/topology"
 	"weir/topology/event"
@@ -21,6 +22,7 @@ type backlog struct {
 }
 
 func (*backlog) Number() int32                           { return 0 }
+func (*backlog) Now() time.Time                          { return noon.Time() }
 func (*backlog) Count(string, int64)                     {}
 func (*backlog) Counter(string) int64                    { return 0 }
 func (b *backlog) Watermark() event.UnixMilli            { return b.watermark }

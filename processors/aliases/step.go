@@ -28,13 +28,16 @@ type Input struct {
 	Key            string
 	Reference      *table.Reference
 	Watermark      event.UnixMilli
-	Waiting, Bytes int64 // number and total size of the partition's waiting events
+	Now            event.UnixMilli // the wall time
+	Waiting, Bytes int64           // number and total size of the partition's waiting events
 }
 
 // Output is the result of applying a reference.
 type Output struct {
 	Place   []*table.Stray // events to forward to the row's order; those that were waiting come first
 	Tell    []string       // other aliases to notify of the row's order
+	Left    string         // the stopgap that the events in Place have left, if any
+	Pass    string         // the alias that the reference goes on to, if any
 	Refused error          // why the reference's event was rejected, if it was
 	Changed bool           // whether the row changed
 }
@@ -43,41 +46,57 @@ type Output struct {
 // wins.
 func Step(s *Settings, row *table.Alias, in *Input, out *Output) {
 	*out = Output{Place: out.Place[:0], Tell: out.Tell[:0]}
+	switch r := in.Reference; {
+	case r.OrderId == "":
+		find(s, row, in, out)
+	case r.Stray != nil || len(r.Others) > 0:
+		noteStopgap(s, row, in, out)
+	case hasStopgap(row) && r.OrderId != row.OrderId:
+		move(row, r.OrderId, r.AtMs, out)
+	case mayClaim(row, in):
+		learn(s, row, r, out)
+	}
+	followName(row, in, out)
+}
+
+// find applies a reference without an order. Its event and its other aliases get the row's order, or wait for it.
+func find(s *Settings, row *table.Alias, in *Input, out *Output) {
 	r := in.Reference
-	switch {
-	case r.OrderId != "":
-		if mayClaim(row, in) {
-			learn(s, row, r, out)
-		}
+	if passGuess(row, in, out) {
 		return
-	case isOverdue(r) && row.OrderId == "":
-		id, _ := ownOrder(r.Stray)
-		if id == "" {
-			out.Refused = waitExpired(s, in.Key)
+	}
+	if row.OrderId == "" && isOverdue(r) {
+		giveUp(s, row, in, waitExpired(s, in.Key), out)
+	} else if row.OrderId == "" {
+		noteOthers(row, r.Others, max(r.AtMs, int64(in.Watermark)), out)
+		if r.Stray == nil {
 			return
 		}
-		learn(s, row, &table.Reference{OrderId: id, AtMs: r.Stray.SinceMs}, out)
-	}
-	if row.OrderId != "" {
-		out.Tell = append(out.Tell, r.Others...)
-		if r.Stray != nil {
-			out.Place = append(out.Place, r.Stray)
+		if err := s.checkLimits(row, in, size(r.Stray)); err != nil {
+			giveUp(s, row, in, err, out)
+		} else {
+			r.Stray.SinceMs = max(r.AtMs, int64(in.Watermark))
+			row.Waiting, out.Changed = append(row.Waiting, r.Stray), true
 		}
+	}
+	if row.OrderId == "" {
 		return
 	}
-	since := max(r.AtMs, int64(in.Watermark))
-	for _, alias := range r.Others {
+	out.Tell = append(out.Tell, r.Others...)
+	if r.Stray != nil {
+		out.Place = append(out.Place, r.Stray)
+	}
+	if hasStopgap(row) {
+		keep(row, out.Tell, out.Place, out)
+	}
+}
+
+func noteOthers(row *table.Alias, others []string, since int64, out *Output) {
+	for _, alias := range others {
 		if !slices.Contains(row.Others, alias) && len(row.Others) < maxOthers {
 			row.Others, out.Changed = append(row.Others, alias), true
 		}
 		row.OthersSinceMs = max(row.OthersSinceMs, since)
-	}
-	if r.Stray == nil {
-		return
-	}
-	if out.Refused = s.checkLimits(row, in, size(r.Stray)); out.Refused == nil {
-		r.Stray.SinceMs = since
-		row.Waiting, out.Changed = append(row.Waiting, r.Stray), true
 	}
 }
 
@@ -88,19 +107,18 @@ func learn(s *Settings, row *table.Alias, r *table.Reference, out *Output) {
 	if row.OrderId != "" && (r.AtMs < row.AtMs || r.AtMs == row.AtMs && r.OrderId < row.OrderId) {
 		return
 	}
-	row.OrderId, row.AtMs, out.Changed = r.OrderId, r.AtMs, true
+	isKnown := row.OrderId != ""
+	if row.OrderId, row.AtMs, out.Changed = r.OrderId, r.AtMs, true; isKnown {
+		return
+	}
 	out.Place, row.Waiting = append(out.Place, row.Waiting...), nil
 	out.Tell, row.Others, row.OthersSinceMs = append(out.Tell, row.Others...), nil, 0
 }
 
 func (s *Settings) checkLimits(row *table.Alias, in *Input, bytes int64) error {
-	rowBytes := bytes
-	for _, stray := range row.Waiting {
-		rowBytes += size(stray)
-	}
 	limit := ""
 	switch {
-	case rowBytes > maxRowBytes:
+	case totalSize(row.Waiting)+bytes > maxRowBytes:
 		limit = fmt.Sprintf("its waiting events would exceed %d KiB", maxRowBytes>>10)
 	case in.Waiting >= s.Events:
 		limit = fmt.Sprintf("the limit of %d waiting events is reached (aliases.waiting_events)", s.Events)
@@ -116,6 +134,12 @@ func (s *Settings) checkLimits(row *table.Alias, in *Input, bytes int64) error {
 // Timer removes and returns the events that have waited too long, and forgets an expired order. The caller deletes the
 // row once it is empty.
 func Timer(s *Settings, row *table.Alias, watermark event.UnixMilli) (expired []*table.Stray) {
+	if hasStopgap(row) {
+		if event.UnixMilli(row.OthersSinceMs).Add(s.Wait) > watermark {
+			return nil
+		}
+		endStopgap(row)
+	}
 	row.Waiting = slices.DeleteFunc(row.Waiting, func(stray *table.Stray) bool {
 		up := s.waitsUntil(stray) <= watermark
 		if up {
@@ -145,6 +169,9 @@ func waitExpired(s *Settings, key string) error {
 
 // deadline returns the time at which Timer must next run for the row.
 func deadline(s *Settings, row *table.Alias) (at event.UnixMilli) {
+	if hasStopgap(row) {
+		return event.UnixMilli(row.OthersSinceMs).Add(s.Wait)
+	}
 	if row.OrderId != "" {
 		return expiry(s, row.AtMs)
 	}
@@ -169,3 +196,10 @@ func expiry(s *Settings, atMs int64) event.UnixMilli {
 
 // size returns the number of bytes that an event counts against the limits.
 func size(s *table.Stray) int64 { return int64(s.SizeVT()) }
+
+func totalSize(strays []*table.Stray) (bytes int64) {
+	for _, stray := range strays {
+		bytes += size(stray)
+	}
+	return bytes
+}

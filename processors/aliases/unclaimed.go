@@ -33,10 +33,27 @@ func overdue(stray *table.Stray, route []string) (alias string, r *table.Referen
 
 func isOverdue(r *table.Reference) bool { return r.Stray != nil && r.Indirect }
 
-// mayClaim reports whether a reference may set its row's order. It keeps a payment from counting both as its own order
-// and in a shop's: whichever comes first stays.
+// giveUp ends the wait of the reference's event. It is refused, unless it brings an order to fall back on.
+func giveUp(s *Settings, row *table.Alias, in *Input, cause error, out *Output) {
+	r := in.Reference
+	switch id, _ := ownOrder(r.Stray); {
+	case id != "":
+		learn(s, row, &table.Reference{OrderId: id, AtMs: max(r.Stray.SinceMs, r.AtMs)}, out)
+		if isOwn(in.Key, id) {
+			beginStopgap(row, in)
+		}
+	case nameIn(r.Stray).ID == "": // a name without its payment has nothing to count
+		out.Refused = cause
+	}
+}
+
+// isOwn reports whether an alias is a payment's id, and the order has the same one.
+func isOwn(alias, order string) bool { return alias == paymentAlias+order }
+
+// mayClaim reports whether a reference may set its row's order. It keeps a payment that can no longer move from
+// counting both as its own order and in a shop's.
 func mayClaim(row *table.Alias, in *Input) bool {
-	return !in.Reference.Indirect || in.Key != "payment_id:"+row.OrderId
+	return !in.Reference.Indirect || !isOwn(in.Key, row.OrderId)
 }
 
 func hasOwnOrder(stray *table.Stray) bool {
@@ -48,22 +65,50 @@ func hasOwnOrder(stray *table.Stray) bool {
 // readers put that order's order.created event in the payment's own_order member. If that has only an
 // order id, the payment joins that order without creating it, and created is nil.
 func ownOrder(stray *table.Stray) (id string, created *table.Stray) {
-	if !bytes.Contains(stray.Value, []byte(`"own_order"`)) {
-		return "", nil
+	order := orderIn(stray, "own_order")
+	return order.ID, order.created
+}
+
+// nested is an order that an event brings along.
+type nested struct {
+	ID      string `json:"order_id"`
+	Type    string `json:"type"`
+	Payment string `json:"payment_id"`
+
+	created *table.Stray // its order.created, if it has one
+}
+
+// members is a JSON object.
+type members map[string]json.RawMessage
+
+// orderIn returns the order in a member of an event. It is history if the event is.
+func orderIn(stray *table.Stray, member string) (order nested) {
+	var outer, inner members
+	if !bytes.Contains(stray.GetValue(), []byte(`"`+member+`"`)) || json.Unmarshal(stray.Value, &outer) != nil ||
+		json.Unmarshal(outer[member], &order) != nil || order.ID == "" {
+		return nested{}
 	}
-	var payment struct {
-		Order json.RawMessage `json:"own_order"`
+	if order.Type == "" || json.Unmarshal(outer[member], &inner) != nil {
+		return order
 	}
-	var order struct {
-		ID   string `json:"order_id"`
-		Type string `json:"type"`
+	delete(inner, "payment_id")
+	var from, snapshot members
+	if json.Unmarshal(outer["snapshot"], &from) == nil && from["imported_at"] != nil &&
+		json.Unmarshal(inner["snapshot"], &snapshot) == nil && snapshot != nil {
+		snapshot["imported_at"] = from["imported_at"]
+		inner["snapshot"] = encode(snapshot)
 	}
-	if json.Unmarshal(stray.Value, &payment) != nil || json.Unmarshal(payment.Order, &order) != nil || order.ID == "" {
-		return "", nil
-	}
-	if order.Type == "" {
-		return order.ID, nil
-	}
-	return order.ID, &table.Stray{Topic: stray.Topic, Partition: stray.Partition, Offset: stray.Offset,
-		ArrivedMs: stray.ArrivedMs, Key: order.ID, Value: payment.Order, Headers: stray.Headers}
+	order.created = withValue(stray, order.ID, encode(inner))
+	return order
+}
+
+// withValue returns an event that has the same origin as another.
+func withValue(stray *table.Stray, key string, value []byte) *table.Stray {
+	return &table.Stray{Topic: stray.Topic, Partition: stray.Partition, Offset: stray.Offset,
+		ArrivedMs: stray.ArrivedMs, Key: key, Value: value, Headers: stray.Headers}
+}
+
+func encode(object any) []byte {
+	value, _ := json.Marshal(object) // it has only strings, numbers and valid JSON
+	return value
 }

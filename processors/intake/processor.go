@@ -94,6 +94,9 @@ func (g *processor) send(s *shard, in logic.Input, r *logic.Record) error {
 		return nil
 	}
 	s.references = s.event.AppendReferences(s.references[:0])
+	if isInStopgap(&s.event, r.Value) {
+		return s.stopgap(in, found, r.Value)
+	}
 	claim := table.Reference{AtMs: int64(found.At), OrderId: found.Key, Indirect: s.event.Type == event.PaymentSummary}
 	for _, alias := range s.references {
 		if err := refer(in, alias, &claim); err != nil {
@@ -114,6 +117,20 @@ func (s *shard) stray(in logic.Input, value []byte, atMs int64) error {
 		}
 	}
 	return refer(in, first, &table.Reference{AtMs: atMs, Others: others, Stray: in.Stray(value)})
+}
+
+// stopgap reports the order that a payment counts in until a better one is named. The payment's row gets a copy of the
+// event, so that it can move it there.
+func (s *shard) stopgap(in logic.Input, found Found, value []byte) error {
+	first, others := s.references[0], s.references[1:]
+	r := table.Reference{AtMs: int64(found.At), OrderId: found.Key, Others: []string{first}}
+	for _, alias := range others {
+		if err := refer(in, alias, &r); err != nil {
+			return err
+		}
+	}
+	r.Others, r.Stray = others, in.Stray(value)
+	return refer(in, first, &r)
 }
 
 func refer(in logic.Input, alias string, r *table.Reference) error {

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"strconv"
@@ -49,4 +50,10 @@ func Step(e *event.Event, finder *event.Parser, r *logic.Record, latest event.Un
 // may get a real order, so the decline's ids must not become aliases.
 func isProvisional(e *event.Event) bool {
 	return e.Type == event.PaymentFailed && e.MerchantReference == e.OrderID
+}
+
+// isInStopgap reports whether a payment's order is only its fallback, which the providers' readers show by naming that
+// in own_order too.
+func isInStopgap(e *event.Event, value []byte) bool {
+	return e.PaymentID != "" && len(value) <= maxStray && bytes.Contains(value, []byte(`"own_order"`))
 }

@@ -19,28 +19,32 @@ var providerDeclines = byCode(map[string]string{
 		fraud_suspected card_testing
 		fraud fraud_cancelled acquirer_fraud issuer_suspected_fraud`,
 	DeclineExpiredCard: `invalid_expiry_month invalid_expiry_year partner_expired_card expired_payment_information
+		expired_payment_method
 		invalid_expiry_date`,
 	DeclineInvalidNumber: `incorrect_number invalid_account new_account_information_available
 		invalid_customer_account invalid_payment_information account_closed no_account
 		invalid_card_number`,
 	DeclineIncorrectCVC: `invalid_cvc
 		cvc_declined`,
-	DeclineIncorrectAddress: `incorrect_zip
+	DeclineIncorrectAddress: `incorrect_zip incorrect_postal_code
 		avs_declined`,
 	DeclineAuthenticationRequired: `authentication_not_handled offline_pin_required online_or_offline_pin_required
 		mobile_device_authentication_required
 		card_requires_online_pin mobile_pin_required online_pin_required cvm_required_restart_payment`,
 	DeclineAuthenticationFailed: `payment_intent_authentication_failure incorrect_pin invalid_pin pin_try_exceeded
+		authentication_failure
 		3d_not_authenticated pin_tries_exceeded`,
 	DeclineNotPermitted: `card_not_supported currency_not_supported restricted_card service_not_allowed
 		transaction_not_allowed stop_payment_order revocation_of_authorization revocation_of_all_authorizations
 		previously_declined_do_not_retry debit_not_authorized invalid_authorization invalid_billing_agreement
 		bank_account_restricted compliance_violation partner_invalid_currency recurring_not_supported_by_bank
+		payment_method_restricted
 		invalid_country invalid_currency invalid_purchase_type payment_method_unsupported
 		blocked_card not_supported transaction_not_permitted revocation_of_auth token_revoked
 		transaction_blocked_by_adyen_to_prevent_excessive_retry_fees`,
 	DeclineDoNotHonor: `card_declined generic_decline call_issuer do_not_try_again no_action_taken security_violation
 		partner_generic_decline payment_method_provider_decline bank_account_declined refer_to_customer
+		low_probability_of_authorization
 		instrument_declined
 		refused referral declined_non_generic`,
 	DeclineProcessingError: `issuer_not_available reenter_transaction try_again_later approve_with_id

@@ -17,6 +17,7 @@
 //	woocommerce.go          orders, with events derived from their status
 //	stripe.go               events, payment intents, failed refunds, disputes, fraud warnings
 //	stripe_charge.go        charges, and the orders that they create
+//	stripe_session.go       Checkout Sessions, which name a payment's order
 //	stripe_method.go        cards, bank accounts and wallets, and attempts to save them
 //	adyen.go                notification items
 //	adyen_codes.go          Adyen's payment methods, reason codes and check results

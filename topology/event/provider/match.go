@@ -23,6 +23,9 @@ func (s *Settings) assign(r *record, reference text) {
 	if s.awaits("shopify") && (isShopifyToken(reference) || shopifyPaymentID.MatchString(string(reference))) {
 		r.MerchantReference = reference
 		r.leaveToShop()
+		if r.Type == event.PaymentAuthorized.String() || r.Type == event.PaymentCaptured.String() {
+			r.OwnOrder = &record{OrderID: r.PaymentID} // Shopify may never name it, and the money still counts
+		}
 	}
 }
 
@@ -105,8 +108,9 @@ func offerStripeToWooCommerce(records []record, body []byte) {
 	if unmarshal(body, &e) != nil || payment.Metadata["order_key"] == "" || payment.Description == "" {
 		return
 	}
+	agrees := strings.HasSuffix(string(payment.Description), " "+string(orderNumber(payment.Metadata)))
 	for i := range records {
-		if r := &records[i]; r.hasReference() && !strings.HasSuffix(string(payment.Description), " "+string(r.OrderID)) {
+		if r := &records[i]; r.hasReference() && !agrees {
 			r.offerToShop()
 		}
 	}

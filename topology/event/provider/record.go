@@ -55,6 +55,8 @@ type record struct {
 	Checks            checks  `json:"checks,omitzero"`
 	OwnOrder          *record `json:"own_order,omitempty"` // the order to create if no shop system claims the payment
 
+	NamedOrder *namedOrder `json:"named_order,omitempty"` // the order that a payment should have instead of its own
+
 	ShipmentID text `json:"shipment_id,omitempty"`
 	Carrier    text `json:"carrier,omitempty"`
 	ExpectedAt text `json:"expected_at,omitempty"`

@@ -11,7 +11,7 @@ import (
 func (c *stripeCharge) judgment(t event.Type, e *stripeEvent, s *Settings, fact ...text) record {
 	r := c.payment(t, unixTime(e.Created), "", append([]text{cmp.Or(c.ID, c.PaymentIntent), outcome(t)}, fact...)...)
 	r.ChargeID = c.ID // see stripeFollowUp.record
-	s.assignLater(&r, c.reference(s))
+	c.assignLater(&r, s)
 	return r
 }
 

@@ -54,6 +54,8 @@ func readStripe(body []byte, s *Settings) ([]record, error) {
 		object = new(stripeRefund)
 	case "charge.dispute.created", "charge.dispute.updated", "charge.dispute.funds_withdrawn", "charge.dispute.closed":
 		object = new(stripeDispute)
+	case "checkout.session.completed", "checkout.session.async_payment_succeeded":
+		object = new(stripeSession)
 	case "setup_intent.setup_failed":
 		object = new(stripeSetup)
 	case "payment_method.attached":
@@ -153,7 +155,8 @@ func (i *stripeIntent) changes(e *stripeEvent, s *Settings) []record {
 // unauthenticated returns the decline for a failed authentication that left no charge. Charges report all others.
 func (i *stripeIntent) unauthenticated(e *stripeEvent, s *Settings) []record {
 	failure := i.LastError
-	if failure == nil || failure.Charge != "" || failure.Code != "payment_intent_authentication_failure" {
+	if failure == nil || failure.Charge != "" ||
+		strings.TrimPrefix(string(failure.Code), "payment_intent_") != "authentication_failure" {
 		return nil
 	}
 	c := i.charge()
@@ -270,6 +273,9 @@ func (d *stripeDispute) records(e *stripeEvent, s *Settings) (records []record) 
 	opens := e.Type == "charge.dispute.created" || e.Type == "charge.dispute.funds_withdrawn"
 	if opens || isInquiry(e.Data.Previous.Status) {
 		add(d.record(event.PaymentDisputed, e), "")
+	}
+	if strings.HasPrefix(string(d.Status), "appeal_") { // the loss stands until the appeal is won
+		d.Status = event.DisputeLost
 	}
 	decided := d.Status == event.DisputeWon || d.Status == event.DisputeLost
 	if decided && (e.Type != "charge.dispute.updated" || e.Data.Previous.Status != "") {

@@ -197,15 +197,16 @@ func increase(total text, before int64) (text, bool) {
 	return text(strconv.FormatInt(n-before, 10)), n > before
 }
 
-// paid returns the records for a successful payment. If the metadata has no reference, they include an order for the
+// paid returns the records for a successful payment. If the metadata names no order, they include one for the
 // payment. That order is only a fallback if a shop system may still claim the payment.
 func (c *stripeCharge) paid(r record, placed text, s *Settings) []record {
 	c.assign(&r, s)
-	if c.reference(s) != "" {
+	if orderNumber(c.Metadata) != "" {
 		r.namePayer(c.Customer, cmp.Or(c.Billing.Email, c.ReceiptEmail), s)
 		return []record{r}
 	}
 	order := c.order(placed)
+	order.Store = r.Store
 	if r.OrderID == "" {
 		r.OwnOrder = &order
 		return []record{r}
@@ -216,7 +217,7 @@ func (c *stripeCharge) paid(r record, placed text, s *Settings) []record {
 // voided returns the records for a released authorization. If the payment is its own order, that order is cancelled.
 func (c *stripeCharge) voided(at text, s *Settings) []record {
 	r := c.payment(event.PaymentVoided, at, c.Amount, c.ID, "voided")
-	s.assignLater(&r, c.reference(s))
+	c.assignLater(&r, s)
 	if !c.isOwnOrder(s) {
 		return []record{r}
 	}
@@ -241,12 +242,12 @@ func (c *stripeCharge) refunded(e *stripeEvent, s *Settings) []record {
 	// The webhook doesn't name the refund. A failed refund lowers the cumulative amount, so only the time tells the
 	// next one apart.
 	r.RefundID = c.ID + ":" + c.AmountRefunded + ":" + e.Created
-	s.assignLater(&r, c.reference(s))
+	c.assignLater(&r, s)
 	return []record{r}
 }
 
-// reference returns the shop's reference for the payment, or "" if it has none. Shopify's payment id is distinctive
-// enough to be recognized under any metadata key, or as the description.
+// reference returns the shop's reference for the payment, or "" if it has none. It takes anything that looks like
+// Shopify's payment id for one, under any metadata key or as the description.
 func (c *stripeCharge) reference(s *Settings) text {
 	order := orderNumber(c.Metadata)
 	if order != "" || !s.awaits("shopify") {
@@ -267,6 +268,38 @@ func (c *stripeCharge) assign(r *record, s *Settings) {
 	if reference == "" && !c.isOwnOrder(s) {
 		r.leaveToShop()
 	}
+	c.place(r, s)
+}
+
+// assignLater sets the order of an event that follows the payment.
+func (c *stripeCharge) assignLater(r *record, s *Settings) {
+	s.assignLater(r, c.reference(s))
+	c.place(r, s)
+}
+
+// place gives an assigned record its store. It also marks an order that the payment should leave if a better one is
+// named: its own, or one under Shopify's payment id while Shopify isn't connected yet.
+func (c *stripeCharge) place(r *record, s *Settings) {
+	store := s.stripeStore(c.Metadata)
+	if r.Store = text(store.Name); r.OrderID == "" || r.MerchantReference != "" {
+		return
+	}
+	switch {
+	case r.hasReference() && !isShopifyToken(r.OrderID):
+		r.OrderID = text(store.Prefix) + r.OrderID
+	case r.hasReference() && s.Aliases && r.Type != event.PaymentFailed.String():
+		r.MerchantReference, r.OwnOrder = r.OrderID, &record{OrderID: r.OrderID}
+	case !r.hasReference() && s.Aliases:
+		r.OwnOrder = &record{OrderID: r.OrderID}
+	}
+}
+
+// stripeStore returns the store that WooCommerce's plugin names in a payment's metadata, if it does.
+func (s *Settings) stripeStore(metadata map[string]text) Store {
+	if site := metadata["site_url"]; site != "" {
+		return s.storeAt(SiteOf(string(site)))
+	}
+	return Store{}
 }
 
 // isOwnOrder reports whether the payment certainly belongs to no shop's order. WooCommerce can claim a payment that has

@@ -15,10 +15,11 @@ import (
 )
 
 // polledTypes are the events that a poll asks for. Stripe allows 20 in a request, so this leaves out those that repeat
-// another: charge.dispute.funds_withdrawn, charge.refund.updated, and a payment intent's success.
+// another: charge.dispute.funds_withdrawn, charge.refund.updated, charge.expired, and a payment intent's success.
 var polledTypes = []string{
-	"charge.succeeded", "charge.captured", "charge.failed", "charge.refunded", "charge.expired", "charge.updated",
-	"payment_intent.canceled", "payment_intent.payment_failed", "checkout.session.completed",
+	"charge.succeeded", "charge.captured", "charge.failed", "charge.refunded", "charge.updated",
+	"payment_intent.canceled", "payment_intent.payment_failed",
+	"checkout.session.completed", "checkout.session.async_payment_succeeded",
 	"refund.created", "refund.updated", "refund.failed",
 	"charge.dispute.created", "charge.dispute.updated", "charge.dispute.closed",
 	"setup_intent.setup_failed", "payment_method.attached",

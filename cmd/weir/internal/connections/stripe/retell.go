@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 )
 
 // retold is an event as Stripe would have sent it.
@@ -115,7 +116,7 @@ func retellDispute(w whole[dispute]) []retold {
 		byTime := func(a, b object) int { return cmp.Compare(a.Created, b.Created) }
 		first, last = slices.MinFunc(d.Movements, byTime).Created, slices.MaxFunc(d.Movements, byTime).Created
 	}
-	if d.Status != "won" && d.Status != "lost" {
+	if d.Status != "won" && d.Status != "lost" && !strings.HasPrefix(d.Status, "appeal_") {
 		return []retold{{first, "charge.dispute.created", now, nil}}
 	}
 	return []retold{{first, "charge.dispute.created", with(now, fields{"status": "needs_response"}), nil},
