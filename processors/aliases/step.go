@@ -51,7 +51,7 @@ func Step(s *Settings, row *table.Alias, in *Input, out *Output) {
 		find(s, row, in, out)
 	case r.Stray != nil || len(r.Others) > 0:
 		noteStopgap(s, row, in, out)
-	case hasStopgap(row) && r.OrderId != row.OrderId:
+	case hasStopgap(row) && r.OrderId != row.OrderId && !isOwn(in.Key, r.OrderId):
 		move(row, r.OrderId, r.AtMs, out)
 	case mayClaim(row, in):
 		learn(s, row, r, out)

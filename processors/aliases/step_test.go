@@ -100,25 +100,58 @@ func TestAliasesOfOneEventShareTheirOrder(t *testing.T) {
 	}
 }
 
-// A payment that no shop claims within 45 minutes becomes its own order. Whichever comes first is final.
+// A payment that no shop claims within 45 minutes becomes its own order. It can still move for three days.
 func TestPaymentIsItsOwnOrderOrAShops(t *testing.T) {
-	payment := &table.Stray{Value: []byte(`{"payment_id":"pi_1","own_order":{"type":"order.created","order_id":"pi_1"}}`)}
-	row := new(table.Alias)
-	Step(&standard, row, &Input{Reference: &table.Reference{AtMs: int64(noon), Stray: payment}}, new(Output))
-	if at := deadline(&standard, row); at != noon.Add(45*time.Minute) {
+	payment := &table.Stray{Value: []byte(`{"payment_id":"pi_1","email_hash":"ann",
+		"own_order":{"type":"order.created","order_id":"pi_1","customer_id":"ann"}}`)}
+	waiting := new(table.Alias)
+	Step(&standard, waiting, &Input{Reference: &table.Reference{AtMs: int64(noon), Stray: payment}}, new(Output))
+	if at := deadline(&standard, waiting); at != noon.Add(45*time.Minute) {
 		t.Errorf("deadline is %s, want 45 minutes after the payment", at.Time())
 	}
-	_, own := overdue(row.Waiting[0], []string{"payment_id:pi_1"})
+	_, own := overdue(waiting.Waiting[0], []string{"payment_id:pi_1"})
 	shop := &table.Reference{OrderId: "o-1", AtMs: int64(noon.Add(day)), Indirect: true}
-	for want, claims := range map[string][]*table.Reference{"pi_1": {own, shop}, "o-1": {shop, own}} {
-		row, placed := new(table.Alias), 0
-		for _, claim := range claims {
+	var threeDays *table.Reference
+	for want, steps := range map[string][]*table.Reference{
+		"in o-1.":                    {shop, own},
+		"in pi_1.in o-1, from pi_1.": {own, shop},
+		"in pi_1.":                   {own, threeDays, shop},
+	} {
+		row, got := new(table.Alias), ""
+		for _, r := range steps {
 			var out Output
-			Step(&standard, row, &Input{Key: "payment_id:pi_1", Reference: claim}, &out)
-			placed += len(out.Place)
+			if r == threeDays {
+				Timer(&standard, row, noon.Add(3*day))
+				continue
+			}
+			Step(&standard, row, &Input{Key: "payment_id:pi_1", Reference: r}, &out)
+			for range out.Place {
+				got += strings.TrimSuffix("in "+row.OrderId+", from "+out.Left, ", from ") + "."
+			}
+			if len(row.Waiting) > 0 && strings.Contains(string(row.Waiting[0].Value), "ann") {
+				t.Errorf("the copy names the customer: %s", row.Waiting[0].Value)
+			}
 		}
-		if row.OrderId != want || placed != 1 {
-			t.Errorf("placed %d times in %s, want once in %s", placed, row.OrderId, want)
+		if got != want || len(row.Waiting) > 0 {
+			t.Errorf("placed %q with %d copies left, want %q", got, len(row.Waiting), want)
 		}
+	}
+}
+
+func TestPaymentWithoutRoomToWaitIsItsOwnOrder(t *testing.T) {
+	payment := &table.Stray{Value: []byte(`{"own_order":{"type":"order.created","order_id":"pi_1"}}`)}
+	row, out := new(table.Alias), new(Output)
+	Step(&standard, row, &Input{Key: "payment_id:pi_1", Reference: &table.Reference{AtMs: int64(noon), Stray: payment},
+		Waiting: standard.Events}, out)
+	if out.Refused != nil || row.OrderId != "pi_1" || len(out.Place) != 1 {
+		t.Errorf("error %v, and %d events placed in %q", out.Refused, len(out.Place), row.OrderId)
+	}
+}
+
+func TestOwnOrderOfAnImportedPaymentIsHistory(t *testing.T) {
+	_, created := ownOrder(&table.Stray{Value: []byte(`{"snapshot":{"imported_at":7},
+		"own_order":{"type":"order.created","order_id":"pi_1","snapshot":{"taken_at":5}}}`)})
+	if !strings.Contains(string(created.Value), `"snapshot":{"imported_at":7,"taken_at":5}`) {
+		t.Errorf("got %s", created.Value)
 	}
 }

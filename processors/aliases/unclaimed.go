@@ -50,10 +50,13 @@ func giveUp(s *Settings, row *table.Alias, in *Input, cause error, out *Output) 
 // isOwn reports whether an alias is a payment's id, and the order has the same one.
 func isOwn(alias, order string) bool { return alias == paymentAlias+order }
 
-// mayClaim reports whether a reference may set its row's order. It keeps a payment that can no longer move from
-// counting both as its own order and in a shop's.
+// mayClaim reports whether a reference may set its row's order. It keeps a payment from counting both as its own order
+// and in a shop's: one that can no longer move stays, and one that has moved doesn't return.
 func mayClaim(row *table.Alias, in *Input) bool {
-	return !in.Reference.Indirect || !isOwn(in.Key, row.OrderId)
+	r := in.Reference
+	isStuck := r.Indirect && isOwn(in.Key, row.OrderId)
+	hasMoved := row.OrderId != "" && row.OrderId != r.OrderId && isOwn(in.Key, r.OrderId)
+	return !isStuck && !hasMoved
 }
 
 func hasOwnOrder(stray *table.Stray) bool {

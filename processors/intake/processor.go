@@ -94,6 +94,7 @@ func (g *processor) send(s *shard, in logic.Input, r *logic.Record) error {
 		return nil
 	}
 	s.references = s.event.AppendReferences(s.references[:0])
+	found.At = claimedAt(found.At, r.Value, in.Now())
 	if isInStopgap(&s.event, r.Value) {
 		return s.stopgap(in, found, r.Value)
 	}

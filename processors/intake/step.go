@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -56,4 +57,17 @@ func isProvisional(e *event.Event) bool {
 // in own_order too.
 func isInStopgap(e *event.Event, value []byte) bool {
 	return e.PaymentID != "" && len(value) <= maxStray && bytes.Contains(value, []byte(`"own_order"`))
+}
+
+// oldestClaim is the age that an imported event's claim has at most.
+const oldestClaim = 60 * 24 * time.Hour
+
+// claimedAt returns the time at which an event claims its aliases for its order. Aliases expire by that time, and those
+// of an old payment have to last until the import reaches its refunds and disputes.
+func claimedAt(at event.UnixMilli, value []byte, now time.Time) event.UnixMilli {
+	if oldest := event.UnixMilli(now.Add(-oldestClaim).UnixMilli()); at < oldest &&
+		bytes.Contains(value, []byte(`"imported_at"`)) {
+		return oldest
+	}
+	return at
 }

@@ -100,7 +100,7 @@ func TestWebhooksGiveTheSameSumsInAnyOrder(t *testing.T) {
 
 // produceWebhook writes the events of a webhook, as read with the given shop system connected.
 func produceWebhook(t *testing.T, w *Weir, hook webhook, shop string) {
-	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: []string{shop}}
+	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: strings.Fields(shop)}
 	values, err := provider.ByName(hook.sender).Events([]byte(hook.body), settings)
 	if err != nil {
 		t.Fatal(err)
