@@ -3,6 +3,7 @@ package connections
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 )
 
@@ -34,6 +35,8 @@ type Login struct {
 // Options has the settings that change what a reader asks for.
 type Options struct {
 	TestOrders bool // providers.test_orders
+	// Log, if set, gets the orders that a reader has to skip.
+	Log *slog.Logger
 }
 
 // Reader reads one store or account. It keeps no position of its own, and isn't safe for concurrent use.
@@ -88,6 +91,9 @@ type Line struct {
 	// refunds, at its first payment; a cancelled order has no lines. A payment provider's sale is a capture.
 	Amount   int64  `json:"amount"`
 	Currency string `json:"currency"`
+	// PlacedAt is when the order was placed, in a line from weir's own books. A key that sees only recent orders can't
+	// tell a deleted order from an old one without it.
+	PlacedAt time.Time `json:"-"`
 }
 
 // ErrBooksPending means that the provider hasn't finished its own figures for a day.
