@@ -12,6 +12,7 @@
 //	reconciler.go   which orders to judge, and when to send and retry
 //	target.go       what all targets have in common
 //	webhook.go      the targets: a signed webhook, shopify.go with shopify_holds.go, woocommerce.go
+//	shopify_admin.go  Shopify's access tokens and rate limit, which the poller of a store uses too
 //	reach.go        which targets would hold an order
 //	recorder.go     writes risk statuses into the orders' own rows, in every shop; recording.go: which orders it judges
 //	stats.go        Prometheus

@@ -64,6 +64,6 @@ func (s *Service) readReach(ctx context.Context) *reach {
 func (s *shopify) canHold(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
-	_, err := (&shopify{Endpoint: s.Endpoint, clientID: s.clientID, secretFile: s.secretFile}).Test(ctx)
+	_, err := (&shopify{admin: NewShopifyAdmin(s.Endpoint, s.admin.clientID, s.admin.secret)}).Test(ctx)
 	return err == nil
 }

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"weir/topology/assessment"
 	"weir/topology/client"
@@ -18,9 +16,7 @@ import (
 )
 
 const (
-	// Once Shopify retires this version, it answers with the oldest one that it still supports.
-	shopifyAPI = "admin/api/2026-10/graphql.json"
-	orderGID   = "gid://shopify/Order/"
+	orderGID = "gid://shopify/Order/"
 
 	assessMutation = `mutation($input: OrderRiskAssessmentCreateInput!) {
   orderRiskAssessmentCreate(orderRiskAssessmentInput: $input) {
@@ -30,11 +26,8 @@ const (
 }`
 	scopesQuery = `{ currentAppInstallation { accessScopes { handle } } }`
 
-	maxFactRunes = 256
-	// renewEarly is how long before its expiry an access token is replaced.
-	renewEarly = 5 * time.Minute
-	// maxThrottle limits the pause that a response's cost can ask for.
-	maxThrottle = time.Minute
+	maxFactRunes       = 256
+	maxShopifyResponse = 1 << 20
 )
 
 const (
@@ -50,23 +43,21 @@ var riskLevels = map[assessment.Action]string{
 
 type shopify struct {
 	*webhook.Endpoint
-	clientID, secretFile string
-
-	token   string // from the client credentials grant
-	renewAt time.Time
+	admin *ShopifyAdmin
 }
 
 // NewShopify returns a target that holds and assesses a store's orders. With a client id, the file has the app's
 // client secret. Otherwise it has an access token.
 func NewShopify(storeURL, clientID, secretFile string) (Target, error) {
-	if _, err := client.ReadSecret("shopify.secret_file", secretFile); err != nil {
+	secret := func() (string, error) { return client.ReadSecret("shopify.secret_file", secretFile) }
+	if _, err := secret(); err != nil {
 		return nil, err
 	}
 	e, err := webhook.NewEndpoint(webhook.Receiver{URL: storeURL})
 	if err != nil {
 		return nil, err
 	}
-	return &shopify{Endpoint: e, clientID: clientID, secretFile: secretFile}, nil
+	return &shopify{Endpoint: e, admin: NewShopifyAdmin(e, clientID, secret)}, nil
 }
 
 func (*shopify) Name() string { return nameShopify }
@@ -196,59 +187,27 @@ func (s *shopify) missingScopes(ctx context.Context) ([]string, result) {
 	missing := slices.DeleteFunc([]string{ordersScope, merchantScope, thirdPartyScope}, func(scope string) bool {
 		return slices.Contains(data.App.Scopes, struct{ Handle string }{scope})
 	})
-	if soon := time.Now().Add(time.Minute); len(missing) > 0 && soon.Before(s.renewAt) {
-		s.renewAt = soon // a new token has the scopes that were granted since
+	if len(missing) > 0 {
+		s.admin.renewSoon()
 	}
 	return missing, r
 }
 
-// queryCost is what Shopify reports about its rate limit, a bucket of points that refills at a steady rate.
-type queryCost struct {
-	Requested float64 `json:"requestedQueryCost"`
-	Bucket    struct {
-		Available float64 `json:"currentlyAvailable"`
-		PerSecond float64 `json:"restoreRate"`
-	} `json:"throttleStatus"`
-}
-
-// pause returns the time until the bucket has enough points for another such query.
-func (c queryCost) pause() time.Duration {
-	if c.Bucket.PerSecond <= 0 {
-		return 0
-	}
-	seconds := min(max(c.Requested-c.Bucket.Available, 0)/c.Bucket.PerSecond, maxThrottle.Seconds())
-	return time.Duration(seconds * float64(time.Second))
-}
-
-// query runs a GraphQL document. Shopify reports most errors, including throttling, with status 200.
+// query runs a GraphQL document, and takes any error in the response for a failure.
 func (s *shopify) query(ctx context.Context, document string, variables map[string]any, data any) result {
-	token, err := s.accessToken(ctx)
-	if err != nil {
-		return result{outcome: failed, err: err, noEffect: true}
-	}
-	a := s.Call(ctx, http.MethodPost, shopifyAPI, nil,
-		http.Header{"Content-Type": {"application/json"}, "X-Shopify-Access-Token": {token}},
-		encode(map[string]any{"query": document, "variables": variables}))
-	r := resultOf(a)
-	if a.Status == http.StatusUnauthorized {
-		s.token, r.err = "", fmt.Errorf("%w; check verdicts.shopify.client_id and secret_file", r.err)
+	const advice = "check verdicts.shopify.client_id and secret_file"
+	response := s.admin.Query(ctx, document, variables, maxShopifyResponse, data)
+	r := resultOf(response.Answer)
+	switch {
+	case response.LoginErr != nil:
+		return result{outcome: failed, err: fmt.Errorf("%w; %s", response.LoginErr, advice), noEffect: true}
+	case response.Answer.Status == http.StatusUnauthorized:
+		r.err = fmt.Errorf("%w; %s", r.err, advice)
 	}
 	if r.err != nil {
 		return r
 	}
-	response := struct {
-		Data   any
-		Errors []struct {
-			Message    string
-			Extensions struct{ Code string }
-		}
-		Extensions struct{ Cost queryCost }
-	}{Data: data}
-	if err := decode(a, &response); err != nil {
-		return result{outcome: failed, err: err}
-	}
-	r.pause = response.Extensions.Cost.pause()
-	if len(response.Errors) == 0 {
+	if r.pause = response.Pause; len(response.Errors) == 0 {
 		return r
 	}
 	r.outcome, r.err = failed, errors.New(brief(response.Errors[0].Message))
@@ -256,31 +215,7 @@ func (s *shopify) query(ctx context.Context, document string, variables map[stri
 	case "THROTTLED":
 		r.outcome, r.noEffect = throttled, true
 	case "ACCESS_DENIED":
-		s.token, r.noEffect = "", true // a new token has the scopes that were granted since
+		s.admin.token, r.noEffect = "", true // a new token has the scopes that were granted since
 	}
 	return r
-}
-
-// accessToken returns the token for the next request. Those from client credentials last for a day.
-func (s *shopify) accessToken(ctx context.Context) (string, error) {
-	if s.token != "" && time.Now().Before(s.renewAt) {
-		return s.token, nil
-	}
-	secret, err := client.ReadSecret("shopify.secret_file", s.secretFile)
-	if err != nil || s.clientID == "" {
-		return secret, err
-	}
-	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {s.clientID}, "client_secret": {secret}}
-	a := s.Call(ctx, http.MethodPost, "admin/oauth/access_token", nil,
-		http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
-	var grant struct {
-		Token   string `json:"access_token"`
-		Seconds int32  `json:"expires_in"`
-	}
-	if !a.Accepted() || decode(a, &grant) != nil || grant.Token == "" {
-		return "", fmt.Errorf("cannot get an access token (%s); check verdicts.shopify.client_id and secret_file, "+
-			"and that the app is installed", a)
-	}
-	s.token, s.renewAt = grant.Token, time.Now().Add(time.Duration(grant.Seconds)*time.Second-renewEarly)
-	return s.token, nil
 }

@@ -159,7 +159,7 @@ func TestShopifyTokensAreCachedAndRenewed(t *testing.T) {
 	}
 	expect(delivered, 1)
 	expect(delivered, 1)
-	target.(*shopify).renewAt = time.Now()
+	target.(*shopify).admin.renewAt = time.Now()
 	expect(delivered, 2)
 	s.token = "revoked and replaced"
 	expect(failed, 2)
