@@ -1,6 +1,10 @@
 package provider
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"weir/topology/event"
+)
 
 // shopifyKinds identifies each kind of Shopify object by a member that is unique to it. The webhook's topic header
 // would also work, but it isn't available for stored bodies.
@@ -15,10 +19,21 @@ var shopifyKinds = []struct {
 	{"tracking_numbers", readShopifyPart[shopifyFulfillment]},
 	{"initiated_at", readShopifyPart[shopifyDispute]},
 	{"risk_level", readShopifyPart[shopifyAssessment]},
+	{"deleted_order_id", readShopifyPart[shopifyDeletion]},
 }
 
-// readShopify reads a webhook body, or a REST API response such as {"order":{…}} or {"orders":[{…}]}.
-func readShopify(body []byte, s *Settings) (records []record, err error) {
+// readShopify reads a webhook body. Ids are unique across Shopify's stores, so they get no prefix.
+func readShopify(body []byte, s *Settings) ([]record, error) {
+	records, err := readShopifyObjects(body, s)
+	store := text(s.storeAt(s.Site).Name)
+	for i := range records {
+		records[i].Store = store
+	}
+	return records, err
+}
+
+// readShopifyObjects reads an object, or a REST API response such as {"order":{…}} or {"orders":[{…}]}.
+func readShopifyObjects(body []byte, s *Settings) (records []record, err error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(body, &members); err != nil {
 		return nil, err
@@ -42,7 +57,7 @@ func readShopify(body []byte, s *Settings) (records []record, err error) {
 			if object[0] != '{' {
 				continue
 			}
-			more, err := readShopify(object, s)
+			more, err := readShopifyObjects(object, s)
 			if err != nil {
 				return nil, err
 			}
@@ -64,4 +79,15 @@ func readShopifyPart[T any, P shopifyPart[T]](body []byte, s *Settings) ([]recor
 		return nil, err
 	}
 	return part.records(s), nil
+}
+
+// shopifyDeletion is an order that a poll has found to be deleted.
+type shopifyDeletion struct {
+	OrderID   text `json:"deleted_order_id"`
+	DeletedAt text `json:"deleted_at"`
+}
+
+// records needs no time in its id, because Shopify can't restore an order.
+func (d *shopifyDeletion) records(*Settings) []record {
+	return []record{newRecord(event.OrderDeleted, d.DeletedAt, d.OrderID, "shopify", d.OrderID, "deleted")}
 }

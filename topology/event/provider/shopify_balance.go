@@ -2,8 +2,8 @@ package provider
 
 import "cmp"
 
-// shopifyBalance is what an order says about its money, in minor units of the customer's currency. Shopify doesn't
-// state what was captured. It records an item that an edit removes as a refund without transactions.
+// shopifyBalance is what an order says about its money, in minor units of the customer's currency. A webhook doesn't
+// state what was captured. Shopify records an item that an edit removes as a refund without transactions.
 type shopifyBalance struct {
 	status      text
 	total       int64 // all items ever ordered
@@ -11,6 +11,7 @@ type shopifyBalance struct {
 	removed     int64 // items in refunds without transactions
 	refunded    int64 // money that went back
 	outstanding int64
+	received    int64 // all that was captured; 0 in a webhook
 	rounding    int64 // what cash rounding added to the payments; no other amount includes it
 
 	hasRemovals bool
@@ -23,6 +24,7 @@ func (o *shopifyOrder) balance() shopifyBalance {
 	b := shopifyBalance{status: o.FinancialStatus, total: minor(o.TotalPrice),
 		current: minor(cmp.Or(o.CurrentPriceSet.or(o.CurrentPrice), o.TotalPrice))}
 	b.outstanding, b.rounding = toMinor(o.Outstanding, o.ShopCurrency), minor(o.Rounding.or(""))
+	b.received = minor(o.Received.or(""))
 	if b.status == "paid" && len(o.Refunds) == 0 && b.outstanding == toMinor(o.CurrentPrice, o.ShopCurrency) {
 		b.outstanding = 0 // an app created the order as paid, without a transaction
 	}
@@ -53,15 +55,27 @@ func (o *shopifyOrder) balance() shopifyBalance {
 func (b *shopifyBalance) due() int64 {
 	switch {
 	case b.hasRefunds && b.hasRemovals: // the refund may or may not be for the removed item
-		return 0
+		return b.settled()
 	case b.hasRefunds && b.current+b.refunded < b.total: // returned items may have paid for others, in an exchange
-		return 0
+		return b.settled()
 	case b.hasRefunds:
 		return b.total + b.rounding
 	case b.outstanding < 0 && b.isUnclear:
-		return 0
+		return b.settled()
 	}
 	return min(b.total, b.current-min(b.outstanding, 0)) + b.rounding
+}
+
+// settled returns what was due, going by what was received, or 0 if that is unknown. Webhooks can do without it,
+// because an earlier one had the total. An order from the history has no earlier state.
+func (b *shopifyBalance) settled() int64 {
+	switch {
+	case b.received <= 0:
+		return 0
+	case b.received < b.current:
+		return min(b.total, b.current+b.refunded) + b.rounding
+	}
+	return min(b.total, b.received) + b.rounding
 }
 
 // captured returns the least that must have been captured. Too little does no harm, because the highest summary counts

@@ -37,6 +37,8 @@ var shopifyProgress = map[text]event.Type{
 	"in_transit": event.ShipmentInTransit, "out_for_delivery": event.ShipmentInTransit,
 	"attempted_delivery": event.ShipmentInTransit, "delivered": event.ShipmentDelivered,
 	"picked_up": event.ShipmentDelivered, "failure": event.ShipmentFailed,
+	"carrier_picked_up": event.ShipmentInTransit, "delayed": event.ShipmentInTransit,
+	"ready_for_pickup": event.ShipmentInTransit,
 }
 
 // newShipment creates a shipment record. A fulfillment and its fulfillment events get the same id for the same status,

@@ -10,6 +10,7 @@ import (
 
 type shopifyOrder struct {
 	ID              text         `json:"id"`
+	Name            text         `json:"name"` // such as #1001
 	Test            text         `json:"test"`
 	CreatedAt       text         `json:"created_at"`
 	ProcessedAt     text         `json:"processed_at"` // when the order was placed, even if it was imported later
@@ -54,6 +55,12 @@ type shopifyOrder struct {
 	} `json:"discount_codes"`
 	Refunds      []shopifyRefund      `json:"refunds"`
 	Fulfillments []shopifyFulfillment `json:"fulfillments"`
+
+	// An order that weir has read from the API has these too. Webhooks don't.
+	Transactions []shopifyTransaction `json:"polled_transactions"` // except those of refunds
+	Assessments  []shopifyAssessment  `json:"polled_assessments"`
+	Received     shopifyMoney         `json:"polled_total_received_set"`
+	Withheld     []string             `json:"polled_without"` // members that the app may not read
 }
 
 type shopifyItem struct {
@@ -110,6 +117,12 @@ func readShopifyOrder(body []byte, s *Settings) ([]record, error) {
 	for i := range o.Refunds {
 		records = append(records, o.Refunds[i].records(s)...)
 	}
+	for i := range o.Transactions {
+		records = append(records, o.Transactions[i].records(s)...)
+	}
+	for i := range o.Assessments {
+		records = append(records, o.Assessments[i].records(s)...)
+	}
 	for i := range o.Fulfillments {
 		records = append(records, o.Fulfillments[i].records(s)...)
 	}
@@ -132,7 +145,7 @@ func (o *shopifyOrder) testMarker() []record {
 
 func (o *shopifyOrder) created() record {
 	r := newRecord(event.OrderCreated, o.ProcessedAt, o.ID, "shopify", o.ID, "created")
-	r.CustomerID, r.Terms = o.Customer.ID, o.terms()
+	r.Number, r.CustomerID, r.Terms = o.Name, o.Customer.ID, o.terms()
 	r.setEmail(o.Email)
 	if r.Terms.Buyer != event.BuyerGuest { // Shopify creates a customer for each guest at checkout
 		r.CustomerCreatedAt = o.Customer.CreatedAt
@@ -226,6 +239,7 @@ func (o *shopifyOrder) terms() terms {
 		t.Payment = event.TermsOnInvoice
 	}
 	switch {
+	case slices.Contains(o.Withheld, "customer"):
 	case o.Customer.State == "enabled":
 		t.Buyer = event.BuyerAccount
 	case o.Customer.State != "" || o.Customer.ID == "":
@@ -235,6 +249,7 @@ func (o *shopifyOrder) terms() terms {
 	case len(o.Items) == 0:
 	case !slices.ContainsFunc(o.Items, func(i shopifyItem) bool { return i.RequiresShipping != "false" }):
 		t.Shipping = event.ShippingNone
+	case slices.Contains(o.Withheld, "shipping_address"):
 	case o.Shipping == shopifyAddress{} && (len(o.ShippingLines) > 0 || t.Origin == event.OriginTill):
 		t.Shipping = event.ShippingPickup // its shipping line names the store
 	default:
