@@ -1,0 +1,82 @@
+package shopify
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"weir/cmd/weir/internal/connections"
+	"weir/topology/event"
+)
+
+// Books implements connections.Reader. Transactions can't be searched, so it reads the orders that existed on the day
+// and have changed since it began. A checkout can be paid shortly before it becomes an order.
+func (r *reader) Books(ctx context.Context, from, to time.Time) (lines []connections.Line, _ error) {
+	if err := r.loadScopes(ctx); err != nil {
+		return nil, err
+	}
+	search := term("updated_at:>=", from) + term(" processed_at:<", to.Add(day))
+	for lastID := ""; ; {
+		page, err := r.findAfter(ctx, booksQuery, search, lastID)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range page.Nodes {
+			if lastID = o.ID.number(); o.Test && !r.options.TestOrders {
+				continue
+			}
+			lines = append(lines, slices.DeleteFunc(o.lines(), func(l connections.Line) bool {
+				return l.At.Before(from) || !l.At.Before(to)
+			})...)
+		}
+		if !page.PageInfo.HasNextPage {
+			return lines, nil
+		}
+	}
+}
+
+func (m moneySet) minor(currency string) int64 {
+	minor, _, _ := event.ParseAmount(m.PresentmentMoney.Amount, cmp.Or(m.PresentmentMoney.CurrencyCode, currency))
+	return minor
+}
+
+// lines returns the order's sale and its refunds, in the customer's currency. It has none if it is unpaid or cancelled.
+func (o *order) lines() []connections.Line {
+	currency := o.PresentmentCurrencyCode
+	sale := connections.Line{Ref: o.ID.number(), Number: o.ID.number(), Currency: currency}
+	var refunds []connections.Line
+	var received, refunded, rounding int64
+	for _, t := range o.Transactions {
+		if t.Status != "SUCCESS" {
+			continue
+		}
+		switch amount := t.AmountSet.minor(currency); t.Kind {
+		case "SALE", "CAPTURE":
+			received, rounding = received+amount, rounding+t.AmountRoundingSet.minor(currency)
+			if at := cmp.Or(t.ProcessedAt, t.CreatedAt); amount > 0 && (sale.At.IsZero() || at.Before(sale.At)) {
+				sale.At = at
+			}
+		case "CHANGE":
+			received -= max(amount, -amount)
+		case "REFUND":
+			refunded += amount
+			refunds = append(refunds, connections.Line{Ref: sale.Ref, Number: sale.Number, At: t.CreatedAt, IsRefund: true,
+				Amount: amount + t.AmountRoundingSet.minor(currency), Currency: t.AmountSet.PresentmentMoney.CurrencyCode})
+		}
+	}
+	total, current := o.TotalPriceSet.minor(currency), o.CurrentTotalPriceSet.minor(currency)
+	isPaid := slices.Contains([]string{"PAID", "PARTIALLY_REFUNDED", "REFUNDED"}, o.DisplayFinancialStatus)
+	if sale.At.IsZero() && (total == 0 || isPaid && current+refunded > 0) { // free, or an app created it as paid
+		sale.At = o.ProcessedAt
+	}
+	if sale.At.IsZero() || !o.CancelledAt.IsZero() {
+		return nil
+	}
+	// The total has every item that was ever ordered, and the current total lacks those that were returned.
+	if sale.Amount = min(total, current+refunded); received > 0 && received >= current {
+		sale.Amount = min(received, total+refunded)
+	}
+	sale.Amount += rounding
+	return append([]connections.Line{sale}, refunds...)
+}

@@ -1,0 +1,15 @@
+// Package shopify reads a store through Shopify's GraphQL Admin API, for package connections.
+//
+// Searches only find ids, because their index lags behind and they end at 25,000 objects. The orders are then read by
+// id, and written as the webhooks that package provider reads.
+//
+//	shopify.go    the provider, the login, and what the app may read
+//	query.go      requests, retries and errors
+//	documents.go  the queries, and the types of their responses
+//	orders.go     finding orders, and reading them whole
+//	body.go       an order as a webhook
+//	poll.go       the history and the changes
+//	disputes.go   disputes, which have a list of their own
+//	books.go      sales and refunds by day
+//	subscribe.go  webhook subscriptions
+package shopify

@@ -1,0 +1,208 @@
+package shopify
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+)
+
+const (
+	shopQuery      = `{ shop { name myshopifyDomain ianaTimezone currencyCode } }`
+	scopesQuery    = `{ currentAppInstallation { accessScopes { handle } } }`
+	protectedQuery = `{ orders(first: 1, reverse: true) { nodes { id email shippingAddress { address1 } } } }`
+	countQuery     = `query($search: String) { ordersCount(query: $search, limit: null) { count } }`
+
+	paging = ` pageInfo { hasNextPage endCursor } `
+	amount = ` { presentmentMoney { amount } } `
+
+	findQuery = `query($size: Int!, $search: String, $sort: OrderSortKeys, $after: String) {
+  orders(first: $size, query: $search, sortKey: $sort, after: $after) { nodes { id updatedAt }` + paging + `}
+}`
+
+	ordersQuery = `query($size: Int!, $search: String, $customers: Boolean!, $products: Boolean!, $terms: Boolean!) {
+  orders(first: $size, query: $search, sortKey: ID) { nodes {` + orderFields + `} }
+}`
+	orderQuery = `query($id: ID!, $customers: Boolean!, $products: Boolean!, $terms: Boolean!) {
+  order(id: $id) {` + orderFields + `}
+}`
+
+	// Transactions, refunds and fulfillments are plain lists, which are whole unless an argument truncates them.
+	orderFields = `
+  id name test createdAt processedAt updatedAt cancelledAt cancelReason displayFinancialStatus
+  sourceName tags email clientIp paymentGatewayNames discountCodes taxesIncluded currencyCode presentmentCurrencyCode
+  totalPriceSet` + amount + `totalReceivedSet` + amount + `totalTaxSet` + amount + `totalDiscountsSet` + amount + `
+  currentTotalPriceSet { presentmentMoney { amount } shopMoney { amount } }
+  totalOutstandingSet { shopMoney { amount } }
+  totalCashRoundingAdjustment { paymentSet` + amount + `}
+  customer @include(if: $customers) { id createdAt state }
+  paymentTerms @include(if: $terms) { id }
+  billingAddress { countryCodeV2 }
+  shippingAddress { address1 address2 city zip countryCodeV2 }
+  risk { assessments { riskLevel provider { id } } }
+  lineItems(first: 10) {` + itemsPage + `}
+  shippingLines(first: 2, includeRemovals: true) {` + shippingPage + `}
+  fulfillments { id status displayStatus createdAt updatedAt trackingInfo(first: 1) { company } }
+  refunds { id refundLineItems(first: 5) {` + refundItemsPage + `} transactions(first: 2) {` + idsPage + `} }
+  transactions {
+    id kind status test gateway errorCode paymentId receiptJson createdAt processedAt parentTransaction { id }
+    amountSet { presentmentMoney { amount currencyCode } } amountRoundingSet` + amount + `
+    paymentDetails {
+      ... on CardPaymentDetails { bin company number expirationMonth expirationYear avsResultCode cvvResultCode }
+    }
+  }
+`
+	itemsPage = ` nodes { title quantity requiresShipping product @include(if: $products) { id }
+    originalUnitPriceSet` + amount + `}` + paging
+	shippingPage = ` nodes { originalPriceSet` + amount + `taxLines { priceSet` + amount + `}
+    discountAllocations { allocatedAmountSet` + amount + `} }` + paging
+	refundItemsPage = ` nodes { subtotalSet` + amount + `totalTaxSet` + amount + `}` + paging
+	idsPage         = ` nodes { id }` + paging
+
+	// These read the rest of a list that is nested in an order.
+	moreItemsQuery = `query($id: ID!, $after: String, $products: Boolean!) {
+  owner: order(id: $id) { page: lineItems(first: 100, after: $after) {` + itemsPage + `} }
+}`
+	moreShippingQuery = `query($id: ID!, $after: String) {
+  owner: order(id: $id) { page: shippingLines(first: 50, after: $after, includeRemovals: true) {` + shippingPage + `} }
+}`
+	moreRefundItemsQuery = `query($id: ID!, $after: String) {
+  owner: refund(id: $id) { page: refundLineItems(first: 100, after: $after) {` + refundItemsPage + `} }
+}`
+	moreRefundTransactionsQuery = `query($id: ID!, $after: String) {
+  owner: refund(id: $id) { page: transactions(first: 100, after: $after) {` + idsPage + `} }
+}`
+
+	booksQuery = `query($size: Int!, $search: String, $sort: OrderSortKeys, $after: String) {
+  orders(first: $size, query: $search, sortKey: $sort, after: $after) {
+    nodes {
+      id test processedAt cancelledAt displayFinancialStatus presentmentCurrencyCode
+      totalPriceSet` + amount + `currentTotalPriceSet` + amount + `
+      transactions {
+        kind status gateway createdAt processedAt
+        amountSet { presentmentMoney { amount currencyCode } } amountRoundingSet` + amount + `
+      }
+    }` + paging + `
+  }
+}`
+
+	disputesQuery = `query($search: String, $after: String) {
+  disputes(first: 100, query: $search, after: $after) {
+    nodes { id type status initiatedAt finalizedOn order { id } amount { amount currencyCode } reasonDetails { reason } }
+   ` + paging + `
+  }
+}`
+
+	subscriptionsQuery = `query($after: String) {
+  webhookSubscriptions(first: 100, after: $after) { nodes { topic uri }` + paging + `}
+}`
+	subscribeMutation = `mutation($topic: WebhookSubscriptionTopic!, $uri: String!) {
+  webhookSubscriptionCreate(topic: $topic, webhookSubscription: {uri: $uri, format: JSON}) {
+    webhookSubscription { id }
+    userErrors { message }
+  }
+}`
+)
+
+// gid is a global id, such as gid://shopify/Order/450789469.
+type gid string
+
+func orderGID(number string) gid { return gid("gid://shopify/Order/" + number) }
+
+// number returns the id as webhooks have it.
+func (g gid) number() string { return string(g[strings.LastIndexByte(string(g), '/')+1:]) }
+
+type node struct{ ID gid }
+
+// list is a page of what GraphQL calls a connection.
+type list[T any] struct {
+	Nodes    []T
+	PageInfo struct {
+		HasNextPage bool
+		EndCursor   string
+	}
+}
+
+type money struct{ Amount, CurrencyCode string }
+
+// moneySet is an amount in the customer's currency, and in the shop's.
+type moneySet struct{ PresentmentMoney, ShopMoney money }
+
+type address struct{ Address1, Address2, City, Zip, CountryCodeV2 string }
+
+type order struct {
+	ID                                    gid
+	Name, SourceName, Email, ClientIP     string
+	Test, TaxesIncluded                   bool
+	CreatedAt, ProcessedAt, UpdatedAt     time.Time
+	CancelledAt                           time.Time
+	CancelReason, DisplayFinancialStatus  string
+	CurrencyCode, PresentmentCurrencyCode string
+
+	Tags, PaymentGatewayNames, DiscountCodes []string
+
+	TotalPriceSet, CurrentTotalPriceSet, TotalReceivedSet moneySet
+	TotalTaxSet, TotalDiscountsSet, TotalOutstandingSet   moneySet
+	TotalCashRoundingAdjustment                           struct{ PaymentSet moneySet }
+
+	Customer struct {
+		ID               gid
+		CreatedAt, State string
+	}
+	PaymentTerms                    *struct{}
+	BillingAddress, ShippingAddress address
+	Risk                            struct{ Assessments []assessment }
+	LineItems                       list[item]
+	ShippingLines                   list[shippingLine]
+	Fulfillments                    []fulfillment
+	Refunds                         []refund
+	Transactions                    []transaction
+
+	withheld []string // the fields that the app may not read
+}
+
+type assessment struct {
+	RiskLevel string
+	Provider  *struct{} // nil for Shopify's own
+}
+
+type item struct {
+	Title                string
+	Quantity             int
+	RequiresShipping     bool
+	Product              node
+	OriginalUnitPriceSet moneySet
+}
+
+type shippingLine struct {
+	OriginalPriceSet    moneySet
+	TaxLines            []struct{ PriceSet moneySet }
+	DiscountAllocations []struct{ AllocatedAmountSet moneySet }
+}
+
+type fulfillment struct {
+	ID                                          gid
+	Status, DisplayStatus, CreatedAt, UpdatedAt string
+	TrackingInfo                                []struct{ Company string }
+}
+
+type refund struct {
+	ID              gid
+	RefundLineItems list[refundItem]
+	Transactions    list[node]
+}
+
+type refundItem struct{ SubtotalSet, TotalTaxSet moneySet }
+
+type transaction struct {
+	ID                                          gid
+	Kind, Status, Gateway, ErrorCode, PaymentID string
+	Test                                        bool
+	ReceiptJSON                                 json.RawMessage
+	CreatedAt, ProcessedAt                      time.Time
+	ParentTransaction                           node
+	AmountSet, AmountRoundingSet                moneySet
+	PaymentDetails                              struct {
+		Bin, Company, Number, AVSResultCode, CVVResultCode string
+		ExpirationMonth, ExpirationYear                    int
+	}
+}

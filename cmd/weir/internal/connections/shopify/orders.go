@@ -1,0 +1,228 @@
+package shopify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/cmd/weir/internal/connections"
+)
+
+const (
+	// findSize is the largest page that Shopify allows.
+	findSize = 250
+	// readSize is how many whole orders one query reads, for about 600 points.
+	readSize = 50
+	// maxPages limits a list that is read in one go.
+	maxPages = 200
+)
+
+// term returns a search term that compares a field with a time.
+func term(fieldAndOperator string, t time.Time) string {
+	return fieldAndOperator + "'" + stamp(t) + "'"
+}
+
+// stamp formats a time, or returns "" for none.
+func stamp(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339)
+}
+
+// find returns a page of a search, with the fields that the document selects.
+func (r *reader) find(ctx context.Context, document, search, sort, after string) (list[order], error) {
+	var data struct{ Orders *list[order] }
+	err := r.sized(document, findSize, func(size int) error {
+		return r.query(ctx, document, object{"size": size, "search": search, "sort": sort, "after": orNull(after)}, &data)
+	})
+	if err != nil {
+		return list[order]{}, err
+	}
+	if data.Orders == nil {
+		return list[order]{}, errIncomplete
+	}
+	return *data.Orders, nil
+}
+
+var errIncomplete = errors.New("the response from Shopify lacks what was asked for")
+
+func orNull(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
+
+// findAfter returns a page of a search by ascending id, which has no limit of 25,000 orders and can't shift. An empty
+// page would end the search, so a count must confirm it.
+func (r *reader) findAfter(ctx context.Context, document, search, lastID string) (list[order], error) {
+	if lastID != "" {
+		search += " id:>" + lastID
+	}
+	page, err := r.find(ctx, document, search, "ID", "")
+	if err != nil || len(page.Nodes) > 0 {
+		return page, err
+	}
+	n, err := r.count(ctx, search)
+	if n > 0 {
+		err = fmt.Errorf("the list of orders from Shopify is empty, but it counts %d", n)
+	}
+	return list[order]{}, err
+}
+
+// count returns how many of the orders that the app can see match a search.
+func (r *reader) count(ctx context.Context, search string) (int, error) {
+	if !r.has(scopeAllOrders) {
+		search += term(" created_at:>", time.Now().Add(-reach))
+	}
+	var data struct{ OrdersCount *struct{ Count int } }
+	if err := r.query(ctx, countQuery, object{"search": search}, &data); err != nil {
+		return 0, err
+	}
+	if data.OrdersCount == nil {
+		return 0, errIncomplete
+	}
+	return data.OrdersCount.Count, nil
+}
+
+// selection returns the variables that leave out what the app has no scope for.
+func (r *reader) selection() object {
+	return object{"customers": r.has(scopeCustomers), "products": r.has(scopeProducts), "terms": r.has(scopeTerms)}
+}
+
+// bodies returns the webhooks of the orders that a search has found. It leaves out those that are gone by now, and
+// those that Shopify can't read, which must not stop the others.
+func (r *reader) bodies(ctx context.Context, found []order) (bodies [][]byte, err error) {
+	for len(found) > 0 {
+		var asked, got []order
+		err := r.sized(ordersQuery, readSize, func(size int) (err error) {
+			asked = found[:min(size, len(found))]
+			got, err = r.readMany(ctx, asked, size)
+			return err
+		})
+		if err != nil && !errors.Is(err, errUnreadable) {
+			return nil, err
+		}
+		for _, wanted := range asked {
+			var o *order
+			if i := slices.IndexFunc(got, func(o order) bool { return o.ID == wanted.ID }); i >= 0 {
+				o, err = &got[i], r.complete(ctx, &got[i])
+			} else {
+				o, err = r.readOne(ctx, wanted.ID)
+			}
+			switch {
+			case errors.Is(err, errUnreadable):
+				r.options.Log.Warn("cannot read order from Shopify; skipping it", "order", wanted.ID.number(), "error", err)
+			case err != nil:
+				return nil, err
+			case o != nil:
+				bodies = append(bodies, o.body())
+			}
+		}
+		found = found[len(asked):]
+	}
+	return bodies, nil
+}
+
+// readMany reads orders with the first pages of their lists. It is a search, so it may miss some.
+func (r *reader) readMany(ctx context.Context, found []order, size int) ([]order, error) {
+	var terms []string
+	for i := range found {
+		terms = append(terms, "id:"+found[i].ID.number())
+	}
+	variables := r.selection()
+	variables["size"], variables["search"] = min(size, len(found)), strings.Join(terms, " OR ")
+	var data struct{ Orders list[order] }
+	withheld, err := r.queryPartly(ctx, ordersQuery, variables, &data)
+	if err != nil {
+		return nil, err
+	}
+	for i := range data.Orders.Nodes {
+		data.Orders.Nodes[i].withheld = withheld
+	}
+	return data.Orders.Nodes, nil
+}
+
+// readOne reads a whole order without a search. It returns nil if Shopify says that the app sees no such order.
+func (r *reader) readOne(ctx context.Context, id gid) (*order, error) {
+	variables := r.selection()
+	variables["id"] = id
+	var data map[string]*order
+	withheld, err := r.queryPartly(ctx, orderQuery, variables, &data)
+	o, isAnswered := data["order"]
+	switch {
+	case err != nil:
+		return nil, err
+	case o == nil && len(withheld) > 0: // a field that can't be null took the order with it
+		return nil, fmt.Errorf("%w: the app may not read %s; check its scopes", connections.ErrDenied, withheld[0])
+	case !isAnswered:
+		return nil, errIncomplete
+	case o == nil:
+		return nil, nil
+	}
+	o.withheld = withheld
+	return o, r.complete(ctx, o)
+}
+
+// complete reads the rest of an order's lists.
+func (r *reader) complete(ctx context.Context, o *order) error {
+	if !r.has(scopeCustomers) {
+		o.withheld = append(slices.Clip(o.withheld), "customer")
+	}
+	err := readRest(ctx, r, moreItemsQuery, object{"id": o.ID, "products": r.has(scopeProducts)}, &o.LineItems)
+	if err == nil {
+		err = readRest(ctx, r, moreShippingQuery, object{"id": o.ID}, &o.ShippingLines)
+	}
+	for i := 0; i < len(o.Refunds) && err == nil; i++ {
+		f := &o.Refunds[i]
+		if err = readRest(ctx, r, moreRefundItemsQuery, object{"id": f.ID}, &f.RefundLineItems); err == nil {
+			err = readRest(ctx, r, moreRefundTransactionsQuery, object{"id": f.ID}, &f.Transactions)
+		}
+	}
+	return err
+}
+
+func readRest[T any](ctx context.Context, r *reader, document string, variables object, l *list[T]) error {
+	for pages := 0; l.PageInfo.HasNextPage; pages++ {
+		if pages == maxPages {
+			return fmt.Errorf("%w: a list has over %d entries", errUnreadable, len(l.Nodes))
+		}
+		variables["after"] = l.PageInfo.EndCursor
+		var data struct{ Owner struct{ Page list[T] } }
+		if _, err := r.queryPartly(ctx, document, variables, &data); err != nil {
+			return err
+		}
+		if len(data.Owner.Page.Nodes) == 0 {
+			return errIncomplete
+		}
+		l.Nodes, l.PageInfo = append(l.Nodes, data.Owner.Page.Nodes...), data.Owner.Page.PageInfo
+	}
+	return nil
+}
+
+// Fetch implements connections.Reader.
+func (r *reader) Fetch(ctx context.Context, l connections.Line) ([][]byte, error) {
+	if !isNumber(l.Ref) {
+		return nil, nil
+	}
+	if err := r.loadScopes(ctx); err != nil {
+		return nil, err
+	}
+	o, err := r.readOne(ctx, orderGID(l.Ref))
+	switch {
+	case err != nil:
+		return nil, err
+	case o != nil:
+		return [][]byte{o.body()}, nil
+	}
+	// An order that is out of reach is null too. The app may have lost the scope a moment ago.
+	r.scopesAt = time.Time{}
+	if err := r.loadScopes(ctx); err != nil || !r.has(scopeAllOrders) && time.Since(l.PlacedAt) > reach {
+		return nil, err
+	}
+	return [][]byte{encode(object{"deleted_order_id": l.Ref, "deleted_at": stamp(time.Now())})}, nil
+}
