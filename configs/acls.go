@@ -249,6 +249,7 @@ func (a *acls) serve() {
 	a.elected(topology.Incidents, topology.IncidentEvents)
 	a.elected(topology.Cases, topology.CaseEvents)
 	a.elected(topology.Digests, topology.Digests)
+	a.elected(topology.Connections, topology.Connections)
 	a.storedReceivers()
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)

@@ -15,9 +15,14 @@ func presetNames() []string {
 	return names
 }
 
-// StoredSecrets has the providers' webhook secrets that admins have entered in the dashboard.
+// StoredSecrets has the providers that admins have connected in the dashboard.
 type StoredSecrets interface {
-	HasSecret(provider string) bool
+	// IsConnected reports whether a provider has a stored secret or a key.
+	IsConnected(provider string) bool
+	// Stores returns the stores that were ever connected with a key.
+	Stores() []provider.Store
+	// ConnectionSecrets returns the secrets of the webhooks that weir has created itself.
+	ConnectionSecrets(provider string) []string
 	// Secrets returns nothing if the provider has no stored secret.
 	Secrets(provider string) ([]string, error)
 	// Verified notes that a webhook had a valid signature, and whether any of its events was accepted.
@@ -51,7 +56,7 @@ func (c *Config) Connected() (names []string) {
 		for _, of := range topics {
 			inTopic = inTopic || of == name
 		}
-		isStored := c.Providers.Stored != nil && c.Providers.Stored.HasSecret(name)
+		isStored := c.Providers.Stored != nil && c.Providers.Stored.IsConnected(name)
 		if inTopic || isStored || c.Providers.SecretFile(name) != "" {
 			names = append(names, name)
 		}

@@ -47,6 +47,8 @@ const (
 	Digests = "weir-digests" // view server → webhooks: CloudEvents in JSON by kind, compacted; exists if needed
 
 	Settings = "weir-settings" // the book of the dashboard's settings, and exchange rates; compacted; exists if needed
+
+	Connections = "weir-connections" // how far each provider has been read, and its books; compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.

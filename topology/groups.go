@@ -145,12 +145,13 @@ var otherTopics = []TopicErasure{
 	{Audit, AnonymizeRecords},
 	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention
 	{Erasures, DeleteRequests},
-	{Tokens, NoPersonalData},     // staff and programs
-	{Settings, NoPersonalData},   // addresses of staff
-	{Holds, NoPersonalData},      // verdicts, and ids of orders and alerts
-	{Cases, NoPersonalData},      // counts, amounts and ids of alerts
-	{CaseEvents, NoPersonalData}, // the same
-	{Digests, NoPersonalData},    // sums, and titles of incidents
+	{Tokens, NoPersonalData},      // staff and programs
+	{Settings, NoPersonalData},    // addresses of staff
+	{Holds, NoPersonalData},       // verdicts, and ids of orders and alerts
+	{Cases, NoPersonalData},       // counts, amounts and ids of alerts
+	{CaseEvents, NoPersonalData},  // the same
+	{Digests, NoPersonalData},     // sums, and titles of incidents
+	{Connections, NoPersonalData}, // positions, sums, and ids of orders
 }
 
 // TopicErasures returns all of weir's own topics, except the intake groups' tables, which have no rows. The steps of

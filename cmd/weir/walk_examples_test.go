@@ -156,7 +156,11 @@ var examples = map[string]example{
 	"delete-receiver": {paths: []string{"/v1/settings/receivers/unknown"}, status: http.StatusNotFound},
 	"put-provider": {paths: []string{"/v1/settings/providers/unknown"}, body: `{"secret":"walked"}`,
 		status: http.StatusNotFound},
-	"delete-provider": {paths: []string{"/v1/settings/providers/unknown"}, status: http.StatusNotFound},
+	"check-connection":   {body: `{"provider":"woocommerce","secret":"walked"}`, status: http.StatusUnprocessableEntity},
+	"add-connection":     {body: `{"provider":"woocommerce","secret":"walked"}`, status: http.StatusUnprocessableEntity},
+	"delete-connection":  {paths: []string{"/v1/settings/connections/unknown"}, status: http.StatusNotFound},
+	"compare-connection": {paths: []string{"/v1/settings/connections/unknown/compare"}, status: http.StatusNotFound},
+	"delete-provider":    {paths: []string{"/v1/settings/providers/unknown"}, status: http.StatusNotFound},
 
 	"create-first-admin": {body: `{"code":"wrong","name":"eve"}`, status: http.StatusUnauthorized},
 

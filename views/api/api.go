@@ -130,8 +130,9 @@ type Deps struct {
 	// WaitingEvents returns the number of stored events whose order is unknown; it may be nil.
 	WaitingEvents func() int64
 
-	Settings   SettingsBook // nil: none can be changed here
-	Invitation *Invitation  // nil: there is no link for the first admin
+	Settings    SettingsBook // nil: none can be changed here
+	Connections Connections  // nil without Settings
+	Invitation  *Invitation  // nil: there is no link for the first admin
 }
 
 const promPattern = "/prometheus/"
@@ -320,6 +321,7 @@ func (s *server) register(a huma.API) {
 	s.registerAudit(a)
 	s.registerShop(a)
 	s.registerSettings(a)
+	s.registerConnections(a)
 	s.registerFirstAdmin(a)
 	s.registerDemo(a)
 	s.registerUndo(a)

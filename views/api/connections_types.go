@@ -55,7 +55,7 @@ type ConnectionChange struct {
 
 // ConnectionAccount is what a key gives access to.
 type ConnectionAccount struct {
-	ID       string   `json:"id" doc:"of the connection; for a store, also its label store" example:"shop.example.com"`
+	ID       string   `json:"id" doc:"of the connection" example:"shop.example.com"`
 	Title    string   `json:"title" doc:"the account's own name; may be empty"`
 	TimeZone string   `json:"time_zone" doc:"may be empty"`
 	Currency string   `json:"currency" doc:"may be empty"`
@@ -67,6 +67,7 @@ type ProviderConnection struct {
 	ConnectionAccount
 	Provider string `json:"provider"`
 	URL      string `json:"url"`
+	Store    string `json:"store" doc:"the label store of its orders"`
 	Prefix   string `json:"prefix" doc:"starts this store's ids in weir; empty for the first store"`
 	Locked   string `json:"locked" doc:"where it is configured, if it can't be changed here"`
 

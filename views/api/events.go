@@ -36,6 +36,7 @@ type EventsReceipt struct {
 	Accepted int            `json:"accepted" doc:"events stored on all replicas of their topic"`
 	Ignored  int            `json:"ignored" doc:"events of a type that the source's mapping ignores"`
 	Refused  []RefusedEvent `json:"refused" doc:"rejected events, in request order"`
+	Advice   string         `json:"advice,omitempty" doc:"for a webhook: what to change at the provider"`
 }
 
 // RefusedEvent is an event that was rejected and not written.

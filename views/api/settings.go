@@ -72,15 +72,19 @@ type putProviderInput struct {
 	Body ProviderChange
 }
 
+func settingsOperation(id, method, path, summary string) huma.Operation {
+	o := huma.Operation{OperationID: id, Method: method, Path: path, Tags: []string{"settings"}, Summary: summary,
+		Errors: []int{404, 409, 413, 503}}
+	if method == http.MethodGet {
+		o.Errors = []int{503}
+	}
+	return o
+}
+
 func (s *server) registerSettings(a huma.API) {
 	const rates, receiver, provider = "/rates", "/receivers/{id}", "/providers/{id}"
 	op := func(id, method, path, summary string) huma.Operation {
-		o := huma.Operation{OperationID: id, Method: method, Path: "/v1/settings" + path, Tags: []string{"settings"},
-			Summary: summary, Errors: []int{404, 409, 413, 503}}
-		if method == http.MethodGet {
-			o.Errors = []int{503}
-		}
-		return o
+		return settingsOperation(id, method, "/v1/settings"+path, summary)
 	}
 	route(a, access.Admin, op("get-settings", http.MethodGet, "", "Get the settings that the dashboard can change"),
 		func(_ context.Context, in *requestInput) (*settingsOutput, error) { return s.settings(in.request) })

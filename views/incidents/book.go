@@ -26,6 +26,7 @@ const (
 type record struct {
 	Incident Incident         `json:"incident"`
 	Detected *normal.Incident `json:"detected,omitempty"` // the detector's state; nil for a monitor's incident
+	Problem  string           `json:"problem,omitempty"`  // the key of the Problem that opened it
 	Events   int              `json:"events"`             // how many events have been published about it
 	Firing   bool             `json:"firing"`             // the latest of these events said that it is open
 	EndedAt  time.Time        `json:"ended_at,omitzero"`  // by the wall clock, for retention
@@ -137,7 +138,7 @@ func (c *contents) view(r *record) Incident {
 		if in.EndedAt == nil {
 			in.EndedAt = &in.Decision.Time
 		}
-		if in.Monitor == "" { // a monitor's title is its author's text
+		if in.Monitor == "" && !r.isProblem() { // a monitor's title is its author's text
 			in.Title = inThePast(in.Title)
 		}
 	}

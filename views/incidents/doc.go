@@ -15,6 +15,7 @@
 //	check.go      one check, and the records that it changes
 //	detected.go   incidents that the detector finds
 //	monitored.go  incidents that monitors open
+//	problems.go   incidents of weir's own connections; pure
 //	words.go      titles and summaries; pure (countries.go: country names)
 //	publisher.go  election, fencing and transactions (Kafka)
 //	service.go    what the API reads and writes

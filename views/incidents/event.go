@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,7 +32,8 @@ type Event struct {
 func (c *contents) announceAll(topic string, m moment) (events []*Event) {
 	for _, id := range slices.Sorted(maps.Keys(c.records)) {
 		open := c.isOpen(c.records[id])
-		if open == c.records[id].Firing || open && (!m.live || isOfImport(&c.records[id].Incident, c.imports)) {
+		isHistory := !c.records[id].isProblem() && (!m.live || isOfImport(&c.records[id].Incident, c.imports))
+		if open == c.records[id].Firing || open && isHistory {
 			continue
 		}
 		r, kind := *c.records[id], TypeResolved
@@ -42,9 +44,12 @@ func (c *contents) announceAll(topic string, m moment) (events []*Event) {
 		}
 		r.Events, r.Firing = r.Events+1, open
 		c.records[id] = &r
-		in := c.view(&r)
+		in, at := c.view(&r), m.at
+		if r.isProblem() {
+			at = *cmp.Or(in.EndedAt, &in.OpenedAt)
+		}
 		events = append(events, &Event{SpecVersion: "1.0", ID: id + "/" + strconv.Itoa(r.Events),
-			Source: "weir/" + topic, Type: kind, Subject: id, Time: m.at, DataContentType: "application/json", Data: &in})
+			Source: "weir/" + topic, Type: kind, Subject: id, Time: at, DataContentType: "application/json", Data: &in})
 	}
 	return events
 }

@@ -48,7 +48,7 @@ func (c *contents) liveSince() time.Time {
 func (c *contents) endImported(now time.Time) {
 	live := c.liveSince()
 	for _, r := range c.records {
-		if r.Incident.EndedAt != nil || r.Firing || !r.Incident.OpenedAt.Before(live) {
+		if r.Incident.EndedAt != nil || r.Firing || r.isProblem() || !r.Incident.OpenedAt.Before(live) {
 			continue
 		}
 		in, detected := r.Incident, r.Detected

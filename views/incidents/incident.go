@@ -15,8 +15,9 @@ const (
 
 // Beside the detector's states and kinds, there are these.
 const (
-	stateBehind = "behind"
-	kindLimit   = "limit"
+	stateBehind    = "behind"
+	kindLimit      = "limit"
+	kindConnection = "connection"
 )
 
 // IncidentList is the body of GET /v1/incidents.
@@ -46,13 +47,13 @@ type IncidentRange struct {
 // Incident is a period in which a part of the shop didn't sell normally, or a monitor's condition held.
 type Incident struct {
 	ID       string            `json:"id"`
-	Kind     string            `json:"kind" enum:"missing,failing,cheap,limit,silent" doc:"missing: too few events. failing: too many failed payments. cheap: items sell for too little. limit: a monitor's condition holds. silent: no events arrive at all"`
+	Kind     string            `json:"kind" enum:"missing,failing,cheap,limit,silent,connection" doc:"missing: too few events. failing: too many failed payments. cheap: items sell for too little. limit: a monitor's condition holds. silent: no events arrive at all. connection: weir can't read from a provider, or the books differ"`
 	Status   string            `json:"status" enum:"open,resolved"`
 	Severity string            `json:"severity"`
 	Title    string            `json:"title" example:"Card payments in France are failing"`
 	Summary  string            `json:"summary" example:"0 of 212 succeeded since 13:10. Normally 94% do."`
 	Monitor  string            `json:"monitor,omitempty" doc:"id of the monitor that opened it; absent if weir found it by itself"`
-	Metric   string            `json:"metric" doc:"the metric to chart"`
+	Metric   string            `json:"metric" doc:"the metric to chart; empty for a connection"`
 	Labels   map[string]string `json:"labels" doc:"the affected slice; empty for the whole shop. A label for which a monitor allows several values is left out"`
 	Since    time.Time         `json:"since" doc:"event time at which the problem began"`
 	OpenedAt time.Time         `json:"opened_at" doc:"event time at which it was reported"`

@@ -70,6 +70,11 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 			m, wait = moment{at: before.verdict.At}, wait/4
 		}
 		wasReady = ready
+		if s.cfg.Problems != nil {
+			if problems, isKnown := s.cfg.Problems(); isKnown {
+				after.takeProblems(problems, now)
+			}
+		}
 		events := after.announceAll(s.cfg.Events.Name, m)
 		after.prune(now)
 		changes, err := after.changesSince(before)

@@ -28,6 +28,8 @@ type Config struct {
 	Metrics       query.Metrics
 	Ranges        *normal.Ranges
 	Monitors      func() []Monitor // returns the current monitors; nil if there are none
+	// Problems returns the current problems of connections, or false if they aren't known yet. It may be nil.
+	Problems func() ([]Problem, bool)
 	// Past is a period of history that is checked step by step, unless a check has already been later. It may be empty.
 	// Otherwise weir checks only once it has caught up, and doesn't find the incidents that are over by then.
 	Past Period
@@ -150,7 +152,7 @@ func (s *Service) List(f Filter) (*IncidentList, error) {
 	var found []*record
 	for _, r := range c.records {
 		open := c.isOpen(r)
-		if open && list.State != string(normal.NoData) {
+		if open && !r.isProblem() && list.State != string(normal.NoData) {
 			list.State = string(normal.BelowNormal)
 		}
 		unwanted := open && f.Status == StatusResolved || !open && f.Status == StatusOpen

@@ -4,6 +4,7 @@
 //
 //	provider.go             the list of providers, and their settings
 //	store.go                the stores of a shop that has several
+//	delivery.go             a webhook's type and site
 //	signature.go            signature verification
 //	record.go               the canonical record, and helpers for parsing webhooks
 //	email.go                the hashes of an email address, for erasure

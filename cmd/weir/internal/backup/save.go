@@ -122,6 +122,7 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	if !cfg.NotifiesCases() { // a receiver from the dashboard may take them
 		optional = append(optional, cfg.CasesTopic())
 	}
+	optional = append(optional, cfg.BookTopic(topology.Connections))
 	for _, s := range optional {
 		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() || s == cfg.DigestsTopic() {
 			continue

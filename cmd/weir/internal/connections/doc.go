@@ -1,2 +1,19 @@
 // Package connections reads a shop's stores and payment accounts with their keys, and compares their books with weir's.
+// Webhooks get lost, so weir asks.
+//
+// The view servers elect one poller. It stores a position only after Kafka has acknowledged the events before it. After
+// a crash it reads that page again, and the events' ids make each fact count once.
+//
+// Each provider has a Reader in a folder of its own. This package knows none of them by name.
+//
+//	reader.go    what a provider has to offer
+//	client.go    sends a reader's requests
+//	service.go   the election, and every server's copy of the states
+//	connect.go   checks keys, and adds and removes connections
+//	poller.go    the jobs of one connection: changes, history and webhooks
+//	audit.go     the job that compares the books, and fetches what differs
+//	lines.go     weir's side of the books; pure
+//	books.go     compares both sides; pure
+//	state.go     what is stored about a connection
+//	describe.go  states in words, and the problems that are incidents; pure
 package connections

@@ -24,6 +24,7 @@ type Sources struct {
 	Webhooks  map[string]string
 	settings  provider.Settings // without Payments and Shops
 	connected func() []string   // the providers; nil means none
+	providers *configs.Providers
 }
 
 // NewSources returns the configured sources. The inputs must come from cfg.Inputs.
@@ -32,7 +33,7 @@ func NewSources(cfg *configs.Config, inputs []configs.Input) Sources {
 		settings: provider.Settings{ManualCapture: cfg.Providers.AdyenCapture == "manual", Retention: cfg.Orders.Retention,
 			ManualMethods: cfg.Providers.AdyenManualMethods, AutomaticMethods: cfg.Providers.AdyenAutomaticMethods,
 			TestOrders: cfg.Providers.TestOrders}}
-	s.connected = cfg.Connected
+	s.connected, s.providers = cfg.Connected, &cfg.Providers
 	for i := range s.Inputs {
 		if in := &s.Inputs[i]; in.Shape == configs.Canonical && s.target(in, event.PaymentDisputed).ByReference {
 			s.settings.Aliases = true
@@ -55,6 +56,9 @@ func (s *Sources) providerSettings() provider.Settings {
 	if s.connected == nil {
 		return settings
 	}
+	if s.providers != nil && s.providers.Stored != nil {
+		settings.Stores = s.providers.Stored.Stores()
+	}
 	for _, name := range s.connected() {
 		if provider.ByName(name).Pays {
 			settings.Payments = append(settings.Payments, name)
@@ -66,8 +70,12 @@ func (s *Sources) providerSettings() provider.Settings {
 }
 
 // eventsOf converts a provider's webhook to events.
-func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) (records []jsonfile.Record, err error) {
-	events, err := p.Events(webhook.Data, s.providerSettings())
+func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) ([]jsonfile.Record, error) {
+	return eventsOf(p, webhook, s.providerSettings())
+}
+
+func eventsOf(p *provider.Provider, webhook jsonfile.Record, s provider.Settings) (records []jsonfile.Record, err error) {
+	events, err := p.Events(webhook.Data, s)
 	for i, data := range events {
 		records = append(records, jsonfile.Record{Data: data, Line: webhook.Line, More: i > 0})
 	}
@@ -76,7 +84,7 @@ func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) (recor
 
 // canonical returns only the sources in weir's own format. Events from webhooks are written to these.
 func (s *Sources) canonical() Sources {
-	only := Sources{Streams: s.Streams, settings: s.settings, connected: s.connected}
+	only := Sources{Streams: s.Streams, settings: s.settings, connected: s.connected, providers: s.providers}
 	for _, in := range s.Inputs {
 		if in.Shape == configs.Canonical {
 			only.Inputs = append(only.Inputs, in)

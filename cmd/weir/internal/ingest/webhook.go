@@ -23,6 +23,8 @@ type webhooks struct {
 	memory  *semaphore.Weighted // a separate budget, since bodies are read before authentication
 	logger  *slog.Logger
 	events  *prometheus.CounterVec
+
+	received *received
 }
 
 const loginSetting = "providers.adyen_login_file"
@@ -34,7 +36,7 @@ func newWebhooks(cfg *configs.Config, sources Sources, registry *prometheus.Regi
 	*webhooks, error,
 ) {
 	w := &webhooks{files: &cfg.Providers, sources: sources, memory: semaphore.NewWeighted(maxMemory), logger: logger,
-		events: countEvents(registry)}
+		events: countEvents(registry), received: &received{since: time.Now()}}
 	if _, err := w.logins().Secrets(); err != nil {
 		return nil, fmt.Errorf("%s: %w", loginSetting, err)
 	}
@@ -95,13 +97,16 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 		read = w.secrets(name).SecretsWithSpaces
 	}
 	stored := w.files.Stored
-	if stored != nil && w.secrets(name) == "" && stored.HasSecret(name) {
+	if stored != nil && w.secrets(name) == "" && stored.IsConnected(name) {
 		setting = "the secret under Settings, Connections"
 		read = func() ([]string, error) { return stored.Secrets(name) }
 	}
 	secrets, err := w.read(read, setting)
 	if err != nil {
 		return nil, err
+	}
+	if stored != nil {
+		secrets = append(secrets, stored.ConnectionSecrets(name)...)
 	}
 	if len(secrets) == 0 {
 		return nil, refuse(http.StatusForbidden, "this server is not set up to verify %s webhooks; "+
@@ -112,6 +117,7 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 			return nil, err
 		}
 	}
+	var delivery provider.Delivery
 	receipt, err := g.take(r, w.memory, &w.sources, func(r *http.Request) (records []jsonfile.Record, err error) {
 		body, err := readBody(r)
 		if err != nil {
@@ -120,18 +126,27 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 		if err := from.Verify(r.Header.Get, body, secrets, time.Now()); err != nil {
 			return nil, refuse(http.StatusUnauthorized, "%v; see %s", err, setting)
 		}
-		if records, err = w.sources.eventsOf(from, jsonfile.Record{Data: body}); err != nil {
+		delivery = from.Delivery(r.Header.Get, body)
+		settings := w.sources.providerSettings()
+		settings.Topic, settings.Site, settings.Now = delivery.Type, delivery.Site, time.Now()
+		if records, err = eventsOf(from, jsonfile.Record{Data: body}, settings); err != nil {
 			return nil, refuse(http.StatusUnprocessableEntity, "the body is not a valid %s webhook: %v", name, err)
 		}
 		return records, nil
 	})
-	if err == nil && receipt.Accepted+receipt.Ignored+len(receipt.Refused) == 0 {
+	if err != nil {
+		return nil, err
+	}
+	if receipt.Accepted+receipt.Ignored+len(receipt.Refused) == 0 {
 		receipt.Ignored = 1
 	}
-	if err == nil && stored != nil {
+	if receipt.Advice = delivery.Advice; w.received.add(name, delivery, receipt.Accepted > 0) && delivery.Advice != "" {
+		w.logger.Warn("ignoring webhooks of "+name+": "+delivery.Advice, "type", delivery.Type)
+	}
+	if stored != nil {
 		stored.Verified(r.Context(), name, receipt.Accepted > 0)
 	}
-	return receipt, err
+	return receipt, nil
 }
 
 // checkLogin verifies the basic authentication credentials that Adyen sends, if any are configured.

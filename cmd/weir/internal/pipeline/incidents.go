@@ -9,7 +9,8 @@ import (
 )
 
 // newIncidents wires the checks for incidents to what the view server serves.
-func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps) *incidents.Service {
+func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps, problems func() ([]incidents.Problem, bool),
+) *incidents.Service {
 	served.Ranges = normal.NewRanges(served.Catalogue)
 	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
 	var past incidents.Period
@@ -18,7 +19,7 @@ func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps) *incidents.S
 	}
 	service := incidents.New(incidents.Config{Kafka: cfg.Kafka, Topic: cfg.IncidentsTopic(),
 		Events: cfg.IncidentEventsTopic(), Catalogue: served.Catalogue, Metrics: served.Metrics, Logger: deps.Logger,
-		Every: cfg.Monitors.Interval, Session: cfg.SessionTimeout, Ranges: served.Ranges, Past: past,
+		Every: cfg.Monitors.Interval, Session: cfg.SessionTimeout, Ranges: served.Ranges, Past: past, Problems: problems,
 		Monitors: func() []incidents.Monitor {
 			if served.MonitorBook == nil {
 				return nil

@@ -251,7 +251,7 @@ func (w *wiring) serveFindings() {
 	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
 	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
 
-	incidents := newIncidents(cfg, deps, served)
+	incidents := newIncidents(cfg, deps, served, w.serveConnections())
 	served.Incidents, w.leads = incidents, incidents.Leads
 	w.tasks.Add("incidents", incidents.Run)
 	w.tasks.Add("digests", w.digests())

@@ -8,6 +8,7 @@
 //	rates.go      uploaded rates, and those of the European Central Bank
 //	receivers.go  email, Slack and webhooks
 //	providers.go  secrets of providers' webhooks
+//	connections.go  addresses and keys of stores and payment accounts
 //	secrets.go    encrypts what must not be readable in Kafka
 //	guard.go      keeps receivers out of the server's private network; pure
 package settings

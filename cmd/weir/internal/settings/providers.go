@@ -14,8 +14,30 @@ import (
 	"weir/views/api"
 )
 
-// HasSecret implements configs.StoredSecrets.
-func (s *Service) HasSecret(name string) bool { return s.values.Load().providers[name] != nil }
+// IsConnected implements configs.StoredSecrets.
+func (s *Service) IsConnected(name string) bool {
+	v := s.values.Load()
+	for _, c := range v.connections {
+		if c.Provider == name {
+			return true
+		}
+	}
+	return v.providers[name] != nil
+}
+
+// ConnectionSecrets implements configs.StoredSecrets.
+func (s *Service) ConnectionSecrets(name string) (secrets []string) {
+	v := s.values.Load()
+	for id, stored := range v.connections {
+		if stored.Provider != name {
+			continue
+		}
+		if c, err := s.openConnection(v, id); err == nil && c.WebhookSecret != "" {
+			secrets = append(secrets, c.WebhookSecret)
+		}
+	}
+	return secrets
+}
 
 // Secrets implements configs.StoredSecrets.
 func (s *Service) Secrets(name string) ([]string, error) {
@@ -46,8 +68,11 @@ func providerID(name string, v *values) string {
 // NeedsAliases reports whether a stored provider sends webhooks without an order id, while nothing finds their order.
 func (s *Service) NeedsAliases() bool { return slices.ContainsFunc(provider.Names(), s.needsAliases) }
 
+const aliasesAdvice = "its disputes can't find their orders yet; stop all instances, set aliases.use to always, " +
+	"and start them again"
+
 func (s *Service) needsAliases(name string) bool {
-	return provider.ByName(name).Omits && s.HasSecret(name) && !s.cfg.Aliases.On &&
+	return provider.ByName(name).Omits && s.IsConnected(name) && !s.cfg.Aliases.On &&
 		s.cfg.Aliases.Use != string(configs.IntakeNever)
 }
 
@@ -56,6 +81,15 @@ func (s *Service) providerOrigin(name string) string {
 		return ""
 	}
 	return s.origin("providers." + name + "_secret_file")
+}
+
+// takesWebhooks returns an error unless there is a topic for providers' events.
+func (s *Service) takesWebhooks() error {
+	inputs, err := s.cfg.Inputs()
+	if err == nil && !slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Shape == configs.Canonical }) {
+		return huma.Error409Conflict("providers need a source topic in weir's own format; add one to sources")
+	}
+	return err
 }
 
 // PutProvider implements api.SettingsBook.
@@ -69,12 +103,9 @@ func (s *Service) PutProvider(ctx context.Context, author, name string, p *api.P
 	}
 	var secret sealed
 	if p != nil {
-		inputs, err := s.cfg.Inputs()
+		err := s.takesWebhooks()
 		if err != nil {
 			return err
-		}
-		if !slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Shape == configs.Canonical }) {
-			return huma.Error409Conflict("webhooks need a source topic in weir's own format; add one to sources")
 		}
 		text := strings.Trim(p.Secret, "\r\n")
 		if name != "woocommerce" { // its generated secrets can start or end with a space
@@ -101,8 +132,7 @@ func (s *Service) describeProviders(v *values) (all []api.ProviderSettings) {
 		if _, err := s.Secrets(name); err != nil && p.Locked == "" {
 			p.Problem = err.Error()
 		} else if s.needsAliases(name) && !s.RestartsForAliases {
-			p.Problem = "its disputes can't find their orders yet; stop all instances, set aliases.use to always, " +
-				"and start them again"
+			p.Problem = aliasesAdvice
 		}
 		all = append(all, p)
 	}

@@ -20,6 +20,9 @@ const (
 	setupID        = "setup_hidden"
 	receiverPrefix = "receivers."
 	providerPrefix = "providers."
+
+	storesID         = "stores"
+	connectionPrefix = "connections."
 )
 
 // values is what one revision says. It is never modified.
@@ -29,6 +32,8 @@ type values struct {
 	isSetupHidden bool
 	receivers     map[string]receiver
 	providers     map[string]sealed
+	connections   map[string]storedConnection
+	stores        []knownStore
 }
 
 // shopValues are those that make up a query.Shop.
@@ -60,15 +65,18 @@ type destination struct {
 
 // read returns a book's values. It ignores unknown entries, which a newer version may have written.
 func read(b rulebook.Book) (*values, error) {
-	v := &values{revision: b.Revision, receivers: map[string]receiver{}, providers: map[string]sealed{}}
+	v := &values{revision: b.Revision, receivers: map[string]receiver{}, providers: map[string]sealed{},
+		connections: map[string]storedConnection{}}
 	fields := map[string]any{timeZoneID: &v.timeZone, currencyID: &v.currency, holidaysID: &v.holidays,
-		ecbID: &v.usesECB, ratesID: &v.rates, setupID: &v.isSetupHidden}
+		ecbID: &v.usesECB, ratesID: &v.rates, setupID: &v.isSetupHidden, storesID: &v.stores}
 	for _, e := range b.Document.Entries {
 		var err error
 		if name, ok := strings.CutPrefix(e.ID, receiverPrefix); ok {
 			v.receivers[name], err = decode[receiver](e)
 		} else if name, ok := strings.CutPrefix(e.ID, providerPrefix); ok {
 			v.providers[name], err = decode[sealed](e)
+		} else if id, ok := strings.CutPrefix(e.ID, connectionPrefix); ok {
+			v.connections[id], err = decode[storedConnection](e)
 		} else if field := fields[e.ID]; field != nil {
 			err = json.Unmarshal([]byte(e.YAML), field)
 		}

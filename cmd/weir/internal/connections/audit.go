@@ -1,0 +1,184 @@
+package connections
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"weir/topology/event/provider"
+	"weir/topology/table"
+)
+
+const (
+	// auditedDays is how many days are compared. Fewer are if they have more than maxLines.
+	auditedDays = 30
+	maxLines    = 200_000
+	// afterMidnight gives the last orders of a day time to arrive on both sides.
+	afterMidnight = 15 * time.Minute
+
+	// While days differ, they are compared again after recheckSoon, and after lastsAfter once that has passed.
+	recheckSoon = 10 * time.Minute
+	lastsAfter  = 6 * time.Hour
+	// maxFetches limits the requests for one comparison's differences.
+	maxFetches = 1000
+)
+
+// audit is a comparison in progress. It is kept while days differ, so that only those are read again.
+type audit struct {
+	yesterday day
+	zone      *time.Location
+	theirs    map[day][]Line // the provider's side of the days that it has finished
+
+	unread, pending []day // newest first
+	missing         []difference
+	hasNews         bool // a day was read since both sides were last compared
+	hasFetched      bool // in this round
+}
+
+// compareBooks takes one step of the comparison: it reads a day, fetches an order, or compares both sides.
+func (p *poller) compareBooks(ctx context.Context) (time.Duration, error) {
+	if !p.hasHistory() || !p.hasAll {
+		return firstPause, nil
+	}
+	zone := zoneOf(p.position.Account.TimeZone, p.shopZone())
+	yesterday := dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1)
+	switch a := p.audit; {
+	case a == nil || a.yesterday != yesterday && len(a.unread)+len(a.missing) == 0:
+		isAsked := p.report.Compared == nil || p.Asked.After(*p.report.Compared)
+		if !isAsked && p.report.Newest >= string(yesterday) && len(p.report.DiffersSince) == 0 {
+			return time.Minute, nil
+		}
+		return 0, p.beginAudit(ctx)
+	case len(a.missing) > 0:
+		return 0, p.fetchMissing(ctx)
+	case len(a.unread) > 0:
+		return 0, p.readDay(ctx)
+	}
+	return p.finishAudit(ctx)
+}
+
+// beginAudit checks the key again, since the account's zone or permissions may have changed, and chooses the days.
+func (p *poller) beginAudit(ctx context.Context) error {
+	account, err := p.reader.Check(ctx)
+	if err != nil {
+		return err
+	}
+	p.position.Account = account
+	zone := zoneOf(account.TimeZone, p.shopZone())
+	a := &audit{yesterday: dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1), zone: zone,
+		theirs: map[day][]Line{}, hasNews: true}
+	oldest := a.yesterday.plus(1 - auditedDays)
+	if p.retention > 0 {
+		oldest = max(oldest, dayOf(time.Now().Add(-p.retention), zone).plus(2))
+	}
+	if p.IsConfigured() {
+		oldest = max(oldest, dayOf(p.position.Since, zone).plus(1))
+	}
+	for d := a.yesterday; d >= oldest; d = d.plus(-1) {
+		a.unread = append(a.unread, d)
+	}
+	p.audit = a
+	return nil
+}
+
+// readDay reads the provider's side of the newest unread day.
+func (p *poller) readDay(ctx context.Context) error {
+	a := p.audit
+	d := a.unread[0]
+	lines, err := p.reader.Books(ctx, d.start(a.zone), d.plus(1).start(a.zone))
+	if errors.Is(err, ErrBooksPending) {
+		delete(a.theirs, d)
+		a.unread, a.pending = a.unread[1:], append(a.pending, d)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	_, isReread := a.theirs[d]
+	a.unread, a.theirs[d], a.hasNews = a.unread[1:], lines, true
+	all := 0
+	for _, lines := range a.theirs {
+		all += len(lines)
+	}
+	if all > maxLines && !isReread {
+		a.unread = slices.DeleteFunc(a.unread, func(d day) bool { _, isRead := a.theirs[d]; return !isRead })
+	}
+	return nil
+}
+
+// fetchMissing sends the provider's current version of an order that differs. It moves on even after an error, so that
+// one broken order doesn't hold up the others.
+func (p *poller) fetchMissing(ctx context.Context) error {
+	d := p.audit.missing[0]
+	p.audit.missing = p.audit.missing[1:]
+	bodies, err := p.reader.Fetch(ctx, d.line)
+	if err != nil || len(bodies) == 0 {
+		return err
+	}
+	var importedAt time.Time
+	if d.line.At.Before(p.position.Since) && d.ours == nil {
+		importedAt = p.position.Since
+	}
+	if err := p.send(ctx, bodies, importedAt); err != nil {
+		return err
+	}
+	p.fetched[d.fingerprint()] = time.Now()
+	return nil
+}
+
+// finishAudit compares both sides. If they differ, it has the orders fetched first, and then reports what is left.
+func (p *poller) finishAudit(ctx context.Context) (time.Duration, error) {
+	a, now := p.audit, time.Now().UTC()
+	if a.hasNews {
+		if !p.awaitStream(ctx) {
+			return firstPause, nil
+		}
+		ours := newLedger(p.of, provider.ByName(p.Provider).Pays, p.store, a.theirs, a.zone)
+		if err := p.stream.EachOrder(ctx, func(id string, row *table.Order) { ours.add(id, row) }); err != nil {
+			return 0, fmt.Errorf("read weir's own orders: %w", err)
+		}
+		result := compare(a.theirs, ours.lines(), a.zone)
+		if a.hasNews = false; !a.hasFetched && len(result.differences) > 0 {
+			a.missing, a.unread, a.hasFetched = p.unfetched(result.differences, now), result.differingDays(), true
+			return 0, nil
+		}
+		p.report = result.report(ours.unrefunded, &p.report, now)
+	}
+	a.unread, a.pending, a.hasFetched = a.pending, nil, false
+	again := recheckSoon
+	if len(a.unread) == 0 {
+		again = lastsAfter
+	}
+	for d, since := range p.report.DiffersSince {
+		if a.unread = append(a.unread, day(d)); now.Sub(since) <= lastsAfter {
+			again = recheckSoon
+		}
+	}
+	if len(a.unread) == 0 {
+		p.audit = nil
+		return time.Minute, nil
+	}
+	slices.Sort(a.unread)
+	slices.Reverse(a.unread)
+	tomorrow := a.yesterday.plus(2).start(a.zone).Add(afterMidnight + p.of.Interval)
+	return min(again, max(time.Until(tomorrow), time.Minute)), nil
+}
+
+// unfetched returns a difference for each order that is worth fetching. One that fetching hasn't changed is left alone
+// for a while, so that a lasting difference doesn't load the shop.
+func (p *poller) unfetched(all []difference, now time.Time) (missing []difference) {
+	if p.fetched == nil {
+		p.fetched = map[string]time.Time{}
+	}
+	maps.DeleteFunc(p.fetched, func(_ string, at time.Time) bool { return now.Sub(at) > lastsAfter })
+	isListed := map[string]bool{}
+	for _, d := range all {
+		if _, isFetched := p.fetched[d.fingerprint()]; !isFetched && !isListed[d.line.Ref] && len(missing) < maxFetches {
+			missing = append(missing, d)
+		}
+		isListed[d.line.Ref] = true
+	}
+	return missing
+}

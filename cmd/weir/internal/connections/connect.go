@@ -1,0 +1,111 @@
+package connections
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"weir/cmd/weir/internal/settings"
+	"weir/topology/table"
+	"weir/views/api"
+)
+
+// checkTimeout limits all requests of a check, for which somebody is waiting.
+const checkTimeout = 25 * time.Second
+
+// Check implements api.Connections.
+func (s *Service) Check(ctx context.Context, entered *api.ConnectionLogin) (api.ConnectionAccount, error) {
+	c, err := s.check(ctx, entered)
+	c.Account.ID = c.ID
+	return c.Account, err
+}
+
+// check tries a login, and returns the connection that it would be.
+func (s *Service) check(ctx context.Context, entered *api.ConnectionLogin) (c settings.Connection, err error) {
+	of := s.provider(entered.Provider)
+	if of == nil {
+		return c, huma.Error422UnprocessableEntity(fmt.Sprintf("weir can't read %q with a key", entered.Provider))
+	}
+	trim := strings.TrimSpace
+	login, err := of.Normalize(Login{trim(entered.URL), trim(entered.Key), trim(entered.Secret)})
+	if err == nil {
+		err = s.Settings.MayConnect(login.URL)
+	}
+	var cl *Client
+	if err == nil {
+		cl, err = NewClient(login.URL, s.Settings.Guard(c))
+	}
+	if err != nil {
+		return c, huma.Error422UnprocessableEntity(err.Error())
+	}
+	defer cl.Close()
+	cl.Once = true
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	account, err := of.NewReader(cl, login, s.Options).Check(ctx)
+	if ctx.Err() != nil {
+		err = fmt.Errorf("%s didn't answer within %v; check the address, and try again", of.Title, checkTimeout)
+	}
+	if err != nil {
+		return c, huma.Error422UnprocessableEntity(err.Error())
+	}
+	return settings.Connection{ID: settings.ConnectionID(account.ID), Provider: of.Name, URL: login.URL,
+		Keys: settings.Keys{Key: login.Key, Secret: login.Secret}, Account: account.shown()}, nil
+}
+
+func (a Account) shown() api.ConnectionAccount {
+	return api.ConnectionAccount{ID: a.ID, Title: a.Title, TimeZone: a.TimeZone, Currency: a.Currency,
+		Limits: append([]string{}, a.Limits...)}
+}
+
+// Connect implements api.Connections.
+func (s *Service) Connect(ctx context.Context, author string, change *api.ConnectionChange) (string, error) {
+	if change.Webhooks && s.PublicURL == "" {
+		return "", huma.Error422UnprocessableEntity("webhooks need weir's public address; set serve.public_url, " +
+			"or connect without them")
+	}
+	c, err := s.check(ctx, &change.ConnectionLogin)
+	if err != nil {
+		return "", err
+	}
+	c.ManagesWebhooks = change.Webhooks
+	how := settings.Connecting{Replaces: change.Replaces, Adopts: change.Adopt}
+	if s.provider(c.Provider).CountsFromOne && change.Replaces == "" && s.Settings.IsFurtherStore(c) {
+		if how.NeedsPrefix, err = s.hasNoOrders(ctx, c.Account.ID); err != nil {
+			return "", err
+		}
+	}
+	return s.Settings.PutConnection(ctx, author, c, how)
+}
+
+// hasNoOrders reports whether no order names a site as its store. Otherwise the site's webhooks have come without a
+// prefix, and its history must get the same ids.
+func (s *Service) hasNoOrders(ctx context.Context, site string) (bool, error) {
+	ctx, found := context.WithCancel(ctx)
+	defer found()
+	hasOrders := false
+	err := s.EachOrder(ctx, func(_ string, row *table.Order) {
+		if row.Store == site || slices.ContainsFunc(row.Earlier, func(o *table.Order) bool { return o.Store == site }) {
+			hasOrders = true
+			found()
+		}
+	})
+	if hasOrders {
+		return false, nil
+	}
+	return true, err
+}
+
+// Disconnect implements api.Connections.
+func (s *Service) Disconnect(ctx context.Context, author, id string) error {
+	return s.Settings.ChangeConnection(ctx, author, id, nil)
+}
+
+// Compare implements api.Connections. The request is stored, because another server may be the poller.
+func (s *Service) Compare(ctx context.Context, author, id string) error {
+	return s.Settings.ChangeConnection(ctx, author, id, func(c *settings.Connection) { c.Asked = time.Now().UTC() })
+}

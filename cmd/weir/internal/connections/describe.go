@@ -1,0 +1,128 @@
+package connections
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/cmd/weir/internal/settings"
+	"weir/topology/event/provider"
+	"weir/topology/spelling"
+	"weir/views/api"
+	"weir/views/incidents"
+	"weir/views/query"
+)
+
+// A problem becomes an incident once it has lasted this long. Firewalls refuse single requests, and shops have outages.
+const (
+	deniedFor  = 2 * time.Minute
+	failingFor = time.Hour
+)
+
+// view is all that is known about a connection.
+type view struct {
+	settings.Connection
+	title    string
+	store    provider.Store
+	zone     *time.Location
+	position position
+	report   report
+}
+
+// failure returns the failure that matters most, or the zero value. Polls make up for webhooks.
+func (v *view) failure() failure {
+	f := &v.position.Failures
+	return cmp.Or(f[jobChanges], f[jobHistory], f[jobBooks])
+}
+
+// describe returns the connection as the API shows it.
+func (v *view) describe(now time.Time) api.ProviderConnection {
+	p, f := &v.position, v.failure()
+	out := api.ProviderConnection{ConnectionAccount: v.Account, Provider: v.Provider, URL: v.URL, Locked: v.Origin,
+		Store: v.store.Name, Prefix: v.store.Prefix, Problem: cmp.Or(v.Problem, f.Problem), Polled: query.Known(p.Polled),
+		History: p.History, Webhooks: p.Webhooks, Books: v.report.ConnectionBooks}
+	if p.Account.ID != "" {
+		out.ConnectionAccount = p.Account.shown()
+	}
+	out.ID, out.Webhooks.Managed = v.ID, v.ManagesWebhooks
+	out.History.Done = p.History.Done || v.IsConfigured()
+	out.Webhooks.Problem = cmp.Or(p.Failures[jobWebhooks].Problem, p.Webhooks.Problem)
+	if out.Webhooks.Problem == "" && p.Webhooks.Disabled > 0 {
+		out.Webhooks.Problem = v.title + " has disabled webhooks. Polls still get every order, but later; enable them there"
+	}
+	b := &out.Books
+	switch yesterday := dayOf(now, v.zone).plus(-1); {
+	case f.IsDenied && v.Problem == "":
+		out.State, out.Summary = "refused", v.title+" refuses the key"
+	case out.Problem != "":
+		out.State, out.Summary = "failing", "Can't read from "+v.title
+	case !out.History.Done:
+		out.State, out.Summary = "loading", "Loading the history from "+v.title
+	case b.Compared == nil || v.Asked.After(*b.Compared):
+		out.State, out.Summary = "comparing", "Comparing the books with "+v.title
+	case len(b.Differences) > 0:
+		out.State = "differs"
+		out.Summary = fmt.Sprintf("Differs from %s on %s", v.title, spelling.Count(len(v.report.DiffersSince), "day"))
+	case b.Through == "":
+		out.State, out.Summary = "comparing", "Waiting for "+v.title+"'s own figures for a whole day"
+	case b.Through >= string(yesterday):
+		out.State, out.Summary = "agrees", "Agrees with "+v.title+" through yesterday"
+	default:
+		out.State, out.Summary = "agrees", "Agrees with "+v.title+" through "+day(b.Through).spoken()
+	}
+	return out
+}
+
+func (d day) spoken() string { return d.start(time.UTC).Format("2 January") }
+
+// Problems returns the problems that are incidents. It returns false while the states aren't known.
+func (s *Service) Problems() (all []incidents.Problem, isKnown bool) {
+	views := s.views()
+	for i := range views {
+		all = append(all, views[i].problems()...)
+	}
+	return all, len(views) == 0 || s.states.Load() != nil
+}
+
+// problems returns what has been wrong with a connection for long. It measures between tries, so that the time in which
+// weir was stopped doesn't count.
+func (v *view) problems() (all []incidents.Problem) {
+	name := cmp.Or(v.Account.Title, v.ID)
+	add := func(kind, severity string, since time.Time, title, summary string) {
+		all = append(all, incidents.Problem{Key: v.ID + "/" + kind, Severity: severity, Since: since,
+			Title: title + " (" + name + ")", Summary: summary + " See Settings, Connections."})
+	}
+	switch f := v.failure(); {
+	case !f.DeniedSince.IsZero() && f.Last.Sub(f.DeniedSince) >= deniedFor:
+		add("key", "high", f.DeniedSince, v.title+" refuses weir's key",
+			"weir can't fetch what webhooks miss, and can't compare the books. Enter a new key.")
+	case f.Last.Sub(f.Since) >= failingFor:
+		add("requests", "medium", f.Since, "weir can't read from "+v.title,
+			"The latest error: "+f.Problem+". weir catches up once it works again.")
+	}
+	r := &v.report
+	if len(r.DiffersSince) == 0 {
+		return all
+	}
+	since := slices.MinFunc(slices.Collect(maps.Values(r.DiffersSince)), time.Time.Compare)
+	if r.Compared.Sub(since) >= lastsAfter {
+		add("books", "medium", since, "The books differ from "+v.title, r.inWords())
+	}
+	return all
+}
+
+// inWords names the first few differences.
+func (r *report) inWords() string {
+	const named = 5
+	var names []string
+	for _, d := range r.Differences[:min(len(r.Differences), named)] {
+		names = append(names, d.Name+" on "+day(d.Day).spoken())
+	}
+	if more := len(r.Differences) + r.More - len(names); more > 0 {
+		names = append(names, fmt.Sprint("and ", more, " more"))
+	}
+	return "These still differ after weir fetched them again: " + strings.Join(names, ", ") + "."
+}

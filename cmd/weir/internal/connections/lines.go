@@ -1,0 +1,125 @@
+package connections
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/provider"
+	"weir/topology/table"
+)
+
+// ownLine is a line of weir's books.
+type ownLine struct {
+	Line
+	orderID, name string
+	// isGuess means that the order doesn't name the connection's store, as those of older versions don't.
+	isGuess bool
+}
+
+// ledger collects weir's side of a connection's books from the rows of orders.
+type ledger struct {
+	of       *Provider
+	pays     bool
+	store    provider.Store
+	from, to time.Time
+	numbers  map[string]string // of the provider's lines, by their Ref
+
+	all        []ownLine
+	certain    map[string]bool // the Refs of the orders that name the store
+	unrefunded []ownLine
+}
+
+// newLedger returns an empty ledger for the days that the provider's side has.
+func newLedger(of *Provider, pays bool, store provider.Store, theirs map[day][]Line, zone *time.Location) *ledger {
+	l := &ledger{of: of, pays: pays, store: store, numbers: map[string]string{}, certain: map[string]bool{}}
+	for d, lines := range theirs {
+		from, to := d.start(zone).Add(-sameMoment), d.plus(1).start(zone).Add(sameMoment)
+		if l.from.IsZero() || from.Before(l.from) {
+			l.from = from
+		}
+		if to.After(l.to) {
+			l.to = to
+		}
+		for _, line := range lines {
+			l.numbers[line.Ref] = cmp.Or(line.Number, l.numbers[line.Ref])
+		}
+	}
+	return l
+}
+
+// add enters the orders of a row.
+func (l *ledger) add(id string, row *table.Order) {
+	for _, o := range append(slices.Clip(row.Earlier), row) {
+		if l.pays {
+			l.addPayments(id, o)
+		} else {
+			l.addSale(id, o)
+		}
+	}
+}
+
+// addPayments enters an order's captures and refunds. Events don't say which account they are from, so only payments
+// that the provider has count. Providers delete none.
+func (l *ledger) addPayments(id string, o *table.Order) {
+	for _, e := range o.Entries {
+		t := event.Type(e.Type)
+		if e.Undone || t != event.PaymentCaptured && t != event.PaymentRefunded {
+			continue
+		}
+		ref := l.of.Ref(e.EventId, e.Reference)
+		if ref == "" && e.Imported { // an export has replaced the provider's event
+			ref = e.Reference
+		}
+		if _, isTheirs := l.numbers[ref]; isTheirs {
+			l.enter(&l.all, ownLine{Line: Line{Ref: ref}, orderID: id, name: ref}, e)
+		}
+	}
+}
+
+// addSale enters an order's sale and its refunds. An order of an unknown store only counts if the provider has it, so
+// that no other store's order is ever taken for one that was deleted.
+func (l *ledger) addSale(id string, o *table.Order) {
+	sale := ownLine{orderID: id, name: cmp.Or(o.Number, id),
+		isGuess: o.Store != l.store.Name && !slices.Contains(l.store.Sites, o.Store)}
+	for i := 0; i < len(o.Entries) && sale.Ref == ""; i++ {
+		sale.Ref = l.of.Ref(o.Entries[i].EventId, o.Entries[i].Reference)
+	}
+	number, isTheirs := l.numbers[sale.Ref]
+	if sale.Ref == "" || sale.isGuess && (!isTheirs || number != "" && id != l.store.Prefix+number) {
+		return
+	}
+	if sale.Number = strings.TrimPrefix(id, l.store.Prefix); !sale.isGuess && isTheirs {
+		l.certain[sale.Ref] = true
+	}
+	soldAt := o.SoldAtMs()
+	if soldAt == 0 {
+		if kept := o.CapturedMinor - o.RefundedMinor; o.CancelledAtMs != 0 && kept > 0 {
+			l.enter(&l.unrefunded, sale, &table.Entry{AtMs: cmp.Or(o.PaidAtMs, o.CancelledAtMs), AmountMinor: kept,
+				Currency: o.Currency})
+		}
+		return
+	}
+	l.enter(&l.all, sale, &table.Entry{AtMs: soldAt, AmountMinor: o.SaleTotal(), Currency: o.Currency})
+	for _, e := range o.Entries {
+		if event.Type(e.Type) == event.PaymentRefunded && !e.Undone && e.Currency == o.Currency {
+			l.enter(&l.all, sale, e)
+		}
+	}
+}
+
+// enter adds a line with an event's time and amount, if it is near the days that are compared.
+func (l *ledger) enter(into *[]ownLine, line ownLine, e *table.Entry) {
+	line.At, line.Amount, line.Currency = time.UnixMilli(e.AtMs), e.AmountMinor, e.Currency
+	line.IsRefund = event.Type(e.Type) == event.PaymentRefunded
+	if !line.At.Before(l.from) && line.At.Before(l.to) {
+		*into = append(*into, line)
+	}
+}
+
+// lines returns what has been entered.
+func (l *ledger) lines() []ownLine {
+	return slices.DeleteFunc(l.all, func(line ownLine) bool { return line.isGuess && l.certain[line.Ref] })
+}

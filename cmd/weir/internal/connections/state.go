@@ -1,0 +1,106 @@
+package connections
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+
+	"weir/views/api"
+)
+
+// The keys in the topic are one of these, followed by the connection's id. A position changes with every poll, so it is
+// kept apart from the larger report.
+const (
+	positionKey = "position/"
+	reportKey   = "report/"
+)
+
+// position is how far a connection has been read. It outlives the connection, so one that is added again goes on.
+type position struct {
+	Since   time.Time `json:"since"` // history is what came before, and changes what comes after
+	Account Account   `json:"account"`
+
+	HistoryCursor string                `json:"history_cursor,omitempty"`
+	History       api.ConnectionHistory `json:"history"`
+	ChangesCursor string                `json:"changes_cursor,omitempty"`
+	Polled        time.Time             `json:"polled,omitzero"` // when the latest complete poll began
+
+	Webhooks api.ConnectionWebhooks `json:"webhooks"`
+	Failures [jobs]failure          `json:"failures"`
+}
+
+// failure is a job's unbroken series of errors. The zero value means that the job works.
+type failure struct {
+	Since    time.Time `json:"since,omitzero"`
+	Last     time.Time `json:"last,omitzero"`
+	Problem  string    `json:"problem,omitempty"`
+	IsDenied bool      `json:"is_denied,omitempty"`
+	// DeniedSince is when the key was first refused. An outage in between doesn't make the key any better.
+	DeniedSince time.Time `json:"denied_since,omitzero"`
+}
+
+// after returns the series once a try has ended with err, which may be nil.
+func (f failure) after(err error, now time.Time) failure {
+	if err == nil {
+		return failure{}
+	}
+	if f.Since.IsZero() {
+		f.Since = now
+	}
+	f.Last, f.Problem, f.IsDenied = now, err.Error(), errors.Is(err, ErrDenied)
+	if f.IsDenied && f.DeniedSince.IsZero() {
+		f.DeniedSince = now
+	}
+	return f
+}
+
+// report is the result of the latest comparison.
+type report struct {
+	api.ConnectionBooks
+	Newest string `json:"newest"` // the last day that was compared
+	// DiffersSince has the days that differ, each with the time at which it first did.
+	DiffersSince map[string]time.Time `json:"differs_since,omitempty"`
+}
+
+// states is a copy of the topic. Its values are replaced, never modified.
+type states struct {
+	mu        sync.Mutex
+	positions map[string]position
+	reports   map[string]report
+}
+
+func newStates() *states {
+	return &states{positions: map[string]position{}, reports: map[string]report{}}
+}
+
+// apply takes a record of the topic. It ignores unknown keys, which a newer version may have written.
+func (s *states) apply(key string, value []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if id, ok := strings.CutPrefix(key, positionKey); ok {
+		return replace(s.positions, id, value)
+	}
+	if id, ok := strings.CutPrefix(key, reportKey); ok {
+		return replace(s.reports, id, value)
+	}
+	return nil
+}
+
+func replace[T any](in map[string]T, id string, value []byte) (err error) {
+	var v T
+	if value != nil {
+		err = json.Unmarshal(value, &v)
+	}
+	if err == nil {
+		in[id] = v
+	}
+	return err
+}
+
+func (s *states) of(id string) (position, report) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.positions[id], s.reports[id]
+}

@@ -1,0 +1,28 @@
+package pipeline
+
+import (
+	"strings"
+
+	"weir/cmd/weir/internal/connections"
+	"weir/topology"
+	"weir/views/incidents"
+)
+
+// readers lists the providers that weir can read with a key.
+var readers = []connections.Provider{}
+
+// serveConnections adds the stores and accounts that weir reads with a key. It returns the source of their incidents.
+func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
+	cfg := w.cfg
+	if w.deps.Settings == nil {
+		return nil
+	}
+	service := connections.New(connections.Config{Kafka: cfg.Kafka, Topic: cfg.BookTopic(topology.Connections),
+		Session: cfg.SessionTimeout, Logger: w.deps.Logger, Providers: readers, Settings: w.deps.Settings,
+		Options: connections.Options{TestOrders: cfg.Providers.TestOrders}, Retention: cfg.Orders.Retention,
+		PublicURL: strings.TrimRight(cfg.Serve.PublicURL, "/"), IsMuted: cfg.Muted, Ingest: w.events,
+		Stream: connections.Stream{Await: w.status.Await, EachOrder: w.tables.Orders.Each}})
+	w.served.Connections = service
+	w.tasks.Add("connections", service.Run)
+	return service.Problems
+}
