@@ -20,10 +20,10 @@ import (
 	"weir/views/verdict/push"
 )
 
-// team copies monitors, panels, incidents, marks, lists, holds and settings to the new installation. Kafka ACLs may
-// predate their topics, so a refusal is only a warning.
+// team copies monitors, panels, incidents, marks, lists, holds, settings and the connections' positions to the new
+// installation. Kafka ACLs may predate their topics, so a refusal is only a warning.
 func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [6]error
+	var errs [7]error
 	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
 	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
 	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
@@ -32,7 +32,11 @@ func (p *Pair) team(ctx context.Context, out *Handover) error {
 		errs[4] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Holds), *p.New.Holds)
 	}
 	errs[5] = p.settings(ctx)
-	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds", "settings"} {
+	positions := p.New.Incidents // of the same shape
+	positions.Name = p.New.Names.In(topology.Connections)
+	errs[6] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Connections), positions)
+	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds", "settings",
+		"connections"} {
 		if client.IsDenied(errs[i]) {
 			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
 			errs[i] = nil

@@ -47,6 +47,10 @@ type Settings struct {
 	Topic string
 	// Site is where the webhook is from, as SiteOf writes it, if that is known apart from its body.
 	Site string
+	// Now is when the webhook arrived, for those that have no time of their own.
+	Now time.Time
+	// ImportedAt, if set, makes the events history that was loaded at that time.
+	ImportedAt time.Time
 }
 
 var providers = []Provider{
@@ -102,6 +106,7 @@ func (p *Provider) Events(body []byte, s Settings) ([][]byte, error) {
 	}
 	var events [][]byte
 	for i := range records {
+		records[i].Snapshot.ImportedAt = s.ImportedAt
 		value, err := json.Marshal(&records[i])
 		if err != nil {
 			return nil, err

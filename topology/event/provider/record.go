@@ -61,7 +61,8 @@ type record struct {
 }
 
 type snapshot struct {
-	TakenAt text `json:"taken_at"`
+	TakenAt    text      `json:"taken_at"`
+	ImportedAt time.Time `json:"imported_at,omitzero"`
 }
 
 type breakdown struct {
@@ -132,7 +133,7 @@ type card struct {
 // newRecord creates a record, joining the id parts with colons. The parts must be the same in every webhook that
 // reports this event.
 func newRecord(t event.Type, at, order text, id ...text) record {
-	return record{ID: string(join(id)), Type: t.String(), Time: at, OrderID: order, Snapshot: snapshot{at}}
+	return record{ID: string(join(id)), Type: t.String(), Time: at, OrderID: order, Snapshot: snapshot{TakenAt: at}}
 }
 
 // asUpdate turns an order.created into an order.updated with the same facts, which fill in what the order lacks.

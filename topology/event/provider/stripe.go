@@ -113,7 +113,7 @@ type stripeError struct {
 const intentDelay = time.Minute
 
 func (i *stripeIntent) records(e *stripeEvent, s *Settings) []record {
-	records, later := i.changes(e, s), snapshot{addTime(unixTime(e.Created), intentDelay)}
+	records, later := i.changes(e, s), snapshot{TakenAt: addTime(unixTime(e.Created), intentDelay)}
 	for k := range records {
 		records[k].Snapshot = later
 		if order := records[k].OwnOrder; order != nil {

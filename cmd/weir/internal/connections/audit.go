@@ -172,7 +172,7 @@ func (p *poller) unfetched(all []difference, now time.Time) (missing []differenc
 	if p.fetched == nil {
 		p.fetched = map[string]time.Time{}
 	}
-	maps.DeleteFunc(p.fetched, func(_ string, at time.Time) bool { return now.Sub(at) > lastsAfter })
+	maps.DeleteFunc(p.fetched, func(_ string, at time.Time) bool { return now.Sub(at) > lastsAfter/2 })
 	isListed := map[string]bool{}
 	for _, d := range all {
 		if _, isFetched := p.fetched[d.fingerprint()]; !isFetched && !isListed[d.line.Ref] && len(missing) < maxFetches {

@@ -4,6 +4,8 @@
 //
 //	ingest.go   handles a request: parses, routes and writes its events, and reports on each
 //	webhook.go  authenticates a provider's webhook and converts it to events
+//	received.go counts webhooks by type
+//	polled.go   takes what a poller has read from a provider
 //	relay.go    reads webhooks from Kafka topics
 //	body.go     decodes request bodies: JSON, NDJSON and CloudEvents, optionally compressed
 //	sources.go  chooses the source topic for a record

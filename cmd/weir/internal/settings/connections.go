@@ -79,7 +79,7 @@ func (s *Service) Connections() (all []Connection) {
 		}
 		all = append(all, c)
 	}
-	for _, c := range s.configured() {
+	for _, c := range s.configuredConnections() {
 		if !slices.ContainsFunc(all, func(stored Connection) bool { return stored.Account.ID == c.Account.ID }) {
 			all = append(all, c)
 		}
@@ -94,8 +94,8 @@ func (s *Service) openConnection(v *values, id string) (Connection, error) {
 	return stored.Connection, err
 }
 
-// configured returns the stores that send webhooks, and for which the configuration has a key to hold orders.
-func (s *Service) configured() (all []Connection) {
+// configuredConnections returns the stores that send webhooks, and for which the configuration has a key for holds.
+func (s *Service) configuredConnections() (all []Connection) {
 	woo, shopify := s.cfg.Verdicts.WooCommerce, s.cfg.Verdicts.Shopify
 	add := func(name, address, file string, keys func(secret string) Keys) {
 		if address == "" || s.cfg.Providers.SecretFile(name) == "" {
@@ -169,7 +169,7 @@ func (v *values) storeAt(site string) int {
 func (s *Service) IsFurtherStore(c Connection) bool {
 	v := s.values.Load()
 	isOther := func(other Connection) bool { return other.Provider == c.Provider && other.Account.ID != c.Account.ID }
-	return v.storeAt(c.Account.ID) < 0 && (slices.ContainsFunc(s.configured(), isOther) ||
+	return v.storeAt(c.Account.ID) < 0 && (slices.ContainsFunc(s.configuredConnections(), isOther) ||
 		slices.ContainsFunc(v.stores, func(known knownStore) bool { return known.Provider == c.Provider }))
 }
 
@@ -241,8 +241,8 @@ func (s *Service) setConnection(e *edit, c Connection) error {
 func (s *Service) ChangeConnection(ctx context.Context, author, id string, change func(*Connection)) error {
 	return s.change(ctx, author, func(e *edit) error {
 		if _, exists := e.connections[id]; !exists {
-			if i := slices.IndexFunc(s.configured(), func(c Connection) bool { return c.ID == id }); i >= 0 {
-				return lockedError("this connection", s.configured()[i].Origin)
+			if i := slices.IndexFunc(s.configuredConnections(), func(c Connection) bool { return c.ID == id }); i >= 0 {
+				return lockedError("this connection", s.configuredConnections()[i].Origin)
 			}
 			return noConnection(id)
 		}
