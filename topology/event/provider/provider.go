@@ -47,6 +47,8 @@ type Settings struct {
 	Topic string
 	// Site is where the webhook is from, as SiteOf writes it, if that is known apart from its body.
 	Site string
+	// Now is when the webhook arrived, if that is known. It dates the webhooks that have no time of their own.
+	Now time.Time
 }
 
 var providers = []Provider{

@@ -57,11 +57,16 @@ type wooOrder struct {
 	Coupons []struct {
 		Code text `json:"code"`
 	} `json:"coupon_lines"`
-	Refunds []struct {
-		ID    text `json:"id"`
-		Total text `json:"total"` // negative
-		Tax   text `json:"total_tax"`
-	} `json:"refunds"`
+	Refunds []wooRefund `json:"refunds"`
+	Links   struct {
+		Self []struct {
+			Href string `json:"href"`
+		} `json:"self"`
+	} `json:"_links"`
+
+	// A connection adds these to what it reads.
+	IsHistory bool `json:"weir_history"`     // the order is from before the connection
+	Checked   text `json:"weir_checked_gmt"` // when it was fetched because the books differed
 }
 
 type wooShippingLine struct {
@@ -79,22 +84,43 @@ func readWooCommerce(body []byte, s *Settings) ([]record, error) {
 	if err := unmarshal(body, &o); err != nil {
 		return nil, err
 	}
-	switch o.Status {
-	case "auto-draft", "checkout-draft", "trash":
-		return nil, nil
+	for _, at := range []*text{&o.Created, &o.Modified, &o.Paid, &o.Completed, &o.Checked} {
+		*at = inUTC(*at)
 	}
-	if o.Key == "" || o.BillingPeriod != "" || o.isSubOrder() {
-		return nil, nil
+	now := o.Modified
+	if !s.Now.IsZero() {
+		now = text(s.Now.UTC().Format(time.RFC3339Nano))
 	}
-	for _, at := range []*text{&o.Created, &o.Modified, &o.Paid, &o.Completed} {
-		if *at != "" {
-			*at += "Z"
-		}
+	var records []record
+	switch {
+	case s.Topic == "order.deleted" && o.ID != "" && now != "": // only the topic says that the id is an order's
+		records = []record{o.deleted(now)}
+	case o.Status == "auto-draft" || o.Status == "checkout-draft":
+	case o.Key == "" || o.BillingPeriod != "" || o.isSubOrder():
+	case o.Status == "trash":
+		records = []record{o.deleted(cmp.Or(o.Checked, o.Modified))}
+	default:
+		confirmations := o.confirmations(s, now)
+		records = append(o.history(s), confirmations...)
 	}
+	return o.inStore(records, s), nil
+}
+
+// inUTC completes one of WooCommerce's times.
+func inUTC(at text) text {
+	if at == "" {
+		return ""
+	}
+	return at + "Z"
+}
+
+// history returns all that has happened to the order so far.
+func (o *wooOrder) history(s *Settings) []record {
 	created := o.created()
 	records := []record{created}
 	if s.isExpired(o.Created, o.Modified) {
-		o.Status, o.Refunds = "", nil // their events use the modification time, so each edit would count them again
+		// These events use the modification time, so each edit would count them again.
+		o.Status, o.Refunds = "", slices.DeleteFunc(o.Refunds, func(r wooRefund) bool { return r.Created == "" })
 	} else {
 		records = append(records, o.changes(created, o.refundList(s))...)
 	}
@@ -109,7 +135,9 @@ func readWooCommerce(body []byte, s *Settings) ([]record, error) {
 		r.ShipmentID = o.ID
 		records = append(records, r)
 	}
-	return s.recent(records, o.Modified), nil
+	records = s.recent(records, o.Modified)
+	o.preferDatedRefunds(records)
+	return records
 }
 
 // isSubOrder reports whether the order is one vendor's part of a marketplace order, which has all the items and money.
@@ -225,27 +253,6 @@ func (o *wooOrder) changes(created record, refundList text) (records []record) {
 	return records
 }
 
-// maxRefundList keeps an event id that lists refunds below the parser's limit of 1 KiB.
-const maxRefundList = 800
-
-// refundList returns the suffix for an event id that lists the order's refunds, such as ":refunds:728,731". It returns
-// "" if they are unknown or don't count. Staff can delete a refund, which shows only in its absence from later
-// webhooks. The orders group undoes the refunds that the newest list lacks.
-func (o *wooOrder) refundList(s *Settings) text {
-	if o.Refunds == nil || o.Paid == "" || s.reported(string(o.PaymentMethod)) {
-		return ""
-	}
-	ids := make([]string, len(o.Refunds))
-	for i, refund := range o.Refunds {
-		ids[i] = string(refund.ID)
-	}
-	list := strings.Join(ids, ",")
-	if len(list) > maxRefundList {
-		return ":refunds:*" // keeps them all, and still replaces earlier lists
-	}
-	return text(":refunds:" + list)
-}
-
 // isEditable reports whether staff can change the order's items. A raised total may then be unpaid.
 func (o *wooOrder) isEditable() bool { return o.Status == "pending" || o.Status == "on-hold" }
 
@@ -280,17 +287,22 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 	if o.Paid == "" {
 		return records // refunding an unpaid order moves no money
 	}
-	// The payment date stays when staff raise the total and ask for the rest.
-	mayOwe := (o.isEditable() || o.Status == "failed") && isBefore(addTime(o.Paid, time.Minute), o.Modified)
-	if total := rounded(o.Total, o.Currency); !mayOwe {
+	if total := rounded(o.Total, o.Currency); !o.mayOwe() {
 		records = append(records, payment(event.PaymentSummary, o.Paid, total, "summary", total))
 	}
 	for _, refund := range o.Refunds {
-		r := payment(event.PaymentRefunded, o.Modified, refund.Total, "refund", refund.ID)
-		r.PaymentID, r.RefundID, r.Breakdown.Tax = "", refund.ID, rounded(refund.Tax, o.Currency)
+		r := payment(event.PaymentRefunded, cmp.Or(inUTC(refund.Created), o.Modified), refund.Total, "refund", refund.ID)
+		r.PaymentID, r.RefundID, r.Breakdown = "", refund.ID, refund.breakdown(o.Currency)
 		records = append(records, r)
 	}
 	return records
+}
+
+// mayOwe reports whether a paid order's total may be more than was paid. The payment date stays when staff raise the
+// total and ask for the rest. If weir has missed the payment itself, the total is the best figure there is.
+func (o *wooOrder) mayOwe() bool {
+	return (o.isEditable() || o.Status == "failed") && isBefore(addTime(o.Paid, time.Minute), o.Modified) &&
+		!o.IsHistory && o.Checked == ""
 }
 
 // link returns a summary without an amount, which only links a connected provider's payment to the order.

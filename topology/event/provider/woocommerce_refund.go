@@ -1,0 +1,74 @@
+package provider
+
+import (
+	"strings"
+	"time"
+)
+
+// wooRefund is one of an order's refunds. Only a connection knows its date and its lines.
+type wooRefund struct {
+	ID            text `json:"id"`
+	Total         text `json:"total"`     // negative, like all its amounts
+	Tax           text `json:"total_tax"` // missing in older versions
+	Created       text `json:"date_created_gmt"`
+	ShippingLines []struct {
+		Total text `json:"total"`
+	} `json:"shipping_lines"`
+	TaxLines []struct {
+		Goods    text `json:"tax_total"`
+		Shipping text `json:"shipping_tax_total"`
+	} `json:"tax_lines"`
+}
+
+func (r *wooRefund) breakdown(currency text) breakdown {
+	b := breakdown{Tax: rounded(r.Tax, currency)}
+	var tax, shipping int64
+	for _, line := range r.TaxLines {
+		tax += toMinor(line.Goods, currency) + toMinor(line.Shipping, currency)
+	}
+	for _, line := range r.ShippingLines {
+		shipping += toMinor(line.Total, currency)
+	}
+	if r.Tax == "" && r.TaxLines != nil {
+		b.Tax = fromMinor(tax, currency)
+	}
+	if shipping != 0 {
+		b.Shipping = fromMinor(shipping, currency)
+	}
+	return b
+}
+
+// preferDatedRefunds makes a refund with its own date count instead of the copies from webhooks. The earliest snapshot
+// counts, and a webhook's may be of the refund's own second.
+func (o *wooOrder) preferDatedRefunds(records []record) {
+	isDated := map[text]bool{}
+	for _, refund := range o.Refunds {
+		isDated[refund.ID] = refund.Created != ""
+	}
+	for i := range records {
+		if r := &records[i]; r.RefundID != "" && isDated[r.RefundID] {
+			r.Snapshot.TakenAt = addTime(r.Time, -time.Second)
+		}
+	}
+}
+
+// maxRefundList keeps an event id that lists refunds below the parser's limit of 1 KiB.
+const maxRefundList = 800
+
+// refundList returns the suffix for an event id that lists the order's refunds, such as ":refunds:728,731". It returns
+// "" if they are unknown or don't count. Staff can delete a refund, which shows only in its absence from later
+// webhooks. The orders group undoes the refunds that the newest list lacks.
+func (o *wooOrder) refundList(s *Settings) text {
+	if o.Refunds == nil || o.Paid == "" || s.reported(string(o.PaymentMethod)) {
+		return ""
+	}
+	ids := make([]string, len(o.Refunds))
+	for i, refund := range o.Refunds {
+		ids[i] = string(refund.ID)
+	}
+	list := strings.Join(ids, ",")
+	if len(list) > maxRefundList {
+		return ":refunds:*" // keeps them all, and still replaces earlier lists
+	}
+	return text(":refunds:" + list)
+}
