@@ -1,0 +1,12 @@
+// Package woocommerce reads a store through version 3 of WooCommerce's REST API, for package connections.
+//
+//	woocommerce.go  the provider, and what an address and a key must look like
+//	request.go      requests, their errors, and short lists
+//	check.go        tries a key, and explains what is wrong
+//	walk.go         goes through all orders by time
+//	orders.go       the history, the changes and single orders
+//	refunds.go      adds the dates that an order's refunds lack
+//	books.go        a day's sales and refunds
+//	analytics.go    checks them against WooCommerce's own report
+//	webhooks.go     creates webhooks, and enables them again
+package woocommerce

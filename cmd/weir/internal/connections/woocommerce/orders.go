@@ -1,0 +1,214 @@
+package woocommerce
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"weir/cmd/weir/internal/connections"
+)
+
+const (
+	// overlap is how long an order is read again after a change. WooCommerce dates a change before it has saved all of
+	// it, and a second change may have the same second.
+	overlap = 90 * time.Second
+	// maxAhead is how far an order's time may be ahead of the store's clock. A later one waits, or it would move the
+	// cursor past all changes until then.
+	maxAhead = time.Minute
+
+	// Members that package provider reads.
+	historyMember = "weir_history"
+	checkedMember = "weir_checked_gmt"
+)
+
+// cursor is the content of connections.Page.Cursor.
+type cursor struct {
+	Orders position `json:"orders,omitzero"`
+	Trash  position `json:"trash,omitzero"`
+	Total  int      `json:"total,omitempty"`
+	// InTrash means that this poll has read the other orders, and only pages of the trash are left.
+	InTrash bool `json:"in_trash,omitempty"`
+}
+
+func parseCursor(text string) (c cursor, err error) {
+	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &c); err != nil {
+		return c, fmt.Errorf("invalid cursor: %w", err)
+	}
+	return c, nil
+}
+
+func (c cursor) String() string {
+	text, _ := json.Marshal(c) // its times were parsed with four-digit years
+	return string(text)
+}
+
+// History implements connections.Reader. It leaves out the trash, which the first poll reads.
+func (r *reader) History(ctx context.Context, text string, before time.Time) (connections.Page, error) {
+	c, err := parseCursor(text)
+	if err != nil {
+		return connections.Page{}, err
+	}
+	if c.Total == 0 {
+		limit := r.limits(ctx, map[string]time.Time{"before": before.Add(time.Second - 1)})
+		p, err := r.list(ctx, ordersPath, with(limit, "per_page", "1", "_fields", "id"))
+		if c.Total = p.total; err != nil {
+			return connections.Page{}, err
+		}
+	}
+	s, err := r.advance(ctx, byCreation, c.Orders, func(time.Time) time.Time { return before })
+	if err == nil && s.isEmpty {
+		err = r.confirmEnd(ctx, c.Orders.At)
+	}
+	if err != nil {
+		return connections.Page{}, err
+	}
+	bodies, err := r.bodies(ctx, s.items, map[string]any{historyMember: true})
+	c.Orders = s.next
+	return connections.Page{Bodies: bodies, Cursor: c.String(), More: !s.isLast, Count: len(bodies), Total: c.Total}, err
+}
+
+// confirmEnd fails unless the store really has no order from a time on. A page of the history normally repeats the last
+// second of the one before, so it is hardly ever empty.
+func (r *reader) confirmEnd(ctx context.Context, from time.Time) error {
+	newest, err := r.newestOrder(ctx)
+	if err != nil || newest != nil && newest.Created.time().Before(from) {
+		return err
+	} else if newest != nil {
+		return errUnsteady
+	}
+	var byStatus []struct{ Slug, Total scalar }
+	if _, err := r.get(ctx, "wp-json/wc/v3/reports/orders/totals", nil, &byStatus); isUnavailable(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for _, count := range byStatus {
+		if count.Total.integer() > 0 && count.Slug != "checkout-draft" {
+			return errUnsteady
+		}
+	}
+	if len(byStatus) == 0 {
+		return errUnsteady
+	}
+	return nil
+}
+
+// newestOrder returns the id, number and date of the order that was created last, or nil.
+func (r *reader) newestOrder(ctx context.Context) (*item, error) {
+	p, err := r.listSurely(ctx, ordersPath, url.Values{"orderby": {"date"}, "order": {"desc"}, "per_page": {"1"},
+		"_fields": {"id,number,date_created_gmt"}})
+	if len(p.items) == 0 {
+		return nil, err
+	}
+	return &p.items[0], err
+}
+
+// Changes implements connections.Reader. The cursor never passes the last order that the store has listed, so an empty
+// page loses nothing.
+//
+// The trash is read from its start, because webhooks or an import may have reported those orders before the connection.
+func (r *reader) Changes(ctx context.Context, text string, since time.Time) (connections.Page, error) {
+	c, err := parseCursor(text)
+	if err != nil {
+		return connections.Page{}, err
+	}
+	if text == "" {
+		p, err := r.list(ctx, ordersPath, url.Values{"per_page": {"1"}, "_fields": {"id"}})
+		if err != nil {
+			return connections.Page{}, err
+		}
+		behind := max(0, time.Since(p.now)) // the store's clock
+		c.Orders.At = since.Add(-behind - overlap).UTC().Truncate(time.Second)
+	}
+	var orders []item
+	more := false
+	poll := func(w walk, at *position) error {
+		s, err := r.advance(ctx, w, *at, func(now time.Time) time.Time { return now.Add(maxAhead) })
+		if settled := s.now.Add(-overlap); s.isLast && settled.Before(s.next.At) {
+			s.next.At = settled
+		}
+		orders, *at, more = append(orders, s.items...), s.next, !s.isLast
+		return err
+	}
+	if !c.InTrash {
+		err = poll(byChange, &c.Orders)
+	}
+	if err == nil && !more {
+		err = poll(byTrashing, &c.Trash)
+		c.InTrash = more
+	}
+	if err != nil {
+		return connections.Page{}, err
+	}
+	bodies, err := r.bodies(ctx, orders, nil)
+	return connections.Page{Bodies: bodies, Cursor: c.String(), More: more, Count: len(bodies)}, err
+}
+
+// Fetch implements connections.Reader.
+func (r *reader) Fetch(ctx context.Context, l connections.Line) ([][]byte, error) {
+	if !isID(l.Ref) {
+		return nil, nil
+	}
+	var o item
+	header, err := r.get(ctx, ordersPath+"/"+l.Ref, nil, &o)
+	// The order was read a little before the response's time, and a refund may have come in between.
+	checked := clockOf(header).Add(-time.Second).Format(timeLayout)
+	if status, code := refusal(err); status == http.StatusNotFound && code == "woocommerce_rest_shop_order_invalid_id" {
+		return r.deletion(ctx, l, checked)
+	} else if err != nil {
+		return nil, err
+	}
+	if modified := o.Modified.time(); modified.After(scalar(checked).time()) {
+		checked = modified.Format(timeLayout)
+	}
+	return r.bodies(ctx, []item{o}, map[string]any{checkedMember: checked})
+}
+
+// deletion returns the body for an order that the store no longer has. An imported report has only the number, which
+// then stands in for the id. So in a store with numbers of its own, an unknown id proves nothing if it is the number.
+func (r *reader) deletion(ctx context.Context, l connections.Line, at string) ([][]byte, error) {
+	number := cmp.Or(l.Number, l.Ref)
+	if number == l.Ref {
+		if newest, err := r.newestOrder(ctx); err != nil || newest != nil && newest.Number != newest.ID {
+			return nil, err
+		}
+	}
+	body, err := json.Marshal(map[string]string{"id": l.Ref, "number": number, "order_key": "unknown", "status": "trash",
+		checkedMember: at})
+	return [][]byte{body}, err
+}
+
+// bodies returns orders as webhooks would report them, but with the details of their refunds, and more members.
+func (r *reader) bodies(ctx context.Context, orders []item, more map[string]any) (bodies [][]byte, err error) {
+	orders = slices.DeleteFunc(orders, func(o item) bool { return o.ID == "" })
+	refunds, err := r.refundsOf(ctx, orders)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range orders {
+		members := object{}
+		if len(more) == 0 && len(o.Refunds) == 0 || json.Unmarshal(o.raw, &members) != nil {
+			bodies = append(bodies, o.raw)
+			continue
+		}
+		addRefunds(members, refunds)
+		for name, value := range more {
+			members.set(name, value)
+		}
+		body, _ := json.Marshal(members) // it was JSON before
+		bodies = append(bodies, body)
+	}
+	return bodies, nil
+}
+
+// object is a JSON object whose values stay as the store wrote them.
+type object map[string]json.RawMessage
+
+func (o object) set(name string, value any) {
+	o[name], _ = json.Marshal(value) // only strings, booleans and objects are set
+}

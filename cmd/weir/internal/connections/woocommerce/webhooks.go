@@ -1,0 +1,105 @@
+package woocommerce
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"weir/cmd/weir/internal/connections"
+)
+
+const webhookName = "weir"
+
+var topics = []scalar{"order.created", "order.updated", "order.deleted", "order.restored"}
+
+// Subscribe implements connections.Reader. It leaves alone a webhook that somebody has paused.
+func (r *reader) Subscribe(ctx context.Context, want connections.Subscription) (connections.Subscribed, error) {
+	state := connections.Subscribed{Secret: want.Secret}
+	hooks, err := r.listAll(ctx, webhooksPath, url.Values{"_fields": {"id,name,status,topic,delivery_url"}})
+	if isUnavailable(err) {
+		return state, nil
+	} else if err != nil {
+		return state, err
+	}
+	hooks = slices.DeleteFunc(hooks, func(h item) bool {
+		to := strings.TrimRight(string(h.DeliveryURL), "/")
+		return !slices.Contains(topics, h.Topic) || !isID(string(h.ID)) ||
+			to != want.URL && (want.URL != "" || !strings.HasSuffix(to, want.Path))
+	})
+	if want.MayChange {
+		if hooks, err = r.repair(ctx, hooks, want, &state.Secret); isReadOnly(err) {
+			err = nil
+		}
+	}
+	for _, h := range hooks {
+		if h.Status == "active" {
+			state.Active++
+		} else if h.Status != "" {
+			state.Disabled++
+		}
+	}
+	return state, err
+}
+
+// repair enables, creates and deletes webhooks, and returns them with their new status, which is "" if deleted. The API
+// doesn't show secrets, so until weir has stored one, it gives a new one to each webhook.
+func (r *reader) repair(
+	ctx context.Context, hooks []item, want connections.Subscription, used *string,
+) (_ []item, err error) {
+	secret, isNew := want.Secret, want.Secret == "" && want.URL != ""
+	if isNew {
+		secret = rand.Text() // letters and digits, because WooCommerce decodes HTML in a secret
+	}
+	if err := r.checkPort(want.URL); err != nil {
+		return hooks, err
+	}
+	has := map[scalar]bool{}
+	for i := range hooks {
+		h, change := &hooks[i], map[string]string{}
+		path, status := webhooksPath+"/"+string(h.ID), h.Status
+		if status == "disabled" {
+			status = "active"
+			change["status"] = "active"
+		}
+		if want.URL != "" && (isNew || len(change) > 0) {
+			change["secret"] = secret
+		}
+		if has[h.Topic] && h.Name == webhookName && want.URL != "" { // created after a list that was wrongly empty
+			status, err = "", r.send(ctx, http.MethodDelete, path, url.Values{"force": {"true"}}, map[string]string{})
+		} else if len(change) > 0 {
+			err = r.send(ctx, http.MethodPut, path, nil, change)
+		}
+		if err != nil {
+			return hooks, err
+		}
+		h.Status, has[h.Topic] = status, true
+	}
+	for _, topic := range topics {
+		if has[topic] || want.URL == "" {
+			continue
+		}
+		if err := r.send(ctx, http.MethodPost, webhooksPath, nil, map[string]string{"name": webhookName,
+			"topic": string(topic), "delivery_url": want.URL, "secret": secret, "status": "active"}); err != nil {
+			return hooks, err
+		}
+		hooks = append(hooks, item{Status: "active"})
+	}
+	*used = secret
+	return hooks, nil
+}
+
+// checkPort fails for an address that WooCommerce would accept for a webhook, but WordPress would never call.
+func (r *reader) checkPort(address string) error {
+	to, err := url.Parse(address)
+	store, _ := url.Parse(r.login.URL)
+	isTrial := err == nil && store != nil && isLoopback(store) && isLoopback(to)
+	if err != nil || !isTrial && !slices.Contains([]string{"", "80", "443", "8080"}, to.Port()) {
+		return errors.New("WordPress sends webhooks only to the ports 80, 443 and 8080; " +
+			"give weir a public address with one of them")
+	}
+	return nil
+}
