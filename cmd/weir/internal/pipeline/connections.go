@@ -4,12 +4,14 @@ import (
 	"strings"
 
 	"weir/cmd/weir/internal/connections"
+	"weir/cmd/weir/internal/connections/stripe"
+	"weir/cmd/weir/internal/connections/woocommerce"
 	"weir/topology"
 	"weir/views/incidents"
 )
 
 // readers lists the providers that weir can read with a key.
-var readers = []connections.Provider{}
+var readers = []connections.Provider{woocommerce.Provider, stripe.Provider}
 
 // serveConnections adds the stores and accounts that weir reads with a key. It returns the source of their incidents.
 func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
