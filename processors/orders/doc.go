@@ -24,6 +24,7 @@
 //	imports.go   which imported events may have been counted before, and why they raise nothing
 //	attempts.go  payment attempts that are implied by their outcome
 //	retract.go   takes back what was counted, before it changes
+//	repeated.go  money that a shop and its payment provider both report, or that has moved to another order
 //	providers.go what only the ids of providers' events say
 //	answers.go   payment attempts without a result
 //	raise.go     what rules make of the row: observations, findings and their withdrawal

@@ -54,7 +54,7 @@ func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 // partsDiffer reports whether two captures or refunds have different ids of their own.
 func partsDiffer(e *table.Entry, ev *event.Event) bool {
 	id := partID(ev)
-	return id != e.PartId && id != "" && e.PartId != ""
+	return id != e.PartId && id != "" && e.PartId != "" && !isRetimed(e, ev)
 }
 
 // isResend reports whether ev repeats e, which has the same time, under a different id, as a resent webhook may. Two

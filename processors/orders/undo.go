@@ -24,6 +24,7 @@ func applyUndoing(row *table.Order, out *Output) {
 	for i, e := range row.Entries {
 		effects[i].amountMinor = e.AmountMinor
 	}
+	undoRepeated(row.Entries, effects)
 	undoReplaced(row.Entries, effects)
 	undoCancellations(row.Entries, effects)
 	undoReviews(row.Entries, effects)
@@ -39,6 +40,7 @@ func applyUndoing(row *table.Order, out *Output) {
 			effects[i].undone = true
 		}
 	}
+	undoMoved(row.Entries, effects)
 	retractDeliveries(row, effects, out)
 	for i, e := range row.Entries {
 		if now := effects[i]; e.Undone != now.undone || e.AmountMinor != now.amountMinor {
@@ -67,7 +69,7 @@ func retractDeliveries(row *table.Order, effects []effect, out *Output) {
 
 // involvesUndoing reports whether an order with this entry needs applyUndoing. Most orders don't.
 func involvesUndoing(e *table.Entry) bool {
-	if e.IsProvisional() {
+	if e.IsProvisional() || isMove(e) || processorOf(e) != "" {
 		return true
 	}
 	switch event.Type(e.Type) {

@@ -1,0 +1,67 @@
+package orders
+
+import (
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// isMove reports whether e is the deletion with which the aliases group empties an order whose payment has found a
+// better one. Unlike a shop's deletion, it takes the payment with it.
+func isMove(e *table.Entry) bool {
+	return event.Type(e.Type) == event.OrderDeleted && strings.HasSuffix(e.EventId, ":moved")
+}
+
+// undoMoved undoes the payment events of an order that its payment has left.
+func undoMoved(entries []*table.Entry, effects []effect) {
+	for _, move := range entries {
+		for i := 0; isMove(move) && i < len(entries); i++ {
+			effects[i].undone = effects[i].undone || event.Type(entries[i].Type).IsPayment()
+		}
+	}
+}
+
+// processorOf returns the payment provider behind a shop system's capture or refund, or "" for any other entry. The
+// readers drop such events, but only once that provider is connected.
+func processorOf(e *table.Entry) string {
+	t := event.Type(e.Type)
+	isOfShop := strings.HasPrefix(e.EventId, wooCommercePrefix) || strings.HasPrefix(e.EventId, "shopify:")
+	if !isOfShop || e.Summary || t != event.PaymentCaptured && t != event.PaymentRefunded {
+		return ""
+	}
+	for _, name := range []string{"stripe", "adyen"} {
+		if strings.Contains(strings.ToLower(e.Source), name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// undoRepeated undoes each of a shop system's captures and refunds that its payment provider reports too. They share no
+// id, and the shop may have only a rough time, so they are paired by their amounts.
+func undoRepeated(entries []*table.Entry, effects []effect) {
+	var taken []bool
+	for i, e := range entries {
+		name := processorOf(e)
+		if name != "" && taken == nil {
+			taken = make([]bool, len(entries))
+		}
+		for k := 0; name != "" && k < len(entries) && !effects[i].superseded; k++ {
+			other := entries[k]
+			if !taken[k] && other.Type == e.Type && !other.Summary && strings.HasPrefix(other.EventId, name+":") &&
+				other.AmountMinor == e.AmountMinor && other.Currency == e.Currency {
+				effects[i].undone, effects[i].superseded, taken[k] = true, true, true
+			}
+		}
+	}
+}
+
+// isRetimed reports whether ev is Stripe's refund e with a slightly different time. That time is part of the refund's
+// id, and a refund in Stripe's lists can be a few seconds older than its webhook.
+func isRetimed(e *table.Entry, ev *event.Event) bool {
+	apart := max(e.AtMs-int64(ev.At), int64(ev.At)-e.AtMs)
+	return ev.Type == event.PaymentRefunded && e.EventId == ev.ID && strings.HasPrefix(ev.ID, "stripe:") &&
+		apart <= time.Minute.Milliseconds()
+}
