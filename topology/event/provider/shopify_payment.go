@@ -62,6 +62,15 @@ func (t *shopifyTransaction) records(s *Settings) []record {
 		}
 		return t.links()
 	}
+	records := t.outcomes(succeeded, failed, isAttempt)
+	if s.Aliases && succeeded && isAttempt && mentions(string(t.Gateway), "stripe") { // its history may be read later
+		records = append(records, t.links()...)
+	}
+	return records
+}
+
+// outcomes returns the events of a transaction that no connected payment provider reports.
+func (t *shopifyTransaction) outcomes(succeeded, failed, isAttempt bool) []record {
 	switch {
 	case t.Kind == "sale" && succeeded && t.Gateway != shopifyCash: // cash includes the change, so the summary counts
 		return []record{t.record(event.PaymentAuthorized), t.record(event.PaymentCaptured)}
