@@ -34,6 +34,29 @@ func TestWeirOffersABetterRuleByItself(t *testing.T) {
 	lifetest.Play(t, "testdata/life/learning", lifetest.OwnEvents, runInLife)
 }
 
+func TestTheBooksAgreeSoonAfterAnOutage(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	for _, setup := range []string{"woocommerce", "stripe", "shopify"} {
+		t.Run(setup, func(t *testing.T) { lifetest.Play(t, "testdata/life/outage", setup, runInLife) })
+	}
+}
+
+func TestConnectionsOutliveARevokedKeyAndALostDisk(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/keys", "woocommerce,stripe", runInLife)
+}
+
+func TestAConnectionBringsNoErasedCustomerBack(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/erased", "woocommerce", runInLife)
+}
+
 func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
 	longForm(t)
 	t.Parallel()

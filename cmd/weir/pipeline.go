@@ -30,6 +30,9 @@ func (a *app) deps() pipeline.Deps {
 		Invitation: a.invitation,
 		Address:    a.advertised, Remote: a.remote,
 		Lent: a.lent, Hurry: a.hurry, Tokens: a.tokens, Audit: a.audit, Profiles: a.localProfiles()}
+	if a.virtual != nil {
+		deps.DialProviders = a.virtual.DialContext
+	}
 	if a.Muted {
 		deps.Warnings = append(slices.Clip(a.warnings), "muted: another installation sends alert notifications")
 	}

@@ -45,9 +45,13 @@ func newPoster(r Receiver, publicURL string) (*poster, error) {
 	if r.MayReach != nil {
 		proxy = nil
 	}
+	dial := r.dialer().DialContext
+	if r.Dial != nil {
+		dial = r.Dial
+	}
 	transport, err := r.TLS.Transport(&http.Transport{
 		Proxy:               proxy,
-		DialContext:         r.dialer().DialContext,
+		DialContext:         dial,
 		TLSHandshakeTimeout: r.Timeout, MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true,
 		ForceAttemptHTTP2: true, MaxConnsPerHost: maxInFlight, MaxIdleConnsPerHost: idleConns, IdleConnTimeout: time.Minute,
 	})

@@ -1,10 +1,12 @@
 package webhook
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -62,6 +64,8 @@ type Receiver struct {
 	Since map[string]time.Time `yaml:"-"`
 	// MayReach, if set, is asked before each connection. Such a receiver uses no proxy, which would evade it.
 	MayReach func(netip.Addr) error `yaml:"-"`
+	// Dial, if set, replaces the network, for tests in virtual time.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error) `yaml:"-"`
 	// Answered, if set, gets the result of each delivery.
 	Answered func(Answer) `yaml:"-"`
 }

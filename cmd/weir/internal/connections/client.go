@@ -38,7 +38,12 @@ type Client struct {
 
 // NewClient returns a client for an address. If mayReach isn't nil, it is asked about each connection.
 func NewClient(address string, mayReach func(netip.Addr) error) (*Client, error) {
-	e, err := webhook.NewEndpoint(webhook.Receiver{URL: address, Timeout: requestTimeout, MayReach: mayReach})
+	return newClient(webhook.Receiver{URL: address, MayReach: mayReach})
+}
+
+func newClient(to webhook.Receiver) (*Client, error) {
+	to.Timeout = requestTimeout
+	e, err := webhook.NewEndpoint(to)
 	return &Client{endpoint: e}, err
 }
 

@@ -37,7 +37,7 @@ func (s *Service) check(ctx context.Context, entered *api.ConnectionLogin) (c se
 	}
 	var cl *Client
 	if err == nil {
-		cl, err = NewClient(login.URL, s.Settings.Guard(c))
+		cl, err = s.client(c, login)
 	}
 	if err != nil {
 		return c, huma.Error422UnprocessableEntity(err.Error())

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"net"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"weir/views/api"
 	"weir/views/election"
 	"weir/views/panics"
+	"weir/views/webhook"
 )
 
 const commitTimeout = 15 * time.Second
@@ -40,6 +42,9 @@ type Config struct {
 	IsMuted   bool          // another installation polls
 	Ingest    *ingest.Ingest
 	Stream
+
+	// Dial, if set, replaces the network to the providers, for tests in virtual time.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Stream is weir's side of a connection.
@@ -164,7 +169,7 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 	login, err := of.Normalize(Login{c.URL, c.Key, c.Secret})
 	var cl *Client
 	if err == nil {
-		cl, err = NewClient(login.URL, s.Settings.Guard(c))
+		cl, err = s.client(c, login)
 	}
 	if err != nil { // only a configured connection gets this far
 		p.position.Failures[jobChanges] = p.position.Failures[jobChanges].after(err, time.Now())
@@ -173,6 +178,11 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 	defer cl.Close()
 	p.reader = of.NewReader(cl, login, s.Options)
 	return p.run(ctx)
+}
+
+// client returns a client that reaches only the addresses which a connection may reach.
+func (s *Service) client(c settings.Connection, l Login) (*Client, error) {
+	return newClient(webhook.Receiver{URL: l.URL, MayReach: s.Settings.Guard(c), Dial: s.Dial})
 }
 
 // subscription returns the webhooks that a connection should have.

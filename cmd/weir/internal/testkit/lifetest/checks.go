@@ -1,6 +1,7 @@
 package lifetest
 
 import (
+	"fmt"
 	"maps"
 	"net/url"
 	"os"
@@ -27,6 +28,9 @@ func (l *life) check() {
 	l.checkIncidents()
 	l.checkBlockList()
 	l.checkRisk()
+	if l.keys != nil {
+		l.checkErased()
+	}
 	l.checkUsage()
 }
 
@@ -57,21 +61,32 @@ func (l *life) checkStatus() {
 
 // checkBooks verifies that each day's figures equal the shop's books.
 func (l *life) checkBooks() {
-	missing := maps.Clone(l.shop.books)
+	if l.keys != nil && l.keys.lags {
+		return
+	}
+	for _, difference := range l.bookDifferences() {
+		l.Error(difference)
+	}
+}
+
+func (l *life) bookDifferences() (all []string) {
 	metrics := slices.Collect(maps.Values(bookOf))
-	if l.setup == OwnEvents { // providers differ in what they call an order
+	if l.setup == OwnEvents || l.keys != nil && l.setup != "stripe" { // payment providers have no orders
 		metrics = append(metrics, "orders")
 	}
+	missing := maps.Clone(l.shop.books)
 	for _, metric := range metrics {
 		for key, amount := range l.daily(metric, "") {
 			missing[key] -= amount
 		}
 	}
 	for key, amount := range missing {
-		if want := l.shop.books[key]; amount != 0 {
-			l.Errorf("%v is %d, but the books have %d", key, want-amount, want)
+		if want := l.shop.books[key]; amount != 0 && slices.Contains(metrics, key.metric) {
+			all = append(all, fmt.Sprintf("%v is %d, but the books have %d", key, want-amount, want))
 		}
 	}
+	slices.Sort(all)
+	return all
 }
 
 // checkAlerts verifies that every attack has a serious alert, and that no honest customer has one.
@@ -86,7 +101,10 @@ func (l *life) checkAlerts() {
 	found := map[int]bool{}
 	for _, alert := range answer.Alerts {
 		i := slices.IndexFunc(l.attacks, func(a attack) bool { return a.contains(alert.Started) })
-		if found[i] = true; i < 0 && !slices.Contains(l.suspicious, alert.Started.UnixMilli()) {
+		isPast := l.keys != nil && slices.ContainsFunc(l.keys.pastFraud, func(p period) bool {
+			return p.contains(alert.Started)
+		})
+		if found[i] = true; i < 0 && !isPast && !slices.Contains(l.suspicious, alert.Started.UnixMilli()) {
 			l.Errorf("an honest customer raised %s at %s", alert.Rule, alert.Started.In(l.zone))
 		}
 	}
@@ -112,20 +130,27 @@ func (l *life) soldFor(since time.Time) (sum time.Duration) {
 	return sum
 }
 
+type incident struct {
+	Kind, Title, Status string
+	OpenedAt            time.Time `json:"opened_at"`
+}
+
 // checkIncidents verifies that every outage has an incident that ends after it, and that normal trade has none.
 func (l *life) checkIncidents() {
 	var answer struct {
 		State     string
-		Incidents []struct {
-			Kind, Title, Status string
-			OpenedAt            time.Time `json:"opened_at"`
-		}
+		Incidents []incident
 	}
 	if l.weir.get("/v1/incidents?status=all", &answer); answer.State == "behind" && len(l.shop.books) > 0 {
 		l.Error("weir isn't checking for incidents")
 	}
 	found := map[int]bool{}
+	var ofKeys []incident
 	for _, in := range answer.Incidents {
+		if in.Kind == "connection" && l.keys != nil {
+			ofKeys = append(ofKeys, in)
+			continue
+		}
 		causes := slices.Clone(l.outages)
 		if in.Kind == "failing" { // during a lull in a small shop, a card tester's declines look like an outage
 			for _, a := range l.attacks {
@@ -138,6 +163,9 @@ func (l *life) checkIncidents() {
 		} else if in.Status == "open" && l.soldFor(causes[i].to) > recoveryTime {
 			l.Errorf("an incident is still open: %s", in.Title)
 		}
+	}
+	if l.keys != nil {
+		l.checkKeyIncidents(ofKeys)
 	}
 	for i, outage := range l.outages {
 		if !found[i] {

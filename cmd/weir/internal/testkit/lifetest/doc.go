@@ -2,17 +2,19 @@
 // `weir up` in the virtual time of testing/synctest, plays a scenario, and checks after each step what the shop relies
 // on. docs/contributing.md explains the scenarios.
 //
-//	life.go     plays a scenario, in a process of its own
-//	steps.go    the steps that scenarios can take
-//	checks.go   what must hold after each step
-//	facts.go    checks the store of facts against the metrics
-//	fraud.go    the steps that follow single orders, from checkout to chargeback
-//	risk.go     checks that all routes agree on those orders
-//	holds.go    likewise for the holds webhook
-//	sinks.go    likewise for exports and the lake
-//	digests.go  the steps for daily and weekly digests
-//	learning.go the steps for the weekly search
-//	faults.go   panics in the view server's tasks
-//	shop.go     the shop's orders, attackers and books
-//	weir.go     starts weir and calls its API
+//	life.go         plays a scenario, in a process of its own
+//	steps.go        the steps that scenarios can take
+//	checks.go       what must hold after each step
+//	facts.go        checks the store of facts against the metrics
+//	fraud.go        the steps that follow single orders, from checkout to chargeback
+//	risk.go         checks that all routes agree on those orders
+//	holds.go        likewise for the holds webhook
+//	sinks.go        likewise for exports and the lake
+//	digests.go      the steps for daily and weekly digests
+//	learning.go     the steps for the weekly search
+//	providers.go    the stand-ins for providers that weir reads with keys, and their faults
+//	connections.go  the steps and checks for those connections
+//	faults.go       panics in the view server's tasks
+//	shop.go         the shop's orders, attackers and books
+//	weir.go         starts weir and calls its API
 package lifetest

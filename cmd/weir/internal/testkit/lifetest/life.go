@@ -55,6 +55,9 @@ type life struct {
 	warehouse  *warehouse
 	owner      *owner
 	lake       string // the Parquet sink's folder
+
+	keys  *keys // nil unless weir reads the providers with keys
+	pager *pager
 }
 
 type period struct{ from, to time.Time }
@@ -70,10 +73,10 @@ func Play(t *testing.T, file, setup string, command Command) {
 		return
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
-	warehouse, owner := newWarehouse(t), newOwner(t)
+	warehouse, owner, pager := newWarehouse(t), newOwner(t), newPager(t)
 	tier.Bubble(t, func(t *testing.T) {
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
-			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, owner: owner, lake: t.TempDir()}
+			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, owner: owner, pager: pager, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
 		for i, line := range strings.Split(string(text), "\n") {

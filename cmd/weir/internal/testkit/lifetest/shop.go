@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,8 +35,11 @@ type shop struct {
 	hooks  *webhooks.Generator     // nil if the shop sends its own events
 	orders int64
 
+	isWooCommerce bool
+
 	books  map[entry]int64    // in minor units
 	outbox []webhooks.Webhook // not yet delivered
+	placed []order            // only those of WooCommerce, which steps may delete
 }
 
 // entry identifies a sum in the books.
@@ -59,7 +63,7 @@ func newShop(t *testing.T, setup string, zone *time.Location) *shop {
 	source, err := simulated.New(options)
 	must(t, err)
 	s := &shop{t: t, zone: zone, random: rand.New(rand.NewPCG(1, 1)), source: source, open: map[int64][]event.Event{},
-		books: map[entry]int64{}}
+		books: map[entry]int64{}, isWooCommerce: strings.HasPrefix(setup, "woocommerce")}
 	if setup != OwnEvents {
 		options.Duplicates = 0.02
 		s.hooks, err = webhooks.New(webhooks.Options{Shop: options, As: setup})
@@ -147,6 +151,7 @@ func (s *shop) report(events []event.Event) order {
 				o.books[entry{metric, day, currency}] = amount
 			}
 		}
+		o.books[entry{"orders", day, events[0].Currency}] = int64(len(o.ids))
 		return o
 	}
 	o.ids = []string{events[0].OrderID}
@@ -164,7 +169,9 @@ func (s *shop) report(events []event.Event) order {
 func (s *shop) dayOf(t time.Time) string { return t.In(s.zone).Format(time.DateOnly) }
 
 func (s *shop) place(o order) {
-	s.outbox = append(s.outbox, o.deliveries...)
+	if s.outbox = append(s.outbox, o.deliveries...); s.isWooCommerce {
+		s.placed = append(s.placed, o)
+	}
 	for key, amount := range o.books {
 		s.books[key] += amount
 	}

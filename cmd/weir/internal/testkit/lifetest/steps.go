@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/cmd/weir/internal/testkit/providertest"
 	"weir/topology/sim/webhooks"
 )
 
@@ -50,14 +51,44 @@ var steps = map[string]func(l *life, rest string){
 
 	"the shop sends a history with fraud": (*life).sendLabelledHistory,
 	"weir offers a better rule":           (*life).expectOffer,
+
+	"the providers have APIs":                           (*life).openProviders,
+	"a card tester came on":                             (*life).addPastAttack,
+	"the shop connects":                                 (*life).connect,
+	"the shop disconnects":                              (*life).disconnect,
+	"the shop asks for a comparison":                    (*life).askToCompare,
+	"the books agree within":                            (*life).awaitAgreement,
+	"a third of the webhooks get lost":                  (*life).loseWebhooks,
+	"the providers disable the webhooks":                (*life).disableWebhooks,
+	"the providers get flaky":                           becomes(providertest.Flaky),
+	"the providers go down":                             becomes(providertest.Down),
+	"the providers recover, and the books agree within": (*life).recover,
+	"webhooks bring the orders until":                   (*life).expectWebhooks,
+	"the history is still loaded":                       (*life).expectHistory,
+	"the night is quiet until":                          (*life).passQuietNight,
+	"somebody revokes the key of":                       (*life).revokeKey,
+	"the shop enters a new key for":                     (*life).renewKey,
+	"an old order vanishes from the store":              (*life).deleteQuietly,
+	"weir erases a customer of the store":               (*life).eraseCustomer,
+	"that customer's order is edited":                   (*life).editErasedOrder,
+	"that customer's refund is deleted":                 (*life).deleteErasedRefund,
+	"the shop has a pager":                              (*life).takePages,
+	"the pager has got":                                 (*life).expectPages,
 }
 
+// take takes a line's steps, which are separated by semicolons.
 func (l *life) take(line string) {
 	line, changes, _ := strings.Cut(line, "=>")
+	for step := range strings.SplitSeq(line, ";") {
+		l.takeOne(strings.TrimSpace(step))
+	}
+	l.expect(changes)
+}
+
+func (l *life) takeOne(line string) {
 	for words, step := range steps {
 		if rest, ok := strings.CutPrefix(line, words); ok {
 			step(l, strings.TrimSpace(rest))
-			l.expect(changes)
 			return
 		}
 	}
@@ -111,6 +142,10 @@ func (l *life) skipDays(count string) {
 
 // deliver sends everything in the shop's outbox when it is due. While weir is down, the shop keeps it.
 func (l *life) deliver() {
+	if l.keys != nil {
+		l.tellProviders()
+		return
+	}
 	if !l.weir.isRunning() {
 		return
 	}
@@ -175,7 +210,9 @@ func (l *life) backUp(string) {
 
 // restore follows docs/backup.md. Incidents and list entries since the backup are lost.
 func (l *life) restore(string) {
-	l.weir.stop()
+	if l.weir.stop(); l.keys != nil {
+		l.keys.lags = true
+	}
 	l.weir.data = l.TempDir()
 	must(l.T, l.weir.run(l.Context(), nil, "restore", l.saved.file))
 	l.shop.outbox = append(l.shop.outbox, l.saved.sentSince...)
