@@ -152,7 +152,8 @@ func nameTexts(m protoreflect.Message, prefix string) (paths []string) {
 func TestArchiveKeepsOnlyImpersonalText(t *testing.T) {
 	const impersonal = `currency region country channel category coupon items.product_id items.category items.seller_id
 		items.name terms.payment terms.shipping terms.origin terms.buyer entries.currency entries.source
-		entries.card.brand entries.dispute_reason entries.dispute_outcome entries.decline_reason statuses.status`
+		entries.card.brand entries.dispute_reason entries.dispute_outcome entries.decline_reason statuses.status
+		store number`
 	o := new(table.Order)
 	paths := nameTexts(o.ProtoReflect(), "")
 	check := func(archived *table.Order, want ...string) {

@@ -54,7 +54,7 @@ func Archived(o *table.Order, keepCustomer bool) *table.Order {
 		Currency: o.Currency, TotalMinor: o.TotalMinor, CreatedTotalMinor: o.CreatedTotalMinor,
 		CapturedMinor: o.CapturedMinor, RefundedMinor: o.RefundedMinor, PaidAtMs: o.PaidAtMs,
 		DispatchedAtMs: o.DispatchedAtMs, DeliveredAtMs: o.DeliveredAtMs, CancelledAtMs: o.CancelledAtMs,
-		Items: o.Items, Terms: o.Terms,
+		Items: o.Items, Terms: o.Terms, Store: o.Store, Number: o.Number,
 	}
 	if n := len(o.Statuses); n > 0 {
 		a.Statuses = []*table.StatusChange{{Status: o.Statuses[n-1].Status, AtMs: o.Statuses[n-1].AtMs}}

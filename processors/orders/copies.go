@@ -14,20 +14,26 @@ import (
 //
 // An export is a snapshot too. Its copy gives way to a live one, and to that of a later import.
 
-// copyOf returns the stored event that a duplicate is a copy of, or nil if the two can't differ.
-func copyOf(row *table.Order, ev *event.Event, id uint64) *table.Entry {
-	if len(row.Earlier) > 0 {
-		return nil
+// copyOf returns the stored event that a duplicate is a copy of, and its order, or nil if the two can't differ. Among
+// orders that share an id, only a store says which one that is.
+func copyOf(row *table.Order, ev *event.Event, id uint64) (*table.Order, *table.Entry) {
+	if len(row.Earlier) > 0 && row.Store == "" {
+		return nil, nil
 	}
 	for _, e := range row.Entries {
 		mayDiffer := ev.SnapshotAt != 0 && e.SnapshotAtMs != 0 || ev.ImportedAt != 0 || ev.TimeAssumed || e.Imported ||
 			e.TimeAssumed
 		hasID := e.IdHash == id || e.IdHash == typed(id, ev.Type)
 		if mayDiffer && hasID && e.EventType() == ev.Type && isRedelivery(row, e, ev) {
-			return e
+			return row, e
 		}
 	}
-	return nil
+	for _, o := range row.Earlier {
+		if _, e := copyOf(o, ev, id); e != nil {
+			return o, e
+		}
+	}
+	return nil, nil
 }
 
 // stepCopy merges the current event into another copy of it, which one of the row's orders has stored.
@@ -54,7 +60,8 @@ func stepCopy(row, of *table.Order, stored *table.Entry, in *Input, id uint64, o
 	}
 	replacesFacts := wins && ev.Type == event.OrderCreated
 	changesFacts := replacesFacts && !(arrived.Imported && hasFacts(of, ev)) || completesOrder(of, ev)
-	if merged.EqualVT(stored) && !changesFacts {
+	mayRestore := noteActive(of, ev) && of.DeletedAtMs() != 0
+	if merged.EqualVT(stored) && !changesFacts && !mayRestore {
 		return
 	}
 
@@ -70,6 +77,10 @@ func stepCopy(row, of *table.Order, stored *table.Entry, in *Input, id uint64, o
 	stored.IdHash = merged.IdHash
 	sortEntries(of.Entries)
 	row.LastAtMs = max(row.LastAtMs, stored.AtMs)
+	if len(row.Earlier) > 0 && row.Store != "" || mayHaveStrays(of) {
+		finishReused(row, nil, in, map[*table.Order][]*table.Finding{of: before}, out)
+		return
+	}
 	finishStep(of, stored, in, before, out)
 	row.NextDueMs = nextDue(row)
 }
@@ -87,6 +98,8 @@ func compareCopies(a, b *table.Entry) int {
 	x, y := statedAmount(a), statedAmount(b)
 	bySnapshot := cmp.Compare(a.SnapshotAtMs, b.SnapshotAtMs)
 	switch {
+	case isWooCommerceRefund(a) && a.EventId == b.EventId && bySnapshot != 0:
+		return bySnapshot
 	case rank(a) != rank(b):
 		return cmp.Compare(rank(a), rank(b))
 	case event.Type(a.Type) == event.OrderCreated && (x == 0) != (y == 0):
@@ -107,6 +120,8 @@ func statedAmount(e *table.Entry) int64 {
 // mergeCopy fills in what e lacks from another copy. If that one wins, its values replace those of e.
 func mergeCopy(e, other *table.Entry, wins bool) {
 	first, second := e, other
+	_, isList := refundList(e)
+	isFinal, arrivedAt := isList && (isFinalList(e) || isFinalList(other)), max(e.ArrivedAtMs, other.ArrivedAtMs)
 	if wins {
 		first, second = other, e
 		e.AtMs = other.AtMs
@@ -116,6 +131,9 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 		e.EventId, e.Omitted, e.Imported, e.TimeAssumed = first.EventId, first.Omitted, first.Imported, first.TimeAssumed
 		e.Topic, e.Elsewhere, e.Offset, e.ArrivedAtMs = first.Topic, first.Elsewhere, first.Offset, first.ArrivedAtMs
 		e.Presumed, e.PartId = first.Presumed, cmp.Or(first.PartId, second.PartId)
+	}
+	if isFinal && !isFinalList(e) {
+		e.ArrivedAtMs = arrivedAt
 	}
 	if statedAmount(e) == statedAmount(other) {
 		e.Breakdown = cmp.Or(first.Breakdown, second.Breakdown)
@@ -130,7 +148,7 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 	}
 	e.Source, e.Reference = cmp.Or(first.Source, second.Source), cmp.Or(first.Reference, second.Reference)
 	e.Country, e.Reason = cmp.Or(first.Country, second.Country), cmp.Or(first.Reason, second.Reason)
-	e.ExpectedAtMs = cmp.Or(first.ExpectedAtMs, second.ExpectedAtMs)
+	e.ExpectedAtMs, e.Store = cmp.Or(first.ExpectedAtMs, second.ExpectedAtMs), cmp.Or(first.Store, second.Store)
 	e.DeclineReason = cmp.Or(first.DeclineReason, second.DeclineReason)
 	e.DisputeReason = cmp.Or(first.DisputeReason, second.DisputeReason)
 	e.Card, e.Client = cmp.Or(first.Card, second.Card), cmp.Or(first.Client, second.Client)

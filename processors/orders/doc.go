@@ -14,9 +14,11 @@
 //	identity.go  tells events apart that have the same id
 //	copies.go    merges the copies of an event that several snapshots report
 //	reused.go    order ids that a shop reuses
+//	stores.go    tells apart the orders of several stores that have the same id
 //	unplaced.go  payments and shipments without an order
 //	state.go     what follows from a row's entries: money, milestones, funnel stages
 //	undo.go      events that undo others
+//	deletion.go  orders that the shop has deleted
 //	summaries.go events that say how much was captured, refunded or disputed so far
 //	provisional.go events that count until a better report of the same fact arrives
 //	history.go   marks events that are late on purpose

@@ -110,17 +110,22 @@ func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 		return erasure.IsHandle(kind)
 	})
 	for _, e := range o.Entries {
-		e.CustomerId, e.EmailHash, e.Client, e.Omitted = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash), nil, nil
-		e.EmailDomain = ""
-		if e.Card != nil {
-			e.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding, Brand: e.Card.Network()}
-		}
+		e.CustomerId, e.EmailHash = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash)
+		stripEntry(e)
 		e.Attributes = slices.DeleteFunc(e.Attributes, func(a *table.Attribute) bool {
 			return rule.IsPersonalField(a.Name) && !metrics.ReadsAttribute(a.Name)
 		})
 		for _, a := range e.Attributes {
 			a.Value = r.Counted(metrics, a.Name, a.Value)
 		}
+	}
+}
+
+// stripEntry removes an event's personal data, except for its payer and its custom fields.
+func stripEntry(e *table.Entry) {
+	e.EmailDomain, e.Client, e.Omitted = "", nil, nil
+	if e.Card != nil {
+		e.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding, Brand: e.Card.Network()}
 	}
 }
 
@@ -161,10 +166,50 @@ func Traces(o *table.Order) (traces []string) {
 // refund would link the pseudonym back to the customer, and the order would be recounted because its old facts look
 // new.
 func keepErased(o *table.Order, ev *event.Event) {
-	pseudonym := findPerson(o, table.IsStandIn)
-	if pseudonym == "" {
+	if pseudonym := findPerson(o, table.IsStandIn); pseudonym != "" {
+		stripEvent(o, ev, pseudonym)
+	}
+}
+
+// wasErased reports whether an event that was read from a provider or an export happened before its customer was
+// erased. The partition knows that for erasure.MarksLast.
+func wasErased(p logic.Partition, ev *event.Event) (bool, error) {
+	if ev.SnapshotAt == 0 && ev.ImportedAt == 0 || ev.CustomerID == "" && ev.EmailHash == "" {
+		return false, nil
+	}
+	entity := "customer:" + ev.CustomerID
+	if ev.CustomerID == "" {
+		entity = "email:" + ev.EmailHash
+	}
+	key := erasure.MarkKey(entity)
+	stored, err := p.Get(key)
+	if stored == nil {
+		return false, err
+	}
+	_, at, ok := erasure.ParseMark(key, stored)
+	return ok && !ev.At.Time().After(at), nil
+}
+
+// eraseOnArrival takes an erased customer out of an order that the erasure couldn't find, because its history hadn't
+// loaded yet. An order that names somebody is left to the erasure, or is another person's.
+func eraseOnArrival(row *table.Order, ev *event.Event) {
+	if IsErased(row) || row.Created && findPerson(row, func(string) bool { return true }) != "" {
 		return
 	}
+	pseudonym := erasure.StandPrefix + erasure.Fingerprint(table.OrderEntity(ev.OrderID))
+	if stripEvent(row, ev, pseudonym); ev.CustomerID == "" {
+		ev.EmailHash = pseudonym
+	}
+	row.Client, row.ShippingAddressHash = nil, ""
+	for _, e := range row.Entries {
+		e.CustomerId, e.EmailHash = "", ""
+		stripEntry(e)
+	}
+}
+
+// stripEvent removes an event's personal data, and gives its customer a pseudonym.
+func stripEvent(o *table.Order, ev *event.Event, pseudonym string) {
+	ev.Omitted = nil // it quotes values
 	if ev.CustomerID != "" {
 		ev.CustomerID = pseudonym
 	}

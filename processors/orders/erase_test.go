@@ -1,10 +1,14 @@
 package orders
 
 import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"weir/topology/erasure"
 	"weir/topology/event"
+	"weir/topology/logic"
 	"weir/topology/metric"
 	"weir/topology/table"
 )
@@ -43,5 +47,78 @@ func TestErasedPaymentsStayWithTheirCardBrand(t *testing.T) {
 	keepErased(o, &later)
 	if c := o.Entries[0].Card; c.Brand != "visa" || c.Bin != "" || later.Card != (event.Card{Brand: "visa"}) {
 		t.Errorf("got %v and %+v, want only the brand", c, later.Card)
+	}
+}
+
+// personal returns an event with all that identifies a shopper.
+func personal(ev event.Event, customer string) event.Event {
+	ev.CustomerID, ev.EmailHash, ev.EmailDomain, ev.Client.IP = customer, "secret", "secret.example", "secret"
+	ev.Omitted = []*event.Malformed{{Field: "client.ip", Detail: "secret"}}
+	if ev.Type.IsPayment() {
+		ev.Card.Fingerprint = "secret"
+	} else {
+		ev.ShippingAddressHash = "secret"
+	}
+	return seenAt(ev.At, ev)
+}
+
+func TestPollDoesNotBringAnErasedCustomerBack(t *testing.T) {
+	const stand = erasure.StandPrefix + "abcdefghijklmnopqrstuvwxyz"
+	for customer, request := range map[string]*erasure.Request{
+		"secret": {Customer: "secret", Stand: stand},
+		"":       {Customer: "secret", Emails: []string{"secret"}, Stand: stand},
+	} {
+		order := personal(created("woocommerce:1:created", noon, 2000), customer)
+		paid := personal(payment(event.PaymentCaptured, "stripe:p1:captured", noon+1000, "p1", 2000), customer)
+		later := []event.Event{order, imported(order), seenAt(noon+day, order), paid, imported(paid),
+			personal(updated("woocommerce:1:total:2500", noon+day, 2500), customer),
+			personal(payment(event.PaymentFailed, "stripe:p2:failed", noon+day, "p2", 500), customer),
+			personal(payment(event.PaymentRefunded, "stripe:r1", noon+21*day, "p1", 500), customer),
+			created("reused", noon+20*day, 100)}
+		for seed := range uint64(40) {
+			s := newShop(t)
+			s.send([]event.Event{order, imported(order)}[seed%2])
+			s.send([]event.Event{paid, imported(paid)}[seed%2])
+			stored, err := s.row.MarshalVT()
+			if err == nil {
+				stored, err = erase(request, new(metric.Set), stored)
+			}
+			if s.row.Reset(); err != nil || s.row.UnmarshalVT(stored) != nil {
+				t.Fatal(err)
+			}
+			for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(len(later)) {
+				if s.send(later[i]); strings.Contains(s.row.String(), "secret") || !IsErased(ordersOf(&s.row)[0]) {
+					t.Fatalf("after %s, the order is %v", later[i].ID, &s.row)
+				}
+			}
+		}
+	}
+}
+
+// marks is a partition that has erased a customer and a guest at noon.
+type marks struct{ logic.Partition }
+
+func (marks) Get(key string) ([]byte, error) {
+	if key != erasure.MarkKey("customer:secret") && key != erasure.MarkKey("email:secret") {
+		return nil, nil
+	}
+	return fmt.Append(nil, int64(noon)), nil
+}
+
+func TestHistoryThatLoadsAfterAnErasureLacksTheCustomer(t *testing.T) {
+	for _, customer := range []string{"secret", ""} {
+		for at, wantErased := range map[event.UnixMilli]bool{noon - day: true, noon + day: false} {
+			s, paid := newShop(t), captured("p", at+1000, 2000, "EUR")
+			paid.Card.Fingerprint = "secret"
+			for _, ev := range []event.Event{paid, personal(created("o", at, 2000), customer),
+				personal(updated("u", noon+2*day, 2000), customer)} {
+				in := Input{Event: new(imported(ev))}
+				in.wasErased, _ = wasErased(marks{}, in.Event)
+				s.step(&in)
+			}
+			s.expect("erased", IsErased(&s.row), wantErased)
+			s.expect("has personal data", strings.Contains(s.row.String(), "secret"), !wantErased)
+			s.expect("captured", s.row.CapturedMinor, int64(2000))
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 // learn stores the facts that an event provides about the order itself. Anything counted without those facts is
 // retracted, to be recounted with them.
 func learn(row *table.Order, ev *event.Event, created bool, out *Output) {
+	noteActive(row, ev)
 	isResult := ev.Type == event.PaymentFailed || ev.Type == event.PaymentAuthorized
 	if isResult && ev.Terms.Origin != "" && row.Terms.GetOrigin() == "" {
 		takeBackAll(row, out) // a renewal may never get an order

@@ -39,6 +39,8 @@ func known(row *table.Order, ev *event.Event, id uint64) bool {
 // payment, so another type, another capture or refund id, or an update with another total makes it a new event.
 func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 	switch t := e.EventType(); {
+	case isOtherStoresEvent(row, e, ev):
+		return false
 	case ev.Type == event.OrderCreated: // see kind
 		return t == event.OrderCreated || t == event.OrderUpdated && row.Created
 	case t != ev.Type:

@@ -122,7 +122,7 @@ func hasTimeOfDay(at, previous event.UnixMilli) bool {
 // noteDeleted records the days of the orders' events, and one more on each side for exports in another time zone.
 func (l *importLog) noteDeleted(p logic.Partition, orders []*table.Order) error {
 	for _, o := range orders {
-		if len(o.Entries) == 0 {
+		if !o.HasEvents() {
 			continue
 		}
 		from, to := o.Entries[0].AtMs/dayMs-1, o.Entries[len(o.Entries)-1].AtMs/dayMs+1

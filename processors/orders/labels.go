@@ -63,7 +63,7 @@ func (g *processor) applyLabel(p logic.Input, r *logic.Record, s *shard, in *Inp
 
 // stepLabel stores a label. It changes nothing else in the row, so it neither creates an order nor keeps one longer.
 func stepLabel(row *table.Order, in *Input, out *Output) {
-	ev, orders := in.Event, ordersOf(row)
+	ev, orders := in.Event, placedOrders(row)
 	of := orders[homeOf(orders, int64(ev.At))]
 	e := &table.Entry{IdHash: xxhash.Sum64String(ev.ID), Type: uint32(ev.Type), AtMs: int64(ev.At), EventId: ev.ID,
 		Topic: in.Record.Topic, Offset: in.Record.Offset, ArrivedAtMs: int64(in.Record.ArrivedAt),
@@ -79,7 +79,7 @@ func stepLabel(row *table.Order, in *Input, out *Output) {
 		stored += len(o.Labels)
 	}
 	switch {
-	case len(row.Entries) == 0:
+	case !row.HasEvents():
 		out.Outcome, out.Detail = Refused, "the label's order is unknown or has expired; send labels after their orders"
 	case slices.ContainsFunc(of.Labels, isSame):
 		out.Outcome = Duplicate

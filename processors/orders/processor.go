@@ -216,6 +216,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Expired: g.expire(p),
 		Rules: g.ruleSet(), Silent: quiet, imports: s.imports.row}
 	in.Attributes = s.readsAttributes(in.Rules)
+	if in.wasErased, err = wasErased(p, ev); err != nil {
+		return err
+	}
 	s.out.Reset()
 	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {
 		return errors.Join(g.refuse(p, r, ev, err), s.open.undo(p, &g.Settings))

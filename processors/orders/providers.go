@@ -1,7 +1,9 @@
 package orders
 
 import (
+	"slices"
 	"strings"
+	"time"
 
 	"weir/topology/event"
 	"weir/topology/table"
@@ -72,3 +74,78 @@ func refundList(e *table.Entry) (ids string, ok bool) {
 func marksTestOrder(e *table.Entry) bool {
 	return e.Summary && strings.HasPrefix(e.EventId, "shopify:") && strings.HasSuffix(e.EventId, ":test")
 }
+
+// providerOf returns the provider whose reader made an event, or "".
+func providerOf(e *table.Entry) string {
+	switch name, _, _ := strings.Cut(e.EventId, ":"); name {
+	case "woocommerce", "shopify", "stripe", "adyen":
+		return name
+	}
+	return ""
+}
+
+// isFromProcessor reports whether an event comes from a payment provider, which knows what money has moved.
+func isFromProcessor(e *table.Entry) bool {
+	name := providerOf(e)
+	return name == "stripe" || name == "adyen"
+}
+
+// isOtherFact reports whether an event from a provider's history differs from another of its events. Both have the
+// provider's own ids, except that an export of WooCommerce lacks the time in that of a decline.
+func isOtherFact(e, other *table.Entry) bool {
+	return !e.Summary && !e.TimeAssumed && providerOf(e) != "" && providerOf(e) == providerOf(other) &&
+		!strings.HasPrefix(other.EventId, e.EventId+":") &&
+		(e.AtMs != other.AtMs || differ(e.PartId, other.PartId) || differ(e.Reference, other.Reference))
+}
+
+// isWooCommerceRefund reports whether e is a refund that has its true date only if it was read from the API. A webhook
+// dates it by the order's last change, so the earliest snapshot is the best, even if it is history.
+func isWooCommerceRefund(e *table.Entry) bool {
+	return event.Type(e.Type) == event.PaymentRefunded && strings.HasPrefix(e.EventId, wooCommercePrefix)
+}
+
+// postOf returns how the ids of all events start that are about the same WooCommerce order as a deletion, such as
+// "woocommerce:32:". It returns "" for any other event.
+func postOf(e *table.Entry) string {
+	if i := strings.LastIndex(e.EventId, ":deleted"); i >= 0 && strings.HasPrefix(e.EventId, wooCommercePrefix) {
+		return e.EventId[:i+1]
+	}
+	return ""
+}
+
+// isOfOtherPost reports whether WooCommerce deleted an order whose internal id merely equals this order's number. An
+// export without internal ids is taken to have both the same.
+func isOfOtherPost(row *table.Order, deletion *table.Entry) bool {
+	post := postOf(deletion)
+	if post == "" || strings.HasPrefix(row.Creation().GetEventId(), "import:") {
+		return false
+	}
+	return !slices.ContainsFunc(row.Entries, func(e *table.Entry) bool { return e.EventId == post+"created" })
+}
+
+// noteActive records when WooCommerce last showed the order. It reports whether that is later than was known. An
+// export's snapshot has the time of its import, which says nothing.
+func noteActive(o *table.Order, ev *event.Event) bool {
+	if ev.Type != event.OrderCreated || int64(ev.SnapshotAt) <= o.ActiveAtMs || ev.SnapshotAt == ev.ImportedAt ||
+		!strings.HasPrefix(ev.ID, wooCommercePrefix) {
+		return false
+	}
+	o.ActiveAtMs = int64(ev.SnapshotAt)
+	return true
+}
+
+// isActiveAfter reports whether WooCommerce has shown an order after deleting it. A poll sees no more of a restore.
+func isActiveAfter(row *table.Order, deletion *table.Entry) bool {
+	post := postOf(deletion)
+	return post != "" && (row.ActiveAtMs > deletion.AtMs || slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
+		return e.SnapshotAtMs > deletion.AtMs && !e.Imported && strings.HasPrefix(e.EventId, post) &&
+			!event.Type(e.Type).IsAboutDeletion()
+	}))
+}
+
+// listSettles is how long after an order's change a list of refunds must arrive, for weir to be sure that it was read
+// after that second had ended. It allows for the request, and for the shop's clock.
+const listSettles = 10 * time.Second
+
+// isFinalList reports whether a list of refunds has all those of its second that weren't deleted.
+func isFinalList(e *table.Entry) bool { return e.ArrivedAtMs > e.AtMs+listSettles.Milliseconds() }

@@ -37,7 +37,7 @@ func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
 	}
 	for _, o := range ordersOf(row) {
 		created := o.Creation()
-		if created == nil || !created.IsProvisional() && ev.ImportedAt == 0 && !ev.TimeAssumed {
+		if created == nil || isOtherStoresOrder(o, ev) || !created.IsProvisional() && ev.ImportedAt == 0 && !ev.TimeAssumed {
 			continue
 		}
 		fits := created.EventId == ev.ID || created.TimeAssumed || ev.TimeAssumed || distance(o, ev) < reusedAfter
@@ -98,11 +98,12 @@ func sharesID(a, b *table.Entry) bool {
 // capture, refund, parcel and so on. An export's ids may be of another system than the live feed's, so different ids
 // only distinguish events if both are imported or both are live.
 func isSameFact(e, other *table.Entry) bool {
-	differ := func(a, b string) bool { return a != b && a != "" && b != "" }
 	t := event.Type(e.Type)
 	switch {
 	case e.PartId != "" && e.PartId == other.PartId:
 		return true
+	case isOtherFact(e, other):
+		return false
 	case e.Imported && other.Imported && !other.Summary && e.SnapshotAtMs == other.SnapshotAtMs: // one import
 		return false
 	case e.Imported == other.Imported && (differ(e.PartId, other.PartId) || differ(e.Reference, other.Reference)):

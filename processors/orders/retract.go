@@ -31,7 +31,7 @@ func retract(row *table.Order, e *table.Entry, out *Output) bool {
 	}
 	t := takenBack{entry: e, then: e.CloneVT(), was: out.snapshot(row)}
 	out.takenBack = append(out.takenBack, t)
-	if e.Counted && !e.Undone {
+	if e.Counted && t.was.Counts(e) {
 		out.Contributions = append(out.Contributions, Contribution{Sign: -1, Facts: metric.Facts{
 			Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: t.was, Entry: t.then, NoTotal: e.NoTotal}})
 	}

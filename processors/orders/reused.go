@@ -12,7 +12,7 @@ import (
 
 // Some shops restart their order numbers, so one id can refer to several orders over time. The row holds the newest of
 // them, and keeps the others in row.Earlier. A second order.created starts a new order if it has a different customer
-// or is at least reusedAfter away from the first. Otherwise it is a correction.
+// or store, or is at least reusedAfter away from the first. Otherwise it is a correction.
 const (
 	reusedAfter = 14 * 24 * time.Hour
 	// reusedSoonest is the shortest time in which an id can be reused by a cash register that restarts its numbers
@@ -26,6 +26,9 @@ const (
 
 // isAnother reports whether an order.created starts a new order, rather than correcting the one in row.
 func isAnother(row *table.Order, ev *event.Event) bool {
+	if isOtherStoresOrder(row, ev) {
+		return true
+	}
 	if table.IsStandIn(row.CustomerId) && ev.CustomerID != "" { // erased, so only the time and total can be compared
 		isSame := ev.AmountMinor == row.TotalMinor && ev.Currency == row.Currency
 		return distance(row, ev) >= reusedAfter || distance(row, ev) >= reusedSoonest && !isSame
@@ -45,26 +48,26 @@ func distance(row *table.Order, ev *event.Event) time.Duration {
 func stepReused(s *Settings, row *table.Order, in *Input, id uint64, out *Output) {
 	ev := in.Event
 	forget(s, row, in.Watermark, out)
-	orders := ordersOf(row)
 	var of *table.Order
 	if ev.Type == event.OrderCreated {
-		of = corrected(orders, ev)
+		of = corrected(placedOrders(row), ev)
 	} else {
-		of = orders[homeOf(orders, int64(ev.At))] // provisional; reassign() may move it
+		own := ofStore(placedOrders(row), ev.Store)
+		of = own[homeOf(own, int64(ev.At))] // provisional; reassign() may move it
 	}
 	if !admitReused(s, row, in, out, of == nil) {
 		return
 	}
 	if of == nil {
 		of = begin(row, ev)
-		orders = ordersOf(row)
 		out.Reused = true
 	}
 	keepErased(of, ev)
+	orders := ordersOf(row)
 	in.reused = len(orders) > 1
-	before := make([][]*table.Finding, len(orders))
-	for i, o := range orders {
-		before[i] = told(o, ev.OrderID, in)
+	before := make(map[*table.Order][]*table.Finding, len(orders))
+	for _, o := range orders {
+		before[o] = told(o, ev.OrderID, in)
 	}
 	if attributesMove(orders, in) {
 		for _, o := range orders {
@@ -73,28 +76,36 @@ func stepReused(s *Settings, row *table.Order, in *Input, id uint64, out *Output
 	}
 	entry := addEntry(of, in, id, out)
 	learn(of, ev, out.Reused, out)
-	reassign(orders, entry, ev.Type == event.OrderUpdated, out)
 	out.Outcome = Applied
-	last := int64(0)
-	for i, o := range orders {
-		derive(o, ev.Type == event.OrderCreated || ev.Type.IsPayment(), out)
+	finishReused(row, entry, in, before, out)
+}
+
+// finishReused is the variant of finishStep that first moves events to their orders. The entry is nil for a copy.
+func finishReused(row *table.Order, fresh *table.Entry, in *Input, before map[*table.Order][]*table.Finding,
+	out *Output,
+) {
+	ev := in.Event
+	reassign(row, fresh, ev.Type == event.OrderUpdated, out)
+	in.reused = len(row.Earlier) > 0
+	movesPayments := ev.Type == event.OrderCreated || ev.Type.IsPayment() || row.Store != ""
+	for _, o := range ordersOf(row) {
+		derive(o, movesPayments, out)
 		for _, e := range o.Entries {
-			last = max(last, e.AtMs)
+			row.LastAtMs = max(row.LastAtMs, e.AtMs)
 			if !e.Counted {
 				contribute(o, e, ev.OrderID, in, out)
 			}
 		}
 		countStages(o, out)
-		rejudge(o, ev.OrderID, in, before[i], out)
+		rejudge(o, ev.OrderID, in, before[o], out)
 	}
-	row.LastAtMs = max(row.LastAtMs, last)
 	row.NextDueMs = nextDue(row)
 }
 
 // admitReused reports whether to accept an event for a reused id. It rejects events that might be redeliveries for an
 // order that is no longer stored, and drops the oldest orders if the row is too large.
 func admitReused(s *Settings, row *table.Order, in *Input, out *Output, another bool) bool {
-	ev, oldest := in.Event, ordersOf(row)[0]
+	ev, oldest := in.Event, placedOrders(row)[0]
 	if another && ev.ImportedAt != 0 {
 		if out.Detail = whyNotImported(s, in); out.Detail != "" {
 			out.Outcome = Expired
@@ -170,9 +181,10 @@ func forget(s *Settings, row *table.Order, watermark event.UnixMilli, out *Outpu
 // events are retracted so that they can be recounted. That is exact for counts and sums, while distinct counts and
 // quantiles keep the old value.
 //
-// Creations and updates stay with their order. The exception is a newly arrived update, because an order.updated
-// doesn't say which order it is for.
-func reassign(orders []*table.Order, fresh *table.Entry, update bool, out *Output) {
+// Creations and updates stay with their order. The exceptions are a newly arrived update, because an order.updated
+// doesn't say which order it is for, and one of another store.
+func reassign(row *table.Order, fresh *table.Entry, update bool, out *Output) {
+	orders, placed := ordersOf(row), placedOrders(row)
 	var all []*table.Entry
 	for _, o := range orders {
 		all = append(all, o.Entries...)
@@ -181,10 +193,15 @@ func reassign(orders []*table.Order, fresh *table.Entry, update bool, out *Outpu
 	moved := map[*table.Order][]*table.Entry{}
 	for _, o := range orders {
 		for _, e := range o.Entries {
-			if t := event.Type(e.Type); t == event.OrderCreated || t == event.OrderUpdated && !(update && e == fresh) {
+			if t := event.Type(e.Type); t == event.OrderCreated ||
+				t == event.OrderUpdated && !(update && e == fresh) && !differ(o.Store, e.Store) {
 				continue
 			}
-			home := orders[homeOf(orders, startOf(all, e))]
+			own := ofStore(placed, storeOf(all, e))
+			home := own[homeOf(own, startOf(all, e))]
+			if isStray(home, all, e) {
+				home = straysOf(row)
+			}
 			if home == o {
 				continue
 			}
@@ -199,6 +216,10 @@ func reassign(orders []*table.Order, fresh *table.Entry, update bool, out *Outpu
 			if home := homes[e]; home != nil {
 				retractFollowers(o, e, out)
 				retractFollowers(home, e, out)
+				if event.Type(e.Type).IsAboutDeletion() {
+					takeBackAll(o, out)
+					takeBackAll(home, out)
+				}
 			}
 		}
 	}
@@ -206,9 +227,16 @@ func reassign(orders []*table.Order, fresh *table.Entry, update bool, out *Outpu
 		o.Entries = slices.DeleteFunc(o.Entries, func(e *table.Entry) bool { return homes[e] != nil })
 	}
 	for o, entries := range moved {
+		if IsErased(o) {
+			for _, e := range entries {
+				e.CustomerId, e.EmailHash = "", ""
+				stripEntry(e)
+			}
+		}
 		o.Entries = append(o.Entries, entries...)
 		sortEntries(o.Entries)
 	}
+	row.Earlier = slices.DeleteFunc(row.Earlier, func(o *table.Order) bool { return len(o.Entries) == 0 })
 }
 
 // homeOf returns the index of the newest order placed before, or shortly after, the given time.

@@ -24,7 +24,7 @@ var stageNames = [...]string{
 // event's client.
 func contribute(row *table.Order, e *table.Entry, orderID string, in *Input, out *Output) {
 	e.Counted, e.NoTotal = true, event.Type(e.Type).Stream() == "orders" && !row.HasCreatedTotal()
-	if !e.Undone {
+	if row.Counts(e) {
 		was, wasEntry := out.was(e)
 		out.Contributions = append(out.Contributions, Contribution{Sign: 1, Facts: metric.Facts{Type: event.Type(e.Type),
 			At: event.UnixMilli(e.AtMs), Order: row, Entry: e, Was: was, WasEntry: wasEntry, NoTotal: e.NoTotal}})
@@ -155,7 +155,7 @@ func isCapture(row *table.Order, e *table.Entry) bool {
 
 // stages are the funnel stages that the row has reached.
 func stages(row *table.Order) (set uint32) {
-	if !row.Created {
+	if !row.IsPlaced() {
 		return 0
 	}
 	set = StageCreated

@@ -96,6 +96,7 @@ type Input struct {
 	reused        bool           // several orders have the id
 	judgesImports bool           // see Settings
 	imports       *table.Imports // nil = no order was ever deleted
+	wasErased     bool           // the event's customer has been erased since it happened
 }
 
 // Contribution is something that metrics count.
@@ -164,6 +165,9 @@ func stepEvent(s *Settings, row *table.Order, in *Input, out *Output) {
 	if ev.Summary {
 		readSummary(ev)
 	}
+	if in.wasErased {
+		eraseOnArrival(row, ev)
+	}
 	id := idOf(ev)
 	row.ImportedAtMs = max(row.ImportedAtMs, int64(ev.ImportedAt))
 	if twin := twinOf(row, ev); twin != nil || known(row, ev, id) {
@@ -171,8 +175,8 @@ func stepEvent(s *Settings, row *table.Order, in *Input, out *Output) {
 		out.Outcome = Duplicate
 		if twin != nil {
 			stepCopy(row, twin, twin.Creation(), in, id, out)
-		} else if stored := copyOf(row, ev, id); stored != nil {
-			stepCopy(row, row, stored, in, id, out)
+		} else if of, stored := copyOf(row, ev, id); stored != nil {
+			stepCopy(row, of, stored, in, id, out)
 		}
 		return
 	}
@@ -184,17 +188,17 @@ func stepEvent(s *Settings, row *table.Order, in *Input, out *Output) {
 		return
 	}
 	keepErased(row, ev)
-	before := told(row, ev.OrderID, in)
+	before, waiting := told(row, ev.OrderID, in), Uncounted(row)
 	entry := addEntry(row, in, id, out)
 	row.LastAtMs = max(row.LastAtMs, int64(ev.At))
 	created := ev.Type == event.OrderCreated && !row.Created
 	learn(row, ev, created, out)
-	out.Outcome = Applied
-	switch {
-	case !row.Created:
-		out.Outcome, out.Waiting = Waiting, 1
-	case created:
-		out.Waiting = 1 - len(row.Entries)
+	if out.Outcome, out.Waiting = Applied, int(Uncounted(row)-waiting); !row.Created {
+		out.Outcome = Waiting
+	}
+	if mayHaveStrays(row) {
+		finishReused(row, entry, in, map[*table.Order][]*table.Finding{row: before}, out)
+		return
 	}
 	finishStep(row, entry, in, before, out)
 }
@@ -357,7 +361,7 @@ func fill(e *table.Entry, in *Input, row *table.Order) {
 	}
 	e.NoAmount = ev.Type.IsPayment() && !ev.HasAmount
 	e.EventId, e.Omitted, e.SnapshotAtMs = ev.ID, omitted(ev), int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))
-	e.Imported, e.TimeAssumed = ev.ImportedAt != 0, ev.TimeAssumed
+	e.Imported, e.TimeAssumed, e.Store = ev.ImportedAt != 0, ev.TimeAssumed, ev.Store
 	if ev.Summary || ev.Type == event.PaymentSummary {
 		e.Summary, e.StatedMinor = true, ev.AmountMinor
 	}
@@ -427,9 +431,11 @@ func firstExpected(row *table.Order, e *table.Entry) int64 {
 }
 
 // Uncounted is how many events of the row wait for their order.
-func Uncounted(row *table.Order) int64 {
-	if row.Created {
-		return 0
+func Uncounted(row *table.Order) (n int64) {
+	for i := 0; !row.Created && i < len(row.Entries); i++ {
+		if !event.Type(row.Entries[i].Type).IsAboutDeletion() { // its order may never come
+			n++
+		}
 	}
-	return int64(len(row.Entries))
+	return n
 }

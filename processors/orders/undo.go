@@ -34,6 +34,7 @@ func applyUndoing(row *table.Order, out *Output) {
 	undoFailed(row.Entries, effects, event.PaymentCaptureFailed, event.PaymentCaptured)
 	undoFailed(row.Entries, effects, event.PaymentRefundFailed, event.PaymentRefunded)
 	allocateSummaries(row.Entries, effects)
+	undoDeleted(row, effects, out)
 	if !row.Created && slices.ContainsFunc(row.Entries, marksTestOrder) {
 		for i := range effects {
 			effects[i].undone = true
@@ -72,10 +73,11 @@ func involvesUndoing(e *table.Entry) bool {
 	}
 	switch event.Type(e.Type) {
 	case event.OrderReopened, event.PaymentCaptureFailed, event.PaymentRefundFailed, event.PaymentDisputeClosed,
-		event.ShipmentCancelled, event.PaymentReviewOpened, event.PaymentReviewClosed:
+		event.ShipmentCancelled, event.PaymentReviewOpened, event.PaymentReviewClosed, event.OrderDeleted,
+		event.OrderRestored:
 		return true
 	case event.PaymentRefunded:
-		return e.Undone || strings.HasPrefix(e.EventId, wooCommercePrefix)
+		return e.Undone || isWooCommerceRefund(e)
 	case event.OrderCancelled:
 		return e.Undone || onlyReportsCancelled(e)
 	case event.PaymentCaptured:
@@ -227,23 +229,30 @@ func undoFailed(entries []*table.Entry, effects []effect, failure, target event.
 	}
 }
 
-// undoDeletedRefunds undoes the WooCommerce refunds that the order's newest list of refunds lacks. If several lists
-// have that time, a refund stays if any of them has it.
+// undoDeletedRefunds undoes the WooCommerce refunds that the order's newest list of refunds lacks. Several lists can
+// have that time, because a refund was added in the same second, or because deleting one doesn't count as a change. A
+// refund then stays if any of them has it, unless a final one doesn't: deleted refunds never return.
 func undoDeletedRefunds(entries []*table.Entry, effects []effect) {
-	var listed []string
-	var listedAt int64
+	var newest []*table.Entry
 	for _, e := range slices.Backward(entries) {
-		if e.AtMs < listedAt {
+		if len(newest) > 0 && e.AtMs < newest[0].AtMs {
 			break
 		}
-		if list, ok := refundList(e); ok {
-			listed, listedAt = append(listed, strings.Split(list, ",")...), e.AtMs
+		if _, ok := refundList(e); ok {
+			newest = append(newest, e)
 		}
 	}
 	for i, e := range entries {
-		if e.AtMs <= listedAt && e.PartId != "" && !effects[i].superseded &&
-			event.Type(e.Type) == event.PaymentRefunded && strings.HasPrefix(e.EventId, wooCommercePrefix) {
-			effects[i].undone = !slices.Contains(listed, e.PartId) && !slices.Contains(listed, "*")
+		if len(newest) == 0 || e.PartId == "" || effects[i].superseded || !isWooCommerceRefund(e) {
+			continue
 		}
+		isListed, isDeleted := false, false
+		for _, list := range newest {
+			ids, _ := refundList(list)
+			has := ids == "*" || slices.Contains(strings.Split(ids, ","), e.PartId)
+			isListed, isDeleted = isListed || has, isDeleted || !has && isFinalList(list)
+		}
+		listedAt := newest[0].AtMs // a second before the order's change
+		effects[i].undone = !isListed && e.AtMs <= listedAt || isDeleted && e.AtMs <= listedAt+1000
 	}
 }

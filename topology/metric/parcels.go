@@ -61,6 +61,8 @@ func StatusOf(o *table.Order) string {
 	switch {
 	case !o.Created:
 		return "waiting"
+	case o.DeletedAtMs() != 0:
+		return "deleted"
 	case o.CancelledAtMs != 0:
 		return "cancelled"
 	case o.DeliveredAtMs != 0 && !AllDelivered(o, nil):

@@ -14,7 +14,7 @@ func CountedEvents(o *table.Order, add func(*Facts)) {
 			continue
 		}
 		f := Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: o, Entry: e, NoTotal: e.NoTotal}
-		if !e.Undone {
+		if o.Counts(e) {
 			add(&f)
 		}
 		if e.Unanswered {

@@ -84,7 +84,7 @@ func (m Maturity) IsPaid(row *table.Order) bool { return m.paidAt(row, Ever) != 
 
 // paidAt returns when an order was paid, as known at a time. It returns 0 for one that is unpaid or cancelled.
 func (m Maturity) paidAt(row *table.Order, at event.UnixMilli) event.UnixMilli {
-	if row.CancelledAtMs != 0 && event.UnixMilli(row.CancelledAtMs) <= at {
+	if off := row.CalledOffAtMs(); off != 0 && event.UnixMilli(off) <= at {
 		return 0
 	}
 	var approved int64

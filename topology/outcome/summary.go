@@ -25,7 +25,7 @@ func Summarize(row *table.Order) Summary {
 	kind := Labelled(row, Ever).Kind
 	uncancelled := &table.Order{CreatedAtMs: row.CreatedAtMs, Entries: row.Entries}
 	s := Summary{Fraud: kind == Fraud, Good: kind == Good, Created: row.Created, Imported: feedOf(row) == importedFeed,
-		Start: Start(row), Approved: Maturity{}.paidAt(uncancelled, Ever), Cancelled: event.UnixMilli(row.CancelledAtMs),
+		Start: Start(row), Approved: Maturity{}.paidAt(uncancelled, Ever), Cancelled: event.UnixMilli(row.CalledOffAtMs()),
 		Newest: alone.clock.newest, NewestImported: alone.clock.historyEnd}
 	if len(alone.delays) > 0 {
 		s.Reported = s.Start.Add(alone.delays[0])

@@ -38,7 +38,7 @@ type judging struct {
 // the order's entries, the watermark and the streams from which nothing has come yet: what is missing there is no hit.
 func (s *Set) Judge(orderID string, o *table.Order, partition int32, watermark event.UnixMilli, silent Streams,
 ) (hits []Hit, due event.UnixMilli) {
-	if !o.Created {
+	if !o.IsPlaced() {
 		return nil, 0
 	}
 	j := judging{orderID: orderID, order: o, partition: partition, watermark: watermark, silent: silent}

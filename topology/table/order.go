@@ -99,6 +99,27 @@ func (o *Order) DeletedAtMs() int64 {
 	return 0
 }
 
+// CalledOffAtMs returns when the order was cancelled or, if it wasn't, when it was deleted. It is 0 for any other.
+func (o *Order) CalledOffAtMs() int64 {
+	if o.CancelledAtMs != 0 {
+		return o.CancelledAtMs
+	}
+	return o.DeletedAtMs()
+}
+
+// IsPlaced reports whether the order itself has arrived, and isn't deleted.
+func (o *Order) IsPlaced() bool { return o.Created && o.DeletedAtMs() == 0 }
+
+// Counts reports whether metrics count one of the order's events. Of a deleted order, they count only the deletion and
+// the payment events that it hasn't undone. Its other events aren't marked as undone, because rules still know them.
+func (o *Order) Counts(e *Entry) bool {
+	t := event.Type(e.Type)
+	return !e.Undone && (t.IsPayment() || t.IsAboutDeletion() || o.DeletedAtMs() == 0)
+}
+
+// IsOnlyDeletion reports whether the row has only the deletion of an order that weir never had. Nothing shows it.
+func (o *Order) IsOnlyDeletion() bool { return len(o.GetEntries()) > 0 && !o.HasEvents() }
+
 // HasEvents reports whether weir knows more of the order than that it was deleted or restored.
 func (o *Order) HasEvents() bool {
 	return slices.ContainsFunc(o.GetEntries(), func(e *Entry) bool { return !event.Type(e.Type).IsAboutDeletion() })

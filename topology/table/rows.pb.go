@@ -52,9 +52,10 @@ type Order struct {
 	EmailDomain         string  `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`
 	CustomerCreatedAtMs int64   `protobuf:"varint,17,opt,name=customer_created_at_ms,json=customerCreatedAtMs,proto3" json:"customer_created_at_ms,omitempty"`
 	Client              *Client `protobuf:"bytes,18,opt,name=client,proto3" json:"client,omitempty"`
-	Store               string  `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`   // which of the shop's stores took the order
-	Number              string  `protobuf:"bytes,52,opt,name=number,proto3" json:"number,omitempty"` // what customers and staff call the order, if that isn't its id
-	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"`   // unset if the shop sent none
+	Store               string  `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`                                // which of the shop's stores took the order
+	Number              string  `protobuf:"bytes,52,opt,name=number,proto3" json:"number,omitempty"`                              // what customers and staff call the order, if that isn't its id
+	ActiveAtMs          int64   `protobuf:"varint,53,opt,name=active_at_ms,json=activeAtMs,proto3" json:"active_at_ms,omitempty"` // of the newest WooCommerce snapshot of the order; it undoes earlier deletions
+	Terms               *Terms  `protobuf:"bytes,19,opt,name=terms,proto3" json:"terms,omitempty"`                                // unset if the shop sent none
 	// State, recomputed from entries.
 	CapturedMinor     int64           `protobuf:"varint,20,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`      // in the order's currency
 	RefundedMinor     int64           `protobuf:"varint,21,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`      // in the order's currency
@@ -250,6 +251,13 @@ func (x *Order) GetNumber() string {
 		return x.Number
 	}
 	return ""
+}
+
+func (x *Order) GetActiveAtMs() int64 {
+	if x != nil {
+		return x.ActiveAtMs
+	}
+	return 0
 }
 
 func (x *Order) GetTerms() *Terms {
@@ -4190,7 +4198,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xa8\v\n" +
+	"weir.table\"\xca\v\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -4216,7 +4224,9 @@ const file_rows_proto_rawDesc = "" +
 	"\x16customer_created_at_ms\x18\x11 \x01(\x03R\x13customerCreatedAtMs\x12*\n" +
 	"\x06client\x18\x12 \x01(\v2\x12.weir.table.ClientR\x06client\x12\x14\n" +
 	"\x05store\x183 \x01(\tR\x05store\x12\x16\n" +
-	"\x06number\x184 \x01(\tR\x06number\x12'\n" +
+	"\x06number\x184 \x01(\tR\x06number\x12 \n" +
+	"\factive_at_ms\x185 \x01(\x03R\n" +
+	"activeAtMs\x12'\n" +
 	"\x05terms\x18\x13 \x01(\v2\x11.weir.table.TermsR\x05terms\x12%\n" +
 	"\x0ecaptured_minor\x18\x14 \x01(\x03R\rcapturedMinor\x12%\n" +
 	"\x0erefunded_minor\x18\x15 \x01(\x03R\rrefundedMinor\x12\x1c\n" +

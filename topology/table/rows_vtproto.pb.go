@@ -48,6 +48,7 @@ func (m *Order) CloneVT() *Order {
 	r.Client = m.Client.CloneVT()
 	r.Store = m.Store
 	r.Number = m.Number
+	r.ActiveAtMs = m.ActiveAtMs
 	r.Terms = m.Terms.CloneVT()
 	r.CapturedMinor = m.CapturedMinor
 	r.RefundedMinor = m.RefundedMinor
@@ -1471,6 +1472,9 @@ func (this *Order) EqualVT(that *Order) bool {
 		return false
 	}
 	if this.Number != that.Number {
+		return false
+	}
+	if this.ActiveAtMs != that.ActiveAtMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -3442,6 +3446,13 @@ func (m *Order) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ActiveAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ActiveAtMs))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xa8
 	}
 	if len(m.Number) > 0 {
 		i -= len(m.Number)
@@ -7755,6 +7766,9 @@ func (m *Order) SizeVT() (n int) {
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.ActiveAtMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ActiveAtMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10440,6 +10454,25 @@ func (m *Order) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Number = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 53:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ActiveAtMs", wireType)
+			}
+			m.ActiveAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ActiveAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -21865,6 +21898,25 @@ func (m *Order) UnmarshalVTUnsafe(dAtA []byte) error {
 			}
 			m.Number = stringValue
 			iNdEx = postIndex
+		case 53:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ActiveAtMs", wireType)
+			}
+			m.ActiveAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ActiveAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

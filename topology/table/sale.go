@@ -5,7 +5,7 @@ import "weir/topology/event"
 // SoldAtMs returns when an order's first money arrived, or 0 if it isn't a sale. Waiting for the full total would
 // leave out deposits, and payments that are a cent short.
 func (o *Order) SoldAtMs() int64 {
-	if !o.Created || o.CancelledAtMs != 0 || o.DeletedAtMs() != 0 {
+	if !o.Created || o.CalledOffAtMs() != 0 {
 		return 0
 	}
 	for _, e := range o.Entries {

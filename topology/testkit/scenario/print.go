@@ -83,6 +83,7 @@ func printOrder(r Runner, id string) (string, error) {
 	moment("dispatched", o.DispatchedAtMs)
 	moment("delivered", metric.DeliveredAt(&o))
 	moment("cancelled", o.CancelledAtMs)
+	moment("deleted", o.DeletedAtMs())
 	if o.CapturedMinor != 0 {
 		p.line("captured", money(o.CapturedMinor, o.Currency))
 	}

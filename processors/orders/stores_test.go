@@ -1,0 +1,71 @@
+package orders
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+func inStore(store string, events ...event.Event) []event.Event {
+	for i := range events {
+		events[i].Store = store
+	}
+	return events
+}
+
+// wooOrder returns the events of a store's order 601, which is paid at once and shipped days later.
+func wooOrder(store string, at event.UnixMilli, totalMinor int64) []event.Event {
+	paid := payment(event.PaymentSummary, fmt.Sprint("woocommerce:601:summary:", totalMinor), at+1000, "", totalMinor)
+	return inStore(store, created("woocommerce:601:created", at, totalMinor), paid,
+		event.Event{ID: "woocommerce:601:completed", Type: event.ShipmentDispatched, At: at + 3*day, ShipmentID: "601"})
+}
+
+// describeStores lists a row's orders with their money and their number of events.
+func describeStores(s *table.Order) (all string) {
+	for _, o := range ordersOf(s) {
+		all += fmt.Sprintf("[%s %d of %d, %d events]", o.Store, o.CapturedMinor, o.TotalMinor, len(o.Entries))
+	}
+	return all
+}
+
+func TestStoresKeepTheirOrdersApartInAnyOrder(t *testing.T) {
+	stripe := func(store string, amountMinor int64) []event.Event {
+		paid := payment(event.PaymentCaptured, "stripe:pi_1:captured", noon+day, "pi_1", amountMinor)
+		return append(inStore(store, paid), payment(event.PaymentRefunded, "stripe:re_1", noon+2*day, "pi_1", 100))
+	}
+	a := wooOrder("a", noon, 4000)
+	deletion := inStore("b", event.Event{ID: "woocommerce:601:deleted:1", Type: event.OrderDeleted, At: noon + 9*day})
+	for want, events := range map[string][]event.Event{
+		"[a 4000 of 4000, 3 events][b 4000 of 4000, 3 events]": slices.Concat(a, wooOrder("b", noon+day, 4000)),
+		"[a 4000 of 4000, 3 events][b 0 of 2500, 4 events]":    slices.Concat(a, wooOrder("b", noon+day, 2500), deletion),
+		"[a 4000 of 4000, 4 events]":                           slices.Concat(a, deletion),
+		"[ 0 of 0, 2 events][a 0 of 4000, 1 events]":           slices.Concat(a[:1], stripe("b", 2500)),
+		"[a 4000 of 4000, 3 events]":                           slices.Concat(a[:1], stripe("moved", 4000)),
+		"[b 2500 of 2500, 3 events][a 0 of 4000, 1 events]": slices.Concat(a[:1], wooOrder("b", noon-day, 2500)[:1],
+			stripe("b", 2500)),
+	} {
+		for seed := range uint64(20) {
+			b := inAnyOrder(t, rand.New(rand.NewPCG(seed, 0)), Input{Rules: loadRules(t, watchful)}, events)
+			if got := describeStores(&b.row); got != want {
+				t.Fatalf("got %s, want %s", got, want)
+			}
+		}
+	}
+}
+
+func TestStoreThatMovesKeepsItsOrders(t *testing.T) {
+	var events []event.Event
+	for i, store := range []string{"old", "new"} {
+		later := noon + event.UnixMilli(4+i)*day
+		for _, ev := range append(wooOrder(store, noon, 4000), inStore(store, wooRefund("7", later))...) {
+			events = append(events, seenAt(later, ev))
+		}
+	}
+	eachOrderOf(t, events, func(s *shop) {
+		s.expect("orders", describeStores(&s.row), "[old 4000 of 4000, 4 events]")
+	})
+}
