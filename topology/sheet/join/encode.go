@@ -71,6 +71,10 @@ func (f *fact) appendJSON(dst []byte, order string, importedAt time.Time) []byte
 	}
 	w.flag("snapshot.time_assumed", f.isAssumed)
 	w.flag("snapshot.summary", f.isSummary)
+	key := f.from.text("order_key")
+	if f.event == event.OrderCreated && key != order && event.AttributeOf("number") == nil {
+		w.text("number", key)
+	}
 	w.text("currency", f.currency)
 	if f.hasAmount && f.event == event.OrderCreated {
 		w.text("total", formatMinor(f.amount, f.currency))
