@@ -26,6 +26,10 @@ func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []
 	switch kind {
 	case "order":
 		add(v.Orders.keys("", prefix, limit))
+		ids = slices.DeleteFunc(ids, func(id string) bool { // see table.Order.IsOnlyDeletion
+			row, _, failure := v.Orders.Get(id)
+			return row == nil && failure == nil
+		})
 	case "alert":
 		if !v.Alerts.Missing() {
 			add(v.Alerts.index.IDs(prefix, limit), v.Alerts.searchable())

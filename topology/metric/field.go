@@ -54,6 +54,7 @@ var orderFields = map[string]textField{
 
 	"origin":        func(f *Facts, _ *table.Item) string { return f.Order.Terms.GetOrigin() },
 	"payment_terms": paymentTerms,
+	"store":         func(f *Facts, _ *table.Item) string { return f.Order.Store },
 }
 
 // accountFields are what events of accounts tell, which have no order.

@@ -209,6 +209,7 @@ var fields = map[string]field{
 	"channel":               customerText((*table.Order).GetChannel),
 	"region":                customerText((*table.Order).GetRegion),
 	"country":               customerText((*table.Order).GetCountry),
+	"store":                 unreserved(orderText((*table.Order).GetStore)),
 	"category":              orderText((*table.Order).GetCategory),
 	"coupon":                orderText((*table.Order).GetCoupon),
 	"billing_country":       orderText((*table.Order).GetBillingCountry),

@@ -31,7 +31,7 @@ type Customer struct {
 // OrderSummary is an order in a list.
 type OrderSummary struct {
 	OrderID     string     `json:"order_id"`
-	Status      string     `json:"status" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled"`
+	Status      string     `json:"status" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled,deleted"`
 	CreatedAt   *time.Time `json:"created_at" doc:"null until the order's creation event arrives"`
 	LastEventAt *time.Time `json:"last_event_at"`
 	Total       *Money     `json:"total" doc:"null until the order's creation event arrives"`

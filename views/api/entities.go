@@ -92,6 +92,19 @@ func (s *server) getEntity(_ context.Context, in *entityInput) (*entityOutput, e
 	return &entityOutput{*e}, nil
 }
 
+// nameInOrders returns the name that a product has in the order of one of its first few events, or "".
+func (s *server) nameInOrders(product string, events []alert.Place) string {
+	for _, e := range events[:min(len(events), 3)] {
+		row, _, _ := s.Orders.Get(e.OrderID) // the page does without a name
+		for _, item := range row.GetItems() {
+			if item.ProductId == product && item.Name != "" {
+				return item.Name
+			}
+		}
+	}
+	return ""
+}
+
 // entity reads what both tables know of one. Its errors are for the client. A table that does not exist has nothing to tell.
 func (s *server) entity(kind, id string) (*Entity, *table.Case, error) {
 	if s.Alerts == nil || s.Entities == nil {
@@ -126,6 +139,9 @@ func (s *server) entity(kind, id string) (*Entity, *table.Case, error) {
 		for _, p := range known.Events {
 			out.Events = append(out.Events, placeOf(p))
 		}
+	}
+	if kind == "product" && out.Name == "" {
+		out.Name = s.nameInOrders(id, out.Events)
 	}
 	if c != nil {
 		out.Score, out.Alerts = alert.CaseScore(c), s.alertsOf(key, c, "")

@@ -61,12 +61,12 @@ var maskings = declare(
 	shows[OrderList]("Warnings"),
 	impersonal[orderTotalsOutput](), // order ids and amounts
 	impersonal[countedOutput](),
-	shows[ListedOrder]("ID State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
+	shows[ListedOrder]("ID Number Store State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
 	shows[OrderState]("Findings"),
 	impersonal[OrderOutcome](),
 	impersonal[OrderLabel](),
 	impersonal[labels.LabelReport](),
-	shows[Facts]("Region Country Channel Category Coupon BillingCountry ShippingCountry"),
+	shows[Facts]("Number Store Region Country Channel Category Coupon BillingCountry ShippingCountry"),
 	shows[Entry]("ID Type Topic Source Reference Country Reason PartID DeclineReason DisputeReason DisputeOutcome"),
 	shows[Raised]("Rule"),
 	shows[verdicts.Verdict]("OrderID Action Would RiskStatus"),
@@ -153,7 +153,7 @@ var maskings = declare(
 	impersonal[panels.Panel](),
 
 	shows[SearchGroup]("Kind"),
-	edits("Kind ID Title Status Severity", maskSearchResult),
+	edits("Kind ID Number Title Status Severity", maskSearchResult),
 	impersonal[SearchCase](),
 
 	impersonal[listsOutput](),

@@ -19,6 +19,7 @@ import (
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/internal/facts"
 	"weir/views/internal/facts/figures"
 	"weir/views/orderlist"
 	"weir/views/personal"
@@ -52,8 +53,10 @@ type OrderList struct {
 // ListedOrder is an order in a list.
 type ListedOrder struct {
 	ID          string      `json:"id"`
+	Number      string      `json:"number,omitempty" doc:"the order number that customers see"`
+	Store       string      `json:"store,omitempty"`
 	CreatedAt   *time.Time  `json:"created_at" doc:"null until the order's creation event arrives"`
-	State       string      `json:"state" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled" doc:"the order's status"`
+	State       string      `json:"state" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled,deleted" doc:"the order's status"`
 	Total       *Money      `json:"total" doc:"the current total; null until the order's creation event arrives"`
 	CustomerID  string      `json:"customer_id,omitempty"`
 	Country     string      `json:"country,omitempty"`
@@ -76,10 +79,10 @@ type orderListInput struct {
 	From   string   `query:"from" maxLength:"64" doc:"RFC 3339, a date, now-1h or wall-1h. It applies to the order's creation or, with metric, to the metric's events" example:"now-1h"`
 	To     string   `query:"to" maxLength:"64" doc:"same formats as from; exclusive"`
 	Zone   string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and now/1d in from and to; default UTC" example:"Europe/Madrid"`
-	State  []string `query:"state,explode" maxItems:"9" doc:"created, paid, unpaid, unshipped, dispatched, delivered, cancelled, refunded or disputed. A delivered order is still paid. Repeat it to require several"`
+	State  []string `query:"state,explode" maxItems:"10" doc:"created, paid, unpaid, unshipped, dispatched, delivered, cancelled, refunded, disputed or deleted. A delivered order is still paid. Repeat it to require several"`
 	Where  []string `query:"where,explode" doc:"label:value filter, as in metric queries; any label or custom field works" example:"country:DE"`
 	Metric string   `query:"metric" maxLength:"128" doc:"lists the orders whose events this metric counted"`
-	Q      string   `query:"q" maxLength:"1024" doc:"part of an order id, or a whole customer id"`
+	Q      string   `query:"q" maxLength:"1024" doc:"part of an order id or number, or a whole customer id"`
 	Limit  int      `query:"limit" minimum:"1" maximum:"50000" doc:"orders per page: by default 50, at most 1,000. If format is csv, excel or ndjson, both are 50,000"`
 	Cursor string   `query:"cursor" maxLength:"2048" pattern:"^[A-Za-z0-9_-]*$" doc:"value of next_cursor from the previous page"`
 	Sort   string   `query:"sort" enum:"-created_at,created_at,-total,total" doc:"a minus means descending; default -created_at. Totals are compared in the base currency. Those without an exchange rate come last, by currency, followed by orders without a total"`
@@ -353,7 +356,7 @@ func parseOrderCursor(cursor string) (*orderlist.Key, error) {
 func listedOrder(id string, o *table.Order) ListedOrder {
 	failure := orderlist.Last(o, event.PaymentFailed)
 	l := ListedOrder{ID: id, State: metric.StatusOf(o), CustomerID: o.CustomerId, Country: o.Country, Region: o.Region,
-		Channel: o.Channel, Failed: failure != nil, DeclineCode: failure.GetReason(),
+		Number: o.Number, Store: o.Store, Channel: o.Channel, Failed: failure != nil, DeclineCode: failure.GetReason(),
 		Refunded:   orderlist.Last(o, event.PaymentRefunded) != nil,
 		Disputed:   orderlist.Last(o, event.PaymentDisputed) != nil,
 		Attributes: attributesOf(o.AttributeValues()), RiskStatus: outcome.StatusOf(o)}
@@ -378,11 +381,18 @@ func (l OrderList) table() tabular {
 	if l.showsArchive {
 		columns = append(columns, "archived")
 	}
+	older := len(columns) // new columns come last, unless a custom field has their name
+	newer := slices.DeleteFunc([]string{"number", "store"}, func(name string) bool { return !facts.IsBuiltIn(name) })
+	columns = append(columns, newer...)
 	return listTable[ListedOrder]{l.NextCursor, columns, l.Orders,
 		func(o *ListedOrder) []any {
-			return slices.Concat([]any{o.ID, o.CreatedAt, o.State}, moneyCells(o.Total),
+			cells := slices.Concat([]any{o.ID, o.CreatedAt, o.State}, moneyCells(o.Total),
 				[]any{o.CustomerID, o.Country, o.Region, o.Channel, o.Method, o.DeclineCode, o.Carrier, o.Failed,
 					o.Refunded, o.Disputed}, attributeCells(o.Attributes),
-				[]any{string(o.RiskStatus), string(o.Outcome), o.Archived})[:len(columns)]
+				[]any{string(o.RiskStatus), string(o.Outcome), o.Archived})[:older]
+			for _, name := range newer {
+				cells = append(cells, map[string]string{"number": o.Number, "store": o.Store}[name])
+			}
+			return cells
 		}}
 }

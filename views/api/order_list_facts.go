@@ -34,7 +34,7 @@ func (s *server) listFromFacts(ctx context.Context, in *orderListInput, page *or
 	if err != nil {
 		return out, err
 	}
-	if selection.Figure == nil {
+	if selection.Figure == nil && !slices.Contains(in.State, facts.Deleted) {
 		if err := r.PlacedOnly(ctx, &selection.Query); err != nil {
 			return out, s.problem(err)
 		}
@@ -164,6 +164,15 @@ func listedFacts(row behind.Row, schema *facts.Schema) ListedOrder {
 		l.State, l.CreatedAt = states[slices.IndexFunc(states, is)], instant(row(facts.CreatedAt).Number)
 		total := row("total").Number
 		l.Total = new(moneyIf(total != facts.Missing, max(total, 0), row(facts.Currency).Text))
+	}
+	builtIn := func(column string) string {
+		if !facts.IsBuiltIn(column) {
+			return ""
+		}
+		return row(column).Text
+	}
+	if l.Number, l.Store = builtIn(facts.OrderNumber), builtIn("store"); builtIn(facts.Deleted) == "true" {
+		l.State, l.CreatedAt = "deleted", instant(row(facts.CreatedAt).Number)
 	}
 	var own []*table.Attribute
 	for _, a := range event.Attributes() {

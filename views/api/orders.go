@@ -47,7 +47,7 @@ func amountOf(e *table.Entry) *Money {
 type Order struct {
 	OrderID    string      `json:"order_id"`
 	Partition  int32       `json:"partition"`
-	Status     string      `json:"status" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled" doc:"waiting means that payments or shipments arrived before the order itself"`
+	Status     string      `json:"status" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled,deleted" doc:"waiting means that payments or shipments arrived before the order itself"`
 	Facts      *Facts      `json:"facts" doc:"null while the status is waiting"`
 	State      OrderState  `json:"state"`
 	Attributes []Attribute `json:"attributes,omitempty" doc:"custom fields, each with its value from the last event that has it"`
@@ -74,6 +74,8 @@ type RiskChange struct {
 // Facts are what order.created told, and the current total.
 type Facts struct {
 	CreatedAt         time.Time  `json:"created_at"`
+	Number            string     `json:"number,omitempty" doc:"the order number that customers see"`
+	Store             string     `json:"store,omitempty"`
 	CustomerID        string     `json:"customer_id"`
 	CustomerSince     *time.Time `json:"customer_created_at,omitempty"`
 	Total             Money      `json:"total"`
@@ -143,6 +145,7 @@ type OrderState struct {
 	DispatchedAt *time.Time `json:"dispatched_at"`
 	DeliveredAt  *time.Time `json:"delivered_at" doc:"when the last parcel was delivered; null while any is outstanding"`
 	CancelledAt  *time.Time `json:"cancelled_at"`
+	DeletedAt    *time.Time `json:"deleted_at,omitempty" doc:"when the shop deleted the order"`
 	LastEventAt  *time.Time `json:"last_event_at"`
 	Duplicates   int64      `json:"duplicates" doc:"number of duplicate events detected"`
 	Findings     []string   `json:"findings"`
@@ -246,7 +249,7 @@ func (d *Deps) orderOf(id string, partition int32, row *table.Order, meta query.
 		Attributes: attributesOf(row.AttributeValues()),
 		State: OrderState{PaidAt: instant(row.PaidAtMs), DispatchedAt: instant(row.DispatchedAtMs), DeliveredAt: instant(metric.DeliveredAt(row)),
 			CancelledAt: instant(row.CancelledAtMs), LastEventAt: instant(row.LastAtMs), Duplicates: row.Duplicates, Findings: append([]string{}, row.Findings...),
-			Raised: make([]Raised, 0, len(row.Raised))}}
+			DeletedAt: instant(row.DeletedAtMs()), Raised: make([]Raised, 0, len(row.Raised))}}
 	for _, r := range row.Raised {
 		o.State.Raised = append(o.State.Raised, Raised{r.Rule, r.Entity})
 	}
@@ -306,7 +309,7 @@ func factsOf(row *table.Order, nameOf func(product string) string) *Facts {
 		CreatedTotal: moneyIf(row.HasCreatedTotal(), row.CreatedTotalMinor, row.Currency),
 		Region:       row.Region, Country: row.Country, Channel: row.Channel, Category: row.Category, Coupon: row.Coupon, PromisedAt: instant(row.PromisedAtMs),
 		BillingCountry: row.BillingCountry, ShippingCountry: row.ShippingCountry, ShippingAddressID: row.ShippingAddressHash,
-		EmailHash: row.EmailHash, EmailDomain: row.EmailDomain,
+		EmailHash: row.EmailHash, EmailDomain: row.EmailDomain, Number: row.Number, Store: row.Store,
 		Items: make([]Item, 0, len(row.Items))}
 	f.Client = clientOf(row.Client)
 	if t := row.Terms; t != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/views/internal/linkkeys"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/queue"
@@ -68,6 +69,18 @@ func (l *lookup) IDs(kind, prefix string, limit int) ([]string, error) {
 	ids, complete, err := l.Finder.IDs(l.ctx, kind, prefix, limit)
 	l.partial = l.partial || !complete
 	return ids, err
+}
+
+func (l *lookup) ByNumber(number string, limit int) (orders []string) {
+	if l.links == nil {
+		return nil
+	}
+	uses, _ := l.links.Orders(linkkeys.OfNumber(number), links.Span{}, limit)
+	l.partial = l.partial || l.links.Err() != nil
+	for _, use := range uses {
+		orders = append(orders, use.Order)
+	}
+	return orders
 }
 
 // emailOrders is how many of an email address's newest orders are read to find its customers.
@@ -138,7 +151,7 @@ func (l *lookup) describeOrder(r *SearchResult) error {
 		return err
 	}
 	o := orderSummary(r.ID, row)
-	r.Status, r.Total, r.At = o.Status, o.Total, o.CreatedAt
+	r.Status, r.Total, r.At, r.Number = o.Status, o.Total, o.CreatedAt, row.Number
 	if row.CustomerId != "" {
 		r.Entity = "customer:" + row.CustomerId
 	}

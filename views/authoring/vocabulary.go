@@ -116,6 +116,7 @@ var meanings = map[string]string{
 	"risk.score":            "the payment provider's score, from 0 to 100",
 	"shipping_address_hash": "same as address",
 	"shipping_country":      "country of the shipping address",
+	"store":                 "which of your stores took the order",
 	"terms.buyer":           "who ordered, such as account or guest",
 	"terms.origin":          "how the order was placed, such as checkout or renewal",
 	"terms.payment":         "payment terms, such as prepaid or on_invoice",

@@ -129,7 +129,7 @@ func (o *order) readPayments(row *table.Order) (state string) {
 		return StateRefunded
 	case chargedBack:
 		return StateDisputed
-	case row.CancelledAtMs != 0:
+	case row.CalledOffAtMs() != 0:
 		return StateCancelled
 	case row.DeliveredAtMs != 0 && links.HasLeft(row):
 		return StateDelivered

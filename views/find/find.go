@@ -29,6 +29,12 @@ type Source interface {
 	ByEmail(hash string, limit int) (customers, orders []string, err error)
 }
 
+// NumberSource is a Source that also knows the numbers of orders.
+type NumberSource interface {
+	// ByNumber returns the newest orders that have a number, with or without a leading #.
+	ByNumber(number string, limit int) (orders []string)
+}
+
 // Query is a search.
 type Query struct {
 	Text  string         // as typed or pasted
@@ -47,7 +53,7 @@ type Group struct {
 // Hit is one result.
 type Hit struct {
 	ID      string
-	Exact   bool // the text is the whole id, or the email address behind it
+	Exact   bool // the text is the whole id or order number, or the email address behind it
 	ByEmail bool // a customer or order that has the email address
 }
 
@@ -62,6 +68,11 @@ func Search(src Source, q Query) ([]Group, error) {
 	}
 	if err := s.byEmail(); err != nil {
 		return nil, err
+	}
+	if numbers, ok := src.(NumberSource); ok && !s.revealed {
+		for _, id := range numbers.ByNumber(s.Text, q.Limit+1) {
+			s.add("order", Hit{ID: id, Exact: true})
+		}
 	}
 	var groups []Group
 	for _, kind := range kinds {

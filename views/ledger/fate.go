@@ -153,7 +153,7 @@ func (b *basis) endOf(row *table.Order, c course) event.UnixMilli {
 	if !b.ships || row.RefundedMinor <= 0 || row.RefundedMinor < row.CapturedMinor {
 		c.refunded = 0
 	}
-	return earliest(event.UnixMilli(row.CancelledAtMs), c.voided, c.refunded)
+	return earliest(event.UnixMilli(row.CalledOffAtMs()), c.voided, c.refunded)
 }
 
 // isHeldAt reports whether an order was held at a time. Without shipments, every old order looks as if it could still

@@ -240,11 +240,11 @@ func (r *reader) readOrders(ctx context.Context, cfg *Config, pacer *derived.Pac
 	return found, err
 }
 
-// eachOrder passes a row's orders that have events to the callback, each with the period in which it had the id.
+// eachOrder passes a row's orders that count to the callback, each with the period in which it had the id.
 func eachOrder(row *table.Order, fn func(*table.Order, period)) {
 	own := period{to: never}
 	for i, o := range slices.Backward(append(slices.Clip(row.Earlier), row)) {
-		if len(o.Entries) == 0 {
+		if !derived.IsJudged(o) {
 			continue
 		}
 		if i > 0 {

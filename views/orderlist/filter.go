@@ -27,7 +27,8 @@ type Query struct {
 	Metric   *metric.Metric
 	Where    map[string][]string
 	States   []string
-	// An order's id must contain PartOfID, or its customer must be Customer. Empty ones match nothing, unless both are.
+	// An order's id or number must contain PartOfID, or its customer must be Customer. Empty ones match nothing, unless
+	// both are. An Index has no numbers.
 	PartOfID, Customer string
 	// An order must have one of RiskStatuses and one of Outcomes, unless they are empty.
 	RiskStatuses, Outcomes []string
@@ -41,15 +42,16 @@ var states = []struct {
 	name  string
 	holds func(*table.Order) bool
 }{
-	{"created", func(o *table.Order) bool { return o.Created }},
+	{"created", (*table.Order).IsPlaced},
 	{"paid", func(o *table.Order) bool { return o.Stages&orders.StagePaid != 0 }},
-	{"unpaid", func(o *table.Order) bool { return o.Created && o.Stages&orders.StagePaid == 0 }},
+	{"unpaid", func(o *table.Order) bool { return o.IsPlaced() && o.Stages&orders.StagePaid == 0 }},
 	{"dispatched", func(o *table.Order) bool { return o.Stages&orders.StageDispatched != 0 }},
 	{"delivered", func(o *table.Order) bool { return o.Stages&orders.StageDelivered != 0 }},
 	{"cancelled", func(o *table.Order) bool { return o.CancelledAtMs != 0 }},
 	{"refunded", func(o *table.Order) bool { return Last(o, event.PaymentRefunded) != nil }},
 	{"disputed", func(o *table.Order) bool { return Last(o, event.PaymentDisputed) != nil }},
 	{"unshipped", facts.IsUnshipped},
+	{"deleted", func(o *table.Order) bool { return o.DeletedAtMs() != 0 }},
 }
 
 // Last returns the order's latest event of a type that still counts, or nil.
@@ -123,7 +125,9 @@ func (q *Query) Compile() (*Filter, error) {
 		}
 	}
 	if q.Metric == nil {
-		f.created, wanted = during, append(slices.Clone(wanted), "created")
+		if f.created = during; !slices.Contains(wanted, "deleted") {
+			wanted = append(slices.Clone(wanted), "created")
+		}
 	} else if err := f.addMetric(q.Metric, where, during); err != nil {
 		return nil, err
 	}
@@ -243,7 +247,8 @@ func (f *Filter) field(name string, scope metric.Scope) *metric.Field {
 
 // matches reports whether an order passes the filter. It decides from the row what a scan decides from hashes.
 func (f *Filter) matches(id string, o *table.Order) bool {
-	isFound := f.partOfID != "" && strings.Contains(id, f.partOfID) || f.customer != "" && o.CustomerId == f.customer
+	isFound := f.partOfID != "" && strings.Contains(id, f.partOfID) || f.customer != "" && o.CustomerId == f.customer ||
+		f.partOfNumber() != "" && strings.Contains(o.Number, f.partOfNumber())
 	if f.searches() && !isFound || !f.created.has(links.TimeOf(o)) || statesOf(o)&f.states != f.states {
 		return false
 	}
@@ -254,6 +259,9 @@ func (f *Filter) matches(id string, o *table.Order) bool {
 	}
 	return f.matchesRisk(o)
 }
+
+// partOfNumber returns what a number must contain. Some shops' numbers start with #, and people add it to the others.
+func (f *Filter) partOfNumber() string { return strings.TrimPrefix(f.partOfID, "#") }
 
 func (f *Filter) searches() bool { return f.partOfID != "" || f.customer != "" }
 

@@ -43,7 +43,7 @@ func (x *Index) List(ctx context.Context, f *Filter, after *Key, limit int, rows
 			continue
 		}
 		minor := int64(facts.Missing)
-		if o.Created && o.HasTotal(false) {
+		if o.IsPlaced() && o.HasTotal(false) {
 			minor = o.TotalMinor
 		}
 		f.ranking.Add([]byte(k.ID), k.Position, k.Created, minor, []byte(o.Currency))

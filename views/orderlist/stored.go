@@ -66,9 +66,10 @@ type blockFilter struct {
 	*Filter
 	columns                []string
 	ages, times, customers int // indexes of the columns that only some filters need
+	numbers                int
 	clauses                [][]blockClause
 	tests                  []*blockTest // of all clauses
-	part                   []byte
+	part, numberPart       []byte
 	vectors                []facts.Vector
 }
 
@@ -93,6 +94,9 @@ func (c *Columns) newBlockFilter(f *Filter) *blockFilter {
 	s := &blockFilter{Filter: f, columns: []string{facts.OrderID, facts.CreatedAt, bitsColumn}, part: []byte(f.partOfID)}
 	if f.outcomes != nil {
 		s.ages = s.need(ageColumn)
+	}
+	if part := f.partOfNumber(); part != "" && facts.IsBuiltIn(facts.OrderNumber) {
+		s.numberPart, s.numbers = []byte(part), s.need(facts.OrderNumber)
 	}
 	if f.customer != "" {
 		s.customers = s.need("customer_id")
@@ -175,6 +179,7 @@ func (s *blockFilter) passes(row int32) bool {
 
 func (s *blockFilter) isFound(row int32) bool {
 	return len(s.part) > 0 && bytes.Contains(s.text(idVector, row), s.part) ||
+		len(s.numberPart) > 0 && bytes.Contains(s.text(s.numbers, row), s.numberPart) ||
 		s.customer != "" && string(s.text(s.customers, row)) == s.customer
 }
 

@@ -86,7 +86,11 @@ func (r *factRows) ofOrder(id string, o *table.Order, updated time.Time) (all []
 	}
 	t, attributes, buyer := FactTables[r.of], attributesJSON(o), buyerOf(o)
 	currency, customer := r.schema.Index(r.of, facts.Currency), t.Index(customerKind)
-	for _, cells := range r.schema.OfOrder(id, o).Rows[r.of] {
+	rows := r.schema.OfOrder(id, o).Rows[r.of]
+	if r.of == facts.Orders && !o.IsPlaced() { // so that counting the file's rows counts orders
+		rows = nil
+	}
+	for _, cells := range rows {
 		row := make(Row, len(r.indexes), len(t.Columns))
 		for i, from := range r.indexes {
 			if from >= 0 {
@@ -96,7 +100,7 @@ func (r *factRows) ofOrder(id string, o *table.Order, updated time.Time) (all []
 		row[customer] = buyer
 		all = append(all, Found{Row: append(row, attributes, at(updated))})
 	}
-	if all == nil { // its last event may have been undone
+	if all == nil { // it may have been deleted, or its last event undone
 		row := make(Row, len(t.Columns))
 		row[t.Index(facts.OrderID)], row[t.Index(facts.CreatedAt)] = Clean(id), instant(o.CreatedAtMs)
 		return []Found{{Row: row, Removed: true}}

@@ -17,7 +17,7 @@ var Orders = &Table{
 	Columns: []Column{
 		{"order_id", Text, "order id; ID@TIME if a later order reused the id", harmless},
 		{"status", Text, "waiting (no order event yet), created, paid, dispatched, " +
-			"partly_delivered, delivered or cancelled", harmless},
+			"partly_delivered, delivered, cancelled or deleted", harmless},
 		{"created_at", Time, "when the order was placed", harmless},
 		{"customer_id", Text, "customer id", customerID},
 		{"customer_created_at", Time, "when the customer signed up", private},
@@ -44,6 +44,8 @@ var Orders = &Table{
 		updatedAt,
 		{"risk_status", Text, "approved, review, challenged, held or blocked", harmless},
 		{"outcome", Text, "fraud or good, by disputes and labels; empty if pending, or good only by age", harmless},
+		{"store", Text, "which of the shop's stores took the order", harmless},
+		{"number", Text, "order number that customers see", harmless},
 	},
 }
 
@@ -75,7 +77,8 @@ func OrderRow(id string, o *table.Order, updated time.Time) Row {
 		text(o.ShippingCountry),
 		instant(o.PromisedAtMs), instant(o.PaidAtMs), instant(o.DispatchedAtMs), instant(metric.DeliveredAt(o)),
 		instant(o.CancelledAtMs),
-		instant(o.LastAtMs), asJSON(items), attributesJSON(o), at(updated), string(outcome.StatusOf(o)), known}
+		instant(o.LastAtMs), asJSON(items), attributesJSON(o), at(updated), string(outcome.StatusOf(o)), known,
+		text(o.Store), text(o.Number)}
 }
 
 func attributesJSON(o *table.Order) any {

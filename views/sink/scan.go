@@ -272,6 +272,9 @@ func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
 			s.order(key, &o)
 			return nil, nil
 		}
+		if o.IsOnlyDeletion() {
+			return nil, err
+		}
 		all := []Found{{Row: OrderRow(key, &o, r.Timestamp)}}
 		for _, row := range EarlierOrderRows(key, &o, r.Timestamp) {
 			all = append(all, Found{Row: row, Formerly: []string{Clean(key)}})

@@ -32,7 +32,7 @@ type Order struct {
 }
 
 // CanBeStopped reports whether holding the order makes a difference.
-func (o Order) CanBeStopped() bool { return !links.HasLeft(o.Row) && o.Row.CancelledAtMs == 0 }
+func (o Order) CanBeStopped() bool { return !links.HasLeft(o.Row) && o.Row.CalledOffAtMs() == 0 }
 
 // isStoppedBy reports whether a decision keeps the order from shipping. Marking it as fraud doesn't, if the shop has
 // already refunded or voided it.

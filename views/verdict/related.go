@@ -20,7 +20,7 @@ const (
 // later returns a reason to hold an order if a later order of the same card or customer is held or blocked for its own
 // matches. A thief's first orders look harmless, because a pattern needs several.
 func (r *reader) later(o *order, now time.Time) []reason {
-	if r.HoldEarlier <= 0 || links.HasLeft(o.row) || o.row.CancelledAtMs != 0 {
+	if r.HoldEarlier <= 0 || links.HasLeft(o.row) || o.row.CalledOffAtMs() != 0 {
 		return nil
 	}
 	from := o.checkoutMs()

@@ -138,7 +138,7 @@ func (s *standing) canStop(x dated) bool {
 	if isFraudReport(x.Reason) && hasNoParcel && s.row.CapturedMinor > 0 {
 		return false
 	}
-	return s.judge.actsOn(s.order, s.nowMs) && (s.row.CancelledAtMs == 0 || x.knownMs < s.endedMs())
+	return s.judge.actsOn(s.order, s.nowMs) && (s.row.CalledOffAtMs() == 0 || x.knownMs < s.endedMs())
 }
 
 // canKeep reports whether a reason keeps the status from getting milder. Confirming an alert after the dispatch does,
@@ -304,11 +304,12 @@ func (o *order) leftMs() int64 {
 	return 0
 }
 
-// endedMs returns when weir learned that the order has shipped or is cancelled, or 0.
+// endedMs returns when weir learned that the order has shipped, or is cancelled or deleted, or 0.
 func (o *order) endedMs() int64 {
 	left := o.departure()
 	return firstArrivalMs(o.row.Entries, func(e *table.Entry) bool {
-		return e == left || e.EventType() == event.OrderCancelled && !e.Undone
+		t := e.EventType()
+		return e == left || (t == event.OrderCancelled || t == event.OrderDeleted) && !e.Undone
 	})
 }
 

@@ -17,16 +17,21 @@ import (
 type Fact struct {
 	outcome.Summary
 	Placed, Arrived event.UnixMilli
-	HasEvents       bool
+	HasEvents       bool // see IsJudged
 	FromImport      bool // its creation, or else its first event, was imported
 	Shipped         bool
 	Decided         bool // an analyst has labelled it
 	Labelled        bool // the shop or a file has
 }
 
+// IsJudged reports whether an order counts in the results of rules. A deleted one only does if it is known as fraud.
+func IsJudged(o *table.Order) bool {
+	return o.HasEvents() && (o.DeletedAtMs() == 0 || outcome.Labelled(o, outcome.Ever).Kind == outcome.Fraud)
+}
+
 // FactOf returns the fact of one order. It ignores earlier orders with the same id.
 func FactOf(o *table.Order) Fact {
-	f := Fact{Summary: outcome.Summarize(o), Placed: event.UnixMilli(links.TimeOf(o)), HasEvents: len(o.Entries) > 0}
+	f := Fact{Summary: outcome.Summarize(o), Placed: event.UnixMilli(links.TimeOf(o)), HasEvents: IsJudged(o)}
 	if f.HasEvents {
 		first := cmp.Or(o.Creation(), o.Entries[0])
 		f.Arrived, f.FromImport = event.UnixMilli(first.ArrivedAtMs), first.Imported

@@ -15,6 +15,15 @@ const (
 	Unanswered = "payment.unanswered"
 )
 
+// The columns that a custom field of the same name replaces.
+const (
+	Deleted     = "deleted"
+	OrderNumber = "number"
+)
+
+// IsBuiltIn reports whether one of those columns, or store, is weir's own.
+func IsBuiltIn(column string) bool { return event.AttributeOf(column) == nil }
+
 // reader returns a column's value in the current row.
 type reader func(*row) Cell
 
@@ -94,6 +103,7 @@ func (l labels) ofOrder() []definition {
 		l.column(metric.OfOrder, "region", "Region"),
 		l.column(metric.OfOrder, "country", "Country"),
 		l.column(metric.OfOrder, "channel", "Sales channel"),
+		l.column(metric.OfOrder, "store", "Store"),
 		l.column(metric.OfOrder, "coupon", "Coupon code"),
 		l.column(metric.OfOrder, "origin", "How the order was placed"),
 		l.column(metric.OfOrder, "payment_terms", "When the order is to be paid"),
@@ -108,9 +118,10 @@ func (l labels) ofOrder() []definition {
 
 func states() []definition {
 	has := func(t event.Type) func(*row) bool { return func(r *row) bool { return r.has[t] } }
-	return []definition{
-		flag("created", "The order itself has arrived, not just its events", func(r *row) bool { return r.Order.Created }),
-		flag("paid", "Paid in full", func(r *row) bool { return r.Order.PaidAtMs != 0 }),
+	return readable([]definition{
+		flag("created", "The order itself has arrived, and isn't deleted", func(r *row) bool { return r.isPlaced }),
+		flag(Deleted, "Deleted in the shop", func(r *row) bool { return r.Order.Created && !r.isPlaced }).unlessCustom(),
+		flag("paid", "Paid in full", func(r *row) bool { return r.isPlaced && r.Order.PaidAtMs != 0 }),
 		flag("sold", "Paid at least in part, and not cancelled", func(r *row) bool { return r.soldAt != 0 }),
 		flag("cancelled", "Cancelled", func(r *row) bool { return r.Order.CancelledAtMs != 0 }),
 		flag("dispatched", "A parcel was dispatched", func(r *row) bool { return r.Order.DispatchedAtMs != 0 }),
@@ -119,7 +130,7 @@ func states() []definition {
 		flag("disputed", "A payment was disputed", has(event.PaymentDisputed)),
 		flag("declined", "A payment failed", has(event.PaymentFailed)),
 		flag("unshipped", "Paid, and still to be shipped", func(r *row) bool { return IsUnshipped(r.Order) }),
-	}
+	})
 }
 
 // ofTable returns the columns that only one table has, or that it reads in its own way.
@@ -130,18 +141,20 @@ func (l labels) ofTable(t Table) []definition {
 	case Events:
 		return readable(slices.Concat(l.perEvent(), l.ofEvents(), salesColumns()))
 	}
-	return append(totals(), salesColumns()...)
+	number := text(OrderNumber, "Order number that customers see", func(r *row) string { return r.Order.Number })
+	number.Unique = true
+	return readable(slices.Concat(totals(), salesColumns(), []definition{number.unlessCustom()}))
 }
 
 func totals() []definition {
 	return []definition{
 		integer("total", Money, "Current order total",
-			func(r *row) int64 { return known(r.Order.TotalMinor, r.Order.Created && r.Order.HasTotal(false)) }),
+			func(r *row) int64 { return known(r.Order.TotalMinor, r.isPlaced && r.Order.HasTotal(false)) }),
 		integer("created_total", Money, "Order total when it was placed",
 			func(r *row) int64 {
-				return known(r.Order.CreatedTotalMinor, r.Order.Created && r.Order.HasCreatedTotal())
+				return known(r.Order.CreatedTotalMinor, r.isPlaced && r.Order.HasCreatedTotal())
 			}),
-		integer("quantity", Number, "Units ordered", func(r *row) int64 { return known(r.units, len(r.Order.Items) > 0) }),
+		integer("quantity", Number, "Units ordered", func(r *row) int64 { return known(r.units, len(r.items) > 0) }),
 		integer("captured_amount", Money, "Amount captured", func(r *row) int64 { return r.own(r.Order.CapturedMinor) }),
 		integer("refunded_amount", Money, "Amount refunded", func(r *row) int64 { return r.own(r.Order.RefundedMinor) }),
 		integer("disputed_amount", Money, "Amount disputed", func(r *row) int64 { return r.own(r.disputed) }),
@@ -201,6 +214,14 @@ func readable(all []definition) []definition {
 
 func (d definition) ofPerson() definition {
 	d.Personal, d.Unique = true, true
+	return d
+}
+
+// unlessCustom leaves out a column that is newer than custom fields, if the shop has one of that name.
+func (d definition) unlessCustom() definition {
+	if !IsBuiltIn(d.Name) {
+		d.read = nil
+	}
 	return d
 }
 

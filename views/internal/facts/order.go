@@ -17,7 +17,7 @@ func (s *Schema) Of(id string, row *table.Order) []Fact {
 	}
 	var all []Fact
 	for _, o := range append(slices.Clip(row.GetEarlier()), row) {
-		if o.GetCreated() || len(o.GetEntries()) > 0 {
+		if o.GetCreated() || o.HasEvents() {
 			all = append(all, s.OfOrder(id, o))
 		}
 	}
@@ -36,7 +36,7 @@ func KeyOf(id string, o *table.Order) Key {
 func IsUnshipped(o *table.Order) bool {
 	shipping := cmp.Or(o.Terms.GetShipping(), event.ShippingRequired)
 	needsParcel := shipping == event.ShippingRequired && o.Terms.GetOrigin() != event.OriginTill
-	isOff := o.CancelledAtMs != 0 || o.RefundedMinor > 0 && o.RefundedMinor >= o.CapturedMinor
+	isOff := o.CalledOffAtMs() != 0 || o.RefundedMinor > 0 && o.RefundedMinor >= o.CapturedMinor
 	return o.PaidAtMs != 0 && needsParcel && !isOff && !slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
 		t := event.Type(e.Type)
 		return !e.Undone && t >= event.ShipmentDispatched && t <= event.ShipmentReturned
@@ -51,6 +51,8 @@ type row struct {
 	sales    sales
 
 	key                    Key
+	isPlaced               bool
+	items                  []*table.Item           // none if the order is deleted
 	has                    [math.MaxUint8 + 1]bool // by event type
 	method, brand, carrier string
 	units, disputed        int64
@@ -70,7 +72,7 @@ func (s *Schema) OfOrder(id string, o *table.Order) Fact {
 	f.Rows[Items], f.Rows[Events] = make([][]Cell, 0, len(o.Items)), make([][]Cell, 0, len(o.Entries))
 	r.sales = rest
 	s.add(&f, Orders, r)
-	for _, r.item = range o.Items {
+	for _, r.item = range r.items {
 		s.add(&f, Items, r)
 	}
 	metric.CountedEvents(o, func(counted *metric.Facts) {
@@ -105,6 +107,9 @@ func (s *Schema) add(f *Fact, t Table, r *row) {
 // largest capture or, until there is one, of its latest payment.
 func summarize(id string, o *table.Order) *row {
 	r := &row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: o.SoldAtMs()}
+	if r.isPlaced = o.IsPlaced(); r.isPlaced || !o.Created {
+		r.items = o.Items
+	}
 	var largest *table.Entry
 	for _, e := range o.Entries {
 		if e.Undone {

@@ -24,12 +24,20 @@ var (
 	unescaper = strings.NewReplacer("\x01\x01", "\x00", "\x01\x02", "\x01")
 )
 
-// Of returns a key for each of an order's entities.
+// Of returns a key for each of an order's entities, and one for its number unless that is its id.
 func Of(id string, row *table.Order) (keys [][]byte) {
 	for _, entity := range links.Entities(row) {
 		keys = append(keys, keyOf(entity, links.Use{Order: id, AtMs: links.TimeOf(row)}))
 	}
+	if number := row.GetNumber(); number != "" && number != id {
+		keys = append(keys, keyOf(OfNumber(number), links.Use{Order: id, AtMs: links.TimeOf(row)}))
+	}
 	return keys
+}
+
+// OfNumber returns what stands for an entity in the keys of the orders with a number. It ignores case and a leading #.
+func OfNumber(number string) string {
+	return "number:" + strings.ToLower(strings.TrimSpace(strings.TrimPrefix(number, "#")))
 }
 
 // Entity returns the entity in a key.

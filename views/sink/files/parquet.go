@@ -27,9 +27,9 @@ const rowGroup = 100_000
 
 // layout is the version of the file contents. Increase it to make a lake rewrite all its files, including those with
 // rows that weir no longer has. Files without a layout contain unhashed IP addresses and cards, and delta-encoded
-// strings. Layout 1 lacks the orders' risk status and outcome.
+// strings. Layout 1 lacks the orders' risk status and outcome, and layout 2 their store and number.
 const (
-	layout    = 2
+	layout    = 3
 	layoutKey = "weir.layout"
 )
 

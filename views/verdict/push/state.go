@@ -94,7 +94,7 @@ func placedAt(row *table.Order) time.Time {
 
 // isOpen reports whether holding or releasing an order still makes a difference.
 func isOpen(row *table.Order) bool {
-	return row.DispatchedAtMs == 0 && row.DeliveredAtMs == 0 && row.CancelledAtMs == 0
+	return row.DispatchedAtMs == 0 && row.DeliveredAtMs == 0 && row.CalledOffAtMs() == 0
 }
 
 // mayHold reports whether weir may hold an order, given the time from which it holds orders.

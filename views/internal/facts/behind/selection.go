@@ -9,6 +9,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/figures"
@@ -73,7 +74,7 @@ func (s *Selection) queries() (queries []facts.Query) {
 			queries = append(queries,
 				facts.Query{Table: t.Table, Time: t.Time, Period: s.Period, Zone: s.Zone, Where: s.inStates()})
 		}
-		for _, found := range s.searches() {
+		for _, found := range s.searches(t.Table) {
 			rows := facts.Aggregate{Function: facts.Count, Where: slices.Concat(t.Rows(), found)}
 			queries[i].Values = append(queries[i].Values, facts.Value{Aggregate: rows})
 		}
@@ -115,10 +116,15 @@ func (s *Selection) inStates() (where []facts.Condition) {
 }
 
 // searches returns the ways to match the search text. Without one, there is a single way without conditions.
-func (s *Selection) searches() (either [][]facts.Condition) {
+func (s *Selection) searches(t facts.Table) (either [][]facts.Condition) {
 	if s.PartOfID != "" {
 		inID := facts.Condition{Field: facts.OrderID, Operator: facts.Contains, Values: []string{s.PartOfID}}
 		either = append(either, []facts.Condition{inID})
+	}
+	part := strings.TrimPrefix(s.PartOfID, "#")
+	if part != "" && t == facts.Orders && facts.IsBuiltIn(facts.OrderNumber) {
+		inNumber := facts.Condition{Field: facts.OrderNumber, Operator: facts.Contains, Values: []string{part}}
+		either = append(either, []facts.Condition{inNumber})
 	}
 	if s.Customer != "" {
 		either = append(either, []facts.Condition{is("customer_id", s.Customer)})

@@ -44,7 +44,7 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	}
 	hasLoose := func(t facts.Table, of facts.Condition) bool {
 		result, failure := r.Scan(ctx, facts.Query{Table: t, Period: q.Period,
-			Where: []facts.Condition{is("created", "false"), of}})
+			Where: notDeleted(is("created", "false"), of)})
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
@@ -79,13 +79,15 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 // PlacedOnly narrows a user's query on the table orders to those that were placed. Events without an order have rows
 // there too, which stay if the query names the field created, or if the shop sends no orders at all.
 func (r *Reader) PlacedOnly(ctx context.Context, q *facts.Query) error {
-	if q.Table != facts.Orders || slices.Contains(wordsOf(*q), "created") {
+	words := wordsOf(*q)
+	asksForDeleted := facts.IsBuiltIn(facts.Deleted) && slices.Contains(words, facts.Deleted)
+	if q.Table != facts.Orders || slices.Contains(words, "created") || asksForDeleted {
 		return nil
 	}
 	if found, err := r.anyOrder(ctx, []string{"created"}); !found {
 		return err
 	}
-	result, err := r.Scan(ctx, facts.Query{Time: q.Time, Period: q.Period, Zone: q.Zone, Where: q.Where,
+	result, err := r.Scan(ctx, facts.Query{Time: q.Time, Period: q.Period, Zone: q.Zone, Where: notDeleted(q.Where...),
 		By: []string{"created"}})
 	rows := map[string]float64{}
 	for _, g := range result.Groups {
@@ -96,6 +98,14 @@ func (r *Reader) PlacedOnly(ctx context.Context, q *facts.Query) error {
 	}
 	q.Where = append(slices.Clip(q.Where), flag("created"))
 	return err
+}
+
+// notDeleted adds the condition that tells events without an order from those of a deleted one.
+func notDeleted(where ...facts.Condition) []facts.Condition {
+	if !facts.IsBuiltIn(facts.Deleted) {
+		return where
+	}
+	return append(slices.Clip(where), is(facts.Deleted, "false"))
 }
 
 // checkArchived warns if a query reads one of the shop's text fields from a time when only the archive has orders.
