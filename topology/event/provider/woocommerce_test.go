@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -114,5 +115,65 @@ func TestWooCommerceTerms(t *testing.T) {
 		if got := decode(t, "woocommerce", edit(order, c.members), Settings{})[0].Terms; got != want {
 			t.Errorf("%s: got %+v, want %+v", c.members, got, want)
 		}
+	}
+}
+
+func TestWooCommerceDeletesAndRestores(t *testing.T) {
+	now := time.Date(2026, 2, 1, 8, 0, 0, 0, time.UTC)
+	for _, c := range []struct{ topic, body, want string }{
+		{"order.deleted", `{"id":727}`, "2026-02-01 08:00:00 order.deleted of 727"},
+		{"product.deleted", `{"id":727}`, ""},
+		{"", `{"id":727}`, ""},
+		{"product.updated", `{"id":727,"status":"trash"}`, ""},
+		{"", edit(wooProcessing, `"status":"trash"`), "2026-01-31 09:16:00 order.deleted of 1001"},
+		{"order.restored", wooProcessing, "2026-02-01 08:00:00 order.restored of 1001"},
+	} {
+		last := ""
+		for _, line := range summarize(t, "woocommerce", c.body, Settings{Topic: c.topic, Now: now}) {
+			last = line
+		}
+		if last != c.want {
+			t.Errorf("%s %s: got %q, want %q", c.topic, c.body, last, c.want)
+		}
+	}
+}
+
+func TestWooCommerceKeepsStoresApart(t *testing.T) {
+	stores := []Store{{Name: "main", Sites: []string{"a.example"}},
+		{Name: "outlet", Sites: []string{"a.example/outlet"}, Prefix: "b:"}}
+	from := func(href string, s Settings) string {
+		s.Stores, s.Payments, s.Aliases = stores, []string{"adyen"}, true
+		r := decode(t, "woocommerce", edit(wooProcessing, `"customer_id":5,"payment_method":"woosa_adyen_ideal",
+			"date_completed_gmt":"2026-01-31T09:16:00","_links":{"self":[{"href":"`+href+`"}]}`), s)
+		return fmt.Sprintf("%s:%s %s,%s,%s,%s,%s,%s", r[0].ID, r[3].Store, r[0].OrderID, r[0].Number, r[0].CustomerID,
+			r[1].Items[0].ProductID, r[2].MerchantReference, r[3].ShipmentID)
+	}
+	const (
+		first  = " 1001,,5,93,woocommerce:727,727"
+		second = "woocommerce:727:created:outlet b:1001,1001,b:5,b:93,woocommerce:b:727,b:727"
+	)
+	for href, want := range map[string]string{
+		"https://www.a.example/wp-json/wc/v3/orders/727":                  "woocommerce:727:created:main" + first,
+		"https://c.example/?rest_route=/wc/v3/orders/727":                 "woocommerce:727:created:c.example" + first,
+		"https://a.example/outlet/wp-json/wc/v3/orders/727":               second,
+		"https://a.example/outlet/index.php?rest_route=/wc/v3/orders/727": second,
+	} {
+		if got := from(href, Settings{}); got != want {
+			t.Errorf("%s: got %s, want %s", href, got, want)
+		}
+	}
+	if got := from("", Settings{Site: "a.example/outlet"}); got != second {
+		t.Errorf("by the header: got %s, want %s", got, second)
+	}
+}
+
+func TestWooCommerceRefundsWithADate(t *testing.T) {
+	body := edit(wooProcessing, `"date_modified_gmt":"2026-02-03T09:00:00","refunds":[{"id":9,"total":"-1"},
+		{"id":8,"total":"-5.95","date_created_gmt":"2026-02-02T10:00:00","shipping_lines":[{"total":"-4.00"}],
+		"tax_lines":[{"tax_total":"-0.19","shipping_tax_total":"-0.76"}]}]`)
+	got := decode(t, "woocommerce", body, Settings{Retention: 36 * time.Hour})
+	if len(got) != 1 || got[0].ID != "woocommerce:727:refund:8" || got[0].Time != "2026-02-02T10:00:00Z" ||
+		!isBefore(got[0].Snapshot.TakenAt, got[0].Time) || got[0].Breakdown != (breakdown{Tax: "-0.95", Shipping: "-4.00"}) {
+		t.Errorf("an order past retention gave %+v, want only its dated refund", got)
 	}
 }

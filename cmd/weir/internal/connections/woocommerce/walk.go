@@ -31,8 +31,8 @@ func modifiedAt(o *item) time.Time { return o.Modified.time() }
 // position is how far a walk has come. All orders before At have been read.
 type position struct {
 	At time.Time `json:"at,omitzero"`
-	// If more orders have the second At than fit on a page, they are read by id. Those up to LastID have been read, and
-	// Offset is where that one was in the list.
+	// If more orders have the second At than fit on a page, they are read by id. Those up to LastID have been read.
+	// Offset is a little before that one in the list, which shrinks when an order changes again.
 	LastID int64 `json:"last_id,omitempty"`
 	Offset int   `json:"offset,omitempty"`
 }
@@ -110,7 +110,7 @@ func (r *reader) advanceInSecond(ctx context.Context, w walk, from position) (st
 	case err != nil:
 		return s, err
 	case from.Offset > 0 && (len(p.items) == 0 || p.items[0].ID.integer() > from.LastID):
-		s.next.Offset = max(0, from.Offset-r.pageSize+1)
+		s.next.Offset = max(0, from.Offset-r.pageSize/2)
 		return s, nil
 	case len(p.items) == 0 && from.LastID == 0:
 		return s, errUnsteady
@@ -119,7 +119,7 @@ func (r *reader) advanceInSecond(ctx context.Context, w walk, from position) (st
 		return s, nil
 	case isFull:
 		s.next.LastID = max(from.LastID, p.items[len(p.items)-1].ID.integer())
-		s.next.Offset += len(p.items) - 1
+		s.next.Offset += len(p.items) * 4 / 5
 	default:
 		s.next = position{At: from.At.Add(time.Second)}
 	}
