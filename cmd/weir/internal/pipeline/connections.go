@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"weir/cmd/weir/internal/connections"
+	"weir/cmd/weir/internal/connections/shopify"
 	"weir/cmd/weir/internal/connections/stripe"
 	"weir/cmd/weir/internal/connections/woocommerce"
 	"weir/topology"
@@ -11,7 +12,7 @@ import (
 )
 
 // readers lists the providers that weir can read with a key.
-var readers = []connections.Provider{woocommerce.Provider, stripe.Provider}
+var readers = []connections.Provider{woocommerce.Provider, stripe.Provider, shopify.Provider}
 
 // serveConnections adds the stores and accounts that weir reads with a key. It returns the source of their incidents.
 func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
@@ -21,7 +22,7 @@ func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
 	}
 	service := connections.New(connections.Config{Kafka: cfg.Kafka, Topic: cfg.BookTopic(topology.Connections),
 		Session: cfg.SessionTimeout, Logger: w.deps.Logger, Providers: readers, Settings: w.deps.Settings,
-		Options: connections.Options{TestOrders: cfg.Providers.TestOrders}, Retention: cfg.Orders.Retention,
+		Options:   connections.Options{TestOrders: cfg.Providers.TestOrders, Log: w.deps.Logger},
 		PublicURL: strings.TrimRight(cfg.Serve.PublicURL, "/"), IsMuted: cfg.Muted, Ingest: w.events,
 		Dial:   w.deps.DialProviders,
 		Stream: connections.Stream{Await: w.status.Await, EachOrder: w.tables.Orders.Each}})
