@@ -24,7 +24,7 @@ func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
 		Session: cfg.SessionTimeout, Logger: w.deps.Logger, Providers: readers, Settings: w.deps.Settings,
 		Options:   connections.Options{TestOrders: cfg.Providers.TestOrders, Log: w.deps.Logger},
 		PublicURL: strings.TrimRight(cfg.Serve.PublicURL, "/"), IsMuted: cfg.Muted, Ingest: w.events,
-		Dial:   w.deps.DialProviders,
+		Retention: cfg.Orders.Retention, Dial: w.deps.DialProviders,
 		Stream: connections.Stream{Await: w.status.Await, EachOrder: w.tables.Orders.Each}})
 	w.served.Connections = service
 	w.tasks.Add("connections", service.Run)
