@@ -41,14 +41,15 @@ type audit struct {
 // compareBooks takes one step of the comparison: it reads a day, fetches an order, or compares both sides.
 func (p *poller) compareBooks(ctx context.Context) (time.Duration, error) {
 	if !p.hasHistory() || !p.hasAll {
-		return firstPause, nil
+		return firstPause, errNotYet
 	}
 	zone := zoneOf(p.position.Account.TimeZone, p.shopZone())
 	yesterday := dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1)
 	switch a := p.audit; {
 	case a == nil || a.yesterday != yesterday && len(a.unread)+len(a.missing) == 0:
 		isAsked := p.report.Compared == nil || p.Asked.After(*p.report.Compared)
-		if !isAsked && p.report.Newest >= string(yesterday) && len(p.report.DiffersSince) == 0 {
+		hasNewDay := p.report.Newest < string(yesterday) && p.oldestDay(yesterday, zone) <= yesterday
+		if !isAsked && !hasNewDay && len(p.report.DiffersSince) == 0 {
 			return time.Minute, nil
 		}
 		return 0, p.beginAudit(ctx)
@@ -70,18 +71,23 @@ func (p *poller) beginAudit(ctx context.Context) error {
 	zone := zoneOf(account.TimeZone, p.shopZone())
 	a := &audit{yesterday: dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1), zone: zone,
 		theirs: map[day][]Line{}, hasNews: true}
-	oldest := a.yesterday.plus(1 - auditedDays)
+	for d, oldest := a.yesterday, p.oldestDay(a.yesterday, zone); d >= oldest; d = d.plus(-1) {
+		a.unread = append(a.unread, d)
+	}
+	p.audit = a
+	return nil
+}
+
+// oldestDay returns the first day to compare. It is after yesterday if weir has no whole day.
+func (p *poller) oldestDay(yesterday day, zone *time.Location) day {
+	oldest := yesterday.plus(1 - auditedDays)
 	if p.retention > 0 {
 		oldest = max(oldest, dayOf(time.Now().Add(-p.retention), zone).plus(2))
 	}
 	if p.IsConfigured() {
 		oldest = max(oldest, dayOf(p.position.Since, zone).plus(1))
 	}
-	for d := a.yesterday; d >= oldest; d = d.plus(-1) {
-		a.unread = append(a.unread, d)
-	}
-	p.audit = a
-	return nil
+	return oldest
 }
 
 // readDay reads the provider's side of the newest unread day.

@@ -96,7 +96,7 @@ func (v *view) problems() (all []incidents.Problem) {
 			Title: title + " (" + name + ")", Summary: summary + " See Settings, Connections."})
 	}
 	switch f := v.failure(); {
-	case !f.DeniedSince.IsZero() && f.Last.Sub(f.DeniedSince) >= deniedFor:
+	case f.DeniedLast.Sub(f.DeniedSince) >= deniedFor:
 		add("key", "high", f.DeniedSince, v.title+" refuses weir's key",
 			"weir can't fetch what webhooks miss, and can't compare the books. Enter a new key.")
 	case f.Last.Sub(f.Since) >= failingFor:

@@ -34,6 +34,9 @@ const (
 	never        = 365 * 24 * time.Hour
 )
 
+// errNotYet means that a job has to wait for another. That says nothing about whether the job works.
+var errNotYet = errors.New("not yet")
+
 // poller reads one connection. Its jobs take turns in small steps, so a provider gets one request at a time, and a long
 // history doesn't delay new orders.
 type poller struct {
@@ -81,6 +84,10 @@ func (p *poller) run(ctx context.Context) error {
 		again, err := steps[job](ctx)
 		if ctx.Err() != nil {
 			return nil
+		}
+		if errors.Is(err, errNotYet) {
+			p.due[job] = time.Now().Add(again)
+			continue
 		}
 		if err == nil {
 			pauses[job].Reset()

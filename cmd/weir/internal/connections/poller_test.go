@@ -27,6 +27,7 @@ type world struct {
 	status       int    // of every response, unless it is 0
 	stuck        string // an order that fetching doesn't correct
 	pendingFrom  time.Time
+	retention    time.Duration
 	requests     map[string]int
 
 	states *states
@@ -50,7 +51,8 @@ func play(t *testing.T, story func(w *world)) {
 func (w *world) start() {
 	p := &poller{Connection: settings.Connection{ID: "a", Provider: "woocommerce"}, of: testShop, reader: w,
 		store: testStore, log: slog.New(slog.DiscardHandler), shopZone: func() *time.Location { return berlin },
-		send: w.take, stream: Stream{Await: func(context.Context) error { return nil }, EachOrder: w.eachOrder},
+		retention: w.retention,
+		send:      w.take, stream: Stream{Await: func(context.Context) error { return nil }, EachOrder: w.eachOrder},
 		save: func(key string, state any) error {
 			value, _ := json.Marshal(state)
 			return w.states.apply(key, value)
@@ -242,5 +244,26 @@ func TestADayThatTheProviderHasNotFinishedIsNoDifference(t *testing.T) {
 		w.after(8*time.Hour, "Agrees with the shop through 27 December")
 		w.change(func() { w.pendingFrom = time.Time{} })
 		w.after(11*time.Minute, agrees)
+	})
+}
+
+func TestOneRefusalInAnOutageIsNoRevokedKey(t *testing.T) {
+	play(t, func(w *world) {
+		w.after(2*time.Minute, agrees)
+		w.change(func() { w.status = http.StatusForbidden })
+		w.after(70*time.Second, "the shop refuses the key")
+		w.change(func() { w.status = http.StatusBadGateway })
+		w.after(30*time.Minute, "Can't read from the shop")
+	})
+}
+
+func TestWithoutAWholeDayNothingIsComparedAgainAndAgain(t *testing.T) {
+	play(t, func(w *world) {
+		w.stop()
+		w.retention = 24 * time.Hour
+		w.start()
+		if w.after(time.Hour, "Waiting for the shop's own figures for a whole day"); w.requests["check"] != 1 {
+			t.Errorf("%d comparisons", w.requests["check"])
+		}
 	})
 }

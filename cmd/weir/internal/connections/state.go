@@ -1,6 +1,7 @@
 package connections
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -37,8 +38,9 @@ type failure struct {
 	Last     time.Time `json:"last,omitzero"`
 	Problem  string    `json:"problem,omitempty"`
 	IsDenied bool      `json:"is_denied,omitempty"`
-	// DeniedSince is when the key was first refused. An outage in between doesn't make the key any better.
+	// The key was first and last refused at these times. An outage in between doesn't make the key any better.
 	DeniedSince time.Time `json:"denied_since,omitzero"`
+	DeniedLast  time.Time `json:"denied_last,omitzero"`
 }
 
 // after returns the series once a try has ended with err, which may be nil.
@@ -50,8 +52,8 @@ func (f failure) after(err error, now time.Time) failure {
 		f.Since = now
 	}
 	f.Last, f.Problem, f.IsDenied = now, err.Error(), errors.Is(err, ErrDenied)
-	if f.IsDenied && f.DeniedSince.IsZero() {
-		f.DeniedSince = now
+	if f.IsDenied {
+		f.DeniedSince, f.DeniedLast = cmp.Or(f.DeniedSince, now), now
 	}
 	return f
 }
