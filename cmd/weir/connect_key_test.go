@@ -345,8 +345,8 @@ func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
 		if all[nameA].Prefix != "" || all[nameB].Prefix != nameB+":" || len(all[nameB].Books.Days) == 0 {
 			t.Errorf("connections: %+v", all)
 		}
-		up.hasBooksOf(a, "&where=store:"+nameA)
-		up.hasBooksOf(b, "&where=store:"+nameB)
+		up.hasBooksOf(a, "&source=facts&where=store:"+nameA)
+		up.hasBooksOf(b, "&source=facts&where=store:"+nameB)
 		up.awaitAnswer("", "/v1/orders/1011", `"store":"`+nameA)
 		up.awaitAnswer("", "/v1/orders/"+nameB+":1011", `"store":"`+nameB)
 	}
@@ -395,7 +395,7 @@ func TestOneViewServerPollsUntilAnotherTakesOver(t *testing.T) {
 	poller.stop()
 	id := store.sell()
 	other.wantStatus(http.StatusOK, "", http.MethodPost, connectionsPath+"/"+store.site()+"/compare", "") // polls now
-	other.awaitAnswer("", "/v1/orders/"+id, `payment\.captured`)
+	other.awaitAnswer("", "/v1/orders/"+id, `"status":"paid"`)
 	other.agreeing("", 1)
 	other.hasBooksOf(store, "")
 	if _, pages, repeated := store.counts(); pages < 2 || repeated > 0 {

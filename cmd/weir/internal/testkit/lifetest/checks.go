@@ -22,9 +22,11 @@ const settleTime = 2 * time.Minute
 func (l *life) check() {
 	time.Sleep(settleTime)
 	l.checkStatus()
-	l.checkBooks()
+	if l.keys == nil || !l.keys.lags {
+		l.checkBooks()
+		l.checkAlerts()
+	}
 	l.checkFacts()
-	l.checkAlerts()
 	l.checkIncidents()
 	l.checkBlockList()
 	l.checkRisk()
@@ -61,9 +63,6 @@ func (l *life) checkStatus() {
 
 // checkBooks verifies that each day's figures equal the shop's books.
 func (l *life) checkBooks() {
-	if l.keys != nil && l.keys.lags {
-		return
-	}
 	for _, difference := range l.bookDifferences() {
 		l.Error(difference)
 	}

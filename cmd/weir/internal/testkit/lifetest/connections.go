@@ -181,7 +181,7 @@ func (l *life) eraseCustomer(string) {
 
 // editErasedOrder makes the next poll read the erased customer's order.
 func (l *life) editErasedOrder(string) {
-	l.provider("woocommerce").Edit(strconv.FormatInt(l.keys.erased.last.ID, 10))
+	l.woo().Touch(l.keys.erased.last.ID)
 }
 
 // deleteErasedRefund makes the next comparison fetch the erased customer's order.
@@ -250,9 +250,8 @@ func newPager(t *testing.T) *pager {
 }
 
 func (l *life) takePages(string) {
-	_, err := l.weir.request(http.MethodPut, "/v1/settings/receivers/pager", nil, fmt.Appendf(nil,
-		`{"format":"cloudevents", "url":%q, "events":["opened", "incidents"]}`, l.pager.url))
-	must(l.T, err)
+	l.weir.environ = append(l.weir.environ,
+		fmt.Sprintf(`WEIR_WEBHOOKS=[{"name":"pager", "url":%q, "events":["opened", "incidents"]}]`, l.pager.url))
 }
 
 // expectPages verifies the types of the events since the last such step. Several alerts in a row count as one.

@@ -1,6 +1,7 @@
 package lifetest
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -151,7 +152,9 @@ func (s *shop) report(events []event.Event) order {
 				o.books[entry{metric, day, currency}] = amount
 			}
 		}
-		o.books[entry{"orders", day, events[0].Currency}] = int64(len(o.ids))
+		if !slices.ContainsFunc(o.deliveries, isInTestMode) {
+			o.books[entry{"orders", day, events[0].Currency}] = int64(len(o.ids))
+		}
 		return o
 	}
 	o.ids = []string{events[0].OrderID}
@@ -164,6 +167,10 @@ func (s *shop) report(events []event.Event) order {
 		}
 	}
 	return o
+}
+
+func isInTestMode(d webhooks.Webhook) bool {
+	return bytes.Contains(d.Body, []byte(`"test":true`)) || bytes.Contains(d.Body, []byte(`"livemode":false`))
 }
 
 func (s *shop) dayOf(t time.Time) string { return t.In(s.zone).Format(time.DateOnly) }

@@ -25,7 +25,7 @@ const (
 const (
 	faultShare   = 0.15 // of each kind
 	longestDelay = 4 * time.Second
-	recentBodies = 300 // the webhooks among which a Flaky API chooses what to edit
+	recent       = 150 // the orders among which a Flaky API chooses one to edit
 )
 
 // Faulty adds faults to an API, and counts its requests.
@@ -36,14 +36,11 @@ type Faulty struct {
 	health   Health
 	random   *rand.Rand
 	requests int
-	edits    int
-	recent   []string          // the ids in the latest webhooks
-	newest   map[string][]byte // the latest webhook about each order or charge
 }
 
 // NewFaulty returns a healthy API.
 func NewFaulty(api API, seed uint64) *Faulty {
-	return &Faulty{API: api, random: rand.New(rand.NewPCG(seed, 1)), newest: map[string][]byte{}}
+	return &Faulty{API: api, random: rand.New(rand.NewPCG(seed, 1))}
 }
 
 // SetHealth changes how the API works, and returns how it worked before.
@@ -68,9 +65,7 @@ func (f *Faulty) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	health, x, delay := f.health, 1.0, time.Duration(0)
 	if health == Flaky {
 		x, delay = f.random.Float64(), time.Duration(f.random.Int64N(int64(longestDelay)))
-		if n := len(f.recent); n > 0 {
-			f.edit(f.recent[n-1-f.random.IntN(min(n, recentBodies))])
-		}
+		f.editRecent()
 	}
 	f.mu.Unlock()
 	time.Sleep(delay)
@@ -89,42 +84,42 @@ func (f *Faulty) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Take implements API.
-func (f *Faulty) Take(topic string, body []byte) {
-	var w struct {
-		ID    json.RawMessage
-		Items json.RawMessage `json:"line_items"` // only orders have them
-		Data  struct{ Object struct{ ID, Object string } }
-	}
-	wooDecode(body, &w)
-	id := string(w.ID)
-	if w.Data.Object.Object == "charge" {
-		id = w.Data.Object.ID
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.API.Take(topic, body); w.Items != nil || id == w.Data.Object.ID {
-		f.recent, f.newest[id] = append(f.recent, id), body
-	}
-}
-
-// Edit saves an order or a charge without changing it, as adding a note does. It sends no webhook.
-func (f *Faulty) Edit(id string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.edit(id)
-}
-
-func (f *Faulty) edit(id string) {
-	var changes map[string]any
-	switch now := time.Now().UTC(); f.API.(type) {
+// editRecent saves one of the latest orders or charges without changing it, as adding a note does.
+func (f *Faulty) editRecent() {
+	choose := func(count int) int { return count - 1 - f.random.IntN(min(count, recent)) }
+	switch api := f.API.(type) {
 	case *WooCommerce:
-		changes = map[string]any{"date_modified_gmt": now.Format(wooTime)}
+		api.mu.Lock()
+		defer api.mu.Unlock()
+		if all := api.byCreation[wooListed]; len(all) > 0 {
+			api.touch(all[choose(len(all))].id)
+		}
 	case *Shopify:
-		changes = map[string]any{"updated_at": now.Format(time.RFC3339)}
+		api.mu.Lock()
+		defer api.mu.Unlock()
+		if all := api.byID; len(all) > 0 {
+			api.touch(all[choose(len(all))], time.Now().Truncate(time.Second))
+		}
 	case *Stripe:
-		f.edits++
-		changes = map[string]any{"id": fmt.Sprint("evt_edit", f.edits), "type": "charge.updated", "created": now.Unix()}
+		api.mu.Lock()
+		defer api.mu.Unlock()
+		if all := api.lists["charges"]; len(all) > 0 {
+			charge := json.RawMessage(all[choose(len(all))].fields)
+			e := api.add(fmt.Sprint("evt_edit", f.requests), time.Now().Unix(), "events")
+			e.kind = "charge.updated"
+			e.fields = encodeStripe(stripeFields{"id": e.id, "object": "event", "type": e.kind, "created": e.created,
+				"livemode": true, "data": stripeFields{"object": charge}})
+		}
 	}
-	f.API.Take("", wooEdit(f.newest[id], changes))
+}
+
+// Touch saves an order without changing it, and sends no webhook.
+func (w *WooCommerce) Touch(id int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.touch(id)
+}
+
+func (w *WooCommerce) touch(id int64) {
+	w.put(parseWooOrder(wooEdit(w.orders[id].body, map[string]any{"date_modified_gmt": w.now().Format(wooTime)})))
 }
