@@ -4,6 +4,7 @@
 //
 //	provider.go             the list of providers, and their settings
 //	store.go                the stores of a shop that has several
+//	delivery.go             a webhook's type and site
 //	signature.go            signature verification
 //	record.go               the canonical record, and helpers for parsing webhooks
 //	email.go                the hashes of an email address, for erasure
@@ -15,6 +16,9 @@
 //	shopify_payment.go      transactions, refunds, disputes
 //	shopify_fulfillment.go  fulfillments and their events
 //	woocommerce.go          orders, with events derived from their status
+//	woocommerce_refund.go   refunds, and the lists that show which were deleted
+//	woocommerce_presence.go orders that are deleted, restored, or confirmed by a comparison
+//	woocommerce_store.go    an order's store, and the prefix of its ids
 //	stripe.go               events, payment intents, failed refunds, disputes, fraud warnings
 //	stripe_charge.go        charges, and the orders that they create
 //	stripe_method.go        cards, bank accounts and wallets, and attempts to save them
