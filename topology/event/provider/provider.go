@@ -107,6 +107,7 @@ func (p *Provider) Events(body []byte, s Settings) ([][]byte, error) {
 	var events [][]byte
 	for i := range records {
 		records[i].Snapshot.ImportedAt = s.ImportedAt
+		records[i].spareCustomFields()
 		value, err := json.Marshal(&records[i])
 		if err != nil {
 			return nil, err

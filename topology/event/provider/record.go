@@ -145,6 +145,19 @@ func (r record) asUpdate(at, total text, id ...text) record {
 	return r
 }
 
+// spareCustomFields leaves out the store and the number if the shop has fields of its own by those names.
+func (r *record) spareCustomFields() {
+	if event.AttributeOf("store") != nil {
+		r.Store = ""
+	}
+	if event.AttributeOf("number") != nil {
+		r.Number = ""
+	}
+	if r.OwnOrder != nil {
+		r.OwnOrder.spareCustomFields()
+	}
+}
+
 // outcome returns the part of a type name after the dot, such as captured or delivered, for use in ids.
 func outcome(t event.Type) text {
 	_, happened, _ := strings.Cut(t.String(), ".")
