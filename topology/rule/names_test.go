@@ -12,6 +12,7 @@ func TestBuiltInRulesReadNoNewFieldThatAShopMayHaveDeclared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	text = regexp.MustCompile(`(?m)^\s*(#|- name: \S+ ).*$`).ReplaceAll(text, nil) // comments, and the names of tests
 	released := map[string]bool{"order_cards": true, "promised_at": true, "refund_id": true}
 	for name, f := range fields {
 		if f.unreserved && !released[name] && regexp.MustCompile(`\b`+name+`\b`).Match(text) {

@@ -77,7 +77,7 @@ func TestRowsContainOnlyDocumentedFields(t *testing.T) {
 	const (
 		orderFields = `StatusChange.status
 			Order.currency Order.region Order.country Order.channel Order.category Order.billing_country
-			Order.shipping_country Order.coupon Item.product_id Item.category Item.seller_id`
+			Order.shipping_country Order.coupon Order.store Order.number Item.product_id Item.category Item.seller_id`
 		alertFields = `Alert.rule Alert.title Alert.reason Alert.severity Alert.typology Alert.status Alert.assignee
 			Alert.episode Alert.currency Change.what Change.author`
 		personalOrderFields = " Order.customer_id Attribute.name Attribute.value"
