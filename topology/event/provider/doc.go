@@ -17,7 +17,7 @@
 //	shopify_fulfillment.go  fulfillments and their events
 //	woocommerce.go          orders, with events derived from their status
 //	woocommerce_refund.go   refunds, and the lists that show which were deleted
-//	woocommerce_presence.go orders that are deleted, restored, or confirmed by a comparison
+//	woocommerce_trash.go    orders that are deleted, restored, or confirmed by a comparison
 //	woocommerce_store.go    an order's store, and the prefix of its ids
 //	stripe.go               events, payment intents, failed refunds, disputes, fraud warnings
 //	stripe_charge.go        charges, and the orders that they create

@@ -64,9 +64,8 @@ type wooOrder struct {
 		} `json:"self"`
 	} `json:"_links"`
 
-	// A connection adds these to what it reads.
-	IsHistory bool `json:"weir_history"`     // the order is from before the connection
-	Checked   text `json:"weir_checked_gmt"` // when it was fetched because the books differed
+	// Checked is added by a connection: when it fetched the order because the books differed.
+	Checked text `json:"weir_checked_gmt"`
 }
 
 type wooShippingLine struct {
@@ -287,7 +286,7 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 	if o.Paid == "" {
 		return records // refunding an unpaid order moves no money
 	}
-	if total := rounded(o.Total, o.Currency); !o.mayOwe() {
+	if total := rounded(o.Total, o.Currency); !o.mayOwe(s) {
 		records = append(records, payment(event.PaymentSummary, o.Paid, total, "summary", total))
 	}
 	for _, refund := range o.Refunds {
@@ -300,9 +299,9 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 
 // mayOwe reports whether a paid order's total may be more than was paid. The payment date stays when staff raise the
 // total and ask for the rest. If weir has missed the payment itself, the total is the best figure there is.
-func (o *wooOrder) mayOwe() bool {
+func (o *wooOrder) mayOwe(s *Settings) bool {
 	return (o.isEditable() || o.Status == "failed") && isBefore(addTime(o.Paid, time.Minute), o.Modified) &&
-		!o.IsHistory && o.Checked == ""
+		s.ImportedAt.IsZero() && o.Checked == ""
 }
 
 // link returns a summary without an amount, which only links a connected provider's payment to the order.

@@ -97,7 +97,7 @@ func TestAComparisonFindsWhatNoListOfChangesShows(t *testing.T) {
 	s.DeleteOrder(1)
 	s.DeleteRefund(20)
 	// Order deleted arrives after the order was restored, and Order restored is lost.
-	w.feed(s.records(provider.Settings{Topic: "order.deleted", Now: later.Add(time.Minute)}, false, []byte(`{"id":3}`)))
+	w.feed(s.records(provider.Settings{Topic: "order.deleted", Now: later.Add(time.Minute)}, []byte(`{"id":3}`)))
 	s.setClock(monday.AddDate(0, 0, 1))
 	if ids, _ := w.reconcile(monday, 1); !slices.Equal(ids, []string{"1", "2", "3", "4", "5"}) {
 		t.Errorf("the orders %v differed", ids)

@@ -20,9 +20,7 @@ const (
 	// maxAhead is how far an order's time may be ahead of the store's clock. A later one waits, or it would move the
 	// cursor past all changes until then.
 	maxAhead = time.Minute
-
-	// Members that package provider reads.
-	historyMember = "weir_history"
+	// checkedMember tells package provider when an order was fetched.
 	checkedMember = "weir_checked_gmt"
 )
 
@@ -67,7 +65,7 @@ func (r *reader) History(ctx context.Context, text string, before time.Time) (co
 	if err != nil {
 		return connections.Page{}, err
 	}
-	bodies, err := r.bodies(ctx, s.items, map[string]any{historyMember: true})
+	bodies, err := r.bodies(ctx, s.items, "")
 	c.Orders = s.next
 	return connections.Page{Bodies: bodies, Cursor: c.String(), More: !s.isLast, Count: len(bodies), Total: c.Total}, err
 }
@@ -145,7 +143,7 @@ func (r *reader) Changes(ctx context.Context, text string, since time.Time) (con
 	if err != nil {
 		return connections.Page{}, err
 	}
-	bodies, err := r.bodies(ctx, orders, nil)
+	bodies, err := r.bodies(ctx, orders, "")
 	return connections.Page{Bodies: bodies, Cursor: c.String(), More: more, Count: len(bodies)}, err
 }
 
@@ -166,7 +164,7 @@ func (r *reader) Fetch(ctx context.Context, l connections.Line) ([][]byte, error
 	if modified := o.Modified.time(); modified.After(scalar(checked).time()) {
 		checked = modified.Format(timeLayout)
 	}
-	return r.bodies(ctx, []item{o}, map[string]any{checkedMember: checked})
+	return r.bodies(ctx, []item{o}, checked)
 }
 
 // deletion returns the body for an order that the store no longer has. An imported report has only the number, which
@@ -183,8 +181,8 @@ func (r *reader) deletion(ctx context.Context, l connections.Line, at string) ([
 	return [][]byte{body}, err
 }
 
-// bodies returns orders as webhooks would report them, but with the details of their refunds, and more members.
-func (r *reader) bodies(ctx context.Context, orders []item, more map[string]any) (bodies [][]byte, err error) {
+// bodies returns orders as webhooks would report them, with the details of their refunds and any time of a check.
+func (r *reader) bodies(ctx context.Context, orders []item, checked string) (bodies [][]byte, err error) {
 	orders = slices.DeleteFunc(orders, func(o item) bool { return o.ID == "" })
 	refunds, err := r.refundsOf(ctx, orders)
 	if err != nil {
@@ -192,13 +190,12 @@ func (r *reader) bodies(ctx context.Context, orders []item, more map[string]any)
 	}
 	for _, o := range orders {
 		members := object{}
-		if len(more) == 0 && len(o.Refunds) == 0 || json.Unmarshal(o.raw, &members) != nil {
+		if checked == "" && len(o.Refunds) == 0 || json.Unmarshal(o.raw, &members) != nil {
 			bodies = append(bodies, o.raw)
 			continue
 		}
-		addRefunds(members, refunds)
-		for name, value := range more {
-			members.set(name, value)
+		if addRefunds(members, refunds); checked != "" {
+			members.set(checkedMember, checked)
 		}
 		body, _ := json.Marshal(members) // it was JSON before
 		bodies = append(bodies, body)
@@ -210,5 +207,5 @@ func (r *reader) bodies(ctx context.Context, orders []item, more map[string]any)
 type object map[string]json.RawMessage
 
 func (o object) set(name string, value any) {
-	o[name], _ = json.Marshal(value) // only strings, booleans and objects are set
+	o[name], _ = json.Marshal(value) // only strings and objects are set
 }

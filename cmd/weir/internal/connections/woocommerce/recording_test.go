@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/event/provider"
 	"weir/topology/sim"
 	"weir/views/testkit"
 )
@@ -69,6 +70,14 @@ func TestSalesEqualTheRecordedShopsOnEachDay(t *testing.T) {
 	if want := strings.Fields("16 17 20 25 31 32 80 81 82 83 84 85 86 87"); !slices.Equal(ids, want) {
 		t.Errorf("the webhooks were wrong about the orders %v, want %v", ids, want)
 	}
+
+	w = s.newWeir(0)
+	for _, l := range w.differing(first, 6) {
+		bodies, err := s.Fetch(t.Context(), l)
+		s.must(err)
+		w.feed(s.records(provider.Settings{ImportedAt: connected}, bodies...))
+	}
+	expect("by fetching each order as history", w)
 
 	w = s.newWeir(0)
 	w.feed(slices.Concat(webhooks, polls, s.imported(connected)))

@@ -192,8 +192,8 @@ func with(query url.Values, pairs ...string) url.Values {
 
 // limits returns a query for limits on times, which exclude their own second.
 //
-// WordPress reads each limit as a local time, even with dates_are_gmt. So one that the local clock skips in spring moves
-// by an hour. A limit that ends with Z is converted to local time instead, which is ambiguous only in autumn.
+// WordPress reads each limit as a local time, even with dates_are_gmt. So one that the local clock skips in spring
+// moves by an hour. A limit that ends with Z is converted to local time instead, which is ambiguous only in autumn.
 func (r *reader) limits(ctx context.Context, times map[string]time.Time) url.Values {
 	query, layout, zone := url.Values{"dates_are_gmt": {"true"}}, timeLayout, r.timeZone(ctx)
 	for _, t := range times {

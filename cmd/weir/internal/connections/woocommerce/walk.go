@@ -117,6 +117,8 @@ func (r *reader) advanceInSecond(ctx context.Context, w walk, from position) (st
 	case len(p.items) == 0:
 		s.next = position{At: from.At}
 		return s, nil
+	case isFull && p.total > 0 && from.Offset > p.total: // or the same page would come for ever
+		return s, errors.New("the store ignores the offset of a list; check any plugin that caches or filters its API")
 	case isFull:
 		s.next.LastID = max(from.LastID, p.items[len(p.items)-1].ID.integer())
 		s.next.Offset += len(p.items) * 4 / 5

@@ -46,7 +46,8 @@ func (r *reader) Subscribe(ctx context.Context, want connections.Subscription) (
 }
 
 // repair enables, creates and deletes webhooks, and returns them with their new status, which is "" if deleted. The API
-// doesn't show secrets, so until weir has stored one, it gives a new one to each webhook.
+// doesn't show secrets, so until weir has stored one, it gives a new one to each webhook. It sets used to the secret
+// as soon as a webhook has it, even if a later request fails.
 func (r *reader) repair(
 	ctx context.Context, hooks []item, want connections.Subscription, used *string,
 ) (_ []item, err error) {
@@ -76,7 +77,7 @@ func (r *reader) repair(
 		if err != nil {
 			return hooks, err
 		}
-		h.Status, has[h.Topic] = status, true
+		h.Status, has[h.Topic], *used = status, true, secret
 	}
 	for _, topic := range topics {
 		if has[topic] || want.URL == "" {
@@ -86,9 +87,8 @@ func (r *reader) repair(
 			"topic": string(topic), "delivery_url": want.URL, "secret": secret, "status": "active"}); err != nil {
 			return hooks, err
 		}
-		hooks = append(hooks, item{Status: "active"})
+		hooks, *used = append(hooks, item{Status: "active"}), secret
 	}
-	*used = secret
 	return hooks, nil
 }
 

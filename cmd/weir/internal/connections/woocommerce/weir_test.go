@@ -1,7 +1,6 @@
 package woocommerce
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,15 +31,11 @@ func (s *store) newWeir(seed uint64) weir {
 }
 
 // records returns the events of some webhooks.
-func (s *store) records(settings provider.Settings, isHistory bool, bodies ...[]byte) (records []sim.Record) {
+func (s *store) records(settings provider.Settings, bodies ...[]byte) (records []sim.Record) {
 	for _, body := range bodies {
 		values, err := provider.ByName(name).Events(body, settings)
 		s.must(err)
 		for _, value := range values {
-			if isHistory {
-				value = bytes.Replace(value, []byte(`"snapshot":{`),
-					[]byte(`"snapshot":{"imported_at":"2026-12-29T00:00:00Z",`), 1)
-			}
 			e, err := event.Canonical().Parse(value, 0)
 			s.must(err)
 			records = append(records, sim.Record{Topic: e.Type.Stream(), Key: e.Key(), Value: value, Timestamp: e.At})
@@ -50,11 +45,11 @@ func (s *store) records(settings provider.Settings, isHistory bool, bodies ...[]
 }
 
 func (s *store) live(bodies ...[]byte) []sim.Record {
-	return s.records(provider.Settings{}, false, bodies...)
+	return s.records(provider.Settings{}, bodies...)
 }
 
 func (s *store) imported(before time.Time) []sim.Record {
-	return s.records(provider.Settings{}, true, bodiesOf(s.history(before))...)
+	return s.records(provider.Settings{ImportedAt: before}, bodiesOf(s.history(before))...)
 }
 
 func bodiesOf(pages []connections.Page) (bodies [][]byte) {

@@ -22,7 +22,8 @@ func (o *wooOrder) confirmations(s *Settings, now text) (records []record) {
 	// With only the day in its id, a difference that lasts can't fill the order's row.
 	day, _, _ := strings.Cut(string(o.Checked), "T")
 	records = append(records, o.record(event.OrderRestored, o.Checked, "checked", text(day), o.Modified+o.refundList(s)))
-	if o.Paid != "" && o.Status != "cancelled" { // such as cancelled and then refunded, which WooCommerce counts as a sale
+	// WooCommerce counts an order as a sale if it was cancelled and then refunded.
+	if o.Paid != "" && o.Status != "cancelled" {
 		records = append(records, o.record(event.OrderReopened, o.Modified, "sold", o.Modified))
 	}
 	return records
