@@ -96,7 +96,9 @@ func noteOthers(row *table.Alias, others []string, since int64, out *Output) {
 		if !slices.Contains(row.Others, alias) && len(row.Others) < maxOthers {
 			row.Others, out.Changed = append(row.Others, alias), true
 		}
-		row.OthersSinceMs = max(row.OthersSinceMs, since)
+		if since > row.OthersSinceMs {
+			row.OthersSinceMs, out.Changed = since, true
+		}
 	}
 }
 

@@ -104,6 +104,10 @@ func compareCopies(a, b *table.Entry) int {
 		return cmp.Compare(rank(a), rank(b))
 	case event.Type(a.Type) == event.OrderCreated && (x == 0) != (y == 0):
 		return cmp.Compare(y, x)
+	case isCaptureOfHistory(a) && !isCaptureOfHistory(b):
+		return -1
+	case isCaptureOfHistory(b) && !isCaptureOfHistory(a):
+		return 1
 	case a.Imported: // people import a file again to correct how it was read
 		bySnapshot = -bySnapshot
 	}

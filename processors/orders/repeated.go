@@ -27,8 +27,8 @@ func undoMoved(entries []*table.Entry, effects []effect) {
 // readers drop such events, but only once that provider is connected.
 func processorOf(e *table.Entry) string {
 	t := event.Type(e.Type)
-	isOfShop := strings.HasPrefix(e.EventId, wooCommercePrefix) || strings.HasPrefix(e.EventId, "shopify:")
-	if !isOfShop || e.Summary || t != event.PaymentCaptured && t != event.PaymentRefunded {
+	if t != event.PaymentCaptured && t != event.PaymentRefunded || e.Summary || providerOf(e) == "" ||
+		isFromProcessor(e) {
 		return ""
 	}
 	for _, name := range []string{"stripe", "adyen"} {
@@ -50,7 +50,7 @@ func undoRepeated(entries []*table.Entry, effects []effect) {
 		}
 		for k := 0; name != "" && k < len(entries) && !effects[i].superseded; k++ {
 			other := entries[k]
-			if !taken[k] && other.Type == e.Type && !other.Summary && strings.HasPrefix(other.EventId, name+":") &&
+			if !taken[k] && other.Type == e.Type && !other.Summary && providerOf(other) == name &&
 				other.AmountMinor == e.AmountMinor && other.Currency == e.Currency {
 				effects[i].undone, effects[i].superseded, taken[k] = true, true, true
 			}
@@ -62,6 +62,12 @@ func undoRepeated(entries []*table.Entry, effects []effect) {
 // id, and a refund in Stripe's lists can be a few seconds older than its webhook.
 func isRetimed(e *table.Entry, ev *event.Event) bool {
 	apart := max(e.AtMs-int64(ev.At), int64(ev.At)-e.AtMs)
-	return ev.Type == event.PaymentRefunded && e.EventId == ev.ID && strings.HasPrefix(ev.ID, "stripe:") &&
+	return ev.Type == event.PaymentRefunded && e.EventId == ev.ID && providerOf(e) == "stripe" &&
 		apart <= time.Minute.Milliseconds()
+}
+
+// isCaptureOfHistory reports whether an imported capture was read from a payment provider's API, which shows in a
+// snapshot of the capture's own time. An export has the authorization's time and amount instead.
+func isCaptureOfHistory(e *table.Entry) bool {
+	return e.Imported && event.Type(e.Type) == event.PaymentCaptured && isFromProcessor(e) && e.SnapshotAtMs <= e.AtMs
 }

@@ -146,6 +146,8 @@ func TestStripeDisputes(t *testing.T) {
 		{"a prevented dispute", hook("created", "prevented", ""), Settings{}, nil},
 		{"a lost dispute", hook("closed", "lost", ""), Settings{},
 			[]string{"dp_1:lost payment.dispute_closed pi_1 29.98 EUR fraud lost"}},
+		{"a loss that can be appealed", hook("updated", "appeal_needs_response", "under_review"), Settings{},
+			[]string{"dp_1:lost payment.dispute_closed pi_1 29.98 EUR fraud lost"}},
 		{"a late win", hook("updated", "won", "lost"), withAliases,
 			[]string{"dp_1:won payment.dispute_closed payment_id:pi_1 29.98 EUR fraud won"}},
 		{"a fraud warning", stripeWebhook("radar.early_fraud_warning.created",
@@ -277,5 +279,45 @@ func TestStripeReportsFailedAuthenticationsOnce(t *testing.T) {
 		e.DeclineReason, e.ChargeID == "")
 	if want := "f1 true fail authentication_failed true\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)
+	}
+}
+
+func TestStripePaymentsBelongToTheirSite(t *testing.T) {
+	s := withWooCommerce
+	s.Stores = []Store{{Name: "a", Sites: []string{"a.example"}}, {Name: "b", Sites: []string{"b.example"}, Prefix: "b:"}}
+	for site, want := range map[string]string{"https://www.a.example/": "a 727", "https://b.example": "b b:727",
+		"https://c.example": "c.example 727"} {
+		for _, kind := range []string{"succeeded", "failed", "refunded"} {
+			e := paymentEvents(t, "stripe", chargeWebhook(kind, `"amount_refunded":5,"description":"Shop - Order 727",
+				"metadata":{"order_id":"727","order_key":"k","site_url":"`+site+`"}`, ""), s)[0]
+			if got := e.Store + " " + e.OrderID; got != want {
+				t.Errorf("%s at %s: got %q, want %q", kind, site, got, want)
+			}
+		}
+	}
+}
+
+func TestStripeDeclineCodesOf2026(t *testing.T) {
+	for code, want := range map[string]string{
+		"authentication_failure":           event.DeclineAuthenticationFailed,
+		"expired_payment_method":           event.DeclineExpiredCard,
+		"incorrect_postal_code":            event.DeclineIncorrectAddress,
+		"payment_method_restricted":        event.DeclineNotPermitted,
+		"low_probability_of_authorization": event.DeclineDoNotHonor,
+	} {
+		body := chargeWebhook("failed", `"failure_code":"`+code+`"`, "")
+		if code == "authentication_failure" {
+			body = intentWebhook("payment_failed", `"last_payment_error":{"code":"`+code+`"}`)
+		}
+		if got := paymentEvents(t, "stripe", body, Settings{})[0].DeclineReason; got != want {
+			t.Errorf("%s: got %q, want %q", code, got, want)
+		}
+	}
+}
+
+func TestStripeThinEventsAreRecognized(t *testing.T) {
+	thin := `{"object":"v2.core.event","type":"v1.charge.succeeded","related_object":{"id":"ch_1"}}`
+	if !IsThin([]byte(thin)) || IsThin([]byte(chargeWebhook("succeeded", `"object":"charge"`, ""))) {
+		t.Error("thin and snapshot events aren't told apart")
 	}
 }

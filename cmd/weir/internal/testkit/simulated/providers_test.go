@@ -140,7 +140,13 @@ func sumsAfter(t *testing.T, webhooks []webhook, shop string, seed uint64, backl
 	w.cluster.Each(topology.GroupOrders, func(key string, value []byte) bool {
 		var row table.Order
 		if key[0] != 0 && !strings.HasPrefix(key, "tick") && row.UnmarshalVT(value) == nil {
-			sums[key] = fmt.Sprint(row.Created, row.CapturedMinor, row.RefundedMinor)
+			money := map[event.Type]int64{} // a row has no sums of its own until its order arrives
+			for _, e := range row.Entries {
+				if !e.Undone {
+					money[event.Type(e.Type)] += e.AmountMinor
+				}
+			}
+			sums[key] = fmt.Sprint(row.Created, money[event.PaymentCaptured], money[event.PaymentRefunded])
 		}
 		return true
 	})

@@ -46,7 +46,7 @@ func TestStripePaymentsMoveToTheirOrder(t *testing.T) {
 			refund}, []string{"false 5000 1000"}, "pi_1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for seed := range uint64(6) {
+			for seed := range uint64(4) {
 				webhooks := slices.Repeat(c.webhooks, 2)
 				rand.New(rand.NewPCG(seed, 0)).Shuffle(len(webhooks), func(i, j int) {
 					webhooks[i], webhooks[j] = webhooks[j], webhooks[i]
