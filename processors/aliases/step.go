@@ -150,8 +150,11 @@ func Timer(s *Settings, row *table.Alias, watermark event.UnixMilli) (expired []
 		return up
 	})
 	// A payment that becomes its own order must do so before its refunds are given up.
-	if i := slices.IndexFunc(expired, hasOwnOrder); i > 0 {
+	if i := slices.IndexFunc(expired, hasOwnOrder); i >= 0 {
 		expired[0], expired[i] = expired[i], expired[0]
+		if len(row.Others) > 0 { // they have yet to learn of that order
+			row.OthersSinceMs = int64(watermark)
+		}
 	}
 	if len(row.Waiting) == 0 && event.UnixMilli(row.OthersSinceMs).Add(s.Wait) <= watermark {
 		row.Others, row.OthersSinceMs = nil, 0

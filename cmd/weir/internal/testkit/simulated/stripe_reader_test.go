@@ -2,6 +2,7 @@ package simulated
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http/httptest"
@@ -111,7 +112,7 @@ func (a *stripeAccount) events(t *testing.T, hooks []webhooks.Webhook, isHistory
 				t.Fatalf("%v\n%s", err, value)
 			}
 			records = append(records, sim.Record{Topic: e.Type.Stream(), Key: e.Key(), Value: value,
-				Timestamp: event.UnixMilli(a.at.UnixMilli())})
+				Timestamp: event.UnixMilli(cmp.Or(w.Due, a.at).UnixMilli())})
 		}
 		deliveries = append(deliveries, records)
 	}

@@ -46,7 +46,7 @@ func TestWooCommerceGivesTheSameSumsInAnyOrder(t *testing.T) {
 		{"Adyen has a site's prefix", adyen("NL-7", fromWooCommerce(2, woosa+`,"transaction_id":"P1"`)),
 			map[string]string{"1001": refunded}},
 		{"Adyen has another site's prefix", adyen("DE-7", fromWooCommerce(2, woosa+`,"transaction_id":"P9"`)),
-			map[string]string{"1001": "true 0 0", "DE-7": "false 0 0"}},
+			map[string]string{"1001": "true 0 0", "DE-7": "false 5000 1000"}},
 		{"Adyen has the number", adyen("1001", fromWooCommerce(1, `"payment_method":"adyen"`)),
 			map[string]string{"1001": refunded}},
 		{"the shop never names Adyen's payment", adyen("1001", fromWooCommerce(1, `"date_paid_gmt":""`)),
