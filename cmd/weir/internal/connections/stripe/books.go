@@ -102,7 +102,8 @@ var chargeID = regexp.MustCompile(`^(ch|py)_\w+$`)
 const maxMoments = 20
 
 // Fetch implements connections.Reader. Stripe can't list the events of one payment, so it looks for them around the
-// line's time and each step of the payment. It retells only the steps whose events have expired.
+// line's time and each step of the payment. A retold step is less exact than its webhook was, so it retells only
+// if the line's own events have expired.
 func (r *reader) Fetch(ctx context.Context, l connections.Line) (bodies [][]byte, err error) {
 	steps, err := r.stepsOf(ctx, l.Ref)
 	if err != nil || len(steps) == 0 {
@@ -110,9 +111,9 @@ func (r *reader) Fetch(ctx context.Context, l connections.Line) (bodies [][]byte
 	}
 	expired, moments := r.now().Unix()-eventsKept, []int64{l.At.Unix()}
 	for _, step := range steps {
-		if step.at < expired {
+		if step.at < expired && l.At.Unix() < expired {
 			bodies = append(bodies, step.body(!r.isTestMode()))
-		} else if len(moments) < maxMoments {
+		} else if step.at >= expired && len(moments) < maxMoments {
 			moments = append(moments, step.at)
 		}
 	}

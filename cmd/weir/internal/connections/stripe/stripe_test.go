@@ -253,7 +253,8 @@ func TestQuietAccountStaysWithinItsAllowance(t *testing.T) {
 // A direct debit succeeds days after its charge was created, and Stripe has two decimals for ISK.
 func TestBooksCountAsWeirDoes(t *testing.T) {
 	a := newAccount(t)
-	a.happened(2*day, "charge.succeeded", chargeOf(1, fmt.Sprint(`,"currency":"isk","created":`, a.started.Unix()-7*day)), "")
+	debit := chargeOf(1, fmt.Sprint(`,"currency":"isk","created":`, a.started.Unix()-7*day))
+	a.happened(2*day, "charge.succeeded", debit, "")
 	lines, err := a.Books(t.Context(), a.started.AddDate(0, 0, -10), a.started)
 	want := connections.Line{Ref: "pi_1", Number: "1", At: a.started.Add(-48 * time.Hour).UTC(), Amount: 50,
 		Currency: "ISK"}
