@@ -48,7 +48,7 @@ func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 	case t == event.OrderUpdated:
 		return !ev.HasAmount || e.AmountMinor == ev.AmountMinor && e.Currency == ev.Currency
 	case t == event.PaymentCaptured || t == event.PaymentRefunded:
-		return !partsDiffer(e, ev)
+		return !partsDiffer(e, ev) || isRetimed(row, e, ev)
 	}
 	return true
 }
@@ -56,7 +56,7 @@ func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 // partsDiffer reports whether two captures or refunds have different ids of their own.
 func partsDiffer(e *table.Entry, ev *event.Event) bool {
 	id := partID(ev)
-	return id != e.PartId && id != "" && e.PartId != "" && !isRetimed(e, ev)
+	return id != e.PartId && id != "" && e.PartId != ""
 }
 
 // isResend reports whether ev repeats e, which has the same time, under a different id, as a resent webhook may. Two

@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -59,11 +60,14 @@ func undoRepeated(entries []*table.Entry, effects []effect) {
 }
 
 // isRetimed reports whether ev is Stripe's refund e with a slightly different time. That time is part of the refund's
-// id, and a refund in Stripe's lists can be a few seconds older than its webhook.
-func isRetimed(e *table.Entry, ev *event.Event) bool {
-	apart := max(e.AtMs-int64(ev.At), int64(ev.At)-e.AtMs)
-	return ev.Type == event.PaymentRefunded && e.EventId == ev.ID && providerOf(e) == "stripe" &&
-		apart <= time.Minute.Milliseconds()
+// id, and a refund in Stripe's lists can be a few seconds older than its webhook. If a refund has failed in between,
+// the later one repeats it.
+func isRetimed(row *table.Order, e *table.Entry, ev *event.Event) bool {
+	from, to := min(e.AtMs, int64(ev.At)), max(e.AtMs, int64(ev.At))
+	return ev.Type == event.PaymentRefunded && e.EventId == ev.ID && strings.HasPrefix(ev.ID, "stripe:") &&
+		to-from <= time.Minute.Milliseconds() && !slices.ContainsFunc(row.Entries, func(f *table.Entry) bool {
+		return f.EventType() == event.PaymentRefundFailed && from < f.AtMs && f.AtMs < to
+	})
 }
 
 // isCaptureOfHistory reports whether an imported capture was read from a payment provider's API, which shows in a
