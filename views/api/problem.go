@@ -52,7 +52,8 @@ const (
 
 // tidyErrors is huma's transformer of problems. Huma finds the mistakes of a body in random order, and shows with each unknown field the
 // whole object that it stands in: a short request could be answered with gigabytes.
-func tidyErrors(_ huma.Context, _ string, v any) (any, error) {
+// The mistakes in a connection show no values, because those have its key.
+func tidyErrors(ctx huma.Context, _ string, v any) (any, error) {
 	problem, ok := v.(*huma.ErrorModel)
 	if !ok || len(problem.Errors) == 0 {
 		return v, nil
@@ -64,8 +65,9 @@ func tidyErrors(_ huma.Context, _ string, v any) (any, error) {
 	if more := len(errs) - maxErrors; more > 0 {
 		errs = append(errs[:maxErrors], &huma.ErrorDetail{Message: fmt.Sprintf("and %d more", more)})
 	}
+	hasKey := strings.HasPrefix(ctx.Operation().Path, connectionsPath)
 	for i, e := range errs {
-		if left := maxErrorValue; !fits(e.Value, &left) {
+		if left := maxErrorValue; hasKey || !fits(e.Value, &left) {
 			short := *e
 			short.Value = nil
 			errs[i] = &short
