@@ -194,12 +194,9 @@ func (p *poller) readHistory(ctx context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// awaitStream reports whether weir's orders have caught up with all that was sent. It gives up soon, so that polls go
-// on during a backlog.
+// awaitStream is like Stream.catchUp, and notes that no history is waiting.
 func (p *poller) awaitStream(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
-	defer cancel()
-	if p.stream.Await(ctx) != nil {
+	if !p.stream.catchUp(ctx) {
 		return false
 	}
 	p.unwaited = 0

@@ -54,6 +54,14 @@ type Stream struct {
 	EachOrder func(ctx context.Context, fn func(id string, row *table.Order)) error
 }
 
+// catchUp reports whether weir's orders have caught up with all that was sent. It gives up soon, so that polls go on
+// during a backlog.
+func (s Stream) catchUp(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
+	defer cancel()
+	return s.Await(ctx) == nil
+}
+
 // Service keeps a view server's copy of the connections' states, and polls while that server is elected.
 type Service struct {
 	Config
@@ -160,7 +168,7 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 		log: s.Logger.With("connection", c.ID), retention: s.Retention, want: s.subscription(c),
 		shopZone: func() *time.Location { return s.Settings.Shop().Location() },
 		send: func(ctx context.Context, bodies [][]byte, importedAt time.Time) error {
-			return s.Ingest.TakePolled(ctx, c.Provider, c.Account.ID, bodies, importedAt)
+			return s.Ingest.TakePolled(ctx, c.Provider, c.Account.ID, bodies, importedAt, func() { s.catchUp(ctx) })
 		},
 		keepSecret: func(ctx context.Context, secret string) error {
 			return s.Settings.ChangeConnection(ctx, "weir", c.ID, func(c *settings.Connection) { c.WebhookSecret = secret })
