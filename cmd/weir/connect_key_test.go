@@ -38,10 +38,11 @@ type wooStore struct {
 	server *httptest.Server
 	books  simhooks.Books
 
-	mu        sync.Mutex
-	requests  int
-	pages     map[string]int  // how often each page of the history was read
-	afterPage func(pages int) // is called for each new page
+	beforePage func(pages int) // gets the number of pages of the history that were asked for so far
+
+	mu       sync.Mutex
+	requests int
+	pages    map[string]int // how often each page of the history was asked for
 }
 
 // newWooStore returns a store that has taken some orders in the given number of days, up to three days ago.
@@ -68,14 +69,23 @@ func (s *wooStore) open(t *testing.T) {
 }
 
 func (s *wooStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	s.WooCommerce.ServeHTTP(w, r)
+	q := r.URL.Query()
+	isPage := q.Get("orderby") == "date" && q.Get("order") == "asc" && !q.Has("_fields")
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.requests++
-	if q := r.URL.Query(); q.Get("orderby") == "date" && q.Get("order") == "asc" && !q.Has("_fields") {
-		if s.pages[q.Get("after")]++; s.afterPage != nil && s.pages[q.Get("after")] == 1 {
-			s.afterPage(len(s.pages))
-		}
+	if s.requests++; isPage {
+		s.pages[q.Get("after")]++
+	}
+	pages := len(s.pages)
+	if s.mu.Unlock(); isPage && s.beforePage != nil {
+		s.beforePage(pages)
+	}
+	s.WooCommerce.ServeHTTP(w, r)
+}
+
+// awaitPages waits until weir has asked for some pages of the history. Only the time for each page is limited.
+func (s *wooStore) awaitPages(up *running, count int) {
+	for n := 1; n <= count; n++ {
+		up.wait("the next page of the history", func() bool { _, pages, _ := s.counts(); return pages >= n })
 	}
 }
 
@@ -163,13 +173,11 @@ func TestAHistoryLoadsInLittleMemoryAndGoesOnAfterAKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := newWooStore(t, 1, int64(orders), 60)
-	halfway, killed := make(chan struct{}), make(chan struct{})
+	killed := make(chan struct{})
 	kill := sync.OnceFunc(func() { close(killed) })
 	defer kill()
-	store.afterPage = func(pages int) { // weir dies at about the time when it sends one page, and never gets the next
-		if pages == orders/200 {
-			close(halfway)
-		} else if pages > orders/200 {
+	store.beforePage = func(pages int) { // or weir could read all of a short history before it is killed
+		if pages > orders/200 {
 			<-killed
 		}
 	}
@@ -177,17 +185,14 @@ func TestAHistoryLoadsInLittleMemoryAndGoesOnAfterAKill(t *testing.T) {
 	first := launchUp(t, reachesLoopback, args...)
 	first.ready()
 	first.wantStatus(http.StatusOK, "", http.MethodPost, connectionsPath, store.login(""))
-	select {
-	case <-halfway:
-	case <-time.After(mostPatience):
-		t.Fatal("weir didn't read half of the history")
-	}
+	store.awaitPages(first, orders/200)
 	peaks := []float64{first.peakMB()}
 	first.kill()
 	kill()
 
 	second := launchUp(t, reachesLoopback, args...)
 	second.ready()
+	store.awaitPages(second, orders/100)
 	second.awaitAnswer("", connectionsPath, `"done":true`)
 	loadedAfter := time.Since(began)
 	history := second.agreeing("", 1)[store.site()].History
@@ -347,8 +352,8 @@ func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
 		}
 		up.hasBooksOf(a, "&source=facts&where=store:"+nameA)
 		up.hasBooksOf(b, "&source=facts&where=store:"+nameB)
-		up.awaitAnswer("", "/v1/orders/1011", `"store":"`+nameA)
-		up.awaitAnswer("", "/v1/orders/"+nameB+":1011", `"store":"`+nameB)
+		up.awaitAnswer("", "/v1/orders/1001", `"store":"`+nameA)
+		up.awaitAnswer("", "/v1/orders/"+nameB+":1001", `"store":"`+nameB)
 	}
 	change(http.MethodPost, "", a.login(""))
 	change(http.MethodPost, "", b.login(""))

@@ -92,18 +92,18 @@ func (l *life) bookDifferences() (all []string) {
 func (l *life) checkAlerts() {
 	var answer struct {
 		Alerts []struct {
-			Rule    string
-			Started time.Time
+			Rule, Status string
+			Started      time.Time
 		}
 	}
 	l.weir.get("/v1/alerts?severity=high,critical&limit=200", &answer)
 	found := map[int]bool{}
 	for _, alert := range answer.Alerts {
 		i := slices.IndexFunc(l.attacks, func(a attack) bool { return a.contains(alert.Started) })
-		isPast := l.keys != nil && slices.ContainsFunc(l.keys.pastFraud, func(p period) bool {
-			return p.contains(alert.Started)
-		})
-		if found[i] = true; i < 0 && !isPast && !slices.Contains(l.suspicious, alert.Started.UnixMilli()) {
+		if l.keys != nil && l.keys.mayBeHistory(alert.Started, alert.Status) {
+			continue
+		}
+		if found[i] = true; i < 0 && !slices.Contains(l.suspicious, alert.Started.UnixMilli()) {
 			l.Errorf("an honest customer raised %s at %s", alert.Rule, alert.Started.In(l.zone))
 		}
 	}

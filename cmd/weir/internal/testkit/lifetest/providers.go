@@ -1,6 +1,7 @@
 package lifetest
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -33,6 +34,7 @@ type provider struct {
 // keys is the state of a shop whose providers weir reads with keys.
 type keys struct {
 	providers []*provider
+	opened    time.Time
 	lossy     bool // a third of the webhooks get lost
 	due       int  // webhooks since then
 	// lags means that weir may have missed something, so its figures aren't checked until it has had time to ask.
@@ -46,7 +48,7 @@ type keys struct {
 
 // openProviders starts the stand-ins on weir's network. From then on the shop sends nothing itself.
 func (l *life) openProviders(string) {
-	l.keys = &keys{lags: true}
+	l.keys = &keys{opened: time.Now(), lags: true}
 	l.weir.environ = append(slices.DeleteFunc(l.weir.environ, func(setting string) bool {
 		return strings.HasPrefix(setting, "WEIR_PROVIDERS_")
 	}), "WEIR_SERVE_PUBLIC_URL="+publicURL)
@@ -100,6 +102,9 @@ func (l *life) tellProviders() {
 	for _, d := range l.shop.takeOutbox() {
 		time.Sleep(time.Until(d.Due))
 		p, topic := l.provider(d.From), topicOf(d)
+		if store := k.providers[0]; store.name == "woocommerce" { // Stripe's payments name their store
+			d.Body = bytes.ReplaceAll(d.Body, []byte("https://shop.example.com"), []byte(store.url))
+		}
 		p.Take(topic, d.Body)
 		url, secret, isWanted := p.Webhook(topic)
 		if k.due++; !l.weir.isRunning() || k.lossy && k.due%3 == 0 {
@@ -154,6 +159,13 @@ func (l *life) addPastAttack(when string) {
 	at := l.parse("2006-01-02 15:04", when)
 	l.shop.testCards(200+len(l.keys.pastFraud), at)
 	l.keys.pastFraud = append(l.keys.pastFraud, period{at, at.Add(7 * time.Minute)})
+}
+
+// mayBeHistory reports whether loading the history explains an alert. Until Stripe's has arrived, the store's orders
+// look unpaid. The pager shows that neither kind notifies anybody.
+func (k *keys) mayBeHistory(started time.Time, status string) bool {
+	return status == "withdrawn" && started.Before(k.opened) ||
+		slices.ContainsFunc(k.pastFraud, func(p period) bool { return p.contains(started) })
 }
 
 // deleteQuietly deletes a sold order from WooCommerce's database, without a webhook or a trace in the trash.
