@@ -358,6 +358,12 @@ func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
 	change(http.MethodPost, "", a.login(""))
 	change(http.MethodPost, "", b.login(""))
 	expect()
+	pagesRead := func() int {
+		_, pagesA, repeatedA := a.counts()
+		_, pagesB, repeatedB := b.counts()
+		return pagesA + repeatedA + pagesB + repeatedB
+	}
+	loaded := pagesRead()
 
 	change(http.MethodDelete, "/"+nameA, "")
 	change(http.MethodDelete, "/"+nameB, "")
@@ -372,10 +378,8 @@ func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
 	b.sell()
 	change(http.MethodPost, "", b.login(`, "replaces":"`+nameB+`"`))
 	expect()
-	for _, s := range []*wooStore{a, b} {
-		if _, _, repeated := s.counts(); repeated > 1 { // a new connection interrupts the others
-			t.Errorf("%d pages of a history were read again", repeated)
-		}
+	if again := pagesRead() - loaded; again > 0 {
+		t.Errorf("%d pages of the histories were read again", again)
 	}
 }
 

@@ -72,7 +72,8 @@ func (s *Service) Connect(ctx context.Context, author string, change *api.Connec
 	if err != nil {
 		return "", err
 	}
-	c.ManagesWebhooks = change.Webhooks
+	// Asked also restarts a poller that is pausing, if the same key is entered with more permissions.
+	c.ManagesWebhooks, c.Asked = change.Webhooks, time.Now().UTC()
 	how := settings.Connecting{Replaces: change.Replaces, Adopts: change.Adopt}
 	if s.provider(c.Provider).CountsFromOne && change.Replaces == "" && s.Settings.IsFurtherStore(c) {
 		if how.NeedsPrefix, err = s.hasNoOrders(ctx, c.Account.ID); err != nil {
