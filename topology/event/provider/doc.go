@@ -16,6 +16,7 @@
 //	shopify_payment.go      transactions, refunds, disputes
 //	shopify_fulfillment.go  fulfillments and their events
 //	woocommerce.go          orders, with events derived from their status
+//	woocommerce_tries.go    the declines that weir's plugin records in an order
 //	stripe.go               events, payment intents, failed refunds, disputes, fraud warnings
 //	stripe_charge.go        charges, and the orders that they create
 //	stripe_method.go        cards, bank accounts and wallets, and attempts to save them

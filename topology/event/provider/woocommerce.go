@@ -103,6 +103,7 @@ func readWooCommerce(body []byte, s *Settings) ([]record, error) {
 	} else if s.Aliases && (o.TransactionID != "" || o.adyenReference() != "") {
 		records = append(records, o.link())
 	}
+	records = append(records, o.failedTries(s)...)
 	records = append(records, o.review()...)
 	if o.Completed != "" {
 		r := o.record(event.ShipmentDispatched, o.Completed, "completed")
@@ -268,7 +269,7 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 		r.PaymentID = o.TransactionID
 		return r
 	}
-	if o.isDeclined(s) {
+	if o.isDeclined(s) && !o.listsTries() {
 		// Checkout reuses the order for each try. A change after the first day is more likely an edit than a new try.
 		r := payment(event.PaymentFailed, o.Modified, o.Total, "failed")
 		if isBefore(o.Modified, addTime(o.Created, 24*time.Hour)) {
