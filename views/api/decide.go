@@ -27,9 +27,10 @@ type CheckoutAnswer struct {
 }
 
 type askInput struct {
-	Key    string `header:"Idempotency-Key" maxLength:"255" doc:"one per payment attempt; a retry gets the first answer"`
-	DryRun bool   `query:"dry_run" doc:"neither record nor remember the request; needs the role analyst"`
-	Send   bool   `query:"send" doc:"also write the order and the payment attempt to the source topics"`
+	Key     string `header:"Idempotency-Key" maxLength:"255" doc:"one per payment attempt; a retry gets the first answer"`
+	DryRun  bool   `query:"dry_run" doc:"neither record nor remember the request; needs the role analyst"`
+	Send    bool   `query:"send" doc:"also write the order and the payment attempt to the source topics"`
+	Observe bool   `query:"observe" doc:"answer as in observing mode, because the checkout won't act on the answer"`
 	requestInput
 }
 
@@ -69,7 +70,7 @@ func (s *server) ask(ctx context.Context, in *askInput) (*askOutput, error) {
 	}
 	who := access.From(ctx)
 	got, err := s.Checkout.Ask(ctx,
-		checkout.Request{Body: body, By: who.Name, Key: in.Key, DryRun: in.DryRun, Send: in.Send})
+		checkout.Request{Body: body, By: who.Name, Key: in.Key, DryRun: in.DryRun, Send: in.Send, Observe: in.Observe})
 	if invalid, ok := errors.AsType[*checkout.InvalidError](err); ok {
 		return nil, huma.Error422UnprocessableEntity(strings.TrimPrefix(invalid.Error(), "body."),
 			&huma.ErrorDetail{Message: invalid.Detail, Location: invalid.Location})

@@ -84,11 +84,12 @@ func New(c Config) *Service {
 
 // Request is one question from a checkout.
 type Request struct {
-	Body   []byte // {"order": {…}, "payment": {…}}
-	By     string // the name of the token
-	Key    string // the Idempotency-Key, if any
-	DryRun bool   // neither record nor remember the request
-	Send   bool   // also write the events to the source topics
+	Body    []byte // {"order": {…}, "payment": {…}}
+	Observe bool   // the checkout won't act on the answer, so it must not be recorded as a block
+	By      string // the name of the token
+	Key     string // the Idempotency-Key, if any
+	DryRun  bool   // neither record nor remember the request
+	Send    bool   // also write the events to the source topics
 }
 
 // Response is the answer to a Request. Its slices are shared with the record, so they must not be modified.
@@ -232,7 +233,7 @@ func (s *Service) answer(r *Request, q *question, id, hash string, now time.Time
 	a := assessment.Assessment{ID: id, OrderID: q.orderID(id), PaymentID: q.last().PaymentID,
 		At: now.UTC().Truncate(time.Millisecond), Action: found.Action, Score: found.Score, Reasons: found.Reasons,
 		Shadow: found.Shadow, Models: found.Models, Fallback: found.fallback, Known: found.known}
-	if s.c.Observing {
+	if s.c.Observing || r.Observe {
 		a.Action, a.Would = assessment.Approve, a.Action
 	}
 	took := time.Since(now)

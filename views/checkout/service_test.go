@@ -183,10 +183,13 @@ func TestRecordSummarizesTheRequest(t *testing.T) {
 }
 
 func TestObservingModeApproves(t *testing.T) {
-	s := new(world).service(t, func(c *Config) { c.Observing = true })
-	got := ask(t, s, Request{Body: attempt("o1", "f1", "2000.00")})
-	if got.Action != assessment.Approve || got.Would != assessment.Review {
-		t.Errorf("got %+v", got)
+	for _, byRequest := range []bool{false, true} {
+		w := new(world)
+		s := w.service(t, func(c *Config) { c.Observing = !byRequest })
+		got := ask(t, s, Request{Body: attempt("o1", "f1", "2000.00"), Observe: byRequest})
+		if got.Action != assessment.Approve || got.Would != assessment.Review || w.records[0].Action != got.Action {
+			t.Errorf("got %+v", got)
+		}
 	}
 }
 
