@@ -85,12 +85,7 @@ func (f *follower) describe(c *candidate) error {
 		return err
 	}
 	row = cmp.Or(row, new(table.Order)) // it was deleted a moment ago
-	c.shape, c.senders = unique.Make(f.shapes.Of(c.key.ID, row)), nil
-	for _, e := range row.Entries {
-		if name := senderOf(e); !slices.Contains(c.senders, name) {
-			c.senders = append(c.senders, unique.Make(name).Value()) // a copy, without the rest of the event's id
-		}
-	}
+	c.shape, c.senders = unique.Make(f.shapes.Of(c.key.ID, row)), sendersOf(row)
 	c.describedBy = f.shapes
 	return nil
 }

@@ -26,6 +26,8 @@ var missedCardTesting = map[string]string{
 		"that try one card per checkout. If your payments go through Stripe or Adyen, connect that too.",
 	"stripe": "Stripe sends no IP address, so a bot that changes its email address with each card is found only " +
 		"if a card is reported as stolen. Connect your shop system too.",
+	"woocommerce": "WooCommerce sends an order's state about once a minute, so a short burst of declines on one cart " +
+		"looks like one. Install weir's plugin, which records every try, or connect your payment provider too.",
 }
 
 // fraudCoverage groups the live rules by typology. Other rules raise no alerts, so they find nothing.

@@ -20,7 +20,8 @@ func TestFraudCoverage(t *testing.T) {
   - {id: f, typology: operations, when: total > 5.00}
   - {id: g, when: total > 5.00}
 `
-	statuses := map[string]string{"woocommerce": "sees", "shopify": "partial", "stripe": "partial"}
+	statuses := map[string]string{"woocommerce": "partial", "shopify": "partial", "stripe": "partial", "adyen": "sees",
+		"woocommerce:1:try": "sees"} // the ids of the plugin's declines start like this
 	for provider, cardTesting := range statuses {
 		findings := surveyOf(t, provider, cardless).findings(ruletest.Compile(t, rules), time.Time{}, time.Time{}, false)
 		var got []string
@@ -36,7 +37,7 @@ func TestFraudCoverage(t *testing.T) {
 		if err := findings.Print(&text); err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(text.String(), "card_testing: S") != (cardTesting == "partial") ||
+		if strings.Contains(text.String(), "card_testing: ") != (cardTesting == "partial") ||
 			!strings.Contains(text.String(), "fake_accounts") {
 			t.Errorf("%s: printed\n%s", provider, &text)
 		}

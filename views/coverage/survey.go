@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unique"
 
 	"weir/topology/event"
 	"weir/topology/event/provider"
@@ -61,12 +62,30 @@ func senderOf(e *table.Entry) string {
 	return ownEvents
 }
 
+// wooPlugin is listed among the senders if weir's plugin for WooCommerce has recorded a decline.
+const wooPlugin = "woocommerce plugin"
+
+// sendersOf returns the distinct senders of an order's events.
+func sendersOf(o *table.Order) (names []string) {
+	add := func(name string) {
+		if !slices.Contains(names, name) {
+			names = append(names, unique.Make(name).Value()) // a copy, without the rest of the event's id
+		}
+	}
+	for _, e := range o.Entries {
+		if add(senderOf(e)); provider.IsFromPlugin(e.EventId) {
+			add(wooPlugin)
+		}
+	}
+	return names
+}
+
 // senders returns the sorted senders that are configured or occur in the sample.
 func (s *survey) senders(sample map[string]*table.Order) []string {
 	all := maps.Clone(s.activity)
 	for _, o := range sample {
-		for _, e := range o.Entries {
-			all[senderOf(e)] = nil
+		for _, name := range sendersOf(o) {
+			all[name] = nil
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
@@ -105,13 +124,14 @@ func newFindings(sample OrderSample, providers map[string]*activity, now, caught
 
 func (f *Findings) addRules(set *rule.Set, coverage map[string]rule.Coverage, senders []string,
 	warmAt map[string]event.UnixMilli) {
+	withoutPlugin := slices.DeleteFunc(slices.Clone(senders), func(name string) bool { return name == wooPlugin })
 	for _, r := range set.Rules() {
 		c := coverage[r.ID]
 		if f.Sample.Orders+f.Sample.Orderless == 0 {
 			c.Gaps = nil // nothing has arrived, so nothing in particular is missing
 		}
 		if r.State != rule.Retired {
-			f.Rules = append(f.Rules, coverageOf(r.ID, c, senders))
+			f.Rules = append(f.Rules, coverageOf(r.ID, c, withoutPlugin))
 		}
 	}
 	f.markWarming(warmAt)
