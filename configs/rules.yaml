@@ -817,6 +817,59 @@ rules:
           12:10 payment.captured o1 amount=9.00 EUR payment=p10
         alerts: none
 
+  - id: card_testing_cart
+    title: Many payment attempts on one cart
+    reason: >-
+      Someone tried six or more times to pay for one WooCommerce order. Real shoppers rarely need that many tries, so
+      someone may be using one cart to test a list of stolen cards.
+    source: an estimate; check it against your own payments
+    typology: card_testing
+    severity: high
+    score: 75
+    action: challenge
+    entity: order
+    # These channels are WooCommerce's. Its checkout can't challenge, so card_testing_retries would act too late.
+    # The alert comes one try before the block, because a blocked try never becomes an event.
+    on: payment.attempted
+    when: not known(card) and channel in ["checkout", "store-api"] and payment.attempts >= 6
+    unless: terms.origin != "checkout"
+    bands:
+      - when: payment.attempts >= 7
+        score: 90
+        action: block
+        reason: Someone tried seven or more times to pay for one WooCommerce order. This is typical of card testing.
+    tests:
+      - name: six declines
+        events: |
+          12:00 order.created o1 total=9.00 EUR channel=store-api
+          12:01 payment.failed o1 amount=9.00 EUR
+          12:02 payment.failed o1 amount=9.00 EUR
+          12:03 payment.failed o1 amount=9.00 EUR
+          12:04 payment.failed o1 amount=9.00 EUR
+          12:05 payment.failed o1 amount=9.00 EUR
+          12:06 payment.failed o1 amount=9.00 EUR
+        alerts: order:o1 hits 1
+      - name: five declines, and then a payment
+        events: |
+          12:00 order.created o1 total=9.00 EUR channel=checkout
+          12:01 payment.failed o1 amount=9.00 EUR
+          12:02 payment.failed o1 amount=9.00 EUR
+          12:03 payment.failed o1 amount=9.00 EUR
+          12:04 payment.failed o1 amount=9.00 EUR
+          12:05 payment.failed o1 amount=9.00 EUR
+          12:06 payment.summary o1 amount=9.00 EUR
+        alerts: none
+      - name: another checkout
+        events: |
+          12:00 order.created o1 total=9.00 EUR channel=web
+          12:01 payment.failed o1 amount=9.00 EUR
+          12:02 payment.failed o1 amount=9.00 EUR
+          12:03 payment.failed o1 amount=9.00 EUR
+          12:04 payment.failed o1 amount=9.00 EUR
+          12:05 payment.failed o1 amount=9.00 EUR
+          12:06 payment.failed o1 amount=9.00 EUR
+        alerts: none
+
   - id: card_details_guessed
     title: One card declined repeatedly
     reason: >-

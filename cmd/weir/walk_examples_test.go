@@ -160,7 +160,9 @@ var examples = map[string]example{
 	"add-connection":     {body: `{"provider":"woocommerce","secret":"walked"}`, status: http.StatusUnprocessableEntity},
 	"delete-connection":  {paths: []string{"/v1/settings/connections/unknown"}, status: http.StatusNotFound},
 	"compare-connection": {paths: []string{"/v1/settings/connections/unknown/compare"}, status: http.StatusNotFound},
-	"delete-provider":    {paths: []string{"/v1/settings/providers/unknown"}, status: http.StatusNotFound},
+	"download-plugin": {paths: []string{"/v1/settings/connections/unknown/plugin"}, body: `{}`,
+		status: http.StatusNotFound},
+	"delete-provider": {paths: []string{"/v1/settings/providers/unknown"}, status: http.StatusNotFound},
 
 	"create-first-admin": {body: `{"code":"wrong","name":"eve"}`, status: http.StatusUnauthorized},
 

@@ -322,6 +322,7 @@ func (s *server) register(a huma.API) {
 	s.registerShop(a)
 	s.registerSettings(a)
 	s.registerConnections(a)
+	s.registerPlugin(a)
 	s.registerFirstAdmin(a)
 	s.registerDemo(a)
 	s.registerUndo(a)

@@ -63,3 +63,17 @@ func TestFirstDayRulesNeverAddUpToMoreThanAReview(t *testing.T) {
 		t.Errorf("they add a score of %d", result.Score)
 	}
 }
+
+func TestABotOnOneWooCommerceCartIsBlockedAtItsSeventhTry(t *testing.T) {
+	for _, pause := range []time.Duration{0, 5 * time.Minute} {
+		w, got := newWorld(t, ""), ""
+		order := w.order("o1", `"channel":"store-api"`)
+		for n := range 9 {
+			got += string(w.ask(order, w.event("payment.attempted", fmt.Sprint("a", n), "o1")).Action[0])
+			w.wait(pause)
+		}
+		if want := "aaaaacbbb"; got != want {
+			t.Errorf("with pauses of %s: got the actions %s, want %s", pause, got, want)
+		}
+	}
+}

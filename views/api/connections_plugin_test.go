@@ -1,0 +1,90 @@
+package api_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"weir/topology/access"
+	"weir/views/api"
+)
+
+// storeAndStripe has a connection to a WooCommerce store, and one to Stripe.
+type storeAndStripe struct {
+	api.Connections
+	publicURL string
+}
+
+func (c storeAndStripe) List() api.ConnectionList {
+	return api.ConnectionList{PublicURL: c.publicURL, Connections: []api.ProviderConnection{
+		{ConnectionAccount: api.ConnectionAccount{ID: "b.example/kim's"}, Provider: "woocommerce", Prefix: "b.example:"},
+		{ConnectionAccount: api.ConnectionAccount{ID: "acct_1"}, Provider: "stripe"}}}
+}
+
+const pluginPath = "/v1/settings/connections/b.example%2Fkim's/plugin"
+
+func pluginConfig(t *testing.T, w *httptest.ResponseRecorder) string {
+	t.Helper()
+	archive, err := zip.NewReader(bytes.NewReader(w.Body.Bytes()), int64(w.Body.Len()))
+	if err != nil {
+		t.Fatal(w.Code, w.Body)
+	}
+	config, err := fs.ReadFile(archive, "weir/config.php")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(config)
+}
+
+func TestPluginHasItsStoreAndACheckoutToken(t *testing.T) {
+	g := openGuarded(t, func(d *api.Deps) { d.Connections = storeAndStripe{publicURL: "https://weir.example.com/"} })
+	w := g.as(access.Admin, http.MethodPost, pluginPath, "")
+	config := pluginConfig(t, w)
+	for _, want := range []string{`'https://weir.example.com'`, `'b.example/kim\'s'`, `'b.example:'`} {
+		if !strings.Contains(config, want) {
+			t.Errorf("%s is missing in\n%s", want, config)
+		}
+	}
+	if got := w.Header().Get("Cache-Control"); got != "no-store" {
+		t.Errorf("Cache-Control is %q", got)
+	}
+	bearer := "Bearer " + regexp.MustCompile(`wr_\w+`).FindString(config)
+	w = g.as(access.Anyone, http.MethodGet, "/v1/orders", "", "Authorization", bearer)
+	if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "checkout") {
+		t.Errorf("reading orders with the plugin's token: got %d %s", w.Code, w.Body)
+	}
+}
+
+func TestPluginHasNoTokenWithoutSignIn(t *testing.T) {
+	g := openGuarded(t, func(d *api.Deps) { d.Connections, d.SignIn = storeAndStripe{}, nil })
+	config := pluginConfig(t, g.as(access.Anyone, http.MethodPost, pluginPath, `{"url":"http://10.0.0.5:8080"}`))
+	if !strings.Contains(config, `'token' => ''`) || !strings.Contains(config, `'http://10.0.0.5:8080'`) {
+		t.Error(config)
+	}
+}
+
+func TestRefusedPluginDownloadsCreateNoToken(t *testing.T) {
+	g := openGuarded(t, func(d *api.Deps) { d.Connections = storeAndStripe{} })
+	before := len(g.tokens.List())
+	for _, c := range []struct{ path, body, want string }{
+		{pluginPath, `{}`, "set serve.public_url"},
+		{pluginPath, `{"url":"weir.example.com"}`, "invalid url"},
+		{pluginPath, `{"url":"https://kim:secret@weir.example.com"}`, "invalid url"},
+		{pluginPath, `{"url":"http://weir.example.com"}`, "needs https"},
+		{"/v1/settings/connections/acct_1/plugin", `{}`, "only for WooCommerce"},
+		{"/v1/settings/connections/unknown/plugin", `{}`, "no connection"},
+	} {
+		if w := g.as(access.Admin, http.MethodPost, c.path, c.body); w.Code/100 != 4 ||
+			!strings.Contains(w.Body.String(), c.want) {
+			t.Errorf("%s %s: got %d %s, want %q", c.path, c.body, w.Code, w.Body, c.want)
+		}
+	}
+	if got := len(g.tokens.List()); got != before {
+		t.Errorf("there are %d tokens, want %d", got, before)
+	}
+}
