@@ -135,7 +135,7 @@ quality: ## on a quiet machine, check limits on time, hot keys, and detection on
 	@WEIR_MODEL_PUBLIC=1 WEIR_SUGGEST_PUBLIC=1 WEIR_MEASURE=1 WEIR_EXACT_EVENTS=1 $(RUN_TIER)
 
 .PHONY: check
-check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the Helm chart and Prometheus rules; run vet and staticcheck
+check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the Helm chart and Prometheus rules; run vet and staticcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard -- '*.go' | while read -r f; do [ -e "$$f" ] && echo "$$f"; done)); \
 	if [ -n "$$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$$unformatted"; exit 1; fi
 	@if git grep -nF 'synctest.Test(' -- '*.go' ':!topology/testkit/tier'; then \
@@ -148,6 +148,7 @@ check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the 
 	else exit $$status; fi
 	$(GO) test -count=1 -vet=off -run 'TestImportsGoOneWay|TestLibrariesStayWhereTheyBelong' ./topology
 	npm --prefix dashboard/e2e run --silent check
+	.ci/php
 	.ci/deploy
 
 $(NODE_MODULES): dashboard/e2e/package-lock.json

@@ -65,7 +65,7 @@ func TestFirstDayRulesNeverAddUpToMoreThanAReview(t *testing.T) {
 }
 
 func TestABotOnOneWooCommerceCartIsBlockedAtItsSeventhTry(t *testing.T) {
-	for _, pause := range []time.Duration{0, 5 * time.Minute} {
+	for _, pause := range []time.Duration{100 * time.Millisecond, 5 * time.Minute} {
 		w, got := newWorld(t, ""), ""
 		order := w.order("o1", `"channel":"store-api"`)
 		for n := range 9 {

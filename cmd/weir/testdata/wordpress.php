@@ -63,7 +63,6 @@ namespace {
     {
         public function get_error_message() { return 'no response'; }
     }
-    function is_wp_error($value) { return $value instanceof WP_Error; }
     function wp_remote_retrieve_response_code($response) { return $response['code']; }
     function wp_remote_retrieve_body($response) { return $response['body']; }
     function wp_remote_post($url, $args)

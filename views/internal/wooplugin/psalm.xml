@@ -8,4 +8,11 @@
         <file name="vendor/php-stubs/wordpress-stubs/wordpress-stubs.php"/>
         <file name="vendor/php-stubs/woocommerce-stubs/woocommerce-stubs.php"/>
     </stubs>
+    <issueHandlers>
+        <UndefinedClass>
+            <errorLevel type="suppress"> <!-- the stubs lack the Store API -->
+                <referencedClass name="Automattic\WooCommerce\StoreApi\Exceptions\RouteException"/>
+            </errorLevel>
+        </UndefinedClass>
+    </issueHandlers>
 </psalm>

@@ -3,6 +3,7 @@
 namespace Weir;
 
 use RuntimeException;
+use WP_Error;
 
 /** Calls weir's POST /v1/decide. */
 final class Client
@@ -42,7 +43,7 @@ final class Client
             'headers' => $headers,
             'body' => (string) wp_json_encode($question),
         ]);
-        if (is_wp_error($response)) {
+        if ($response instanceof WP_Error) {
             throw new RuntimeException($response->get_error_message());
         }
         $status = (int) wp_remote_retrieve_response_code($response);
