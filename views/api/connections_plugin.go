@@ -67,8 +67,8 @@ func (s *server) downloadPlugin(ctx context.Context, in *pluginInput) (*pluginOu
 	if err != nil {
 		return nil, err
 	}
-	archive, err := wooplugin.Zip(wooplugin.Config{URL: address, Token: secret, Store: store.ID, Prefix: store.Prefix},
-		s.Now())
+	archive, err := wooplugin.Zip(wooplugin.Config{URL: address, Token: secret, Store: store.Store,
+		Prefix: store.Prefix}, s.Now())
 	if err != nil {
 		return nil, err
 	}

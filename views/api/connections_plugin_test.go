@@ -22,7 +22,8 @@ type storeAndStripe struct {
 
 func (c storeAndStripe) List() api.ConnectionList {
 	return api.ConnectionList{PublicURL: c.publicURL, Connections: []api.ProviderConnection{
-		{ConnectionAccount: api.ConnectionAccount{ID: "b.example/kim's"}, Provider: "woocommerce", Prefix: "b.example:"},
+		{ConnectionAccount: api.ConnectionAccount{ID: "b.example/kim's"}, Provider: "woocommerce",
+			Store: "kim's", Prefix: "b.example:"},
 		{ConnectionAccount: api.ConnectionAccount{ID: "acct_1"}, Provider: "stripe"}}}
 }
 
@@ -45,7 +46,7 @@ func TestPluginHasItsStoreAndACheckoutToken(t *testing.T) {
 	g := openGuarded(t, func(d *api.Deps) { d.Connections = storeAndStripe{publicURL: "https://weir.example.com/"} })
 	w := g.as(access.Admin, http.MethodPost, pluginPath, "")
 	config := pluginConfig(t, w)
-	for _, want := range []string{`'https://weir.example.com'`, `'b.example/kim\'s'`, `'b.example:'`} {
+	for _, want := range []string{`'https://weir.example.com'`, `'kim\'s'`, `'b.example:'`} {
 		if !strings.Contains(config, want) {
 			t.Errorf("%s is missing in\n%s", want, config)
 		}

@@ -38,7 +38,7 @@ func (o *wooOrder) failedTries(s *Settings) (records []record) {
 		}
 		r := o.record(event.PaymentFailed, text(time.UnixMilli(ms).UTC().Format(time.RFC3339Nano)), "try", text(try))
 		r.Currency, r.Amount, r.Method = o.Currency, rounded(o.Total, o.Currency), text(method)
-		r.Client = &client{IP: text(ip)}
+		r.PaymentID, r.Client = text(try), &client{IP: text(ip)} // the plugin has asked about it under this id
 		records = append(records, r)
 	}
 	return records

@@ -3,7 +3,9 @@
 //	zip.go                fills in a store's settings, and packs the folder weir
 //	weir/weir.php         the plugin's header and wiring
 //	weir/config.php       the store's settings, as placeholders
+//	weir/uninstall.php    removes its options
 //	weir/src/Checkout.php asks before each way to pay, and acts on the answer
+//	weir/src/Attempt.php  one try to pay
 //	weir/src/Question.php describes an order for POST /v1/decide
 //	weir/src/Client.php   calls that route
 //	weir/src/Tries.php    records failed payments in the order, where package provider reads them

@@ -19,6 +19,7 @@ use Automattic\WooCommerce\Utilities\FeaturesUtil;
 
 defined('ABSPATH') || exit;
 
+require_once __DIR__ . '/src/Attempt.php';
 require_once __DIR__ . '/src/Checkout.php';
 require_once __DIR__ . '/src/Client.php';
 require_once __DIR__ . '/src/Question.php';

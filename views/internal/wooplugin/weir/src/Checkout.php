@@ -79,9 +79,9 @@ final class Checkout
             if (!$order->needs_payment()) {
                 return false;
             }
-            $ip = Settings::shopperAddress();
+            $attempt = new Attempt($method, Settings::shopperAddress());
             try {
-                $answer = $this->ask($order, $method, $ip);
+                $answer = $this->ask($order, $attempt);
                 $refuses = $answer['action'] === 'block' && !$answer['observed'];
                 $note = self::describe($answer);
             } catch (RuntimeException $e) {
@@ -93,7 +93,7 @@ final class Checkout
                 $order->add_order_note(esc_html($note));
             }
             if (!$refuses) {
-                $this->tries->begin($order, $method, $ip);
+                $this->tries->begin($order, $attempt);
             }
             $order->save_meta_data();
         } catch (Throwable $e) {
@@ -103,17 +103,17 @@ final class Checkout
     }
 
     /** @return array{action: string, observed: bool, reason: string} */
-    private function ask(WC_Order $order, string $method, string $ip): array
+    private function ask(WC_Order $order, Attempt $attempt): array
     {
         $observe = !Settings::enforces();
         try {
-            return $this->client->decide($this->question->full($order, $method, $ip), $observe);
+            return $this->client->decide($this->question->full($order, $attempt), $observe);
         } catch (RuntimeException $e) {
             if ($e->getCode() < 400 || $e->getCode() >= 500 || $e->getCode() === 401) {
                 throw $e;
             }
             // Otherwise, a bot could skip the check by typing something that weir or a firewall refuses.
-            return $this->client->decide($this->question->minimal($order, $method, $ip), $observe);
+            return $this->client->decide($this->question->minimal($order, $attempt), $observe);
         }
     }
 

@@ -27,7 +27,7 @@ final class Question
      *
      * @return array{order: array<string, mixed>, payment?: array<string, mixed>}
      */
-    public function minimal(WC_Order $order, string $method, string $ip): array
+    public function minimal(WC_Order $order, Attempt $attempt): array
     {
         // Whoever pays for an order is at the checkout, however it was created. The exception is staff on the phone.
         $isStaff = $order->get_created_via() === 'admin' && current_user_can('edit_shop_orders');
@@ -39,21 +39,21 @@ final class Question
             'terms' => [
                 'origin' => $isStaff ? 'staff' : 'checkout',
                 'buyer' => $order->get_customer_id() ? 'account' : 'guest',
-                'payment' => self::OFFLINE[$method] ?? null,
+                'payment' => self::OFFLINE[$attempt->method] ?? null,
             ],
-            'client' => ['ip' => $ip],
+            'client' => ['ip' => $attempt->ip],
             'total' => self::amount((float) $order->get_total()),
         ]];
-        if (!isset(self::OFFLINE[$method])) {
-            $question['payment'] = ['method' => $method];
+        if (!isset(self::OFFLINE[$attempt->method])) {
+            $question['payment'] = ['payment_id' => $attempt->id, 'method' => $attempt->method];
         }
         return $question;
     }
 
     /** @return array{order: array<string, mixed>, payment?: array<string, mixed>} */
-    public function full(WC_Order $order, string $method, string $ip): array
+    public function full(WC_Order $order, Attempt $attempt): array
     {
-        $question = $this->minimal($order, $method, $ip);
+        $question = $this->minimal($order, $attempt);
         $user = $order->get_user();
         $question['order']['client']['user_agent'] = self::text(wc_get_user_agent());
         $question['order'] += [

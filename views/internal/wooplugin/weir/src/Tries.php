@@ -40,14 +40,14 @@ final class Tries
     }
 
     /** Starts a try. The caller saves the order's metadata. */
-    public function begin(WC_Order $order, string $method, string $ip): void
+    public function begin(WC_Order $order, Attempt $attempt): void
     {
         // The classic checkout leaves the status at Failed, so no hook runs for a second decline after a redirect.
         if ($order->has_status('failed')) {
             self::addFailure($order, null);
         }
         $this->orderId = $order->get_id();
-        $this->try = implode(' ', [$this->orderId, bin2hex(random_bytes(8)), rawurlencode($method), $ip]);
+        $this->try = implode(' ', [$this->orderId, $attempt->id, rawurlencode($attempt->method), $attempt->ip]);
         $this->hasFailed = false;
         $order->update_meta_data(self::LATEST, $this->try);
     }
