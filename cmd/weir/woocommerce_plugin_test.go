@@ -59,7 +59,7 @@ func TestWooCommercePluginStopsACardTester(t *testing.T) {
 		kafkatest.SkipLoudly(t, "php is missing; install php-cli")
 	}
 	admin, hookSecret := strings.Repeat("a", 64), strings.Repeat("b", 32)
-	up := startUp(t, fmt.Sprintf("decide: {timeout: 30s}\naccess: {sign_in: true, tokens_file: %s}\n"+
+	up := startUp(t, fmt.Sprintf("decide: {timeout: 10s}\naccess: {sign_in: true, tokens_file: %s}\n"+
 		"providers: {woocommerce_secret_file: %s}\nserve: {allowed_networks: [127.0.0.1/32]}\n",
 		secretFile(t, "ann admin "+admin+"\n"), secretFile(t, hookSecret)),
 		"--partitions", "1")
