@@ -14,5 +14,10 @@
                 <referencedClass name="Automattic\WooCommerce\StoreApi\Exceptions\RouteException"/>
             </errorLevel>
         </UndefinedClass>
+        <InvalidThrow>
+            <errorLevel type="suppress">
+                <referencedClass name="Automattic\WooCommerce\StoreApi\Exceptions\RouteException"/>
+            </errorLevel>
+        </InvalidThrow>
     </issueHandlers>
 </psalm>
