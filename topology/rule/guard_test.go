@@ -59,7 +59,7 @@ rules:
   - {id: b_stuck, title: t, entity: order, expect: {event: dispatched, within: 1h, after: created}}
 `)
 	o := life(capture1("12:01", 2001, "p1"))
-	s.orders[0].excepts = func(*frame) Truth { panic("a defect in the first rule") }
+	s.orders[0].excepts = func(*frame) Tri { panic("a defect in the first rule") }
 	hits, due := s.Judge("o1", o, 3, forever, 0)
 	if len(hits) != 1 || hits[0].Rule.ID != "b_stuck" || due != 0 {
 		t.Errorf("%v, again at %d", hits, due)

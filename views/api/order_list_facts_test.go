@@ -68,9 +68,9 @@ func TestListOrdersBehindFacts(t *testing.T) {
 		}
 	}
 	csv := g.as(access.Analyst, http.MethodGet, "/v1/orders?source=facts&state=unshipped&format=csv", "")
-	want := "paid,2025-12-02T10:00:00Z,paid,500,EUR,2,SECRET-paid,,,,,,,false,false,false,1.5,approved,pending,false\n" +
-		"old,2025-12-01T10:00:00Z,paid,500,EUR,2,SECRET-old,,,,,,,false,false,false,1.5,approved,unknown,true\n"
-	if !strings.HasSuffix(csv.Body.String(), ",archived\n"+want) || csv.Header().Get("Weir-Warning") == "" {
+	want := "paid,2025-12-02T10:00:00Z,paid,500,EUR,2,SECRET-paid,,,,,,,false,false,false,1.5,approved,pending,false,,\n" +
+		"old,2025-12-01T10:00:00Z,paid,500,EUR,2,SECRET-old,,,,,,,false,false,false,1.5,approved,unknown,true,,\n"
+	if !strings.HasSuffix(csv.Body.String(), ",archived,number,store\n"+want) || csv.Header().Get("Weir-Warning") == "" {
 		t.Errorf("export: got %v\n%s", csv.Header(), csv.Body)
 	}
 	if list, got := g.listOrders(access.Viewer, "state=unshipped"); got != "1: paid" ||

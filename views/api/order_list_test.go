@@ -94,7 +94,7 @@ func TestListOrders(t *testing.T) {
 		t.Errorf("audit record: got %q, want %q", got, want)
 	}
 	csv := g.as(access.Viewer, http.MethodGet, "/v1/orders?q=o-0&format=csv", "").Body.String()
-	want := "o-0,2026-01-01T09:00:00Z,created,1999,EUR,2,'=c0,,,,card,\"a,b\",,true,false,false,approved,pending\n"
+	want := "o-0,2026-01-01T09:00:00Z,created,1999,EUR,2,'=c0,,,,card,\"a,b\",,true,false,false,approved,pending,,\n"
 	if !strings.HasSuffix(csv, want) {
 		t.Errorf("export: got %q, want the row %q", csv, want)
 	}
