@@ -2,6 +2,7 @@ package provider
 
 import (
 	"encoding/json"
+	"time"
 
 	"weir/topology/event"
 )
@@ -24,7 +25,11 @@ var shopifyKinds = []struct {
 
 // readShopify reads a webhook body. Ids are unique across Shopify's stores, so they get no prefix.
 func readShopify(body []byte, s *Settings) ([]record, error) {
-	records, err := readShopifyObjects(body, s)
+	read := readShopifyObjects
+	if s.Topic == "orders/delete" {
+		read = readShopifyDeletion
+	}
+	records, err := read(body, s)
 	store := text(s.storeAt(s.Site).Name)
 	for i := range records {
 		records[i].Store = store
@@ -81,10 +86,25 @@ func readShopifyPart[T any, P shopifyPart[T]](body []byte, s *Settings) ([]recor
 	return part.records(s), nil
 }
 
-// shopifyDeletion is an order that a poll has found to be deleted.
+// shopifyDeletion is a deleted order, in the form that a poll reports it.
 type shopifyDeletion struct {
 	OrderID   text `json:"deleted_order_id"`
 	DeletedAt text `json:"deleted_at"`
+}
+
+// readShopifyDeletion reads the webhook orders/delete, which has nothing but an id.
+func readShopifyDeletion(body []byte, s *Settings) ([]record, error) {
+	var order struct {
+		ID text `json:"id"`
+	}
+	if err := unmarshal(body, &order); err != nil || order.ID == "" {
+		return nil, err
+	}
+	d := shopifyDeletion{OrderID: order.ID}
+	if !s.Now.IsZero() {
+		d.DeletedAt = text(s.Now.UTC().Format(time.RFC3339Nano))
+	}
+	return d.records(s), nil
 }
 
 // records needs no time in its id, because Shopify can't restore an order.

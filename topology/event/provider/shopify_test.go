@@ -352,3 +352,35 @@ func TestHashesIdentifyMailboxesAndStreets(t *testing.T) {
 		t.Error("the hash of a full address has changed")
 	}
 }
+
+func TestShopifyOrdersHaveTheirNumberAndStore(t *testing.T) {
+	const order = `{"id":7,"name":"#1042","financial_status":"pending","created_at":"2026-01-31T09:15:02Z",
+		"currency":"EUR","total_price":"9.00","line_items":[{"title":"Mug","name":"Mug - Blue","quantity":1}]}`
+	s := Settings{Site: "a.myshopify.com", Stores: []Store{{Name: "Outlet", Sites: []string{"a.myshopify.com"}}}}
+	if r := decode(t, "shopify", order, s)[0]; r.OrderID != "7" || r.Number != "#1042" || r.Store != "Outlet" ||
+		r.Items[0].Name != "Mug" {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestAShopifyDeletionIsTheSameByWebhookAndByPoll(t *testing.T) {
+	now := time.Date(2026, 1, 31, 9, 15, 2, 0, time.UTC)
+	pushed := decode(t, "shopify", `{"id":7}`, Settings{Topic: "orders/delete", Now: now})
+	polled := decode(t, "shopify", `{"deleted_order_id":"7","deleted_at":"2026-01-31T09:15:02Z"}`, Settings{})
+	if len(pushed) != 1 || pushed[0].Type != "order.deleted" || fmt.Sprint(pushed) != fmt.Sprint(polled) {
+		t.Errorf("got %+v and %+v", pushed, polled)
+	}
+	if got := decode(t, "shopify", `{"id":7}`, Settings{Topic: "products/delete", Now: now}); len(got) > 0 {
+		t.Errorf("a deleted product gave %+v", got)
+	}
+}
+
+func TestAPolledShopifyOrderKnowsItsTotalAfterAnExchange(t *testing.T) {
+	const order = `{"id":7,"financial_status":"partially_refunded","created_at":"2026-01-31T09:15:02Z","currency":"EUR",
+		"total_price":"180.00","current_total_price":"80.00","refunds":[{"transactions":[{"id":8,"kind":"refund",
+		"status":"success","amount":"20.00","currency":"EUR","created_at":"2026-02-02T09:15:02Z"}]}],
+		"polled_total_received_set":{"presentment_money":{"amount":"100.0"}}}`
+	if r := decode(t, "shopify", order, Settings{})[1]; r.Type != "order.updated" || r.Total != "100.00" {
+		t.Errorf("got %+v", r)
+	}
+}
