@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/topology/event"
 )
@@ -28,9 +29,10 @@ func (m moneySet) body() object {
 
 // body returns the order as the webhook orders/updated has it. What Shopify sends in webhooks of their own is in
 // members that start with polled_, so that it expires with the order.
-func (o *order) body() []byte {
+func (o *order) body(zone *time.Location) []byte {
 	b := object{"id": o.ID.number(), "name": o.Name, "test": o.Test, "created_at": stamp(o.CreatedAt),
-		"processed_at": stamp(o.ProcessedAt), "updated_at": stamp(o.UpdatedAt), "cancelled_at": stamp(o.CancelledAt),
+		"processed_at": localStamp(o.ProcessedAt, zone), "updated_at": localStamp(o.UpdatedAt, zone),
+		"cancelled_at":  stamp(o.CancelledAt),
 		"cancel_reason": strings.ToLower(o.CancelReason), "financial_status": strings.ToLower(o.DisplayFinancialStatus),
 		"source_name": o.SourceName, "tags": strings.Join(o.Tags, ", "), "email": o.Email, "browser_ip": o.ClientIP,
 		"payment_gateway_names": o.PaymentGatewayNames, "payment_terms": o.PaymentTerms,
@@ -59,6 +61,11 @@ func (o *order) body() []byte {
 	return encode(b)
 }
 
+// localStamp writes a time as webhooks do, because it is part of a payment summary's event id.
+func localStamp(t time.Time, zone *time.Location) string {
+	return t.In(zone).Format("2006-01-02T15:04:05-07:00")
+}
+
 // totalPrice writes the total as webhooks do, because it is part of an event id. GraphQL has 29.9 for their 29.90.
 func (o *order) totalPrice() string {
 	whole, fraction, _ := strings.Cut(o.TotalPriceSet.PresentmentMoney.Amount, ".")
@@ -82,8 +89,9 @@ func (o *order) without() (members []string) {
 // id of its later result, and would make that a duplicate.
 func (o *order) reportedPayments() []transaction {
 	return slices.DeleteFunc(slices.Clone(o.Transactions), func(t transaction) bool {
+		has := func(f refund) bool { return slices.Contains(f.Transactions.Nodes, node{t.ID}) }
 		return t.Status != "SUCCESS" && t.Status != "FAILURE" && t.Status != "ERROR" ||
-			slices.ContainsFunc(o.Refunds, func(f refund) bool { return slices.Contains(f.Transactions.Nodes, node{t.ID}) })
+			slices.ContainsFunc(o.Refunds, has)
 	})
 }
 

@@ -61,8 +61,9 @@ func (o *order) lines() []connections.Line {
 			received -= max(amount, -amount)
 		case "REFUND":
 			refunded += amount
-			refunds = append(refunds, connections.Line{Ref: sale.Ref, Number: sale.Number, At: t.CreatedAt, IsRefund: true,
-				Amount: amount + t.AmountRoundingSet.minor(currency), Currency: t.AmountSet.PresentmentMoney.CurrencyCode})
+			refunds = append(refunds, connections.Line{Ref: sale.Ref, Number: sale.Number, At: t.CreatedAt,
+				IsRefund: true, Amount: amount + t.AmountRoundingSet.minor(currency),
+				Currency: t.AmountSet.PresentmentMoney.CurrencyCode})
 		}
 	}
 	total, current := o.TotalPriceSet.minor(currency), o.CurrentTotalPriceSet.minor(currency)

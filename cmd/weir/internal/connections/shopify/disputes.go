@@ -29,8 +29,9 @@ type dispute struct {
 // body returns the dispute as the webhook disputes/update has it.
 func (d *dispute) body() []byte {
 	return encode(object{"id": d.ID.number(), "order_id": d.Order.ID.number(), "type": strings.ToLower(d.Type),
-		"status": strings.ToLower(d.Status), "reason": strings.ToLower(d.ReasonDetails.Reason), "amount": d.Amount.Amount,
-		"currency": d.Amount.CurrencyCode, "initiated_at": stamp(d.InitiatedAt), "finalized_on": stamp(d.FinalizedOn)})
+		"status": strings.ToLower(d.Status), "reason": strings.ToLower(d.ReasonDetails.Reason),
+		"amount": d.Amount.Amount, "currency": d.Amount.CurrencyCode,
+		"initiated_at": stamp(d.InitiatedAt), "finalized_on": stamp(d.FinalizedOn)})
 }
 
 // disputes returns the disputes that match a search, except those whose order the app can't see.

@@ -8,7 +8,7 @@ import (
 
 const (
 	shopQuery      = `{ shop { name myshopifyDomain ianaTimezone currencyCode } }`
-	scopesQuery    = `{ currentAppInstallation { accessScopes { handle } } }`
+	scopesQuery    = `{ shop { ianaTimezone } currentAppInstallation { accessScopes { handle } } }`
 	protectedQuery = `{ orders(first: 1, reverse: true) { nodes { id email shippingAddress { address1 } } } }`
 	countQuery     = `query($search: String) { ordersCount(query: $search, limit: null) { count } }`
 
@@ -87,8 +87,8 @@ const (
 
 	disputesQuery = `query($search: String, $after: String) {
   disputes(first: 100, query: $search, after: $after) {
-    nodes { id type status initiatedAt finalizedOn order { id } amount { amount currencyCode } reasonDetails { reason } }
-   ` + paging + `
+    nodes { id type status initiatedAt finalizedOn order { id } amount { amount currencyCode }
+      reasonDetails { reason } }` + paging + `
   }
 }`
 

@@ -37,7 +37,8 @@ func stamp(t time.Time) string {
 func (r *reader) find(ctx context.Context, document, search, sort, after string) (list[order], error) {
 	var data struct{ Orders *list[order] }
 	err := r.sized(document, findSize, func(size int) error {
-		return r.query(ctx, document, object{"size": size, "search": search, "sort": sort, "after": orNull(after)}, &data)
+		variables := object{"size": size, "search": search, "sort": sort, "after": orNull(after)}
+		return r.query(ctx, document, variables, &data)
 	})
 	if err != nil {
 		return list[order]{}, err
@@ -116,11 +117,12 @@ func (r *reader) bodies(ctx context.Context, found []order) (bodies [][]byte, er
 			}
 			switch {
 			case errors.Is(err, errUnreadable):
-				r.options.Log.Warn("cannot read order from Shopify; skipping it", "order", wanted.ID.number(), "error", err)
+				r.options.Log.Warn("cannot read Shopify order; skipping it", "order", wanted.ID.number(),
+					"error", err)
 			case err != nil:
 				return nil, err
 			case o != nil:
-				bodies = append(bodies, o.body())
+				bodies = append(bodies, o.body(r.zone))
 			}
 		}
 		found = found[len(asked):]
@@ -217,7 +219,7 @@ func (r *reader) Fetch(ctx context.Context, l connections.Line) ([][]byte, error
 	case err != nil:
 		return nil, err
 	case o != nil:
-		return [][]byte{o.body()}, nil
+		return [][]byte{o.body(r.zone)}, nil
 	}
 	// An order that is out of reach is null too. The app may have lost the scope a moment ago.
 	r.scopesAt = time.Time{}

@@ -93,8 +93,8 @@ func interpret(r push.ShopifyResponse) (withheld []string, mayPass bool, err err
 				withheld = append(withheld, field)
 			}
 		case code == "ACCESS_DENIED":
-			return nil, false, fmt.Errorf("%w: the app may not read %.40q; check its scopes, and its access to protected "+
-				"customer data", connections.ErrDenied, field)
+			return nil, false, fmt.Errorf("%w: the app may not read %.40q; check its scopes, and its access to "+
+				"protected customer data", connections.ErrDenied, field)
 		case code == "MAX_COST_EXCEEDED":
 			return nil, false, errTooCostly
 		case code == "THROTTLED":

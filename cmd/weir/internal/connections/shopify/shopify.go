@@ -94,6 +94,7 @@ type reader struct {
 	login   connections.Login
 	options connections.Options
 
+	zone     *time.Location // the store's
 	scopes   []string
 	scopesAt time.Time
 	sizes    map[string]int // by document, the page sizes that had to be lowered
@@ -148,18 +149,21 @@ func (r *reader) Check(ctx context.Context) (connections.Account, error) {
 var errNoOrders = fmt.Errorf("%w: the app may not read orders; give it the scope read_orders, and access to "+
 	"protected customer data", connections.ErrDenied)
 
-// loadScopes learns what the app may read, unless that is known. It fails if the app may not read orders.
+// loadScopes learns the app's scopes and the store's zone, unless they are known. It fails without read_orders.
 func (r *reader) loadScopes(ctx context.Context) error {
 	if time.Since(r.scopesAt) < scopesLast {
 		return nil
 	}
 	var data struct {
+		Shop                   struct{ IanaTimezone string }
 		CurrentAppInstallation struct{ AccessScopes []struct{ Handle string } }
 	}
 	if err := r.query(ctx, scopesQuery, nil, &data); err != nil {
 		return err
 	}
-	r.scopes = nil
+	// With an unknown zone, a payment summary gets a second id. That is harmless, because only the highest counts.
+	zone, _ := time.LoadLocation(data.Shop.IanaTimezone)
+	r.zone, r.scopes = cmp.Or(zone, time.UTC), nil
 	for _, s := range data.CurrentAppInstallation.AccessScopes {
 		r.scopes = append(r.scopes, s.Handle)
 	}

@@ -77,8 +77,8 @@ func (r *reader) activeTopics(ctx context.Context, want connections.Subscription
 // subscribe is safe to repeat, because Shopify refuses a second subscription with the same topic and address.
 func (r *reader) subscribe(ctx context.Context, topic, url string) error {
 	if r.login.Key == "" {
-		return errors.New("weir can't manage webhooks with an access token, because Shopify signs them with the app's " +
-			"client secret; connect with the client id and secret, or create them by hand")
+		return errors.New("weir can't manage webhooks with an access token, because Shopify signs them with the " +
+			"app's client secret; connect with the client id and secret, or create them by hand")
 	}
 	var data struct {
 		WebhookSubscriptionCreate struct {

@@ -108,7 +108,8 @@ func (s *Shopify) Take(topic string, body []byte) {
 		o.transactions = append(o.transactions, body)
 		s.touch(o, w.CreatedAt)
 	case !w.UpdatedAt.Before(o.takenAt):
-		o.body, o.takenAt, o.createdAt, o.processedAt = body, w.UpdatedAt, w.CreatedAt, cmp.Or(w.ProcessedAt, w.CreatedAt)
+		o.body, o.takenAt = body, w.UpdatedAt
+		o.createdAt, o.processedAt = w.CreatedAt, cmp.Or(w.ProcessedAt, w.CreatedAt)
 		for _, f := range w.Refunds {
 			s.refunds[f.ID] = o
 		}

@@ -57,7 +57,8 @@ func (s *Shopify) execute(document string, variables gqlObject, isEmpty bool) gq
 		response["errors"] = q.errors
 	}
 	response["extensions"] = gqlObject{"cost": gqlObject{"requestedQueryCost": cost, "throttleStatus": gqlObject{
-		"maximumAvailable": bucket, "currentlyAvailable": math.Floor(bucket - s.spent), "restoreRate": s.PointsPerSecond}}}
+		"maximumAvailable": bucket, "currentlyAvailable": math.Floor(bucket - s.spent),
+		"restoreRate": s.PointsPerSecond}}}
 	return response
 }
 

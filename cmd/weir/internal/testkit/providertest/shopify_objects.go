@@ -48,8 +48,9 @@ func (s *Shopify) order(o *shopifyOrder) any {
 		"cancelReason": gqlEnum(w["cancel_reason"]), "displayFinancialStatus": gqlEnum(w["financial_status"]),
 		"sourceName": w["source_name"], "tags": tags, "email": w["email"], "clientIp": w["browser_ip"],
 		"paymentGatewayNames": w["payment_gateway_names"], "discountCodes": codes,
-		"taxesIncluded": w["taxes_included"] == true, "currencyCode": w["currency"], "presentmentCurrencyCode": currency,
-		"totalPriceSet": money(w, "total_price"), "totalReceivedSet": money(w, "total_received"),
+		"taxesIncluded": w["taxes_included"] == true, "currencyCode": w["currency"],
+		"presentmentCurrencyCode": currency,
+		"totalPriceSet":           money(w, "total_price"), "totalReceivedSet": money(w, "total_received"),
 		"currentTotalPriceSet": gqlOr(money(w, "current_total_price"), money(w, "total_price")),
 		"totalOutstandingSet":  gqlOr(money(w, "total_outstanding"), money(w, "zero")),
 		"totalTaxSet":          money(w, "total_tax"), "totalDiscountsSet": money(w, "total_discounts"),
@@ -150,8 +151,9 @@ func (s *Shopify) dispute(d gqlObject) gqlObject {
 	}
 	reason := strings.Replace(gqlText(d["reason"]), "canceled", "cancelled", 1)
 	return gqlObject{"id": shopifyGID("ShopifyPaymentsDispute", d["id"]), "type": gqlEnum(d["type"]),
-		"status": gqlEnum(d["status"]), "initiatedAt": gqlTime(d["initiated_at"]), "finalizedOn": gqlTime(d["finalized_on"]),
-		"order": order, "amount": gqlObject{"amount": gqlDecimal(d["amount"]), "currencyCode": d["currency"]},
+		"status": gqlEnum(d["status"]), "initiatedAt": gqlTime(d["initiated_at"]),
+		"finalizedOn": gqlTime(d["finalized_on"]),
+		"order":       order, "amount": gqlObject{"amount": gqlDecimal(d["amount"]), "currencyCode": d["currency"]},
 		"reasonDetails": gqlObject{"reason": gqlEnum(reason)}}
 }
 

@@ -3,6 +3,7 @@ package providertest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -41,7 +42,7 @@ func (s *Shopify) root(isEmpty bool) gqlObject {
 			return nil
 		},
 		"disputes":                  list(s.searchDisputes),
-		"webhookSubscriptions":      list(gqlConnection(gqlEach(s.subscriptions, func(one gqlObject) gqlObject { return one }))),
+		"webhookSubscriptions":      list(gqlConnection(gqlEach(s.subscriptions, maps.Clone))),
 		"webhookSubscriptionCreate": s.subscribe,
 	}
 }
