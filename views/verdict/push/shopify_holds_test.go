@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/kafkatest"
 	"weir/topology/testkit/tier"
 )
 
@@ -146,11 +147,10 @@ func TestAnEarlierVersionsAssessmentGetsItsHold(t *testing.T) {
 }
 
 func TestRequestsFitShopifysSchema(t *testing.T) {
-	tier.Quality(t)
+	tier.Integration(t)
 	schema := os.Getenv("WEIR_SHOPIFY_SCHEMA")
 	if schema == "" {
-		t.Skip("set WEIR_SHOPIFY_SCHEMA to the unzipped dist/data/admin_2026-10.json.gz of the npm package " +
-			"@shopify/dev-mcp, and NODE_PATH to a folder with the package graphql")
+		kafkatest.SkipLoudly(t, "set WEIR_SHOPIFY_SCHEMA and NODE_PATH as .ci/run does")
 	}
 	s, w := storeWithFraud(t, "OPEN", "OPEN", "OPEN")
 	s.expectHolds(w, "[1 1 1] delivered")

@@ -1,15 +1,23 @@
-// Checks the GraphQL requests on standard input against the schema in the file that the first argument names.
+// Checks the GraphQL requests on standard input against the schema in the file that the first argument names. If a
+// request has the data of its response, that is checked too.
 const fs = require('fs')
 const g = require('graphql')
 
 const introspection = JSON.parse(fs.readFileSync(process.argv[2]))
 const schema = g.buildClientSchema(introspection.data ?? introspection, { assumeValid: true })
-for (const { query, variables } of JSON.parse(fs.readFileSync(0))) {
+const problems = new Set()
+for (const { query, variables, data } of JSON.parse(fs.readFileSync(0))) {
   const document = g.parse(query)
   const values = g.getVariableValues(schema, document.definitions[0].variableDefinitions, variables ?? {})
   const errors = g.validate(schema, document, [...g.specifiedRules, g.NoDeprecatedCustomRule])
-  for (const error of [...errors, ...(values.errors ?? [])]) {
-    console.error(error.message)
-    process.exitCode = 1
-  }
+  const replayed = data && g.executeSync({
+    schema, document, variableValues: variables, rootValue: data,
+    fieldResolver: (parent, _arguments, _context, info) => parent[info.path.key],
+    typeResolver: () => 'CardPaymentDetails', // the only member of a union that weir asks for
+  })
+  for (const error of [...errors, ...(values.errors ?? []), ...(replayed?.errors ?? [])]) problems.add(error.message)
+}
+for (const message of problems) {
+  console.error(message)
+  process.exitCode = 1
 }

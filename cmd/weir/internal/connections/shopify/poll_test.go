@@ -1,0 +1,141 @@
+package shopify
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestHistoryGoesBeyondTheEndOfPaging(t *testing.T) {
+	s := newStore(t)
+	s.MaxListed = findSize
+	s.place(findSize+10, time.Hour, "")
+	s.place(1, -time.Hour, "")
+	first := must(s.History(t.Context(), "", time.Now()))(t)
+	s.Take("orders/delete", []byte(`{"id":1}`))
+	s.logIn(s.Login())
+
+	must(s.Check(t.Context()))(t)
+	s.faults <- s.ServeEmpty
+	if page, err := s.History(t.Context(), first.Cursor, time.Now()); err == nil {
+		t.Fatalf("an empty page ended the history: %+v", page)
+	}
+	last := must(s.History(t.Context(), first.Cursor, time.Now()))(t)
+	got := len(s.orderIDs(append(first.Bodies, last.Bodies...)))
+	if want := findSize + 10; got != want || first.Count+last.Count != want || last.Total != want || last.More {
+		t.Errorf("got %d orders, counted as %d + %d of %d", got, first.Count, last.Count, last.Total)
+	}
+}
+
+func TestHistoryWithoutOrdersInReachIsEmpty(t *testing.T) {
+	s := newStore(t)
+	s.removeScopes("read_all_orders")
+	s.place(3, 70*day, "")
+	if got := s.history(); len(got) > 0 {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestPagesShrinkUntilShopifyAcceptsTheirCost(t *testing.T) {
+	s := newStore(t)
+	s.LinearCost = true
+	s.Take("", largeOrder())
+	s.orders.Store(1)
+	s.place(20, time.Hour, "")
+	lines := must(s.Books(t.Context(), time.Now().Add(-day), time.Now()))(t)
+	if got := s.orderIDs(s.history()); len(got) != 21 || len(lines) != 24 || s.sizes[ordersQuery] == 0 {
+		t.Errorf("got %d orders and %d lines with the page sizes %v", len(got), len(lines), s.sizes[ordersQuery])
+	}
+}
+
+func TestAnUnreadableOrderStopsNoOther(t *testing.T) {
+	s := newStore(t)
+	s.place(3, time.Hour, "")
+	s.Broken = 2
+	if got := s.orderIDs(s.history()); !slices.Equal(got, []string{"1", "3"}) {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestEachChangeIsPolledOnce(t *testing.T) {
+	s := newStore(t)
+	var cursor string
+	expect := func(when string, want ...string) {
+		t.Helper()
+		if got := s.orderIDs(s.poll(&cursor)); !slices.Equal(got, want) {
+			t.Fatalf("%s: got the orders %v, want %v", when, got, want)
+		}
+	}
+	s.place(1, 2*day, "")
+	s.place(1, time.Hour, "")
+	s.place(1, 5*time.Minute, "")
+	s.place(1, 5*time.Minute, "") // the index is slowest for this one
+	s.place(1, time.Minute, "")
+	must(s.Check(t.Context()))(t)
+	s.faults <- s.ServeEmpty
+	expect("with an empty page")
+	s.IndexLag = 6 * time.Minute
+	expect("while the index lags", "2", "3", "5")
+	s.IndexLag = 0
+	expect("when it has caught up", "4")
+	expect("without changes")
+
+	s.Take("", transactionBody(7, 1, "capture", "success", "50.00", time.Now()))
+	s.faults <- s.ServeHTTP
+	s.faults <- s.ServeEmpty
+	expect("when the search for the whole order is empty", "1")
+}
+
+func TestABulkEditIsPolledWhileOrdersChange(t *testing.T) {
+	s := newStore(t)
+	const edited = maxSent + findSize
+	s.place(edited, time.Minute, "")
+	first := must(s.Changes(t.Context(), "", time.Now().Add(-day)))(t)
+	s.Take("", transactionBody(7, 1, "sale", "success", "50.00", time.Now()))
+	s.Take("orders/delete", []byte(`{"id":2}`))
+	s.faults <- s.ServeEmpty
+	cursor := first.Cursor
+	bodies := slices.Concat(first.Bodies, s.poll(&cursor), s.poll(&cursor))
+	if got := s.orderIDs(bodies); len(got) != edited || s.events(bodies)["shopify:transaction:7"] == nil {
+		t.Errorf("got %d of %d orders, or not the later payment", len(got), edited)
+	}
+}
+
+func TestASweepStartsANewSearchBeforePagingEnds(t *testing.T) {
+	now := time.Now().Truncate(time.Second)
+	page := list[order]{Nodes: []order{{ID: "1", UpdatedAt: now.Add(-time.Minute)}}}
+	page.PageInfo.HasNextPage, page.PageInfo.EndCursor = true, "next"
+	c := changesCursor{From: now.Add(-day), Start: now.Add(-day), Began: now, Listed: maxListed,
+		Sent: map[string]int64{}}
+	if !c.advance(page, now) || c.After != "" || !c.Start.Equal(now.Add(-time.Minute)) ||
+		!c.From.Equal(now.Add(-indexLag)) {
+		t.Errorf("got %+v", c)
+	}
+}
+
+func TestDisputesArePolledWhenTheyChange(t *testing.T) {
+	s := newStore(t)
+	order := s.place(1, 10*day, "")
+	take := func(id int, age time.Duration, members string) {
+		s.Take("", fmt.Appendf(nil, `{"id":%d,"order_id":%d,"type":"chargeback","amount":"50.00","currency":"EUR",
+			"initiated_at":%q,%s}`, id, order, stamp(time.Now().Add(-age).Truncate(time.Hour)), members))
+	}
+	var c disputesCursor
+	expect := func(when string, want int) {
+		t.Helper()
+		if got := must(s.changedDisputes(t.Context(), &c, time.Now().Add(-day)))(t); len(got) != want {
+			t.Fatalf("%s: got %s", when, got)
+		}
+		c.ReadAt = c.ReadAt.Add(-disputesEvery)
+	}
+	must(s.Check(t.Context()))(t)
+	take(1, 5*day, `"status":"needs_response"`)
+	take(2, time.Hour, `"status":"needs_response"`)
+	expect("at first, when one is history", 1)
+	take(1, 5*day, `"status":"lost","finalized_on":"`+stamp(time.Now())+`"`)
+	s.faults <- s.ServeEmpty
+	expect("with an empty page", 0)
+	expect("after one was lost", 1)
+	expect("without changes", 0)
+}
