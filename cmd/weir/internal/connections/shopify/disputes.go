@@ -2,6 +2,7 @@ package shopify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -42,7 +43,11 @@ func (r *reader) disputes(ctx context.Context, search string) (all []dispute, er
 	variables := object{"search": search}
 	for range maxPages {
 		var data struct{ Disputes list[dispute] }
-		if _, err := r.queryPartly(ctx, disputesQuery, variables, &data); err != nil {
+		_, err := r.queryPartly(ctx, disputesQuery, variables, &data)
+		if errors.Is(err, errUnreadable) || errors.Is(err, errWithheld) { // it would stop the orders for good
+			r.options.Log.Warn("cannot read Shopify's disputes; skipping them", "error", err)
+			return all, nil
+		} else if err != nil {
 			return nil, err
 		}
 		page := data.Disputes

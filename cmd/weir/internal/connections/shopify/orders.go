@@ -160,7 +160,7 @@ func (r *reader) readOne(ctx context.Context, id gid) (*order, error) {
 	case err != nil:
 		return nil, err
 	case o == nil && len(withheld) > 0: // a field that can't be null took the order with it
-		return nil, fmt.Errorf("%w: the app may not read %s; check its scopes", connections.ErrDenied, withheld[0])
+		return nil, fmt.Errorf("%w %s; check its scopes", errWithheld, withheld[0])
 	case !isAnswered:
 		return nil, errIncomplete
 	case o == nil:

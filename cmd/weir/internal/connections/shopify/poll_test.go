@@ -139,3 +139,12 @@ func TestDisputesArePolledWhenTheyChange(t *testing.T) {
 	expect("after one was lost", 1)
 	expect("without changes", 0)
 }
+
+func TestWithheldDisputesStopNoOrders(t *testing.T) {
+	s := newStore(t)
+	s.place(1, time.Hour, "")
+	s.Withheld = []string{"disputes"}
+	if history, changes := s.history(), s.poll(new(string)); len(history) != 1 || len(changes) != 1 {
+		t.Errorf("got %d orders from the history, and %d changes", len(history), len(changes))
+	}
+}

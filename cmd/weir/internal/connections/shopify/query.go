@@ -22,6 +22,7 @@ const (
 
 var (
 	errTooCostly = errors.New("the query costs more than Shopify allows")
+	errWithheld  = fmt.Errorf("%w: the app may not read", connections.ErrDenied)
 	// errUnreadable means that Shopify works, but fails on one field of the response.
 	errUnreadable = errors.New("cannot read a field at Shopify")
 )
@@ -32,7 +33,7 @@ type object = map[string]any
 func (r *reader) query(ctx context.Context, document string, variables object, data any) error {
 	withheld, err := r.queryPartly(ctx, document, variables, data)
 	if err == nil && len(withheld) > 0 {
-		return fmt.Errorf("%w: the app may not read %s; check its scopes", connections.ErrDenied, withheld[0])
+		return fmt.Errorf("%w %s; check its scopes", errWithheld, withheld[0])
 	}
 	return err
 }
@@ -93,8 +94,8 @@ func interpret(r push.ShopifyResponse) (withheld []string, mayPass bool, err err
 				withheld = append(withheld, field)
 			}
 		case code == "ACCESS_DENIED":
-			return nil, false, fmt.Errorf("%w: the app may not read %.40q; check its scopes, and its access to "+
-				"protected customer data", connections.ErrDenied, field)
+			return nil, false, fmt.Errorf("%w %.40q; check its scopes, and its access to protected customer data",
+				errWithheld, field)
 		case code == "MAX_COST_EXCEEDED":
 			return nil, false, errTooCostly
 		case code == "THROTTLED":

@@ -146,8 +146,8 @@ func (r *reader) Check(ctx context.Context) (connections.Account, error) {
 	return a, err
 }
 
-var errNoOrders = fmt.Errorf("%w: the app may not read orders; give it the scope read_orders, and access to "+
-	"protected customer data", connections.ErrDenied)
+var errNoOrders = fmt.Errorf("%w orders; give it the scope read_orders, and access to protected customer data",
+	errWithheld)
 
 // loadScopes learns the app's scopes and the store's zone, unless they are known. It fails without read_orders.
 func (r *reader) loadScopes(ctx context.Context) error {
