@@ -16,12 +16,13 @@ var providerDeclines = byCode(map[string]string{
 		pick_up_card`,
 	DeclineSuspectedFraud: `fraudulent merchant_blacklist highest_risk_level elevated_risk_level
 		blocklist rule partner_high_risk_customer
-		fraud_suspected card_testing
+		fraud_suspected card_testing merchant_rule
 		fraud fraud_cancelled acquirer_fraud issuer_suspected_fraud`,
 	DeclineExpiredCard: `invalid_expiry_month invalid_expiry_year partner_expired_card expired_payment_information
 		invalid_expiry_date`,
 	DeclineInvalidNumber: `incorrect_number invalid_account new_account_information_available
 		invalid_customer_account invalid_payment_information account_closed no_account
+		invalid_payment_method
 		invalid_card_number`,
 	DeclineIncorrectCVC: `invalid_cvc
 		cvc_declined`,
@@ -42,6 +43,7 @@ var providerDeclines = byCode(map[string]string{
 	DeclineDoNotHonor: `card_declined generic_decline call_issuer do_not_try_again no_action_taken security_violation
 		partner_generic_decline payment_method_provider_decline bank_account_declined refer_to_customer
 		instrument_declined
+		retry_declined
 		refused referral declined_non_generic`,
 	DeclineProcessingError: `issuer_not_available reenter_transaction try_again_later approve_with_id
 		partner_processing_error payment_method_not_available payment_method_provider_timeout
