@@ -84,6 +84,7 @@ func (l *ledger) addPayments(id string, o *table.Order) {
 func (l *ledger) addSale(id string, o *table.Order) {
 	sale := ownLine{orderID: id, name: cmp.Or(o.Number, id),
 		isGuess: o.Store != l.store.Name && !slices.Contains(l.store.Sites, o.Store)}
+	sale.PlacedAt = time.UnixMilli(o.CreatedAtMs)
 	for i := 0; i < len(o.Entries) && sale.Ref == ""; i++ {
 		sale.Ref = l.of.Ref(o.Entries[i].EventId, o.Entries[i].Reference)
 	}

@@ -171,7 +171,9 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 		return save(positionKey+c.ID, p.position)
 	}
 	defer cl.Close()
-	p.reader = of.NewReader(cl, login, s.Options)
+	options := s.Options
+	options.Log = p.log
+	p.reader = of.NewReader(cl, login, options)
 	return p.run(ctx)
 }
 
