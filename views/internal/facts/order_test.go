@@ -192,3 +192,13 @@ func BenchmarkOf(b *testing.B) {
 		schema.Of("1", rows[i%len(rows)])
 	}
 }
+
+func TestDeletedOrderKeepsOnlyItsDeclines(t *testing.T) {
+	rows := story(t, `order.created "total":"10","store":"a","number":"#1","items":[{"product_id":"p","price":"10"}]`,
+		`payment.failed "payment_id":"a"`, `payment.captured "payment_id":"b","amount":"10"`, "shipment.dispatched",
+		"order.deleted")
+	expect(t, rows, facts.Orders, "store number created deleted sold total total_sales", "a #1 false true false ? ?")
+	expect(t, rows, facts.Items, "product_id")
+	expect(t, rows, facts.Events, "type store", "payment.failed a", "order.deleted a")
+	expect(t, story(t, "order.deleted"), facts.Orders, "order_id")
+}
