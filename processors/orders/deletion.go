@@ -7,8 +7,8 @@ import (
 	"weir/topology/table"
 )
 
-// A deleted order leaves the metrics: see table.Order.Counts. Shops often delete the orders of fraudsters, so rules keep
-// what they know of it. And deleting an order gives no money back, so a payment provider's captures still count.
+// A deleted order leaves the metrics: see table.Order.Counts. Shops often delete the orders of fraudsters, so rules
+// keep what they know of it. And deleting an order gives no money back, so a payment provider's captures still count.
 
 // undoDeleted decides which deletions stand. While one does, it undoes the money that only the shop has reported. If
 // that changes whether the order is deleted, it retracts all of it.

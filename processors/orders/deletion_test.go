@@ -43,7 +43,8 @@ func TestDeletionMatchesTheOracleInAnyOrder(t *testing.T) {
 			all, at = append(all, ev), at+event.UnixMilli(1+rng.IntN(8))*1000
 		}
 		for _, ev := range events {
-			isMoney := ev.Type == event.PaymentCaptured || ev.Type == event.PaymentRefunded || ev.Type == event.PaymentSummary
+			isMoney := ev.Type == event.PaymentCaptured || ev.Type == event.PaymentRefunded ||
+				ev.Type == event.PaymentSummary
 			if isDeleted && (!ev.Type.IsPayment() || isMoney && !strings.HasPrefix(ev.ID, "stripe:")) {
 				delete(want, ev.ID)
 			}

@@ -37,7 +37,8 @@ func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
 	}
 	for _, o := range ordersOf(row) {
 		created := o.Creation()
-		if created == nil || isOtherStoresOrder(o, ev) || !created.IsProvisional() && ev.ImportedAt == 0 && !ev.TimeAssumed {
+		if created == nil || isOtherStoresOrder(o, ev) ||
+			!created.IsProvisional() && ev.ImportedAt == 0 && !ev.TimeAssumed {
 			continue
 		}
 		fits := created.EventId == ev.ID || created.TimeAssumed || ev.TimeAssumed || distance(o, ev) < reusedAfter

@@ -37,11 +37,11 @@ func TestStoresKeepTheirOrdersApartInAnyOrder(t *testing.T) {
 		paid := payment(event.PaymentCaptured, "stripe:pi_1:captured", noon+day, "pi_1", amountMinor)
 		return append(inStore(store, paid), payment(event.PaymentRefunded, "stripe:re_1", noon+2*day, "pi_1", 100))
 	}
-	a := wooOrder("a", noon, 4000)
+	a, b := wooOrder("a", noon, 4000), wooOrder("b", noon+day, 2500)
 	deletion := inStore("b", event.Event{ID: "woocommerce:601:deleted:1", Type: event.OrderDeleted, At: noon + 9*day})
 	for want, events := range map[string][]event.Event{
 		"[a 4000 of 4000, 3 events][b 4000 of 4000, 3 events]": slices.Concat(a, wooOrder("b", noon+day, 4000)),
-		"[a 4000 of 4000, 3 events][b 0 of 2500, 4 events]":    slices.Concat(a, wooOrder("b", noon+day, 2500), deletion),
+		"[a 4000 of 4000, 3 events][b 0 of 2500, 4 events]":    slices.Concat(a, b, deletion),
 		"[a 4000 of 4000, 4 events]":                           slices.Concat(a, deletion),
 		"[ 0 of 0, 2 events][a 0 of 4000, 1 events]":           slices.Concat(a[:1], stripe("b", 2500)),
 		"[a 4000 of 4000, 3 events]":                           slices.Concat(a[:1], stripe("moved", 4000)),
