@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"weir/cmd/weir/internal/connections"
@@ -34,7 +33,7 @@ type stripeAccount struct {
 
 func readStripeAccount(t *testing.T, s *webhookShop, at time.Time) (a stripeAccount) {
 	a.at = at
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		time.Sleep(time.Until(at))
 		api := providertest.NewStripe(time.UTC)
 		for _, w := range s.webhooks {
