@@ -2,6 +2,7 @@ package shopify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -29,8 +30,9 @@ type dispute struct {
 // body returns the dispute as the webhook disputes/update has it.
 func (d *dispute) body() []byte {
 	return encode(object{"id": d.ID.number(), "order_id": d.Order.ID.number(), "type": strings.ToLower(d.Type),
-		"status": strings.ToLower(d.Status), "reason": strings.ToLower(d.ReasonDetails.Reason), "amount": d.Amount.Amount,
-		"currency": d.Amount.CurrencyCode, "initiated_at": stamp(d.InitiatedAt), "finalized_on": stamp(d.FinalizedOn)})
+		"status": strings.ToLower(d.Status), "reason": strings.ToLower(d.ReasonDetails.Reason),
+		"amount": d.Amount.Amount, "currency": d.Amount.CurrencyCode,
+		"initiated_at": stamp(d.InitiatedAt), "finalized_on": stamp(d.FinalizedOn)})
 }
 
 // disputes returns the disputes that match a search, except those whose order the app can't see.
@@ -41,7 +43,11 @@ func (r *reader) disputes(ctx context.Context, search string) (all []dispute, er
 	variables := object{"search": search}
 	for range maxPages {
 		var data struct{ Disputes list[dispute] }
-		if _, err := r.queryPartly(ctx, disputesQuery, variables, &data); err != nil {
+		_, err := r.queryPartly(ctx, disputesQuery, variables, &data)
+		if errors.Is(err, errUnreadable) || errors.Is(err, errWithheld) { // it would stop the orders for good
+			r.options.Log.Warn("cannot read Shopify's disputes; skipping them", "error", err)
+			return all, nil
+		} else if err != nil {
 			return nil, err
 		}
 		page := data.Disputes
