@@ -22,6 +22,7 @@
 //	woocommerce_store.go    an order's store, and the prefix of its ids
 //	stripe.go               events, payment intents, failed refunds, disputes, fraud warnings
 //	stripe_charge.go        charges, and the orders that they create
+//	stripe_session.go       Checkout Sessions, which name a payment's order
 //	stripe_method.go        cards, bank accounts and wallets, and attempts to save them
 //	adyen.go                notification items
 //	adyen_codes.go          Adyen's payment methods, reason codes and check results
