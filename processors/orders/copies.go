@@ -124,8 +124,6 @@ func statedAmount(e *table.Entry) int64 {
 // mergeCopy fills in what e lacks from another copy. If that one wins, its values replace those of e.
 func mergeCopy(e, other *table.Entry, wins bool) {
 	first, second := e, other
-	_, isList := refundList(e)
-	isFinal, arrivedAt := isList && (isFinalList(e) || isFinalList(other)), max(e.ArrivedAtMs, other.ArrivedAtMs)
 	if wins {
 		first, second = other, e
 		e.AtMs = other.AtMs
@@ -135,9 +133,6 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 		e.EventId, e.Omitted, e.Imported, e.TimeAssumed = first.EventId, first.Omitted, first.Imported, first.TimeAssumed
 		e.Topic, e.Elsewhere, e.Offset, e.ArrivedAtMs = first.Topic, first.Elsewhere, first.Offset, first.ArrivedAtMs
 		e.Presumed, e.PartId = first.Presumed, cmp.Or(first.PartId, second.PartId)
-	}
-	if isFinal && !isFinalList(e) {
-		e.ArrivedAtMs = arrivedAt
 	}
 	if statedAmount(e) == statedAmount(other) {
 		e.Breakdown = cmp.Or(first.Breakdown, second.Breakdown)

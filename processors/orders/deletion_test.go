@@ -134,33 +134,16 @@ func wooRefund(id string, at event.UnixMilli) event.Event {
 
 func TestRefundThatIsDeletedWithoutChangingItsOrder(t *testing.T) {
 	const changed = noon + day
-	type arrival struct {
-		event.Event
-		after event.UnixMilli
-	}
 	list := func(ids string) event.Event {
 		return seenAt(changed, event.Event{ID: "woocommerce:1:open:t:refunds:" + ids, Type: event.OrderReopened,
 			At: changed - 1000})
 	}
-	for name, c := range map[string]struct {
-		more     []arrival
-		refunded int64
-	}{
-		"read before the refund was added": {[]arrival{{list("7"), 300}}, 1000},
-		"read after it was deleted":        {[]arrival{{list("7"), day}}, 500},
-		"both":                             {[]arrival{{list("7"), 300}, {list("7"), day}}, 500},
-		"as history":                       {[]arrival{{list(""), 300}, {imported(list("")), day}}, 0},
-	} {
-		all := append(c.more, arrival{created("o", noon, 2000), 0}, arrival{list("7,8"), 900},
-			arrival{wooRefund("7", noon+1000), 900}, arrival{wooRefund("8", changed), 900})
-		for seed := range uint64(40) {
-			s := newShop(t)
-			for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(len(all)) {
-				s.step(&Input{Event: new(all[i].Event), Record: Record{ArrivedAt: changed + all[i].after}})
-			}
-			s.expect(name, s.row.RefundedMinor, c.refunded)
-		}
-	}
+	fetched := seenAt(changed+day, event.Event{ID: "woocommerce:1:checked:d:t:refunds:7", Type: event.OrderRestored,
+		At: changed + day})
+	events := []event.Event{created("o", noon, 2000), list("7"), list("7,8"), wooRefund("7", noon+1000),
+		wooRefund("8", changed)}
+	eachOrderOf(t, events, func(s *shop) { s.expect("refunded", s.row.RefundedMinor, int64(1000)) })
+	eachOrderOf(t, append(events, fetched), func(s *shop) { s.expect("once fetched", s.row.RefundedMinor, int64(500)) })
 }
 
 func TestHistoryAndLiveCopiesCountOnceWithTheRefundsOwnDate(t *testing.T) {

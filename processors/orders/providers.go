@@ -3,7 +3,6 @@ package orders
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"weir/topology/event"
 	"weir/topology/table"
@@ -142,10 +141,3 @@ func isActiveAfter(row *table.Order, deletion *table.Entry) bool {
 			!event.Type(e.Type).IsAboutDeletion()
 	}))
 }
-
-// listSettles is how long after an order's change a list of refunds must arrive, for weir to be sure that it was read
-// after that second had ended. It allows for the request, and for the shop's clock.
-const listSettles = 10 * time.Second
-
-// isFinalList reports whether a list of refunds has all those of its second that weren't deleted.
-func isFinalList(e *table.Entry) bool { return e.ArrivedAtMs > e.AtMs+listSettles.Milliseconds() }

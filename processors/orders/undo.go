@@ -231,30 +231,22 @@ func undoFailed(entries []*table.Entry, effects []effect, failure, target event.
 	}
 }
 
-// undoDeletedRefunds undoes the WooCommerce refunds that the order's newest list of refunds lacks. Several lists can
-// have that time, because a refund was added in the same second, or because deleting one doesn't count as a change. A
-// refund then stays if any of them has it, unless a final one doesn't: deleted refunds never return.
+// undoDeletedRefunds undoes the WooCommerce refunds that the order's newest list of refunds lacks. If several lists
+// have that time, a refund stays if any of them has it.
 func undoDeletedRefunds(entries []*table.Entry, effects []effect) {
-	var newest []*table.Entry
+	var listed []string
+	var listedAt int64
 	for _, e := range slices.Backward(entries) {
-		if len(newest) > 0 && e.AtMs < newest[0].AtMs {
+		if e.AtMs < listedAt {
 			break
 		}
-		if _, ok := refundList(e); ok {
-			newest = append(newest, e)
+		if list, ok := refundList(e); ok {
+			listed, listedAt = append(listed, strings.Split(list, ",")...), e.AtMs
 		}
 	}
 	for i, e := range entries {
-		if len(newest) == 0 || e.PartId == "" || effects[i].superseded || !isWooCommerceRefund(e) {
-			continue
+		if e.AtMs <= listedAt && e.PartId != "" && !effects[i].superseded && isWooCommerceRefund(e) {
+			effects[i].undone = !slices.Contains(listed, e.PartId) && !slices.Contains(listed, "*")
 		}
-		isListed, isDeleted := false, false
-		for _, list := range newest {
-			ids, _ := refundList(list)
-			has := ids == "*" || slices.Contains(strings.Split(ids, ","), e.PartId)
-			isListed, isDeleted = isListed || has, isDeleted || !has && isFinalList(list)
-		}
-		listedAt := newest[0].AtMs // a second before the order's change
-		effects[i].undone = !isListed && e.AtMs <= listedAt || isDeleted && e.AtMs <= listedAt+1000
 	}
 }
