@@ -48,8 +48,9 @@ type wooStore struct {
 // newWooStore returns a store that has taken some orders in the given number of days, up to three days ago.
 func newWooStore(t *testing.T, seed, orders int64, days int) *wooStore {
 	t.Helper()
-	g, err := simhooks.New(simhooks.Options{As: "woocommerce", Shop: shop.Options{Seed: seed, Orders: orders, Plain: true,
-		Start: time.Now().AddDate(0, 0, -days-3), Rate: float64(orders) / float64(days*86400), LifeScale: 0.001}})
+	g, err := simhooks.New(simhooks.Options{As: "woocommerce", Shop: shop.Options{Seed: seed, Orders: orders,
+		Start: time.Now().AddDate(0, 0, -days-3), Rate: float64(orders) / float64(days*86400), LifeScale: 0.001,
+		Plain: true}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +112,8 @@ func (s *wooStore) login(more string) string {
 func (s *wooStore) sell() string {
 	now := time.Now().UTC().Format("2006-01-02T15:04:05")
 	s.Take("order.created", fmt.Appendf(nil, `{"id":7, "number":"7", "order_key":"wc_order_7", "status":"processing",
-		"currency":"EUR", "total":"12.00", "date_created_gmt":%q, "date_modified_gmt":%[1]q, "date_paid_gmt":%[1]q}`, now))
+		"currency":"EUR", "total":"12.00", "date_created_gmt":%q, "date_modified_gmt":%[1]q,
+		"date_paid_gmt":%[1]q}`, now))
 	s.books.Revenue["EUR"] += 1200
 	return "7"
 }
@@ -321,7 +323,8 @@ func TestNeitherAPrivateAddressNorTheDemoGetsAConnection(t *testing.T) {
 		up := launchUp(t, c.config, append(c.args, "--data", t.TempDir())...)
 		up.awaitAnswer("", connectionsPath, `"connections":\[\]`)
 		for _, path := range []string{connectionsPath + "/check", connectionsPath} {
-			if got := up.wantStatus(c.status, "", http.MethodPost, path, store.login("")); !strings.Contains(got, c.says) {
+			got := up.wantStatus(c.status, "", http.MethodPost, path, store.login(""))
+			if !strings.Contains(got, c.says) {
 				t.Errorf("%s doesn't mention %s: %s", path, c.says, got)
 			}
 		}

@@ -156,7 +156,8 @@ func (l *life) passQuietNight(end string) {
 	time.Sleep(length)
 	for p, n := range before {
 		n, cost := p.Requests()-n, quietCost[p.name]
-		if l.Logf("  %s got %d requests in %v", p.name, n, length); n > int(length.Hours()*float64(cost.hour))+cost.comparison {
+		l.Logf("  %s got %d requests in %v", p.name, n, length)
+		if n > int(length.Hours()*float64(cost.hour))+cost.comparison {
 			l.Errorf("that is more than %+v", cost)
 		}
 	}
