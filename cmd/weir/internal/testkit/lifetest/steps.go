@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -199,12 +200,13 @@ func (l *life) start(settings string) {
 // backup is a backup file, and what the shop needs to continue from it.
 type backup struct {
 	file      string
+	at        time.Time
 	blocked   map[string]bool
 	sentSince []webhooks.Webhook
 }
 
 func (l *life) backUp(string) {
-	l.saved = backup{file: filepath.Join(l.TempDir(), "shop.tar.zst"), blocked: maps.Clone(l.blocked)}
+	l.saved = backup{file: filepath.Join(l.TempDir(), "shop.tar.zst"), at: time.Now(), blocked: maps.Clone(l.blocked)}
 	must(l.T, l.weir.run(l.Context(), nil, "backup", l.saved.file))
 }
 
@@ -212,6 +214,7 @@ func (l *life) backUp(string) {
 func (l *life) restore(string) {
 	if l.weir.stop(); l.keys != nil {
 		l.keys.lags = true
+		l.keys.revoked = slices.DeleteFunc(l.keys.revoked, func(p period) bool { return p.from.After(l.saved.at) })
 	}
 	l.weir.data = l.TempDir()
 	must(l.T, l.weir.run(l.Context(), nil, "restore", l.saved.file))
