@@ -41,6 +41,12 @@ func (s *Source) AwaitDecisions(ctx context.Context) error {
 	}, s.sampleOffsets)
 }
 
+// AwaitMetrics waits until the metrics group has read what follows from all that the source topics had when it was
+// called.
+func (s *Source) AwaitMetrics(ctx context.Context) error {
+	return s.counters.await(ctx, func() []flow.Stage { return s.stages(topology.GroupMetrics) }, s.sampleOffsets)
+}
+
 // waiters are the callers of Await.
 type waiters struct {
 	mu        sync.Mutex

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"strings"
 
 	"weir/cmd/weir/internal/connections"
@@ -25,8 +26,17 @@ func (w *wiring) serveConnections() func() ([]incidents.Problem, bool) {
 		Options:   connections.Options{TestOrders: cfg.Providers.TestOrders, Log: w.deps.Logger},
 		PublicURL: strings.TrimRight(cfg.Serve.PublicURL, "/"), IsMuted: cfg.Muted, Ingest: w.events,
 		Retention: cfg.Orders.Retention, Dial: w.deps.DialProviders,
-		Stream: connections.Stream{Await: w.status.Await, EachOrder: w.tables.Orders.Each}})
+		Stream: connections.Stream{Await: w.awaitStream, EachOrder: w.tables.Orders.Each}})
 	w.served.Connections = service
 	w.tasks.Add("connections", service.Run)
 	return service.Problems
+}
+
+// awaitStream waits for the metrics too. They are the slowest part of a history, and a backlog of them takes hundreds
+// of megabytes.
+func (w *wiring) awaitStream(ctx context.Context) error {
+	if err := w.status.Await(ctx); err != nil {
+		return err
+	}
+	return w.status.AwaitMetrics(ctx)
 }
