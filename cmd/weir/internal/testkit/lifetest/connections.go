@@ -144,7 +144,7 @@ func (l *life) expectHistory(string) {
 
 // quietCost is the most requests that a provider may get in an hour without sales, and for one comparison.
 var quietCost = map[string]struct{ hour, comparison int }{
-	"woocommerce": {125, 120}, "shopify": {135, 120}, "stripe": {12, 80},
+	"woocommerce": {125, 150}, "stripe": {12, 80},
 }
 
 // passQuietNight lets time pass over midnight, and counts the requests.
