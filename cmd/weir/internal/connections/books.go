@@ -55,8 +55,11 @@ type difference struct {
 }
 
 func (d *difference) agrees() bool {
-	if d.theirs == nil || d.ours == nil {
-		return d.line.IsRefund && *cmp.Or(d.theirs, d.ours) == 0 // a refund of nothing only restocks items
+	switch {
+	case d.theirs == nil: // weir takes an order that costs nothing for paid, even if the shop never does
+		return *d.ours == 0
+	case d.ours == nil: // a refund of nothing only restocks items
+		return d.line.IsRefund && *d.theirs == 0
 	}
 	return *d.theirs == *d.ours
 }

@@ -88,6 +88,8 @@ func TestTheComparisonNamesTheOrdersThatDiffer(t *testing.T) {
 	}{
 		"both agree": {theirs: []Line{one, refunded}, ours: rows{"1": orderOf("a.example", one, refunded)},
 			through: "2026-12-28"},
+		"a free order was never marked as paid": {ours: rows{"1": orderOf("a.example", sale("1", one.At, 0))},
+			through: "2026-12-28"},
 		"an order is missing": {theirs: []Line{one}, want: []string{"27 sale 1 1000 -"}, through: "2026-12-26"},
 		"an order was deleted": {ours: rows{"1": orderOf("old.example", one)}, want: []string{"27 sale 1 - 1000"},
 			through: "2026-12-26"},
