@@ -87,10 +87,18 @@ func (a *app) askServer(ctx context.Context, id string) ([]byte, error) {
 
 // getFromServer returns the view server's response for a path. The advice ends the error if it can't be reached.
 func (a *app) getFromServer(ctx context.Context, path, advice string) ([]byte, error) {
+	return a.askServer(ctx, http.MethodGet, path, nil, advice)
+}
+
+// askServer is like getFromServer, for any method. The content is JSON, or nil.
+func (a *app) askServer(ctx context.Context, method, path string, content []byte, advice string) ([]byte, error) {
 	target := strings.TrimSuffix(a.Inspect.Server, "/") + path
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(content))
 	if err != nil {
 		return nil, fmt.Errorf("inspect.server: %w (example: http://127.0.0.1:8080)", err)
+	}
+	if content != nil {
+		req.Header.Set("Content-Type", "application/json")
 	}
 	if file := a.Inspect.TokenFile; file != "" {
 		token, err := client.ReadSecret("inspect.token_file", file)

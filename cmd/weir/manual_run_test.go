@@ -46,6 +46,7 @@ var elsewhere = map[string]string{
 	"weir sink parquet":      "TestFilesAgreeWithExportsAfterKills",
 	"weir verdicts test":     "TestOrdersAreHeldAndReleasedAcrossAKill",
 	"weir labels upload":     "TestLabelsFromAFileToRulesAndFromAnAnalystToOrders",
+	"weir connections":       "TestConnectionsOnTheCommandLine",
 	"weir model":             "TestAModelIsTrainedBacktestedReplacedAndRolledBack",
 	"weir backup":            "TestBackupOfUpUnderLoadResumesExactly",
 	"weir restore":           "TestBackupOfUpUnderLoadResumesExactly",

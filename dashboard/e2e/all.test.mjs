@@ -3,6 +3,7 @@ import { after, before } from 'node:test'
 import { launch } from './browser.mjs'
 import { casePage } from './case.mjs'
 import { cases } from './cases.mjs'
+import { connections } from './connections.mjs'
 import { explore } from './explore.mjs'
 import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
@@ -58,6 +59,7 @@ history(at)
 hour(at)
 importing(at)
 setup(at)
+connections(at)
 questions(at)
 reports(at)
 learn(at)

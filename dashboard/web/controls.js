@@ -9,6 +9,7 @@ import { sentence } from './say.js'
 import { addFilter, catalogue, choose, dropFilter, filters, fresh, held, local, ordersAt, paused, rangeName, retry,
   setLocal, setPaused, shownSpan } from './store.js'
 import { route } from './router.js'
+import { useStores } from './stores.js'
 import { shop } from './shop.js'
 import * as f from './format.js'
 
@@ -79,9 +80,11 @@ const MAX_VALUES = 200 // to choose from; more are typed
 
 function AddFilter({ onClose }) {
   const known = Object.entries(KNOWS).filter(([label, metric]) => catalogue.value.metrics.some(m => m.name === metric && m.labels.includes(label)))
+  const stores = useStores()
+  if (stores.length) known.push(['store'])
   const [label, choosing] = useState(known[0]?.[0]), metric = KNOWS[label]
   const of = useAsk(metric ? `/v1/metrics/${metric}?` + query({ window: 'all', by: label }) : null)
-  const values = of.data && [...new Set(of.data.series.map(s => s.labels[label]))].sort()
+  const values = label === 'store' ? stores : of.data && [...new Set(of.data.series.map(s => s.labels[label]))].sort()
   const typed = values?.length > MAX_VALUES || of.error?.status === 422 // so many that the server doesn't list them
   const options = values?.map(v => html`<option value=${v}>${v}</option>`)
   const done = e => { e.preventDefault(); const v = e.target.elements.value?.value.trim(); onClose(); if (v) addFilter(label, v) }

@@ -38,7 +38,7 @@ export const EVENTS = {
   'payment.marked_fraud': 'Payment marked as fraud', 'payment.marked_safe': 'Payment marked as safe',
   'payment.setup_attempted': 'Attempt to save a card', 'payment.setup_failed': 'Saving a card failed',
   'order.labelled_fraud': 'Outcome: fraud', 'order.labelled_good': 'Outcome: good',
-  'order.unlabelled': 'Outcome taken back',
+  'order.unlabelled': 'Outcome taken back', 'order.deleted': 'Order deleted', 'order.restored': 'Order restored',
 }
 export const eventWord = type => EVENTS[type] ?? type
 

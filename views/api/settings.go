@@ -197,6 +197,10 @@ func (s *server) settings(r *http.Request) (*settingsOutput, error) {
 	setup.History = progress.Imports.GetImportedToMs() != 0 ||
 		overview.Since != nil && s.Now().Sub(*overview.Since) >= enoughHistory
 	setup.Live = progress.Imports.GetLiveMs() != 0 || progress.Imports == nil && overview.Since != nil
+	for _, c := range s.connections(r).Body.Connections { // a new store has no orders to show for it
+		setup.History = setup.History || c.History.Done && c.Locked == ""
+		setup.Live = setup.Live || c.Polled != nil
+	}
 	for _, receiver := range out.Receivers {
 		setup.Notifications = setup.Notifications || receiver.Worked != nil && receiver.Problem == ""
 	}

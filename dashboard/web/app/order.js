@@ -41,7 +41,7 @@ function Order() {
   const [raw, showRaw] = useState(null)
   useEffect(() => { if (o) remember(id) }, [o?.order_id])
   return html`<main class="main" id="main" tabindex="-1">
-    <div class="head"><h1 class="ell" title=${id}>${id}</h1>${o && html`<${Pill} of=${toned(ORDER_STATUS[o.status], o.risk_status)} />`}${o?.state.cancelled_at && o.status !== 'cancelled' && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
+    <div class="head"><h1 class="ell" title=${id}>${o?.facts?.number || id}</h1>${o && html`<${Pill} of=${toned(ORDER_STATUS[o.status], o.risk_status)} />`}${o?.state.cancelled_at && !['cancelled', 'deleted'].includes(o.status) && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
       ${o?.timeline.some(e => e.type === 'payment.disputed' && !e.undone) && html`<${Pill} of=${['bad', 'Disputed', 'flag']} />`}
       ${termWords(o?.facts?.terms).map(word => html`<${Pill} of=${['', word]} />`)}<span class="sp"></span>
       <button class="btn s hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')}>
@@ -49,6 +49,7 @@ function Order() {
           <${Icon} name="code" size="12" />View JSON</button></div>
     <${Asked} of=${onlyAsked ? { data: true } : order} missing="Order not found" height=${400}>
       ${onlyAsked && html`<${AnswersAlone} ...${answers} />`}${o && html`
+      ${o.status === 'deleted' && html`<div class="strip info panel" role="status">The shop has deleted this order, so no figure counts it.</div>`}
       <${Risk} of=${o} decisions=${decisions} /><${Facts} o=${o} />
       <div class="grid"><${Timeline} o=${o} decisions=${decisions} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
         <div class="c4 col gap">
@@ -91,7 +92,7 @@ function told(e, o) {
     e.reason?.replaceAll('_', ' '), e.type.startsWith('shipment') && e.reference, e.country, e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),
     ...paymentDetails(e), ...(e.attributes ?? []).map(attributeText)].filter(Boolean).join(' · ')
 }
-const HOLLOW = /failed|cancelled|returned|refunded|disputed|attempted|voided|warning|review_opened|marked_fraud/
+const HOLLOW = /failed|cancelled|deleted|returned|refunded|disputed|attempted|voided|warning|review_opened|marked_fraud/
 
 function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
@@ -101,7 +102,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   tells.forEach((late, i) => { rows[i].tells = late && !o.timeline[i].imported })
   rows.sort((x, y) => x.t - y.t || x.lane - y.lane)
   const promised = o.facts?.promised_at
-  if (promised && !o.state.delivered_at && !o.state.cancelled_at) rows.push({ lane: 2, t: Date.parse(promised), todo: true, late: 0 })
+  if (promised && !o.state.delivered_at && !o.state.cancelled_at && !o.state.deleted_at) rows.push({ lane: 2, t: Date.parse(promised), todo: true, late: 0 })
   const first = [0, 1, 2, 3].map(l => rows.findIndex(r => r.lane === l)), last = [0, 1, 2, 3].map(l => rows.findLastIndex(r => r.lane === l)), late = rows.filter(r => r.tells).length
   const lane = (i, r) => LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && first[l] < last[l] && i >= first[l] && i <= last[l] ? ' v' + (i === first[l] ? ' s' : i === last[l] ? ' e' : '') : '') + (r?.lane === l ? ' n' + (l === 3 ? ' tri' : l === 2 ? ' sq' : '') + (r.todo || r.answer || r.e && (!r.e.counted || HOLLOW.test(r.e.type)) ? ' hol' : '') : '')} style=${{ '--lc': `var(${c})` }}></i>`)
   const said = [
@@ -169,7 +170,7 @@ function Money({ o }) {
   const disputes = o.timeline.filter(e => e.type.startsWith('payment.dispute') && e.amount && !e.undone).map(e => row(
     e.type === 'payment.disputed' ? 'Disputed' : 'Dispute ' + (e.dispute_outcome ?? 'closed'),
     e.amount.unknown ? 'unknown' : f.exact(e.amount), { won: 'good', withdrawn: 'good', lost: 'bad' }[e.dispute_outcome] ?? 'warn'))
-  const unpaid = s.cancelled_at && !s.dispatched_at ? 'Not captured' : 'Outstanding'
+  const unpaid = (s.cancelled_at || s.deleted_at) && !s.dispatched_at ? 'Not captured' : 'Outstanding'
   return html`<section class="panel" aria-labelledby="p-money"><header><h2 id="p-money">Amounts</h2><span class="sp"></span>
       <span class="sm muted">${c.total.currency}</span></header><table class="tbl"><tbody>
     ${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row('Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
@@ -191,7 +192,8 @@ function Where({ o }) {
   const c = o.facts
   if (!c) return null
   const cards = [...new Set(o.timeline.map(e => e.card?.fingerprint).filter(Boolean))], of = (kind, id) => id && html`<${EntityLink} of=${kind + ':' + id} />`
-  const ips = [...new Set([c.client?.ip, ...o.timeline.map(e => e.client?.ip)].filter(Boolean))], rows = [['Customer since', c.customer_created_at && f.moment(Date.parse(c.customer_created_at))], ['Billing country', c.billing_country], ['Shipping country', c.shipping_country && html`<span class=${c.billing_country && c.billing_country !== c.shipping_country ? 'warn b' : ''}>${c.shipping_country}</span>`],
+  const ips = [...new Set([c.client?.ip, ...o.timeline.map(e => e.client?.ip)].filter(Boolean))], rows = [['Store', c.store], ['Order id', c.number && c.number !== o.order_id ? o.order_id : ''],
+    ['Customer since', c.customer_created_at && f.moment(Date.parse(c.customer_created_at))], ['Billing country', c.billing_country], ['Shipping country', c.shipping_country && html`<span class=${c.billing_country && c.billing_country !== c.shipping_country ? 'warn b' : ''}>${c.shipping_country}</span>`],
     ['IP address', ips.map(ip => of('ip', ip))], ['Device', of('device', c.client?.device_id)], ['Email', of('email', c.email_hash)],
     ['Email domain', c.email_domain], ['Address', of('address', c.shipping_address_hash)], [cards.length > 1 ? 'Cards' : 'Card', cards.slice(0, 6).map(x => of('card', x))], ['Coupon', c.coupon], ['Region', c.region]]
   return html`<${Panel} id="p-where" title="Customer details">

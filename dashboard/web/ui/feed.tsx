@@ -17,10 +17,12 @@ export const ORDER_STATUS: Record<string, string[]> = {
   partly_delivered: ['warn', 'Partly delivered', 'truck'],
   delivered: ['good', 'Delivered', 'check'],
   cancelled: ['bad', 'Cancelled', 'x'],
+  deleted: ['', 'Deleted', 'x'],
 }
 
 /** Shows what matters most about an order's progress. */
 export function OrderStatus({ of }: { of: api.ListedOrder }) {
+  if (of.state === 'deleted') return <Pill of={ORDER_STATUS.deleted} />
   if (of.disputed) return <Pill of={['bad', 'Disputed', 'flag']} />
   if (of.refunded && of.state !== 'cancelled') return <Pill of={['warn', 'Refunded', 'refresh']} />
   if (of.failed && of.state === 'created') return <Pill of={['bad', 'Payment failed', 'x']} />
@@ -85,7 +87,7 @@ export function OrderFeed({ limit = 8 }: { limit?: number }) {
                   <a href={to('orders', o.id)}>
                     <span class="sm muted">{timeOf(o, list?.meta.watermark)}</span>
                     <span class="ell">
-                      <span class="mono">{o.id}</span> <span class="sm muted">{o.country}</span>
+                      <span class="mono">{o.number || o.id}</span> <span class="sm muted">{o.country}</span>
                     </span>
                     {o.risk_status === 'approved' ? <OrderStatus of={o} /> : <RiskBadge of={o.risk_status} />}
                     <b class="b">{totalOf(o)}</b>

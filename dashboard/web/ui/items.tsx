@@ -8,6 +8,7 @@ import { Icon, Severity } from '../icons.js'
 import { Asked, State } from '../parts.js'
 import { to } from '../router.js'
 import { changeWord, entityOf, kindWord, plural, prose, short } from '../say.js'
+import { hasRole } from '../session.js'
 import { present } from '../store.js'
 import { caseMoney, stoppableText } from './cases/money.js'
 
@@ -73,6 +74,9 @@ export function totalLoss(incidents: api.Incident[]) {
 
 export const incidentLink = (i: api.Incident) => '/?' + query({ incident: i.id })
 
+/** Reports whether an incident is about weir's own view of the shop, and so says nothing about sales. */
+export const isOfConnection = (i: api.Incident) => i.kind === 'connection'
+
 export function IncidentItem({ of: i }: { of: api.Incident }) {
   const since = Date.parse(i.since)
   const lost = totalLoss([i])
@@ -86,7 +90,7 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
     <Item
       severity={isOpen && i.severity}
       title={i.title}
-      href={incidentLink(i)}
+      href={isOpen && isOfConnection(i) && hasRole('admin') ? '/connect' : incidentLink(i)}
       text={(isOpen ? '' : `${f.day(since, true)} · ${state} · `) + prose(i.summary)}
       figure={
         lost && (

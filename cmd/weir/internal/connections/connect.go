@@ -20,7 +20,7 @@ const checkTimeout = 25 * time.Second
 // Check implements api.Connections.
 func (s *Service) Check(ctx context.Context, entered *api.ConnectionLogin) (api.ConnectionAccount, error) {
 	c, err := s.check(ctx, entered)
-	c.Account.ID = c.ID
+	c.Account.ID = settings.ConnectionID(s.Settings.StoreOf(c).Name) // a store that has moved keeps its id
 	return c.Account, err
 }
 

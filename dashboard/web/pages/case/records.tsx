@@ -7,7 +7,7 @@ import { Severity } from '../../icons.js'
 import { who } from '../../notice.js'
 import { Asked, EntityLink, Panel, Pill } from '../../parts.js'
 import { to, useUnsaved } from '../../router.js'
-import { STATUS, changeWord } from '../../say.js'
+import { STATUS, changeWord, short } from '../../say.js'
 import { decideCase } from '../../ui/cases/dock.js'
 import { Listing } from '../../ui/listing.js'
 import { RiskBadge } from '../../ui/risk.js'
@@ -48,7 +48,9 @@ export function Orders({ of, path, version }: Props) {
             {items.map(o => (
               <tr key={o.id}>
                 <td>
-                  <EntityLink of={'order:' + o.id} full={false} />
+                  <a class="link" href={to('orders', o.id)} title={'Order ' + o.id}>
+                    {short(o.number || o.id)}
+                  </a>
                 </td>
                 <td class="hide-s">
                   {o.member && o.member !== 'order:' + o.id ? <EntityLink of={o.member} full={false} /> : 'Guest'}

@@ -1,5 +1,5 @@
-// The Connect page imports a shop's exports, or guides the user from sample records to a configuration. The samples
-// live only in the page's memory, and the server doesn't store them.
+// The Connect page connects a provider, imports a shop's exports, or guides the user from sample records to a
+// configuration. The samples live only in the page's memory, and the server doesn't store them.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
@@ -10,12 +10,14 @@ import { Match, sourceOf } from './match.js'
 import { tell } from '../../notice.js'
 import { Past, Watch } from './past.js'
 import { Asked, Skeleton, State, copy, sentenceOf } from '../../parts.js'
-import { Providers } from './providers.js'
 import { route, set, useUnsaved } from '../../router.js'
 import { plural } from '../../say.js'
 import { catalogue } from '../../store.js'
+import { lazy } from '../../ui/lazy.js'
 import { SearchField } from '../../ui/search.js'
 import { useSettings } from '../../ui/settings/settings.js'
+
+const Providers = lazy(() => import('./providers.js').then(m => m.Providers))
 
 const STEPS = ['Choose records', 'Match fields', 'Test', 'Watch live', 'Get configuration']
 const LAST = STEPS.length - 1
@@ -132,6 +134,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
       <div class="head">
         <h1>Connections</h1>
       </div>
+      {step === 0 && !isDemo && <Providers settings={settings} />}
       {step === 0 && lacksZone && (
         <div class="strip warn panel" role="status">
           <Icon name="clock" size="14" />
@@ -144,7 +147,6 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
         </div>
       )}
       {step === 0 && <DropZone isDragging={isDragging} onFiles={onFiles} />}
-      {step === 0 && !isDemo && <Providers settings={settings} />}
       <div class="connect-live">
         <h2>Your own events, from Kafka</h2>
         <p class="muted sm">These steps only read your data. Nothing is stored or changed.</p>

@@ -1,162 +1,174 @@
-// Lists the shop systems and payment providers whose webhooks weir reads, and takes their signing secrets.
-import { useState } from 'preact/hooks'
+// Lists the connected stores and accounts, the providers that can be added, and the webhooks that have arrived.
+import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { at } from '../../base.js'
-import { moment } from '../../format.js'
-import { h } from '../../html.js'
-import { tell } from '../../notice.js'
-import { Dialog, Pill, copy, sentenceOf } from '../../parts.js'
-import { Field, Locked, Problem } from '../../ui/settings/fields.js'
-import { type Settings, useAction } from '../../ui/settings/settings.js'
+import { useAsk } from '../../api.js'
+import { moment, number } from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { Pill, sentenceOf } from '../../parts.js'
+import { Listing } from '../../ui/listing.js'
+import { Locked, Problem, ReadOnly } from '../../ui/settings/fields.js'
+import type { Settings } from '../../ui/settings/settings.js'
+import { Connection } from './connection.js'
+import { GUIDES, type Keyed, isStore, nameOf, titleOf } from './guides.js'
+import { KeyDialog } from './key.js'
+import { SecretDialog } from './secret.js'
 
-interface Guide {
-  title: string
-  sends: string
-  where: string
-  events: string
-  secret: string
-}
-
-const GUIDES: Record<string, Guide> = {
-  shopify: {
-    title: 'Shopify',
-    sends: 'Orders, payments and shipments',
-    where: 'In Shopify, open Settings, Notifications, Webhooks. Create a webhook in JSON',
-    events: 'for each of: Order creation, Order update and Transaction creation',
-    secret: 'It is shown below the list of webhooks.',
-  },
-  woocommerce: {
-    title: 'WooCommerce',
-    sends: 'Orders, refunds and shipments',
-    where: 'In WooCommerce, open Settings, Advanced, Webhooks. Add an active webhook with API version v3',
-    events: 'for each of the topics Order created and Order updated',
-    secret: 'Choose a long one, save it here first, and give it to both webhooks.',
-  },
-  stripe: {
-    title: 'Stripe',
-    sends: 'Payments, cards, declines and disputes',
-    where: 'In Stripe, open Developers, Webhooks. Add an endpoint with snapshot events',
-    events: 'for all events of Charge, Payment Intent, Refund, Review and Radar',
-    secret: 'It is on the endpoint’s page, and starts with whsec_.',
-  },
-  adyen: {
-    title: 'Adyen',
-    sends: 'Payments, cards, declines and disputes',
-    where: 'In Adyen’s Customer Area, open Developers, Webhooks. Create a Standard webhook in JSON',
-    events: 'for payments, refunds and chargebacks',
-    secret: 'Generate an HMAC key in the webhook’s security settings.',
-  },
-}
+const REFRESH_MS = 2000
 
 function stateOf(p: api.ProviderSettings) {
   if (p.problem) return ['bad', 'Needs attention', 'warn']
-  if (p.worked) return ['good', 'Connected', 'check']
+  if (p.worked) return ['good', 'Webhooks arrive', 'check']
   return p.locked ? ['', 'Set up'] : ['warn', 'Waiting for the first webhook', 'clock']
 }
 
 export function Providers({ settings }: { settings: Settings }) {
-  const [name, open] = useState('')
+  const asked = useAsk('/v1/settings/connections', { every: REFRESH_MS })
+  const list: api.ConnectionList | null = asked.data
+  const connections = list?.connections ?? []
+  const [keyed, askKey] = useState<{ provider: Keyed; old?: api.ProviderConnection } | null>(null)
+  const [signed, askSecret] = useState('')
+  // `weir up` restarts its parts for a first payment provider, and lists the new connection only after that.
+  const [added, setAdded] = useState<api.ConnectionAccount | null>(null)
+  const isListed = connections.some(c => c.id === added?.id)
+  useEffect(() => {
+    if (isListed) setAdded(null)
+  }, [isListed])
+  const starting = !isListed && added
+
   const all = settings.now?.providers ?? []
   const providers = Object.keys(GUIDES).flatMap(name => all.filter(p => p.name === name))
-  const opened = providers.find(p => p.name === name)
-  if (providers.length === 0) return null
+  const opened = providers.find(p => p.name === signed)
+  if (providers.length === 0 || (!list && !asked.error)) return <span hidden aria-busy={!settings.asked.error} />
+  const mayChange = !settings.now!.read_only
   return (
-    <section class="panel connect-providers" aria-labelledby="p-providers">
-      <header>
-        <h2 id="p-providers">Live orders and payments</h2>
-        <p>by webhook</p>
-      </header>
-      <ul class="body settings-list">
-        {providers.map(p => (
-          <li key={p.name}>
-            <div class="col">
-              <div class="row">
-                <b class="b">{GUIDES[p.name].title}</b>
-                {p.has_secret && <Pill of={stateOf(p)} children={null} />}
-              </div>
-              <span class="muted sm">
-                {GUIDES[p.name].sends}
-                {p.has_secret && p.worked && `. First webhook: ${moment(Date.parse(p.worked))}`}
-              </span>
-              <Locked by={p.locked} />
-              <Problem text={sentenceOf(p.problem)} />
-            </div>
-            {!p.locked && !settings.now!.read_only && (
-              <button
-                class="btn s"
-                onClick={() => open(p.name)}
-                aria-label={`${p.has_secret ? 'Change' : 'Connect'} ${GUIDES[p.name].title}`}
-              >
-                {p.has_secret ? 'Change' : 'Connect'}
-              </button>
-            )}
-          </li>
-        ))}
-      </ul>
-      {opened && <Connecting of={opened} settings={settings} onClose={() => open('')} />}
-    </section>
+    <>
+      <ReadOnly settings={settings} />
+      {starting ? (
+        <div class="strip info panel" role="status">
+          <Icon name="refresh" size="14" />
+          Starting to read {nameOf(starting)}. weir may pause for a few seconds.
+        </div>
+      ) : (
+        asked.error && (
+          <div class="strip warn panel" role="status">
+            <Icon name="clock" size="14" />
+            Couldn’t refresh the connections. {sentenceOf(asked.error.message)} Retrying automatically.
+          </div>
+        )
+      )}
+      {connections.map(c => (
+        <Connection
+          key={c.id}
+          of={c}
+          list={list!}
+          settings={settings}
+          reload={asked.reload}
+          onChange={() => askKey({ provider: c.provider as Keyed, old: c })}
+        />
+      ))}
+      <section class="panel connect-providers" aria-labelledby="p-providers">
+        <header>
+          <h2 id="p-providers">{connections.length ? 'Add a store or account' : 'Connect your shop'}</h2>
+          <p>with a key, weir loads the history and compares the books every day</p>
+        </header>
+        <div class="body">
+          <ul class="settings-list">
+            {providers.map(p => (
+              <Provider
+                key={p.name}
+                of={p}
+                isConnected={connections.some(c => c.provider === p.name)}
+                onKey={mayChange && list ? () => askKey({ provider: p.name as Keyed }) : undefined}
+                onSecret={mayChange && !p.locked ? () => askSecret(p.name) : undefined}
+              />
+            ))}
+          </ul>
+          {list && <Received of={list} />}
+        </div>
+      </section>
+      {opened && <SecretDialog of={opened} settings={settings} onClose={() => askSecret('')} />}
+      {keyed && list && (
+        <KeyDialog
+          {...keyed}
+          list={list}
+          settings={settings}
+          onClose={() => askKey(null)}
+          onConnected={account => [setAdded(account), asked.reload()]}
+        />
+      )}
+    </>
   )
 }
 
-function Connecting({ of, settings, onClose }: { of: api.ProviderSettings; settings: Settings; onClose: () => void }) {
-  const guide = GUIDES[of.name]
-  const url = location.origin + at('/v1/intake/' + of.name)
-  const action = useAction()
-  async function change(method: string, body: unknown, done: string) {
-    await settings.send(method, '/providers/' + of.name, body)
-    tell(done)
-    onClose()
-  }
-  const save = action.submit(field => change('PUT', { secret: field('secret') }, `Saved ${guide.title}’s secret`))
-  const copyURL = async () => tell((await copy(url)) ? 'Copied' : 'Couldn’t copy to the clipboard')
+interface ProviderProps {
+  of: api.ProviderSettings
+  isConnected: boolean
+  /** Each is absent if the user can't do that. */
+  onKey?: () => void
+  onSecret?: () => void
+}
+
+function Provider({ of: p, isConnected, onKey, onSecret }: ProviderProps) {
+  const { title, sends, login } = GUIDES[p.name]
+  const connect = isConnected ? `Add another ${isStore(p.name) ? 'store' : 'account'}` : 'Connect'
+  const sign = p.has_secret ? 'Change secret' : login ? 'Use a signing secret' : 'Connect'
+  const described = (action: string) => (action === 'Connect' ? `Connect ${title}` : `${action}: ${title}`)
   return (
-    <Dialog title={`Connect ${guide.title}`} onClose={onClose} wide>
-      <form class="col form" onSubmit={save}>
-        <ol class="settings-steps">
-          <li>
-            {guide.where} {guide.events}.
-          </li>
-          <li>
-            Give it this URL: <code>{url}</code>{' '}
-            <button type="button" class="btn s" onClick={copyURL}>
-              Copy
-            </button>
-            {location.protocol !== 'https:' && (
-              <p class="warn sm">
-                {guide.title} needs a public HTTPS address. Put a proxy or tunnel in front of weir that forwards this
-                path, and use its address instead of {location.origin}.
-              </p>
-            )}
-          </li>
-          <li>Enter the signing secret. {guide.secret}</li>
-        </ol>
-        <Field
-          label="Signing secret"
-          name="secret"
-          type="password"
-          autocomplete="new-password"
-          required
-          maxLength={1000}
-          hint="It is stored encrypted, and never shown again. Test orders and test payments don’t count."
-        />
-        <Problem text={action.problem} />
+    <li>
+      <div class="col">
         <div class="row">
-          {of.has_secret && (
-            <button
-              type="button"
-              class="btn"
-              disabled={action.isBusy}
-              onClick={() => action.run(() => change('DELETE', undefined, `Disconnected ${guide.title}`))}
-            >
-              Disconnect
-            </button>
-          )}
-          <span class="sp" />
-          <button class="btn pri" disabled={action.isBusy}>
-            Save
-          </button>
+          <b class="b">{title}</b>
+          {p.has_secret && <Pill of={stateOf(p)} children={null} />}
         </div>
-      </form>
-    </Dialog>
+        <span class="muted sm">
+          {sends}
+          {!login && ', by webhook'}
+          {p.has_secret && p.worked && `. First webhook: ${moment(Date.parse(p.worked))}`}
+        </span>
+        <Locked by={p.locked} />
+        <Problem text={sentenceOf(p.problem)} />
+      </div>
+      {onSecret && (
+        <button class={login ? 'btn s ghost' : 'btn s'} onClick={onSecret} aria-label={described(sign)}>
+          {sign}
+        </button>
+      )}
+      {login && onKey && (
+        <button class="btn s" onClick={onKey} aria-label={described(connect)}>
+          {connect}
+        </button>
+      )}
+    </li>
+  )
+}
+
+/** Counts the webhooks by type. Advice stays in sight, because it means that something is being lost. */
+function Received({ of: { received, since } }: { of: api.ConnectionList }) {
+  if (!received?.length) return null
+  const sum = (count: 'accepted' | 'ignored') => number(received.reduce((n, r) => n + r[count], 0))
+  const advice = new Set(received.filter(r => r.advice).map(r => `${titleOf(r.provider)}: ${r.advice}`))
+  return (
+    <div class="connect-received">
+      {[...advice].map(text => (
+        <p class="warn sm">{sentenceOf(text)}</p>
+      ))}
+      <details>
+        <summary>
+          Webhooks since {moment(Date.parse(since))}: {sum('accepted')} accepted, {sum('ignored')} ignored
+        </summary>
+        <Listing titles={[['From', 'hide-s'], 'Type', 'Accepted', 'Ignored']}>
+          {received.map(r => (
+            <tr key={r.provider + r.type}>
+              <td class="hide-s">{titleOf(r.provider)}</td>
+              <td class="name mono">{r.type}</td>
+              <td>{number(r.accepted)}</td>
+              <td class={r.advice ? 'warn' : undefined}>{number(r.ignored)}</td>
+            </tr>
+          ))}
+        </Listing>
+        <p class="muted sm">An ignored webhook has nothing that weir counts. These figures are this server’s own.</p>
+      </details>
+    </div>
   )
 }

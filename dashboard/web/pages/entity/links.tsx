@@ -95,7 +95,7 @@ function OrderTable({ orders, kind }: { orders: api.LinkedOrder[]; kind: string 
             <tr key={o.order_id}>
               <td>
                 <a class="link mono ell id" href={to('orders', o.order_id)}>
-                  {o.order_id}
+                  {o.number || o.order_id}
                 </a>
               </td>
               <td>

@@ -46,7 +46,7 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
       {action && (
         <Confirm
           verb={VERBS[action]}
-          subject={'Order ' + of.order_id}
+          subject={'Order ' + (of.facts?.number || of.order_id)}
           resource={resource}
           decision={{ action }}
           isDrastic={action === 'fraud'}

@@ -8,6 +8,7 @@ import { Dialog } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { sentence } from '../../say.js'
 import { catalogue } from '../../store.js'
+import { useStores } from '../../stores.js'
 import { facts } from '../../range.js'
 import { filterWord, titleOf } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
@@ -130,8 +131,12 @@ function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => voi
   const sources: api.MetricSource[] = useAsk('/v1/metric-sources').data?.sources ?? []
   const table = facts.value?.figures.find(one => one.name === current.metric)?.table ?? (current.table || 'orders')
   const fields = facts.value?.tables.find(t => t.name === table)?.fields.filter(one => one.kind === 'text') ?? []
-  const labels = [...new Set(current.source ? fields.map(one => one.name) : sources.flatMap(s => s.labels))].sort()
-  const values = useValues(label)
+  const stores = useStores()
+  const labels = [...new Set(current.source ? fields.map(one => one.name) : sources.flatMap(s => s.labels))]
+    .filter(l => l !== 'store' || stores.length > 0)
+    .sort()
+  const seen = useValues(label)
+  const values = label === 'store' ? stores : seen
   const hasTotals = !current.metric && table === 'orders' && !current.outcome.length
   function add(e: Event) {
     e.preventDefault()

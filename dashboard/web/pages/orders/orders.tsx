@@ -227,6 +227,7 @@ function Table({ orders, ...sorting }: TableProps) {
       {title}
     </th>
   )
+  const hasStores = new Set(orders.map(o => o.store).filter(Boolean)).size > 1 // their numbers may be the same
   const created = (o: api.ListedOrder) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
   return (
     <div class="scroll order-table">
@@ -248,13 +249,14 @@ function Table({ orders, ...sorting }: TableProps) {
               <td>
                 {o.archived ? (
                   <span class="mono ell id" title={o.id + ' (archived)'}>
-                    {o.id}
+                    {o.number || o.id}
                   </span>
                 ) : (
                   <a class="link mono ell id" href={to('orders', o.id)} title={o.id}>
-                    {o.id}
+                    {o.number || o.id}
                   </a>
                 )}
+                {hasStores && <div class="sm muted ell id">{o.store}</div>}
                 <span class="below sm muted ell">{created(o)}</span>
               </td>
               <td>

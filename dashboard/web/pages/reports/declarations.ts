@@ -47,7 +47,7 @@ export const REPORTS: Record<string, Report> = {
       {
         id: 'how',
         title: 'How people buy',
-        by: { 'Payment method': 'method', Channel: 'channel', Coupon: 'coupon' },
+        by: { 'Payment method': 'method', Channel: 'channel', Coupon: 'coupon', Store: 'store' },
         columns: ['total_sales', 'paid_orders'],
       },
       { id: 'places', title: 'Where they buy', by: PLACES, columns: ['total_sales', 'paid_orders'] },

@@ -6,6 +6,7 @@ import { conditions } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { route, set } from '../../router.js'
+import { useStores } from '../../stores.js'
 import { prose, sentence } from '../../say.js'
 import { Behind } from '../../ui/metric/notes.js'
 import { valueWord } from '../../ui/metric/view.js'
@@ -104,7 +105,8 @@ export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[
 
 /** `said` has the warnings that the page already shows. */
 export function SplitTable({ scope, split, said }: { scope: Scope; split: Split; said: string[] }) {
-  const choices = Object.entries(split.by)
+  const hasStores = useStores('Store' in split.by).length > 0
+  const choices = Object.entries(split.by).filter(([, fields]) => fields !== 'store' || hasStores)
   const [word, fields] = choices.find(([, fields]) => fields === route.value.params.get(split.id)) ?? choices[0]
   const by = fields.split(',')
   const measures = available(split.columns, scope.has)

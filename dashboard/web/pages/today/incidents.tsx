@@ -9,7 +9,7 @@ import { Dialog, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural, prose } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
-import { estimate } from '../../ui/items.js'
+import { estimate, isOfConnection } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { RecentChart } from './charts.js'
@@ -64,6 +64,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
     }
   }
 
+  const isConnection = isOfConnection(incident)
   const since = Date.parse(incident.since)
   const end = incident.ended_at ? Date.parse(incident.ended_at) : watermark.value
   const hourly = small || end - since > 5 * HOUR || watermark.value - since > DAY
@@ -73,9 +74,13 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
       {status === 'open' ? <Severity of={incident.severity} bare /> : <Icon name="check" />}
       <div class="today-story">
         <h3>
-          <a class="plain" href={exploreLink({ metric, where: labels, from, to: incident.ended_at })}>
-            {incident.title}
-          </a>
+          {isConnection ? (
+            incident.title
+          ) : (
+            <a class="plain" href={exploreLink({ metric, where: labels, from, to: incident.ended_at })}>
+              {incident.title}
+            </a>
+          )}
         </h3>
         <p>{prose(incident.summary)}</p>
         <Evidence incident={incident} day={day} />
@@ -90,11 +95,18 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
             <a class="btn s" href={to('monitors', incident.monitor)}>
               Show monitor
             </a>
+          ) : isConnection ? (
+            hasRole('admin') && (
+              <a class="btn s" href="/connect">
+                <Icon name="plug" size="12" />
+                Open Connections
+              </a>
+            )
           ) : (
             <AlertMe metric={metric} where={labels} />
           )}
           {hasRole('analyst') && status === 'open' && (
-            <button class="btn s ghost" onClick={() => setAsking(true)}>
+            <button class="btn s ghost" onClick={() => (isConnection ? decide('not_a_problem', 'other') : setAsking(true))}>
               Not a problem
             </button>
           )}

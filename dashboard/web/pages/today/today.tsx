@@ -12,7 +12,7 @@ import { catalogue, fresh, overTime } from '../../store.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { OrderFeed } from '../../ui/feed.js'
 import { openIncidents } from '../../ui/inbox.js'
-import { Heading } from '../../ui/items.js'
+import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
@@ -62,6 +62,7 @@ export function Today() {
 /** Stands in for the report until there are orders, and weir knows how far they reach. */
 function Wait({ wall }: { wall: boolean }) {
   const isEmpty = loaded.value == null && !catalogue.value.overview.currency
+  const problems = openIncidents.value.data?.incidents.filter(isOfConnection) ?? []
   const connect = hasRole('admin') && (
     <a class="btn" href="/connect">
       <Icon name="plug" />
@@ -74,6 +75,13 @@ function Wait({ wall }: { wall: boolean }) {
         <h1>Home</h1>
         {wall && <WallControls wall />}
       </div>
+      {problems.length > 0 && (
+        <ul class="panel today-problems">
+          {problems.map(i => (
+            <IncidentItem key={i.id} of={i} />
+          ))}
+        </ul>
+      )}
       {!wall && hasRole('admin') && <Setup isEmpty={isEmpty} />}
       <section class="panel pad today-wait">
         {loaded.value != null ? (
@@ -89,8 +97,8 @@ function Wait({ wall }: { wall: boolean }) {
           <Skeleton height={240} says="Finding the newest events" />
         ) : (
           <State icon="inbox" title="Waiting for your first order" height={240} action={connect}>
-            Once orders arrive, this page tells you whether the shop is selling normally, and if not, where. An export
-            of your past orders, as a CSV or Excel file, teaches weir what’s normal from the start.
+            Once orders arrive, this page tells you whether the shop is selling normally, and if not, where. Your past
+            orders, from a connection or an export, teach weir what’s normal from the start.
           </State>
         )}
       </section>

@@ -10,7 +10,7 @@ import { to as pathOf } from '../../router.js'
 import { openCases, openedAt } from '../../store.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
-import { incidentLink, totalLoss } from '../../ui/items.js'
+import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
 import { coverageNote } from '../../shop.js'
 import { DayChart } from './charts.js'
 import { endedBefore } from './earlier.js'
@@ -62,6 +62,22 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
   if (list.state === 'behind' && (list.meta.lag_records > 0 || !day.past)) {
     const text = <>weir hasn’t checked all events yet, so these figures may still rise. See {operations}.</>
     return { ...unsure, icon: 'refresh', state: 'Catching up', text }
+  }
+  // While a connection has a problem, weir may lack orders. The figures then prove neither an outage nor a normal day.
+  const problem = list.incidents.find(isOfConnection)
+  if (problem) {
+    const worst = list.incidents.find(i => !isOfConnection(i) && i.kind !== 'silent') ?? problem
+    const text = (
+      <>
+        {worst === problem ? '' : `${prose(worst.summary)} `}
+        A connection has a problem, so weir’s figures may be incomplete.{' '}
+        <a class="link" href={incidentLink(worst)} data-stay>
+          See what’s wrong
+        </a>
+      </>
+    )
+    const tone = worst === problem ? 'warn' : 'bad'
+    return { tone, icon: 'warn', state: 'Needs attention', headline: worst.title, text }
   }
   if (list.state === 'no_data' || day.past) {
     const text = (
@@ -124,7 +140,7 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
   )
   if (off && actual > normal!.high)
     return { tone: 'good', icon: 'up', state: 'Above normal', headline: `Orders are ${off}% above normal`, text }
-  const ended = Math.max(...earlier.map(i => Date.parse(i.ended_at!)))
+  const ended = Math.max(...earlier.filter(i => !isOfConnection(i)).map(i => Date.parse(i.ended_at!)))
   const headline =
     ended >= day.start
       ? `Back to normal since ${f.clock(ended)}`
@@ -190,7 +206,7 @@ export function Verdict({ day, list, resolved, totals }: Props) {
   const date = f.day(day.start, true)
   const loading = list?.state === 'behind' && list.meta.lag_records > 0
   const words: Words =
-    Date.now() >= day.end && day.past && !loading
+    Date.now() >= day.end && day.past && !loading && !list?.incidents.some(isOfConnection)
       ? {
           tone: list?.state === 'no_data' ? 'warn' : 'muted',
           icon: 'clock',

@@ -44,13 +44,14 @@ const join = (...parts: unknown[]) => parts.filter(Boolean).join(', ')
 function detailOf(r: api.SearchResult) {
   if (r.kind !== 'order')
     return r.title ?? join(r.orders && plural(r.orders, 'order'), r.alerts && plural(r.alerts, 'match', 'matches'))
-  return [r.total && exact(r.total), r.entity && `by ${entityOf(r.entity).id}`].filter(Boolean).join(' ')
+  const id = r.number && r.number !== r.id && `(${r.id})` // two stores may have the same number
+  return [r.total && exact(r.total), r.entity && `by ${entityOf(r.entity).id}`, id].filter(Boolean).join(' ')
 }
 
 export const itemOf = (r: api.SearchResult): Item => ({
   group: groupOf(r.kind),
   icon: ICONS[r.kind] ?? kindIcon(r.kind),
-  name: r.id,
+  name: r.number || r.id,
   detail: detailOf(r),
   aside: join(r.by_email && 'has this email', r.case && 'in a case', statusOf(r), r.kind === 'order' && timeOf(r)),
   href: hrefOf(r),
@@ -106,9 +107,9 @@ const recentResults = (): api.SearchResult[] => (opened ??= draftOf('find') ?? [
 export const recent = () => recentResults().map(r => ({ ...itemOf(r), group: 'Recent', aside: nameOf(r.kind) }))
 
 /** Adds a result to the recent ones. Personal ids stay in memory; the others survive a reload of this tab. */
-export function remember({ kind, id, title }: api.SearchResult) {
+export function remember({ kind, id, title, number }: api.SearchResult) {
   const others = recentResults().filter(r => r.kind !== kind || r.id !== id)
-  opened = [{ kind, id, title, exact: true }, ...others].slice(0, MAX_RECENT)
+  opened = [{ kind, id, title, number, exact: true }, ...others].slice(0, MAX_RECENT)
   keepDraft(
     'find',
     opened.filter(r => IMPERSONAL.includes(r.kind)),

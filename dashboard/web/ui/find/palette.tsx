@@ -271,7 +271,7 @@ function Preview({ of: r, onCase }: { of?: api.SearchResult; onCase: (id: string
   return (
     <section class="find-preview" aria-label="Preview">
       <span class="sm muted">{nameOf(r.kind)}</span>
-      <h2>{r.title ?? r.id}</h2>
+      <h2>{r.title ?? r.number ?? r.id}</h2>
       {r.severity && <Severity of={r.severity} bare={false} />}
       <dl>
         {facts.map(([name, value]) => (

@@ -1,6 +1,7 @@
 // The fields that a figure can be split and filtered by, as the options of a menu.
 import { Fragment, h } from '../../html.js'
 import { facts } from '../../range.js'
+import { useStores } from '../../stores.js'
 import { fieldsOf, titleOf } from './view.js'
 import type { Metric } from './view.js'
 
@@ -25,7 +26,9 @@ function groupOf(name: string, kind = 'text') {
 /** Lists the fields by topic. A `split` leaves out amounts and times, of which nearly every order has its own. */
 export function FieldOptions({ metric, split, except }: { metric: Metric; split?: boolean; except?: string }) {
   const kindOf = (name: string) => fieldIn(metric, name)?.kind
+  const hasStores = useStores().length > 0 || metric.labels.includes('store')
   const fields = fieldsOf(metric)
+    .filter(name => name !== 'store' || hasStores)
     .filter(name => name !== except && !(split && /money|time|duration/.test(kindOf(name) ?? '')))
     .sort()
   return (

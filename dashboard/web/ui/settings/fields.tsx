@@ -52,7 +52,7 @@ const Choices = ({ id, of }: { id: string; of: 'timeZone' | 'currency' }) => (
 )
 
 /** Asks for the shop's time zone and base currency. It proposes the browser's zone, and the orders' currency. */
-export function ZoneAndCurrency({ settings }: { settings: Settings }) {
+export function ZoneAndCurrency({ settings, isMinor }: { settings: Settings; isMinor?: boolean }) {
   const { time_zone, base_currency, locked, read_only } = settings.now!
   const action = useAction()
   const save = action.submit(async field => {
@@ -104,7 +104,7 @@ export function ZoneAndCurrency({ settings }: { settings: Settings }) {
       <Problem text={action.problem} />
       {!read_only && !(locked.time_zone && locked.base_currency) && (
         <div class="row">
-          <button class="btn pri" disabled={action.isBusy}>
+          <button class={isMinor ? 'btn' : 'btn pri'} disabled={action.isBusy}>
             Save
           </button>
         </div>

@@ -8,24 +8,24 @@ import { type Settings, useSettings } from './settings.js'
 
 const STEPS = [
   {
+    id: 'live',
+    title: 'Live orders',
+    why: 'With a key from WooCommerce, Shopify or Stripe, the next two steps take care of themselves. Adyen and Kafka work too.',
+    action: 'Connect your shop',
+    href: '/connect',
+  },
+  {
     id: 'shop',
     title: 'Time zone and currency',
-    why: 'Set them first: your history is read in this zone.',
+    why: 'A connection brings its own. Set them here before you import files, which are read in this zone.',
     action: 'Choose them',
     href: '/settings',
   },
   {
     id: 'history',
     title: 'Your history',
-    why: 'An export of past orders, as a CSV or Excel file, teaches weir what’s normal from the start.',
+    why: 'Past orders teach weir what’s normal. Without a connection, import them as a CSV or Excel file.',
     action: 'Import orders',
-    href: '/connect',
-  },
-  {
-    id: 'live',
-    title: 'Live orders',
-    why: 'From Shopify, WooCommerce, Stripe, Adyen or Kafka. This is done when the first event arrives.',
-    action: 'Connect your shop',
     href: '/connect',
   },
   {
@@ -102,7 +102,7 @@ function Steps({ settings, isEmpty }: { settings: Settings; isEmpty: boolean }) 
                 <>
                   <p class="muted">{step.why}</p>
                   {step.id === 'shop' ? (
-                    <ZoneAndCurrency settings={settings} />
+                    <ZoneAndCurrency settings={settings} isMinor={step !== next} />
                   ) : (
                     <a class={step === next ? 'btn pri' : 'btn'} href={step.href}>
                       {step.action}

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/views/api"
+)
+
+const (
+	connectionsKeys = "connections"
+	// connectionsWithin leaves room for the server's own deadline for a provider.
+	connectionsWithin = time.Minute
+	connectionsPoll   = 500 * time.Millisecond
+)
+
+func newConnections(sys system) *cobra.Command {
+	return parent(&cobra.Command{Use: "connections", Short: "Connect WooCommerce, Shopify or Stripe with a key",
+		Long: long(`Given a store's address and a key, weir loads the history, keeps asking for changes, and compares
+its books with the provider's every day. These commands do the same as Settings, Connections in the
+dashboard.`,
+			`They ask the view server (--server). With sign-in, they need an admin's token. Without it, changes
+only work on the server's own machine.`)},
+		below(sys, connectionsKeys, "list", &cobra.Command{Short: "Show each connection, and the orders that differ",
+			Long: `Shows each connection's state, and names the orders on which the books differ. The exit code is 1
+if books differ, a key is refused, or a provider can't be read.`,
+			Example: "  weir connections list --format json", Args: cobra.NoArgs}, listConnections),
+		newConnectionsAdd(sys), newConnectionsCompare(sys),
+		below(sys, connectionsKeys, "remove ID", &cobra.Command{Short: "Stop reading a store or account",
+			Long:    "Removes a connection. Its orders stay, and adding it again goes on from the same position.",
+			Example: "  weir connections remove shop.example.com", Args: oneConnection}, removeConnection))
+}
+
+func oneConnection(_ *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return &usageError{errors.New("expected one connection's id; `weir connections list` shows them")}
+	}
+	return nil
+}
+
+// askConnections sends a request to a path below /v1/settings/connections, and returns the list after it.
+func (a *app) askConnections(ctx context.Context, method, path string, body any) (api.ConnectionList, error) {
+	return askSettings[api.ConnectionList](ctx, a, method, "/connections"+path, body)
+}
+
+// askSettings sends a request to a path below /v1/settings, and decodes the response.
+func askSettings[T any](ctx context.Context, a *app, method, path string, body any) (answer T, err error) {
+	var content []byte
+	if body != nil {
+		if content, err = json.Marshal(body); err != nil {
+			return answer, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectionsWithin)
+	defer cancel()
+	got, err := a.askServer(ctx, method, "/v1/settings"+path, content, "or pass its address with --server")
+	if err != nil {
+		return answer, err
+	}
+	if err := json.Unmarshal(got, &answer); err != nil {
+		return answer, fmt.Errorf("invalid response: %w; check that the server runs the same version of weir", err)
+	}
+	return answer, nil
+}
+
+func findConnection(list api.ConnectionList, id string) *api.ProviderConnection {
+	if i := slices.IndexFunc(list.Connections, func(c api.ProviderConnection) bool { return c.ID == id }); i >= 0 {
+		return &list.Connections[i]
+	}
+	return nil
+}
+
+func listConnections(ctx context.Context, a *app, _ []string) error {
+	list, err := a.askConnections(ctx, http.MethodGet, "", nil)
+	if err != nil {
+		return err
+	}
+	if a.Output.Format == "json" {
+		err = printJSON(a, list)
+	} else {
+		err = printConnections(a.out, &list)
+	}
+	for i := range list.Connections {
+		err = errors.Join(err, troubleOf(&list.Connections[i]))
+	}
+	return err
+}
+
+// troubleOf returns an error if a connection needs somebody's attention.
+func troubleOf(c *api.ProviderConnection) error {
+	if slices.Contains([]string{"differs", "failing", "refused"}, c.State) {
+		return fmt.Errorf("%s: %s", c.ID, c.Summary)
+	}
+	return nil
+}
+
+func removeConnection(ctx context.Context, a *app, args []string) error {
+	if _, err := a.askConnections(ctx, http.MethodDelete, "/"+url.PathEscape(args[0]), nil); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(a.out, "removed %s; its orders stay. If weir has created webhooks there, delete them\n", args[0])
+	return err
+}
+
+func newConnectionsCompare(sys system) *cobra.Command {
+	var wait time.Duration
+	c := below(sys, connectionsKeys, "compare ID", &cobra.Command{Short: "Compare the books now",
+		Long: `Compares the last 30 days with the provider's own figures, fetches the orders that differ, and
+shows the result. The exit code is 0 only if the books agree, or if it doesn't wait.`,
+		Example: "  weir connections compare shop.example.com", Args: oneConnection,
+	}, func(ctx context.Context, a *app, args []string) error {
+		list, err := a.askConnections(ctx, http.MethodPost, "/"+url.PathEscape(args[0])+"/compare", nil)
+		if err != nil {
+			return err
+		}
+		return a.awaitBooks(ctx, args[0], list, wait, "agrees", "differs", "refused")
+	})
+	c.Flags().DurationVar(&wait, "wait", 30*time.Minute, "how long to wait for the result (0: don't wait)")
+	return c
+}
+
+// awaitBooks follows a connection until it has one of the final states, and prints it. The list is the latest known.
+func (a *app) awaitBooks(ctx context.Context, id string, list api.ConnectionList, wait time.Duration,
+	final ...string) error {
+	c := findConnection(list, id)
+	isFinal := func() bool { return c != nil && slices.Contains(final, c.State) }
+	progress := progressNotes{w: a.err}
+	for end := time.Now().Add(wait); !isFinal() && time.Now().Before(end); {
+		select {
+		case <-ctx.Done():
+			return errInterrupted
+		case <-time.After(connectionsPoll):
+		}
+		// weir up restarts its parts for a first payment provider, and lists the connection only after that.
+		if list, err := a.askConnections(ctx, http.MethodGet, "", nil); err != nil {
+			progress.show("waiting for the server: "+err.Error(), "")
+		} else if c = findConnection(list, id); c != nil && !isFinal() {
+			progress.showConnection(c)
+		}
+	}
+	if err := a.printAwaited(id, c); err != nil {
+		return err
+	}
+	switch {
+	case wait <= 0:
+		return nil
+	case !isFinal():
+		return fmt.Errorf("no result after %v; the server goes on, and `weir connections list` shows how far it is", wait)
+	}
+	return troubleOf(c)
+}
+
+// printAwaited prints a connection, which is nil while the server doesn't list it yet.
+func (a *app) printAwaited(id string, c *api.ProviderConnection) error {
+	if c == nil {
+		c = &api.ProviderConnection{ConnectionAccount: api.ConnectionAccount{ID: id}, State: "loading", Summary: "Starting"}
+	}
+	if a.Output.Format == "json" {
+		return printJSON(a, c)
+	}
+	return printConnection(a.out, c)
+}
