@@ -140,7 +140,7 @@ func caseOrders(all []cases.Order, p Paging) (CaseOrders, error) {
 
 func caseOrder(o *cases.Order) CaseOrder {
 	out := CaseOrder{ID: o.ID, Entity: o.Member, State: o.State, Placed: timeIfKnown(o.Placed), Declines: o.Declines,
-		AtRisk: o.AtRisk, Stoppable: o.Stoppable, RiskStatus: cmp.Or(o.RiskStatus, outcome.Approved)}
+		AtRisk: o.AtRisk, Stoppable: o.Stoppable, RiskStatus: cmp.Or(o.RiskStatus, outcome.Approved), Number: o.Number}
 	if o.Currency != "" {
 		out.Total = new(money(o.Total, o.Currency))
 	}

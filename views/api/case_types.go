@@ -145,6 +145,7 @@ type CaseOrders struct {
 // CaseOrder is an order in a case.
 type CaseOrder struct {
 	ID        string     `json:"id"`
+	Number    string     `json:"number,omitempty" doc:"the order number that customers see"`
 	Entity    string     `json:"member" doc:"kind:id"`
 	State     string     `json:"state" enum:"unpaid,declined,paid,shipped,delivered,disputed,refunded,cancelled,unknown"`
 	Placed    *time.Time `json:"placed,omitempty"`

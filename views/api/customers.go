@@ -31,6 +31,7 @@ type Customer struct {
 // OrderSummary is an order in a list.
 type OrderSummary struct {
 	OrderID     string     `json:"order_id"`
+	Number      string     `json:"number,omitempty" doc:"the order number that customers see"`
 	Status      string     `json:"status" enum:"waiting,created,paid,dispatched,partly_delivered,delivered,cancelled,deleted"`
 	CreatedAt   *time.Time `json:"created_at" doc:"null until the order's creation event arrives"`
 	LastEventAt *time.Time `json:"last_event_at"`
@@ -139,7 +140,7 @@ func lastOf(o OrderSummary) time.Time {
 }
 
 func orderSummary(id string, row *table.Order) OrderSummary {
-	o := OrderSummary{OrderID: id, Status: metric.StatusOf(row), LastEventAt: instant(row.LastAtMs),
+	o := OrderSummary{OrderID: id, Number: row.Number, Status: metric.StatusOf(row), LastEventAt: instant(row.LastAtMs),
 		Attributes: attributesOf(row.AttributeValues()), RiskStatus: outcome.StatusOf(row)}
 	if row.Created {
 		created := event.UnixMilli(row.CreatedAtMs).Time()

@@ -57,7 +57,7 @@ var maskings = declare(
 	impersonal[Checks](),
 	shows[Order]("OrderID Status RiskStatus CaseID"),
 	impersonal[RiskChange](),
-	shows[OrderSummary]("OrderID Status Country RiskStatus"),
+	shows[OrderSummary]("OrderID Number Status Country RiskStatus"),
 	shows[OrderList]("Warnings"),
 	impersonal[orderTotalsOutput](), // order ids and amounts
 	impersonal[countedOutput](),
@@ -122,7 +122,7 @@ var maskings = declare(
 	shows[CaseMembers](""),
 	shows[CaseMember](""),
 	shows[CaseOrders](""),
-	shows[CaseOrder]("ID State RiskStatus"),
+	shows[CaseOrder]("ID Number State RiskStatus"),
 	shows[CaseAlerts](""),
 	shows[CaseAlert]("ID Rule Title Reason Severity Status"),
 	edits("What Title Author Reason Decision", func(_ *personal.Mask, c *CaseChange) { hideComment(&c.Reason) }),

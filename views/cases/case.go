@@ -72,6 +72,7 @@ type Member struct {
 // Order is an order in a case.
 type Order struct {
 	ID, Member string
+	Number     string          // that customers see; may be empty
 	State      string          // one of the State constants
 	Placed     event.UnixMilli // or the time of its first event, if order.created is missing
 	Dispatched event.UnixMilli // 0 if it wasn't

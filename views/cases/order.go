@@ -56,7 +56,7 @@ type order struct {
 
 func newOrder(entity string, row *table.Order) *order {
 	o := &order{entity: entity, entities: links.Entities(row), opened: event.UnixMilli(row.CustomerCreatedAtMs)}
-	o.ID, o.Placed = idOf(entity), event.UnixMilli(links.TimeOf(row))
+	o.ID, o.Number, o.Placed = idOf(entity), row.Number, event.UnixMilli(links.TimeOf(row))
 	if o.Dispatched = event.UnixMilli(row.DispatchedAtMs); o.Dispatched == 0 {
 		o.Dispatched = event.UnixMilli(row.DeliveredAtMs)
 	}
