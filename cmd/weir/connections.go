@@ -61,7 +61,7 @@ func askSettings[T any](ctx context.Context, a *app, method, path string, body a
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectionsWithin)
 	defer cancel()
-	got, err := a.askServer(ctx, method, "/v1/settings"+path, content, "or pass its address with --server")
+	got, err := a.sendToServer(ctx, method, "/v1/settings"+path, content, "or pass its address with --server")
 	if err != nil {
 		return answer, err
 	}

@@ -87,11 +87,11 @@ func (a *app) askServer(ctx context.Context, id string) ([]byte, error) {
 
 // getFromServer returns the view server's response for a path. The advice ends the error if it can't be reached.
 func (a *app) getFromServer(ctx context.Context, path, advice string) ([]byte, error) {
-	return a.askServer(ctx, http.MethodGet, path, nil, advice)
+	return a.sendToServer(ctx, http.MethodGet, path, nil, advice)
 }
 
-// askServer is like getFromServer, for any method. The content is JSON, or nil.
-func (a *app) askServer(ctx context.Context, method, path string, content []byte, advice string) ([]byte, error) {
+// sendToServer is like getFromServer, for any method. The content is JSON, or nil.
+func (a *app) sendToServer(ctx context.Context, method, path string, content []byte, advice string) ([]byte, error) {
 	target := strings.TrimSuffix(a.Inspect.Server, "/") + path
 	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(content))
 	if err != nil {

@@ -108,6 +108,8 @@ const OUTAGE = { id: 'i-1', kind: 'failing', status: 'open', severity: 'critical
   since: '2026-03-03T10:11:00Z', ended_at: null, lost: { amount: '407000', currency: 'EUR', exponent: 2, about: true } }
 const STUCK = { rule: 'paid_not_shipped', title: 'Paid but not shipped', reason: 'paid, but not shipped in time', severity: 'medium',
   alerts: 23, orders: 23, money: { amount: '427500', currency: 'EUR', exponent: 2 }, oldest: '2026-03-02T09:00:00Z' }
+const REFUSED = { id: 'i-2', kind: 'connection', status: 'open', severity: 'high', title: 'Stripe refuses weir’s key (Tea shop)',
+  summary: 'Enter a new key.', metric: '', labels: {}, since: '2026-03-03T10:11:00Z', ended_at: null, errors: [], works: [], marks: [] }
 const SUGGESTED = { id: 'w-1', kind: 'suggest', title: 'weir found better rules', text: 'They held on a later period.' }
 const replacing = bodies => ({ body: (o, path) => ({ ...o, ...bodies[path] }) })
 const BUSY = { '/v1/incidents': { incidents: [OUTAGE] }, '/v1/findings': { findings: [STUCK] }, '/v1/advice': { advice: [SUGGESTED] } }
@@ -117,6 +119,7 @@ const OPENED = {
     'search-start': { then: search('') }, search: { then: search('c-') },
     'search-nothing': { server: searched({ groups: [], whole_ids_only: true }), then: search('c-') },
     'search-partial': { server: searched({ partial: true }), then: search('c-') },
+    connection: { server: replacing({ '/v1/incidents': { incidents: [REFUSED] } }) },
   },
   inbox: { busy: { server: replacing(BUSY) } },
   incidents: { past: { server: replacing({ '/v1/incidents': { incidents: [{ ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z' }] } }) } },

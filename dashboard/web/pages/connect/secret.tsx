@@ -8,7 +8,15 @@ import { Field, Problem } from '../../ui/settings/fields.js'
 import { type Settings, useAction } from '../../ui/settings/settings.js'
 import { GUIDES } from './guides.js'
 
-export function SecretDialog({ of, settings, onClose }: { of: api.ProviderSettings; settings: Settings; onClose: () => void }) {
+export function SecretDialog({
+  of,
+  settings,
+  onClose,
+}: {
+  of: api.ProviderSettings
+  settings: Settings
+  onClose: () => void
+}) {
   const guide = GUIDES[of.name]
   const url = location.origin + at('/v1/intake/' + of.name)
   const action = useAction()

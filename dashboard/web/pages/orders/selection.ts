@@ -33,7 +33,17 @@ export const NEWEST = '-created_at'
 const SORT_WORDS: Record<string, string> = { created_at: 'oldest', '-total': 'largest', total: 'smallest' }
 export const sortWord = (sort: string) => SORT_WORDS[sort] ?? 'newest'
 
-export const STATES = ['paid', 'unpaid', 'unshipped', 'dispatched', 'delivered', 'cancelled', 'refunded', 'disputed', 'deleted']
+export const STATES = [
+  'paid',
+  'unpaid',
+  'unshipped',
+  'dispatched',
+  'delivered',
+  'cancelled',
+  'refunded',
+  'disputed',
+  'deleted',
+]
 
 const STATE_WORDS: Record<string, string> = { dispatched: 'shipped' }
 export const stateWord = (state: string) => STATE_WORDS[state] ?? state

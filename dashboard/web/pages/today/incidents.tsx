@@ -106,7 +106,10 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
             <AlertMe metric={metric} where={labels} />
           )}
           {hasRole('analyst') && status === 'open' && (
-            <button class="btn s ghost" onClick={() => (isConnection ? decide('not_a_problem', 'other') : setAsking(true))}>
+            <button
+              class="btn s ghost"
+              onClick={() => (isConnection ? decide('not_a_problem', 'other') : setAsking(true))}
+            >
               Not a problem
             </button>
           )}

@@ -69,8 +69,8 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
     const worst = list.incidents.find(i => !isOfConnection(i) && i.kind !== 'silent') ?? problem
     const text = (
       <>
-        {worst === problem ? '' : `${prose(worst.summary)} `}
-        A connection has a problem, so weir’s figures may be incomplete.{' '}
+        {worst === problem ? '' : `${prose(worst.summary)} `}A connection has a problem, so weir’s figures may be
+        incomplete.{' '}
         <a class="link" href={incidentLink(worst)} data-stay>
           See what’s wrong
         </a>
