@@ -38,6 +38,8 @@ var procedures = map[string]string{
 	"operations: Stuck partitions":            "TestPartitionsThatDoNotGetOnAreNamed",
 
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
+	"connections: Connect a store with a key":    "TestDashboardInABrowser",
+	"woocommerce-plugin: Install it":             "TestWooCommercePluginStopsACardTester",
 	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
 	"deployment: Protect remote tables":          "TestSecretsRotateWithoutAGap",
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",

@@ -30,7 +30,7 @@ function historyText({ provider, history: { loaded, total, done }, locked }: api
 
 function webhooksText({ managed, active, disabled }: api.ConnectionWebhooks) {
   const counts = [active && `${active} active`, disabled && `${disabled} disabled`].filter(Boolean).join(', ')
-  if (!counts) return managed ? 'Not created yet' : 'None found. Polls bring every order.'
+  if (!counts) return managed ? 'Not created yet' : 'None found. weir doesn’t need them.'
   return counts + (managed ? ', managed by weir' : '')
 }
 
@@ -72,7 +72,8 @@ export function Connection({ of: c, list, settings, reload, onChange }: Props) {
           <dt>Last poll</dt>
           <dd>{c.polled ? `${ago(c.polled, Date.now())} ago` : 'None yet'}</dd>
           <dt>Compared</dt>
-          <dd>{books.compared ? moment(Date.parse(books.compared)) : 'Not yet'}</dd>
+          <dd>{books.compared ? moment(Date.parse(books.compared)) : 'Not yet'}
+{books.through && !books.days?.length && '. Neither side has sales on the compared days.'}</dd>
           <dt>Webhooks</dt>
           <dd>
             {webhooksText(c.webhooks)} <span class="warn sm">{sentenceOf(c.webhooks.problem)}</span>

@@ -159,7 +159,7 @@ function Confirm(props: Props & { login: api.ConnectionLogin; found: api.Connect
           </span>
         </label>
       ) : (
-        <p class="muted sm">weir only reads, and asks for changes every few minutes at most.</p>
+        <p class="muted sm">weir keeps asking for changes, so it needs no public address.</p>
       )}
       <Problem text={action.problem} />
       <div class="row">
