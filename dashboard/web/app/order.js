@@ -49,7 +49,6 @@ function Order() {
           <${Icon} name="code" size="12" />View JSON</button></div>
     <${Asked} of=${onlyAsked ? { data: true } : order} missing="Order not found" height=${400}>
       ${onlyAsked && html`<${AnswersAlone} ...${answers} />`}${o && html`
-      ${o.status === 'deleted' && html`<div class="strip info panel" role="status">The shop has deleted this order, so no figure counts it.</div>`}
       <${Risk} of=${o} decisions=${decisions} /><${Facts} o=${o} />
       <div class="grid"><${Timeline} o=${o} decisions=${decisions} answers=${answers} by=${by} at=${at} onRaw=${showRaw} />
         <div class="c4 col gap">

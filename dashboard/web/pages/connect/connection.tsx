@@ -72,8 +72,10 @@ export function Connection({ of: c, list, settings, reload, onChange }: Props) {
           <dt>Last poll</dt>
           <dd>{c.polled ? `${ago(c.polled, Date.now())} ago` : 'None yet'}</dd>
           <dt>Compared</dt>
-          <dd>{books.compared ? moment(Date.parse(books.compared)) : 'Not yet'}
-{books.through && !books.days?.length && '. Neither side has sales on the compared days.'}</dd>
+          <dd>
+            {books.compared ? moment(Date.parse(books.compared)) : 'Not yet'}
+            {books.through && !books.days?.length && '. Neither side has sales on the compared days.'}
+          </dd>
           <dt>Webhooks</dt>
           <dd>
             {webhooksText(c.webhooks)} <span class="warn sm">{sentenceOf(c.webhooks.problem)}</span>

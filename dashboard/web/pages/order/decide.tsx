@@ -15,7 +15,7 @@ const VERBS: Record<Action, string> = { hold: 'Hold', release: 'Release', fraud:
 function fits(action: Action, order: api.Order) {
   const { risk_status, state, outcome } = order
   if (action === 'fraud') return outcome?.outcome !== 'fraud'
-  if (state.cancelled_at || hasLeft(order)) return false
+  if (state.cancelled_at || state.deleted_at || hasLeft(order)) return false
   if (action === 'release') return risk_status === 'held' || risk_status === 'review'
   return risk_status !== 'held' && risk_status !== 'blocked'
 }
