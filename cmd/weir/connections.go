@@ -106,7 +106,7 @@ func removeConnection(ctx context.Context, a *app, args []string) error {
 	if _, err := a.askConnections(ctx, http.MethodDelete, "/"+url.PathEscape(args[0]), nil); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(a.out, "removed %s; its orders stay. If weir has created webhooks there, delete them\n", args[0])
+	_, err := fmt.Fprintf(a.out, "removed %s; its orders stay. Delete any webhooks that weir created\n", args[0])
 	return err
 }
 
@@ -153,7 +153,7 @@ func (a *app) awaitBooks(ctx context.Context, id string, list api.ConnectionList
 	case wait <= 0:
 		return nil
 	case !isFinal():
-		return fmt.Errorf("no result after %v; the server goes on, and `weir connections list` shows how far it is", wait)
+		return fmt.Errorf("no result after %v; the server goes on, so check `weir connections list` later", wait)
 	}
 	return troubleOf(c)
 }
@@ -161,7 +161,8 @@ func (a *app) awaitBooks(ctx context.Context, id string, list api.ConnectionList
 // printAwaited prints a connection, which is nil while the server doesn't list it yet.
 func (a *app) printAwaited(id string, c *api.ProviderConnection) error {
 	if c == nil {
-		c = &api.ProviderConnection{ConnectionAccount: api.ConnectionAccount{ID: id}, State: "loading", Summary: "Starting"}
+		c = &api.ProviderConnection{State: "loading", Summary: "Starting"}
+		c.ID = id
 	}
 	if a.Output.Format == "json" {
 		return printJSON(a, c)

@@ -20,10 +20,12 @@ function paid(id, days, total, status = 'processing') {
 }
 
 /** Starts as much of a store's REST API as weir needs for one page of orders. It has no Analytics. */
-export async function wooCommerce(orders = [paid(11, 4, '10.00'), paid(12, 3, '20.50'), paid(13, 3, '7.00', 'cancelled')]) {
+async function wooCommerce(orders) {
   const isIn = (order, [name, value]) => {
-    if (!TIMES[name]) return name === 'include' ? value.split(',').includes(String(order.id)) : name !== 'status' || value !== 'trash'
-    const later = Date.parse(order[TIMES[name]] + 'Z') - Date.parse(/Z$|[+-]\d\d:\d\d$/.test(value) ? value : value + 'Z')
+    if (name === 'include') return value.split(',').includes(String(order.id))
+    if (!TIMES[name]) return name !== 'status' || value !== 'trash'
+    const limit = /Z$|[+-]\d\d:\d\d$/.test(value) ? value : value + 'Z'
+    const later = Date.parse(order[TIMES[name]] + 'Z') - Date.parse(limit)
     return name.endsWith('after') ? later > 0 : later < 0
   }
   const server = createServer((request, response) => {
@@ -47,7 +49,7 @@ export async function wooCommerce(orders = [paid(11, 4, '10.00'), paid(12, 3, '2
 
 export function connections(at) {
   test('an owner connects WooCommerce in three steps, and the books agree', async t => {
-    const store = await wooCommerce()
+    const store = await wooCommerce([paid(11, 4, '10.00'), paid(12, 3, '20.50'), paid(13, 3, '7.00', 'cancelled')])
     t.after(store.close)
     const shop = await Shop.empty({ WEIR_ACCESS_SIGN_IN: 'true', WEIR_SERVE_ALLOWED_NETWORKS: '127.0.0.1' })
     t.after(() => shop.close())
@@ -88,8 +90,9 @@ export function connections(at) {
     await check('the connection')
 
     await page.click('text=Get the plugin')
-    const [download] = await Promise.all([page.waitForEvent('download'), page.click('dialog button:text-is("Download")')])
-    assert.ok(readFileSync(await download.path()).includes('weir/weir.php'), 'the archive has the plugin')
+    const download = page.waitForEvent('download')
+    await page.click('dialog button:text-is("Download")')
+    assert.ok(readFileSync(await (await download).path()).includes('weir/weir.php'), 'the archive has the plugin')
 
     await page.click('.connect-unrefunded a')
     await shows(page, 'the order', text('h1'), 'W-13')

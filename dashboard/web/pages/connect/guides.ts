@@ -64,8 +64,8 @@ export const GUIDES: Record<string, Guide> = {
     login: {
       steps: [
         'In Stripe, open Developers, API keys, and create a restricted key.',
-        'Let it read Accounts, Balance, Charges and Refunds, Checkout Sessions, Disputes, Events and Payment Intents. ' +
-          'To set up webhooks, it must also write Webhook Endpoints.',
+        'Let it read Accounts, Balance, Charges and Refunds, Checkout Sessions, Disputes, Events and ' +
+          'Payment Intents. To set up webhooks, it must also write Webhook Endpoints.',
       ],
       secret: 'Restricted key',
     },

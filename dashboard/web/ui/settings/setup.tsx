@@ -10,7 +10,7 @@ const STEPS = [
   {
     id: 'live',
     title: 'Live orders',
-    why: 'With a key from WooCommerce, Shopify or Stripe, the next two steps take care of themselves. Adyen and Kafka work too.',
+    why: 'A key from WooCommerce, Shopify or Stripe also covers the next two steps. Adyen and Kafka work too.',
     action: 'Connect your shop',
     href: '/connect',
   },
