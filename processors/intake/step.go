@@ -1,9 +1,11 @@
 package intake
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -49,4 +51,23 @@ func Step(e *event.Event, finder *event.Parser, r *logic.Record, latest event.Un
 // may get a real order, so the decline's ids must not become aliases.
 func isProvisional(e *event.Event) bool {
 	return e.Type == event.PaymentFailed && e.MerchantReference == e.OrderID
+}
+
+// isInStopgap reports whether a payment's order is only its fallback, which the providers' readers show by naming that
+// in own_order too.
+func isInStopgap(e *event.Event, value []byte) bool {
+	return e.PaymentID != "" && len(value) <= maxStray && bytes.Contains(value, []byte(`"own_order"`))
+}
+
+// oldestClaim is the age that an imported event's claim has at most.
+const oldestClaim = 60 * 24 * time.Hour
+
+// claimedAt returns the time at which an event claims its aliases for its order. Aliases expire by that time, and those
+// of an old payment have to last until the import reaches its refunds and disputes.
+func claimedAt(at event.UnixMilli, value []byte, now time.Time) event.UnixMilli {
+	if oldest := event.UnixMilli(now.Add(-oldestClaim).UnixMilli()); at < oldest &&
+		bytes.Contains(value, []byte(`"imported_at"`)) {
+		return oldest
+	}
+	return at
 }

@@ -55,6 +55,8 @@ type record struct {
 	Checks            checks  `json:"checks,omitzero"`
 	OwnOrder          *record `json:"own_order,omitempty"` // the order to create if no shop system claims the payment
 
+	NamedOrder *namedOrder `json:"named_order,omitempty"` // the order that a payment should have instead of its own
+
 	ShipmentID text `json:"shipment_id,omitempty"`
 	Carrier    text `json:"carrier,omitempty"`
 	ExpectedAt text `json:"expected_at,omitempty"`
@@ -143,6 +145,19 @@ func (r record) asUpdate(at, total text, id ...text) record {
 	}
 	r.ID, r.Type, r.Time, r.Total = string(join(id)), event.OrderUpdated.String(), at, total
 	return r
+}
+
+// spareCustomFields leaves out the store and the number if the shop has fields of its own by those names.
+func (r *record) spareCustomFields() {
+	if event.AttributeOf("store") != nil {
+		r.Store = ""
+	}
+	if event.AttributeOf("number") != nil {
+		r.Number = ""
+	}
+	if r.OwnOrder != nil {
+		r.OwnOrder.spareCustomFields()
+	}
 }
 
 // outcome returns the part of a type name after the dot, such as captured or delivered, for use in ids.

@@ -100,7 +100,7 @@ func TestWebhooksGiveTheSameSumsInAnyOrder(t *testing.T) {
 
 // produceWebhook writes the events of a webhook, as read with the given shop system connected.
 func produceWebhook(t *testing.T, w *Weir, hook webhook, shop string) {
-	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: []string{shop}}
+	settings := provider.Settings{Aliases: true, Payments: []string{"adyen", "stripe"}, Shops: strings.Fields(shop)}
 	values, err := provider.ByName(hook.sender).Events([]byte(hook.body), settings)
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,13 @@ func sumsAfter(t *testing.T, webhooks []webhook, shop string, seed uint64, backl
 	w.cluster.Each(topology.GroupOrders, func(key string, value []byte) bool {
 		var row table.Order
 		if key[0] != 0 && !strings.HasPrefix(key, "tick") && row.UnmarshalVT(value) == nil {
-			sums[key] = fmt.Sprint(row.Created, row.CapturedMinor, row.RefundedMinor)
+			money := map[event.Type]int64{} // a row has no sums of its own until its order arrives
+			for _, e := range row.Entries {
+				if !e.Undone {
+					money[event.Type(e.Type)] += e.AmountMinor
+				}
+			}
+			sums[key] = fmt.Sprint(row.Created, money[event.PaymentCaptured], money[event.PaymentRefunded])
 		}
 		return true
 	})
