@@ -45,7 +45,7 @@ export const GUIDES: Record<string, Guide> = {
       steps: [
         'In Shopify’s Dev Dashboard, create an app with the scopes read_orders, read_all_orders, read_customers, ' +
           'read_products, read_payment_terms and read_shopify_payments_disputes.',
-        'Install it on your store, and copy the client id and the secret from its settings.',
+        'Release it, install it in your store, and copy the client id and the secret from its settings.',
       ],
       address: 'example.myshopify.com',
       key: 'Client id',
