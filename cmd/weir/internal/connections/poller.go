@@ -34,6 +34,9 @@ const (
 	never        = 365 * 24 * time.Hour
 )
 
+// errNotYet means that a job has to wait for another. That says nothing about whether the job works.
+var errNotYet = errors.New("not yet")
+
 // poller reads one connection. Its jobs take turns in small steps, so a provider gets one request at a time, and a long
 // history doesn't delay new orders.
 type poller struct {
@@ -81,6 +84,10 @@ func (p *poller) run(ctx context.Context) error {
 		again, err := steps[job](ctx)
 		if ctx.Err() != nil {
 			return nil
+		}
+		if errors.Is(err, errNotYet) {
+			p.due[job] = time.Now().Add(again)
+			continue
 		}
 		if err == nil {
 			pauses[job].Reset()
@@ -187,12 +194,9 @@ func (p *poller) readHistory(ctx context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// awaitStream reports whether weir's orders have caught up with all that was sent. It gives up soon, so that polls go
-// on during a backlog.
+// awaitStream is like Stream.catchUp, and notes that no history is waiting.
 func (p *poller) awaitStream(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
-	defer cancel()
-	if p.stream.Await(ctx) != nil {
+	if !p.stream.catchUp(ctx) {
 		return false
 	}
 	p.unwaited = 0

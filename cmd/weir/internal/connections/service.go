@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"net"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"weir/views/api"
 	"weir/views/election"
 	"weir/views/panics"
+	"weir/views/webhook"
 )
 
 const commitTimeout = 15 * time.Second
@@ -40,6 +42,9 @@ type Config struct {
 	IsMuted   bool          // another installation polls
 	Ingest    *ingest.Ingest
 	Stream
+
+	// Dial, if set, replaces the network to the providers, for tests in virtual time.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Stream is weir's side of a connection.
@@ -47,6 +52,14 @@ type Stream struct {
 	// Await returns once the orders include all that has been sent.
 	Await     func(context.Context) error
 	EachOrder func(ctx context.Context, fn func(id string, row *table.Order)) error
+}
+
+// catchUp reports whether weir's orders have caught up with all that was sent. It gives up soon, so that polls go on
+// during a backlog.
+func (s Stream) catchUp(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
+	defer cancel()
+	return s.Await(ctx) == nil
 }
 
 // Service keeps a view server's copy of the connections' states, and polls while that server is elected.
@@ -155,7 +168,7 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 		log: s.Logger.With("connection", c.ID), retention: s.Retention, want: s.subscription(c),
 		shopZone: func() *time.Location { return s.Settings.Shop().Location() },
 		send: func(ctx context.Context, bodies [][]byte, importedAt time.Time) error {
-			return s.Ingest.TakePolled(ctx, c.Provider, c.Account.ID, bodies, importedAt)
+			return s.Ingest.TakePolled(ctx, c.Provider, c.Account.ID, bodies, importedAt, func() { s.catchUp(ctx) })
 		},
 		keepSecret: func(ctx context.Context, secret string) error {
 			return s.Settings.ChangeConnection(ctx, "weir", c.ID, func(c *settings.Connection) { c.WebhookSecret = secret })
@@ -164,7 +177,7 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 	login, err := of.Normalize(Login{c.URL, c.Key, c.Secret})
 	var cl *Client
 	if err == nil {
-		cl, err = NewClient(login.URL, s.Settings.Guard(c))
+		cl, err = s.client(c, login)
 	}
 	if err != nil { // only a configured connection gets this far
 		p.position.Failures[jobChanges] = p.position.Failures[jobChanges].after(err, time.Now())
@@ -175,6 +188,11 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 	options.Log = p.log
 	p.reader = of.NewReader(cl, login, options)
 	return p.run(ctx)
+}
+
+// client returns a client that reaches only the addresses which a connection may reach.
+func (s *Service) client(c settings.Connection, l Login) (*Client, error) {
+	return newClient(webhook.Receiver{URL: l.URL, MayReach: s.Settings.Guard(c), Dial: s.Dial})
 }
 
 // subscription returns the webhooks that a connection should have.
