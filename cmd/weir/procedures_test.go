@@ -37,6 +37,9 @@ var procedures = map[string]string{
 	"operations: Rebuild a table":             "TestRebuildMetrics TestRebuildFraudTables TestRebuildOrdersAndAliases",
 	"operations: Stuck partitions":            "TestPartitionsThatDoNotGetOnAreNamed",
 
+	"shopify: Create an app":                     "TestTheBooksAgreeSoonAfterAnOutage",
+	"stripe: Create a key":                       "TestTheBooksAgreeSoonAfterAnOutage",
+	"woocommerce: Make a key":                    "TestTheBooksAgreeSoonAfterAnOutage",
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
 	"connections: Connect a store with a key":    "TestDashboardInABrowser",
 	"woocommerce-plugin: Install it":             "TestWooCommercePluginStopsACardTester",

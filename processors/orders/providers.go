@@ -8,8 +8,8 @@ import (
 	"weir/topology/table"
 )
 
-// Webhook readers are stateless, and stored rows outlive their versions. This file has the few cases in which only the
-// id of an event, as topology/event/provider writes or wrote it, says what the event means.
+// Webhook readers are stateless, and stored rows outlive their versions. This file and repeated.go have the cases in
+// which only the id of an event, as topology/event/provider writes or wrote it, says what the event means.
 
 const wooCommercePrefix = "woocommerce:"
 

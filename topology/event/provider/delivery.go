@@ -16,8 +16,8 @@ func (p *Provider) Delivery(header func(name string) string, body []byte) Delive
 			Site: SiteOf(cmp.Or(header("X-WC-Webhook-Source"), header("X-Shopify-Shop-Domain")))}
 	}
 	var b struct {
-		Object, Type text
-		Items        []struct {
+		Type  text
+		Items []struct {
 			Item struct{ EventCode text } `json:"NotificationRequestItem"`
 		} `json:"notificationItems"`
 	}
@@ -26,7 +26,7 @@ func (p *Provider) Delivery(header func(name string) string, body []byte) Delive
 	if len(b.Items) > 0 {
 		d.Type = string(b.Items[0].Item.EventCode)
 	}
-	if b.Object == "v2.core.event" {
+	if isThin(body) {
 		d.Advice = "thin events have no payment in them; choose snapshot events for this endpoint at Stripe, " +
 			"or connect Stripe with a key under Settings, Connections"
 	}

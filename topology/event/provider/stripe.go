@@ -312,8 +312,8 @@ func StripeAmount(amount int64, currency string) int64 {
 	return toMinor(major(text(strconv.FormatInt(amount, 10)), text(currency), stripeDecimals), text(currency))
 }
 
-// IsThin reports whether a body is one of Stripe's thin events. These only name their object, so weir ignores them.
-func IsThin(body []byte) bool {
+// isThin reports whether a body is one of Stripe's thin events. These only name their object, so weir ignores them.
+func isThin(body []byte) bool {
 	var e struct {
 		Object text `json:"object"`
 	}

@@ -317,7 +317,7 @@ func TestStripeDeclineCodesOf2026(t *testing.T) {
 
 func TestStripeThinEventsAreRecognized(t *testing.T) {
 	thin := `{"object":"v2.core.event","type":"v1.charge.succeeded","related_object":{"id":"ch_1"}}`
-	if !IsThin([]byte(thin)) || IsThin([]byte(chargeWebhook("succeeded", `"object":"charge"`, ""))) {
+	if !isThin([]byte(thin)) || isThin([]byte(chargeWebhook("succeeded", `"object":"charge"`, ""))) {
 		t.Error("thin and snapshot events aren't told apart")
 	}
 }

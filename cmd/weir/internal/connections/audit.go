@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// auditedDays is how many days are compared. Fewer are if they have more than maxLines.
-	auditedDays = 30
+	// auditedDays is how many days are compared. Fewer are if they have more than maxLines. Some providers keep their
+	// events for only 30 days.
+	auditedDays = 28
 	maxLines    = 200_000
 	// afterMidnight gives the last orders of a day time to arrive on both sides.
 	afterMidnight = 15 * time.Minute
@@ -142,6 +143,9 @@ func (p *poller) finishAudit(ctx context.Context) (time.Duration, error) {
 			return firstPause, nil
 		}
 		ours := newLedger(p.of, provider.ByName(p.Provider).Pays, p.store, a.theirs, a.zone)
+		if reach := p.position.Account.Reach; reach > 0 {
+			ours.placedFrom = now.Add(-reach)
+		}
 		if err := p.stream.EachOrder(ctx, func(id string, row *table.Order) { ours.add(id, row) }); err != nil {
 			return 0, fmt.Errorf("read weir's own orders: %w", err)
 		}

@@ -141,3 +141,16 @@ func TestADayStartsEvenWhereMidnightIsSkipped(t *testing.T) {
 		t.Errorf("a day in India starts at %s UTC", got)
 	}
 }
+
+func TestARefundOfAnOrderThatTheKeyCannotSeeIsNoDifference(t *testing.T) {
+	placed := at("01 12:00").AddDate(0, -3, 0)
+	old := orderOf("a.example", sale("1", placed, 1000), refund("1", at("28 09:00"), 300))
+	old.CreatedAtMs = placed.UnixMilli()
+	for from, want := range map[time.Time]int{{}: 1, placed.Add(time.Hour): 0} {
+		ours := newLedger(testShop, false, testStore, map[day][]Line{"2026-12-28": nil}, berlin)
+		ours.placedFrom = from
+		if ours.add("1", old); len(ours.lines()) != want {
+			t.Errorf("with orders from %v, weir has %d lines, want %d", from, len(ours.lines()), want)
+		}
+	}
+}

@@ -26,6 +26,8 @@ type ledger struct {
 	store    provider.Store
 	from, to time.Time
 	numbers  map[string]string // of the provider's lines, by their Ref
+	// placedFrom is when the oldest order was placed that the provider shows. Webhooks also report older ones.
+	placedFrom time.Time
 
 	all        []ownLine
 	certain    map[string]bool // the Refs of the orders that name the store
@@ -89,7 +91,8 @@ func (l *ledger) addSale(id string, o *table.Order) {
 		sale.Ref = l.of.Ref(o.Entries[i].EventId, o.Entries[i].Reference)
 	}
 	number, isTheirs := l.numbers[sale.Ref]
-	if sale.Ref == "" || sale.isGuess && (!isTheirs || number != "" && id != l.store.Prefix+number) {
+	isOutOfReach := !isTheirs && sale.PlacedAt.Before(l.placedFrom)
+	if sale.Ref == "" || isOutOfReach || sale.isGuess && (!isTheirs || number != "" && id != l.store.Prefix+number) {
 		return
 	}
 	if sale.Number = strings.TrimPrefix(id, l.store.Prefix); !sale.isGuess && isTheirs {

@@ -27,7 +27,8 @@ const (
 	firstPause, longestPause = 5 * time.Second, 4 * time.Minute
 	// configuredSince is how far back the first poll of a configured connection goes. Those load no history.
 	configuredSince = 24 * time.Hour
-	webhooksEvery   = time.Hour
+	// pollsPerCheck is how many polls there are for each look at the webhooks. Both count against a provider's quota.
+	pollsPerCheck = 24
 	// pagesAhead is how many pages of history may wait for the stream. Live orders queue behind them.
 	pagesAhead   = 20
 	awaitTimeout = 30 * time.Second
@@ -220,5 +221,5 @@ func (p *poller) checkWebhooks(ctx context.Context) (time.Duration, error) {
 	if err != nil && p.want.MayChange { // otherwise the key needn't be able to read them
 		w.Problem = err.Error()
 	}
-	return webhooksEvery, nil
+	return pollsPerCheck * p.of.Interval, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"weir/cmd/weir/internal/settings"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -35,7 +36,7 @@ type world struct {
 }
 
 func play(t *testing.T, story func(w *world)) {
-	synctest.Test(t, func(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
 		time.Sleep(time.Until(at("29 12:00")))
 		w := &world{T: t, theirs: map[string]Line{}, ours: map[string]Line{}, requests: map[string]int{},
 			states: newStates()}

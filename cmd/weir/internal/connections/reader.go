@@ -68,6 +68,8 @@ type Account struct {
 	TimeZone string   `json:"time_zone,omitempty"` // an IANA name, or an offset such as +05:30
 	Currency string   `json:"currency,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // sentences on what this key can't read, and how to change that
+	// Reach is the age of the oldest orders that the key can read, or 0 if it can read all.
+	Reach time.Duration `json:"reach,omitempty"`
 }
 
 // Page is one step through the history or the changes.

@@ -125,6 +125,9 @@ func (r *reader) Check(ctx context.Context) (connections.Account, error) {
 	if a.ID == "" {
 		return a, errors.New("the response names no store; use the store's myshopify.com address")
 	}
+	if !r.has(scopeAllOrders) {
+		a.Reach = reach
+	}
 	for _, s := range optionalScopes {
 		if !r.has(s.scope) {
 			a.Limits = append(a.Limits, s.without+" Give the app the scope read_"+s.scope+".")

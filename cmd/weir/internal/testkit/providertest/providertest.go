@@ -3,7 +3,7 @@
 //
 //	providertest.go  what they have in common
 //	faults.go        outages, rate limits, and empty pages
-//	woocommerce.go, stripe.go, shopify.go
+//	woocommerce*.go, stripe*.go, shopify*.go  each provider's data and routes
 package providertest
 
 import "net/http"
