@@ -124,8 +124,10 @@ func TestWooCommercePluginStopsACardTester(t *testing.T) {
 			_, _ = io.Copy(io.Discard, r.Body) // only then does the server notice that the client has left
 			<-r.Context().Done()
 		},
-		"hangs up":         func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
-		"fails":            func(w http.ResponseWriter, _ *http.Request) { http.Error(w, `{"action":"block"}`, 503) },
+		"hangs up": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"fails": func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"action":"block"}`, http.StatusServiceUnavailable)
+		},
 		"sends a web page": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<p>block") },
 		"sends other JSON": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"action":["block"]}`) },
 	} {

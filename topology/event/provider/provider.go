@@ -106,7 +106,9 @@ func (p *Provider) Events(body []byte, s Settings) ([][]byte, error) {
 	}
 	var events [][]byte
 	for i := range records {
-		records[i].Snapshot.ImportedAt = s.ImportedAt
+		if records[i].Snapshot.ImportedAt = s.ImportedAt; !p.Pays {
+			records[i].Snapshot.ImportedAt = s.importedAt(records[i].Store, cmp.Or(records[i].placedAt, records[i].Time))
+		}
 		records[i].spareCustomFields()
 		value, err := json.Marshal(&records[i])
 		if err != nil {

@@ -60,6 +60,9 @@ type record struct {
 	ShipmentID text `json:"shipment_id,omitempty"`
 	Carrier    text `json:"carrier,omitempty"`
 	ExpectedAt text `json:"expected_at,omitempty"`
+
+	// placedAt is the order's time, if the event probably happened then, but has the time of a later edit.
+	placedAt text
 }
 
 type snapshot struct {

@@ -3,6 +3,7 @@ package provider
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // Store is one of a shop's stores.
@@ -11,6 +12,8 @@ type Store struct {
 	Sites []string `json:"sites"` // the addresses that it has had, as SiteOf writes them
 	// Prefix starts the store's ids of orders, customers and products, if another store counts them from 1 too.
 	Prefix string `json:"prefix,omitempty"`
+	// Since is when the store was first connected.
+	Since time.Time `json:"since,omitzero"`
 }
 
 // SiteOf returns a store's address without scheme, www and final slash, such as example.com/shop.
@@ -27,4 +30,20 @@ func (s *Settings) storeAt(site string) Store {
 		return s.Stores[i]
 	}
 	return Store{Name: site}
+}
+
+// stillLive is how long before its store was connected an event may have happened, and still be judged.
+const stillLive = time.Hour
+
+// importedAt returns when an event of a store became history, or the zero time if it is live. Each change to an order
+// repeats its past, and an edit of old orders must not page anybody about what the history has already told.
+func (s *Settings) importedAt(store, happened text) time.Time {
+	i := slices.IndexFunc(s.Stores, func(known Store) bool { return known.Name == string(store) })
+	if !s.ImportedAt.IsZero() || i < 0 {
+		return s.ImportedAt
+	}
+	if at, err := time.Parse(time.RFC3339, string(happened)); err == nil && s.Stores[i].Since.Sub(at) > stillLive {
+		return s.Stores[i].Since
+	}
+	return time.Time{}
 }

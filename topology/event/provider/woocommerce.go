@@ -280,6 +280,8 @@ func (o *wooOrder) payments(s *Settings) (records []record) {
 		r := payment(event.PaymentFailed, o.Modified, o.Total, "failed")
 		if isBefore(o.Modified, addTime(o.Created, 24*time.Hour)) {
 			r.ID += ":" + string(o.Modified)
+		} else {
+			r.placedAt = o.Created
 		}
 		r.Client = &client{IP: o.CustomerIP}
 		records = append(records, r)

@@ -198,7 +198,8 @@ func (s *Service) PutConnection(ctx context.Context, author string, c Connection
 			}
 		}
 		if at < 0 {
-			store := provider.Store{Name: c.Account.ID, Sites: []string{c.Account.ID}}
+			store := provider.Store{Name: c.Account.ID, Sites: []string{c.Account.ID},
+				Since: time.Now().UTC().Truncate(time.Second)}
 			if how.NeedsPrefix {
 				store.Prefix = c.ID + ":"
 			}

@@ -71,6 +71,7 @@ var steps = map[string]func(l *life, rest string){
 	"the shop enters a new key for":                     (*life).renewKey,
 	"an old order vanishes from the store":              (*life).deleteQuietly,
 	"weir erases a customer of the store":               (*life).eraseCustomer,
+	"staff edit all orders":                             func(l *life, _ string) { l.woo().TouchAll() },
 	"that customer's order is edited":                   (*life).editErasedOrder,
 	"that customer's refund is deleted":                 (*life).deleteErasedRefund,
 	"the shop has a pager":                              (*life).takePages,

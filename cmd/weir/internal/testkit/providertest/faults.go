@@ -3,8 +3,10 @@ package providertest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 )
@@ -118,6 +120,15 @@ func (w *WooCommerce) Touch(id int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.touch(id)
+}
+
+// TouchAll is Touch for every order, as a bulk edit does.
+func (w *WooCommerce) TouchAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(w.orders)) {
+		w.touch(id)
+	}
 }
 
 func (w *WooCommerce) touch(id int64) {
