@@ -837,7 +837,7 @@ rules:
       - when: payment.attempts >= 7
         score: 90
         action: block
-        reason: Someone tried seven or more times to pay for one WooCommerce order. This is typical of card testing.
+        reason: Someone kept trying to pay for one WooCommerce order after six declines. This is typical of card testing.
     tests:
       - name: six declines
         events: |

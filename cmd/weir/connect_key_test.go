@@ -165,12 +165,12 @@ func (r *running) peakMB() (mb float64) {
 	return mb * 1024 / 1e6
 }
 
-// WEIR_HISTORY_ORDERS sets the size of the history.
+// WEIR_TEST_HISTORY_ORDERS sets the size of the history.
 func TestAHistoryLoadsInLittleMemoryAndGoesOnAfterAKill(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
-	orders, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_HISTORY_ORDERS"), "1000"))
+	orders, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_TEST_HISTORY_ORDERS"), "1000"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -94,6 +94,8 @@ function told(e, o) {
 const HOLLOW = /failed|cancelled|deleted|returned|refunded|disputed|attempted|voided|warning|review_opened|marked_fraud/
 
 function Timeline({ o, decisions, answers, by, at, onRaw }) {
+  // A store's snapshots only say that the order is open. That is news only if it undoes something.
+  o = { ...o, timeline: o.timeline.filter(e => !e.undone || !/^order\.re/.test(e.type)) }
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
   for (const answer of answers.list) rows.push({ lane: 3, t: Date.parse(answer.at), answer, late: 0 })
   for (const step of stepsOf(o, decisions, answers.list)) rows.push({ lane: 3, t: step.time, step, late: 0 })
@@ -169,11 +171,11 @@ function Money({ o }) {
   const disputes = o.timeline.filter(e => e.type.startsWith('payment.dispute') && e.amount && !e.undone).map(e => row(
     e.type === 'payment.disputed' ? 'Disputed' : 'Dispute ' + (e.dispute_outcome ?? 'closed'),
     e.amount.unknown ? 'unknown' : f.exact(e.amount), { won: 'good', withdrawn: 'good', lost: 'bad' }[e.dispute_outcome] ?? 'warn'))
-  const unpaid = (s.cancelled_at || s.deleted_at) && !s.dispatched_at ? 'Not captured' : 'Outstanding'
+  const unpaid = s.cancelled_at && !s.dispatched_at ? 'Not captured' : 'Outstanding'
   return html`<section class="panel" aria-labelledby="p-money"><header><h2 id="p-money">Amounts</h2><span class="sp"></span>
       <span class="sm muted">${c.total.currency}</span></header><table class="tbl"><tbody>
-    ${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row('Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
-    ${c.total.unknown ? '' : open > 0n ? row(unpaid, f.exact(rest(open)), s.dispatched_at && !paysLater(c.terms) ? 'bad b' : '') : open < 0n ? row('Overpaid', f.exact(rest(-open)), 'bad b') : row('Paid in full', after(o, 'payment.captured', s.paid_at) ?? '–', 'good')}
+    ${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row(s.deleted_at ? 'Still counted' : 'Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
+    ${c.total.unknown || s.deleted_at ? '' : open > 0n ? row(unpaid, f.exact(rest(open)), s.dispatched_at && !paysLater(c.terms) ? 'bad b' : '') : open < 0n ? row('Overpaid', f.exact(rest(-open)), 'bad b') : row('Paid in full', after(o, 'payment.captured', s.paid_at) ?? '–', 'good')}
     ${disputes}</tbody></table></section>`
 }
 

@@ -208,6 +208,12 @@ func (t text) integer() (int64, bool) {
 	return n, err == nil
 }
 
+// time returns the zero time for an invalid one.
+func (t text) time() time.Time {
+	at, _ := time.Parse(time.RFC3339, string(t))
+	return at
+}
+
 // unixTime formats Unix seconds as RFC 3339. Invalid input is returned unchanged.
 func unixTime(seconds text) text {
 	n, ok := seconds.integer()

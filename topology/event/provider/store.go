@@ -42,7 +42,7 @@ func (s *Settings) importedAt(store, happened text) time.Time {
 	if !s.ImportedAt.IsZero() || i < 0 {
 		return s.ImportedAt
 	}
-	if at, err := time.Parse(time.RFC3339, string(happened)); err == nil && s.Stores[i].Since.Sub(at) > stillLive {
+	if at := happened.time(); !at.IsZero() && s.Stores[i].Since.Sub(at) > stillLive {
 		return s.Stores[i].Since
 	}
 	return time.Time{}

@@ -3,6 +3,7 @@ package provider
 import (
 	"bytes"
 	"cmp"
+	"html"
 	"slices"
 	"strings"
 	"time"
@@ -168,7 +169,7 @@ func (o *wooOrder) created() record {
 	r.Breakdown = breakdown{rounded(o.Tax, o.Currency), rounded(o.ShippingTotal, o.Currency),
 		rounded(o.Discount, o.Currency)}
 	for _, line := range o.Items {
-		line.Name = cmp.Or(line.Parent, line.Name)
+		line.Name = text(html.UnescapeString(string(cmp.Or(line.Parent, line.Name))))
 		r.Items = append(r.Items, line.item)
 	}
 	if o.CustomerID != "0" {

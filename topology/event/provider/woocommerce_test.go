@@ -177,3 +177,13 @@ func TestWooCommerceRefundsWithADate(t *testing.T) {
 		t.Errorf("an order past retention gave %+v, want only its dated refund", got)
 	}
 }
+
+func TestWooCommerceProductNamesAreText(t *testing.T) {
+	var o wooOrder
+	if err := unmarshal([]byte(`{"line_items":[{"name":"Tea &amp; pot &ndash; black"}]}`), &o); err != nil {
+		t.Fatal(err)
+	}
+	if got := o.created().Items[0].Name; got != "Tea & pot – black" {
+		t.Errorf("the name is %q", got)
+	}
+}

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,6 +42,8 @@ func (o *wooOrder) failedTries(s *Settings) (records []record) {
 		r.PaymentID, r.Client = text(try), &client{IP: text(ip)} // the plugin has asked about it under this id
 		records = append(records, r)
 	}
+	// WooCommerce lists metadata in any order, and rules count the tries that came before each one.
+	slices.SortStableFunc(records, func(a, b record) int { return a.Time.time().Compare(b.Time.time()) })
 	return records
 }
 

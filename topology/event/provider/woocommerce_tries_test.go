@@ -25,3 +25,19 @@ func TestWooCommerceDeclinesThatThePluginRecorded(t *testing.T) {
 			{"key":"_weir_failed_try","value":"727 a klarna  soon"}`), none, []string{updated}},
 	})
 }
+
+func TestTriesAreSentOldestFirst(t *testing.T) {
+	var o wooOrder
+	if err := unmarshal([]byte(`{"id":7,"meta_data":[{"key":"_weir_failed_try","value":"7 c card  1769850910100"},
+		{"key":"_weir_failed_try","value":"7 a card  1769850909900"},
+		{"key":"_weir_failed_try","value":"7 b card  1769850910000"}]}`), &o); err != nil {
+		t.Fatal(err)
+	}
+	var tries text
+	for _, r := range o.failedTries(new(Settings)) {
+		tries += r.PaymentID
+	}
+	if tries != "abc" {
+		t.Errorf("the tries come as %s", tries)
+	}
+}

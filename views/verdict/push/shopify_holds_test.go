@@ -148,9 +148,9 @@ func TestAnEarlierVersionsAssessmentGetsItsHold(t *testing.T) {
 
 func TestRequestsFitShopifysSchema(t *testing.T) {
 	tier.Integration(t)
-	schema := os.Getenv("WEIR_SHOPIFY_SCHEMA")
+	schema := os.Getenv("WEIR_TEST_SHOPIFY_SCHEMA")
 	if schema == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_SHOPIFY_SCHEMA and NODE_PATH as .ci/run does")
+		kafkatest.SkipLoudly(t, "set WEIR_TEST_SHOPIFY_SCHEMA and NODE_PATH as .ci/run does")
 	}
 	s, w := storeWithFraud(t, "OPEN", "OPEN", "OPEN")
 	s.expectHolds(w, "[1 1 1] delivered")

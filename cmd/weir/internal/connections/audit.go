@@ -48,7 +48,7 @@ func (p *poller) compareBooks(ctx context.Context) (time.Duration, error) {
 	yesterday := dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1)
 	switch a := p.audit; {
 	case a == nil || a.yesterday != yesterday && len(a.unread)+len(a.missing) == 0:
-		isAsked := p.report.Compared == nil || p.Asked.After(*p.report.Compared)
+		isAsked := p.report.Compared == nil || p.hadGap || p.Asked.After(*p.report.Compared)
 		hasNewDay := p.report.Newest < string(yesterday) && p.oldestDay(yesterday, zone) <= yesterday
 		if !isAsked && !hasNewDay && len(p.report.DiffersSince) == 0 {
 			return time.Minute, nil
@@ -75,7 +75,7 @@ func (p *poller) beginAudit(ctx context.Context) error {
 	for d, oldest := a.yesterday, p.oldestDay(a.yesterday, zone); d >= oldest; d = d.plus(-1) {
 		a.unread = append(a.unread, d)
 	}
-	p.audit = a
+	p.audit, p.hadGap = a, false
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -89,6 +90,8 @@ func (c *Client) Read(ctx context.Context, r Request, into any) (http.Header, er
 func (c *Client) Send(ctx context.Context, r Request, into any) (http.Header, error) {
 	a, header := c.endpoint.Exchange(ctx, r, maxResponse)
 	switch {
+	case errors.As(a.Err, new(*net.OpError)):
+		return nil, fmt.Errorf("the address can't be reached (%w); check it, and that the server is running", a.Err)
 	case a.Err != nil:
 		return nil, a.Err
 	case a.Status/100 != 2:

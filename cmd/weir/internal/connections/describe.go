@@ -50,7 +50,9 @@ func (v *view) describe(now time.Time) api.ProviderConnection {
 	out.ID, out.Webhooks.Managed = v.ID, v.ManagesWebhooks
 	out.History.Done = p.History.Done || v.IsConfigured()
 	out.Webhooks.Problem = cmp.Or(p.Failures[jobWebhooks].Problem, p.Webhooks.Problem)
-	if out.Webhooks.Problem == "" && p.Webhooks.Disabled > 0 {
+	if f.Problem != "" { // that explains the webhooks' too
+		out.Webhooks.Problem = ""
+	} else if out.Webhooks.Problem == "" && p.Webhooks.Disabled > 0 {
 		out.Webhooks.Problem = v.title + " has disabled webhooks. Polls still get every order, but later; enable them there"
 	}
 	b := &out.Books

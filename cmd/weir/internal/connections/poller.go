@@ -29,6 +29,8 @@ const (
 	configuredSince = 24 * time.Hour
 	// pollsPerCheck is how many polls there are for each look at the webhooks. Both count against a provider's quota.
 	pollsPerCheck = 24
+	// longestGap is how many intervals without a poll are an outage, after which the books are compared.
+	longestGap = 5
 	// pagesAhead is how many pages of history may wait for the stream. Live orders queue behind them.
 	pagesAhead   = 20
 	awaitTimeout = 30 * time.Second
@@ -60,6 +62,7 @@ type poller struct {
 
 	due      [jobs]time.Time
 	hasAll   bool // the latest step of jobChanges found no further page
+	hadGap   bool // polls have paused since the books were last compared
 	unwaited int  // pages of history since the stream last caught up
 	audit    *audit
 	fetched  map[string]time.Time // when each difference was last fetched
@@ -160,6 +163,7 @@ func (p *poller) readChanges(ctx context.Context) (time.Duration, error) {
 	if p.position.ChangesCursor = page.Cursor; page.More {
 		return 0, nil
 	}
+	p.hadGap = p.hadGap || began.Sub(p.position.Polled) > longestGap*p.of.Interval
 	p.position.Polled, p.hasAll = began, true
 	return p.of.Interval, nil
 }
@@ -217,7 +221,9 @@ func (p *poller) checkWebhooks(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	w := &p.position.Webhooks
-	w.Active, w.Disabled, w.Problem = got.Active, got.Disabled, ""
+	if w.Problem = ""; err == nil || got.Active+got.Disabled > 0 {
+		w.Active, w.Disabled = got.Active, got.Disabled
+	}
 	if err != nil && p.want.MayChange { // otherwise the key needn't be able to read them
 		w.Problem = err.Error()
 	}

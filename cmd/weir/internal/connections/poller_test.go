@@ -204,6 +204,19 @@ func TestEachNightsComparisonRepairsWhatPollsMiss(t *testing.T) {
 	})
 }
 
+func TestTheBooksAreComparedAfterAnOutage(t *testing.T) {
+	play(t, func(w *world) {
+		w.after(2*time.Minute, agrees)
+		w.stop()
+		w.change(func() { delete(w.theirs, "3") })
+		time.Sleep(time.Hour)
+		w.start()
+		if w.after(2*time.Minute, agrees); !maps.Equal(w.ours, w.theirs) {
+			t.Errorf("weir has %v", w.ours)
+		}
+	})
+}
+
 func TestADifferenceThatLastsIsAnIncident(t *testing.T) {
 	play(t, func(w *world) {
 		w.change(func() { w.stuck = "2" })

@@ -141,7 +141,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
           <span>
             The shop has no time zone yet, so its days and your files’ times are in UTC.{' '}
             <a class="link" href="/settings">
-              Choose the time zone first
+              Choose one before you import files
             </a>
           </span>
         </div>

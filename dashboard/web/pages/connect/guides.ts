@@ -54,7 +54,7 @@ export const GUIDES: Record<string, Guide> = {
     },
     webhook: {
       where: 'In Shopify, open Settings, Notifications, Webhooks. Create a webhook in JSON',
-      events: 'for each of: Order creation, Order update and Transaction creation',
+      events: 'for each of: Order creation, Order update, Order deletion and Transaction creation',
       secret: 'It is shown below the list of webhooks.',
     },
   },

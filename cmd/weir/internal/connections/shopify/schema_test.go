@@ -15,9 +15,9 @@ import (
 // TestQueriesAndResponsesMatchShopifysSchema runs every document against the stand-in, and validates both sides.
 func TestQueriesAndResponsesMatchShopifysSchema(t *testing.T) {
 	tier.Integration(t)
-	schema := os.Getenv("WEIR_SHOPIFY_SCHEMA")
+	schema := os.Getenv("WEIR_TEST_SHOPIFY_SCHEMA")
 	if schema == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_SHOPIFY_SCHEMA and NODE_PATH as .ci/run does")
+		kafkatest.SkipLoudly(t, "set WEIR_TEST_SHOPIFY_SCHEMA and NODE_PATH as .ci/run does")
 	}
 	s := newStore(t)
 	seen, exchanges := map[string]bool{}, []object{}

@@ -147,8 +147,8 @@ func (r *reader) diagnose(ctx context.Context, err error, hasResponded bool) err
 		_, _ = r.client.Send(ctx, connections.Request{Method: http.MethodGet, Path: "/",
 			Query: url.Values{"rest_route": {"/"}, "_fields": {"namespaces"}}}, &s) // any failure leaves s empty
 		if slices.Contains(s.Namespaces, "wc/v3") {
-			return fmt.Errorf("%w: WordPress has no API at /wp-json/; in Settings → Permalinks, choose anything but Plain",
-				err)
+			return fmt.Errorf("%w: WordPress has no API at /wp-json/; check the address's folder, and in Settings → "+
+				"Permalinks, choose anything but Plain", err)
 		} else if status == http.StatusNotFound {
 			return fmt.Errorf("%w: there is no WordPress at this address; include its folder, if it is in one", err)
 		}

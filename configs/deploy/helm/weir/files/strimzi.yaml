@@ -591,6 +591,8 @@ spec:
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-cases", patternType: literal}
         operations: [Read, Write, Create]
+      - resource: {type: topic, name: "weir-connections", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
         operations: [Read, Write]
       - resource: {type: topic, name: "weir-deltas", patternType: literal}
@@ -639,6 +641,8 @@ spec:
         operations: [Describe]
       - resource: {type: group, name: "weir-cases", patternType: literal}
         operations: [Read]
+      - resource: {type: group, name: "weir-connections", patternType: literal}
+        operations: [Read]
       - resource: {type: group, name: "weir-digests", patternType: literal}
         operations: [Read]
       - resource: {type: group, name: "weir-entities", patternType: literal}
@@ -656,6 +660,8 @@ spec:
       - resource: {type: transactionalId, name: "weir-alert-commands-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-cases-writer", patternType: literal}
+        operations: [Write]
+      - resource: {type: transactionalId, name: "weir-connections-writer", patternType: literal}
         operations: [Write]
       - resource: {type: transactionalId, name: "weir-digests-writer", patternType: literal}
         operations: [Write]
