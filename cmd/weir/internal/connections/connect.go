@@ -54,7 +54,8 @@ func (s *Service) check(ctx context.Context, entered *api.ConnectionLogin) (c se
 		return c, huma.Error422UnprocessableEntity(err.Error())
 	}
 	return settings.Connection{ID: settings.ConnectionID(account.ID), Provider: of.Name, URL: login.URL,
-		Keys: settings.Keys{Key: login.Key, Secret: login.Secret}, Account: account.shown()}, nil
+		Keys: settings.Keys{Key: login.Key, Secret: login.Secret}, Account: account.shown(),
+		OtherSite: account.OtherSite}, nil
 }
 
 func (a Account) shown() api.ConnectionAccount {

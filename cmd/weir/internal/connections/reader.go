@@ -32,7 +32,7 @@ type Login struct {
 	Secret string `json:"secret"`
 }
 
-// Options has the settings that change what a reader asks for.
+// Options has the settings that affect a reader's requests.
 type Options struct {
 	TestOrders bool // providers.test_orders
 	// Log, if set, gets the orders that a reader has to skip.
@@ -68,6 +68,8 @@ type Account struct {
 	TimeZone string   `json:"time_zone,omitempty"` // an IANA name, or an offset such as +05:30
 	Currency string   `json:"currency,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // sentences on what this key can't read, and how to change that
+	// OtherSite is another address under which payment plugins name the store, or "".
+	OtherSite string `json:"other_site,omitempty"`
 	// Reach is the age of the oldest orders that the key can read, or 0 if it can read all.
 	Reach time.Duration `json:"reach,omitempty"`
 }

@@ -74,7 +74,9 @@ func (s *Sources) eventsOf(p *provider.Provider, webhook jsonfile.Record) ([]jso
 	return eventsOf(p, webhook, s.providerSettings())
 }
 
-func eventsOf(p *provider.Provider, webhook jsonfile.Record, s provider.Settings) (records []jsonfile.Record, err error) {
+func eventsOf(p *provider.Provider, webhook jsonfile.Record, s provider.Settings) (
+	records []jsonfile.Record, err error,
+) {
 	events, err := p.Events(webhook.Data, s)
 	for i, data := range events {
 		records = append(records, jsonfile.Record{Data: data, Line: webhook.Line, More: i > 0})

@@ -37,8 +37,9 @@ type Connection struct {
 	ManagesWebhooks bool      `json:"manages_webhooks,omitempty"`
 	Asked           time.Time `json:"asked,omitzero"` // when somebody last asked for a comparison
 
-	Origin  string `json:"-"` // where it is configured; "" for one from the dashboard
-	Problem string `json:"-"` // why it can't be used
+	OtherSite string `json:"-"` // a further address of the store, which PutConnection adds to its sites
+	Origin    string `json:"-"` // where it is configured; "" for one from the dashboard
+	Problem   string `json:"-"` // why it can't be used
 }
 
 // Keys is the secret part of a connection.
@@ -204,6 +205,9 @@ func (s *Service) PutConnection(ctx context.Context, author string, c Connection
 				store.Prefix = c.ID + ":"
 			}
 			at, stores = len(stores), append(stores, knownStore{store, c.Provider})
+		}
+		if c.OtherSite != "" && e.storeAt(c.OtherSite) < 0 {
+			stores[at].Sites = append(slices.Clip(stores[at].Sites), c.OtherSite)
 		}
 		c.ID = ConnectionID(stores[at].Name)
 		if old, err := s.openConnection(e.values, c.ID); err == nil {

@@ -141,7 +141,7 @@ func createdIn(from, to int64) url.Values {
 	return url.Values{"created[gte]": {fmt.Sprint(max(from, 0))}, "created[lt]": {fmt.Sprint(to)}}
 }
 
-// permissions lists what a key has to read, under the names in Stripe's form. weir can do without those that have a loss.
+// permissions lists the resources that a key must read, as Stripe's form names them. Those with a loss are optional.
 var permissions = []struct{ path, name, loss string }{
 	{"/v1/charges", "Charges and Refunds", ""},
 	{"/v1/payment_intents", "Payment Intents", ""},

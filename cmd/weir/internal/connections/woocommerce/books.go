@@ -22,7 +22,7 @@ type entry struct {
 	modified time.Time // of the order
 }
 
-// Books implements connections.Reader. The report of Analytics has no currencies, can't tell a vendor's sub-order from
+// Books implements connections.Reader. The Analytics report has no currencies, can't tell a vendor's sub-order from
 // a sale, and may be hours behind. So the lines are made from the orders, and the report then has the last word on
 // those that it has imported since their last change.
 func (r *reader) Books(ctx context.Context, from, to time.Time) ([]connections.Line, error) {

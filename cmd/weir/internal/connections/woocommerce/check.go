@@ -28,12 +28,13 @@ const (
 // site is what WordPress says about itself.
 type site struct {
 	Name, Home scalar
+	URL        scalar // differs from Home if WordPress has a folder of its own
 	Zone       scalar `json:"timezone_string"`
 	Offset     scalar `json:"gmt_offset"` // in hours
 	Namespaces []string
 }
 
-var siteFields = url.Values{"_fields": {"name,home,timezone_string,gmt_offset"}}
+var siteFields = url.Values{"_fields": {"name,home,url,timezone_string,gmt_offset"}}
 
 func (s *site) timeZone() string {
 	hours, err := strconv.ParseFloat(string(s.Offset), 64)
@@ -70,6 +71,9 @@ func (r *reader) Check(ctx context.Context) (connections.Account, error) {
 	}
 	a := connections.Account{ID: provider.SiteOf(cmp.Or(string(s.Home), r.login.URL)),
 		Title: html.UnescapeString(string(s.Name)), TimeZone: s.timeZone()}
+	if other := provider.SiteOf(string(s.URL)); other != a.ID {
+		a.OtherSite = other
+	}
 	a.Currency, _ = r.setting(ctx, currencySetting)
 
 	if _, err := r.list(ctx, webhooksPath, one); isUnavailable(err) {

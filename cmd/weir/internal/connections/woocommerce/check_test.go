@@ -34,7 +34,7 @@ func TestCheckDescribesTheStore(t *testing.T) {
 	a, err := s.Check(t.Context())
 	s.must(err)
 	if "http://"+a.ID != s.url || a.Title != "Test shop" || a.TimeZone != "Europe/Berlin" || a.Currency != "EUR" ||
-		a.Limits != nil {
+		a.Limits != nil || a.OtherSite != a.ID+"/wp" {
 		t.Errorf("got %+v", a)
 	}
 	s.Configure(providertest.WooOptions{ReadOnly: true, NoAnalytics: true})

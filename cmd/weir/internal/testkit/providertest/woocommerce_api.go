@@ -130,7 +130,7 @@ func (w *WooCommerce) index(home string) map[string]any {
 	if !strings.Contains(zone, "/") {
 		zone = ""
 	}
-	return map[string]any{"name": "Test shop", "home": home, "timezone_string": zone,
+	return map[string]any{"name": "Test shop", "home": home, "url": home + "/wp", "timezone_string": zone,
 		"gmt_offset": float64(offset) / 3600, "namespaces": []string{"wc/v3"}}
 }
 
