@@ -31,8 +31,9 @@ const (
 	pollsPerCheck = 24
 	// longestGap is how many intervals without a poll are an outage, after which the books are compared.
 	longestGap = 5
-	// pagesAhead is how many pages of history may wait for the stream. Live orders queue behind them.
-	pagesAhead   = 20
+	// pagesAhead is how many pages of history may wait for the stream. Live orders queue behind them, and a
+	// longer backlog would put the engine into bulk mode, which takes much more memory.
+	pagesAhead   = 10
 	awaitTimeout = 30 * time.Second
 	never        = 365 * 24 * time.Hour
 )
@@ -76,6 +77,7 @@ func (p *poller) run(ctx context.Context) error {
 	for job := range pauses {
 		pauses[job] = retry.Growing{First: firstPause, Longest: longestPause}
 	}
+	p.unwaited = pagesAhead // an earlier poller's pages may still be waiting
 	if err := p.begin(); err != nil {
 		return err
 	}
