@@ -171,6 +171,17 @@ func (w *world) Subscribe(context.Context, Subscription) (Subscribed, error) {
 	return Subscribed{}, w.request("webhooks", nil)
 }
 
+// count returns how many requests of a kind the shop has got.
+func (w *world) count(kind string) (n int) {
+	w.change(func() { n = w.requests[kind] })
+	return n
+}
+
+func (w *world) hasTheirOrders() (isEqual bool) {
+	w.change(func() { isEqual = maps.Equal(w.ours, w.theirs) })
+	return isEqual
+}
+
 const agrees = "Agrees with the shop through yesterday"
 
 func TestTheHistoryGoesOnWhereItStopped(t *testing.T) {
@@ -181,8 +192,8 @@ func TestTheHistoryGoesOnWhereItStopped(t *testing.T) {
 		w.stop()
 		w.start()
 		c := w.after(2*time.Minute, agrees)
-		if c.History != (api.ConnectionHistory{Loaded: 5, Total: 5, Done: true}) || w.requests["history"] != 6 {
-			t.Errorf("history: %+v after %d requests", c.History, w.requests["history"])
+		if c.History != (api.ConnectionHistory{Loaded: 5, Total: 5, Done: true}) || w.count("history") != 6 {
+			t.Errorf("history: %+v after %d requests", c.History, w.count("history"))
 		}
 	})
 }
@@ -195,11 +206,11 @@ func TestEachNightsComparisonRepairsWhatPollsMiss(t *testing.T) {
 			w.theirs["9"] = sale("9", at("29 13:00"), 500)
 		})
 		c := w.after(13*time.Hour, agrees)
-		if !maps.Equal(w.ours, w.theirs) || w.requests["fetch"] != 2 || c.Books.Days[0].Weir.Sales.Amount != "500" {
-			t.Errorf("weir has %v after %d fetches", w.ours, w.requests["fetch"])
+		if !w.hasTheirOrders() || w.count("fetch") != 2 || c.Books.Days[0].Weir.Sales.Amount != "500" {
+			t.Errorf("weir's orders or sales are wrong after %d fetches", w.count("fetch"))
 		}
-		if w.after(24*time.Hour, agrees); w.requests["check"] != 3 {
-			t.Errorf("%d comparisons on three days", w.requests["check"])
+		if w.after(24*time.Hour, agrees); w.count("check") != 3 {
+			t.Errorf("%d comparisons on three days", w.count("check"))
 		}
 	})
 }
@@ -211,8 +222,8 @@ func TestTheBooksAreComparedAfterAnOutage(t *testing.T) {
 		w.change(func() { delete(w.theirs, "3") })
 		time.Sleep(time.Hour)
 		w.start()
-		if w.after(2*time.Minute, agrees); !maps.Equal(w.ours, w.theirs) {
-			t.Errorf("weir has %v", w.ours)
+		if w.after(2*time.Minute, agrees); !w.hasTheirOrders() {
+			t.Error("weir still has the deleted order")
 		}
 	})
 }
@@ -224,8 +235,8 @@ func TestADifferenceThatLastsIsAnIncident(t *testing.T) {
 		if got := inWords(c.Books.Differences); !slices.Equal(got, []string{"27 sale 2 1000 -"}) {
 			t.Errorf("differences: %q", got)
 		}
-		if w.after(5*time.Hour, c.Summary); w.requests["fetch"] != 2 {
-			t.Errorf("it was fetched %d times", w.requests["fetch"])
+		if w.after(5*time.Hour, c.Summary); w.count("fetch") != 2 {
+			t.Errorf("it was fetched %d times", w.count("fetch"))
 		}
 		w.after(90*time.Minute, c.Summary, "The books differ from the shop (a)")
 		w.stop()
@@ -276,8 +287,8 @@ func TestWithoutAWholeDayNothingIsComparedAgainAndAgain(t *testing.T) {
 		w.stop()
 		w.retention = 24 * time.Hour
 		w.start()
-		if w.after(time.Hour, "Waiting for the shop's own figures for a whole day"); w.requests["check"] != 1 {
-			t.Errorf("%d comparisons", w.requests["check"])
+		if w.after(time.Hour, "Waiting for the shop's own figures for a whole day"); w.count("check") != 1 {
+			t.Errorf("%d comparisons", w.count("check"))
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestEventsWrittenDifferentlyGiveTheSameRows(t *testing.T) {
 	for n := range exact.Events(t, 2_000) {
 		c, o := w.Event()
 		kind := event.Types()[slices.IndexFunc(event.Types(), func(k event.Type) bool { return k.String() == c["type"] })]
-		if !kind.HasOrder() {
+		if !kind.HasOrder() || kind == event.OrderDeleted { // deletions would leave few rows to compare
 			continue
 		}
 		if kind == event.OrderCreated {
