@@ -96,6 +96,10 @@ const { jobs } = await labelled.get('/v1/learning')
 canned.rest['/v1/learning'] = { jobs: jobs.map(job => ({ ...job, training: undefined, suggestions: undefined })) }
 canned.rest['/v1/ledger'] = await labelled.get('/v1/ledger')
 canned.rest['/v1/report'] = await labelled.get('/v1/report?week=2026-02-09') // a week whose outcomes are known
+const week = 'from=2026-02-09T00%3A00%3A00Z&to=2026-02-16T00%3A00%3A00Z&tz=UTC'
+const before = 'before_from=2026-02-02T00%3A00%3A00.000Z&before_to=2026-02-09T00%3A00%3A00.000Z'
+for (const path of [`/v1/metrics/total_sales/why?${week}&${before}&convert=true`,
+  `/v1/metrics/paid_orders?${week}&source=facts&window=all`]) canned.rest[path] = await labelled.get(path)
 const ofRule = Object.keys(canned.rest).find(path => path.startsWith('/v1/ledger?rule='))
 canned.rest[ofRule] = await labelled.get('/v1/ledger?rule=large_order')
 await labelled.post(`/v1/learning/${jobs[1].id}/apply`, { author: 'ana' })
