@@ -26,7 +26,7 @@ func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []
 	switch kind {
 	case "order":
 		add(v.Orders.keys("", prefix, limit))
-		ids = slices.DeleteFunc(ids, func(id string) bool { // see table.Order.IsOnlyDeletion
+		ids = slices.DeleteFunc(ids, func(id string) bool { // see table.Order.IsAbsent
 			row, _, failure := v.Orders.Get(id)
 			return row == nil && failure == nil
 		})

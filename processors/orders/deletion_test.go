@@ -81,7 +81,7 @@ func TestDeletionOfAnUnknownOrderIsNothing(t *testing.T) {
 	s := newShop(t)
 	s.send(event.Event{ID: "d", Type: event.OrderDeleted, At: noon})
 	s.expect("counted and waiting", len(s.counted)+s.waiting, 0)
-	s.expect("hidden", s.row.IsOnlyDeletion() && s.row.DeletedAtMs() == 0, true)
+	s.expect("hidden", s.row.IsAbsent() && s.row.DeletedAtMs() == 0, true)
 }
 
 // eachOrderOf sends the events in many orders, and checks the order each time.

@@ -32,6 +32,7 @@
 //	raise.go     what rules make of the row: observations, findings and their withdrawal
 //	labels.go    label events, and the moment at which an order becomes known as fraud
 //	status.go    changes of risk status, which view servers send
+//	unimport.go  takes an import back, partition by partition
 //	rescan.go    checks stored orders against changed rules
 //	deadline.go  when a row needs its timer
 //	archive.go   writes deleted orders to weir-archive, and notes which are missing there

@@ -19,7 +19,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	if fieldSpecs[fieldStore].of[of] {
 		w.text("store", e.Store)
 	}
-	if e.SnapshotAt != 0 || e.ImportedAt != 0 || e.TimeAssumed || e.Summary {
+	if e.SnapshotAt != 0 || e.ImportedAt != 0 || e.ImportID != "" || e.TimeAssumed || e.Summary {
 		w.snapshot(e)
 	}
 	if of != shipments && of != inventory {
@@ -61,6 +61,7 @@ func (w *writer) snapshot(e *Event) {
 	w.object("snapshot", func() {
 		w.time("taken_at", e.SnapshotAt)
 		w.time("imported_at", e.ImportedAt)
+		w.text("import_id", e.ImportID)
 		w.flag("time_assumed", e.TimeAssumed)
 		w.flag("summary", e.Summary)
 	})

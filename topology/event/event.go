@@ -91,6 +91,8 @@ type Event struct {
 	SnapshotAt UnixMilli
 	// ImportedAt is set if the event is history: it is the wall clock of its import.
 	ImportedAt UnixMilli
+	// ImportID names the import that sent the event, so that it can be undone. It means nothing without ImportedAt.
+	ImportID string
 	// TimeAssumed means that the source didn't say when the event happened, so At is the time of an earlier step.
 	TimeAssumed bool
 	// Summary means that the event reports how much has been captured, refunded or disputed so far, or how far the

@@ -80,6 +80,7 @@ const (
 	// These are details about the record rather than the event, and in no FieldSet.
 	fieldSnapshotAt
 	fieldImportedAt
+	fieldImportID
 	fieldTimeAssumed
 	fieldSummary
 
@@ -274,6 +275,7 @@ var fieldSpecs = [fields]fieldSpec{
 
 	fieldSnapshotAt:  {"snapshot.taken_at", formTime, withOrder},
 	fieldImportedAt:  {"snapshot.imported_at", formTime, everywhere},
+	fieldImportID:    {"snapshot.import_id", formIdentity, everywhere},
 	fieldTimeAssumed: {"snapshot.time_assumed", formBool, withOrder},
 	fieldSummary:     {"snapshot.summary", formBool, [streams]bool{payments: true, shipments: true}},
 
@@ -417,6 +419,8 @@ func (e *Event) detailText(f field) *string {
 		return &e.Terms.Origin
 	case fieldTermsBuyer:
 		return &e.Terms.Buyer
+	case fieldImportID:
+		return &e.ImportID
 	case fieldStore:
 		return &e.Store
 	case fieldNumber:

@@ -27,7 +27,22 @@ type Facts struct {
 
 	Unanswered bool // the entry is a payment.attempted that no other event answers, so far
 	NoTotal    bool // the order's total is unknown, which is not 0
+
+	Only Subset // set when an import is undone
 }
+
+// Subset selects the metrics that facts go into.
+type Subset uint8
+
+// The subsets.
+const (
+	// Everything is the usual one, in which only counts and sums can take facts back.
+	Everything Subset = iota
+	// Totals are counts and sums.
+	Totals
+	// Sketches are all other metrics. Here the sign −1 reverses what the same facts with the sign 1 did.
+	Sketches
+)
 
 // source is what a metric counts: the events of one type, the lines of the orders in them, the stages that orders reach,
 // or the attempts to pay that nobody has answered.

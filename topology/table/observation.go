@@ -46,6 +46,9 @@ const (
 	FlagImported    uint8 = 16 // history: it fills features, but neither it nor later events are judged for it
 	FlagRestated    uint8 = 32 // it revises or sums up earlier events, so its time says nothing about delays
 	FlagHistory     uint8 = 64 // it is late on purpose: if rules skip it, the status doesn't warn
+	// FlagUndone means that the event's import was undone. The observation has the values that the entity was sent, so
+	// that buckets can give them up too.
+	FlagUndone uint8 = 128
 )
 
 // FlagObservation sets flags in an encoded observation.

@@ -117,8 +117,12 @@ func (o *Order) Counts(e *Entry) bool {
 	return !e.Undone && (t.IsPayment() || t.IsAboutDeletion() || o.DeletedAtMs() == 0)
 }
 
-// IsOnlyDeletion reports whether the row has only the deletion of an order that weir never had. Nothing shows it.
-func (o *Order) IsOnlyDeletion() bool { return len(o.GetEntries()) > 0 && !o.HasEvents() }
+// IsAbsent reports whether a row stands for no order, so that nothing must show it.
+func (o *Order) IsAbsent() bool { return o.IsVacated() || len(o.GetEntries()) > 0 && !o.HasEvents() }
+
+// IsVacated reports whether the row is what an undone import has left of its orders. Unlike a deleted row, which means
+// that they have expired, it tells those who keep a copy to drop it.
+func (o *Order) IsVacated() bool { return o.GetProvenance() != nil && len(o.Entries) == 0 }
 
 // HasEvents reports whether weir knows more of the order than that it was deleted or restored.
 func (o *Order) HasEvents() bool {

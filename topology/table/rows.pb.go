@@ -75,6 +75,7 @@ type Order struct {
 	Earlier           []*Order        `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                 // orders that had this id before, oldest first; they have no earlier ones of their own
 	Labels            []*Entry        `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                   // label events, sorted like entries. Only package outcome reads them, so they change no figure
 	Statuses          []*StatusChange `protobuf:"bytes,45,rep,name=statuses,proto3" json:"statuses,omitempty"`                                               // oldest first; none if it was always approved. View servers send them, not the shop
+	Provenance        *Provenance     `protobuf:"bytes,54,opt,name=provenance,proto3" json:"provenance,omitempty"`                                           // unset unless an import with an id has had an event of the row
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -393,6 +394,178 @@ func (x *Order) GetStatuses() []*StatusChange {
 	return nil
 }
 
+func (x *Order) GetProvenance() *Provenance {
+	if x != nil {
+		return x.Provenance
+	}
+	return nil
+}
+
+// Provenance is what it takes to undo an import: the row as it was at some point, and the events since then. While all
+// of a row comes from one import, only that import's id is stored.
+type Provenance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Imports       []string               `protobuf:"bytes,1,rep,name=imports,proto3" json:"imports,omitempty"`                                   // whose events the base has
+	HasOthers     bool                   `protobuf:"varint,2,opt,name=has_others,json=hasOthers,proto3" json:"has_others,omitempty"`             // the base also has events that can't be undone, such as live ones
+	Base          []byte                 `protobuf:"bytes,3,opt,name=base,proto3" json:"base,omitempty"`                                         // an Order; empty without a journal, because the row itself is the base then
+	BasePartition int32                  `protobuf:"varint,4,opt,name=base_partition,json=basePartition,proto3" json:"base_partition,omitempty"` // in which the base was stored
+	Journal       []*Received            `protobuf:"bytes,5,rep,name=journal,proto3" json:"journal,omitempty"`                                   // in order of arrival
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Provenance) Reset() {
+	*x = Provenance{}
+}
+
+func (x *Provenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Provenance) ProtoMessage() {}
+
+func (x *Provenance) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Provenance.ProtoReflect.Descriptor instead.
+func (*Provenance) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Provenance) GetImports() []string {
+	if x != nil {
+		return x.Imports
+	}
+	return nil
+}
+
+func (x *Provenance) GetHasOthers() bool {
+	if x != nil {
+		return x.HasOthers
+	}
+	return false
+}
+
+func (x *Provenance) GetBase() []byte {
+	if x != nil {
+		return x.Base
+	}
+	return nil
+}
+
+func (x *Provenance) GetBasePartition() int32 {
+	if x != nil {
+		return x.BasePartition
+	}
+	return 0
+}
+
+func (x *Provenance) GetJournal() []*Received {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
+}
+
+// Received is an event as it was passed to its order's row.
+type Received struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ImportId      string                 `protobuf:"bytes,1,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"` // "" = of no import that can be undone
+	Event         []byte                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                       // an event.Event as JSON, with Go's field names
+	Topic         string                 `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition     int32                  `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        int64                  `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
+	ArrivedAtMs   int64                  `protobuf:"varint,6,opt,name=arrived_at_ms,json=arrivedAtMs,proto3" json:"arrived_at_ms,omitempty"`
+	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"` // orders up to this time may have expired by then
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Received) Reset() {
+	*x = Received{}
+}
+
+func (x *Received) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Received) ProtoMessage() {}
+
+func (x *Received) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Received.ProtoReflect.Descriptor instead.
+func (*Received) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Received) GetImportId() string {
+	if x != nil {
+		return x.ImportId
+	}
+	return ""
+}
+
+func (x *Received) GetEvent() []byte {
+	if x != nil {
+		return x.Event
+	}
+	return nil
+}
+
+func (x *Received) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *Received) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Received) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *Received) GetArrivedAtMs() int64 {
+	if x != nil {
+		return x.ArrivedAtMs
+	}
+	return 0
+}
+
+func (x *Received) GetExpiredMs() int64 {
+	if x != nil {
+		return x.ExpiredMs
+	}
+	return 0
+}
+
 // StatusChange says that an order has a risk status from a time on. It has no personal data. See outcome.Status.
 type StatusChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -418,7 +591,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[1]
+	mi := &file_rows_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -431,7 +604,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{1}
+	return file_rows_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -505,7 +678,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[2]
+	mi := &file_rows_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +691,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{2}
+	return file_rows_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Raised) GetRule() string {
@@ -572,7 +745,7 @@ func (x *Terms) String() string {
 func (*Terms) ProtoMessage() {}
 
 func (x *Terms) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[3]
+	mi := &file_rows_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +758,7 @@ func (x *Terms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terms.ProtoReflect.Descriptor instead.
 func (*Terms) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{3}
+	return file_rows_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Terms) GetPayment() string {
@@ -650,7 +823,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[4]
+	mi := &file_rows_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +836,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{4}
+	return file_rows_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Item) GetProductId() string {
@@ -757,7 +930,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[5]
+	mi := &file_rows_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +943,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{5}
+	return file_rows_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Client) GetIp() string {
@@ -863,7 +1036,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[6]
+	mi := &file_rows_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +1049,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{6}
+	return file_rows_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Entry) GetIdHash() uint64 {
@@ -1211,7 +1384,7 @@ func (x *Breakdown) String() string {
 func (*Breakdown) ProtoMessage() {}
 
 func (x *Breakdown) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[7]
+	mi := &file_rows_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1397,7 @@ func (x *Breakdown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
 func (*Breakdown) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{7}
+	return file_rows_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Breakdown) GetTaxMinor() int64 {
@@ -1290,7 +1463,7 @@ func (x *Risk) String() string {
 func (*Risk) ProtoMessage() {}
 
 func (x *Risk) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[8]
+	mi := &file_rows_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1476,7 @@ func (x *Risk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Risk.ProtoReflect.Descriptor instead.
 func (*Risk) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{8}
+	return file_rows_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Risk) GetScore() float64 {
@@ -1349,7 +1522,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[9]
+	mi := &file_rows_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1535,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{9}
+	return file_rows_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Checks) GetAddress() string {
@@ -1413,7 +1586,7 @@ func (x *Attribute) String() string {
 func (*Attribute) ProtoMessage() {}
 
 func (x *Attribute) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[10]
+	mi := &file_rows_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1426,7 +1599,7 @@ func (x *Attribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attribute.ProtoReflect.Descriptor instead.
 func (*Attribute) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{10}
+	return file_rows_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Attribute) GetName() string {
@@ -1466,7 +1639,7 @@ func (x *Card) String() string {
 func (*Card) ProtoMessage() {}
 
 func (x *Card) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[11]
+	mi := &file_rows_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1479,7 +1652,7 @@ func (x *Card) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Card.ProtoReflect.Descriptor instead.
 func (*Card) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{11}
+	return file_rows_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Card) GetFingerprint() string {
@@ -1564,7 +1737,7 @@ func (x *Cell) String() string {
 func (*Cell) ProtoMessage() {}
 
 func (x *Cell) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[12]
+	mi := &file_rows_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1750,7 @@ func (x *Cell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cell.ProtoReflect.Descriptor instead.
 func (*Cell) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{12}
+	return file_rows_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Cell) GetCount() int64 {
@@ -1725,7 +1898,7 @@ func (x *Definitions) String() string {
 func (*Definitions) ProtoMessage() {}
 
 func (x *Definitions) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[13]
+	mi := &file_rows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1911,7 @@ func (x *Definitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definitions.ProtoReflect.Descriptor instead.
 func (*Definitions) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{13}
+	return file_rows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Definitions) GetMetrics() []*MetricDefinition {
@@ -1773,7 +1946,7 @@ func (x *MetricDefinition) String() string {
 func (*MetricDefinition) ProtoMessage() {}
 
 func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[14]
+	mi := &file_rows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1959,7 @@ func (x *MetricDefinition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricDefinition.ProtoReflect.Descriptor instead.
 func (*MetricDefinition) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{14}
+	return file_rows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MetricDefinition) GetMetric() string {
@@ -1859,7 +2032,7 @@ func (x *CountedWindow) String() string {
 func (*CountedWindow) ProtoMessage() {}
 
 func (x *CountedWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[15]
+	mi := &file_rows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +2045,7 @@ func (x *CountedWindow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedWindow.ProtoReflect.Descriptor instead.
 func (*CountedWindow) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{15}
+	return file_rows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CountedWindow) GetWindow() string {
@@ -1918,7 +2091,7 @@ func (x *SeenEvents) String() string {
 func (*SeenEvents) ProtoMessage() {}
 
 func (x *SeenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[16]
+	mi := &file_rows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2104,7 @@ func (x *SeenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenEvents.ProtoReflect.Descriptor instead.
 func (*SeenEvents) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{16}
+	return file_rows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SeenEvents) GetDay() int64 {
@@ -1981,7 +2154,7 @@ func (x *MetricFill) String() string {
 func (*MetricFill) ProtoMessage() {}
 
 func (x *MetricFill) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[17]
+	mi := &file_rows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2167,7 @@ func (x *MetricFill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricFill.ProtoReflect.Descriptor instead.
 func (*MetricFill) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{17}
+	return file_rows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MetricFill) GetFilled() []*MetricsFilled {
@@ -2067,7 +2240,7 @@ func (x *MetricsFilled) String() string {
 func (*MetricsFilled) ProtoMessage() {}
 
 func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[18]
+	mi := &file_rows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2253,7 @@ func (x *MetricsFilled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsFilled.ProtoReflect.Descriptor instead.
 func (*MetricsFilled) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{18}
+	return file_rows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MetricsFilled) GetBeganMs() int64 {
@@ -2131,7 +2304,7 @@ func (x *Imports) String() string {
 func (*Imports) ProtoMessage() {}
 
 func (x *Imports) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[19]
+	mi := &file_rows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2317,7 @@ func (x *Imports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imports.ProtoReflect.Descriptor instead.
 func (*Imports) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{19}
+	return file_rows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Imports) GetPartitions() int32 {
@@ -2203,6 +2376,146 @@ func (x *Imports) GetLiveShipmentsMs() int64 {
 	return 0
 }
 
+// Undos is the reserved row "\x00undos" of weir-orders-table: the imports that a partition takes back, or has taken back.
+type Undos struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Undos         []*Undo                `protobuf:"bytes,1,rep,name=undos,proto3" json:"undos,omitempty"` // oldest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Undos) Reset() {
+	*x = Undos{}
+}
+
+func (x *Undos) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Undos) ProtoMessage() {}
+
+func (x *Undos) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Undos.ProtoReflect.Descriptor instead.
+func (*Undos) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Undos) GetUndos() []*Undo {
+	if x != nil {
+		return x.Undos
+	}
+	return nil
+}
+
+// Undo takes back one import. As a record of weir-forwarded, it has only the first two fields.
+type Undo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ImportId      string                 `protobuf:"bytes,1,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	IsReplaced    bool                   `protobuf:"varint,2,opt,name=is_replaced,json=isReplaced,proto3" json:"is_replaced,omitempty"` // the files will be imported again, so orders keep their labels and stay erased
+	Done          bool                   `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	Reached       []byte                 `protobuf:"bytes,4,opt,name=reached,proto3" json:"reached,omitempty"`      // the last key scanned, until it is done
+	Removed       int64                  `protobuf:"varint,5,opt,name=removed,proto3" json:"removed,omitempty"`     // orders that only this import had reported
+	Remaining     int64                  `protobuf:"varint,6,opt,name=remaining,proto3" json:"remaining,omitempty"` // orders that other imports or live events report too
+	Inexact       int64                  `protobuf:"varint,7,opt,name=inexact,proto3" json:"inexact,omitempty"`     // of those, the ones that keep what this import said
+	Labels        int64                  `protobuf:"varint,8,opt,name=labels,proto3" json:"labels,omitempty"`       // labels from elsewhere that went with their orders
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Undo) Reset() {
+	*x = Undo{}
+}
+
+func (x *Undo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Undo) ProtoMessage() {}
+
+func (x *Undo) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Undo.ProtoReflect.Descriptor instead.
+func (*Undo) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Undo) GetImportId() string {
+	if x != nil {
+		return x.ImportId
+	}
+	return ""
+}
+
+func (x *Undo) GetIsReplaced() bool {
+	if x != nil {
+		return x.IsReplaced
+	}
+	return false
+}
+
+func (x *Undo) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
+func (x *Undo) GetReached() []byte {
+	if x != nil {
+		return x.Reached
+	}
+	return nil
+}
+
+func (x *Undo) GetRemoved() int64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
+}
+
+func (x *Undo) GetRemaining() int64 {
+	if x != nil {
+		return x.Remaining
+	}
+	return 0
+}
+
+func (x *Undo) GetInexact() int64 {
+	if x != nil {
+		return x.Inexact
+	}
+	return 0
+}
+
+func (x *Undo) GetLabels() int64 {
+	if x != nil {
+		return x.Labels
+	}
+	return 0
+}
+
 type TopEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
@@ -2223,7 +2536,7 @@ func (x *TopEntry) String() string {
 func (*TopEntry) ProtoMessage() {}
 
 func (x *TopEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[20]
+	mi := &file_rows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2549,7 @@ func (x *TopEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopEntry.ProtoReflect.Descriptor instead.
 func (*TopEntry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{20}
+	return file_rows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TopEntry) GetValue() string {
@@ -2281,7 +2594,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[21]
+	mi := &file_rows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2607,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{21}
+	return file_rows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Session) GetStartMs() int64 {
@@ -2344,7 +2657,7 @@ func (x *Slice) String() string {
 func (*Slice) ProtoMessage() {}
 
 func (x *Slice) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[22]
+	mi := &file_rows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2670,7 @@ func (x *Slice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slice.ProtoReflect.Descriptor instead.
 func (*Slice) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{22}
+	return file_rows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Slice) GetStartMs() int64 {
@@ -2398,7 +2711,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[23]
+	mi := &file_rows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2724,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{23}
+	return file_rows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Mark) GetSource() string {
@@ -2476,7 +2789,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[24]
+	mi := &file_rows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2802,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{24}
+	return file_rows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Marks) GetSources() []*Mark {
@@ -2578,7 +2891,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[25]
+	mi := &file_rows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2904,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{25}
+	return file_rows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Position) GetTopic() string {
@@ -2665,7 +2978,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[26]
+	mi := &file_rows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2991,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{26}
+	return file_rows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Finding) GetRule() string {
@@ -2849,7 +3162,7 @@ func (x *Inputs) String() string {
 func (*Inputs) ProtoMessage() {}
 
 func (x *Inputs) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[27]
+	mi := &file_rows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +3175,7 @@ func (x *Inputs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inputs.ProtoReflect.Descriptor instead.
 func (*Inputs) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{27}
+	return file_rows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Inputs) GetValues() []float64 {
@@ -2911,7 +3224,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[28]
+	mi := &file_rows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3237,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{28}
+	return file_rows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Place) GetTopic() string {
@@ -3004,7 +3317,7 @@ func (x *Predicate) String() string {
 func (*Predicate) ProtoMessage() {}
 
 func (x *Predicate) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[29]
+	mi := &file_rows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3017,7 +3330,7 @@ func (x *Predicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Predicate.ProtoReflect.Descriptor instead.
 func (*Predicate) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{29}
+	return file_rows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Predicate) GetText() string {
@@ -3116,7 +3429,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[30]
+	mi := &file_rows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3442,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{30}
+	return file_rows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Case) GetAlerts() []*Alert {
@@ -3223,7 +3536,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[31]
+	mi := &file_rows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3236,7 +3549,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{31}
+	return file_rows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Alert) GetId() string {
@@ -3485,7 +3798,7 @@ func (x *HitRef) String() string {
 func (*HitRef) ProtoMessage() {}
 
 func (x *HitRef) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[32]
+	mi := &file_rows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3811,7 @@ func (x *HitRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitRef.ProtoReflect.Descriptor instead.
 func (*HitRef) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{32}
+	return file_rows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HitRef) GetHit() uint64 {
@@ -3603,7 +3916,7 @@ func (x *Pending) String() string {
 func (*Pending) ProtoMessage() {}
 
 func (x *Pending) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[33]
+	mi := &file_rows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3616,7 +3929,7 @@ func (x *Pending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pending.ProtoReflect.Descriptor instead.
 func (*Pending) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{33}
+	return file_rows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Pending) GetRule() string {
@@ -3694,7 +4007,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[34]
+	mi := &file_rows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3707,7 +4020,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{34}
+	return file_rows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Change) GetSeenAtMs() int64 {
@@ -3794,7 +4107,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[35]
+	mi := &file_rows_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3807,7 +4120,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{35}
+	return file_rows_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Decision) GetId() string {
@@ -3902,7 +4215,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[36]
+	mi := &file_rows_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3915,7 +4228,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{36}
+	return file_rows_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Refusal) GetDecision() string {
@@ -3969,7 +4282,7 @@ func (x *Reference) String() string {
 func (*Reference) ProtoMessage() {}
 
 func (x *Reference) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[37]
+	mi := &file_rows_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4295,7 @@ func (x *Reference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reference.ProtoReflect.Descriptor instead.
 func (*Reference) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{37}
+	return file_rows_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Reference) GetOrderId() string {
@@ -4043,7 +4356,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[38]
+	mi := &file_rows_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4369,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{38}
+	return file_rows_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Alias) GetOrderId() string {
@@ -4120,7 +4433,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[39]
+	mi := &file_rows_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4133,7 +4446,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{39}
+	return file_rows_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Stray) GetSinceMs() int64 {
@@ -4198,7 +4511,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xca\v\n" +
+	"weir.table\"\x82\f\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -4249,7 +4562,27 @@ const file_rows_proto_rawDesc = "" +
 	"\x06raised\x18\" \x03(\v2\x12.weir.table.RaisedR\x06raised\x12+\n" +
 	"\aearlier\x18# \x03(\v2\x11.weir.table.OrderR\aearlier\x12)\n" +
 	"\x06labels\x18$ \x03(\v2\x11.weir.table.EntryR\x06labels\x124\n" +
-	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\"\xbe\x01\n" +
+	"\bstatuses\x18- \x03(\v2\x18.weir.table.StatusChangeR\bstatuses\x126\n" +
+	"\n" +
+	"provenance\x186 \x01(\v2\x16.weir.table.ProvenanceR\n" +
+	"provenance\"\xb0\x01\n" +
+	"\n" +
+	"Provenance\x12\x18\n" +
+	"\aimports\x18\x01 \x03(\tR\aimports\x12\x1d\n" +
+	"\n" +
+	"has_others\x18\x02 \x01(\bR\thasOthers\x12\x12\n" +
+	"\x04base\x18\x03 \x01(\fR\x04base\x12%\n" +
+	"\x0ebase_partition\x18\x04 \x01(\x05R\rbasePartition\x12.\n" +
+	"\ajournal\x18\x05 \x03(\v2\x14.weir.table.ReceivedR\ajournal\"\xcc\x01\n" +
+	"\bReceived\x12\x1b\n" +
+	"\timport_id\x18\x01 \x01(\tR\bimportId\x12\x14\n" +
+	"\x05event\x18\x02 \x01(\fR\x05event\x12\x14\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x04 \x01(\x05R\tpartition\x12\x16\n" +
+	"\x06offset\x18\x05 \x01(\x03R\x06offset\x12\"\n" +
+	"\rarrived_at_ms\x18\x06 \x01(\x03R\varrivedAtMs\x12\x1d\n" +
+	"\n" +
+	"expired_ms\x18\a \x01(\x03R\texpiredMs\"\xbe\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -4440,7 +4773,19 @@ const file_rows_proto_rawDesc = "" +
 	"\rordered_to_ms\x18\x05 \x01(\x03R\vorderedToMs\x12\x17\n" +
 	"\alive_ms\x18\x06 \x01(\x03R\x06liveMs\x12(\n" +
 	"\x10live_payments_ms\x18\a \x01(\x03R\x0elivePaymentsMs\x12*\n" +
-	"\x11live_shipments_ms\x18\b \x01(\x03R\x0fliveShipmentsMs\"L\n" +
+	"\x11live_shipments_ms\x18\b \x01(\x03R\x0fliveShipmentsMs\"/\n" +
+	"\x05Undos\x12&\n" +
+	"\x05undos\x18\x01 \x03(\v2\x10.weir.table.UndoR\x05undos\"\xdc\x01\n" +
+	"\x04Undo\x12\x1b\n" +
+	"\timport_id\x18\x01 \x01(\tR\bimportId\x12\x1f\n" +
+	"\vis_replaced\x18\x02 \x01(\bR\n" +
+	"isReplaced\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\bR\x04done\x12\x18\n" +
+	"\areached\x18\x04 \x01(\fR\areached\x12\x18\n" +
+	"\aremoved\x18\x05 \x01(\x03R\aremoved\x12\x1c\n" +
+	"\tremaining\x18\x06 \x01(\x03R\tremaining\x12\x18\n" +
+	"\ainexact\x18\a \x01(\x03R\ainexact\x12\x16\n" +
+	"\x06labels\x18\b \x01(\x03R\x06labels\"L\n" +
 	"\bTopEntry\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
@@ -4663,96 +5008,103 @@ func file_rows_proto_rawDescGZIP() []byte {
 	return file_rows_proto_rawDescData
 }
 
-var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_rows_proto_goTypes = []any{
 	(*Order)(nil),            // 0: weir.table.Order
-	(*StatusChange)(nil),     // 1: weir.table.StatusChange
-	(*Raised)(nil),           // 2: weir.table.Raised
-	(*Terms)(nil),            // 3: weir.table.Terms
-	(*Item)(nil),             // 4: weir.table.Item
-	(*Client)(nil),           // 5: weir.table.Client
-	(*Entry)(nil),            // 6: weir.table.Entry
-	(*Breakdown)(nil),        // 7: weir.table.Breakdown
-	(*Risk)(nil),             // 8: weir.table.Risk
-	(*Checks)(nil),           // 9: weir.table.Checks
-	(*Attribute)(nil),        // 10: weir.table.Attribute
-	(*Card)(nil),             // 11: weir.table.Card
-	(*Cell)(nil),             // 12: weir.table.Cell
-	(*Definitions)(nil),      // 13: weir.table.Definitions
-	(*MetricDefinition)(nil), // 14: weir.table.MetricDefinition
-	(*CountedWindow)(nil),    // 15: weir.table.CountedWindow
-	(*SeenEvents)(nil),       // 16: weir.table.SeenEvents
-	(*MetricFill)(nil),       // 17: weir.table.MetricFill
-	(*MetricsFilled)(nil),    // 18: weir.table.MetricsFilled
-	(*Imports)(nil),          // 19: weir.table.Imports
-	(*TopEntry)(nil),         // 20: weir.table.TopEntry
-	(*Session)(nil),          // 21: weir.table.Session
-	(*Slice)(nil),            // 22: weir.table.Slice
-	(*Mark)(nil),             // 23: weir.table.Mark
-	(*Marks)(nil),            // 24: weir.table.Marks
-	(*Position)(nil),         // 25: weir.table.Position
-	(*Finding)(nil),          // 26: weir.table.Finding
-	(*Inputs)(nil),           // 27: weir.table.Inputs
-	(*Place)(nil),            // 28: weir.table.Place
-	(*Predicate)(nil),        // 29: weir.table.Predicate
-	(*Case)(nil),             // 30: weir.table.Case
-	(*Alert)(nil),            // 31: weir.table.Alert
-	(*HitRef)(nil),           // 32: weir.table.HitRef
-	(*Pending)(nil),          // 33: weir.table.Pending
-	(*Change)(nil),           // 34: weir.table.Change
-	(*Decision)(nil),         // 35: weir.table.Decision
-	(*Refusal)(nil),          // 36: weir.table.Refusal
-	(*Reference)(nil),        // 37: weir.table.Reference
-	(*Alias)(nil),            // 38: weir.table.Alias
-	(*Stray)(nil),            // 39: weir.table.Stray
-	nil,                      // 40: weir.table.Marks.CountersEntry
-	nil,                      // 41: weir.table.Stray.HeadersEntry
+	(*Provenance)(nil),       // 1: weir.table.Provenance
+	(*Received)(nil),         // 2: weir.table.Received
+	(*StatusChange)(nil),     // 3: weir.table.StatusChange
+	(*Raised)(nil),           // 4: weir.table.Raised
+	(*Terms)(nil),            // 5: weir.table.Terms
+	(*Item)(nil),             // 6: weir.table.Item
+	(*Client)(nil),           // 7: weir.table.Client
+	(*Entry)(nil),            // 8: weir.table.Entry
+	(*Breakdown)(nil),        // 9: weir.table.Breakdown
+	(*Risk)(nil),             // 10: weir.table.Risk
+	(*Checks)(nil),           // 11: weir.table.Checks
+	(*Attribute)(nil),        // 12: weir.table.Attribute
+	(*Card)(nil),             // 13: weir.table.Card
+	(*Cell)(nil),             // 14: weir.table.Cell
+	(*Definitions)(nil),      // 15: weir.table.Definitions
+	(*MetricDefinition)(nil), // 16: weir.table.MetricDefinition
+	(*CountedWindow)(nil),    // 17: weir.table.CountedWindow
+	(*SeenEvents)(nil),       // 18: weir.table.SeenEvents
+	(*MetricFill)(nil),       // 19: weir.table.MetricFill
+	(*MetricsFilled)(nil),    // 20: weir.table.MetricsFilled
+	(*Imports)(nil),          // 21: weir.table.Imports
+	(*Undos)(nil),            // 22: weir.table.Undos
+	(*Undo)(nil),             // 23: weir.table.Undo
+	(*TopEntry)(nil),         // 24: weir.table.TopEntry
+	(*Session)(nil),          // 25: weir.table.Session
+	(*Slice)(nil),            // 26: weir.table.Slice
+	(*Mark)(nil),             // 27: weir.table.Mark
+	(*Marks)(nil),            // 28: weir.table.Marks
+	(*Position)(nil),         // 29: weir.table.Position
+	(*Finding)(nil),          // 30: weir.table.Finding
+	(*Inputs)(nil),           // 31: weir.table.Inputs
+	(*Place)(nil),            // 32: weir.table.Place
+	(*Predicate)(nil),        // 33: weir.table.Predicate
+	(*Case)(nil),             // 34: weir.table.Case
+	(*Alert)(nil),            // 35: weir.table.Alert
+	(*HitRef)(nil),           // 36: weir.table.HitRef
+	(*Pending)(nil),          // 37: weir.table.Pending
+	(*Change)(nil),           // 38: weir.table.Change
+	(*Decision)(nil),         // 39: weir.table.Decision
+	(*Refusal)(nil),          // 40: weir.table.Refusal
+	(*Reference)(nil),        // 41: weir.table.Reference
+	(*Alias)(nil),            // 42: weir.table.Alias
+	(*Stray)(nil),            // 43: weir.table.Stray
+	nil,                      // 44: weir.table.Marks.CountersEntry
+	nil,                      // 45: weir.table.Stray.HeadersEntry
 }
 var file_rows_proto_depIdxs = []int32{
-	4,  // 0: weir.table.Order.items:type_name -> weir.table.Item
-	5,  // 1: weir.table.Order.client:type_name -> weir.table.Client
-	3,  // 2: weir.table.Order.terms:type_name -> weir.table.Terms
-	6,  // 3: weir.table.Order.entries:type_name -> weir.table.Entry
-	2,  // 4: weir.table.Order.raised:type_name -> weir.table.Raised
+	6,  // 0: weir.table.Order.items:type_name -> weir.table.Item
+	7,  // 1: weir.table.Order.client:type_name -> weir.table.Client
+	5,  // 2: weir.table.Order.terms:type_name -> weir.table.Terms
+	8,  // 3: weir.table.Order.entries:type_name -> weir.table.Entry
+	4,  // 4: weir.table.Order.raised:type_name -> weir.table.Raised
 	0,  // 5: weir.table.Order.earlier:type_name -> weir.table.Order
-	6,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
-	1,  // 7: weir.table.Order.statuses:type_name -> weir.table.StatusChange
-	11, // 8: weir.table.Entry.card:type_name -> weir.table.Card
-	5,  // 9: weir.table.Entry.client:type_name -> weir.table.Client
-	10, // 10: weir.table.Entry.attributes:type_name -> weir.table.Attribute
-	8,  // 11: weir.table.Entry.risk:type_name -> weir.table.Risk
-	9,  // 12: weir.table.Entry.checks:type_name -> weir.table.Checks
-	7,  // 13: weir.table.Entry.breakdown:type_name -> weir.table.Breakdown
-	20, // 14: weir.table.Cell.top:type_name -> weir.table.TopEntry
-	21, // 15: weir.table.Cell.sessions:type_name -> weir.table.Session
-	22, // 16: weir.table.Cell.slices:type_name -> weir.table.Slice
-	14, // 17: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	15, // 18: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	18, // 19: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	12, // 20: weir.table.Slice.cell:type_name -> weir.table.Cell
-	23, // 21: weir.table.Marks.sources:type_name -> weir.table.Mark
-	40, // 22: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	25, // 23: weir.table.Marks.inputs:type_name -> weir.table.Position
-	28, // 24: weir.table.Finding.event:type_name -> weir.table.Place
-	29, // 25: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	27, // 26: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	28, // 27: weir.table.Predicate.events:type_name -> weir.table.Place
-	31, // 28: weir.table.Case.alerts:type_name -> weir.table.Alert
-	33, // 29: weir.table.Case.pending:type_name -> weir.table.Pending
-	36, // 30: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	26, // 31: weir.table.Alert.first:type_name -> weir.table.Finding
-	26, // 32: weir.table.Alert.latest:type_name -> weir.table.Finding
-	32, // 33: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	34, // 34: weir.table.Alert.history:type_name -> weir.table.Change
-	26, // 35: weir.table.Pending.parts:type_name -> weir.table.Finding
-	39, // 36: weir.table.Reference.stray:type_name -> weir.table.Stray
-	39, // 37: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	41, // 38: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	39, // [39:39] is the sub-list for method output_type
-	39, // [39:39] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	8,  // 6: weir.table.Order.labels:type_name -> weir.table.Entry
+	3,  // 7: weir.table.Order.statuses:type_name -> weir.table.StatusChange
+	1,  // 8: weir.table.Order.provenance:type_name -> weir.table.Provenance
+	2,  // 9: weir.table.Provenance.journal:type_name -> weir.table.Received
+	13, // 10: weir.table.Entry.card:type_name -> weir.table.Card
+	7,  // 11: weir.table.Entry.client:type_name -> weir.table.Client
+	12, // 12: weir.table.Entry.attributes:type_name -> weir.table.Attribute
+	10, // 13: weir.table.Entry.risk:type_name -> weir.table.Risk
+	11, // 14: weir.table.Entry.checks:type_name -> weir.table.Checks
+	9,  // 15: weir.table.Entry.breakdown:type_name -> weir.table.Breakdown
+	24, // 16: weir.table.Cell.top:type_name -> weir.table.TopEntry
+	25, // 17: weir.table.Cell.sessions:type_name -> weir.table.Session
+	26, // 18: weir.table.Cell.slices:type_name -> weir.table.Slice
+	16, // 19: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	17, // 20: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	20, // 21: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	23, // 22: weir.table.Undos.undos:type_name -> weir.table.Undo
+	14, // 23: weir.table.Slice.cell:type_name -> weir.table.Cell
+	27, // 24: weir.table.Marks.sources:type_name -> weir.table.Mark
+	44, // 25: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	29, // 26: weir.table.Marks.inputs:type_name -> weir.table.Position
+	32, // 27: weir.table.Finding.event:type_name -> weir.table.Place
+	33, // 28: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	31, // 29: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	32, // 30: weir.table.Predicate.events:type_name -> weir.table.Place
+	35, // 31: weir.table.Case.alerts:type_name -> weir.table.Alert
+	37, // 32: weir.table.Case.pending:type_name -> weir.table.Pending
+	40, // 33: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	30, // 34: weir.table.Alert.first:type_name -> weir.table.Finding
+	30, // 35: weir.table.Alert.latest:type_name -> weir.table.Finding
+	36, // 36: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	38, // 37: weir.table.Alert.history:type_name -> weir.table.Change
+	30, // 38: weir.table.Pending.parts:type_name -> weir.table.Finding
+	43, // 39: weir.table.Reference.stray:type_name -> weir.table.Stray
+	43, // 40: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	45, // 41: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
@@ -4766,7 +5118,7 @@ func file_rows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rows_proto_rawDesc), len(file_rows_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -37,7 +37,7 @@ func columnsOf(header []string, mappings []join.Mapping) []Column {
 			}
 			source = "from " + strings.Join(read, ", ")
 		}
-		all = append(all, Column{field, source})
+		all = append(all, Column{Field: field, Source: source})
 	}
 	return all
 }

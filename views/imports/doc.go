@@ -11,6 +11,8 @@
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
 //	events.go         files whose records are events
+//	outlook.go        what an import would change
+//	record.go         the record of an import, and the list of them
 //	run.go            sends the events, and waits until they are counted
 //	compare.go        compares weir's rows and metrics with the files
 //	report.go         the result of the comparison

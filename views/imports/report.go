@@ -29,6 +29,8 @@ type Progress struct {
 
 // Report compares the files with what weir counted.
 type Report struct {
+	ImportID string `json:"import_id,omitempty" doc:"absent until the files are sent"`
+
 	Read    int64    `json:"rows_read"`
 	Used    int64    `json:"rows_used"`
 	Skipped []Reason `json:"rows_skipped" doc:"rows that hold no facts, such as a totals row"`

@@ -162,7 +162,8 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 		return nil, err
 	}
 	for _, q := range p.Questions {
-		s.questions = append(s.questions, Question{"--" + q.Flag, q.Text, append([]string{}, q.Choices...)})
+		s.questions = append(s.questions, Question{Flag: "--" + q.Flag, Text: q.Text,
+			Choices: append([]string{}, q.Choices...)})
 	}
 	for _, r := range p.Tables {
 		f := fileOf[r.Table]

@@ -23,6 +23,9 @@ type Answers struct {
 	TimeZone    string            `json:"time_zone,omitempty" doc:"time zone of times that don't name one"`
 	Money       string            `json:"money,omitempty" doc:"major, or minor if amounts are in cents"`
 	Columns     map[string]string `json:"columns,omitempty" doc:"corrections: the column for each field or TABLE:field; empty for none"`
+
+	Store  string   `json:"store,omitempty" doc:"the store that took the orders, if its numbers are also another's"`
+	Accept []string `json:"accept,omitempty" doc:"contradictions that are no mistakes"`
 }
 
 // set records the answer to a question, given its flag.
@@ -73,6 +76,15 @@ type Question struct {
 	Flag    string   `json:"flag" doc:"the flag that answers it, such as --currency"`
 	Text    string   `json:"text"`
 	Choices []string `json:"choices" doc:"possible answers; empty if any value will do"`
+	Options []Option `json:"options,omitempty" doc:"if present, the possible answers with their evidence"`
+}
+
+// Option is a possible answer, with what speaks for or against it.
+type Option struct {
+	Flag    string   `json:"flag" doc:"the flag that gives it; the options of one question can have different ones"`
+	Answer  string   `json:"answer" doc:"the flag's value, such as total=Sales"`
+	Summary string   `json:"summary" doc:"such as a column's sum or range"`
+	Samples []string `json:"samples" doc:"some of the column's values"`
 }
 
 // Understanding describes how the files will be read.
@@ -82,6 +94,7 @@ type Understanding struct {
 	Sample    []json.RawMessage `json:"sample" doc:"the events of one order, in weir's format"`
 	Mapping   string            `json:"mapping" doc:"the setting tables that reads the files in this way, as YAML"`
 	Preview   *Report           `json:"preview" doc:"what the files add up to; null while a question is open"`
+	Outlook   *Outlook          `json:"outlook,omitempty" doc:"what would change in weir; absent until that is known"`
 
 	joined *join.Result // nil if there are no tables to read
 	events *eventLog    // nil if there are no event files
@@ -98,6 +111,11 @@ type Table struct {
 	Unread  []string `json:"unread" doc:"columns that aren't used"`
 	Assumed []string `json:"assumed" doc:"assumptions, as sentences"`
 	Omitted string   `json:"omitted,omitempty" doc:"why the table is left out"`
+
+	IsGuess    bool   `json:"guess,omitempty" doc:"no preset, setting or earlier confirmation says how to read it"`
+	Remembered string `json:"remembered,omitempty" doc:"the import in which this reading was confirmed"`
+
+	Alternatives map[string][]Option `json:"alternatives,omitempty" doc:"of a guess: the columns that each field could be"`
 }
 
 // Cell is a column of a table, with its first value.

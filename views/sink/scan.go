@@ -272,7 +272,7 @@ func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
 			s.order(key, &o)
 			return nil, nil
 		}
-		if o.IsOnlyDeletion() {
+		if o.IsAbsent() {
 			return nil, err
 		}
 		all := []Found{{Row: OrderRow(key, &o, r.Timestamp)}}

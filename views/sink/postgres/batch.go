@@ -102,7 +102,7 @@ func (f *follower) add(b *batch, r *kgo.Record, from source) error {
 			return nil
 		}
 		var o table.Order
-		if err := o.UnmarshalVT(r.Value); err != nil || o.IsOnlyDeletion() {
+		if err := o.UnmarshalVT(r.Value); err != nil || o.IsAbsent() {
 			return err
 		}
 		b.orders.add(sink.OrderRow(from.key, &o, from.at), from)
