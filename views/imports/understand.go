@@ -125,6 +125,9 @@ type survey struct {
 	readings  []detect.Reading
 	unopened  []Table
 	questions []Question
+
+	detected     []*sheet.Table                 // those that the setting tables has no mapping for
+	alternatives map[string]map[string][]Option // of the guesses, by table and field
 }
 
 // newSurvey opens the files, and finds a mapping for each table. If assume is set, open questions get their most likely
@@ -161,10 +164,6 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	if err != nil {
 		return nil, err
 	}
-	for _, q := range p.Questions {
-		s.questions = append(s.questions, Question{Flag: "--" + q.Flag, Text: q.Text,
-			Choices: append([]string{}, q.Choices...)})
-	}
 	for _, r := range p.Tables {
 		f := fileOf[r.Table]
 		switch isCSV := !r.Table.IsWorkbook; {
@@ -179,7 +178,8 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	for _, in := range s.inputs() {
 		s.isUsed[fileOf[in.Table].Path] = true
 	}
-	return s, nil
+	s.detected = unknown
+	return s, s.crosscheck(ctx, p.Questions, &o.Answers)
 }
 
 // configured returns the reading of a table that has mappings in the settings. Answers override them.
@@ -237,6 +237,7 @@ func (s *survey) describe(ctx context.Context) []Table {
 		t := Table{Name: r.Table.Name, Rows: []string{}, Preset: r.Preset, Count: r.Rows, Header: examples(ctx, r.Table),
 			Columns: columnsOf(r.Table.Header, r.Mappings), Unread: append([]string{}, r.Unread...), Omitted: r.LeftOut,
 			Assumed: append(append([]string{}, r.Table.Notes...), r.Assumed...)}
+		t.IsGuess, t.Alternatives = s.isGuess(&r), s.alternatives[t.Name]
 		for _, m := range r.Mappings {
 			if rows := cmp.Or(m.Rows, join.Orders); rows != join.Ignored && !slices.Contains(t.Rows, rows) {
 				t.Rows = append(t.Rows, rows)

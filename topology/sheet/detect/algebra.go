@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"weir/topology/sheet/join"
 )
@@ -41,10 +40,7 @@ func (t *table) allSeries() (all []series) {
 
 // isUnknown reports whether a column has numbers, and neither a field nor a name that says what they are.
 func (t *table) isUnknown(c *column) bool {
-	sort, _ := nameOfMoney(c.words)
-	return sort == "" && c.numbers.isUsual() && !c.isTime() && !t.isTaken(c) && t.money.scores[c] == 0 &&
-		!c.words.has(notMoney+" "+notSales+` lat latitude lon lng longitude hour minute day week weekday quarter index row
-			line unnamed size table percent due per`)
+	return c.words.meaning() == "" && c.numbers.isUsual() && !c.isTime() && !t.isTaken(c) && t.money.scores[c] == 0
 }
 
 // equals reports whether a formula gives the series in nine of ten rows. Rows for which it returns 0 prove nothing.
@@ -146,7 +142,7 @@ func (t *table) isLikePrice(c *column) bool {
 	})
 }
 
-// questionMoney asks if a column that isn't read could change the value of the orders.
+// questionMoney asks if the amount may be the price of one unit.
 func (t *table) questionMoney(m join.Mapping) {
 	field := "items.price"
 	for _, f := range []string{"items.total", "total"} {
@@ -158,34 +154,14 @@ func (t *table) questionMoney(m join.Mapping) {
 	if amount == nil || len(t.questions) > 0 || t.isGiven("total items.total") {
 		return
 	}
-	all := t.allSeries()
 	if _, isGiven := t.given["items.quantity"]; !isGiven && t.fields["items.quantity"] == nil &&
 		!amount.words.has("total subtotal") {
-		t.questionQuantity(amount, all)
-	}
-	i := slices.IndexFunc(all, func(s series) bool { return s.column == amount })
-	if i < 0 || field == "items.price" {
-		return
+		t.questionQuantity(amount)
 	}
 	if field == "items.total" && len(t.money.prices) == 0 && !amount.words.has("total subtotal line sales revenue") &&
 		t.ignoresQuantity(amount) {
 		t.askColumn(fmt.Sprintf("%s in %s doesn't grow with the quantity. Is it a line's amount, or the price of one unit?",
 			amount.name, t.Table.Name), "items.total="+amount.name, "items.price="+amount.name)
-		return
-	}
-	// An amount with a word that weir doesn't know may be a tax or another small part of the total.
-	isVague := !amount.words.only(totalWords+` price order invoice bill receipt transaction purchase line item items
-		product grand final paid payment due sub tax inc incl including with after discount`) &&
-		currencyInName(amount.name) == nil
-	for _, rival := range all {
-		sort, _ := nameOfMoney(rival.words)
-		isMoney := in(sort, "total price paid") || t.isUnknown(rival.column) && rival.fractions > 0
-		if t.isUnknown(rival.column) && rival.couldInclude(all[i], all) ||
-			isVague && isMoney && !t.isTaken(rival.column) && rival.dwarfs(all[i]) {
-			t.askColumn(fmt.Sprintf("Which column of %s has what the customer was charged: %s or %s?", t.Table.Name,
-				amount.name, rival.name), field+"="+amount.name, field+"="+rival.name)
-			return
-		}
 	}
 }
 
@@ -207,36 +183,8 @@ func (t *table) ignoresQuantity(c *column) bool {
 	return min(len(few), len(many)) >= 10 && median(many) < 1.1*median(few)
 }
 
-// couldInclude reports whether the series could be an amount with tax or shipping added. It is the amount plus a
-// smaller series, or always a little more than an amount that isn't called a total.
-func (s series) couldInclude(amount series, all []series) bool {
-	ratios := s.ratiosTo(amount)
-	if middle := median(ratios); middle <= 1.001 || middle > 1.5 {
-		return false
-	}
-	return !amount.words.has("total") && share(ratios, func(r float64) bool { return r >= 1 && r <= 1.3 }) > 0.95 ||
-		slices.ContainsFunc(all, func(extra series) bool {
-			return s.equals(func(i int) float64 { return when(extra.at[i] != 0, amount.at[i]+extra.at[i]) })
-		})
-}
-
-// dwarfs reports whether the series is at least three times the amount in most rows that have one.
-func (s series) dwarfs(amount series) bool {
-	return median(s.ratiosTo(amount)) >= 3
-}
-
-// ratiosTo divides the series by another, in the rows where that isn't 0.
-func (s series) ratiosTo(amount series) (ratios []float64) {
-	for i, n := range amount.at {
-		if n != 0 {
-			ratios = append(ratios, s.at[i]/n)
-		}
-	}
-	return ratios
-}
-
 // questionQuantity asks for the quantity if the amount may be a unit price, and an unknown column has counts.
-func (t *table) questionQuantity(amount *column, all []series) {
+func (t *table) questionQuantity(amount *column) {
 	isPrice := func(products [][][]string) bool { return t.repeatsIn(amount, products) }
 	sample := t.sample[:min(len(t.sample), 2000)]
 	product := cmp.Or(t.fields["items.product_id"], t.best(func(c *column) float64 {
@@ -252,11 +200,11 @@ func (t *table) questionQuantity(amount *column, all []series) {
 		return
 	}
 	var choices []string
-	for _, s := range all {
+	for _, s := range t.allSeries() {
 		isCount := t.isUnknown(s.column) && share(s.at, func(n float64) bool { return n >= 1 && isWhole(n) }) > 0.8 &&
 			median(slices.Clone(s.at)) < 1000 && (t.Rows < 20 || s.distinct() < 0.8*float64(t.Rows))
 		followsDate := t.placed() != nil && t.repeatsIn(s.column, groups(sample, t.placed()))
-		if isCount && !followsDate && !t.repeatsIn(s.column, products) && len(choices) < 4 {
+		if isCount && !followsDate && !t.repeatsIn(s.column, products) {
 			choices = append(choices, "items.quantity="+s.name)
 		}
 	}
@@ -264,32 +212,4 @@ func (t *table) questionQuantity(amount *column, all []series) {
 		t.askColumn(fmt.Sprintf("%s in %s may be the price of one unit. Which column has the quantity, if any?",
 			amount.name, t.Table.Name), append(choices, t.Table.Name+":items.quantity=")...)
 	}
-}
-
-// sums says what the sample adds up to with each choice of an amount, as a sentence after a question.
-func (t *table) sums(choices []string) string {
-	var parts []string
-	for _, choice := range choices {
-		field, name, _ := strings.Cut(choice, "=")
-		c, sum := t.column(name), 0.0
-		if name == "" || c == nil || !in(field, "total items.total items.price") {
-			continue
-		}
-		for _, row := range t.sample {
-			sum += c.number(row) * (1 + when(field == "items.price", t.quantity(row)-1))
-		}
-		for _, rows := range t.orders {
-			for _, row := range rows[1:] {
-				sum -= when(field == "total", c.number(row))
-			}
-		}
-		if quantity := t.fields["items.quantity"]; field == "items.price" && quantity != nil {
-			name = quantity.name + " × " + name
-		}
-		parts = append(parts, fmt.Sprintf("%.2f with %s", sum, name))
-	}
-	if parts == nil {
-		return ""
-	}
-	return fmt.Sprintf(" The sum of %d rows is %s.", len(t.sample), strings.Join(parts, ", and "))
 }

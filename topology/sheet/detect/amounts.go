@@ -76,6 +76,19 @@ func nameOfMoney(w words) (sort string, score float64) {
 	return "", 0
 }
 
+// Meaning returns what a column of numbers holds, to judge by its name: total, price, paid, discount, tax, shipping,
+// tip, refunded or cost. It returns "other" for any other name that it knows, and "" for an unknown one.
+func Meaning(name string) string { return wordsOf(name).meaning() }
+
+func (w words) meaning() string {
+	sort, _ := nameOfMoney(w)
+	if sort == "" && w.has(notMoney+" "+notSales+` lat latitude lon lng longitude hour minute day week weekday quarter
+		index row line unnamed size table percent due per`) {
+		return "other"
+	}
+	return sort
+}
+
 func totalScore(w words) float64 {
 	switch {
 	case w.has("subtotal sub"):
@@ -121,7 +134,7 @@ func (t *table) findAmounts() {
 // exchange rates.
 func (t *table) namedByCurrency() *column {
 	found := slices.DeleteFunc(slices.Clone(t.columns), func(c *column) bool {
-		return len(c.words) > 1 || !c.numbers.isUsual() || t.isTaken(c) || currencyInName(c.name) == nil
+		return len(c.words) > 1 || !c.numbers.isUsual() || t.isTaken(c) || CurrenciesIn(c.name) == nil
 	})
 	if len(found) != 1 {
 		return nil

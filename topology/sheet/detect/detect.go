@@ -86,7 +86,7 @@ func (a *Answers) validate() error {
 			return fmt.Errorf("the %s is %q or %q, not %q", answer.name, answer.choices[0], answer.choices[1], answer.value)
 		}
 	}
-	fields := slices.Compact(slices.Sorted(slices.Values(append(join.Fields(), statusField))))
+	fields := slices.Compact(slices.Sorted(slices.Values(append(join.Fields(), statusField, typeField))))
 	for _, key := range slices.Sorted(maps.Keys(a.Columns)) {
 		if field := key[strings.LastIndex(key, ":")+1:]; !slices.Contains(fields, field) {
 			return fmt.Errorf("--column: unknown field %.100q%s", field, suggestField(field, fields))

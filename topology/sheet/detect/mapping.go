@@ -97,7 +97,7 @@ func (t *table) build(tables []*table) {
 // override applies the sources that the user has named.
 func (t *table) override(m *join.Mapping) {
 	for field, source := range t.given {
-		if source == "" || field == statusField && event.AttributeOf(field) == nil {
+		if source == "" || (field == statusField || field == typeField) && event.AttributeOf(field) == nil {
 			delete(m.Columns, field)
 		} else if c := t.column(source); c != nil && strings.HasSuffix(field, "_at") {
 			m.Columns[field] = t.timeSource(c)
@@ -214,7 +214,7 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		return
 	}
 	t.askColumn("No column of "+t.Table.Name+" is named like a sales amount. Which one has what the customer was charged?",
-		append(choices[:min(len(choices), 5)], "total=")...)
+		append(choices, "total=")...)
 }
 
 // mapLineID keeps the id of a line only if rows that share it are the same line. If the only rows that share an order

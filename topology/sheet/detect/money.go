@@ -324,7 +324,7 @@ func (t *table) mapLines(m *join.Mapping, line *candidate, price *column, all []
 		text = line.name
 		t.askAmong(line, all, "items.total")
 		if price != nil && t.fields["items.quantity"] != nil && !line.formula.holds &&
-			!t.growsWithQuantity(line.column, price) && currencyInName(line.name) == nil &&
+			!t.growsWithQuantity(line.column, price) && CurrenciesIn(line.name) == nil &&
 			!line.words.only(totalWords+" price line item order final grand") {
 			t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or its quantity times %s or %[2]s?", t.Table.Name, line.name,
 				price.name), "items.total="+line.name, "items.price="+price.name, "items.price="+line.name)
@@ -369,8 +369,8 @@ func (t *table) checkPrices() {
 		t.LeftOut = "it has the prices of several lines side by side (" + prices[0].name + ", " + prices[1].name +
 			") and no total. Export one row for each line"
 	}
-	t.askColumn(fmt.Sprintf("Which column of %s has the price that the customer was charged: %s or %s?", t.Table.Name,
-		prices[0].name, prices[1].name), "items.price="+prices[0].name, "items.price="+prices[1].name)
+	t.askColumn("Which column of "+t.Table.Name+" has the price that the customer was charged?",
+		"items.price="+prices[0].name, "items.price="+prices[1].name)
 }
 
 func (t *table) areEqual(a, b *column) bool {
@@ -473,16 +473,18 @@ func (t *table) askAmong(chosen *candidate, all []*candidate, field string) {
 	for _, other := range all {
 		if other != chosen && other.ofOrder == chosen.ofOrder && chosen.score-other.score < 0.02 &&
 			!t.areEqual(chosen.column, other.column) {
-			t.askColumn(fmt.Sprintf("Which column of %s has what the customer was charged: %s or %s?", t.Table.Name,
-				chosen.name, other.name), field+"="+chosen.name, field+"="+other.name)
+			t.askColumn("Which column of "+t.Table.Name+" has what the customer was charged?",
+				field+"="+chosen.name, field+"="+other.name)
 			return
 		}
 	}
 }
 
-func (t *table) askColumn(text string, choices ...string) {
-	t.questions = append(t.questions, Question{"column", text + t.sums(choices), choices})
+func (t *table) ask(flag, text string, choices []string) {
+	t.questions = append(t.questions, Question{flag, text, choices, t.Table.Name})
 }
+
+func (t *table) askColumn(text string, choices ...string) { t.ask("column", text, choices) }
 
 func (t *table) assume(text string) {
 	if !slices.Contains(t.Assumed, text) {

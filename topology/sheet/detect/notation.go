@@ -174,8 +174,8 @@ func (t *table) dateOrder(times []*column, tables []*table, answers Answers) str
 		t.assume("dates such as " + open.times.open + " are " + order + ", " + why)
 		return order
 	}
-	t.questions = append(t.questions, Question{"date-order", fmt.Sprintf(
-		"Is the day or the month first in %s (%s in %s)?", open.times.open, open.name, t.Table.Name), dateOrders[:]})
+	t.ask("date-order", fmt.Sprintf("Is the day or the month first in %s (%s in %s)?", open.times.open, open.name,
+		t.Table.Name), dateOrders[:])
 	return dateOrders[0]
 }
 
@@ -288,14 +288,14 @@ func (t *table) otherMark(c *column) string {
 	if c.fractions >= 10 && c.fractions < c.numbers.read || choices[0] == "." && strings.ContainsAny(example, "$£₹") {
 		t.assume("the mark in " + example + " separates thousands (--decimal-mark)")
 	} else {
-		t.questions = append(t.questions, Question{"decimal-mark", fmt.Sprintf(
-			"Which is the decimal mark in amounts such as %s (%s in %s)?", example, c.name, t.Table.Name), choices})
+		t.ask("decimal-mark", fmt.Sprintf("Which is the decimal mark in amounts such as %s (%s in %s)?", example, c.name,
+			t.Table.Name), choices)
 	}
 	return choices[0]
 }
 
-// currencyInName returns the currencies that a name such as "Total (€)" or amount_usd can stand for, or nil.
-func currencyInName(name string) []string {
+// CurrenciesIn returns the currencies that a name such as "Total (€)" or amount_usd can stand for, or nil.
+func CurrenciesIn(name string) []string {
 	isBreak := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) }
 	parts := strings.FieldsFunc(name, isBreak)
 	for _, part := range slices.Backward(append(infer.Words(name), parts...)) {
@@ -319,7 +319,7 @@ func namedCurrencies(money []*column) (found []string, source string) {
 		}
 	}
 	for _, c := range money {
-		if codes := currencyInName(c.name); codes != nil &&
+		if codes := CurrenciesIn(c.name); codes != nil &&
 			(found == nil || len(codes) == 1 && slices.Contains(found, codes[0])) {
 			found, source = codes, c.name
 		}
@@ -382,9 +382,8 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 	if found == nil {
 		found = []string{"USD", "EUR", "GBP"}
 	}
-	t.questions = append(t.questions, Question{"currency", fmt.Sprintf(
-		"What currency are the amounts in, such as %s (%s in %s)?",
-		join.HideEmails(money[0].first), money[0].name, t.Table.Name), slices.Clone(found)})
+	t.ask("currency", fmt.Sprintf("What currency are the amounts in, such as %s (%s in %s)?",
+		join.HideEmails(money[0].first), money[0].name, t.Table.Name), slices.Clone(found))
 	return found[0]
 }
 
@@ -392,7 +391,7 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 func (t *table) isAmountIn(currency string, money []*column) bool {
 	return slices.ContainsFunc(money, func(c *column) bool {
 		sort, _ := nameOfMoney(c.words)
-		return in(sort, "total price") && slices.Equal(currencyInName(c.name), []string{currency})
+		return in(sort, "total price") && slices.Equal(CurrenciesIn(c.name), []string{currency})
 	})
 }
 
@@ -417,22 +416,23 @@ func (t *table) unit(money []*column, answers Answers) string {
 		}
 	}
 	possible, likely := infer.InCents(slices.Sorted(maps.Keys(c.values)), currency)
-	unit := answers.Money
+	// Round amounts suggest whole units, unless they come from a database, which may well store cents.
+	unit, isStored := answers.Money, unicode.IsLower(rune(c.name[0]))
 	switch {
 	case infer.NamesCents(c.name):
 		unit = "minor"
 	case !isWhole:
 		return ""
 	case unit != "":
-	case possible && unicode.IsLower(rune(c.name[0])): // programs store cents, and people's reports don't
+	case !answers.Assume && slices.ContainsFunc(t.questions, func(q Question) bool { return q.Flag == "currency" }):
+	case possible && (isStored || !c.mostly(func(value string) bool { return strings.HasSuffix(value, "0") })):
 		choices := []string{"major", "minor"}
-		if likely {
+		if likely && isStored {
 			slices.Reverse(choices)
 		}
 		unit = choices[0]
-		t.questions = append(t.questions, Question{"money", fmt.Sprintf(
-			"Are amounts such as %s (%s in %s) in whole units (major) or in cents (minor)?",
-			join.HideEmails(c.first), c.name, t.Table.Name), choices})
+		t.ask("money", fmt.Sprintf("Are amounts such as %s (%s in %s) in whole units (major) or in cents (minor)?",
+			join.HideEmails(c.first), c.name, t.Table.Name), choices)
 	default:
 		t.assume("amounts such as " + join.HideEmails(c.first) + " aren't in cents (--money)")
 	}

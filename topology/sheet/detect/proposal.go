@@ -47,6 +47,7 @@ type Question struct {
 	Flag    string   // the flag that answers it, without dashes: currency, date-order, decimal-mark, money or column
 	Text    string   // a full sentence that names the file and an example value
 	Choices []string // likely answers, with the default first; a currency may also be any other code
+	Table   string   // the name of the first table that leaves it open
 }
 
 // Proposal says how to read a set of tables.

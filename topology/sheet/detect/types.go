@@ -20,6 +20,9 @@ const (
 	voucherWords = "voucher vch"
 )
 
+// typeField is the key of Answers.Columns that names the column of types. Mappings have no such field.
+const typeField = "type"
+
 // rowTypes sorts the values of the column that says what kind of transaction a row is. Unknown values are in no list.
 type rowTypes struct {
 	*column
@@ -41,6 +44,10 @@ func (t *table) rowTypes() *rowTypes {
 			c.says("sale sales invoice") // and not a gift voucher
 		return when(isType && !t.isTaken(c) && len(c.values) < maxValues, 1-when(c.words.has("line row"), 0.1))
 	})
+	given, isGiven := t.given[typeField]
+	if isGiven {
+		c = t.column(given)
+	}
 	if c == nil || t.kind != join.Orders && t.kind != join.Payments {
 		return nil
 	}
@@ -55,9 +62,9 @@ func (t *table) rowTypes() *rowTypes {
 			types.others = append(types.others, value)
 		case isBook && w.has("sale sales invoice") && !w.has(refundTypes+" "+otherTypes+" note memo"):
 			types.sales = append(types.sales, value)
-		case w.has("cash card debit") && !c.says(refundTypes) && !isBook:
+		case w.has("cash card debit") && !c.says(refundTypes) && !isBook && !isGiven:
 			return nil // these are payment methods
-		case w.has(ledgerTypes):
+		case w.has(ledgerTypes), isGiven && w.has("payouts disbursement commission"):
 			types.others = append(types.others, value)
 		case w.has("dispute chargeback claim"), w.only("credit") && c.says(ledgerTypes): // which may be that of a fee
 		case w.has(refundTypes), w.has("credit") && (w.has("note memo") || !w.has("card sale") && !c.says("cash debit")):
@@ -71,7 +78,7 @@ func (t *table) rowTypes() *rowTypes {
 			unknown = append(unknown, value)
 		}
 	}
-	if types.sales == nil && c.says(refundTypes) { // such as Regular and Return
+	if types.sales == nil && (isGiven || c.says(refundTypes)) { // such as Regular and Return
 		types.sales = unknown
 	}
 	if types.sales == nil || len(types.sales) == len(values) {

@@ -1,0 +1,69 @@
+package imports
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"weir/topology/sheet/detect"
+	"weir/views/imports/internal/crosscheck"
+)
+
+// crosscheck compares the readings with the tables' values. It sets the survey's questions, which are the detector's
+// and then the contradictions, and the alternatives of each guess.
+func (s *survey) crosscheck(ctx context.Context, open []detect.Question, a *Answers) error {
+	var tables []crosscheck.Table
+	for _, r := range s.readings {
+		// A preset or a setting can only be contradicted where the user has overruled it.
+		if isGuess := s.isGuess(&r); isGuess || len(a.Columns) > 0 || r.Preset == "" || len(open) > 0 {
+			tables = append(tables, crosscheck.Table{Table: r.Table, Mappings: r.Mappings, IsGuess: isGuess})
+		}
+	}
+	samples, err := crosscheck.Read(ctx, tables,
+		crosscheck.Answers{Columns: a.Columns, TimeZone: a.TimeZone, Accept: a.Accept}, time.Now())
+	if err != nil {
+		return err
+	}
+	var asked []crosscheck.Question
+	for _, q := range open {
+		next := crosscheck.Question{Table: q.Table, Text: q.Text}
+		for _, choice := range q.Choices {
+			next.Options = append(next.Options, crosscheck.Option{Flag: "--" + q.Flag, Answer: choice, Samples: []string{}})
+		}
+		asked = append(asked, next)
+	}
+	for i, from := range samples.Questions(asked) {
+		q := Question{Flag: from.Options[0].Flag, Text: from.Text, Choices: []string{}, Options: optionsOf(from.Options)}
+		if i < len(asked) {
+			q.Flag = asked[i].Options[0].Flag
+		}
+		for _, o := range q.Options {
+			if o.Flag == q.Flag {
+				q.Choices = append(q.Choices, o.Answer)
+			}
+		}
+		s.questions = append(s.questions, q)
+	}
+	s.alternatives = map[string]map[string][]Option{}
+	for _, t := range tables {
+		if t.IsGuess {
+			s.alternatives[t.Name] = map[string][]Option{}
+			for field, options := range samples.Alternatives(t.Name) {
+				s.alternatives[t.Name][field] = optionsOf(options)
+			}
+		}
+	}
+	return nil
+}
+
+// isGuess reports whether the detector has made a table's mappings without a preset.
+func (s *survey) isGuess(r *detect.Reading) bool {
+	return len(r.Mappings) > 0 && r.Preset == "" && slices.Contains(s.detected, r.Table)
+}
+
+func optionsOf(from []crosscheck.Option) (options []Option) {
+	for _, o := range from {
+		options = append(options, Option(o))
+	}
+	return options
+}

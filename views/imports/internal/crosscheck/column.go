@@ -1,0 +1,175 @@
+package crosscheck
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/infer"
+	"weir/topology/sheet"
+	"weir/topology/sheet/detect"
+)
+
+// column is a column of the sample. A nil column has only empty cells.
+type column struct {
+	t       *table
+	name    string
+	index   int // in the header
+	at      int // in the sample's rows
+	words   []string
+	meaning string // see detect.Meaning
+	isRead  bool
+	labels  map[string]int // rows of the whole table by value; nil if there are too many values
+
+	numbers      []float64 // NaN for a cell that has none; nil until they are needed
+	hasFractions bool
+}
+
+func newColumn(t *table, name string, index int, isRead bool) *column {
+	return &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(name),
+		meaning: detect.Meaning(name), isRead: isRead, labels: map[string]int{}}
+}
+
+func (c *column) countLabel(cell string) {
+	if c.labels == nil || cell == "" {
+		return
+	}
+	if _, ok := c.labels[cell]; !ok && event.IsNull(cell) {
+		return
+	} else if !ok && (len(c.labels) == maxLabels || len(cell) > maxCell) {
+		c.labels = nil
+		return
+	}
+	c.labels[cell]++
+}
+
+// commonLabels returns the values of a column that has few, the most common first.
+func (c *column) commonLabels() []string {
+	return slices.SortedFunc(maps.Keys(c.labels), func(a, b string) int {
+		return cmp.Or(c.labels[b]-c.labels[a], strings.Compare(a, b))
+	})
+}
+
+// hasAny reports whether one of the words is in a list that is separated by spaces.
+func hasAny(words []string, list string) bool {
+	for word := range strings.FieldsSeq(list) {
+		if slices.Contains(words, word) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOnly reports whether all of the words are in the list.
+func hasOnly(words []string, list string) bool {
+	listed := strings.Fields(list)
+	return !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(listed, word) })
+}
+
+// says reports whether the column's name has one of the words.
+func (c *column) says(list string) bool { return hasAny(c.words, list) }
+
+func (c *column) cell(row int) string {
+	if c == nil {
+		return ""
+	}
+	return c.t.rows[row].cells[c.at]
+}
+
+// values returns the first distinct values.
+func (c *column) values(limit int) (found []string) {
+	seen := map[string]bool{"": true}
+	for i := 0; i < len(c.t.rows) && len(found) < limit; i++ {
+		if cell := c.cell(i); !seen[cell] {
+			seen[cell], found = true, append(found, cell)
+		}
+	}
+	return found
+}
+
+// mostly reports whether the column has values, and most of the first ones pass the test.
+func (c *column) mostly(test func(cell string) bool) bool {
+	values := c.values(30)
+	return count(values, test)*2 > len(values)
+}
+
+// varies reports whether the rows have different values. Empty cells don't count.
+func (c *column) varies(rows []int) bool {
+	first := ""
+	return slices.ContainsFunc(rows, func(i int) bool {
+		first = cmp.Or(first, c.cell(i))
+		return c.cell(i) != "" && c.cell(i) != first
+	})
+}
+
+// parseNumber reads a cell with the mapping's decimal mark, or else with the other one. It returns NaN if neither fits.
+func (t *table) parseNumber(cell string) float64 {
+	mark := cmp.Or(t.m.DecimalMark, ".")[0]
+	if t.IsWorkbook && !strings.Contains(cell, ",") && strings.Count(cell, ".") == 1 {
+		mark = '.'
+	}
+	for _, mark := range []byte{mark, '.' + ',' - mark} {
+		if digits, _, ok := sheet.ParseNumber(cell, mark); ok {
+			n, _ := strconv.ParseFloat(digits, 64)
+			return n
+		}
+	}
+	return math.NaN()
+}
+
+func (c *column) isNumeric() bool {
+	return c.mostly(func(cell string) bool { return !math.IsNaN(c.t.parseNumber(cell)) })
+}
+
+// parsed returns the number in each row, or NaN.
+func (c *column) parsed() []float64 {
+	if c.numbers == nil {
+		c.numbers = make([]float64, len(c.t.rows))
+		for i := range c.numbers {
+			n := c.t.parseNumber(c.cell(i))
+			c.numbers[i], c.hasFractions = n, c.hasFractions || !math.IsNaN(n) && n != math.Trunc(n)
+		}
+	}
+	return c.numbers
+}
+
+// number returns a row's number, or 0.
+func (c *column) number(row int) float64 {
+	if c == nil || math.IsNaN(c.parsed()[row]) {
+		return 0
+	}
+	return c.numbers[row]
+}
+
+var dateOrders = map[string]event.DateOrder{"day-first": event.DayFirst, "month-first": event.MonthFirst,
+	"year-first": event.YearFirst}
+
+// parseTime reads a cell as a time in UTC, or returns 0. The checks allow a day, so the zone doesn't matter.
+func parseTime(cell, order string) event.UnixMilli {
+	if cell == "" {
+		return 0
+	}
+	at, _, _ := sheet.ParseTime(cell, event.Zone{Location: time.UTC, Order: cmp.Or(dateOrders[order], event.DayFirst)})
+	if at <= day { // such as 1970-01-01 for "not set"
+		return 0
+	}
+	return at
+}
+
+func (c *column) time(row int) event.UnixMilli {
+	if c == nil {
+		return 0
+	}
+	return parseTime(c.cell(row), c.t.m.DateOrder)
+}
+
+// isTime reports whether the column has times. Numbers count only if its name says so.
+func (c *column) isTime() bool {
+	return c.mostly(func(cell string) bool { return parseTime(cell, c.t.m.DateOrder) != 0 }) &&
+		(!c.isNumeric() || c.says("date time timestamp datetime ts at on created day"))
+}

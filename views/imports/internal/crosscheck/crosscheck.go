@@ -1,0 +1,207 @@
+package crosscheck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/sheet"
+	"weir/topology/sheet/join"
+)
+
+// Table is a table with the mappings that read it.
+type Table struct {
+	*sheet.Table
+	Mappings []join.Mapping
+	IsGuess  bool // neither a preset nor a setting made the mappings
+}
+
+// Answers holds what the user has said so far.
+type Answers struct {
+	Columns  map[string]string // by field or TABLE:field
+	TimeZone string
+	Accept   []string // kinds of contradictions that are no mistakes
+}
+
+// Question is something that must be answered before anything is sent.
+type Question struct {
+	Table   string
+	Text    string
+	Options []Option
+}
+
+// Option is a possible answer, with its evidence.
+type Option struct {
+	Flag    string
+	Answer  string
+	Summary string
+	Samples []string
+}
+
+// The flags of options.
+const (
+	columnFlag    = "--column"
+	currencyFlag  = "--currency"
+	dateOrderFlag = "--date-order"
+	markFlag      = "--decimal-mark"
+	moneyFlag     = "--money"
+	zoneFlag      = "--time-zone"
+	acceptFlag    = "--accept"
+)
+
+// check looks for one kind of contradiction.
+type check struct {
+	kind string // for --accept
+	// find returns what contradicts the mappings and the other ways to read the table, or "".
+	find func(*table) (string, []Option)
+	// after lists the flags and kinds whose answers may remove the contradiction, so that it is only asked after them.
+	after []string
+}
+
+var checks = []check{
+	{"types", (*table).checkTypes, nil},
+	{"orders", (*table).checkOrders, []string{"types", "order_id"}},
+	{"total", (*table).checkAmounts, []string{"types", "orders", "order_id", "total", markFlag}},
+	{"currency", (*table).checkCurrency, []string{currencyFlag}},
+	{"status", (*table).checkStatuses, []string{"types"}},
+	{"dates", (*table).checkDates, []string{dateOrderFlag}},
+	{"shipped", (*table).checkDispatch, []string{"dates", "status"}},
+	{"zone", (*table).checkZone, nil},
+}
+
+// Kinds returns the kinds of contradictions.
+func Kinds() (kinds []string) {
+	for _, c := range checks {
+		kinds = append(kinds, c.kind)
+	}
+	return kinds
+}
+
+// Tables holds samples of the tables of one import.
+type Tables struct {
+	all     []*table
+	answers Answers
+	now     time.Time
+
+	hasPrices bool // a table of products has prices
+}
+
+// Read samples the tables. Times after now are in the future.
+func Read(ctx context.Context, tables []Table, answers Answers, now time.Time) (*Tables, error) {
+	set := &Tables{answers: answers, now: now}
+	for _, from := range tables {
+		set.hasPrices = set.hasPrices || slices.ContainsFunc(from.Mappings, func(m join.Mapping) bool {
+			return m.Rows == join.Products && m.Columns["items.price"] != ""
+		})
+		t := newTable(from, set)
+		if t == nil {
+			continue
+		}
+		if err := t.sample(ctx, sampleBytes/len(tables)); err != nil {
+			return nil, fmt.Errorf("%s: %w", from.Name, err)
+		}
+		set.all = append(set.all, t)
+	}
+	return set, nil
+}
+
+// Questions returns the questions that were open already, with more options and their evidence, and then one for each
+// contradiction. Tables with the same header share their questions.
+func (s *Tables) Questions(open []Question) (all []Question) {
+	asked := map[string][]string{} // flags and kinds, by header
+	var flags []string             // whose answers apply to all tables
+	for _, q := range open {
+		if t := s.named(q.Table); t != nil {
+			q.Options = t.complete(q.Options)
+			asked[t.shape] = append(asked[t.shape], subjectOf(q.Options[0]))
+		}
+		all, flags = append(all, q), append(flags, q.Options[0].Flag)
+	}
+	for _, c := range checks {
+		for _, t := range s.all {
+			isOpen := func(subject string) bool {
+				return slices.Contains(asked[t.shape], subject) || slices.Contains(flags, subject)
+			}
+			if len(t.rows) == 0 || slices.Contains(s.answers.Accept, c.kind) || isOpen(c.kind) ||
+				slices.ContainsFunc(c.after, isOpen) {
+				continue
+			}
+			if text, options := c.find(t); text != "" {
+				accept := Option{acceptFlag, c.kind, "it is right as it is", []string{}}
+				all = append(all, Question{t.Name, t.Name + ": " + text, append(options, accept)})
+				asked[t.shape] = append(asked[t.shape], c.kind)
+			}
+		}
+	}
+	return all
+}
+
+// subjectOf returns the field that an option is about, or else its flag. All fields of amounts count as the total.
+func subjectOf(o Option) string {
+	if o.Flag != columnFlag {
+		return o.Flag
+	}
+	if field, _ := splitAnswer(o.Answer); !slices.Contains(amountFields, field) && field != "items.quantity" {
+		return field
+	}
+	return "total"
+}
+
+// splitAnswer splits total=Sales or orders.csv:total=Sales.
+func splitAnswer(answer string) (field, column string) {
+	key, column, _ := strings.Cut(answer, "=")
+	return key[strings.LastIndex(key, ":")+1:], column
+}
+
+func (s *Tables) named(name string) *table {
+	if i := slices.IndexFunc(s.all, func(t *table) bool { return t.Name == name }); i >= 0 {
+		return s.all[i]
+	}
+	return nil
+}
+
+// isAnswered reports whether a preset, a setting or the user has said where one of the fields is.
+func (t *table) isAnswered(fields ...string) bool {
+	for key, source := range t.set.answers.Columns {
+		colon := strings.LastIndex(key, ":")
+		isOwn := colon < 0 && (source == "" || t.column(source) != nil) || colon >= 0 && key[:colon] == t.Name
+		if isOwn && slices.Contains(fields, key[colon+1:]) {
+			return true
+		}
+	}
+	return !t.IsGuess
+}
+
+// The share of rows or orders, and their number, from which odd ones are no longer slips.
+const (
+	manyShare = 0.2
+	manyCount = 3
+)
+
+// areMany reports whether so many are odd that the reading must be in question.
+func areMany(odd, all int) bool {
+	return odd >= min(manyCount, all) && float64(odd) > manyShare*float64(all)
+}
+
+// areMost reports whether more than half are odd, and more than a few.
+func areMost(odd, all int) bool { return odd >= manyCount && odd*2 > all }
+
+// count returns the number of items that pass the test.
+func count[T any](items []T, test func(T) bool) (n int) {
+	for _, item := range items {
+		if test(item) {
+			n++
+		}
+	}
+	return n
+}
+
+// outOf formats a part of the sample, such as "3 of 40 orders".
+func (t *table) outOf(n, all int, nouns string) string {
+	if t.scale > 1 {
+		nouns = "sampled " + nouns
+	}
+	return fmt.Sprintf("%d of %d %s", n, all, nouns)
+}

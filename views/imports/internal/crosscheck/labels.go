@@ -1,0 +1,130 @@
+package crosscheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"weir/topology/event/infer"
+	"weir/topology/sheet/detect"
+	"weir/topology/sheet/join"
+)
+
+// Words for rows that aren't sales. The first are so in any column, and the others in one that is named like a type.
+const (
+	payouts   = "payout payouts withdrawal disbursement"
+	notSales  = payouts + " fee commission chargeback adjustment reserve expense refund refunded reversal"
+	typeNames = "type kind event action activity operation transaction record entry category"
+)
+
+// checkTypes asks about rows that count as sales, although an unread column calls them fees, payouts or refunds.
+func (t *table) checkTypes() (string, []Option) {
+	amount := t.chosen(t.amountField())
+	if t.m.Rows != join.Orders && t.m.Rows != join.Payments || t.isAnswered("type") {
+		return "", nil
+	}
+	for _, c := range t.columns {
+		if t.m.Where[c.name] != nil || t.m.Statuses[c.name] != nil || len(c.labels) < 2 {
+			continue
+		}
+		isType := c.says(typeNames) && !c.isRead && !c.says("product item customer shipping delivery discount tax fee")
+		odd := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
+			words := infer.Translate(label)
+			return len(words) > 4 || hasAny(words, "no non not") ||
+				!hasAny(words, payouts) && !(isType && hasAny(words, notSales)) || t.areHarmless(c, label, amount)
+		})
+		if len(odd) > 0 && len(odd) < len(c.labels) {
+			return fmt.Sprintf("rows count as sales although their %s says otherwise: %s. Which column says what kind of "+
+				"transaction a row is?", c.name, c.tally(odd)), with([]Option{t.option("type", c)}, t.optionsFor("type")...)
+		}
+	}
+	return "", nil
+}
+
+// areHarmless reports whether the sampled rows with a label count rightly: as refunds because they are negative or have
+// that status, or as charges within an order.
+func (t *table) areHarmless(c *column, label string, amount *column) bool {
+	isRefund, found := hasAny(infer.Translate(label), "refund refunded reversal chargeback"), false
+	for _, rows := range t.orders {
+		for _, i := range rows {
+			if c.cell(i) != label {
+				continue
+			}
+			isNegative := amount.number(i) < 0 || t.quantity(i) < 0
+			if isRefund && !isNegative && !t.isCalledOff(i) && t.field("refunded").number(i) == 0 ||
+				!isRefund && (isNegative || !c.varies(rows) || t.m.Rows == join.Payments) {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
+}
+
+// checkStatuses asks for the status if a column that is named like one has mostly values that the mapping doesn't list.
+func (t *table) checkStatuses() (string, []Option) {
+	if t.m.Rows == join.Lines || t.isAnswered("status", "paid") {
+		return "", nil
+	}
+	for _, c := range t.columns {
+		listed := t.m.Statuses[c.name]
+		isOwn := c.says("status") && hasOnly(c.words, "status order payment financial transaction invoice sale current "+
+			"name code id") || c.says("state") && c.says("order payment") && hasOnly(c.words, "state order payment")
+		if !isOwn || listed == nil && (c.isRead || t.hasKnownStatus() && !c.says("payment financial")) {
+			continue
+		}
+		rows, all := 0, 0
+		unknown := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
+			all += c.labels[label]
+			for value := range listed {
+				if strings.EqualFold(value, label) {
+					return true
+				}
+			}
+			rows += c.labels[label]
+			return false
+		})
+		if rows*2 < all || rows == 0 {
+			continue
+		}
+		options := with([]Option{t.option("status", c)}, t.optionsFor("status")...)
+		options[0].Summary = "the unknown values count as no step, and are reported as in doubt"
+		if total := t.field("total"); total != nil {
+			options = append(options, t.option("paid", total))
+			options[len(options)-1].Summary += ", if all orders were paid"
+		}
+		return fmt.Sprintf("most values of %s are unknown, so they say neither paid nor cancelled: %s. Which column has "+
+			"the status? To say what the values mean, answer, save the mapping with --write, and list them under statuses.",
+			c.name, c.tally(unknown)), options
+	}
+	return "", nil
+}
+
+// hasKnownStatus reports whether a status that is read says that something has happened.
+func (t *table) hasKnownStatus() bool {
+	for _, byValue := range t.m.Statuses {
+		for _, steps := range byValue {
+			if len(steps) > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkCurrency asks for the currency if an unread column has others than the mapping, and none agrees with it.
+func (t *table) checkCurrency() (string, []Option) {
+	amount := t.chosen(t.amountField())
+	if amount == nil || t.m.Columns["currency"] != "" || t.m.Currency == "" || t.isAnswered("currency") ||
+		slices.Equal(detect.CurrenciesIn(amount.name), []string{t.m.Currency}) {
+		return "", nil
+	}
+	found := t.candidates("currency")
+	if len(found) == 0 || slices.ContainsFunc(found, func(c *column) bool {
+		return slices.Equal(c.currencies(), []string{t.m.Currency})
+	}) {
+		return "", nil
+	}
+	return fmt.Sprintf("all amounts are read as %s, but %s has %s. Which column has the currency of %s?", t.m.Currency,
+		found[0].name, found[0].tally(found[0].commonLabels()), amount.name), t.optionsFor("currency")
+}

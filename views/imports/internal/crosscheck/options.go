@@ -1,0 +1,271 @@
+package crosscheck
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/infer"
+	"weir/topology/sheet"
+	"weir/topology/sheet/detect"
+	"weir/topology/sheet/join"
+	"weir/topology/spelling"
+)
+
+const (
+	maxOptions = 30 // columns for one field
+	maxSamples = 3
+)
+
+// Alternatives returns the columns that each of a table's main fields could be, with the chosen one first.
+func (s *Tables) Alternatives(name string) map[string][]Option {
+	t := s.named(name)
+	if t == nil || len(t.rows) == 0 {
+		return nil
+	}
+	all := map[string][]Option{}
+	for _, field := range []string{"order_id", t.timeField(), t.amountField(), "currency", "customer_id", "status"} {
+		if t.m.Rows == join.Lines && slices.Contains([]string{"created_at", "customer_id", "status"}, field) {
+			continue
+		}
+		options := []Option{t.option(field, t.chosen(field))}
+		for _, c := range t.candidates(field) {
+			options = with(options, t.option(field, c))
+		}
+		all[field] = options
+	}
+	return all
+}
+
+// with adds an option unless the list has it, or is full.
+func with(options []Option, more ...Option) []Option {
+	for _, o := range more {
+		isSame := func(other Option) bool {
+			field, column := splitAnswer(o.Answer)
+			otherField, otherColumn := splitAnswer(other.Answer)
+			return o.Flag == other.Flag && field == otherField && column == otherColumn
+		}
+		if len(options) < maxOptions && !slices.ContainsFunc(options, isSame) {
+			options = append(options, o)
+		}
+	}
+	return options
+}
+
+// chosen returns the column that a field is read from, or the first of several. It may return nil.
+func (t *table) chosen(field string) *column {
+	if field != "status" {
+		return cmp.Or(t.sources(field)...)
+	}
+	read := t.matching(func(c *column) bool { return t.m.Statuses[c.name] != nil })
+	if i := slices.IndexFunc(read, func(c *column) bool { return c.says("status state") }); i >= 0 {
+		return read[i]
+	}
+	return cmp.Or(read...)
+}
+
+func (t *table) matching(test func(*column) bool) []*column {
+	return slices.DeleteFunc(slices.Clone(t.columns), func(c *column) bool { return !test(c) })
+}
+
+// candidates returns the columns whose values suit a field.
+func (t *table) candidates(field string) []*column {
+	switch {
+	case slices.Contains(amountFields, field):
+		return t.amounts()
+	case field == "time" || strings.HasSuffix(field, "_at"):
+		return t.matching((*column).isTime)
+	case field == "currency":
+		return t.matching((*column).hasCurrencies)
+	case field == "status" || field == "type":
+		return t.matching(func(c *column) bool {
+			isRepeated := len(c.labels) > 1 && len(c.labels) <= 15 && len(c.labels)*2 <= t.total && !c.isNumeric()
+			return len(c.labels) > 0 && (c.says("status state type") || isRepeated && !c.isRead && !c.isTime() &&
+				!c.hasCurrencies())
+		})
+	case field == "order_id" || field == "customer_id":
+		return t.matching(func(c *column) bool {
+			return len(c.values(maxSamples)) >= min(maxSamples, t.total) && !c.isMoney() && !c.isTime() &&
+				c != t.field("items.quantity") && t.m.Statuses[c.name] == nil && !c.mostly(func(cell string) bool {
+				n := t.parseNumber(cell)
+				return !math.IsNaN(n) && n != math.Trunc(n) || strings.Count(cell, " ") > 3 ||
+					field == "order_id" && !strings.ContainsAny(cell, "0123456789")
+			})
+		})
+	}
+	return nil
+}
+
+// optionsFor returns an option for each column, other than the chosen one, that could be a field.
+func (t *table) optionsFor(field string) (options []Option) {
+	for _, c := range t.candidates(field) {
+		if c != t.chosen(field) {
+			options = with(options, t.option(field, c))
+		}
+	}
+	return options
+}
+
+// option returns the answer that reads a field from a column, or from none if the column is nil.
+func (t *table) option(field string, c *column) Option {
+	o := Option{columnFlag, field + "=", "no column", []string{}}
+	if c != nil {
+		o.Answer, o.Summary, o.Samples = o.Answer+c.name, t.summary(field, c), c.samples()
+	}
+	// An answer without a table's name applies to each table that has the column.
+	if slices.ContainsFunc(t.set.all, func(other *table) bool {
+		return other.shape != t.shape && (c == nil || other.column(c.name) != nil)
+	}) {
+		o.Answer = t.Name + ":" + o.Answer
+	}
+	return o
+}
+
+func shorten(cell string) string { return spelling.Shorten(join.HideEmails(cell), 40) }
+
+func quote(cell string) string { return fmt.Sprintf("%q", shorten(cell)) }
+
+func (c *column) samples() []string {
+	samples := []string{}
+	for _, cell := range c.values(maxSamples) {
+		samples = append(samples, shorten(cell))
+	}
+	return samples
+}
+
+// summary describes what a field would be if it came from a column.
+func (t *table) summary(field string, c *column) string {
+	switch {
+	case slices.Contains(amountFields, field) || field == "paid":
+		text := t.sum(field, c, 1)
+		if q := t.field("items.quantity"); field == "items.price" && q != nil {
+			text += ", multiplied by " + q.name
+		}
+		return text
+	case strings.HasPrefix(field, "items."):
+		low, high := math.Inf(1), math.Inf(-1)
+		for i := range t.rows {
+			low, high = min(low, c.number(i)), max(high, c.number(i))
+		}
+		return fmt.Sprintf("from %g to %g", low, high)
+	case field == "time" || strings.HasSuffix(field, "_at"):
+		return c.period(t.m.DateOrder)
+	case len(c.labels) > 0 && !strings.HasSuffix(field, "_id"):
+		return c.tally(c.commonLabels())
+	}
+	return t.outOf(len(c.values(len(t.rows))), len(t.rows), "rows") + " have different values"
+}
+
+// sum formats what the whole table adds up to if an amount comes from a column, and is multiplied by a factor.
+func (t *table) sum(field string, c *column, factor float64) string {
+	sum := 0.0
+	for _, rows := range t.orders {
+		sum += t.valueAs(field, c, rows) * factor
+	}
+	if t.scale > 1 {
+		return fmt.Sprintf("sum about %.0f", sum*t.scale)
+	}
+	return fmt.Sprintf("sum %.2f", sum)
+}
+
+// period formats the first and the last day of a column.
+func (c *column) period(order string) string {
+	var first, last event.UnixMilli
+	for i := range c.t.rows {
+		if at := parseTime(c.cell(i), order); at != 0 {
+			first, last = min(cmp.Or(first, at), at), max(last, at)
+		}
+	}
+	if first == 0 {
+		return "no dates"
+	}
+	return "from " + first.Time().UTC().Format(time.DateOnly) + " to " + last.Time().UTC().Format(time.DateOnly)
+}
+
+// tally formats the first few of a column's labels, each with its number of rows.
+func (c *column) tally(labels []string) string {
+	var parts []string
+	for _, label := range labels[:min(len(labels), 5)] {
+		parts = append(parts, fmt.Sprintf("%d × %s", c.labels[label], quote(label)))
+	}
+	if len(labels) > len(parts) {
+		parts = append(parts, "…")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// complete adds evidence to the options of a question that another package has asked, and the options that it lacks.
+func (t *table) complete(asked []Option) (options []Option) {
+	if len(t.rows) == 0 {
+		return asked
+	}
+	amount, at := t.chosen(t.amountField()), t.chosen(t.timeField())
+	if asked[0].Flag == currencyFlag {
+		options = t.currencyHints()
+	}
+	for _, o := range asked {
+		switch field, name := splitAnswer(o.Answer); {
+		case o.Flag == columnFlag && (name == "" || t.column(name) != nil):
+			o = t.option(field, t.column(name))
+		case o.Flag == dateOrderFlag && at != nil:
+			o.Summary, o.Samples = at.period(o.Answer), at.samples()
+		case o.Flag == markFlag && amount != nil:
+			other := *t
+			other.m.DecimalMark = o.Answer
+			reread := *amount
+			reread.t, reread.numbers = &other, nil
+			o.Summary, o.Samples = t.sum(t.amountField(), &reread, 1), amount.samples()
+		case o.Flag == moneyFlag && amount != nil:
+			factor := map[string]float64{"major": 1, "minor": 0.01}[o.Answer]
+			o.Summary, o.Samples = t.sum(t.amountField(), amount, factor), amount.samples()
+		}
+		options = with(options, o)
+	}
+	switch field, _ := splitAnswer(asked[0].Answer); {
+	case asked[0].Flag != columnFlag:
+	case slices.Contains(amountFields, field):
+		options = with(options, t.amountOptions()...)
+	default:
+		options = with(options, t.optionsFor(field)...)
+	}
+	return options
+}
+
+// currencyHints returns the currencies that the table's cells and header name.
+func (t *table) currencyHints() (options []Option) {
+	for _, c := range t.candidates("currency") {
+		if codes := c.currencies(); len(codes) == 1 {
+			options = with(options, Option{currencyFlag, codes[0], "as in the column " + c.name, c.samples()})
+		} else {
+			options = with(options, t.option("currency", c))
+		}
+	}
+	for _, c := range t.columns {
+		for _, code := range detect.CurrenciesIn(c.name) {
+			options = with(options, Option{currencyFlag, code, "as in the header " + c.name, c.samples()})
+		}
+	}
+	return options
+}
+
+// currencies returns the codes of the currencies in a column, the most common first.
+func (c *column) currencies() (codes []string) {
+	for _, label := range c.commonLabels() {
+		if found := sheet.Currencies(label); len(found) == 1 && !slices.Contains(codes, found[0]) {
+			codes = append(codes, found[0])
+		}
+	}
+	return codes
+}
+
+// hasCurrencies reports whether a column has currencies. Some codes are also words or countries, such as ALL and TOP.
+func (c *column) hasCurrencies() bool {
+	isCode := func(label string) bool { return len(label) == 3 && sheet.Currencies(label) != nil }
+	n := count(c.commonLabels(), isCode)
+	return c.says("currency curr ccy") && c.currencies() != nil ||
+		n > 0 && n == len(c.labels) && !hasOnly(infer.Translate(strings.Join(c.commonLabels(), " ")), "all top cup pen gel")
+}

@@ -1,0 +1,176 @@
+package crosscheck
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/event"
+	"weir/topology/sheet/join"
+)
+
+// Limits on what is kept of the tables.
+const (
+	sampleBytes = 16 << 20 // for all tables together
+	sampleRows  = 10_000   // for each table
+	maxCell     = 100      // bytes
+	maxColumns  = 300      // later ones are only looked at if a mapping reads them
+	maxLabels   = 40       // a column with more distinct values has no statuses, types or zones
+	block       = 32       // rows without an order id are sampled together with their neighbors
+)
+
+// table is a sample of the rows that a table's main mapping takes: its orders, lines or payments.
+type table struct {
+	Table
+	set     *Tables
+	m       join.Mapping
+	shape   string // equal for tables with the same header
+	columns []*column
+	byName  map[string]*column
+	rows    []row
+	orders  [][]int // positions in rows
+	total   int     // rows that the mapping takes
+	scale   float64 // rows of the table for each one of the sample
+}
+
+type row struct {
+	cells []string
+	order string // the id, or else the line
+	hash  uint64
+	bytes int
+}
+
+// newTable returns nil if the table has no rows to check.
+func newTable(from Table, set *Tables) *table {
+	i := slices.IndexFunc(from.Mappings, func(m join.Mapping) bool {
+		return slices.Contains([]string{"", join.Orders, join.Lines, join.Payments, join.Refunds}, m.Rows)
+	})
+	if i < 0 {
+		return nil
+	}
+	t := &table{Table: from, set: set, m: from.Mappings[i], shape: strings.Join(from.Header, "\x00"),
+		byName: map[string]*column{}}
+	t.m.Rows = cmp.Or(t.m.Rows, join.Orders)
+	var read []string
+	for _, m := range from.Mappings {
+		read = append(read, m.Reads(from.Header)...)
+	}
+	for i, name := range from.Header {
+		if isRead := slices.Contains(read, name); isRead || i < maxColumns {
+			c := newColumn(t, name, i, isRead)
+			t.columns, t.byName[name] = append(t.columns, c), c
+		}
+	}
+	return t
+}
+
+func (t *table) column(name string) *column { return t.byName[name] }
+
+// field returns the column that a field comes from, or nil if it has none or is made of several.
+func (t *table) field(name string) *column { return t.column(t.m.Columns[name]) }
+
+// sources returns the columns of a source such as "{Date} {Time} | Date", from the first alternative.
+func (t *table) sources(field string) (found []*column) {
+	if c := t.field(field); c != nil {
+		return []*column{c}
+	}
+	first, _, _ := strings.Cut(t.m.Columns[field], " | ")
+	for name := range strings.FieldsFuncSeq(first, func(r rune) bool { return r == '{' || r == '}' }) {
+		if c := t.column(name); c != nil {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// takes reports whether the mapping takes a row. It takes none if that depends on a preset's computed column.
+func (t *table) takes(cells []string) bool {
+	for name, values := range t.m.Where {
+		if c := t.column(name); c == nil || !join.Matches(values, cells[c.index]) {
+			return false
+		}
+	}
+	for name, values := range t.m.Except {
+		if c := t.column(name); c != nil && join.Matches(values, cells[c.index]) {
+			return false
+		}
+	}
+	return true
+}
+
+// sample reads the table, counts the labels in all rows, and keeps the orders whose ids have the smallest hashes.
+func (t *table) sample(ctx context.Context, budget int) error {
+	ids := t.sources("order_key")
+	if ids == nil {
+		ids = t.sources("order_id")
+	}
+	limit, bytes := uint64(math.MaxUint64), 0
+	for from, err := range t.Rows(ctx) {
+		if err != nil {
+			return err
+		}
+		if from.Err != nil || from.Skipped != "" || !t.takes(from.Cells) {
+			continue
+		}
+		t.total++
+		for _, c := range t.columns {
+			c.countLabel(from.Cells[c.index])
+		}
+		var r row
+		for _, c := range ids {
+			if cell := from.Cells[c.index]; !event.IsNull(cell) {
+				r.order += cell + "\x00"
+			}
+		}
+		if r.hash = xxhash.Sum64String(r.order); r.order == "" {
+			r.order, r.hash = strconv.Itoa(t.total), xxhash.Sum64String(strconv.Itoa(t.total/block))
+		}
+		if r.hash > limit {
+			continue
+		}
+		t.keep(&r, from.Cells)
+		for bytes += r.bytes; (bytes > budget || len(t.rows) > sampleRows) && limit > 0; {
+			limit /= 2
+			t.rows = slices.DeleteFunc(t.rows, func(r row) bool {
+				if r.hash > limit {
+					bytes -= r.bytes
+				}
+				return r.hash > limit
+			})
+		}
+	}
+	t.scale = float64(t.total) / float64(max(1, len(t.rows)))
+	t.orders = t.groups(func(i int) string { return t.rows[i].order })
+	return nil
+}
+
+// keep adds a row to the sample, with copies of its cells.
+func (t *table) keep(r *row, cells []string) {
+	r.cells, r.bytes = make([]string, len(t.columns)), len(r.order)
+	for i, c := range t.columns {
+		if cell := cells[c.index]; !event.IsNull(cell) {
+			r.cells[i] = strings.Clone(cell[:min(len(cell), maxCell)])
+		}
+		r.bytes += len(r.cells[i]) + 24 // with the string's header and a parsed value
+	}
+	t.rows = append(t.rows, *r)
+}
+
+// groups returns the positions of the rows that have the same key, in the order of the table.
+func (t *table) groups(key func(row int) string) (sets [][]int) {
+	places := map[string]int{}
+	for i := range t.rows {
+		k := key(i)
+		at, ok := places[k]
+		if !ok {
+			at, places[k], sets = len(sets), len(sets), append(sets, nil)
+		}
+		sets[at] = append(sets[at], i)
+	}
+	return sets
+}

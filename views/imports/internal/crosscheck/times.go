@@ -1,0 +1,167 @@
+package crosscheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/infer"
+	"weir/topology/sheet"
+	"weir/topology/sheet/join"
+)
+
+const day = event.UnixMilli(24 * time.Hour / time.Millisecond)
+
+var stepFields = strings.Fields("paid_at dispatched_at delivered_at returned_at cancelled_at refunded_at disputed_at")
+
+// timeField returns the field that dates the table's rows.
+func (t *table) timeField() string {
+	if t.m.Rows == join.Payments || t.m.Rows == join.Refunds {
+		return "time"
+	}
+	return "created_at"
+}
+
+// checkDates asks about the times if many are in the future, or if many steps are over a day before their order.
+func (t *table) checkDates() (string, []Option) {
+	own, limit := t.timeField(), event.UnixMilli(t.set.now.UnixMilli())+day
+	placed := t.chosen(own)
+	for _, field := range append([]string{own}, stepFields...) {
+		c := t.chosen(field)
+		if c == nil {
+			continue
+		}
+		var dated, early, future int
+		for i := range t.rows {
+			at := c.time(i)
+			switch {
+			case at == 0:
+				continue
+			case at > limit:
+				future++
+			case at/day < placed.time(i)/day-1:
+				early++
+			}
+			dated++
+		}
+		isOdd := areMany
+		if t.isAnswered(field) {
+			isOdd = func(odd, all int) bool { return odd >= manyCount && odd*10 > all*9 }
+		}
+		switch isPlanned := field == "dispatched_at" || field == "delivered_at"; {
+		case future > 0 && isOdd(future, dated) && (!isPlanned || t.IsGuess && areMost(future, dated)):
+			return fmt.Sprintf("%s is in the future in %s. Which column has %s?", c.name,
+				t.outOf(future, dated, "rows"), field), t.dateOptions(c, field)
+		case early >= manyCount && isOdd(early, dated):
+			return fmt.Sprintf("%s is before the order's time, %s, in %s. Which of the two is something else?", c.name,
+				placed.name, t.outOf(early, dated, "rows")), with(t.optionsFor(own), t.dateOptions(c, field)...)
+		}
+	}
+	return "", nil
+}
+
+// dateOptions returns the other ways to date a step: by another date order, by an unread column, or not at all.
+func (t *table) dateOptions(c *column, field string) (options []Option) {
+	other := map[string]string{"day-first": "month-first", "month-first": "day-first"}[t.m.DateOrder]
+	if other != "" && !slices.ContainsFunc(c.values(len(t.rows)), func(cell string) bool {
+		return parseTime(cell, other) == 0 && parseTime(cell, t.m.DateOrder) != 0
+	}) {
+		options = append(options, Option{dateOrderFlag, other, c.period(other), c.samples()})
+	}
+	if field == t.timeField() {
+		return with(options, t.optionsFor(field)...)
+	}
+	options = append(options, t.option(field, nil))
+	for _, c := range t.candidates(field) {
+		if !c.isRead {
+			options = with(options, t.option(field, c))
+		}
+	}
+	return options
+}
+
+// steps returns the steps that a row's statuses stand for.
+func (t *table) steps(row int) (all []string) {
+	for name, byValue := range t.m.Statuses {
+		for value, steps := range byValue {
+			if strings.EqualFold(value, t.column(name).cell(row)) {
+				all = append(all, steps...)
+			}
+		}
+	}
+	return all
+}
+
+// unshipped are the words in a status that say that no parcel has left.
+const unshipped = "unshipped unfulfilled pending awaiting waiting processing hold new cancelled canceled"
+
+// checkDispatch asks about the date of dispatch if orders that haven't left have one too. It is then only a plan.
+func (t *table) checkDispatch() (string, []Option) {
+	const field = "dispatched_at"
+	c := t.chosen(field)
+	if c == nil || t.isAnswered(field) {
+		return "", nil
+	}
+	for _, status := range t.matching(func(c *column) bool {
+		return t.m.Statuses[c.name] != nil && !c.says("payment financial pay paid")
+	}) {
+		waits := map[string]bool{}
+		for label := range status.labels {
+			words := infer.Translate(label)
+			waits[label] = hasAny(words, unshipped) && !hasAny(words, "delivery pickup return refund") ||
+				hasAny(words, "not to") && hasAny(words, "ship shipped")
+		}
+		waiting, dated, example := 0, 0, ""
+		for i := range t.rows {
+			if !waits[status.cell(i)] || slices.ContainsFunc(t.steps(i), func(step string) bool {
+				return step == join.Dispatched || step == join.Delivered
+			}) {
+				continue
+			}
+			if waiting++; c.time(i) != 0 {
+				dated, example = dated+1, status.cell(i)
+			}
+		}
+		if areMost(dated, waiting) {
+			return fmt.Sprintf("%s have a date in %s, although their %s is such as %s. Which column says when an order "+
+					"was really dispatched?", t.outOf(dated, waiting, "unshipped rows"), c.name, status.name, quote(example)),
+				slices.DeleteFunc(t.dateOptions(c, field), func(o Option) bool { return o.Flag == dateOrderFlag })
+		}
+	}
+	return "", nil
+}
+
+// checkZone asks for the time zone if the times name none, and an unread column has another than the mapping.
+func (t *table) checkZone() (string, []Option) {
+	at := t.chosen(t.timeField())
+	if at == nil || !t.IsGuess || t.set.answers.TimeZone != "" || at.mostly(func(cell string) bool {
+		_, _, hasZone := sheet.ParseTime(cell, event.Zone{Order: event.DayFirst})
+		return hasZone
+	}) || at.says("utc gmt") {
+		return "", nil
+	}
+	for _, c := range t.columns {
+		isNamed := c.says("timezone tz") || c.says("time") && c.says("zone")
+		if c.isRead || !isNamed || c.says("customer user browser") || len(c.values(1)) == 0 {
+			continue
+		}
+		var options []Option
+		labels := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
+			return label == t.m.TimeZone || t.m.TimeZone == "" && hasOnly(infer.Translate(label), "utc gmt etc z") &&
+				!strings.ContainsAny(label, "123456789")
+		})
+		for _, label := range labels {
+			if _, err := time.LoadLocation(label); err == nil && label != "Local" {
+				options = with(options, Option{zoneFlag, label, c.tally([]string{label}), []string{}})
+			}
+		}
+		if len(labels) > 0 || c.labels == nil {
+			return fmt.Sprintf("the times are read as %s, but %s has %s. Which zone are they in? Name it with "+
+				"--time-zone, such as Europe/Berlin.", cmp.Or(t.m.TimeZone, "UTC"), c.name, quote(c.values(1)[0])), options
+		}
+	}
+	return "", nil
+}
