@@ -107,7 +107,7 @@ func splitClock(text string) (date, clock string) {
 }
 
 var clockParts = regexp.MustCompile(
-	`^(\d\d?)(?:[:.]?(\d\d)(?:[:.]?(\d\d)([.,]\d+)?)?)?[\s\pZ]*(?:([AaPp])\.? ?[Mm]\b\.?|Uhr)?[\s\pZ]*(.*)$`)
+	`^(\d\d?)(?:[:.]?(\d\d)(?:[:.]?(\d\d)([.,]\d+)?)?)?[\s\pZ]*(?:([AaPp])\.? ?[Mm]\b\.?|Uhr|hr?s\b\.?)?[\s\pZ]*(.*)$`)
 
 // isoClock rewrites a time of day as 15:04:05, and returns what follows it.
 func isoClock(text string) (clock, suffix string, ok bool) {
@@ -176,7 +176,7 @@ func isoDate(text string, order DateOrder) (string, bool) {
 }
 
 // dateFillers are the words in a date that add nothing to its numbers.
-const dateFillers = " st nd rd th er of at de um à t 年 月 日 mon tue tues wed thu thur thurs fri sat sun " +
+const dateFillers = " st nd rd th er of at de del a las la às um à t 年 月 日 mon tue tues wed thu thur thurs fri sat sun " +
 	"monday tuesday wednesday thursday friday saturday sunday "
 
 // monthNames holds the months in English, German, French, Spanish, Italian, Portuguese and Dutch.
@@ -191,7 +191,7 @@ var monthNames = func() map[string]int {
 		"jun june juni juin junio giu giugno junho",
 		"jul july juli juil juillet julio lug luglio julho",
 		"aug august août ago agosto augustus",
-		"sep sept september septembre septiembre set settembre setembro",
+		"sep sept september septembre septiembre setiembre set settembre setembro",
 		"oct october okt oktober octobre octubre ott ottobre out outubro",
 		"nov november novembre noviembre novembro",
 		"dec december dez dezember déc décembre dic diciembre dicembre dezembro",

@@ -11,4 +11,5 @@
 //	header.go    finds the header and the delimiter
 //	body.go      fits rows to the header, and recognizes totals, footers and repeated headers
 //	value.go     reads a cell as a time, a number or a country
+//	zone.go      reads a cell as a time zone
 package sheet

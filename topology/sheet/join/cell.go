@@ -26,6 +26,7 @@ const (
 	tooLarge    = "is a trillion or more"
 	notCurrency = "isn't a currency"
 	notCountry  = "isn't a country"
+	notZone     = "isn't a time zone that weir knows, so the row's times are in the table's zone"
 	notChoice   = "has a value that the field can't have"
 	tooLong     = "is longer than 400 bytes"
 	roundedID   = "is an id that a spreadsheet has rounded"
@@ -39,9 +40,35 @@ var fixes = map[string]string{
 	tooLarge:    "Correct the cell.",
 	notCurrency: "Use a code of three letters, such as EUR.",
 	notCountry:  "Use a code of two letters, such as DE. " + editMapping + "translate it under values.",
+	notZone:     "Pass the zone, as in --time-zone America/Chicago.",
 	notChoice:   editMapping + "translate it under values.",
 	roundedID:   "Export the file again, and import it without saving it in a spreadsheet.",
 	otherSymbol: "Add a column with each row's currency.",
+}
+
+// maxZones limits the cache of zones, in case their column holds something else.
+const maxZones = 1000
+
+// readZone sets the zone of the row's times. A row that names none has the mapping's.
+func (in *reader) readZone(r *row, cells []string) {
+	if in.zoneColumn == nil {
+		return
+	}
+	var named row
+	in.readColumn(&named, in.zoneColumn, cells)
+	name := named.text("time_zone")
+	zone, ok := in.zones[name]
+	if !ok && len(in.zones) < maxZones {
+		zone, _ = sheet.ParseZone(name, in.usualZone)
+		in.zones[name] = zone
+	}
+	if in.zone.Location = cmp.Or(zone, in.usualZone); zone == nil && name != "" {
+		what := remark{Doubted, in.zoneColumn.sources[0].label() + " " + notZone, fixes[notZone], name}
+		if in.TimeZone != "" && in.TimeZone != "UTC" { // the user has said which zone it is
+			what.outcome = Noted
+		}
+		r.note(what)
+	}
 }
 
 // readColumn gives a field the first of its sources that has a value.

@@ -26,7 +26,7 @@ const (
 
 // ownFields are the keys of Mapping.Columns that events don't have. docs/tables.md explains them.
 var ownFields = map[string]form{
-	"order_key": formID, "items.id": formID, "email": formEmail,
+	"order_key": formID, "items.id": formID, "email": formEmail, "time_zone": formText,
 	"created_at": formTime, "updated_at": formTime, "authorized_at": formTime, "paid_at": formTime,
 	"failed_at": formTime, "voided_at": formTime, "refunded_at": formTime, "disputed_at": formTime,
 	"cancelled_at": formTime, "dispatched_at": formTime, "delivered_at": formTime, "returned_at": formTime,

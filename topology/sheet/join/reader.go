@@ -33,7 +33,10 @@ type reader struct {
 	ids        []idTemplate
 	constants  []value
 	isState    map[int]bool // columns whose cells change as an order proceeds
-	zone       event.Zone
+	zone       event.Zone   // of the row that is being read
+	usualZone  *time.Location
+	zoneColumn *column                   // nil if rows don't name their zone
+	zones      map[string]*time.Location // by cell; nil for an unknown name
 	mark       byte
 	isWorkbook bool
 	latest     event.UnixMilli // later times are in the future; 0 if there is no limit
@@ -72,7 +75,7 @@ func newReader(m *Mapping, h *header) (*reader, error) {
 		positions: map[string]int{}, computed: slices.Sorted(maps.Keys(m.Computed))}
 	h.names = slices.Concat(h.names, in.computed)
 	location, err := time.LoadLocation(m.TimeZone)
-	in.zone.Location = location
+	in.zone.Location, in.usualZone, in.zones = location, location, map[string]*time.Location{}
 	switch m.DateOrder {
 	case "day-first":
 		in.zone.Order = event.DayFirst
@@ -127,8 +130,12 @@ func (in *reader) findColumns() error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("columns.%s: %w", field, err))
 		}
-		in.columns = append(in.columns, column{field, formOf(field), sources, newChoices(in.Values[field])})
-		in.shape += " " + field
+		c := column{field, formOf(field), sources, newChoices(in.Values[field])}
+		if field == "time_zone" && event.AttributeOf(field) == nil { // a shop may have its own field of that name
+			in.zoneColumn = &c
+			continue
+		}
+		in.columns, in.shape = append(in.columns, c), in.shape+" "+field
 		if field == "updated_at" || slices.ContainsFunc(stepSpecs, func(s stepSpec) bool {
 			return field == s.time || field == s.amount
 		}) {
@@ -215,6 +222,7 @@ func (in *reader) describe(column int, cells []string) string {
 // read converts the cells of a selected row. It leaves the amount of a line to completeLine.
 func (in *reader) read(number int, cells []string) *row {
 	r := &row{in: in, number: number, values: make([]value, 0, len(in.columns)+len(in.constants)+2)}
+	in.readZone(r, cells)
 	for i := range in.columns {
 		in.readColumn(r, &in.columns[i], cells)
 	}
