@@ -96,6 +96,11 @@ func Status(words []string, stream string) (t event.Type, known bool) {
 		return 0, true
 	case hasAny(words, "partial partially partly"): // the status doesn't say how much
 		return 0, !hasAny(words, "paid refunded refund")
+	case slices.Equal(words, []string{"payment", "accepted"}), strings.Join(words, "") == "paidout",
+		slices.Equal(words, []string{"remote", "payment", "accepted"}): // PrestaShop and Mollie
+		return event.PaymentCaptured, true
+	case slices.Equal(words, []string{"expired"}) && stream != "shipment":
+		return event.OrderCancelled, true
 	case hasAny(words, "refund") && hasAny(words, over) && !hasAny(words, "closed"):
 		return event.PaymentRefunded, true
 	case stream == "order" && hasAny(words, over):

@@ -75,7 +75,9 @@ func (t *table) readMarks(tables []*table) {
 	given, isGiven := t.given[statusField]
 	for _, c := range t.columns {
 		values, marks := c.marked()
-		if values == nil || slices.ContainsFunc(t.Mappings, func(m join.Mapping) bool {
+		isRemark := c.words.has("note notes comment comments remark remarks") && !c.words.has("credit") &&
+			c.name != given && t.fields["order_id"] != nil // without an id, the columns that are read decide a row's
+		if values == nil || isRemark || slices.ContainsFunc(t.Mappings, func(m join.Mapping) bool {
 			return slices.Contains(m.Reads(t.Table.Header), c.name)
 		}) {
 			continue

@@ -238,6 +238,9 @@ func (t *table) timeZone(times []*column, answers Answers) string {
 		if !hasZone && !strings.Contains(c.name, "UTC") && !slices.ContainsFunc(t.columns, isZone) &&
 			!strings.HasSuffix(c.first, "T") {
 			saysUTC := func(other *column) bool { return strings.Contains(other.name, "UTC") }
+			if !slices.ContainsFunc(times, saysUTC) && t.readZones() {
+				return ""
+			}
 			if zone := answers.ShopZone; zone != "" && zone != "UTC" && !slices.ContainsFunc(times, saysUTC) {
 				t.assume("times without a zone are in " + zone + ", the shop's zone (--time-zone)")
 				return zone
@@ -246,6 +249,25 @@ func (t *table) timeZone(times []*column, answers Answers) string {
 		}
 	}
 	return ""
+}
+
+// readZones maps the column that names the zone of the table's times, and reports whether there is one. A column with
+// many zones may be the customers'.
+func (t *table) readZones() bool {
+	isZone := func(value string) bool { _, ok := sheet.ParseZone(value, nil); return ok }
+	t.find("time_zone", func(c *column) float64 {
+		return when(in(strings.Join(c.words, ""), "timezone tz") && len(c.values) <= 2 && c.mostly(isZone), 1)
+	})
+	c := t.fields["time_zone"]
+	if c == nil || t.Preset != "" || event.AttributeOf("time_zone") != nil {
+		return false
+	}
+	for _, m := range t.Mappings {
+		if m.Rows != join.Ignored {
+			m.Columns["time_zone"] = c.name
+		}
+	}
+	return true
 }
 
 func (t *table) decimalMark(money []*column, answers Answers) string {

@@ -137,7 +137,8 @@ func (t *table) checkDispatch() (string, []Option) {
 // checkZone asks for the time zone if the times name none, and an unread column has another than the mapping.
 func (t *table) checkZone() (string, []Option) {
 	at := t.chosen(t.timeField())
-	if at == nil || !t.IsGuess || t.set.answers.TimeZone != "" || at.mostly(func(cell string) bool {
+	if at == nil || t.isAnswered("time_zone") || t.m.Columns["time_zone"] != "" ||
+		t.set.answers.TimeZone != "" || at.mostly(func(cell string) bool {
 		_, _, hasZone := sheet.ParseTime(cell, event.Zone{Order: event.DayFirst})
 		return hasZone
 	}) || at.says("utc gmt") {
@@ -148,15 +149,18 @@ func (t *table) checkZone() (string, []Option) {
 		if c.isRead || !isNamed || c.says("customer user browser") || len(c.values(1)) == 0 {
 			continue
 		}
-		var options []Option
+		options := []Option{t.option("time_zone", c)}
 		labels := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
 			return label == t.m.TimeZone || t.m.TimeZone == "" && hasOnly(infer.Translate(label), "utc gmt etc z") &&
 				!strings.ContainsAny(label, "123456789")
 		})
 		for _, label := range labels {
-			if _, err := time.LoadLocation(label); err == nil && label != "Local" {
-				options = with(options, Option{zoneFlag, label, c.tally([]string{label}), []string{}})
+			for _, name := range zonesFor(label) {
+				options = with(options, Option{zoneFlag, name, "for " + c.tally([]string{label}), []string{}})
 			}
+		}
+		if !c.mostly(func(cell string) bool { _, ok := sheet.ParseZone(cell, nil); return ok }) {
+			options = options[1:]
 		}
 		if len(labels) > 0 || c.labels == nil {
 			return fmt.Sprintf("the times are read as %s, but %s has %s. Which zone are they in? Name it with "+
@@ -164,4 +168,13 @@ func (t *table) checkZone() (string, []Option) {
 		}
 	}
 	return "", nil
+}
+
+// zonesFor returns the names of the zones that a cell can mean, as --time-zone takes them.
+func zonesFor(cell string) []string {
+	if zone, ok := sheet.ParseZone(cell, nil); ok && strings.Contains(zone.String(), "/") {
+		return []string{zone.String()}
+	}
+	return map[string][]string{"CST": {"America/Chicago", "Asia/Shanghai"},
+		"IST": {"Asia/Kolkata", "Europe/Dublin", "Asia/Jerusalem"}}[cell]
 }
