@@ -14,13 +14,13 @@ import (
 func (s *survey) crosscheck(ctx context.Context, open []detect.Question, a *Answers) error {
 	var tables []crosscheck.Table
 	for _, r := range s.readings {
-		// A preset or a setting can only be contradicted where the user has overruled it.
-		if isGuess := s.isGuess(&r); isGuess || len(a.Columns) > 0 || r.Preset == "" || len(open) > 0 {
-			tables = append(tables, crosscheck.Table{Table: r.Table, Mappings: r.Mappings, IsGuess: isGuess})
+		// A known export only needs a look where the user has overruled its preset, or has to answer a question.
+		if r.Preset == "" || len(a.Columns) > 0 || len(open) > 0 {
+			tables = append(tables, crosscheck.Table{Table: r.Table, Mappings: r.Mappings, IsGuess: s.isGuess(&r)})
 		}
 	}
 	samples, err := crosscheck.Read(ctx, tables,
-		crosscheck.Answers{Columns: a.Columns, TimeZone: a.TimeZone, Accept: a.Accept}, time.Now())
+		crosscheck.Answers{Columns: a.Columns, Currency: a.Currency, TimeZone: a.TimeZone, Accept: a.Accept}, time.Now())
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,9 @@ func (c *column) isMoney() bool { return c.meaning != "" && c.meaning != "other"
 
 // amounts returns the columns that could be amounts of any kind, those most like a total first.
 func (t *table) amounts() []*column {
+	if t.allAmounts != nil {
+		return t.allAmounts
+	}
 	found := t.matching(func(c *column) bool {
 		if !c.isNumeric() || c == t.field("items.quantity") || c.isTime() ||
 			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 0 || n < 0 }) {
@@ -42,6 +45,7 @@ func (t *table) amounts() []*column {
 		return -slices.Index([]string{"other", "cost", "", "price", "paid", "total"}, c.meaning)
 	}
 	slices.SortStableFunc(found, func(a, b *column) int { return rank(a) - rank(b) })
+	t.allAmounts = found
 	return found
 }
 
@@ -128,7 +132,8 @@ func (t *table) values() []float64 {
 // amountOptions returns an option for each column that could have what the customer was charged.
 func (t *table) amountOptions(first ...*column) (options []Option) {
 	for _, c := range append(first, t.amounts()...) {
-		if slices.Contains([]string{"discount", "tip", "refunded"}, c.meaning) && !c.says("total") {
+		if slices.Contains([]string{"discount", "tip", "refunded", "shipping", "tax"}, c.meaning) &&
+			!(c.says("total amount") && slices.Max(t.valueOf(c)) > slices.Max(t.values())) {
 			continue
 		}
 		options = with(options, t.option(t.fieldFor(c), c))
@@ -148,6 +153,9 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
+		if text = t.repeatedTotal(amount); text != "" {
+			return text + ". Is it the order's total?", with([]Option{t.option("total", amount)}, t.amountOptions()...)
+		}
 		text, rivals = t.outdone(amount, values)
 	}
 	if text == "" {
@@ -155,11 +163,25 @@ func (t *table) checkAmounts() (string, []Option) {
 	}
 	options := t.amountOptions(rivals...)
 	if amount != nil {
-		options = slices.DeleteFunc(options, func(o Option) bool { return o.Answer == t.option(t.amountField(), amount).Answer })
-		text += fmt.Sprintf(". With %s, the %s", amount.name,
-			strings.Replace(t.sum(t.amountField(), amount, 1), "sum", "sum is", 1))
+		chosen := t.option(t.amountField(), amount)
+		options = slices.DeleteFunc(options, func(o Option) bool { return o.Answer == chosen.Answer })
+		text += ". As it is read, the table has the " + t.sumOf(values, 1)
 	}
 	return text + ". Which column has what the customer was charged?", options
+}
+
+// repeatedTotal describes a line's amount that is the same on the different products of most orders.
+func (t *table) repeatedTotal(amount *column) string {
+	mixed := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool {
+		return !t.field("items.product_id").varies(rows)
+	})
+	same := count(mixed, func(rows []int) bool { return !amount.varies(rows) })
+	if t.m.Rows != join.Orders || t.amountField() != "items.total" || !areMost(same, len(mixed)) ||
+		len(amount.values(same)) < same {
+		return ""
+	}
+	return fmt.Sprintf("%s is added up over an order's rows, but it is the same on all rows of %s", amount.name,
+		t.outOf(same, len(mixed), "orders with several products"))
 }
 
 // hasAmountsElsewhere reports whether another table can give the table's rows their amounts.
@@ -320,19 +342,44 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 		why, middle := "", ratios[len(ratios)/2]
 		isSlightlyMore := middle > 1.001 && count(ratios, func(r float64) bool { return r >= 1 && r <= 1.3 })*20 >
 			len(ratios)*19
+		differs := areMost(count(ratios, func(r float64) bool { return r > 0 && math.Abs(r-1) > 0.01 }), len(ratios))
 		switch parts := t.difference(amount, c, values, own); {
 		case parts != "":
-			why = c.name + " is " + amount.name + parts
+			why = c.name + " is the value that is read" + parts
 		case isSlightlyMore && !amount.says("total") && c.meaning == "":
 			why = c.name + " is always a little more than " + amount.name + ", as if with tax or shipping"
-		case isVague && middle >= 3 && (c.meaning != "" || c.hasFractions):
+		case isSlightlyMore && amount.says("net") && c.says("gross") && t.hasAmount("fee commission") &&
+			!t.hasAmount("discount"):
+			why = amount.name + " is less than " + c.name + ", as if fees were deducted"
+		case isVague && middle >= 3 && (c.meaning != "" || c.hasFractions || moveTogether(values, own)):
 			why = amount.name + " is only a small part of " + c.name
+		case differs && middle > 0.5 && middle < 2 && (c.meaning == "paid" || c.meaning == "total") &&
+			(isVague && middle > 1 || c.says("buyer customer") && c.says("paid payment") && !amount.says("total order")):
+			why = amount.name + " differs from " + c.name + " in most orders"
 		default:
 			continue
 		}
 		text, rivals = cmp.Or(text, why), append(rivals, c)
 	}
 	return text, rivals
+}
+
+// hasAmount reports whether the name of an amount has one of the words.
+func (t *table) hasAmount(words string) bool {
+	return slices.ContainsFunc(t.amounts(), func(c *column) bool { return c.says(words) })
+}
+
+// moveTogether reports whether two series mostly rise and fall together.
+func moveTogether(a, b []float64) bool {
+	same, opposite := 0, 0
+	for i := 1; i < len(a); i++ {
+		if product := (a[i] - a[i-1]) * (b[i] - b[i-1]); product > 0 {
+			same++
+		} else if product < 0 {
+			opposite++
+		}
+	}
+	return same >= 10 && same > 3*opposite
 }
 
 // difference returns the unread columns that lead from the orders' values to those of a rival, as in " + Tax", or "".

@@ -123,7 +123,8 @@ func (t *table) parseNumber(cell string) float64 {
 }
 
 func (c *column) isNumeric() bool {
-	return c.mostly(func(cell string) bool { return !math.IsNaN(c.t.parseNumber(cell)) })
+	values := c.values(30)
+	return count(values, func(cell string) bool { return !math.IsNaN(c.t.parseNumber(cell)) })*3 >= max(1, len(values)*2)
 }
 
 // parsed returns the number in each row, or NaN.

@@ -21,6 +21,7 @@ type Table struct {
 // Answers holds what the user has said so far.
 type Answers struct {
 	Columns  map[string]string // by field or TABLE:field
+	Currency string
 	TimeZone string
 	Accept   []string // kinds of contradictions that are no mistakes
 }

@@ -1,11 +1,13 @@
 package crosscheck
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"weir/topology/event/infer"
+	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 )
@@ -119,12 +121,52 @@ func (t *table) checkCurrency() (string, []Option) {
 		slices.Equal(detect.CurrenciesIn(amount.name), []string{t.m.Currency}) {
 		return "", nil
 	}
-	found := t.candidates("currency")
-	if len(found) == 0 || slices.ContainsFunc(found, func(c *column) bool {
-		return slices.Equal(c.currencies(), []string{t.m.Currency})
-	}) {
+	found := t.ownCurrencies()
+	if len(found) == 0 {
+		return t.checkDollars(amount)
+	}
+	// Amounts that name their currency, as in €12.50, need no column.
+	if slices.ContainsFunc(found, func(c *column) bool { return slices.Equal(c.currencies(), []string{t.m.Currency}) }) ||
+		amount.mostly(func(cell string) bool {
+			_, symbol, _ := sheet.ParseNumber(cell, cmp.Or(t.m.DecimalMark, ".")[0])
+			return len(sheet.Currencies(symbol)) == 1
+		}) {
 		return "", nil
 	}
 	return fmt.Sprintf("all amounts are read as %s, but %s has %s. Which column has the currency of %s?", t.m.Currency,
 		found[0].name, found[0].tally(found[0].commonLabels()), amount.name), t.optionsFor("currency")
+}
+
+// ownCurrencies returns the columns of currencies, except those of other amounts, as Net Currency is of Net Amount.
+func (t *table) ownCurrencies() []*column {
+	amount := t.chosen(t.amountField())
+	return slices.DeleteFunc(t.candidates("currency"), func(c *column) bool {
+		return amount != nil && slices.ContainsFunc(c.words, func(word string) bool {
+			return !hasAny([]string{word}, "currency code order transaction") && !amount.says(word) && t.hasAmount(word)
+		})
+	})
+}
+
+// otherDollars are the currencies that are written as $ outside the United States, by country.
+var otherDollars = map[string]string{"CA": "CAD", "AU": "AUD", "NZ": "NZD", "MX": "MXN", "SG": "SGD", "HK": "HKD",
+	"AR": "ARS", "CL": "CLP", "CO": "COP", "TW": "TWD"}
+
+// checkDollars asks for the currency if $ is taken for USD, although nearly all orders go to a country with another $.
+func (t *table) checkDollars(amount *column) (string, []Option) {
+	c := cmp.Or(t.field("country"), t.field("billing_country"))
+	if c == nil || len(c.labels) == 0 || t.m.Currency != "USD" || t.set.answers.Currency != "" ||
+		!amount.mostly(func(cell string) bool { return strings.HasPrefix(cell, "$") }) {
+		return "", nil
+	}
+	all, first := 0, c.commonLabels()[0]
+	for _, rows := range c.labels {
+		all += rows
+	}
+	country, _ := sheet.ParseCountry(first)
+	if otherDollars[country] == "" || c.labels[first] < manyCount || c.labels[first]*5 < all*4 {
+		return "", nil
+	}
+	return fmt.Sprintf("$ is read as USD, but %s has %s. What currency are the amounts in?", c.name,
+			c.tally(c.commonLabels())), []Option{{currencyFlag, otherDollars[country], "the currency of " + quote(first),
+			amount.samples()}}
 }

@@ -162,9 +162,18 @@ func (t *table) summary(field string, c *column) string {
 
 // sum formats what the whole table adds up to if an amount comes from a column, and is multiplied by a factor.
 func (t *table) sum(field string, c *column, factor float64) string {
-	sum := 0.0
+	var values []float64
 	for _, rows := range t.orders {
-		sum += t.valueAs(field, c, rows) * factor
+		values = append(values, t.valueAs(field, c, rows))
+	}
+	return t.sumOf(values, factor)
+}
+
+// sumOf formats the sum of the whole table, given the values of the sampled orders.
+func (t *table) sumOf(values []float64, factor float64) string {
+	sum := 0.0
+	for _, n := range values {
+		sum += n * factor
 	}
 	if t.scale > 1 {
 		return fmt.Sprintf("sum about %.0f", sum*t.scale)
@@ -237,7 +246,7 @@ func (t *table) complete(asked []Option) (options []Option) {
 
 // currencyHints returns the currencies that the table's cells and header name.
 func (t *table) currencyHints() (options []Option) {
-	for _, c := range t.candidates("currency") {
+	for _, c := range append(t.ownCurrencies(), t.candidates("currency")...) {
 		if codes := c.currencies(); len(codes) == 1 {
 			options = with(options, Option{currencyFlag, codes[0], "as in the column " + c.name, c.samples()})
 		} else {

@@ -36,6 +36,8 @@ type table struct {
 	orders  [][]int // positions in rows
 	total   int     // rows that the mapping takes
 	scale   float64 // rows of the table for each one of the sample
+
+	allAmounts []*column // a cache
 }
 
 type row struct {

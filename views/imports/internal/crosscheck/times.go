@@ -60,6 +60,33 @@ func (t *table) checkDates() (string, []Option) {
 				placed.name, t.outOf(early, dated, "rows")), with(t.optionsFor(own), t.dateOptions(c, field)...)
 		}
 	}
+	return t.checkEarlierTime(placed)
+}
+
+// checkEarlierTime asks for the order's time if its column has a name that weir only partly knows, and an unread time
+// with such a name is usually some days earlier.
+func (t *table) checkEarlierTime(placed *column) (string, []Option) {
+	const plain = "order ordered purchase sale sales invoice transaction receipt bill created creation placed date time " +
+		"timestamp datetime ts at on day utc local"
+	if placed == nil || t.m.Rows != join.Orders || t.isAnswered("created_at") || hasOnly(placed.words, plain) {
+		return "", nil
+	}
+	for _, c := range t.candidates("created_at") {
+		if field := infer.TimeField(c.words); c.isRead || field != infer.AnyTime && field != "created_at" {
+			continue
+		}
+		earlier := 0
+		for i := range t.rows {
+			if gap := placed.time(i) - c.time(i); c.time(i) != 0 && gap >= day && gap < 60*day {
+				earlier++
+			}
+		}
+		if areMost(earlier, len(t.rows)) {
+			return fmt.Sprintf("%s is days before %s in %s. Which column says when an order was placed?", c.name,
+					placed.name, t.outOf(earlier, len(t.rows), "rows")),
+				with([]Option{t.option("created_at", c)}, t.optionsFor("created_at")...)
+		}
+	}
 	return "", nil
 }
 
@@ -143,6 +170,12 @@ func (t *table) checkZone() (string, []Option) {
 		return hasZone
 	}) || at.says("utc gmt") {
 		return "", nil
+	}
+	for word := range strings.FieldsFuncSeq(at.name, func(r rune) bool { return strings.ContainsRune("()[] ", r) }) {
+		if zone, ok := sheet.ParseZone(word, nil); ok && word != t.m.TimeZone && strings.Contains(zone.String(), "/") {
+			return fmt.Sprintf("the times are read as %s, but their column is called %s. Which zone are they in?",
+				cmp.Or(t.m.TimeZone, "UTC"), at.name), []Option{{zoneFlag, zone.String(), "as in the header", at.samples()}}
+		}
 	}
 	for _, c := range t.columns {
 		isNamed := c.says("timezone tz") || c.says("time") && c.says("zone")
