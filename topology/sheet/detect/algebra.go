@@ -144,13 +144,7 @@ func (t *table) isLikePrice(c *column) bool {
 
 // questionMoney asks if the amount may be the price of one unit.
 func (t *table) questionMoney(m join.Mapping) {
-	field := "items.price"
-	for _, f := range []string{"items.total", "total"} {
-		if m.Columns[f] != "" {
-			field = f
-		}
-	}
-	amount := t.column(m.Columns[field])
+	amount := t.column(cmp.Or(amountOf(m), m.Columns["items.price"]))
 	if amount == nil || len(t.questions) > 0 || t.isGiven("total items.total") {
 		return
 	}
@@ -158,8 +152,8 @@ func (t *table) questionMoney(m join.Mapping) {
 		!amount.words.has("total subtotal") {
 		t.questionQuantity(amount)
 	}
-	if field == "items.total" && len(t.money.prices) == 0 && !amount.words.has("total subtotal line sales revenue") &&
-		t.ignoresQuantity(amount) {
+	if m.Columns["total"] == "" && m.Columns["items.total"] != "" && len(t.money.prices) == 0 &&
+		!amount.words.has("total subtotal line sales revenue") && t.ignoresQuantity(amount) {
 		t.askColumn(fmt.Sprintf("%s in %s doesn't grow with the quantity. Is it a line's amount, or the price of one unit?",
 			amount.name, t.Table.Name), "items.total="+amount.name, "items.price="+amount.name)
 	}

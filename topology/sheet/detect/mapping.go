@@ -190,31 +190,23 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		t.LeftOut = "no column is recognized as an amount" + hint + ". Correct the column, or do without: --column total="
 		return
 	}
-	var choices []string
-	for _, c := range t.columns {
-		sort, _ := nameOfMoney(c.words)
-		isUnknown := sort == "" && !c.words.has(notMoney+" "+notSales+" lat latitude lon lng longitude") &&
-			(c.fractions > 0 || len(c.currencies) > 0)
-		if !c.numbers.isUsual() || t.isTaken(c) || !isUnknown && sort != "cost" {
-			continue
-		}
-		field := "items.total"
-		if c.words.has("unit") {
-			field = "items.price"
-		} else if t.isOfOrder(c, formula{}, nil) {
-			field = "total"
-		}
-		if len(choices) == 0 {
-			m.Columns[field] = c.name
-		}
-		choices = append(choices, field+"="+c.name)
-	}
-	if len(choices) == 0 {
+	c := t.best(func(c *column) float64 {
+		isUnknown := t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0)
+		return when(isUnknown || c.words.meaning() == "cost" && c.numbers.isUsual() && !t.isTaken(c), 1)
+	})
+	if c == nil {
 		t.assume("the orders have no value, because no column is recognized as an amount (--column total=NAME)")
 		return
 	}
+	field := "items.total"
+	if c.words.has("unit") {
+		field = "items.price"
+	} else if t.isOfOrder(c, formula{}, nil) {
+		field = "total"
+	}
+	m.Columns[field] = c.name
 	t.askColumn("No column of "+t.Table.Name+" is named like a sales amount. Which one has what the customer was charged?",
-		append(choices, "total=")...)
+		field+"="+c.name, "total=")
 }
 
 // mapLineID keeps the id of a line only if rows that share it are the same line. If the only rows that share an order

@@ -403,6 +403,14 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 	}
 	if found == nil {
 		found = []string{"USD", "EUR", "GBP"}
+		// It doesn't matter which amount a column of currencies belongs to, if they all have the same one.
+		c := t.best(func(c *column) float64 { return when(c.words.has("currency") && c.onlyCurrency() != "", 1) })
+		if c != nil && t.best(func(o *column) float64 {
+			return when(o.words.has("currency") && o.fits("currency") && o.onlyCurrency() != c.onlyCurrency(), 1)
+		}) == nil && !c.words.has("payout settlement base") {
+			t.assume("amounts are in " + c.onlyCurrency() + ", as " + c.name + " says (--currency)")
+			return c.onlyCurrency()
+		}
 	}
 	t.ask("currency", fmt.Sprintf("What currency are the amounts in, such as %s (%s in %s)?",
 		join.HideEmails(money[0].first), money[0].name, t.Table.Name), slices.Clone(found))

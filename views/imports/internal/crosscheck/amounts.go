@@ -39,7 +39,8 @@ func (t *table) amounts() []*column {
 			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 0 || n < 0 }) {
 			return false
 		}
-		return c.isMoney() || c.meaning == "" && !c.isRead && !c.looksLikeIDs() || c.hasFractions && !c.isRead
+		return c.isMoney() || !c.isRead && (c.meaning == "" && !c.looksLikeIDs() || c.hasFractions ||
+			c.says("amount gross net credit debit") && !c.says("id number count"))
 	})
 	rank := func(c *column) int {
 		return -slices.Index([]string{"other", "cost", "", "price", "paid", "total"}, c.meaning)
@@ -153,6 +154,9 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
+		text = cmp.Or(t.differingTotals(), t.belowRefunds(amount, values))
+	}
+	if text == "" && amount != nil && !isAnswered {
 		if text = t.repeatedTotal(amount); text != "" {
 			return text + ". Is it the order's total?", with([]Option{t.option("total", amount)}, t.amountOptions()...)
 		}
@@ -163,11 +167,44 @@ func (t *table) checkAmounts() (string, []Option) {
 	}
 	options := t.amountOptions(rivals...)
 	if amount != nil {
-		chosen := t.option(t.amountField(), amount)
-		options = slices.DeleteFunc(options, func(o Option) bool { return o.Answer == chosen.Answer })
+		options = slices.DeleteFunc(options, func(o Option) bool {
+			field, name := splitAnswer(o.Answer)
+			return t.m.Columns[field] == name && field == t.amountField()
+		})
 		text += ". As it is read, the table has the " + t.sumOf(values, 1)
 	}
 	return text + ". Which column has what the customer was charged?", options
+}
+
+// differingTotals describes the orders whose rows have different totals, if they are many. Such orders are refused.
+func (t *table) differingTotals() string {
+	for _, c := range t.sources("total") {
+		n := count(t.orders, func(rows []int) bool {
+			return c.varies(rows) && !slices.ContainsFunc(rows, func(i int) bool { return c.number(i) < 0 })
+		})
+		if n >= manyCount && areMany(n, len(t.orders)) {
+			return fmt.Sprintf("%s counts once for an order, but differs between the rows of %s", c.name,
+				t.outOf(n, len(t.orders), "orders"))
+		}
+	}
+	return ""
+}
+
+// belowRefunds describes an amount from which the refunds seem to be deducted already.
+func (t *table) belowRefunds(amount *column, values []float64) string {
+	c, refunded, below := t.field("refunded"), 0, 0
+	for i, rows := range t.orders {
+		if back := math.Abs(t.valueAs("refunded", c, rows)); back > 0 && values[i] >= 0 {
+			if refunded++; values[i] < back/2 {
+				below++
+			}
+		}
+	}
+	if below < 2 || below*2 <= refunded {
+		return ""
+	}
+	return fmt.Sprintf("%s is far less than %s in %s, as if refunds were deducted", amount.name, c.name,
+		t.outOf(below, refunded, "refunded orders"))
 }
 
 // repeatedTotal describes a line's amount that is the same on the different products of most orders.
@@ -202,9 +239,14 @@ func (t *table) missingAmounts(amount *column, values []float64, isAnswered bool
 		}
 	}
 	hasOther := slices.ContainsFunc(t.amounts(), func(c *column) bool {
-		return slices.Contains([]string{"total", "paid", "price", "cost", ""}, c.meaning) &&
-			count(missing, func(rows []int) bool { return c.number(rows[0]) != 0 })*2 > len(missing) &&
-			(amount == nil || c.meaning == "total" || amount.cell(missing[0][0]) == "")
+		switch {
+		case count(missing, func(rows []int) bool { return c.number(rows[0]) != 0 })*2 <= len(missing):
+			return false
+		case c.meaning == "other":
+			return c.says("amount gross net credit debit")
+		}
+		return c.meaning == "total" || slices.Contains([]string{"paid", "price", "cost", ""}, c.meaning) &&
+			amount.cell(missing[0][0]) == ""
 	})
 	switch {
 	case amount == nil && hasOther:

@@ -28,6 +28,7 @@ type column struct {
 
 	numbers      []float64 // NaN for a cell that has none; nil until they are needed
 	hasFractions bool
+	times        []event.UnixMilli // nil until they are needed
 }
 
 func newColumn(t *table, name string, index int, isRead bool) *column {
@@ -162,11 +163,18 @@ func parseTime(cell, order string) event.UnixMilli {
 	return at
 }
 
+// time returns a row's time, or 0.
 func (c *column) time(row int) event.UnixMilli {
 	if c == nil {
 		return 0
 	}
-	return parseTime(c.cell(row), c.t.m.DateOrder)
+	if c.times == nil {
+		c.times = make([]event.UnixMilli, len(c.t.rows))
+		for i := range c.times {
+			c.times[i] = parseTime(c.cell(i), c.t.m.DateOrder)
+		}
+	}
+	return c.times[row]
 }
 
 // isTime reports whether the column has times. Numbers count only if its name says so.

@@ -65,7 +65,7 @@ var checks = []check{
 	{"types", (*table).checkTypes, nil},
 	{"orders", (*table).checkOrders, []string{"types", "order_id"}},
 	{"total", (*table).checkAmounts, []string{"types", "orders", "order_id", "total", markFlag}},
-	{"currency", (*table).checkCurrency, []string{currencyFlag}},
+	{"currency", (*table).checkCurrency, []string{currencyFlag, "types", "total"}},
 	{"status", (*table).checkStatuses, []string{"types"}},
 	{"dates", (*table).checkDates, []string{dateOrderFlag}},
 	{"shipped", (*table).checkDispatch, []string{"dates", "status"}},

@@ -42,7 +42,7 @@ func (t *table) checkDates() (string, []Option) {
 				continue
 			case at > limit:
 				future++
-			case at/day < placed.time(i)/day-1:
+			case c != placed && at/day < placed.time(i)/day-1:
 				early++
 			}
 			dated++
@@ -60,6 +60,19 @@ func (t *table) checkDates() (string, []Option) {
 				placed.name, t.outOf(early, dated, "rows")), with(t.optionsFor(own), t.dateOptions(c, field)...)
 		}
 	}
+	if placed == nil || t.m.Rows != join.Orders || t.isAnswered(own) {
+		return "", nil
+	}
+	undated := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool {
+		return slices.ContainsFunc(rows, func(i int) bool { return placed.cell(i) != "" })
+	})
+	if len(undated) >= manyCount && areMany(len(undated), len(t.orders)) &&
+		slices.ContainsFunc(t.candidates(own), func(c *column) bool {
+			return !c.isRead && areMost(count(undated, func(rows []int) bool { return c.time(rows[0]) != 0 }), len(undated))
+		}) {
+		return fmt.Sprintf("%s have no time in %s. Which column says when an order was placed?",
+			t.outOf(len(undated), len(t.orders), "orders"), placed.name), t.optionsFor(own)
+	}
 	return t.checkEarlierTime(placed)
 }
 
@@ -68,7 +81,7 @@ func (t *table) checkDates() (string, []Option) {
 func (t *table) checkEarlierTime(placed *column) (string, []Option) {
 	const plain = "order ordered purchase sale sales invoice transaction receipt bill created creation placed date time " +
 		"timestamp datetime ts at on day utc local"
-	if placed == nil || t.m.Rows != join.Orders || t.isAnswered("created_at") || hasOnly(placed.words, plain) {
+	if hasOnly(placed.words, plain) {
 		return "", nil
 	}
 	for _, c := range t.candidates("created_at") {
@@ -77,7 +90,7 @@ func (t *table) checkEarlierTime(placed *column) (string, []Option) {
 		}
 		earlier := 0
 		for i := range t.rows {
-			if gap := placed.time(i) - c.time(i); c.time(i) != 0 && gap >= day && gap < 60*day {
+			if gap := placed.time(i) - c.time(i); gap >= day && gap < 60*day {
 				earlier++
 			}
 		}
