@@ -14,16 +14,16 @@ import (
 func (s *scratch) take(j judge, record []byte, watermark int64, counts *Counts) error {
 	sorted := true
 	for off := 0; off < len(record); {
-		r, err := refAt(record, off)
-		if err == nil {
-			err = check(record[off : off+int(r.size)])
-		}
+		r, err := checkedRefAt(record, off)
 		if err != nil {
-			return fmt.Errorf("%w: at byte %d: %w", errRecord, off, err)
+			return err
 		}
 		off += int(r.size)
 		counts.Observations++
 		flags := record[int(r.off)+flagsAt]
+		if flags&table.FlagUndone != 0 {
+			return errHasUndone
+		}
 		isImported := flags&table.FlagImported != 0
 		if r.flags = flags; r.at <= s.shape.settled(watermark) {
 			s.noteLate(j, record[r.off:off])
@@ -57,6 +57,18 @@ func (s *scratch) take(j judge, record []byte, watermark int64, counts *Counts) 
 	}
 	s.fresh = s.fresh[:n]
 	return nil
+}
+
+// checkedRefAt returns the observation at an offset of a record, or an errRecord if it isn't whole.
+func checkedRefAt(record []byte, off int) (ref, error) {
+	r, err := refAt(record, off)
+	if err == nil {
+		err = check(record[off : off+int(r.size)])
+	}
+	if err != nil {
+		return r, fmt.Errorf("%w: at byte %d: %w", errRecord, off, err)
+	}
+	return r, nil
 }
 
 // leaveOutFolded takes from events that are told once more the values that buckets have: these keep no ids, and would

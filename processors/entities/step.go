@@ -2,6 +2,7 @@ package entities
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 	"slices"
 	"time"
@@ -104,16 +105,30 @@ func Step(set *rule.Set, plan *rule.Plan, row []byte, in *Input, out *Output) er
 }
 
 func step(j judge, plan *rule.Plan, grace time.Duration, row []byte, in *Input, out *Output) error {
-	out.Row, out.Unchanged, out.Delete, out.Findings, out.Counts = nil, false, false, out.Findings[:0], Counts{}
-	clear(out.scratch.skipped)
-	out.scratch.skipped = out.scratch.skipped[:0]
+	out.reset()
 	if plan == nil {
 		out.Unchanged, out.Delete = !in.Timer, in.Timer
 		out.Counts.Unknown = 1
 		return nil
 	}
+	out.scratch.shape.fit(plan, grace)
+	err := advance(j, row, in, out)
+	if errors.Is(err, errHasUndone) {
+		out.reset()
+		return stepInRounds(j, row, in, out)
+	}
+	return err
+}
+
+func (o *Output) reset() {
+	o.Row, o.Unchanged, o.Delete, o.Findings, o.Counts = nil, false, false, o.Findings[:0], Counts{}
+	clear(o.scratch.skipped)
+	o.scratch.skipped = o.scratch.skipped[:0]
+}
+
+// advance applies a timer, or a record without undone observations.
+func advance(j judge, row []byte, in *Input, out *Output) error {
 	s, wm := &out.scratch, int64(in.Watermark)
-	s.shape.fit(plan, grace)
 	l, err := s.begin(row, in.Record)
 	if err != nil {
 		return err

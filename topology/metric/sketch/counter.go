@@ -33,6 +33,20 @@ func AddDistinct(set []byte, hash uint64) []byte {
 	return slices.Insert(set, 1+8*i, encoded[:]...)
 }
 
+// TrimDistinct removes a hash, in place, from an exact set that has more than limit members. It is for a set that has
+// passed CheckDistinct, and of whose contributions only limit (at least 1) are left.
+func TrimDistinct(set []byte, hash uint64, limit int64) []byte {
+	if len(set) == 0 || set[0] != distinctExact || int64(len(set)/8) <= limit {
+		return set
+	}
+	for i := 1; i < len(set); i += 8 {
+		if binary.BigEndian.Uint64(set[i:]) == hash {
+			return slices.Delete(set, i, i+8)
+		}
+	}
+	return set
+}
+
 // registerOf returns the HyperLogLog register and rank for a hash.
 func registerOf(hash uint64) (i int, rank byte) {
 	return int(hash >> (64 - precision)), byte(min(bits.LeadingZeros64(hash<<precision)+1, maxRegister))
