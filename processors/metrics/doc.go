@@ -14,5 +14,6 @@
 //	simulate.go     the group in the simulator
 //
 // Merging is commutative, so a row doesn't depend on how its deltas were combined or ordered, unless some were late.
+// Only a delta that undoes an import must come after those that it undoes.
 // What isn't in a row's value is in its late count or in a counter.
 package metrics

@@ -33,6 +33,11 @@ const seriesPrefix = "\x00series/"
 // partition regardless of its key's hash, which works because readers scan all partitions.
 func (f *fold) merge(in *Input) error {
 	for {
+		if in.Delta.Undone != nil { // what it subtracts may be in either row
+			if err := f.joinBuffer(in.Key); err != nil {
+				return err
+			}
+		}
 		row, err := f.rows.Get(in.Key)
 		if err != nil {
 			return err
@@ -68,6 +73,9 @@ func (f *fold) step(in *Input, row []byte) error {
 	if err := Step(f.set, cell, row == nil, in, &f.out); err != nil {
 		return fmt.Errorf("%w: %w", errDelta, err)
 	}
+	if err := f.queue(in, f.out.Undone, true); err != nil {
+		return err
+	}
 	switch f.out.Outcome {
 	case Late:
 		f.rows.Count(CounterLate, f.out.Late)
@@ -99,19 +107,26 @@ func (f *fold) timer(in *Input, row []byte) error {
 	if err := Step(f.set, cell, false, in, &f.out); err != nil {
 		return err
 	}
-	m := f.set.MetricOf(in.Key)
-	for _, d := range f.out.Deltas {
-		if at, ok := f.set.Expiry(d.Key); ok && at <= in.Watermark { // in a backlog, sessions close days after they end
-			continue
-		}
-		if err := f.ended.add(m, d); err != nil {
-			return err
-		}
+	if err := f.queue(in, f.out.Deltas, false); err != nil {
+		return err
 	}
 	if f.out.Delete {
 		return f.remove(in.Key)
 	}
 	return f.write(in.Key, cell)
+}
+
+// queue holds the deltas of closed sessions until the commit.
+func (f *fold) queue(in *Input, deltas []metric.Delta, isUndone bool) error {
+	for _, d := range deltas {
+		if at, ok := f.set.Expiry(d.Key); ok && at <= in.Watermark { // in a backlog, sessions close days after they end
+			continue
+		}
+		if err := f.ended.add(f.set.MetricOf(in.Key), d, isUndone); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (f *fold) read(cell *table.Cell, key string, row []byte) error {

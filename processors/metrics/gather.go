@@ -9,7 +9,7 @@ import (
 // buffer. Readers merge the two rows. Top lists and sketches grow to kilobytes, so rewriting them for every delta would
 // be too expensive. gather returns false if the delta should go directly into its own row.
 func (f *fold) gather(in *Input, row []byte) (bool, error) {
-	if len(row) < metric.LargeRowBytes {
+	if len(row) < metric.LargeRowBytes || in.Delta.Undone != nil {
 		return false, nil
 	}
 	key, ok := f.set.RecentKey(in.Key)
@@ -36,6 +36,23 @@ func (f *fold) gather(in *Input, row []byte) (bool, error) {
 		return true, err
 	}
 	return true, f.flushBuffer(in.Key, row, key, recent)
+}
+
+// joinBuffer merges a row's buffer into it, if it has one.
+func (f *fold) joinBuffer(key string) error {
+	recentKey, ok := f.set.RecentKey(key)
+	if !ok {
+		return nil
+	}
+	recent, err := f.rows.Get(recentKey)
+	if err != nil || recent == nil {
+		return err
+	}
+	row, err := f.rows.Get(key)
+	if err != nil || row == nil {
+		return err
+	}
+	return f.flushBuffer(key, row, recentKey, recent)
 }
 
 // shouldFlush reports whether it is time to merge the buffer row into the large row. The buffer is rewritten in full

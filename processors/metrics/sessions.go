@@ -19,14 +19,18 @@ type ended struct{ sums map[sumKey]*table.Cell }
 type sumKey struct {
 	row   string
 	shape metric.Shape
+	sign  int // −1 for the sessions of an undone import
 }
 
 // add adds d to its sum. It may retain d.Cell.
-func (e *ended) add(m *metric.Metric, d metric.Delta) error {
+func (e *ended) add(m *metric.Metric, d metric.Delta, isUndone bool) error {
 	if e.sums == nil {
 		e.sums = map[sumKey]*table.Cell{}
 	}
-	key := sumKey{d.Key, metric.CellShape(d.Cell)}
+	key := sumKey{d.Key, metric.CellShape(d.Cell), 1}
+	if isUndone {
+		key.sign = -1
+	}
 	sum := e.sums[key]
 	if sum == nil {
 		e.sums[key] = d.Cell
@@ -35,14 +39,19 @@ func (e *ended) add(m *metric.Metric, d metric.Delta) error {
 	return m.Merge(sum, d.Cell)
 }
 
-// send emits one delta per sum, and then clears the sums.
+// send emits one delta per sum, and then clears the sums. Undone sessions come after those that may have added them.
 func (e *ended) send(tx logic.Transaction) error {
 	keys := slices.SortedFunc(maps.Keys(e.sums), func(a, b sumKey) int {
-		return cmp.Or(cmp.Compare(a.row, b.row), cmp.Compare(a.shape.Meaning, b.shape.Meaning),
+		return cmp.Or(cmp.Compare(a.row, b.row), b.sign-a.sign, cmp.Compare(a.shape.Meaning, b.shape.Meaning),
 			cmp.Compare(a.shape.Labels, b.shape.Labels), cmp.Compare(a.shape.Own, b.shape.Own))
 	})
 	for _, key := range keys {
-		delta, err := e.sums[key].MarshalVT()
+		sum := e.sums[key]
+		if key.sign < 0 {
+			sum = &table.Cell{Undone: sum, RebuiltMs: sum.RebuiltMs}
+			key.shape.Mark(sum)
+		}
+		delta, err := sum.MarshalVT()
 		if err != nil {
 			return err
 		}

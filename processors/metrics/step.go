@@ -65,6 +65,7 @@ type Output struct {
 	Late        int64  // contributions that came too late, also where no row is left to count them
 	Revised     int64  // contributions that came after their window was final, and count
 	Deltas      []metric.Delta
+	Undone      []metric.Delta // what closed sessions of an undone import had added
 }
 
 // Reset makes o ready for the next Step.
@@ -96,6 +97,13 @@ func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) 
 			out.Outcome, out.Late = Late, lateCount(in.Delta)
 		}
 		return nil
+	}
+	if isNew && in.Delta.Count == 0 && in.Delta.Undone != nil { // without a row, it was counted as over the limit
+		plain, _ := metric.CutShape(in.Key)
+		if other, ok := set.OtherKey(in.Key, shape); ok && other != plain {
+			out.Outcome, out.RedirectKey = Merged, other
+			return nil
+		}
 	}
 	if isNew && in.Series >= share(m.MaxSeries, in.Partitions) {
 		plain, _ := metric.CutShape(in.Key)
@@ -129,6 +137,9 @@ func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) 
 	}
 	if err := m.Merge(row, in.Delta); err != nil {
 		return fmt.Errorf("merging a delta into row %q: %w", in.Key, err)
+	}
+	if in.Delta.Undone != nil && m.Session != nil {
+		out.Undone = appendSessionDeltas(nil, m, shape, metric.UndoSessions(row, in.Delta.Undone.Sessions))
 	}
 	// What was counted and taken back leaves no row, also where both came in one delta.
 	out.Delete = metric.Empty(row)
@@ -185,13 +196,20 @@ func due(set *metric.Set, m *metric.Metric, row *table.Cell, in *Input, out *Out
 	}
 	out.Outcome = Closed
 	shape := in.History.RowShape(in.Key, m, row)
-	for _, s := range metric.CloseSessions(row, in.Watermark, m.Session.Gap) {
+	out.Deltas = appendSessionDeltas(out.Deltas, m, shape, metric.CloseSessions(row, in.Watermark, m.Session.Gap))
+	out.Delete = len(row.Sessions) == 0
+}
+
+// appendSessionDeltas appends what closed sessions add to the rows of their metric.
+func appendSessionDeltas(to []metric.Delta, m *metric.Metric, shape metric.Shape, closed []*table.Session,
+) []metric.Delta {
+	for _, s := range closed {
 		for _, d := range metric.SessionDelta(m, s) {
 			shape.Mark(d.Cell)
-			out.Deltas = append(out.Deltas, d)
+			to = append(to, d)
 		}
 	}
-	out.Delete = len(row.Sessions) == 0
+	return to
 }
 
 // Deadline is when Step wants to be called with Timer for a row: at the end of its retention, when its next session closes, or when

@@ -23,6 +23,8 @@ type Accumulator struct {
 	count  int                // of cells
 	open   []map[string]*shopper
 
+	undoneVisits map[visit]int64 // how often each event is taken out of its session
+
 	cellRoom    blocks[cell]
 	partRoom    blocks[part]
 	shopperRoom blocks[shopper]
@@ -80,7 +82,8 @@ func (s *Set) NewAccumulator() *Accumulator {
 func (a *Accumulator) Set() *Set { return a.set }
 
 // Add folds facts into the cells of every metric that counts them. The sign is 1, or −1 to take earlier facts back: that is for the
-// funnel and unanswered payments, and metrics other than counts and sums take no notice of it. Facts are not kept.
+// funnel and unanswered payments, and metrics other than counts and sums take no notice of it, unless Facts.Only says
+// otherwise. Facts are not kept.
 func (a *Accumulator) Add(f *Facts, sign int64) {
 	p := a.set.plans[f.Type]
 	switch {
@@ -107,10 +110,10 @@ func (a *Accumulator) addTo(p *plan, f *Facts, sign int64) {
 			a.fold(b, f, item, sign)
 		}
 	}
-	if sign > 0 {
+	if f.changesSketches(sign) {
 		for _, b := range p.sessions {
 			if !staysCounted(b.metrics[0], f, nil) {
-				a.addSession(b, f)
+				a.addSession(b, f, sign)
 			}
 		}
 	}
@@ -130,20 +133,27 @@ func (a *Accumulator) fold(b *bundle, f *Facts, item *table.Item, sign int64) {
 		p := &c.parts[i]
 		switch m.Kind {
 		case Count:
-			p.count += sign
+			if f.Only != Sketches {
+				p.count += sign
+			}
 		case Sum:
-			if m.number.isUnknown(item) || m.number == total && f.NoTotal ||
+			if f.Only == Sketches || m.number.isUnknown(item) || m.number == total && f.NoTotal ||
 				m.number == baseTotal && f.Order.Attribute(baseTotalField) == "" {
 				continue
 			}
 			p.count += sign
 			p.sum += sign * m.number.of(f, item)
 		default:
-			if sign > 0 && !staysCounted(m, f, item) {
-				a.foldSketch(p, m, f, item)
+			if f.changesSketches(sign) && !staysCounted(m, f, item) {
+				a.foldSketch(p, m, f, item, sign)
 			}
 		}
 	}
+}
+
+// changesSketches reports whether the facts go into metrics other than counts and sums.
+func (f *Facts) changesSketches(sign int64) bool {
+	return f.Only == Everything && sign > 0 || f.Only == Sketches
 }
 
 // staysCounted reports that a metric which can't take facts back has counted them already, under an order of which less was known.
@@ -166,12 +176,15 @@ func staysCounted(m *Metric, f *Facts, item *table.Item) bool {
 }
 
 // foldSketch adds a fact to a part that is more than a sum. Facts that lack what the metric is about are not counted.
-func (a *Accumulator) foldSketch(p *part, m *Metric, f *Facts, item *table.Item) {
+func (a *Accumulator) foldSketch(p *part, m *Metric, f *Facts, item *table.Item, sign int64) {
 	if m.Kind == Distinct && m.text(f, item) == "" || m.Kind == Quantiles && !f.Order.HasAge(f.Entry) {
 		return
 	}
 	if p.more == nil {
 		p.more = a.spareSketches()
+	}
+	if f.Only == Sketches && p.more.undone.absorb(m, f, item, sign) {
+		return
 	}
 	switch m.Kind {
 	case Distinct:
@@ -265,7 +278,7 @@ func (a *Accumulator) addCell(s *series, start int64) *cell {
 
 // Len returns how many cells are held: one for each series and granule, and one for each shopper with a session.
 func (a *Accumulator) Len() int {
-	n := a.count
+	n := a.count + len(a.undoneVisits)
 	for _, shoppers := range a.open {
 		n += len(shoppers)
 	}
@@ -282,7 +295,7 @@ func (a *Accumulator) Reset() {
 	}
 	a.used = reuse(a.used)
 	a.cells = reuseMap(a.cells)
-	a.count = 0
+	a.count, a.undoneVisits = 0, nil
 	a.cellRoom.reset()
 	a.partRoom.reset()
 	a.shopperRoom.reset()

@@ -10,7 +10,10 @@ import (
 
 // Merge adds delta to into. It is commutative and associative: a row does not depend on how its contributions were combined or in
 // which order they came (the least of top lists may, see sketch.TopSize). Nothing of delta is kept or changed, so both cells may
-// come from a pool. Merge fails on damaged bytes only. Unless it is a slice's, into is then as it was.
+// come from a pool. Merge fails on damaged bytes only. Unless they are a slice's or of delta.Undone, into is
+// then as it was.
+//
+// The exception is delta.Undone, which is subtracted last: into must have it by then. Open sessions need UndoSessions.
 func (m *Metric) Merge(into, delta *table.Cell) error {
 	distinct, quantiles, err := into.Distinct, into.Quantiles, error(nil)
 	if len(delta.Quantiles) > 0 {
@@ -29,6 +32,8 @@ func (m *Metric) Merge(into, delta *table.Cell) error {
 	into.Subtotals = mergeSubtotals(into.Subtotals, delta.Subtotals)
 	into.Late += delta.Late
 	into.Revised += delta.Revised
+	into.Joined += delta.Joined
+	into.HasUndoneValues = into.HasUndoneValues || delta.HasUndoneValues
 	if delta.Ranged {
 		if !into.Ranged {
 			into.Min, into.Max, into.Ranged = delta.Min, delta.Max, true
@@ -44,6 +49,11 @@ func (m *Metric) Merge(into, delta *table.Cell) error {
 	for _, s := range delta.Slices {
 		if err := m.mergeSlice(into, s); err != nil {
 			return err
+		}
+	}
+	if delta.Undone.GetCount() > 0 {
+		if err := subtract(into, delta.Undone); err != nil {
+			return fmt.Errorf("metric %s: %w", m.Name, err)
 		}
 	}
 	return nil
@@ -69,7 +79,11 @@ func (m *Metric) mergeSlice(into *table.Cell, delta *table.Slice) error {
 	if slice.Cell == nil {
 		slice.Cell = new(table.Cell)
 	}
-	return m.Merge(slice.Cell, delta.Cell)
+	err := m.Merge(slice.Cell, delta.Cell)
+	if Empty(slice.Cell) {
+		into.Slices = slices.Delete(into.Slices, i, i+1)
+	}
+	return err
 }
 
 // Check tells whether the sketches of a decoded cell can be read: merging and showing it will not fail then.
@@ -88,7 +102,16 @@ func Check(c *table.Cell) error {
 // Empty reports whether a cell says nothing, as after everything that it counted was taken back.
 func Empty(c *table.Cell) bool {
 	return c.Count == 0 && c.Sum == 0 && c.Late == 0 && !c.Ranged && len(c.Distinct) == 0 && len(c.Quantiles) == 0 &&
-		len(c.Top) == 0 && len(c.Sessions) == 0 && len(c.Slices) == 0 && len(c.Subtotals) == 0
+		len(c.Top) == 0 && len(c.Sessions) == 0 && len(c.Slices) == 0 && len(c.Subtotals) == 0 && c.Undone == nil
+}
+
+// countDistinct returns a cell's number of distinct values.
+func countDistinct(c *table.Cell) (uint64, error) {
+	n, err := sketch.EstimateDistinct(c.GetDistinct())
+	if c.GetHasUndoneValues() {
+		n = min(n, uint64(c.Count))
+	}
+	return n, err
 }
 
 // Number is the one number that a cell shows: a count, a number of distinct values, or a sum. The API, PromQL and scenarios all
@@ -98,7 +121,7 @@ func (m *Metric) Number(c *table.Cell) (int64, error) {
 	case Count:
 		return c.GetCount(), nil
 	case Distinct:
-		n, err := sketch.EstimateDistinct(c.GetDistinct())
+		n, err := countDistinct(c)
 		if err != nil {
 			return 0, fmt.Errorf("metric %s: %w", m.Name, err)
 		}
@@ -136,7 +159,7 @@ func (m *Metric) Value(c *table.Cell) (Value, error) {
 			v.Average = float64(c.Sum) / float64(c.Count)
 		}
 	case Distinct:
-		n, err := sketch.EstimateDistinct(c.Distinct)
+		n, err := countDistinct(c)
 		if err != nil {
 			return v, fmt.Errorf("metric %s: %w", m.Name, err)
 		}

@@ -16,6 +16,7 @@
 //	accumulator.go  adds events up; sketches.go: those that need more than sums; memory.go: its memory
 //	drain.go        accumulators → records for metric rows
 //	session.go      sessions, and when they close
+//	undone.go       collects what an undone import had added to sketches; subtract.go: takes that out of rows
 //	key.go          keys of rows
 //	cell.go         merges and shows what rows contain
 //	subtotals.go    parts of hourly and daily rows, for days in other time zones

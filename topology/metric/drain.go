@@ -299,7 +299,7 @@ func (p *part) write(c *table.Cell) {
 
 func clearCell(c *table.Cell) {
 	c.Count, c.Sum, c.Min, c.Max, c.Ranged = 0, 0, 0, 0, false
-	c.Subtotals = c.Subtotals[:0]
+	c.Subtotals, c.Undone = c.Subtotals[:0], nil
 	c.Distinct, c.Quantiles, c.Top, c.Sessions, c.Slices = c.Distinct[:0], c.Quantiles[:0], nil, nil, nil
 }
 
@@ -323,19 +323,29 @@ func (d *drain) writeSlices(r *row, o output) {
 
 // openRow is the spans of one shopper in one accumulator.
 type openRow struct {
-	text  string
-	spans []span
+	text     string
+	spans    []span
+	isUndone bool // the spans are to be taken out of sessions
+}
+
+// shopperText returns a shopper's name as it stands in a key.
+func shopperText(by string) string {
+	if isPlain(by) {
+		return by
+	}
+	return string(appendLabel(nil, by))
 }
 
 func (d *drain) emitSessions(accs []*Accumulator, o output, fn func(string, *table.Cell) error) error {
 	d.open = d.open[:0]
 	for _, a := range accs {
 		for by, s := range a.open[o.bundle.index] {
-			text := by
-			if !isPlain(by) {
-				text = string(appendLabel(nil, by))
+			d.open = append(d.open, openRow{text: shopperText(by), spans: s.spans})
+		}
+		for v, n := range a.undoneVisits {
+			if v.series.bundle == o.bundle {
+				d.open = append(d.open, openRow{shopperText(v.by), []span{{v.at, v.at, n, v.series.values}}, true})
 			}
-			d.open = append(d.open, openRow{text, s.spans})
 		}
 	}
 	slices.SortFunc(d.open, func(a, b openRow) int { return strings.Compare(a.text, b.text) })
@@ -343,13 +353,22 @@ func (d *drain) emitSessions(accs []*Accumulator, o output, fn func(string, *tab
 	at := len(d.key)
 	for rest := d.open; len(rest) > 0; {
 		text, n := rest[0].text, 0
+		var undone []*table.Session
 		for len(rest) > 0 && rest[0].text == text {
 			for _, s := range rest[0].spans {
-				n = d.session(n, s)
+				if rest[0].isUndone {
+					x := &table.Session{StartMs: s.start, EndMs: s.end, Count: s.count, Labels: s.labels}
+					undone = append(undone, x)
+				} else {
+					n = d.session(n, s)
+				}
 			}
 			rest = rest[1:]
 		}
 		clearCell(&d.cell)
+		if undone != nil {
+			d.cell.Undone = &table.Cell{Sessions: MergeSessions(undone, nil, o.metric.Session.Gap)}
+		}
 		o.metric.shape.Mark(&d.cell)
 		d.cell.Sessions = d.sessions[:n]
 		if n > 1 {

@@ -25,7 +25,7 @@ type span struct {
 	labels            []string // of the first event
 }
 
-func (a *Accumulator) addSession(b *bundle, f *Facts) {
+func (a *Accumulator) addSession(b *bundle, f *Facts, sign int64) {
 	m := b.metrics[0]
 	by := m.text(f, nil)
 	if by == "" || b.where != nil && !b.where.holds(f, nil) {
@@ -35,7 +35,10 @@ func (a *Accumulator) addSession(b *bundle, f *Facts) {
 	if len(by) > MaxLabelBytes {
 		by = labelValue(by)
 	}
-	labels := a.seriesOf(b, f, nil).values
+	s := a.seriesOf(b, f, nil)
+	if f.Only == Sketches && absorb(&a.undoneVisits, visit{s, strings.Clone(by), at}, sign) {
+		return
+	}
 	shoppers := a.open[b.index]
 	known := shoppers[by]
 	if known == nil {
@@ -47,7 +50,7 @@ func (a *Accumulator) addSession(b *bundle, f *Facts) {
 		known.spans = a.spanRoom.take(1)[:0]
 		shoppers[strings.Clone(by)] = known // the row that the text came from goes back to its pool
 	}
-	known.add(at, labels, m.Session.Gap.Milliseconds())
+	known.add(at, s.values, m.Session.Gap.Milliseconds())
 }
 
 func (p *shopper) add(at int64, labels []string, gap int64) {
@@ -142,7 +145,7 @@ func SessionDelta(m *Metric, session *table.Session) []Delta {
 	length := session.EndMs - session.StartMs
 	for _, w := range m.Windows {
 		for _, start := range w.Assign(nil, end) {
-			c := &table.Cell{Count: 1}
+			c := &table.Cell{Count: 1, Joined: max(session.Count-1, 0)}
 			if m.Kind == Quantiles {
 				c.Sum, c.Min, c.Max, c.Ranged = length, length, length, true
 				c.Quantiles = sketch.AppendQuantiles(nil, []int64{length})

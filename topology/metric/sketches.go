@@ -21,6 +21,8 @@ type sketches struct {
 
 	weights map[string]*table.TopEntry // assigning to a map of numbers would replace its key by a borrowed one
 	top     []*table.TopEntry
+
+	undone undone
 }
 
 const (
@@ -122,6 +124,9 @@ func (s *sketches) merge(other *sketches) {
 		s.addTop(value, entry.Count)
 	}
 	s.top = sketch.MergeTop(s.top, other.top)
+	if len(other.undone.times) > 0 {
+		s.undone.merge(&other.undone)
+	}
 }
 
 // write puts what was collected into a cell, which borrows memory of s.
@@ -145,6 +150,9 @@ func (s *sketches) write(c *table.Cell) {
 		s.foldWeights()
 	}
 	c.Top = s.top
+	if len(s.undone.times) > 0 {
+		c.Undone = s.undone.cell()
+	}
 }
 
 func (s *sketches) reset() {

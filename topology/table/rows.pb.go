@@ -1720,10 +1720,15 @@ type Cell struct {
 	Recounted bool   `protobuf:"varint,16,opt,name=recounted,proto3" json:"recounted,omitempty"`                 // of a delta: orders known before their metric, see MetricFill. They are neither late nor revisions
 	// Count and sum for parts of the window, see metric.Cut. Each part is four numbers: its start and end in minutes
 	// from the window's start, its count and its sum.
-	Subtotals     []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
-	RebuiltMs     int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Subtotals []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
+	RebuiltMs int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
+	// Of a delta: what an undone import had added to a sketch. It is subtracted after the other fields are merged, so it
+	// must come after the deltas that added it. Earlier versions ignore it.
+	Undone          *Cell `protobuf:"bytes,19,opt,name=undone,proto3" json:"undone,omitempty"`
+	Joined          int64 `protobuf:"zigzag64,20,opt,name=joined,proto3" json:"joined,omitempty"`                                          // of closed sessions: their number of events, less count
+	HasUndoneValues bool  `protobuf:"varint,21,opt,name=has_undone_values,json=hasUndoneValues,proto3" json:"has_undone_values,omitempty"` // distinct may have values of an undone import, so count is its upper limit
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Cell) Reset() {
@@ -1877,6 +1882,27 @@ func (x *Cell) GetRebuiltMs() int64 {
 		return x.RebuiltMs
 	}
 	return 0
+}
+
+func (x *Cell) GetUndone() *Cell {
+	if x != nil {
+		return x.Undone
+	}
+	return nil
+}
+
+func (x *Cell) GetJoined() int64 {
+	if x != nil {
+		return x.Joined
+	}
+	return 0
+}
+
+func (x *Cell) GetHasUndoneValues() bool {
+	if x != nil {
+		return x.HasUndoneValues
+	}
+	return false
 }
 
 // Definitions is the reserved row "\x00definitions" of weir-metrics-table: the metrics as the partition has known them.
@@ -4704,7 +4730,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x05last4\x18\x03 \x01(\tR\x05last4\x12\x18\n" +
 	"\acountry\x18\x04 \x01(\tR\acountry\x12\x18\n" +
 	"\afunding\x18\x05 \x01(\tR\afunding\x12\x14\n" +
-	"\x05brand\x18\x06 \x01(\tR\x05brand\"\x82\x04\n" +
+	"\x05brand\x18\x06 \x01(\tR\x05brand\"\xf0\x04\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -4726,7 +4752,10 @@ const file_rows_proto_rawDesc = "" +
 	"\trecounted\x18\x10 \x01(\bR\trecounted\x12\x1c\n" +
 	"\tsubtotals\x18\x11 \x03(\x12R\tsubtotals\x12\x1d\n" +
 	"\n" +
-	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\"E\n" +
+	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\x12(\n" +
+	"\x06undone\x18\x13 \x01(\v2\x10.weir.table.CellR\x06undone\x12\x16\n" +
+	"\x06joined\x18\x14 \x01(\x12R\x06joined\x12*\n" +
+	"\x11has_undone_values\x18\x15 \x01(\bR\x0fhasUndoneValues\"E\n" +
 	"\vDefinitions\x126\n" +
 	"\ametrics\x18\x01 \x03(\v2\x1c.weir.table.MetricDefinitionR\ametrics\"\xe2\x01\n" +
 	"\x10MetricDefinition\x12\x16\n" +
@@ -5077,34 +5106,35 @@ var file_rows_proto_depIdxs = []int32{
 	24, // 16: weir.table.Cell.top:type_name -> weir.table.TopEntry
 	25, // 17: weir.table.Cell.sessions:type_name -> weir.table.Session
 	26, // 18: weir.table.Cell.slices:type_name -> weir.table.Slice
-	16, // 19: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	17, // 20: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	20, // 21: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	23, // 22: weir.table.Undos.undos:type_name -> weir.table.Undo
-	14, // 23: weir.table.Slice.cell:type_name -> weir.table.Cell
-	27, // 24: weir.table.Marks.sources:type_name -> weir.table.Mark
-	44, // 25: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	29, // 26: weir.table.Marks.inputs:type_name -> weir.table.Position
-	32, // 27: weir.table.Finding.event:type_name -> weir.table.Place
-	33, // 28: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	31, // 29: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	32, // 30: weir.table.Predicate.events:type_name -> weir.table.Place
-	35, // 31: weir.table.Case.alerts:type_name -> weir.table.Alert
-	37, // 32: weir.table.Case.pending:type_name -> weir.table.Pending
-	40, // 33: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	30, // 34: weir.table.Alert.first:type_name -> weir.table.Finding
-	30, // 35: weir.table.Alert.latest:type_name -> weir.table.Finding
-	36, // 36: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	38, // 37: weir.table.Alert.history:type_name -> weir.table.Change
-	30, // 38: weir.table.Pending.parts:type_name -> weir.table.Finding
-	43, // 39: weir.table.Reference.stray:type_name -> weir.table.Stray
-	43, // 40: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	45, // 41: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	14, // 19: weir.table.Cell.undone:type_name -> weir.table.Cell
+	16, // 20: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	17, // 21: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	20, // 22: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	23, // 23: weir.table.Undos.undos:type_name -> weir.table.Undo
+	14, // 24: weir.table.Slice.cell:type_name -> weir.table.Cell
+	27, // 25: weir.table.Marks.sources:type_name -> weir.table.Mark
+	44, // 26: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	29, // 27: weir.table.Marks.inputs:type_name -> weir.table.Position
+	32, // 28: weir.table.Finding.event:type_name -> weir.table.Place
+	33, // 29: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	31, // 30: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	32, // 31: weir.table.Predicate.events:type_name -> weir.table.Place
+	35, // 32: weir.table.Case.alerts:type_name -> weir.table.Alert
+	37, // 33: weir.table.Case.pending:type_name -> weir.table.Pending
+	40, // 34: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	30, // 35: weir.table.Alert.first:type_name -> weir.table.Finding
+	30, // 36: weir.table.Alert.latest:type_name -> weir.table.Finding
+	36, // 37: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	38, // 38: weir.table.Alert.history:type_name -> weir.table.Change
+	30, // 39: weir.table.Pending.parts:type_name -> weir.table.Finding
+	43, // 40: weir.table.Reference.stray:type_name -> weir.table.Stray
+	43, // 41: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	45, // 42: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }

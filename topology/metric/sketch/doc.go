@@ -5,4 +5,6 @@
 // The answers of Distinct and Quantiles depend on the set of things added only, never on their order or on how they were
 // split and merged. Top is exact up to TopSize values and keeps its stated bound beyond, but which of the rare ones it names may
 // then depend on the order.
+//
+// When an import is undone, quantiles and top lists give up what it added (subtract.go). Distinct values can't.
 package sketch
