@@ -52,6 +52,9 @@ func (s *shard) send(p logic.Partition) error {
 // BeforeCommit implements logic.Collector. It emits the transaction's buffered output: one delta per metric row, and
 // the observations for each entity.
 func (g *processor) BeforeCommit(tx logic.Transaction) error {
+	if err := g.undoSome(tx); err != nil {
+		return err
+	}
 	type target struct {
 		set       *metric.Set
 		rebuiltMs int64
@@ -149,7 +152,7 @@ func (g *processor) Rollback() {
 		if s != nil {
 			s.open.drop()
 			s.counting.reset()
-			s.imports, s.importedAt = importLog{}, 0
+			s.imports, s.importedAt, s.undos.read = importLog{}, 0, 0
 			s.observed.reset()
 		}
 	}

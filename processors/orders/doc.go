@@ -32,6 +32,8 @@
 //	raise.go     what rules make of the row: observations, findings and their withdrawal
 //	labels.go    label events, and the moment at which an order becomes known as fraud
 //	status.go    changes of risk status, which view servers send
+//	provenance.go which imports a row's events came from, and its journal; erase_journal.go erases that
+//	rebuild.go   a row without one of its imports; pure
 //	unimport.go  takes an import back, partition by partition
 //	rescan.go    checks stored orders against changed rules
 //	deadline.go  when a row needs its timer

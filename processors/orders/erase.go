@@ -41,7 +41,7 @@ func erase(r *erasure.Request, metrics *metric.Set, stored []byte) ([]byte, erro
 			found = found || was != raised.Entity
 		}
 	}
-	if !found {
+	if !eraseProvenance(r, metrics, &row) && !found {
 		return stored, nil
 	}
 	return row.MarshalVT()
@@ -196,10 +196,24 @@ func eraseOnArrival(row *table.Order, ev *event.Event) {
 	if IsErased(row) || row.Created && findPerson(row, func(string) bool { return true }) != "" {
 		return
 	}
-	pseudonym := erasure.StandPrefix + erasure.Fingerprint(table.OrderEntity(ev.OrderID))
-	if stripEvent(row, ev, pseudonym); ev.CustomerID == "" {
+	anonymize(row, ev, pseudonymOf(ev.OrderID))
+	stripOrder(row)
+}
+
+// pseudonymOf returns the name of an erased customer in an order that the erasure didn't find.
+func pseudonymOf(orderID string) string {
+	return erasure.StandPrefix + erasure.Fingerprint(table.OrderEntity(orderID))
+}
+
+// anonymize is like stripEvent, and gives a guest the pseudonym too.
+func anonymize(o *table.Order, ev *event.Event, pseudonym string) {
+	if stripEvent(o, ev, pseudonym); ev.CustomerID == "" {
 		ev.EmailHash = pseudonym
 	}
+}
+
+// stripOrder removes the personal data of an order that names no customer.
+func stripOrder(row *table.Order) {
 	row.Client, row.ShippingAddressHash = nil, ""
 	for _, e := range row.Entries {
 		e.CustomerId, e.EmailHash = "", ""

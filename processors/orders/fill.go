@@ -16,12 +16,15 @@ const (
 )
 
 // Busy implements logic.Busy.
-func (g *processor) Busy() bool { return g.fills.Load() || g.unjudged.Load() || g.unnoted.Load() }
+func (g *processor) Busy() bool {
+	return g.fills.Load() || g.unjudged.Load() || g.unnoted.Load() || g.undoes.Load()
+}
 
 // Assigned implements logic.Busy.
 func (g *processor) Assigned() {
 	g.fills.Store((g.metrics.Newest() > 0 || g.rebuiltMs > 0) && !g.SendEach)
 	g.unnoted.Store(g.Archive != nil)
+	g.undoes.Store(!g.SendEach)
 	g.assigned.Add(1)
 }
 

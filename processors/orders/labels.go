@@ -50,10 +50,11 @@ func (g *processor) applyLabel(p logic.Input, r *logic.Record, s *shard, in *Inp
 		p.Refuse(err)
 		return s.open.undo(p, &g.Settings)
 	}
-	if s.out.Outcome == Duplicate {
+	if s.out.Outcome != Duplicate {
+		p.Count(CounterLabels, 1)
+	} else if importOf(in.Event) == "" { // otherwise the journal has it, in case the first import is undone
 		return nil
 	}
-	p.Count(CounterLabels, 1)
 	s.open.keep()
 	if err := s.collect(p, r.Key); err != nil || !g.SendEach {
 		return err
@@ -79,7 +80,7 @@ func stepLabel(row *table.Order, in *Input, out *Output) {
 		stored += len(o.Labels)
 	}
 	switch {
-	case !row.HasEvents():
+	case !row.HasEvents() && !in.isReplay: // in a replay, a later import may have the order
 		out.Outcome, out.Detail = Refused, "the label's order is unknown or has expired; send labels after their orders"
 	case slices.ContainsFunc(of.Labels, isSame):
 		out.Outcome = Duplicate

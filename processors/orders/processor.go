@@ -37,6 +37,7 @@ type processor struct {
 
 	judging  uint64       // hash of the active order rules
 	unjudged atomic.Bool  // a scan after a rule change is pending
+	undoes   atomic.Bool  // the undoing of an import may be pending
 	unnoted  atomic.Bool  // the notes on the archive have to be checked
 	assigned atomic.Int64 // incremented whenever the shards' cached state may be stale
 }
@@ -48,6 +49,7 @@ type shard struct {
 	out          Output
 	counting     counting
 	imports      importLog
+	undos        undoLog
 	archive      archiveLog
 	importedAt   event.UnixMilli // the watermark at which this transaction counted history; 0 if it didn't
 	historyAt    event.UnixMilli // wall time of the last event that was late on purpose
@@ -160,6 +162,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if g.isStatus(r) {
 		return g.applyStatus(p, r, s)
 	}
+	if g.isUndo(r) {
+		return g.applyUndo(p, r, &s.undos)
+	}
 	in := s.open.next()
 	ev := in.Event
 	ev.Type = 0 // the record may be refused before the parser overwrites the previous event
@@ -171,6 +176,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 		return err
 	case err != nil:
 		return g.refuse(p, r, ev, err)
+	}
+	if isUndone, err := s.undos.has(g, p, importOf(ev)); isUndone || err != nil {
+		return err
 	}
 	if event.IsEncoded(r.Key) && !g.SendEach { // only in the simulator; the engine decodes keys earlier
 		r.Key = strings.Clone(ev.OrderID)

@@ -11,7 +11,11 @@ func MoveRow(row []byte, from, to int32) ([]byte, error) {
 	if err := o.UnmarshalVT(row); err != nil {
 		return row, nil
 	}
-	o.Move(from, to)
-	(&table.Order{Entries: o.Labels}).Move(from, to)
+	move(o, from, to)
 	return o.MarshalVT()
+}
+
+func move(row *table.Order, from, to int32) {
+	row.Move(from, to)
+	(&table.Order{Entries: row.Labels}).Move(from, to)
 }

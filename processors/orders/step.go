@@ -97,6 +97,7 @@ type Input struct {
 	judgesImports bool           // see Settings
 	imports       *table.Imports // nil = no order was ever deleted
 	wasErased     bool           // the event's customer has been erased since it happened
+	isReplay      bool           // the event comes from the row's journal
 }
 
 // Contribution is something that metrics count.
@@ -144,6 +145,15 @@ func (o *Output) refusal() error {
 // Step folds one event into its order's row, which is empty for an order that was never seen. It keeps no state, reads no clock and
 // does not block.
 func Step(s *Settings, row *table.Order, in *Input, out *Output) {
+	if row.Provenance != nil || importOf(in.Event) != "" {
+		stepTracked(s, row, in, out)
+	} else {
+		stepUntracked(s, row, in, out)
+	}
+}
+
+// stepUntracked is Step without the record of where the row's events came from.
+func stepUntracked(s *Settings, row *table.Order, in *Input, out *Output) {
 	in.reused, in.judgesImports = false, s.JudgesImports
 	var before *table.Order
 	if in.Rules != nil && (outcome.BearsOnFraud(in.Event.Type, in.Event.CancelReason) || mayBeFraud(row)) {

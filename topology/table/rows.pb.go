@@ -485,7 +485,9 @@ type Received struct {
 	Partition     int32                  `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
 	Offset        int64                  `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
 	ArrivedAtMs   int64                  `protobuf:"varint,6,opt,name=arrived_at_ms,json=arrivedAtMs,proto3" json:"arrived_at_ms,omitempty"`
-	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"` // orders up to this time may have expired by then
+	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`            // orders up to this time may have expired by then
+	SnapshotAtMs  int64                  `protobuf:"varint,8,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"` // the event's two fields are kept apart, so that its copies have the same bytes
+	ImportedAtMs  int64                  `protobuf:"varint,9,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -562,6 +564,20 @@ func (x *Received) GetArrivedAtMs() int64 {
 func (x *Received) GetExpiredMs() int64 {
 	if x != nil {
 		return x.ExpiredMs
+	}
+	return 0
+}
+
+func (x *Received) GetSnapshotAtMs() int64 {
+	if x != nil {
+		return x.SnapshotAtMs
+	}
+	return 0
+}
+
+func (x *Received) GetImportedAtMs() int64 {
+	if x != nil {
+		return x.ImportedAtMs
 	}
 	return 0
 }
@@ -4573,7 +4589,7 @@ const file_rows_proto_rawDesc = "" +
 	"has_others\x18\x02 \x01(\bR\thasOthers\x12\x12\n" +
 	"\x04base\x18\x03 \x01(\fR\x04base\x12%\n" +
 	"\x0ebase_partition\x18\x04 \x01(\x05R\rbasePartition\x12.\n" +
-	"\ajournal\x18\x05 \x03(\v2\x14.weir.table.ReceivedR\ajournal\"\xcc\x01\n" +
+	"\ajournal\x18\x05 \x03(\v2\x14.weir.table.ReceivedR\ajournal\"\x98\x02\n" +
 	"\bReceived\x12\x1b\n" +
 	"\timport_id\x18\x01 \x01(\tR\bimportId\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\fR\x05event\x12\x14\n" +
@@ -4582,7 +4598,9 @@ const file_rows_proto_rawDesc = "" +
 	"\x06offset\x18\x05 \x01(\x03R\x06offset\x12\"\n" +
 	"\rarrived_at_ms\x18\x06 \x01(\x03R\varrivedAtMs\x12\x1d\n" +
 	"\n" +
-	"expired_ms\x18\a \x01(\x03R\texpiredMs\"\xbe\x01\n" +
+	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12$\n" +
+	"\x0esnapshot_at_ms\x18\b \x01(\x03R\fsnapshotAtMs\x12$\n" +
+	"\x0eimported_at_ms\x18\t \x01(\x03R\fimportedAtMs\"\xbe\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +

@@ -167,6 +167,8 @@ func (m *Received) CloneVT() *Received {
 	r.Offset = m.Offset
 	r.ArrivedAtMs = m.ArrivedAtMs
 	r.ExpiredMs = m.ExpiredMs
+	r.SnapshotAtMs = m.SnapshotAtMs
+	r.ImportedAtMs = m.ImportedAtMs
 	if rhs := m.Event; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -1680,6 +1682,12 @@ func (this *Received) EqualVT(that *Received) bool {
 		return false
 	}
 	if this.ExpiredMs != that.ExpiredMs {
+		return false
+	}
+	if this.SnapshotAtMs != that.SnapshotAtMs {
+		return false
+	}
+	if this.ImportedAtMs != that.ImportedAtMs {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -4191,6 +4199,16 @@ func (m *Received) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ImportedAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ImportedAtMs))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.SnapshotAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SnapshotAtMs))
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.ExpiredMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiredMs))
@@ -8411,6 +8429,12 @@ func (m *Received) SizeVT() (n int) {
 	if m.ExpiredMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExpiredMs))
 	}
+	if m.SnapshotAtMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.SnapshotAtMs))
+	}
+	if m.ImportedAtMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ImportedAtMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -11614,6 +11638,44 @@ func (m *Received) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ExpiredMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SnapshotAtMs", wireType)
+			}
+			m.SnapshotAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SnapshotAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ImportedAtMs", wireType)
+			}
+			m.ImportedAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ImportedAtMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -23833,6 +23895,44 @@ func (m *Received) UnmarshalVTUnsafe(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ExpiredMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SnapshotAtMs", wireType)
+			}
+			m.SnapshotAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SnapshotAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ImportedAtMs", wireType)
+			}
+			m.ImportedAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ImportedAtMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

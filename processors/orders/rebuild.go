@@ -1,0 +1,236 @@
+package orders
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/topology/rule"
+	"weir/topology/table"
+)
+
+// hasImport reports whether a row has events of an import.
+func hasImport(row *table.Order, id string) bool {
+	p := row.GetProvenance()
+	return slices.Contains(p.GetImports(), id) || slices.Contains(journalImports(p), id)
+}
+
+// Without returns a row as it would be after undoing some imports, or nil if no order would be left. It doesn't change
+// the row, and may return it.
+func Without(row *table.Order, imports ...string) (_ *table.Order, err error) {
+	for _, id := range imports {
+		if hasImport(row, id) {
+			if row, _, err = rebuild(row, id, new(Input), func(*metric.Facts, int64) {}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if row == nil || len(row.Entries) == 0 {
+		return nil, nil
+	}
+	return row, nil
+}
+
+// stepUndo returns what a row would be if it had never had the events of an import, and adds it to the undo's counts.
+// It corrects metrics through the callback, because the facts point into rows that it goes on changing. The input has
+// no event.
+func stepUndo(old *table.Order, orderID string, u *table.Undo, in *Input, out *Output,
+	count func(*metric.Facts, int64),
+) (*table.Order, error) {
+	only := func(subset metric.Subset, f *metric.Facts, sign int64) { f.Only = subset; count(f, sign) }
+	row, isExact, err := rebuild(old, u.ImportId, in, func(f *metric.Facts, sign int64) { only(metric.Sketches, f, sign) })
+	if err != nil {
+		return nil, err
+	}
+	if len(row.Entries) == 0 {
+		row = vacate(old, row, u)
+	}
+	for _, o := range ordersOf(old) {
+		switch next := successor(o, old, row); {
+		case !o.Created:
+		case next.GetCreated():
+			u.Remaining++
+		default:
+			u.Removed++
+		}
+	}
+	if !isExact {
+		u.Inexact++
+	}
+	recount(old, func(f *metric.Facts) { only(metric.Totals, f, -1) })
+	recount(row, func(f *metric.Facts) { only(metric.Totals, f, 1) })
+	out.Waiting = int(Uncounted(row) - Uncounted(old))
+	carryOver(old, row, orderID, in, out)
+	if in.Rules != nil {
+		correctFeatures(old, row, orderID, in, out)
+	}
+	return row, nil
+}
+
+// rebuild replays a row's history without an import. The result is inexact if the import is part of a base that has
+// other sources too. Sketches depend on the way in which a row came about, so the callback gets all that the old
+// history added with the sign −1, and then all that the new one adds.
+func rebuild(old *table.Order, id string, in *Input, sketch func(*metric.Facts, int64),
+) (row *table.Order, isExact bool, err error) {
+	p := old.Provenance
+	base := old.CloneVT()
+	if base.Provenance = nil; len(p.Journal) > 0 {
+		if base, err = baseOf(p, in); err != nil {
+			return nil, false, err
+		}
+	}
+	remove, add := func(f *metric.Facts) { sketch(f, -1) }, func(f *metric.Facts) { sketch(f, 1) }
+	left := &table.Provenance{HasOthers: p.HasOthers,
+		Imports: slices.DeleteFunc(slices.Clone(p.Imports), func(other string) bool { return other == id })}
+	if row, isExact = new(table.Order), true; left.HasOthers || len(left.Imports) > 0 {
+		row, isExact = base.CloneVT(), len(left.Imports) == len(p.Imports)
+	} else {
+		recount(base, remove)
+	}
+	if len(left.Imports) > 0 {
+		row.Provenance = left
+	}
+	if err := replay(base, p.Journal, in, stepUntracked, remove); err != nil {
+		return nil, false, err
+	}
+	catchUp(base, in, remove)
+	kept := slices.DeleteFunc(slices.Clone(p.Journal), func(r *table.Received) bool { return r.ImportId == id })
+	if err := replay(row, kept, in, Step, add); err != nil {
+		return nil, false, err
+	}
+	catchUp(row, in, add)
+	return row, isExact, nil
+}
+
+// catchUp counts the events without an order that a timer would have counted by now.
+func catchUp(row *table.Order, now *Input, add func(*metric.Facts)) {
+	if !row.Created {
+		var out Output
+		countUnplaced(row, "", &Input{Watermark: now.Watermark, imports: now.imports}, &out)
+		out.eachAdded(add)
+	}
+}
+
+// vacate returns the row that is left of one without events. It expires when the old one would have.
+func vacate(old, rebuilt *table.Order, u *table.Undo) *table.Order {
+	row := &table.Order{Provenance: new(table.Provenance), ImportedAtMs: max(old.ImportedAtMs, old.LastAtMs)}
+	if !u.IsReplaced {
+		u.Labels += int64(len(rebuilt.Labels))
+		return row
+	}
+	row.Labels, row.CustomerId = rebuilt.Labels, findPerson(old, table.IsStandIn)
+	if old.CustomerId == "" && table.IsStandIn(old.EmailHash) {
+		row.CustomerId, row.EmailHash = "", old.EmailHash
+	}
+	return row
+}
+
+// successor returns the order of the new row that one of the old row has become, or nil.
+func successor(o, old, row *table.Order) *table.Order {
+	if len(old.Earlier)+len(row.Earlier) == 0 {
+		return row
+	}
+	for _, next := range ordersOf(row) {
+		if next.Created == o.Created && next.CreatedAtMs == o.CreatedAtMs && next.CustomerId == o.CustomerId {
+			return next
+		}
+	}
+	return nil
+}
+
+// carryOver gives the new orders what doesn't follow from events: their risk status, and the hits that they have
+// reported. It then judges them again.
+func carryOver(old, row *table.Order, orderID string, in *Input, out *Output) {
+	before := map[*table.Order][]*table.Finding{}
+	for _, o := range ordersOf(row) {
+		o.Raised, o.Statuses = nil, nil
+	}
+	in.reused = len(old.Earlier) > 0
+	for _, o := range ordersOf(old) {
+		next := successor(o, old, row)
+		if _, isTaken := before[next]; len(next.GetEntries()) > 0 && !isTaken {
+			before[next], next.Raised, next.Statuses = told(o, orderID, in), o.Raised, o.Statuses
+			continue
+		}
+		for _, r := range o.Raised {
+			dismiss(r, o, orderID, in, out)
+		}
+	}
+	in.reused = len(row.Earlier) > 0
+	for _, o := range ordersOf(row) {
+		rejudge(o, orderID, in, before[o], out)
+	}
+	if row.NextDueMs = nextDue(row); row.Created {
+		return
+	}
+	row.NextDueMs = unplacedDue(row, in)
+	for _, e := range row.Entries { // see observeDeclines
+		e.Observed = in.Rules != nil && !e.Counted && event.Type(e.Type) == event.PaymentFailed
+	}
+}
+
+// observationID identifies what one entity knows of one event.
+type observationID struct {
+	entity string
+	atMs   int64
+	hash   uint64
+}
+
+func compareObservationIDs(a, b observationID) int {
+	return cmp.Or(cmp.Compare(a.entity, b.entity), cmp.Compare(a.atMs, b.atMs), cmp.Compare(a.hash, b.hash))
+}
+
+// shownBy returns all observations and findings of a row's events.
+func shownBy(row *table.Order, orderID string, in *Input) (map[observationID]table.Observation, []*table.Finding) {
+	observations := map[observationID]table.Observation{}
+	var findings []*table.Finding
+	var shown rule.Observed
+	for _, o := range ordersOf(row) {
+		entries := slices.DeleteFunc(slices.Clone(o.Entries), func(e *table.Entry) bool { return !e.Counted && !e.Observed })
+		if fraud := FraudEntry(o, orderID); fraud != nil && len(o.Entries) > 0 {
+			entries = append(entries, fraud)
+		}
+		for _, e := range entries {
+			in.Rules.Observe(&rule.Facts{Type: event.Type(e.Type).ForRules(), At: event.UnixMilli(e.AtMs), OrderID: orderID,
+				Order: o, Entry: e, Partition: in.Record.Partition, Imported: in.isQuiet(e)}, &shown)
+			findings = append(findings, shown.Findings...)
+			for _, to := range shown.Observations {
+				if obs := (table.Observation{}); parsed(&obs, to.Body) {
+					observations[observationID{to.Key, obs.AtMs, obs.IDHash}] = obs
+				}
+			}
+		}
+	}
+	return observations, findings
+}
+
+// correctFeatures takes from entities what only the old row showed them, and shows them what is new. It withdraws the
+// findings that no longer hold, but raises none for events of the past.
+func correctFeatures(old, row *table.Order, orderID string, in *Input, out *Output) {
+	before, found := shownBy(old, orderID, in)
+	after, holding := shownBy(row, orderID, in)
+	for _, f := range found {
+		if !slices.ContainsFunc(holding, func(h *table.Finding) bool { return h.Identity() == f.Identity() }) {
+			out.Findings = append(out.Findings, f.Withdrawal())
+		}
+	}
+	var sent rule.Observed
+	for _, id := range slices.SortedFunc(maps.Keys(before), compareObservationIDs) {
+		was := before[id]
+		if now, ok := after[id]; ok && now.Type == was.Type && now.Currency == was.Currency &&
+			slices.Equal(now.Values, was.Values) {
+			delete(after, id)
+			continue
+		}
+		was.Gates, was.Flags = nil, was.Flags|table.FlagUndone|table.FlagImported
+		sent.Observations = append(sent.Observations, rule.EntityObservation{Key: id.entity, Body: was.Append(nil)})
+	}
+	for _, id := range slices.SortedFunc(maps.Keys(after), compareObservationIDs) {
+		now := after[id]
+		now.Flags |= table.FlagRestated | table.FlagHistory
+		sent.Observations = append(sent.Observations, rule.EntityObservation{Key: id.entity, Body: now.Append(nil)})
+	}
+	out.Observed = append(out.Observed, sent)
+}
