@@ -47,6 +47,9 @@ func stepUndo(old *table.Order, orderID string, u *table.Undo, in *Input, out *O
 	if len(row.Entries) == 0 {
 		row = vacate(old, row, u)
 	}
+	if u.IsReplaced && !row.Created {
+		keepPseudonym(old, row)
+	}
 	for _, o := range ordersOf(old) {
 		switch next := successor(o, old, row); {
 		case !o.Created:
@@ -116,15 +119,22 @@ func catchUp(row *table.Order, now *Input, add func(*metric.Facts)) {
 // vacate returns the row that is left of one without events. It expires when the old one would have.
 func vacate(old, rebuilt *table.Order, u *table.Undo) *table.Order {
 	row := &table.Order{Provenance: new(table.Provenance), ImportedAtMs: max(old.ImportedAtMs, old.LastAtMs)}
-	if !u.IsReplaced {
+	if u.IsReplaced {
+		row.Labels = rebuilt.Labels
+	} else {
 		u.Labels += int64(len(rebuilt.Labels))
-		return row
-	}
-	row.Labels, row.CustomerId = rebuilt.Labels, findPerson(old, table.IsStandIn)
-	if old.CustomerId == "" && table.IsStandIn(old.EmailHash) {
-		row.CustomerId, row.EmailHash = "", old.EmailHash
 	}
 	return row
+}
+
+// keepPseudonym marks a row that has lost its order as erased if that order was, so that the next import of it doesn't
+// bring the customer back.
+func keepPseudonym(old, row *table.Order) {
+	if table.IsStandIn(old.CustomerId) {
+		row.CustomerId = old.CustomerId
+	} else if table.IsStandIn(old.EmailHash) {
+		row.EmailHash = old.EmailHash
+	}
 }
 
 // successor returns the order of the new row that one of the old row has become, or nil.
