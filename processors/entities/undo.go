@@ -128,7 +128,7 @@ func (s *scratch) remove(undone *ref) (wasKnown bool, err error) {
 		s.replaced = append(s.replaced, replaced{at: undone.at, hash: undone.hash, b: stored})
 		s.refs[k].size, wasKnown = 0, true
 	}
-	b, late := s.bytes(undone), stored != nil && stored[flagsAt]&table.FlagLate != 0
+	b, wasLate := s.bytes(undone), stored != nil && stored[flagsAt]&table.FlagLate != 0
 	for i := range int(b[valuesAt]) {
 		id, bits := value(b, i)
 		at, f := s.shape.find(id, 0), s.foldOf(id)
@@ -136,11 +136,7 @@ func (s *scratch) remove(undone *ref) (wasKnown bool, err error) {
 			continue
 		}
 		series := &s.shape.series[at]
-		// The bucket's times show whether it can have the event. Input.Since can't: history that is imported after a
-		// series began is in its buckets, although it is older.
-		k := slices.IndexFunc(f.buckets, func(x bucket) bool {
-			return x.first <= undone.at && undone.at <= x.last && x.currency == currencyOf(b) && x.late == late
-		})
+		k := f.bucketWith(undone.at, currencyOf(b), wasLate)
 		if k < 0 || series.method == rule.Exact && !f.covers(undone.at, undone.hash) {
 			continue
 		}
@@ -154,6 +150,20 @@ func (s *scratch) remove(undone *ref) (wasKnown bool, err error) {
 		}
 	}
 	return wasKnown, nil
+}
+
+// bucketWith returns the index of the bucket that can have an entry, or -1. Whether the entry was late may be unknown,
+// so that is only a preference. The bucket's times decide, and not Input.Since: history that is imported after a series
+// began is in its buckets, although it is older.
+func (f *fold) bucketWith(at int64, currency uint32, wasLate bool) int {
+	found := -1
+	for k := range f.buckets {
+		x := &f.buckets[k]
+		if x.first <= at && at <= x.last && x.currency == currency && (found < 0 || x.late == wasLate) {
+			found = k
+		}
+	}
+	return found
 }
 
 // subtract takes an entry out of a bucket that has others. The bucket doesn't know their times, so first and last stay.
