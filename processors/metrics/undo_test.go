@@ -223,3 +223,18 @@ func TestATopListThatOverflowedKeepsItsBoundsAfterAnUndo(t *testing.T) {
 		}
 	}
 }
+
+func TestACustomerWhoWasCountedAgainGoesWithOneUndo(t *testing.T) {
+	l := newLedger(t)
+	o := someOrders(rand.New(rand.NewPCG(1, 0)), 1, 1, "c", "eu")[0]
+	l.add(o, metric.Everything, 1)
+	again := metric.Facts{Type: event.OrderCreated, At: event.UnixMilli(o.CreatedAtMs), Order: o, Was: o}
+	l.counts.Add(&again, -1)
+	l.counts.Add(&again, 1)
+	l.commit()
+	l.add(o, metric.Totals, -1)
+	l.add(o, metric.Sketches, -1)
+	if left := l.values(); len(left) > 0 {
+		t.Errorf("these rows stay: %v", left)
+	}
+}

@@ -145,7 +145,7 @@ func (a *Accumulator) fold(b *bundle, f *Facts, item *table.Item, sign int64) {
 			p.sum += sign * m.number.of(f, item)
 		default:
 			if f.changesSketches(sign) && !staysCounted(m, f, item) {
-				a.foldSketch(p, m, f, item, sign)
+				a.foldSketch(p, b, m, f, item, sign)
 			}
 		}
 	}
@@ -175,20 +175,39 @@ func staysCounted(m *Metric, f *Facts, item *table.Item) bool {
 	return m.text(&was, nil) != ""
 }
 
+// wasInSameCell reports whether a distinct count has had an event, with the same labels, before it was counted again.
+func wasInSameCell(b *bundle, m *Metric, f *Facts, item *table.Item) bool {
+	was := *f
+	was.Order, was.Entry = f.Was, f.WasEntry
+	if item != nil && len(f.Was.Items) == 0 || m.text(&was, item) == "" || b.where != nil && !b.where.holds(&was, item) {
+		return false
+	}
+	for _, label := range b.labels {
+		if label(&was, item) != label(f, item) {
+			return false
+		}
+	}
+	return true
+}
+
 // foldSketch adds a fact to a part that is more than a sum. Facts that lack what the metric is about are not counted.
-func (a *Accumulator) foldSketch(p *part, m *Metric, f *Facts, item *table.Item, sign int64) {
+func (a *Accumulator) foldSketch(p *part, b *bundle, m *Metric, f *Facts, item *table.Item, sign int64) {
 	if m.Kind == Distinct && m.text(f, item) == "" || m.Kind == Quantiles && !f.Order.HasAge(f.Entry) {
 		return
 	}
 	if p.more == nil {
 		p.more = a.spareSketches()
 	}
-	if f.Only == Sketches && p.more.undone.absorb(m, f, item, sign) {
+	isRepeat := f.Was != nil && m.Kind == Distinct && wasInSameCell(b, m, f, item)
+	if f.Only == Sketches && p.more.undone.absorb(m, f, item, isRepeat, sign) {
 		return
 	}
 	switch m.Kind {
 	case Distinct:
 		p.more.addDistinct(m.text(f, item))
+		if isRepeat {
+			p.more.repeats++
+		}
 	case Quantiles:
 		n := m.number.of(f, item)
 		p.sum += n

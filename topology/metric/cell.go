@@ -32,7 +32,7 @@ func (m *Metric) Merge(into, delta *table.Cell) error {
 	into.Subtotals = mergeSubtotals(into.Subtotals, delta.Subtotals)
 	into.Late += delta.Late
 	into.Revised += delta.Revised
-	into.Joined += delta.Joined
+	into.ExtraEvents += delta.ExtraEvents
 	into.HasUndoneValues = into.HasUndoneValues || delta.HasUndoneValues
 	if delta.Ranged {
 		if !into.Ranged {

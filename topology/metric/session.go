@@ -145,7 +145,7 @@ func SessionDelta(m *Metric, session *table.Session) []Delta {
 	length := session.EndMs - session.StartMs
 	for _, w := range m.Windows {
 		for _, start := range w.Assign(nil, end) {
-			c := &table.Cell{Count: 1, Joined: max(session.Count-1, 0)}
+			c := &table.Cell{Count: 1, ExtraEvents: max(session.Count-1, 0)}
 			if m.Kind == Quantiles {
 				c.Sum, c.Min, c.Max, c.Ranged = length, length, length, true
 				c.Quantiles = sketch.AppendQuantiles(nil, []int64{length})

@@ -13,6 +13,7 @@ import (
 type sketches struct {
 	hashes   []uint64
 	distinct []byte
+	repeats  int64 // values of events that the cell has had before
 
 	numbers   []int64
 	quantiles []byte
@@ -106,7 +107,7 @@ func (s *sketches) merge(other *sketches) {
 	if len(other.distinct) > 0 {
 		s.distinct = mustMerge(sketch.MergeDistinct(s.distinct, other.distinct))
 	}
-	s.hashes = append(s.hashes, other.hashes...)
+	s.hashes, s.repeats = append(s.hashes, other.hashes...), s.repeats+other.repeats
 	if len(s.hashes) >= manyHashes {
 		s.foldHashes()
 	}
@@ -149,7 +150,7 @@ func (s *sketches) write(c *table.Cell) {
 	if len(s.weights) > 0 {
 		s.foldWeights()
 	}
-	c.Top = s.top
+	c.Top, c.ExtraEvents = s.top, -s.repeats
 	if len(s.undone.times) > 0 {
 		c.Undone = s.undone.cell()
 	}

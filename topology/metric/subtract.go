@@ -10,8 +10,8 @@ import (
 
 // subtract takes what an undone import had added out of a cell. A cell without other contributions becomes Empty.
 func subtract(c, undone *table.Cell) error {
-	// Sessions may be split differently when they are undone, but their number of events is the same.
-	events := c.Count + c.Joined - undone.Count - undone.Joined
+	// An undo may split sessions differently, or not know that an event was counted again. The events are the same.
+	events := c.Count + c.ExtraEvents - undone.Count - undone.ExtraEvents
 	switch {
 	case len(c.Quantiles) > 0:
 		if err := subtractQuantiles(c, undone); err != nil {
@@ -23,8 +23,8 @@ func subtract(c, undone *table.Cell) error {
 	default:
 		c.Count, c.Sum, c.HasUndoneValues = c.Count-undone.Count, c.Sum-undone.Sum, len(c.Distinct) > 0
 	}
-	if c.Joined = events - c.Count; events <= 0 || c.Count <= 0 {
-		c.Count, c.Sum, c.Joined, c.Min, c.Max, c.Ranged, c.HasUndoneValues = 0, 0, 0, 0, 0, false, false
+	if c.ExtraEvents = events - c.Count; events <= 0 || c.Count <= 0 {
+		c.Count, c.Sum, c.ExtraEvents, c.Min, c.Max, c.Ranged, c.HasUndoneValues = 0, 0, 0, 0, 0, false, false
 		c.Distinct, c.Quantiles, c.Top = nil, nil, nil
 	}
 	return nil

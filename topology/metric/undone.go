@@ -19,8 +19,9 @@ type undone struct {
 
 // sample is a distinct value, a number for quantiles, or a top list's value with its weight.
 type sample struct {
-	text   string
-	number int64
+	text     string
+	number   int64
+	isRepeat bool // see wasInSameCell
 }
 
 // visit is an event in a shopper's session.
@@ -50,8 +51,8 @@ func absorb[K comparable](times *map[K]int64, key K, sign int64) bool {
 }
 
 // absorb is like the function absorb, for what facts contribute to a metric.
-func (u *undone) absorb(m *Metric, f *Facts, item *table.Item, sign int64) bool {
-	var c sample
+func (u *undone) absorb(m *Metric, f *Facts, item *table.Item, isRepeat bool, sign int64) bool {
+	c := sample{isRepeat: isRepeat}
 	if m.Kind != Distinct {
 		c.number = m.number.of(f, item)
 	}
@@ -76,6 +77,9 @@ func (u *undone) cell() *table.Cell {
 	for c, n := range u.times {
 		cell.Count += n
 		cell.Sum += n * c.number
+		if c.isRepeat {
+			cell.ExtraEvents -= n
+		}
 		switch u.kind {
 		case Quantiles:
 			numbers = append(numbers, slices.Repeat([]int64{c.number}, int(n))...)

@@ -492,7 +492,7 @@ func (m *Cell) CloneVT() *Cell {
 	r.Recounted = m.Recounted
 	r.RebuiltMs = m.RebuiltMs
 	r.Undone = m.Undone.CloneVT()
-	r.Joined = m.Joined
+	r.ExtraEvents = m.ExtraEvents
 	r.HasUndoneValues = m.HasUndoneValues
 	if rhs := m.Distinct; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
@@ -2307,7 +2307,7 @@ func (this *Cell) EqualVT(that *Cell) bool {
 	if !this.Undone.EqualVT(that.Undone) {
 		return false
 	}
-	if this.Joined != that.Joined {
+	if this.ExtraEvents != that.ExtraEvents {
 		return false
 	}
 	if this.HasUndoneValues != that.HasUndoneValues {
@@ -5425,8 +5425,8 @@ func (m *Cell) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xa8
 	}
-	if m.Joined != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.Joined)<<1)^uint64((m.Joined>>63))))
+	if m.ExtraEvents != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.ExtraEvents)<<1)^uint64((m.ExtraEvents>>63))))
 		i--
 		dAtA[i] = 0x1
 		i--
@@ -9019,8 +9019,8 @@ func (m *Cell) SizeVT() (n int) {
 		l = m.Undone.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if m.Joined != 0 {
-		n += 2 + protohelpers.SizeOfZigzag(uint64(m.Joined))
+	if m.ExtraEvents != 0 {
+		n += 2 + protohelpers.SizeOfZigzag(uint64(m.ExtraEvents))
 	}
 	if m.HasUndoneValues {
 		n += 3
@@ -15400,7 +15400,7 @@ func (m *Cell) UnmarshalVT(dAtA []byte) error {
 			iNdEx = postIndex
 		case 20:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Joined", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ExtraEvents", wireType)
 			}
 			var v uint64
 			for shift := uint(0); ; shift += 7 {
@@ -15418,7 +15418,7 @@ func (m *Cell) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
-			m.Joined = int64(v)
+			m.ExtraEvents = int64(v)
 		case 21:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
@@ -27920,7 +27920,7 @@ func (m *Cell) UnmarshalVTUnsafe(dAtA []byte) error {
 			iNdEx = postIndex
 		case 20:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Joined", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ExtraEvents", wireType)
 			}
 			var v uint64
 			for shift := uint(0); ; shift += 7 {
@@ -27938,7 +27938,7 @@ func (m *Cell) UnmarshalVTUnsafe(dAtA []byte) error {
 				}
 			}
 			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
-			m.Joined = int64(v)
+			m.ExtraEvents = int64(v)
 		case 21:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
