@@ -38,8 +38,8 @@ func Features(set *rule.Set, key string, row []byte, at event.UnixMilli) ([]Feat
 			break
 		}
 		m.obs = int32(i)
-		if c := currencyOf(s.bytes(&s.refs[i])); c != 0 {
-			m.currency = c
+		if b := s.bytes(&s.refs[i]); currencyOf(b) != 0 && b[typeAt] != 0 { // a withdrawn one has no type
+			m.currency = currencyOf(b)
 		}
 	}
 	s.index.build(&s, row, m.at, nil)

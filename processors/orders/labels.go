@@ -110,12 +110,14 @@ func mayBeFraud(row *table.Order) bool {
 // seen before. The first argument is a copy of the row before the step.
 func observeFraud(before, row *table.Order, in *Input, out *Output) {
 	id, earlier := in.Event.OrderID, ordersOf(before)
-	for _, o := range ordersOf(row) {
+	keepsOrders := len(row.Earlier) == len(before.Earlier) && (len(row.Earlier) == 0 || out.Outcome == Duplicate)
+	for i, o := range ordersOf(row) {
 		var was *table.Order
 		var then *table.Entry
-		if i := slices.IndexFunc(earlier, func(b *table.Order) bool {
-			return len(row.Earlier)+len(before.Earlier) == 0 || b.CreatedAtMs == o.CreatedAtMs
-		}); i >= 0 {
+		if !keepsOrders { // otherwise a copy may have changed the order's time
+			i = slices.IndexFunc(earlier, func(b *table.Order) bool { return b.CreatedAtMs == o.CreatedAtMs })
+		}
+		if i >= 0 {
 			was, then = earlier[i], FraudEntry(earlier[i], id)
 		}
 		now := FraudEntry(o, id)

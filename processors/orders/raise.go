@@ -16,9 +16,7 @@ import (
 // observe asks what an event that counts means to fraud. Each event has memory of its own in out, so that nothing is copied.
 func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *Output) {
 	t := out.earlierState(e)
-	if t != nil && in.isQuietStep() && !t.then.Imported && !e.Undone {
-		return // rules have judged this live event, and an import doesn't reopen that
-	}
+	isJudged := t != nil && in.isQuietStep() && !t.then.Imported && !e.Undone // a live event that an import completes
 	n := len(out.Observed)
 	if n < cap(out.Observed) {
 		out.Observed = out.Observed[:n+1]
@@ -28,7 +26,7 @@ func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *O
 	o := &out.Observed[n]
 	out.facts = rule.Facts{Type: event.Type(e.Type).ForRules(), At: event.UnixMilli(e.AtMs), OrderID: orderID,
 		Order: row, Entry: e, Partition: in.Record.Partition}
-	out.facts.Imported = in.isQuiet(e) || in.isQuietStep()
+	out.facts.Imported = in.isQuiet(e) || in.isQuietStep() && (!isJudged || in.isOpen(out.facts.At))
 	if t != nil {
 		in.Rules.Revise(out.factsThen(t, in), &out.facts, &out.earlier, o)
 		hasMoved := t.then.AtMs != e.AtMs || t.then.IdHash != e.IdHash
@@ -46,7 +44,25 @@ func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *O
 	if t != nil || out.replacedBy(e) != nil || e.TimeAssumed || e.Summary {
 		flag(out.Observed[n:], table.FlagRestated)
 	}
+	if isJudged {
+		keepJudgement(in, out.facts.At, out.earlier.Observations, o)
+		flag(out.Observed[n:], table.FlagHistory)
+	}
 	out.Findings = append(out.Findings, o.Findings...)
+}
+
+// isOpen reports whether entities may still judge an event of the given time.
+func (in *Input) isOpen(at event.UnixMilli) bool {
+	return in.Watermark == 0 || at > in.Watermark.Add(-in.Rules.Grace)
+}
+
+// keepJudgement lets an import fill in the features of a live event, without reopening what rules made of it. So while
+// entities would judge it again, only those get it that didn't have it before.
+func keepJudgement(in *Input, at event.UnixMilli, before []rule.EntityObservation, o *rule.Observed) {
+	o.Findings = nil
+	o.Observations = slices.DeleteFunc(o.Observations, func(now rule.EntityObservation) bool {
+		return in.isOpen(at) && slices.ContainsFunc(before, func(b rule.EntityObservation) bool { return b.Key == now.Key })
+	})
 }
 
 // withdrawals returns the observations that take an event away from its entities. They identify it by its time, so an
@@ -72,7 +88,7 @@ func (o *Output) factsThen(t *takenBack, in *Input) *rule.Facts {
 // event, and are being withdrawn.
 func showAgain(in *Input, at event.UnixMilli, before, again []rule.EntityObservation, replaces bool,
 ) []rule.EntityObservation {
-	isOpen := in.Watermark == 0 || at > in.Watermark.Add(-in.Rules.Grace)
+	isOpen := in.isOpen(at)
 	var was, now table.Observation
 	for i := range again {
 		o := &again[i]
@@ -83,7 +99,7 @@ func showAgain(in *Input, at event.UnixMilli, before, again []rule.EntityObserva
 			continue
 		}
 		isJudged := isOpen && (len(was.Gates)+len(now.Gates) > 0 || len(plan.OpenOf(was.Type))+len(plan.OpenOf(now.Type)) > 0)
-		if !replaces && !isJudged && was.Type == now.Type && slices.Equal(was.Values, now.Values) {
+		if !replaces && !isJudged && isSameObservation(&was, &now) {
 			o.Body = nil
 			continue
 		}
@@ -103,6 +119,11 @@ func showAgain(in *Input, at event.UnixMilli, before, again []rule.EntityObserva
 		o.Body = now.Append(o.Body[:0])
 	}
 	return slices.DeleteFunc(again, func(o rule.EntityObservation) bool { return o.Body == nil })
+}
+
+// isSameObservation reports whether two observations of an event give an entity the same features.
+func isSameObservation(a, b *table.Observation) bool {
+	return a.Type == b.Type && a.Currency == b.Currency && slices.Equal(a.Values, b.Values)
 }
 
 func parsed(o *table.Observation, body []byte) bool {

@@ -229,8 +229,7 @@ func correctFeatures(old, row *table.Order, orderID string, in *Input, out *Outp
 	var sent rule.Observed
 	for _, id := range slices.SortedFunc(maps.Keys(before), compareObservationIDs) {
 		was := before[id]
-		if now, ok := after[id]; ok && now.Type == was.Type && now.Currency == was.Currency &&
-			slices.Equal(now.Values, was.Values) {
+		if now, ok := after[id]; ok && isSameObservation(&was, &now) {
 			delete(after, id)
 			continue
 		}
