@@ -41,6 +41,9 @@ type FileInfo struct {
 	Name   string `json:"name"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
+
+	Header  string `json:"header,omitempty" doc:"a hash of the names of its columns"`
+	Reading string `json:"reading,omitempty" doc:"a hash of how it was read"`
 }
 
 // Guess is a way to read tables with a certain header, which a person has confirmed.
