@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
 	"weir/cmd/weir/internal/ingest"
@@ -23,13 +26,18 @@ func newImport(sys system) *cobra.Command {
 		Long: long(`Reads exports of orders, payments and refunds (CSV, Excel or JSON files, or a folder of them), shows
 what it understood, and sends it to weir. Whatever the files leave open is asked, or refused with
 the flag that answers it. If no weir is running, it starts one.`,
-			`It ends by comparing every order with what weir counted. The exit code is 1 if a row is refused or
-a figure differs. Importing a file again is harmless.`,
+			`Before it sends anything, it says how many orders are new, unchanged or changed, and stops if weir
+has other orders under the same ids. At a terminal, it asks you to confirm columns that it has guessed,
+once for each header.`,
+			`It ends by comparing every order with what weir counted, and prints the id with which weir imports undo
+takes the import back. The exit code is 1 if a row is refused or a figure differs. Importing a file
+again is harmless; with other answers, it replaces the earlier reading.`,
 			`Common fields for --column are order_id, created_at, total, currency, customer_id, items.product_id,
 items.quantity, items.price and items.total. docs/tables.md lists all of them.`),
 		Example: `  weir import orders_export.csv
   weir import --dry-run exports/                          # only show what it understands
   weir import --currency EUR --column total=Sales sales.xlsx
+  weir import --store outlet outlet.csv                   # its order numbers are also another store's
   weir import --server https://weir.example.com --token-file token orders.csv`,
 	}), func(ctx context.Context, a *app, paths []string) error {
 		if err := run.Check(); err != nil {
@@ -46,11 +54,39 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 				again += " --" + name + " " + shellWord(f.Value.String())
 			}
 		}
+		run.Line = lineWithoutAnswers(c)
 	}
 	addAnswerFlags(c, &run.Answers, "currency for amounts that don't specify one")
+	c.Flag("time-zone").Usage = "time zone for a table's times that don't specify one (default: the shop's)"
+	c.Flags().StringVar(&run.Store, "store", "", "keep the orders apart from others with the same numbers, as `name`:1001")
+	c.Flags().StringSliceVar(&run.Accept, "accept", nil, "import in spite of a contradiction of this `kind`, which weir names")
 	c.Flags().StringVar(&write, "write", "", "also write the mapping to this new configuration file")
 	c.Flags().BoolVar(&run.IsDryRun, "dry-run", false, "show what the files contain, without sending anything")
 	return c
+}
+
+// lineWithoutAnswers returns the command with the flags that were given, apart from those of imports.Answers.
+func lineWithoutAnswers(c *cobra.Command) string {
+	line := c.CommandPath()
+	answers := []string{"currency", "date-order", "decimal-mark", "time-zone", "money", "column", "store", "accept"}
+	c.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			switch {
+			case slices.Contains(answers, f.Name):
+			case f.NoOptDefVal == "":
+				line += " --" + f.Name + " " + shellWord(value)
+			case f.NoOptDefVal == value:
+				line += " --" + f.Name
+			default:
+				line += " --" + f.Name + "=" + shellWord(value)
+			}
+		}
+	})
+	return line
 }
 
 // addAnswerFlags adds the flags that answer questions about tables.
@@ -83,14 +119,41 @@ func (a *app) importFiles(ctx context.Context, run *imports.Command, paths []str
 	}
 	run.Out, run.Meter, run.IsJSON = a.out, imports.NewMeter(a.err, isTerminal(a.err)), a.Output.Format == "json"
 	run.Tables, run.Parser = a.Tables, new(ingest.NewSources(&a.Config, inputs))
+	shop := a.Shop.Settings()
+	run.ShopZone = shop.Location().String() // a weir that has run before may have stored another
 	if !run.IsDryRun {
 		if to.URL, err = a.importServer(ctx); err != nil {
 			return err
 		}
+		_, err := os.Stat(a.BrokerDir())
+		run.IsNew = to.URL == "" && err != nil
+	}
+	run.Running = func(ctx context.Context) *imports.Remote {
+		if a.Origin("data_dir").Place == configs.Flag {
+			return nil // the files are for another weir
+		}
+		if to.URL = a.runningServer(ctx); to.URL == "" {
+			return nil
+		}
+		return to
+	}
+	run.UndoFlags = func(to *imports.Remote) (flags string) {
+		if to.URL != a.Inspect.Server || a.isGiven("inspect.server") {
+			flags = " --server " + shellWord(to.URL)
+		}
+		if file := a.Inspect.TokenFile; file != "" {
+			flags += " --token-file " + shellWord(file)
+		}
+		return flags
 	}
 	run.Connect = func(ctx context.Context, send func(context.Context, *imports.Remote) error) error {
 		if to.URL != "" {
 			return send(ctx, to)
+		}
+		if run.IsNew { // otherwise it would get a demo shop; a folder in use is marked when it receives events
+			if err := imports.PrepareFolder(a.DataDir); err != nil {
+				return err
+			}
 		}
 		return a.upFor(ctx, again, func(ctx context.Context, url string) error { to.URL = url; return send(ctx, to) })
 	}
@@ -100,12 +163,17 @@ func (a *app) importFiles(ctx context.Context, run *imports.Command, paths []str
 	return err
 }
 
+// runningServer returns the URL of the given weir or of the one on this machine, or "" if there is none.
+func (a *app) runningServer(ctx context.Context) string {
+	if a.isGiven("inspect.server") {
+		return a.Inspect.Server
+	}
+	return imports.RunningAt(ctx, a.Serve.Listen, a.Serve.TLSCertFile != "")
+}
+
 // importServer returns the URL of the weir to import into, or "" if a new one must be started.
 func (a *app) importServer(ctx context.Context) (string, error) {
-	url := a.Inspect.Server
-	if !a.isGiven("inspect.server") {
-		url = imports.RunningAt(ctx, a.Serve.Listen, a.Serve.TLSCertFile != "")
-	}
+	url := a.runningServer(ctx)
 	switch {
 	case url == "":
 		return "", imports.Advise(a.DataDir, imports.CheckFolder(a.DataDir))
@@ -118,9 +186,6 @@ func (a *app) importServer(ctx context.Context) (string, error) {
 // upFor runs weir up without its generator, and calls send with its URL. At a terminal, it then keeps serving. The
 // argument again is the command that starts it later.
 func (a *app) upFor(ctx context.Context, again string, send func(ctx context.Context, url string) error) error {
-	if err := imports.PrepareFolder(a.DataDir); err != nil {
-		return err
-	}
 	if a.Up.Generate = 0; !a.isGiven("log.level") {
 		a.log = newLogger(a.err, configs.Log{Level: "warn", Format: a.Log.Format})
 	}

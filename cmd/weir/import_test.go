@@ -41,7 +41,7 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 	run := func(args ...string) result {
 		return weir(t, invocation{args: append([]string{"import", "--server", up.api}, args...)})
 	}
-	wantOutput(t, run(file), 1, "answer with --currency", "nothing was sent")
+	wantOutput(t, run("--token-file", token, file), 1, "--currency", "nothing was sent")
 	wantOutput(t, run("--currency", "EUR", file), 1, "--token-file")
 	wantOutput(t, run("--currency", "EUR", "--token-file", token, file), 0, "4 rows read, 4 used", "orders 3 3",
 		"ordered 42.75 EUR 42.75 EUR", up.api+"/overview?from=2024-03-13T00:00Z&to=2024-12-01T00:00Z")

@@ -36,6 +36,7 @@ var examples = map[string]example{
 	"decide": {paths: []string{"/v1/decide", "/v1/decide?dry_run=true"},
 		body: `{"payment":{"order_id":"o-1","payment_id":"asked","currency":"EUR","amount":"1.00"}}`},
 	"get-order-totals": {body: `{"ids":["o-1"]}`},
+	"match-orders":     {body: `{"orders":[{"order_id":"o-1"}]}`},
 	"get-customer":     {paths: []string{"/v1/customers/{customer}"}},
 	"get-customer-timeline": {paths: []string{"/v1/customers/{customer}/timeline",
 		"/v1/customers/{customer}/timeline?limit=1"}},

@@ -53,7 +53,7 @@ var personalReads = map[string]string{
 	"get-order": access.ActionView, "related-alerts": access.ActionView, "list-dead-letters": access.ActionView,
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
-	"search": access.ActionSearch, "search-by-post": access.ActionSearch,
+	"search": access.ActionSearch, "search-by-post": access.ActionSearch, "match-orders": access.ActionView,
 	"get-verdict":    access.ActionView,
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
 	"list-assessments": access.ActionSearch,

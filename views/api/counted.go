@@ -10,8 +10,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/processors/orders"
 	"weir/topology/access"
+	"weir/topology/table"
 	"weir/views/imports"
+	"weir/views/personal"
 	"weir/views/query"
 )
 
@@ -36,6 +39,35 @@ func (s *server) registerCounted(a huma.API) {
 			out.Body.Totals, err = destination{s}.Totals(ctx, in.Body.IDs)
 			return out, err
 		})
+	route(a, access.Viewer, huma.Operation{OperationID: "match-orders", Method: http.MethodPost,
+		Path: "/v1/order-matches", Tags: []string{"orders"}, Summary: "Compare a list of orders with the stored ones",
+		Errors: []int{422, 503}, MaxBodyBytes: 8 << 20,
+		Description: "An import uses it to say what it would change. It changes nothing. Unknown orders have no entry."},
+		func(ctx context.Context, in *orderMatchesInput) (*orderMatchesOutput, error) {
+			setAuditDetail(ctx, fmt.Sprintf("comparison of %d orders", len(in.Body.Orders)))
+			if personal.From(ctx) != nil { // the finding would confirm a guessed customer id
+				for i := range in.Body.Orders {
+					in.Body.Orders[i].CustomerID = ""
+				}
+			}
+			out := &orderMatchesOutput{}
+			var err error
+			out.Body.Matches, err = destination{s}.Match(ctx, in.Body.Orders, in.Body.Without)
+			return out, err
+		})
+}
+
+type orderMatchesInput struct {
+	Body struct {
+		Orders  []imports.Probe `json:"orders" minItems:"1" maxItems:"2000" nullable:"false"`
+		Without []string        `json:"without,omitempty" maxItems:"1000" doc:"compare as if these imports were undone"`
+	}
+}
+
+type orderMatchesOutput struct {
+	Body struct {
+		Matches []imports.Match `json:"matches"`
+	}
 }
 
 type countedOutput struct{ Body *imports.Status }
@@ -62,6 +94,7 @@ func (d destination) Status(ctx context.Context) (*imports.Status, error) {
 	s := d.s
 	orders, metrics := s.Orders.Progress().Meta(), s.Metrics.Progress().Meta()
 	out := &imports.Status{Time: s.Now().UTC(), LagRecords: max(orders.LagRecords, metrics.LagRecords), Demo: s.Demo}
+	out.KeepsImports, out.OrdersKeptSeconds = true, int64(s.OrderRetention/time.Second)
 	out.TimeZone = s.Catalogue.CurrentShop().Location().String()
 	if orders.CaughtUpAt != nil && metrics.CaughtUpAt != nil && !orders.Partial && !metrics.Partial {
 		if out.CaughtUpAt = orders.CaughtUpAt; metrics.CaughtUpAt.Before(*orders.CaughtUpAt) {
@@ -105,21 +138,52 @@ func (d destination) Send(ctx context.Context, events []byte) (refused []imports
 
 // Totals implements imports.Destination.
 func (d destination) Totals(_ context.Context, ids []string) ([]imports.Totals, error) {
+	all := []imports.Totals{}
+	err := d.eachRow(ids, func(i int, row *table.Order) error {
+		all = append(all, imports.TotalsOf(ids[i], row)...)
+		return nil
+	})
+	return all, err
+}
+
+// Match implements imports.Matcher.
+func (d destination) Match(_ context.Context, probes []imports.Probe, without []string) ([]imports.Match, error) {
+	ids := make([]string, len(probes))
+	for i := range probes {
+		ids[i] = probes[i].OrderID
+	}
+	all := []imports.Match{}
+	err := d.eachRow(ids, func(i int, row *table.Order) error {
+		row, err := orders.Without(row, without...)
+		if row != nil {
+			m := imports.MatchOf(&probes[i], row)
+			m.Undoable = undoableNames[orders.UndoableAfter(row)]
+			all = append(all, m)
+		}
+		return err
+	})
+	return all, err
+}
+
+var undoableNames = map[orders.Undoable]string{orders.NewerImports: imports.UndoableNewer,
+	orders.NoImport: imports.UndoableNone}
+
+// eachRow calls see with the position and the row of each id that weir knows.
+func (d destination) eachRow(ids []string, see func(i int, row *table.Order) error) error {
 	if p := d.s.Orders.Progress(); p.Present < p.Expected {
-		return nil, tryAgain(huma.Error503ServiceUnavailable(fmt.Sprintf(
+		return tryAgain(huma.Error503ServiceUnavailable(fmt.Sprintf(
 			"only %d of %d partitions are recovered; try again", p.Present, p.Expected)))
 	}
-	all := []imports.Totals{}
-	for _, id := range ids {
+	for i, id := range ids {
 		row, _, err := d.s.Orders.Get(id)
-		if err != nil {
-			return nil, d.s.problem(err)
+		if err == nil && row != nil && !row.IsVacated() {
+			err = see(i, row)
 		}
-		if row != nil {
-			all = append(all, imports.TotalsOf(id, row)...)
+		if err != nil {
+			return d.s.problem(err)
 		}
 	}
-	return all, nil
+	return nil
 }
 
 // Metric implements imports.Destination.

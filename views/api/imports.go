@@ -49,6 +49,9 @@ func schemaName(t reflect.Type, hint string) string {
 func (s *server) registerImports(a huma.API) {
 	const all, one = "/v1/imports", "/v1/imports/{id}"
 	tags := []string{"imports"}
+	if s.Uploads != nil {
+		s.Uploads.To = destination{s}
+	}
 	route(a, access.Admin, huma.Operation{OperationID: "create-import", Method: http.MethodPost, Path: all, Tags: tags,
 		Summary: "Upload a shop's exports", DefaultStatus: http.StatusAccepted,
 		Errors: []int{400, 409, 413, 415, 429, 503},

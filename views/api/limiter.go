@@ -32,7 +32,7 @@ var queries = []string{"draft-rule", "preview-rule",
 	"query-metric", "list-alerts", "hourly-alerts", "list-entities", "get-customer-timeline",
 	"get-entity-links",
 	"list-orders", "get-order-totals", "list-assessments", "summarize-assessments", "list-lists", "list-list-entries",
-	"list-findings", "query-facts", "explain-change"}
+	"list-findings", "query-facts", "explain-change", "match-orders"}
 
 // clientLimiter limits the number of in-flight requests per client.
 type clientLimiter struct {

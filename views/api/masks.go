@@ -59,7 +59,8 @@ var maskings = declare(
 	impersonal[RiskChange](),
 	shows[OrderSummary]("OrderID Number Status Country RiskStatus"),
 	shows[OrderList]("Warnings"),
-	impersonal[orderTotalsOutput](), // order ids and amounts
+	impersonal[orderTotalsOutput](),  // order ids and amounts
+	impersonal[orderMatchesOutput](), // order ids, times and amounts
 	impersonal[countedOutput](),
 	shows[ListedOrder]("ID Number Store State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
 	shows[OrderState]("Findings"),

@@ -1,12 +1,14 @@
 package imports
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
+	"time"
 )
 
 // ErrInexact means that an import has ended, but its report has something that must not be overlooked.
@@ -24,7 +26,18 @@ type Command struct {
 	Save func(mapping string) error
 	// Connect calls send with a running weir.
 	Connect func(ctx context.Context, send func(context.Context, *Remote) error) error
+	// IsNew says that Connect would create a weir. It is then only called once the files are understood.
+	IsNew bool
+	// Running returns the weir that a dry run compares the files with, or nil. It may be nil.
+	Running func(context.Context) *Remote
+	// Line is the command line without the answers and the files, for the commands that answer a question.
+	Line string
+	// UndoFlags returns the flags that weir imports needs to reach a weir, each after a space. It may be nil.
+	UndoFlags func(*Remote) string
 }
+
+// dryRunWithin is how long a dry run waits for the first answer of a running weir.
+const dryRunWithin = 2 * time.Second
 
 // Run imports the files and folders.
 func (c *Command) Run(ctx context.Context, paths []string) error {
@@ -32,37 +45,121 @@ func (c *Command) Run(ctx context.Context, paths []string) error {
 	if err != nil {
 		return err
 	}
-	var terminal *bufio.Reader
-	if c.In != nil {
-		terminal = bufio.NewReader(c.In)
+	c.Progress, c.isEmpty = c.Meter.show, true
+	if !c.IsDryRun && !c.IsNew {
+		return c.Connect(ctx, func(ctx context.Context, to *Remote) error {
+			if _, err := settle(ctx, to); err != nil {
+				return err
+			}
+			send := func(u *Understanding) error { return c.send(ctx, u, to) }
+			return Advise(to.URL, c.prepare(ctx, paths, files, to, send))
+		})
 	}
-	c.Progress = c.Meter.show
-	u, err := interview(ctx, files, c.Options, terminal, c.Meter)
+	if c.IsDryRun {
+		preview := func(u *Understanding) error { return c.finish(u, u.Preview, "") }
+		return c.prepare(ctx, paths, files, c.reachable(ctx), preview)
+	}
+	return c.prepare(ctx, paths, files, nil, func(u *Understanding) error {
+		return c.Connect(ctx, func(ctx context.Context, to *Remote) error { return Advise(to.URL, c.send(ctx, u, to)) })
+	})
+}
+
+// reachable returns the running weir if it answers at once, and otherwise nil.
+func (c *Command) reachable(ctx context.Context) Destination {
+	if c.Running == nil {
+		return nil
+	}
+	to := c.Running(ctx)
+	if to == nil {
+		return nil
+	}
+	to.isHasty = true
+	soon, cancel := context.WithTimeout(ctx, dryRunWithin)
+	defer cancel()
+	_, err := consult(soon, to)
+	if err == nil {
+		_, err = to.Totals(soon, []string{"-"}) // it fails while the orders are being recovered
+	}
+	if err != nil {
+		fmt.Fprintf(c.Meter.out, "The files aren't compared with %s: %v\n", to.URL, err)
+		return nil
+	}
+	return to
+}
+
+// prepare understands the files and prints the result. If they can be sent, it calls next. The destination may be nil.
+func (c *Command) prepare(ctx context.Context, paths []string, files []File, to Destination,
+	next func(*Understanding) error,
+) error {
+	o := c.Options
+	o.To = to
+	u, err := c.interview(ctx, files, o)
 	if err != nil {
 		return err
 	}
 	defer u.Close()
-	if !c.IsJSON {
+	if !c.IsJSON && !u.isConfirmed { // otherwise the user has just seen it
 		if err := u.Print(c.Out); err != nil {
 			return err
 		}
+		if err := c.printOutlook(u); err != nil {
+			return err
+		}
 	}
-	if err = u.Obstacle(); err == nil && c.Save != nil {
+	err = u.obstacle(func(o Option) string {
+		answers := c.Answers.clone()
+		_ = answers.set(o.Flag, o.Answer) // an option is valid
+		words := append([]string{cmp.Or(c.Line, "weir import")}, answers.flags()...)
+		for _, path := range paths {
+			words = append(words, shellWord(path))
+		}
+		return strings.Join(words, " ")
+	})
+	if err == nil && c.Save != nil {
 		err = c.Save(u.Mapping)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return errors.Join(err, c.print(u, nil, ""))
-	case c.IsDryRun:
-		return c.finish(u, u.Preview, "")
 	}
-	return c.Connect(ctx, func(ctx context.Context, to *Remote) error {
-		report, err := Run(ctx, u, to, c.Meter.show)
-		if c.Meter.clear(); err != nil {
-			return Advise(to.URL, err)
+	return next(u)
+}
+
+func (c *Command) printOutlook(u *Understanding) (err error) {
+	switch {
+	case c.IsJSON || u.plan == nil:
+	case u.Outlook == nil:
+		_, err = io.WriteString(c.Out, "This weir is too old to compare the files with its orders, or to undo an import.\n\n")
+	default:
+		_, err = io.WriteString(c.Out, u.Outlook.text())
+	}
+	return err
+}
+
+func (c *Command) send(ctx context.Context, u *Understanding, to *Remote) error {
+	im := newImporting(u, to, c.Meter.show)
+	if isFirstLook := u.plan == nil; isFirstLook || u.isConfirmed { // the user may have taken a while
+		if err := im.replan(ctx); err != nil {
+			return err
 		}
-		return c.finish(u, report, strings.TrimSuffix(to.URL, "/")+report.Page)
-	})
+		if u.plan, u.Outlook = im.plan, im.plan.outlook; isFirstLook {
+			if err := c.printOutlook(u); err != nil {
+				return err
+			}
+		}
+	}
+	report, err := im.run(ctx)
+	if c.Meter.clear(); err != nil {
+		return err
+	}
+	err = c.finish(u, report, strings.TrimSuffix(to.URL, "/")+report.Page)
+	if id := report.ImportID; id != "" && !c.IsJSON {
+		flags := ""
+		if c.UndoFlags != nil {
+			flags = c.UndoFlags(to)
+		}
+		fmt.Fprintf(c.Out, "This is import %s. To take it back: weir imports undo %[1]s%s\n", id, flags)
+	}
+	return err
 }
 
 func (c *Command) finish(u *Understanding, r *Report, dashboard string) error {

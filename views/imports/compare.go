@@ -47,13 +47,12 @@ type census struct {
 // count waits for weir to catch up, and takes a census. The optional callback gets each of the files' orders with its
 // index, and what weir has stored for its id.
 func (im *importing) count(ctx context.Context, see func(i int, want *join.Order, stored []Totals)) (*census, error) {
-	status, err := im.settle(ctx)
+	status, err := settle(ctx, im.to)
 	if err != nil {
 		return nil, err
 	}
 	c := &census{status: status}
-	var batch []join.Order
-	flush := func() error {
+	err = im.eachBatch(ctx, func(batch []join.Order) error {
 		stored, err := im.totals(ctx, batch)
 		for i := range batch {
 			want := &batch[i]
@@ -62,18 +61,12 @@ func (im *importing) count(ctx context.Context, see func(i int, want *join.Order
 			}
 			c.add(want, stored[want.ID])
 		}
-		batch = batch[:0]
+		if see != nil {
+			im.report.compareCurrencies(batch, stored)
+		}
 		return err
-	}
-	for o, err := range im.allOrders(ctx) {
-		if batch = append(batch, o); err == nil && len(batch) == MaxIDs {
-			err = flush()
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	if err := flush(); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 	return c, im.readMetrics(ctx, c)
@@ -83,9 +76,6 @@ func (im *importing) totals(ctx context.Context, orders []join.Order) (map[strin
 	ids := map[string]bool{}
 	for _, o := range orders {
 		ids[o.ID] = true
-	}
-	if len(ids) == 0 {
-		return nil, nil
 	}
 	list, err := im.to.Totals(ctx, slices.Collect(maps.Keys(ids)))
 	byID := map[string][]Totals{}
@@ -208,7 +198,7 @@ func (r *Report) compareOrder(want *join.Order, stored []Totals, wasKnown bool) 
 		return
 	case got.Orders > 1:
 		addReason(&r.Differences, "weir has several orders with the same id, placed at different times",
-			"check that an earlier import used the same time zone and date order", want.ID)
+			"keep another store's orders apart with --store NAME, or check the time zone and date order", want.ID)
 		return
 	}
 	for kind, minor := range (amounts{want.Total, want.Captured, want.Refunded}) {
@@ -223,6 +213,22 @@ func (r *Report) compareOrder(want *join.Order, stored []Totals, wasKnown bool) 
 		}
 		addReason(&r.Differences, text, fix, fmt.Sprintf("%s: %s in the files, %s in weir", want.ID,
 			event.FormatMoney(minor, want.Currency), event.FormatMoney(counted, want.Currency)))
+	}
+}
+
+// compareCurrencies reports the orders that have money in the files, and from another import in another currency.
+func (r *Report) compareCurrencies(orders []join.Order, stored map[string][]Totals) {
+	for _, p := range probesOf(orders) {
+		hasMoney := slices.ContainsFunc(p.Money, func(m ProbeMoney) bool { return m.Captured+m.Refunded > 0 })
+		for _, t := range stored[p.OrderID] {
+			isInFiles := slices.ContainsFunc(p.Money, func(m ProbeMoney) bool { return m.Currency == t.Currency })
+			if hasMoney && t.Imported && !isInFiles {
+				addReason(&r.Differences, "an earlier import has money for these orders in another currency, and both count",
+					"if it is the same money, undo one of the two; weir imports lists them", fmt.Sprintf(
+						"%s: %s captured, %s refunded", p.OrderID, event.FormatMoney(t.Captured, t.Currency),
+						event.FormatMoney(t.Refunded, t.Currency)))
+			}
+		}
 	}
 }
 
@@ -244,6 +250,10 @@ func (r *Report) compareMetrics(before, after *census) {
 	from, to := r.days()
 	isLive := after.status.Time.Before(to.Add(day)) // new events may add to the last days
 	text, fix := "the metrics differ from the orders on these days", "see late and missed_records in /v1/status"
+	if before.placed > 0 {
+		fix = "weir had some of these ids already, maybe on other days. If those were other orders, undo this import, " +
+			"and pass --store NAME; otherwise " + fix
+	}
 	if days := after.status.KeptDays; days > 0 && from.Before(after.status.Time.AddDate(0, 0, -days)) {
 		text = fmt.Sprintf("the metrics keep only %d days, counted back from the newest event", days)
 		fix = "raise keep for the daily windows (docs/metrics.md), and import into a new data folder"

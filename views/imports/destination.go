@@ -36,6 +36,9 @@ type Status struct {
 	KeptDays    int        `json:"kept_days" doc:"how long the metric orders is kept, counted back from the newest event; 0 if it isn't defined"`
 	Demo        bool       `json:"demo" doc:"the data comes from the demo shop of weir up"`
 	TimeZone    string     `json:"time_zone,omitempty" doc:"the shop's time zone"`
+
+	KeepsImports      bool  `json:"keeps_imports,omitempty" doc:"the server lists imports, and can undo them"`
+	OrdersKeptSeconds int64 `json:"orders_kept_seconds,omitempty" doc:"orders.retention, after which an import can't be undone"`
 }
 
 // Refusal is an event that the destination didn't accept.
@@ -55,6 +58,7 @@ type Totals struct {
 	Captured int64  `json:"captured,string"`
 	Refunded int64  `json:"refunded,string"`
 	Waiting  bool   `json:"waiting,omitempty" doc:"a payment is waiting for its order, so metrics don't have it yet"`
+	Imported bool   `json:"imported,omitempty" doc:"some of the captures or refunds are from an import"`
 }
 
 func (t *Totals) amounts() amounts { return amounts{t.Ordered, t.Captured, t.Refunded} }
@@ -80,7 +84,7 @@ func TotalsOf(id string, row *table.Order) (all []Totals) {
 				continue
 			}
 			t := in(e.Currency)
-			t.Waiting = t.Waiting || !e.Counted
+			t.Waiting, t.Imported = t.Waiting || !e.Counted, t.Imported || e.Imported
 			if of == event.PaymentCaptured {
 				t.Captured += e.AmountMinor
 			} else {

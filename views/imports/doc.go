@@ -11,6 +11,9 @@
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
 //	events.go         files whose records are events
+//	guesses.go        remembers confirmed guesses, and reads later files with them
+//	plan.go           identifies the files, chooses the import's id, and replaces earlier readings
+//	match.go          compares an order of the files with its stored row; pure
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
 //	run.go            sends the events, and waits until they are counted
@@ -18,7 +21,7 @@
 //	report.go         the result of the comparison
 //	print.go          both results as text
 //	command.go        the steps of weir import
-//	terminal.go       asks the questions, and shows progress
+//	terminal.go       asks the questions, has guesses confirmed, and shows progress
 //	destination.go    what an import needs from weir
 //	remote.go         a destination over HTTP
 //	uploads.go        keeps the files of the Connect page, and imports them in the background

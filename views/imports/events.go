@@ -2,6 +2,7 @@ package imports
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,6 +54,9 @@ type eventLog struct {
 	seed   maphash.Seed
 	report *Report
 	now    event.UnixMilli
+	store  string
+
+	withoutOrder int64 // events of accounts and stock
 }
 
 // readEvents parses the files, marks their events as history, and adds their figures to the report.
@@ -62,7 +67,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 	}
 	_ = os.Remove(file.Name()) // so that a crash leaves no personal data; Windows refuses, see close
 	l := &eventLog{file: file, out: bufio.NewWriter(file), index: map[[2]string]int{}, seen: map[uint64]bool{},
-		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli())}
+		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli()), store: o.Store}
 	for _, f := range files {
 		for record, err := range records(ctx, f, o.Parser) {
 			if err == nil && len(l.seen) > maxLogEvents {
@@ -77,6 +82,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 		}
 	}
 	l.index, l.seen = nil, nil
+	slices.SortStableFunc(l.orders, func(a, b join.Order) int { return strings.Compare(a.ID, b.ID) })
 	if err := l.out.Flush(); err != nil {
 		return nil, errors.Join(err, l.close())
 	}
@@ -148,7 +154,15 @@ func (l *eventLog) addRecord(name string, record jsonfile.Record, p Parser) {
 }
 
 func (l *eventLog) add(e *event.Event) {
-	e.ImportedAt = l.now
+	e.ImportedAt, e.ImportID = l.now, ""
+	if !e.Type.HasOrder() {
+		l.withoutOrder++
+	} else if l.store != "" && e.OrderID != "" {
+		if e.Type == event.OrderCreated {
+			e.Number = cmp.Or(e.Number, e.OrderID)
+		}
+		e.Store, e.OrderID, e.ID = l.store, join.InStore(l.store, e.OrderID), join.InStore(l.store, e.ID)
+	}
 	l.out.Write(append(event.AppendJSON(l.out.AvailableBuffer(), e), '\n')) // Flush reports any error
 	l.report.Events++
 	l.report.include(e.At)
@@ -176,7 +190,9 @@ func (l *eventLog) add(e *event.Event) {
 	}
 	o := &l.orders[i]
 	if kind == 0 {
-		o.Placed, o.HasTotal = true, e.HasAmount
+		if o.Placed, o.HasTotal, o.Customer = true, e.HasAmount, strings.Clone(e.CustomerID); !e.TimeAssumed {
+			o.PlacedAt = e.At
+		}
 		l.report.Orders++
 	}
 	if e.HasAmount && e.AmountMinor != 0 {

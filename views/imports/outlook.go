@@ -1,5 +1,18 @@
 package imports
 
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/sheet/join"
+	"weir/topology/spelling"
+)
+
 // Outlook says what an import would change in the weir that receives it.
 type Outlook struct {
 	New         int64 `json:"new" doc:"orders that weir doesn't have"`
@@ -7,7 +20,279 @@ type Outlook struct {
 	Changed     int64 `json:"changed" doc:"orders that weir has with other amounts, or at an earlier step"`
 	Conflicting int64 `json:"conflicting" doc:"other orders under an id that weir knows; they stop the import"`
 
-	Changes  []Reason `json:"changes" doc:"how the changed orders differ"`
-	Replaces []string `json:"replaces" doc:"earlier imports of the same files, which are undone first"`
-	Limits   []string `json:"limits" doc:"what an undo couldn't take back exactly, as sentences"`
+	Changes   []Reason `json:"changes" doc:"how the changed orders differ"`
+	Conflicts []Reason `json:"conflicts" doc:"what stops the import, with the ways out"`
+	Replaces  []string `json:"replaces" doc:"earlier imports of the same files, which are undone first"`
+	Limits    []string `json:"limits" doc:"what an undo couldn't take back exactly, as sentences"`
+}
+
+// acceptSameOrders is the value of --accept that says that the files' orders are those that weir has under their ids.
+const acceptSameOrders = "same-orders"
+
+// changeTexts describes the findings that don't stop an import.
+var changeTexts = map[string]string{
+	matchTotal:      "weir has another total",
+	matchFarTotal:   "weir has another total",
+	matchMoney:      "weir has other payments or refunds",
+	matchStep:       "weir lacks a step, such as the dispatch",
+	matchTime:       "an earlier import has another time",
+	matchOtherOrder: "weir has another time, customer or total",
+}
+
+// look works out what the import would change. It changes nothing.
+func (u *Understanding) look(ctx context.Context, to Destination, past *past) (*plan, error) {
+	p := newPlan(u, past)
+	matcher, ok := to.(Matcher)
+	if !ok || !past.status.KeepsImports {
+		return p, nil
+	}
+	l := &lookout{Understanding: u, plan: p, matcher: matcher, findings: map[string]*finding{}}
+	p.outlook = &Outlook{Changes: []Reason{}, Conflicts: []Reason{}, Replaces: append([]string{}, p.replaced...),
+		Limits: []string{}}
+	if err := u.eachBatch(ctx, func(batch []join.Order) error { return l.add(ctx, probesOf(batch)) }); err != nil {
+		return nil, fmt.Errorf("comparing the files with weir's orders: %w", err)
+	}
+	l.judge()
+	others, err := l.otherOrders(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	p.outlook.Limits = l.limits(past, others)
+	p.record.Limits = p.outlook.Limits
+	return p, nil
+}
+
+// lookout adds up the matches of an import's orders.
+type lookout struct {
+	*Understanding
+	plan    *plan
+	matcher Matcher
+
+	orders, known int64
+	findings      map[string]*finding // by Match.Finding, Match.Undoable or withoutStore
+}
+
+// withoutStore is the finding that weir has an order under the id that it would have without --store.
+const withoutStore = "without_store"
+
+// finding counts the orders that have the same one.
+type finding struct {
+	count    int64
+	examples []string
+	imports  []string // that have reported some of them
+}
+
+func probesOf(orders []join.Order) (all []Probe) {
+	for _, o := range orders {
+		if len(all) == 0 || all[len(all)-1].OrderID != o.ID {
+			all = append(all, Probe{OrderID: o.ID})
+		}
+		p := &all[len(all)-1]
+		p.Placed, p.CustomerID = p.Placed || o.Placed, cmp.Or(p.CustomerID, o.Customer)
+		p.Money = append(p.Money, ProbeMoney{o.Currency, o.HasTotal, o.Total, o.Captured, o.Refunded})
+		if o.PlacedAt != 0 {
+			p.At = o.PlacedAt.Time().UTC()
+		}
+		if o.Payment.EventID != "" {
+			p.Payment = &ProbePayment{o.Payment.EventID, o.Payment.At.Time().UTC(), o.Payment.Amount}
+		}
+		for t := event.Type(0); len(p.Money) == 1 && o.Types>>t != 0; t++ {
+			if o.Types>>t&1 != 0 {
+				p.Types = append(p.Types, t.String())
+			}
+		}
+	}
+	return all
+}
+
+// add matches a batch of orders. With a store, it also looks for them under their plain numbers.
+func (l *lookout) add(ctx context.Context, probes []Probe) error {
+	l.orders += int64(len(probes))
+	err := l.match(ctx, probes, func(p *Probe, m *Match) {
+		if m.Finding != matchNew {
+			l.known++
+			l.note(m.Finding, p, m)
+		}
+		if m.Undoable != "" {
+			l.note(m.Undoable, p, m)
+		}
+	})
+	if err != nil || l.answers.Store == "" {
+		return err
+	}
+	for i := range probes {
+		probes[i].OrderID = strings.TrimPrefix(probes[i].OrderID, join.InStore(l.answers.Store, ""))
+	}
+	return l.match(ctx, probes, func(p *Probe, m *Match) {
+		t := p.total()
+		if t != nil && t.Ordered == m.Ordered && m.Finding != matchOtherOrder && p.At.Sub(m.At).Abs() <= zonesSpan {
+			l.note(withoutStore, p, m)
+		}
+	})
+}
+
+func (l *lookout) match(ctx context.Context, probes []Probe, see func(*Probe, *Match)) error {
+	matches, err := l.matcher.Match(ctx, probes, l.plan.gone())
+	byID := make(map[string]*Match, len(matches))
+	for i := range matches {
+		byID[matches[i].OrderID] = &matches[i]
+	}
+	for i := range probes {
+		if m := byID[probes[i].OrderID]; m != nil {
+			see(&probes[i], m)
+		}
+	}
+	return err
+}
+
+func (l *lookout) note(kind string, p *Probe, m *Match) {
+	f := l.findings[kind]
+	if f == nil {
+		f = new(finding)
+		l.findings[kind] = f
+	}
+	if f.count++; len(f.examples) < maxExamples {
+		example := p.OrderID
+		if t := p.total(); t != nil && !p.At.IsZero() && m.Currency != "" && kind != matchMoney && kind != matchStep {
+			const layout = "2006-01-02 15:04"
+			example += fmt.Sprintf(": %s, %s in the files, but %s, %s in weir", p.At.Format(layout),
+				event.FormatMoney(t.Ordered, t.Currency), m.At.Format(layout), event.FormatMoney(m.Ordered, m.Currency))
+		}
+		f.examples = append(f.examples, example)
+	}
+	for _, id := range m.Imports {
+		if len(f.imports) < maxExamples && !slices.Contains(f.imports, id) {
+			f.imports = append(f.imports, id)
+		}
+	}
+}
+
+func (l *lookout) count(kind string) int64 {
+	if f := l.findings[kind]; f != nil {
+		return f.count
+	}
+	return 0
+}
+
+// judge sorts the findings into changes and conflicts.
+func (l *lookout) judge() {
+	out := l.plan.outlook
+	out.New, out.Unchanged = l.orders-l.known, l.count(matchUnchanged)
+	// A few totals may have been corrected. If many are far off, these are the orders of another till.
+	far := l.count(matchFarTotal)
+	areOthers := far >= 2 && 3*far >= l.known
+	isAccepted := slices.Contains(l.answers.Accept, acceptSameOrders)
+	for _, kind := range []string{matchOtherOrder, matchOtherCurrency, matchRetimed, matchFarTotal, matchTotal,
+		matchMoney, matchStep, matchTime} {
+		f := l.findings[kind]
+		if f == nil {
+			continue
+		}
+		switch {
+		case kind == matchOtherCurrency:
+			l.stop(f, "an earlier import has the money of these orders in another currency, so it would count twice",
+				f.wayBack()+"; if it is right, pass its currency with --currency")
+		case kind == matchRetimed:
+			l.plan.isRetimed = true
+			l.stop(f, "an earlier import has these orders' payments or refunds at other times, so they would count twice",
+				f.wayBack()+"; if it is right, pass the --time-zone and --date-order that it was read with")
+		case !isAccepted && (kind == matchOtherOrder || kind == matchFarTotal && areOthers):
+			l.stop(f, "weir has other orders under these ids", "if the files are from another store, or the numbers "+
+				"have started again, keep them apart with --store NAME. "+capitalized(f.wayBack())+
+				". If they are the same orders, check --date-order and --time-zone, or pass --accept "+acceptSameOrders)
+		default:
+			out.Changed += f.count
+			if i := slices.IndexFunc(out.Changes, func(r Reason) bool { return r.Text == changeTexts[kind] }); i >= 0 {
+				out.Changes[i].Count += f.count
+			} else {
+				out.Changes = append(out.Changes, Reason{Text: changeTexts[kind], Count: f.count, Examples: f.examples})
+			}
+		}
+	}
+	if f := l.findings[withoutStore]; f != nil && 2*f.count > l.orders && out.New > 0 {
+		out.New -= min(out.New, f.count)
+		f.examples = []string{}
+		l.stop(f, "weir has these orders without a store, so they would count twice", "omit --store; "+f.wayBack())
+	}
+	l.checkOverlaps()
+}
+
+func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+func (l *lookout) stop(f *finding, text, fix string) {
+	out := l.plan.outlook
+	out.Conflicting += f.count
+	if i := slices.IndexFunc(out.Conflicts, func(r Reason) bool { return r.Text == text }); i >= 0 {
+		out.Conflicts[i].Count += f.count
+	} else {
+		out.Conflicts = append(out.Conflicts, Reason{Text: text, Fix: fix, Count: f.count, Examples: f.examples})
+	}
+}
+
+// wayBack says how to get rid of the orders in weir.
+func (f *finding) wayBack() string {
+	if len(f.imports) == 0 {
+		return "if what weir has is wrong, import into a new data folder, because it has no import id to undo"
+	}
+	return "if the earlier import is wrong, take it back first: weir imports undo " + strings.Join(f.imports, ", and ")
+}
+
+// checkOverlaps stops an import that would contradict an earlier one of some of the same files. That one can't be
+// replaced, because its other files would be lost.
+func (l *lookout) checkOverlaps() {
+	out := l.plan.outlook
+	for _, o := range l.plan.overlaps {
+		fix := "import all of its files again, or take it back first: weir imports undo " + o.ID
+		switch {
+		case len(out.Conflicts) > 0:
+		case o.hasAll && o.State == StateImported && out.New > 0, o.Answers.Store != l.answers.Store && out.New > 0:
+			l.stop(&finding{count: out.New, examples: []string{}}, "import "+o.ID+" read the same files together with "+
+				"others, and has these orders under other ids, so they would count twice", fix)
+			out.New = 0
+		case o.isReadOtherwise && out.Changed > 0 && o.hasAll:
+			l.stop(&finding{count: out.Changed, examples: out.Changes[0].Examples}, "import "+o.ID+" read the same "+
+				"files in another way, together with others", fix)
+			out.Changed, out.Changes = 0, []Reason{}
+		}
+	}
+}
+
+// otherOrders returns about how many orders weir has on the import's days, apart from those of the same files.
+func (l *lookout) otherOrders(ctx context.Context, to Destination) (n int64, _ error) {
+	answer, err := to.Metric(ctx, "orders", l.Preview.overDays())
+	if err != nil {
+		return 0, fmt.Errorf("reading the metric orders: %w", err)
+	}
+	if answer != nil {
+		for _, s := range answer.Series {
+			for _, p := range s.Points {
+				n += p.Count
+			}
+		}
+	}
+	return n - l.plan.ownOrders, nil
+}
+
+// limits says what an undo couldn't take back exactly.
+func (l *lookout) limits(past *past, otherOrders int64) []string {
+	all := []string{}
+	if kept := time.Duration(past.status.OrdersKeptSeconds) * time.Second; kept >= 2*day {
+		all = append(all, fmt.Sprintf("the import can be undone for %d days (orders.retention)", kept/day))
+	} else if kept > 0 {
+		all = append(all, fmt.Sprintf("the import can be undone for %v (orders.retention)", kept))
+	}
+	if l.events != nil && l.events.withoutOrder > 0 {
+		all = append(all, "an undo won't take back "+spelling.Count(l.events.withoutOrder, "event")+" of accounts or stock")
+	}
+	if otherOrders > 0 {
+		all = append(all, "weir has other orders on these days, so an undo won't correct their distinct counts, such as "+
+			"customers")
+	}
+	if n := l.count(UndoableNone); n > 0 {
+		all = append(all, "an undo won't change "+spelling.Count(n, "order")+" with too many events")
+	}
+	if n := l.count(UndoableNewer); n > 0 {
+		all = append(all, "after this import, the oldest one of "+spelling.Count(n, "order")+" can't be undone exactly")
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -18,7 +19,8 @@ import (
 )
 
 func printTables(w io.Writer, tables []Table) {
-	for _, t := range tables {
+	for _, group := range groupsOf(tables) {
+		t := group[0]
 		name := printable(t.Name)
 		switch {
 		case t.Omitted != "":
@@ -26,14 +28,31 @@ func printTables(w io.Writer, tables []Table) {
 			continue
 		case t.Preset != "":
 			fmt.Fprintf(w, "%s contains %s, and matches the preset %s\n", name, strings.Join(t.Rows, ", "), t.Preset)
+		case t.Remembered != "":
+			fmt.Fprintf(w, "%s contains %s, and is read as confirmed in import %s\n", name, strings.Join(t.Rows, ", "),
+				printable(t.Remembered))
 		default:
 			fmt.Fprintf(w, "%s contains %s\n", name, strings.Join(t.Rows, ", "))
 		}
 		for _, c := range t.Columns {
 			fmt.Fprintf(w, "  %s\t%s\n", printable(c.Field), printable(c.Source))
 		}
-		for _, assumed := range t.Assumed {
-			fmt.Fprintf(w, "assumed\t%s\n", printable(assumed))
+		var others, printed []string
+		for _, other := range group {
+			for _, assumed := range other.Assumed {
+				if !slices.Contains(printed, assumed) {
+					if printed = append(printed, assumed); other != t {
+						assumed = other.Name + ": " + assumed
+					}
+					fmt.Fprintf(w, "assumed\t%s\n", printable(assumed))
+				}
+			}
+			if other != t {
+				others = append(others, other.Name)
+			}
+		}
+		if len(others) > 0 {
+			fmt.Fprintf(w, "likewise\t%s\n", printable(strings.Join(others, ", ")))
 		}
 		if len(t.Unread) > 0 {
 			fmt.Fprintf(w, "not read\t%s\n", printable(strings.Join(t.Unread, ", ")))
@@ -44,6 +63,56 @@ func printTables(w io.Writer, tables []Table) {
 		}
 		fmt.Fprintln(w)
 	}
+}
+
+// groupsOf puts the tables together that have the same header, and are read from the same columns.
+func groupsOf(tables []Table) (groups [][]*Table) {
+	for i := range tables {
+		t := &tables[i]
+		at := slices.IndexFunc(groups, func(g []*Table) bool {
+			return len(t.Columns) > 0 && slices.Equal(g[0].Columns, t.Columns) && slices.Equal(g[0].names(), t.names()) &&
+				slices.Equal(g[0].Rows, t.Rows) && slices.Equal(g[0].Unread, t.Unread)
+		})
+		if at < 0 {
+			at, groups = len(groups), append(groups, nil)
+		}
+		groups[at] = append(groups[at], t)
+	}
+	return groups
+}
+
+// text returns the outlook for a terminal. The conflicts are left to the error that they cause.
+func (o *Outlook) text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Compared with weir's orders: %d new, %d unchanged, %d changed", o.New, o.Unchanged, o.Changed)
+	if o.Conflicting > 0 {
+		fmt.Fprintf(&b, ", %d conflicting", o.Conflicting)
+	}
+	b.WriteString("\n")
+	printReasons(&b, "changed", o.Changes)
+	for _, id := range o.Replaces {
+		fmt.Fprintf(&b, "  replaces: import %s, which read the same files in another way, is undone first\n", printable(id))
+	}
+	for _, limit := range o.Limits {
+		fmt.Fprintf(&b, "  limit: %s\n", limit)
+	}
+	return b.String() + "\n"
+}
+
+// obstacle returns the conflicts as an error, or nil if there are none. The outlook may be nil.
+func (o *Outlook) obstacle() error {
+	if o == nil || len(o.Conflicts) == 0 {
+		return nil
+	}
+	var b strings.Builder
+	for _, r := range o.Conflicts {
+		fmt.Fprintf(&b, "%s (%s)\n", printable(r.Text), spelling.Count(r.Count, "order"))
+		for _, example := range r.Examples {
+			fmt.Fprintf(&b, "  %s\n", printable(example))
+		}
+		fmt.Fprintln(&b, strings.ReplaceAll(printable(r.Fix), ". If", "\nif"))
+	}
+	return errors.New(b.String() + "nothing was sent")
 }
 
 // marksFraud reports whether an upload of labels would take a column as its fraud column. A similar name isn't enough:

@@ -22,8 +22,9 @@ type Remote struct {
 	URL   string
 	Token string // empty if there is no sign-in
 
-	within time.Duration // for a request; 0 means requestWithin
-	role   string        // that the token needs; empty means admin
+	within  time.Duration // for a request; 0 means requestWithin
+	role    string        // that the token needs; empty means admin
+	isHasty bool          // a busy server isn't waited for
 }
 
 const (
@@ -64,6 +65,17 @@ func (r *Remote) Totals(ctx context.Context, ids []string) ([]Totals, error) {
 	return answer.Totals, err
 }
 
+// Match implements Matcher.
+func (r *Remote) Match(ctx context.Context, orders []Probe, without []string) ([]Match, error) {
+	body, err := json.Marshal(map[string]any{"orders": orders, "without": append([]string{}, without...)})
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Matches []Match }
+	_, err = r.call(ctx, "/v1/order-matches", body, &answer)
+	return answer.Matches, err
+}
+
 // Metric implements Destination.
 func (r *Remote) Metric(ctx context.Context, name string, params url.Values) (*query.Answer, error) {
 	var answer query.Answer
@@ -88,7 +100,7 @@ func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (
 	for {
 		status, err = r.callOnce(ctx, path, body, into)
 		isBusy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
-		if !isBusy || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
+		if !isBusy || r.isHasty || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
 			return status, err
 		}
 	}

@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ const (
 type importing struct {
 	*Understanding
 	to       Destination
+	plan     *plan
 	report   *Report
 	progress func(Progress)
 }
@@ -35,16 +37,45 @@ func Run(ctx context.Context, u *Understanding, to Destination, progress func(Pr
 	if err := u.Obstacle(); err != nil {
 		return nil, err
 	}
+	im := newImporting(u, to, progress)
+	if err := im.replan(ctx); err != nil {
+		return nil, err
+	}
+	return im.run(ctx)
+}
+
+func newImporting(u *Understanding, to Destination, progress func(Progress)) *importing {
 	if progress == nil {
 		progress = func(Progress) {}
 	}
-	im := &importing{Understanding: u, to: to, report: u.Preview.clone(), progress: progress}
+	return &importing{Understanding: u, to: to, plan: u.plan, report: u.Preview.clone(), progress: progress}
+}
+
+// replan looks at weir again, because it may have changed since the files were read. It fails if there is a conflict.
+func (im *importing) replan(ctx context.Context) error {
+	if _, err := settle(ctx, im.to); err != nil {
+		return err
+	}
+	past, err := consult(ctx, im.to)
+	if err != nil {
+		return err
+	}
+	if im.plan, err = im.look(ctx, im.to, past); err != nil {
+		return err
+	}
+	return im.plan.outlook.obstacle()
+}
+
+func (im *importing) run(ctx context.Context) (*Report, error) {
 	before, err := im.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if err = im.send(ctx); err == nil {
 		err = im.compare(ctx, before)
+	}
+	if err == nil {
+		err = im.conclude(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nthe import may be incomplete; run it again, nothing will be counted twice", err)
@@ -78,21 +109,17 @@ func (im *importing) page(ctx context.Context, status *Status) string {
 	return page + "&currency=" + r.Money[0].Currency
 }
 
-// begin checks that the destination can take the import, and records what it has already.
+// begin checks that the destination can take the import, enters it, and records what the destination has already.
 func (im *importing) begin(ctx context.Context) (*census, error) {
-	status, err := im.to.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if status.Demo {
-		return nil, ErrDemo
-	}
 	if _, err := im.to.Send(ctx, []byte("[]")); err != nil {
 		return nil, err
 	}
+	if err := im.enter(ctx); err != nil {
+		return nil, fmt.Errorf("%w\nthe import has sent no events; run it again", err)
+	}
 	before, err := im.count(ctx, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%w\nthe import has sent nothing; run it again", err)
+		return nil, fmt.Errorf("%w\nthe import has sent no events; run it again", err)
 	}
 	return before, nil
 }
@@ -111,7 +138,7 @@ func (im *importing) send(ctx context.Context) error {
 		}
 		batch, sent, pending = nil, sent+pending, 0 // the destination may still hold the old buffer
 		im.progress(Progress{Sending, sent, im.report.Events})
-		_, err = im.await(ctx, func(s *Status) bool { return s.LagRecords <= maxLag })
+		_, err = await(ctx, im.to, func(s *Status) bool { return s.LagRecords <= maxLag })
 		return err
 	}
 	im.progress(Progress{Sending, 0, im.report.Events})
@@ -119,7 +146,7 @@ func (im *importing) send(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		batch = append(append(batch, ','), e...)
+		batch = appendStamped(append(batch, ','), e, im.report.ImportID)
 		if pending++; pending == batchEvents || len(batch) >= batchBytes {
 			if err := flush(); err != nil {
 				return err
@@ -132,22 +159,33 @@ func (im *importing) send(ctx context.Context) error {
 	return flush()
 }
 
-// settle waits until weir has counted everything that was sent so far.
-func (im *importing) settle(ctx context.Context) (*Status, error) {
+// appendStamped appends an event with the id of its import, if there is one. The id is only chosen when the events
+// have been written. In each of them, the first member with this name is that of the snapshot.
+func appendStamped(dst, e []byte, importID string) []byte {
+	at := bytes.Index(e, []byte(`"imported_at":`))
+	if importID == "" || at < 0 {
+		return append(dst, e...)
+	}
+	return append(fmt.Appendf(append(dst, e[:at]...), `"import_id":%q,`, importID), e[at:]...)
+}
+
+// settle waits until weir has counted everything that was sent so far. It doesn't wait for the demo, which takes no
+// import.
+func settle(ctx context.Context, to Destination) (*Status, error) {
 	var since time.Time
-	return im.await(ctx, func(s *Status) bool {
+	return await(ctx, to, func(s *Status) bool {
 		if since.IsZero() {
 			since = s.Time
 		}
-		return s.CaughtUpAt != nil && s.CaughtUpAt.After(since)
+		return s.Demo || s.CaughtUpAt != nil && s.CaughtUpAt.After(since)
 	})
 }
 
 // await polls the status until it satisfies the condition. It fails if weir stops making progress.
-func (im *importing) await(ctx context.Context, isDone func(*Status) bool) (*Status, error) {
+func await(ctx context.Context, to Destination, isDone func(*Status) bool) (*Status, error) {
 	var lag int64
 	for moved := time.Now(); ; {
-		s, err := im.to.Status(ctx)
+		s, err := to.Status(ctx)
 		switch {
 		case err != nil || isDone(s):
 			return s, err

@@ -1,7 +1,6 @@
 package imports
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -206,8 +205,8 @@ func TestNothingIsSentToTheDemo(t *testing.T) {
 func TestQuestionsAreAskedUntilTheAnswerIsValid(t *testing.T) {
 	files := filesOf(t, "orders.csv", "Order ID,Order Date,Total\n1,2024-03-13,10.00\n")
 	var said strings.Builder
-	u, err := interview(t.Context(), files, Options{}, bufio.NewReader(strings.NewReader("\nnonsense\nchf\n")),
-		NewMeter(&said, false))
+	c := Command{In: strings.NewReader("\nnonsense\nchf\n"), Meter: NewMeter(&said, false), IsDryRun: true}
+	u, err := c.interview(t.Context(), files, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

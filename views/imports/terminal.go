@@ -2,12 +2,16 @@ package imports
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"text/tabwriter"
 	"time"
 )
 
@@ -47,30 +51,61 @@ func (m *Meter) clear() {
 	}
 }
 
-// interview calls Understand, and asks its questions on the meter's output until none is open. If the terminal is nil
-// or closed, the questions stay open.
-func interview(ctx context.Context, files []File, o Options, terminal *bufio.Reader, m *Meter) (*Understanding, error) {
-	for {
+// errDeclined means that the user hasn't confirmed a guess.
+var errDeclined = errors.New("the guess wasn't confirmed; nothing was sent")
+
+// interview calls Understand, and asks its questions on the meter's output until none is open. Unless it is a dry run,
+// it then has guesses confirmed. Without a terminal, or if it is closed, the questions stay open.
+func (c *Command) interview(ctx context.Context, files []File, o Options) (*Understanding, error) {
+	out, terminal := c.Meter.out, bufio.NewReader(c.In)
+	for previous, hasAnswered := o.Answers, false; ; {
 		u, err := Understand(ctx, files, o)
-		if m.clear(); err != nil || terminal == nil || len(u.Questions) == 0 {
+		if c.Meter.clear(); err != nil && hasAnswered && ctx.Err() == nil {
+			fmt.Fprintln(out, err) // such as a mistyped column
+			o.Answers, hasAnswered = previous, false
+			continue
+		}
+		needsConfirming := err == nil && !c.IsDryRun && u.Obstacle() == nil &&
+			slices.ContainsFunc(u.Tables, func(t Table) bool { return t.IsGuess })
+		if err != nil || c.In == nil || len(u.Questions) == 0 && !needsConfirming {
 			return u, err
 		}
+		previous, hasAnswered = o.Answers.clone(), true
 		for _, q := range u.Questions {
-			if err := o.ask(ctx, q, terminal, m.out); errors.Is(err, io.EOF) {
+			if err := o.ask(ctx, q, terminal, out); errors.Is(err, io.EOF) {
 				return u, nil
 			} else if err != nil {
+				return nil, err
+			}
+		}
+		if needsConfirming {
+			if u.isConfirmed, err = o.confirm(ctx, u, terminal, out); u.isConfirmed {
+				return u, nil
+			}
+			if errors.Is(err, io.EOF) {
+				err = errDeclined
+			}
+			if err = errors.Join(err, u.Close()); err != nil {
 				return nil, err
 			}
 		}
 	}
 }
 
-// ask repeats a question until it gets a valid answer, which may be the number of a choice. There is no default,
+// ask repeats a question until it gets a valid answer, which may be the number of an option. There is no default,
 // because a wrong answer makes every figure wrong.
 func (a *Answers) ask(ctx context.Context, q Question, in *bufio.Reader, out io.Writer) error {
 	fmt.Fprintln(out, printable(q.Text))
-	for i, choice := range q.Choices {
-		fmt.Fprintf(out, "  %d) %s\n", i+1, printable(choice))
+	options, w := q.options(), tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for i, o := range options {
+		label := o.Answer
+		if o.Flag != q.Flag {
+			label = o.Flag + " " + label
+		}
+		fmt.Fprintln(w, strings.TrimSuffix(fmt.Sprintf("  %d) %s\t%s", i+1, printable(label), printable(o.evidence())), "\t"))
+	}
+	if err := w.Flush(); err != nil {
+		return err
 	}
 	for {
 		fmt.Fprintf(out, "%s: ", q.Flag)
@@ -78,20 +113,90 @@ func (a *Answers) ask(ctx context.Context, q Question, in *bufio.Reader, out io.
 		if err != nil {
 			return err
 		}
-		if n, err := strconv.Atoi(answer); err == nil && n >= 1 && n <= len(q.Choices) {
-			answer = q.Choices[n-1]
+		if answer != "" && a.take(out, chosen(options, q.Flag, answer)) {
+			return nil
 		}
-		if answer == "" {
+	}
+}
+
+// chosen returns the option that an answer has the number of, or else the answer as the value of a flag.
+func chosen(options []Option, flag, answer string) Option {
+	if n, err := strconv.Atoi(answer); err == nil && n >= 1 && n <= len(options) {
+		return options[n-1]
+	}
+	return Option{Flag: flag, Answer: answer}
+}
+
+// take records an answer. If it is invalid, it says why, and reports false.
+func (a *Answers) take(out io.Writer, o Option) bool {
+	tried := a.clone()
+	if err := tried.set(o.Flag, o.Answer); err != nil {
+		fmt.Fprintln(out, err)
+		return false
+	}
+	*a = tried
+	fmt.Fprintln(out)
+	return true
+}
+
+// confirm shows how the files are read, the other columns that each main field of a guess could be, and the sums. It
+// reports whether the user accepts that, and otherwise records the correction.
+func (a *Answers) confirm(ctx context.Context, u *Understanding, in *bufio.Reader, out io.Writer) (bool, error) {
+	if err := u.Print(out); err != nil {
+		return false, err
+	}
+	var options []Option
+	var tablesOf [][]*Table // for each option
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, group := range groupsOf(u.Tables) {
+		t := group[0]
+		if !t.IsGuess {
 			continue
 		}
-		tried := *a
-		if err := tried.set(q.Flag, answer); err != nil {
-			fmt.Fprintln(out, err)
+		fmt.Fprintf(w, "%s is no export that weir knows, so these columns are a guess:\n", printable(t.Name))
+		for _, field := range slices.Sorted(maps.Keys(t.Alternatives)) {
+			for i, o := range t.Alternatives[field] {
+				label := field
+				if i > 0 {
+					options, tablesOf = append(options, o), append(tablesOf, group)
+					label = fmt.Sprintf("  or %d)", len(options))
+				}
+				_, column, _ := strings.Cut(o.Answer, "=")
+				fmt.Fprintf(w, "  %s\t%s\t%s\n", label, printable(cmp.Or(column, "-")), printable(o.evidence()))
+			}
+		}
+		fmt.Fprintln(w)
+	}
+	if err := w.Flush(); err != nil {
+		return false, err
+	}
+	if fmt.Fprintln(out, u.Preview.Text()); u.Outlook != nil {
+		fmt.Fprint(out, u.Outlook.text())
+	}
+	for {
+		fmt.Fprint(out, "Import it like this? Answer y, n, the number of another column, or field=column: ")
+		answer, err := readLine(ctx, in)
+		switch word := strings.ToLower(answer); {
+		case err != nil:
+			return false, err
+		case word == "y" || word == "yes":
+			fmt.Fprintln(out)
+			return true, nil
+		case word == "n" || word == "no":
+			return false, errDeclined
+		}
+		n, err := strconv.Atoi(answer)
+		if err != nil || n < 1 || n > len(options) {
+			if answer != "" && a.take(out, Option{Flag: "--column", Answer: answer}) {
+				return false, nil
+			}
 			continue
 		}
-		*a = tried
-		fmt.Fprintln(out)
-		return nil
+		key, column, _ := strings.Cut(options[n-1].Answer, "=")
+		for _, t := range tablesOf[n-1] {
+			_ = a.SetColumn(t.Name + ":" + fieldOf(key) + "=" + column) // it has the equals sign
+		}
+		return false, nil
 	}
 }
 

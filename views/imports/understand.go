@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -26,6 +27,11 @@ type Options struct {
 	Parser   Parser         // for files of events; nil means weir's own format
 	TempDir  string         // for sorting; empty means the system's
 	Progress func(Progress) // may be nil
+	// To, if set, is the weir that the files are for. It supplies the shop's zone, confirmed guesses and the outlook.
+	To Destination
+
+	isEmpty     bool // without To: assume a weir that has no orders
+	isConfirmed bool // a person will have seen the guesses if the files are sent
 }
 
 // Understand reads the files and works out what they contain. It sends nothing. The caller must close the result.
@@ -39,21 +45,127 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 	if o.Progress == nil {
 		o.Progress = func(Progress) {}
 	}
-	s, err := newSurvey(ctx, files, o, false)
+	past, err := consult(ctx, o.To)
 	if err != nil {
 		return nil, err
 	}
-	u := &Understanding{Tables: s.describe(ctx), Questions: s.questions, Sample: []json.RawMessage{}}
+	o.ShopZone = cmp.Or(past.status.TimeZone, o.ShopZone)
+	u, err := understand(ctx, files, o, past)
+	if err != nil || u.plan == nil || !u.plan.isRetimed || u.answers.TimeZone != "" || cmp.Or(o.ShopZone, "UTC") == "UTC" {
+		return u, err
+	}
+	// Earlier versions of weir import read times in UTC. If that is how weir has these payments, they stay so.
+	o.ShopZone = ""
+	inUTC, err := understand(ctx, files, o, past)
+	if err != nil || inUTC.Obstacle() != nil {
+		if err == nil {
+			err = inUTC.Close()
+		}
+		if err != nil {
+			return nil, errors.Join(err, u.Close())
+		}
+		return u, nil
+	}
+	inUTC.Preview.Notes = append(inUTC.Preview.Notes, "times are read in UTC and not in the shop's zone, because an "+
+		"earlier import of these orders did so")
+	return inUTC, u.Close()
+}
+
+func understand(ctx context.Context, files []File, o Options, past *past) (_ *Understanding, err error) {
+	u := &Understanding{Sample: []json.RawMessage{}, isConfirmed: o.isConfirmed}
+	s, err := u.survey(ctx, files, &o, past)
+	if err != nil {
+		return nil, err
+	}
 	for _, f := range s.events {
 		u.Tables = append(u.Tables, bareTable(f.Name, "", "events"))
 	}
 	if u.Mapping, err = s.yaml(); err != nil || len(u.Questions) > 0 {
 		return u, err
 	}
-	if err := u.read(ctx, s, o); err != nil {
+	if err = u.read(ctx, s, o); err == nil && o.To != nil && u.Preview.Events > 0 {
+		if u.plan, err = u.look(ctx, o.To, past); err == nil {
+			u.Outlook = u.plan.outlook
+		}
+	}
+	if err != nil {
 		return nil, errors.Join(err, u.Close())
 	}
 	return u, nil
+}
+
+// survey works out how to read the files. It adds what was confirmed in earlier imports to the options' answers.
+func (u *Understanding) survey(ctx context.Context, files []File, o *Options, past *past) (*survey, error) {
+	s, err := newSurvey(ctx, files, *o, false)
+	if err != nil {
+		return nil, err
+	}
+	if u.files, err = s.identify(ctx, files, o.Store); err != nil {
+		return nil, err
+	}
+	u.Tables = s.describe(ctx)
+	given := o.Answers
+	answers, from := past.recall(s, u.Tables, given)
+	if len(from) > 0 {
+		past.recallAccepted(&answers, u.files)
+	}
+	if !slices.Equal(answers.flags(), given.flags()) {
+		o.Answers = answers
+		if s, err = newSurvey(ctx, files, *o, false); err != nil {
+			return nil, err
+		}
+		if u.files, err = s.identify(ctx, files, o.Store); err != nil {
+			return nil, err
+		}
+		u.Tables = s.describe(ctx)
+	}
+	u.Questions, u.answers, u.guesses = s.questions, o.Answers, map[int]Guess{}
+	answers.Columns = given.Columns // the table shows them
+	recalled := slices.DeleteFunc(answers.flags(), func(f string) bool { return slices.Contains(given.flags(), f) })
+	for i, r := range s.readings {
+		t := &u.Tables[i]
+		if len(r.Mappings) == 0 {
+			continue
+		}
+		u.guesses[i] = guessOf(t, &r.Mappings[0], &u.answers)
+		if id := from[t.Name]; id != "" {
+			if t.IsGuess, t.Remembered = false, id; len(recalled) > 0 {
+				t.Assumed = append(t.Assumed, "the answers of import "+id+" apply where the file leaves it open: "+
+					strings.Join(recalled, " "))
+			}
+		}
+	}
+	return s, nil
+}
+
+// joinTables joins the rows. A row without an id gets a steady one, unless weir has it under its former id.
+func (u *Understanding) joinTables(ctx context.Context, inputs []join.Input, o Options, now time.Time) (err error) {
+	options := join.Options{ImportedAt: now, TempDir: o.TempDir, Store: o.Store, SteadyIDs: o.To != nil || o.isEmpty,
+		Progress: func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }}
+	if u.joined, err = join.Run(ctx, inputs, options); err != nil || o.To == nil {
+		return err
+	}
+	if options.KeptIDs, err = knownIDs(ctx, o.To, u.joined.FormerIDs(ctx)); err != nil || len(options.KeptIDs) == 0 {
+		return err
+	}
+	if err := u.Close(); err != nil {
+		return err
+	}
+	u.joined, err = join.Run(ctx, inputs, options)
+	return err
+}
+
+// knownIDs returns those of the order ids that weir has.
+func knownIDs(ctx context.Context, to Destination, ids iter.Seq2[string, error]) (map[string]bool, error) {
+	known := map[string]bool{}
+	err := inBatches(ids, func(id string) string { return id }, func(batch []string) error {
+		stored, err := to.Totals(ctx, batch)
+		for _, t := range stored {
+			known[t.OrderID] = true
+		}
+		return err
+	})
+	return known, err
 }
 
 // read turns all rows into events, and keeps them for Run.
@@ -61,9 +173,7 @@ func (u *Understanding) read(ctx context.Context, s *survey, o Options) (err err
 	now := time.Now()
 	u.Preview = newReport()
 	if inputs := s.inputs(); len(inputs) > 0 {
-		u.joined, err = join.Run(ctx, inputs, join.Options{ImportedAt: now, TempDir: o.TempDir,
-			Progress: func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }})
-		if err != nil {
+		if err := u.joinTables(ctx, inputs, o, now); err != nil {
 			return err
 		}
 		u.Preview = reportOf(&u.joined.Tally)
@@ -122,6 +232,7 @@ func bareTable(name, omitted string, rows ...string) Table {
 type survey struct {
 	events    []File          // files whose records are events
 	isUsed    map[string]bool // by path: a mapping reads one of the file's tables
+	fileOf    map[*sheet.Table]File
 	readings  []detect.Reading
 	unopened  []Table
 	questions []Question
@@ -133,6 +244,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	s := &survey{isUsed: map[string]bool{}, questions: []Question{}}
 	var unknown []*sheet.Table
 	fileOf := map[*sheet.Table]File{}
+	s.fileOf = fileOf
 	for _, f := range files {
 		tables, err := sheet.Open(ctx, f.Path, f.Name)
 		switch {

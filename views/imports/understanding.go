@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,12 +33,63 @@ type Answers struct {
 // set records the answer to a question, given its flag.
 func (a *Answers) set(flag, answer string) error {
 	fields := map[string]*string{"--currency": &a.Currency, "--date-order": &a.DateOrder,
-		"--decimal-mark": &a.DecimalMark, "--time-zone": &a.TimeZone, "--money": &a.Money}
-	if field := fields[flag]; field != nil {
+		"--decimal-mark": &a.DecimalMark, "--time-zone": &a.TimeZone, "--money": &a.Money, "--store": &a.Store}
+	switch field := fields[flag]; {
+	case field != nil:
 		*field = answer
-		return a.Check()
+	case flag == "--accept":
+		a.accept(answer)
+	default:
+		return a.SetColumn(answer)
 	}
-	return a.SetColumn(answer)
+	return a.Check()
+}
+
+func (a *Answers) accept(kind string) {
+	if !slices.Contains(a.Accept, kind) {
+		a.Accept = append(a.Accept, kind)
+	}
+}
+
+func (a *Answers) clone() Answers {
+	c := *a
+	c.Columns, c.Accept = maps.Clone(a.Columns), slices.Clone(a.Accept)
+	return c
+}
+
+// flags returns the answers as a shell would take them, each flag with its value.
+func (a *Answers) flags() (all []string) {
+	add := func(flag, value string) {
+		if value != "" {
+			all = append(all, flag+" "+shellWord(value))
+		}
+	}
+	add("--currency", a.Currency)
+	add("--date-order", a.DateOrder)
+	add("--decimal-mark", a.DecimalMark)
+	add("--time-zone", a.TimeZone)
+	add("--money", a.Money)
+	add("--store", a.Store)
+	for _, key := range slices.Sorted(maps.Keys(a.Columns)) {
+		add("--column", key+"="+a.Columns[key])
+	}
+	for _, kind := range a.Accept {
+		add("--accept", kind)
+	}
+	return all
+}
+
+var (
+	plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+	storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]{0,63}$`)
+)
+
+// shellWord quotes a text for a shell, if it needs that.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // SetColumn records a correction of the form field=column.
@@ -61,6 +114,9 @@ func (a *Answers) Check() (err error) {
 	}
 	if _, err := time.LoadLocation(a.TimeZone); err != nil || a.TimeZone == "Local" {
 		return fmt.Errorf("--time-zone: unknown time zone %.100q (example: Europe/Berlin)", a.TimeZone)
+	}
+	if a.Store != "" && !storeName.MatchString(a.Store) {
+		return fmt.Errorf("--store: expected up to 64 letters, digits, dots and dashes, got %.100q (example: outlet)", a.Store)
 	}
 	for _, c := range [][]string{{"--date-order", a.DateOrder, "day-first", "month-first", "year-first"},
 		{"--decimal-mark", a.DecimalMark, ".", ","}, {"--money", a.Money, "major", "minor"}} {
@@ -98,6 +154,12 @@ type Understanding struct {
 
 	joined *join.Result // nil if there are no tables to read
 	events *eventLog    // nil if there are no event files
+
+	files       []FileInfo
+	answers     Answers       // including the remembered ones
+	guesses     map[int]Guess // how each of Tables is read
+	isConfirmed bool          // a person has seen the guesses
+	plan        *plan         // nil without Options.To
 }
 
 // Table describes one file, or one sheet of a workbook.
@@ -143,23 +205,18 @@ func (u *Understanding) Close() (err error) {
 }
 
 // Obstacle returns the reason why nothing can be sent, or nil if Run can go ahead.
-func (u *Understanding) Obstacle() error {
+func (u *Understanding) Obstacle() error { return u.obstacle(nil) }
+
+// obstacle is Obstacle. If command is set, it returns the command line that gives an option's answer.
+func (u *Understanding) obstacle(command func(Option) string) error {
 	var lines []string
 	for _, q := range u.Questions {
-		var answers []string
-		for _, choice := range q.Choices {
-			if strings.ContainsAny(choice, " '()&;#") {
-				choice = `"` + choice + `"`
-			}
-			answers = append(answers, q.Flag+" "+choice)
-		}
-		if len(answers) == 0 {
-			answers = []string{q.Flag}
-		}
-		lines = append(lines, q.Text, "answer with "+strings.Join(answers, " or "))
+		lines = append(lines, q.lines(command)...)
 	}
 	switch {
 	case len(lines) > 0:
+	case u.Outlook != nil && len(u.Outlook.Conflicts) > 0:
+		return u.Outlook.obstacle()
 	case u.Preview != nil && u.Preview.Events > 0:
 		return nil
 	case u.Preview != nil && len(u.Preview.Refused) > 0 && (u.joined != nil || u.events != nil):
@@ -174,6 +231,63 @@ func (u *Understanding) Obstacle() error {
 		lines[i] = printable(line)
 	}
 	return errors.New(strings.Join(append(lines, "nothing was sent"), "\n"))
+}
+
+// lines returns the question with its possible answers.
+func (q *Question) lines(command func(Option) string) []string {
+	lines := []string{q.Text}
+	if command != nil && slices.ContainsFunc(q.Options, func(o Option) bool { return o.evidence() != "" }) {
+		for _, o := range q.Options {
+			lines = append(lines, "  "+cmp.Or(o.evidence(), o.Answer)+":", "    "+command(o))
+		}
+		return lines
+	}
+	var answers []string
+	for _, o := range q.options() {
+		answers = append(answers, o.Flag+" "+shellWord(o.Answer))
+	}
+	return append(lines, "answer with "+cmp.Or(strings.Join(answers, " or "), q.Flag))
+}
+
+// options returns the question's options, or else its choices as options.
+func (q *Question) options() []Option {
+	all := slices.Clone(q.Options)
+	for i := 0; len(q.Options) == 0 && i < len(q.Choices); i++ {
+		all = append(all, Option{Flag: q.Flag, Answer: q.Choices[i]})
+	}
+	return all
+}
+
+// evidence returns the option's summary and samples.
+func (o *Option) evidence() string {
+	if len(o.Samples) == 0 {
+		return o.Summary
+	}
+	return strings.TrimSpace(o.Summary + " (" + strings.Join(o.Samples, "; ") + ")")
+}
+
+// eachBatch passes on the files' orders, up to MaxIDs ids at a time.
+func (u *Understanding) eachBatch(ctx context.Context, see func([]join.Order) error) error {
+	return inBatches(u.allOrders(ctx), func(o join.Order) string { return o.ID }, see)
+}
+
+// inBatches passes on values in batches of up to MaxIDs ids. Values with the same id follow each other, and stay
+// together.
+func inBatches[T any](all iter.Seq2[T, error], idOf func(T) string, see func([]T) error) error {
+	var batch []T
+	for v, err := range all {
+		if err == nil && len(batch) >= MaxIDs && idOf(v) != idOf(batch[len(batch)-1]) {
+			err, batch = see(batch), batch[:0]
+		}
+		if err != nil {
+			return err
+		}
+		batch = append(batch, v)
+	}
+	if len(batch) == 0 {
+		return nil
+	}
+	return see(batch)
 }
 
 // allEvents returns the events of the tables, and then those of the event files.

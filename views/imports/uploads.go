@@ -69,6 +69,8 @@ type Uploads struct {
 	Tables []join.Mapping
 	// ShopZone, if set, returns the zone in which times are read that name none.
 	ShopZone func() string
+	// To, if set, is the weir that uploads are compared with before they are started.
+	To Destination
 
 	dir   string
 	log   *slog.Logger
@@ -236,6 +238,9 @@ func (s *Uploads) Start(owner, id string, to Destination) (Upload, error) {
 		case len(u.Understanding.Questions) > 0:
 			return fmt.Errorf("%w: answer its questions first", ErrUploadNotReady)
 		}
+		if o := u.Understanding.Outlook; o != nil && len(o.Conflicts) > 0 {
+			return fmt.Errorf("%w: %w", ErrUploadNotReady, o.obstacle())
+		}
 		understood := u.Understanding
 		u.State = uploadImporting
 		var report *Report
@@ -276,7 +281,8 @@ func (s *Uploads) read(u *upload, answers Answers) {
 	u.State = uploadReading
 	var understood *Understanding
 	s.begin(u, func(ctx context.Context, progress func(Progress)) (err error) {
-		o := Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress}
+		o := Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress, To: s.To,
+			isConfirmed: true} // by starting the import
 		if s.ShopZone != nil {
 			o.ShopZone = s.ShopZone()
 		}

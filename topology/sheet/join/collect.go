@@ -11,9 +11,6 @@ import (
 	"weir/topology/sheet"
 )
 
-// unnamed starts the key of a row that is an order of its own. No id can start with it.
-const unnamed = "\x01"
-
 // collector reads tables, and sorts their rows by order.
 type collector struct {
 	codec
@@ -23,7 +20,8 @@ type collector struct {
 	read     int64
 	packed   []byte
 
-	subOrders subOrders
+	subOrders   subOrders
+	saleColumns map[*reader]*saleColumns // nil without Options.SteadyIDs
 
 	index       index // products, customers, and the orders that other ids lead to
 	hasProducts bool
@@ -169,7 +167,7 @@ func (c *collector) take(r *row, cells []string) {
 	default:
 		c.addProduct(r)
 		completeLine(r)
-		if key := keyOf(r, cells); key == "" {
+		if key := c.keyOf(r, cells); key == "" {
 			r.drop(noOrderID)
 		} else if r.isUsed() {
 			c.store(key, r)
@@ -181,7 +179,7 @@ func (c *collector) take(r *row, cells []string) {
 }
 
 // keyOf returns the key that a row shares with the other rows of its order, as far as the row itself says.
-func keyOf(r *row, cells []string) string {
+func (c *collector) keyOf(r *row, cells []string) string {
 	key := r.text("order_key", "order_id")
 	switch {
 	case key != "":
@@ -190,9 +188,9 @@ func keyOf(r *row, cells []string) string {
 		return r.text(references...)
 	case r.in.kind == Orders && r.has("created_at") && r.in.saysNoID(cells):
 		r.note(unnumbered)
-		return unnamed + r.in.fingerprint(cells)
+		return c.unnamedKey(r, cells)
 	case r.in.movesMoney(), r.in.kind == Orders && !r.in.has("order_key", "order_id"):
-		return unnamed + r.in.fingerprint(cells)
+		return c.unnamedKey(r, cells)
 	}
 	return ""
 }

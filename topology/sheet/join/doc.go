@@ -20,6 +20,7 @@
 //
 //	run.go        Run and its result
 //	collect.go    reads the tables, and finds the order of each row
+//	unnamed.go    makes up the ids of rows that have none
 //	suborders.go  leaves out a marketplace's sub-orders
 //	tally.go      what a run reports
 //	ledger.go     keeps account of each row

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,9 @@ var onlyOn = map[string][]event.Type{
 
 // ownIDs are the fields that identify one capture, refund, dispute or parcel. A summary has none.
 var ownIDs = []string{"capture.id", "refund_id", "dispute.id", "shipment_id"}
+
+// wooReference starts the merchant_reference by which a payment finds a WooCommerce order. A store's prefix follows it.
+const wooReference = "woocommerce:"
 
 // takes reports whether the fact's event has a field of its row.
 func (f *fact) takes(field string) bool {
@@ -56,13 +60,15 @@ func (f *fact) id(order string) (id string, isProviders bool) {
 }
 
 // appendJSON appends the fact as an event in weir's own format.
-func (f *fact) appendJSON(dst []byte, order string, importedAt time.Time) []byte {
+func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
+	order, importedAt := InStore(options.Store, number), options.ImportedAt
 	id, isProviders := f.id(order)
 	w := writer{dst: append(dst, '{')}
 	w.text("id", id)
 	w.text("type", f.event.String())
 	w.text("time", formatTime(f.at))
 	w.text("order_id", order)
+	w.text("store", options.Store)
 	if !importedAt.IsZero() {
 		now := formatTime(event.UnixMilli(importedAt.UnixMilli()))
 		if w.text("snapshot.imported_at", now); isProviders {
@@ -72,7 +78,11 @@ func (f *fact) appendJSON(dst []byte, order string, importedAt time.Time) []byte
 	w.flag("snapshot.time_assumed", f.isAssumed)
 	w.flag("snapshot.summary", f.isSummary)
 	key := f.from.text("order_key")
-	if f.event == event.OrderCreated && key != order && event.AttributeOf("number") == nil {
+	if options.Store != "" {
+		key = cmp.Or(f.from.text("number"), key, number)
+	}
+	hasNumber := f.event == event.OrderCreated && key != order && key != "" && event.AttributeOf("number") == nil
+	if hasNumber {
 		w.text("number", key)
 	}
 	w.text("currency", f.currency)
@@ -81,12 +91,17 @@ func (f *fact) appendJSON(dst []byte, order string, importedAt time.Time) []byte
 	} else if f.hasAmount {
 		w.text("amount", formatMinor(f.amount, f.currency))
 	}
-	values := slices.DeleteFunc(slices.Clone(f.from.values), func(v value) bool { return !f.takes(v.field) })
+	values := slices.DeleteFunc(slices.Clone(f.from.values), func(v value) bool {
+		return !f.takes(v.field) || options.Store != "" && (v.field == "store" || v.field == "number" && hasNumber)
+	})
 	values = append(values, f.breakdown...)
 	slices.SortFunc(values, func(a, b value) int { return strings.Compare(a.field, b.field) })
 	for _, v := range values {
 		if form := formOf(v.field); form == formTime || form == formDeadline {
 			v.text = formatTime(parseMoment(v.text).at)
+		}
+		if id, ok := strings.CutPrefix(v.text, wooReference); ok && v.field == "merchant_reference" {
+			v.text = wooReference + InStore(options.Store, id)
 		}
 		w.text(v.field, v.text)
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -20,7 +19,6 @@ import (
 const (
 	sortBytes       = 16 << 20 // what each sorter holds in memory
 	maxRowsPerOrder = 50_000
-	madeUpID        = "row-" // starts the id of an order that has none in its file
 )
 
 // Options are the settings of a run.
@@ -31,6 +29,13 @@ type Options struct {
 	TempDir string
 	// Progress is called now and then with the number of rows read so far. It may be nil.
 	Progress func(rows int64)
+	// Store, if set, keeps the orders apart from others with the same numbers: their ids become STORE:NUMBER.
+	Store string
+	// SteadyIDs makes the id of a row that has none depend only on what identifies the sale. Otherwise the row has its
+	// former id, which depends on the unread columns too.
+	SteadyIDs bool
+	// KeptIDs holds the former ids that are used in spite of SteadyIDs, because weir has these orders.
+	KeptIDs map[string]bool
 
 	sortBytes int // for tests
 }
@@ -40,7 +45,8 @@ type Result struct {
 	Tally Tally
 
 	events, orders *sorter
-	importedAt     time.Time
+	formerIDs      *sorter
+	options        Options
 	rounding       map[string]decimal.Decimal // in minor units, by currency
 	key, value     []byte                     // buffers
 }
@@ -59,6 +65,9 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 	if options.Progress != nil {
 		c.progress = options.Progress
 	}
+	if options.SteadyIDs {
+		c.saleColumns = map[*reader]*saleColumns{}
+	}
 	sources, err := c.prepare(inputs, options.ImportedAt)
 	if err != nil {
 		return nil, err
@@ -66,9 +75,10 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 	if err := c.collect(ctx, sources); err != nil {
 		return nil, err
 	}
-	r := &Result{events: newSorter(), orders: newSorter(), importedAt: options.ImportedAt,
+	r := &Result{events: newSorter(), orders: newSorter(), formerIDs: newSorter(), options: options,
 		rounding: map[string]decimal.Decimal{}}
 	r.orders.limit /= 8
+	r.formerIDs.limit /= 8
 	if err := r.joinAll(ctx, c); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -92,7 +102,7 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 		if isTooLong {
 			dropAll(rows, tooManyRows.about(strings.TrimPrefix(key, unnamed)))
 		} else {
-			for id, rows := range ordersIn(key, withoutIgnored(rows)) {
+			for id, rows := range r.ordersIn(key, withoutIgnored(rows)) {
 				r.add(joinOrder(id, rows, customer))
 			}
 		}
@@ -103,7 +113,7 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 		rows = rows[:0]
 	}
 	for rec, err := range c.sorted.sorted(ctx) {
-		if err := cmp.Or(err, r.events.err, r.orders.err); err != nil {
+		if err := cmp.Or(err, r.events.err, r.orders.err, r.formerIDs.err); err != nil {
 			return err
 		}
 		if string(rec.key) != key {
@@ -116,25 +126,16 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 		rows = append(rows, c.unpack(string(rec.value)))
 	}
 	flush()
-	return cmp.Or(r.events.finish(), r.orders.finish())
+	return cmp.Or(r.events.finish(), r.orders.finish(), r.formerIDs.finish())
 }
 
 // ordersIn yields the orders of the rows that share a key, with their ids. That is one order, unless the rows have no
 // id and are merely alike, or the exports of two shops have the same order_key for different ids.
-func ordersIn(key string, rows []*row) iter.Seq2[string, []*row] {
+func (r *Result) ordersIn(key string, rows []*row) iter.Seq2[string, []*row] {
 	return func(yield func(string, []*row) bool) {
 		ids := make(map[*row]string, len(rows))
 		if hash, ok := strings.CutPrefix(key, unnamed); ok {
-			numbers, inTable := map[[2]any]int{}, counter{}
-			for _, r := range rows {
-				line := [2]any{r.in.table, r.number}
-				if numbers[line] == 0 {
-					numbers[line] = inTable.next(r.in.table, "").number
-				}
-				if ids[r] = madeUpID + hash; numbers[line] > 1 {
-					ids[r] += "-" + strconv.Itoa(numbers[line])
-				}
-			}
+			ids = r.makeUpIDs(hash, rows)
 		} else {
 			ownID := func(rows []*row) (id string) {
 				for _, r := range rows {
@@ -165,23 +166,23 @@ func (r *Result) add(o *order) {
 	if len(o.facts) == 0 {
 		return
 	}
-	t, start := &r.Tally, o.facts[0].at
+	t, shared := &r.Tally, Order{ID: InStore(r.options.Store, o.id), Placed: o.head != nil, At: o.facts[0].at}
 	for i := range o.facts {
 		f := &o.facts[i]
 		r.key = binary.BigEndian.AppendUint64(r.key[:0], uint64(f.at))
-		r.value = appendText(append(r.value[:0], byte(f.event)), o.id)
-		r.value = f.appendJSON(r.value, o.id, r.importedAt)
+		r.value = appendText(append(r.value[:0], byte(f.event)), shared.ID)
+		r.value = f.appendJSON(r.value, o.id, &r.options)
 		r.events.add(r.key, r.value)
-		start = min(start, f.at)
+		shared.include(f)
 		t.Events, t.First, t.Last = t.Events+1, min(cmp.Or(t.First, f.at), f.at), max(t.Last, f.at)
 	}
 	if o.head != nil {
 		t.Orders++
 	}
 	for _, b := range o.money {
-		want := Order{ID: o.id, Placed: o.head != nil, At: start, Currency: b.currency, Captured: b.captured,
-			Refunded: b.refunded, HasTotal: o.hasTotal && b.currency == o.currency}
-		if want.HasTotal {
+		want := shared
+		want.Currency, want.Captured, want.Refunded = b.currency, b.captured, b.refunded
+		if want.HasTotal = o.hasTotal && b.currency == o.currency; want.HasTotal {
 			want.Total = toMinor(o.total, o.currency)
 			off := plus(decimal.MustNew(want.Total, 0), inMinorUnits(o.total, o.currency).Neg())
 			r.rounding[b.currency] = plus(r.rounding[b.currency], off)
@@ -189,6 +190,28 @@ func (r *Result) add(o *order) {
 		t.addMoney(want)
 		r.orders.add(nil, want.pack(r.value[:0]))
 	}
+}
+
+// include notes what a fact says about its order, apart from the sums.
+func (o *Order) include(f *fact) {
+	o.At, o.Types = min(o.At, f.at), o.Types|1<<f.event
+	switch isMoney := f.event == event.PaymentCaptured || f.event == event.PaymentRefunded; {
+	case f.event == event.OrderCreated:
+		if o.Customer = f.from.text("customer_id"); !f.isAssumed {
+			o.PlacedAt = f.at
+		}
+	case isMoney && !f.isSummary && o.Payment.EventID == "" && !f.from.has("capture.id", "refund_id"):
+		id, _ := f.id(o.ID)
+		o.Payment = Payment{EventID: id, At: f.at, Amount: f.amount}
+	}
+}
+
+// InStore returns the id that an order has in weir, given Options.Store and the id in its file.
+func InStore(store, id string) string {
+	if store == "" {
+		return id
+	}
+	return store + ":" + id
 }
 
 func (t *Tally) addMoney(o Order) {
@@ -207,9 +230,12 @@ func (t *Tally) addMoney(o Order) {
 }
 
 func (o *Order) pack(dst []byte) []byte {
-	dst = appendText(appendText(dst, o.ID), o.Currency)
+	for _, text := range [...]string{o.ID, o.Currency, o.Customer, o.Payment.EventID} {
+		dst = appendText(dst, text)
+	}
 	for _, n := range [...]int64{int64(compareFlags(o.Placed, false)), int64(compareFlags(o.HasTotal, false)),
-		int64(o.At), o.Total, o.Captured, o.Refunded} {
+		int64(o.At), o.Total, o.Captured, o.Refunded, int64(o.PlacedAt), int64(o.Types), int64(o.Payment.At),
+		o.Payment.Amount} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	return dst
@@ -230,10 +256,17 @@ func (r *Result) Events(ctx context.Context) iter.Seq2[Event, error] {
 func (r *Result) Orders(ctx context.Context) iter.Seq2[Order, error] {
 	return decoded(r.orders.sorted(ctx), func(rec record) Order {
 		u := unpacker(rec.value)
-		return Order{ID: u.text(), Currency: u.text(), Placed: u.number() > 0, HasTotal: u.number() > 0,
+		id, currency, customer, payment := u.text(), u.text(), u.text(), u.text()
+		return Order{ID: id, Currency: currency, Customer: customer, Placed: u.number() > 0, HasTotal: u.number() > 0,
 			At: event.UnixMilli(u.number()), Total: int64(u.number()), Captured: int64(u.number()),
-			Refunded: int64(u.number())}
+			Refunded: int64(u.number()), PlacedAt: event.UnixMilli(u.number()), Types: uint64(u.number()),
+			Payment: Payment{EventID: payment, At: event.UnixMilli(u.number()), Amount: int64(u.number())}}
 	})
+}
+
+// FormerIDs returns the ids that the rows with steady ids would have without Options.SteadyIDs and Options.Store.
+func (r *Result) FormerIDs(ctx context.Context) iter.Seq2[string, error] {
+	return decoded(r.formerIDs.sorted(ctx), func(rec record) string { return string(rec.value) })
 }
 
 func decoded[T any](records iter.Seq2[record, error], decode func(record) T) iter.Seq2[T, error] {
@@ -251,4 +284,6 @@ func decoded[T any](records iter.Seq2[record, error], decode func(record) T) ite
 }
 
 // Close releases the temporary files.
-func (r *Result) Close() error { return errors.Join(r.events.close(), r.orders.close()) }
+func (r *Result) Close() error {
+	return errors.Join(r.events.close(), r.orders.close(), r.formerIDs.close())
+}

@@ -73,6 +73,19 @@ type Order struct {
 	HasTotal bool
 	// The amounts are in minor units.
 	Total, Captured, Refunded int64
+
+	// These tell whether weir has the same order under the id.
+	Customer string
+	PlacedAt event.UnixMilli // 0 if it is unknown or assumed
+	Types    uint64          // of its events, one bit each
+	Payment  Payment         // its first capture or refund that has no id of its own, if there is one
+}
+
+// Payment is a capture or a refund whose event id may depend on its time.
+type Payment struct {
+	EventID string
+	At      event.UnixMilli
+	Amount  int64
 }
 
 // Event is an event in weir's own format.

@@ -1,0 +1,257 @@
+package imports
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/retry"
+	"weir/topology/sheet/join"
+	"weir/topology/spelling"
+)
+
+// past is what a weir knows before an import.
+type past struct {
+	status   *Status
+	register Register // nil if it keeps no list of imports
+	records  []Record // newest first
+}
+
+// consult asks a weir for its state and its imports. Without a destination, they are empty.
+func consult(ctx context.Context, to Destination) (_ *past, err error) {
+	p := &past{status: new(Status)}
+	if to == nil {
+		return p, nil
+	}
+	if p.status, err = to.Status(ctx); err != nil {
+		return nil, err
+	}
+	if p.status.Demo {
+		return nil, ErrDemo
+	}
+	if register, ok := to.(Register); ok && p.status.KeepsImports {
+		p.register = register
+		p.records, err = register.Imports(ctx)
+	}
+	return p, err
+}
+
+// stands reports whether nobody has taken the import back.
+func (r *Record) stands() bool { return r.State == StateImporting || r.State == StateImported }
+
+// plan says which import the files become, and what happens to earlier imports of them.
+type plan struct {
+	register  Register // may be nil
+	record    Record
+	outlook   *Outlook  // nil if weir can't tell
+	replaced  []string  // imports that are undone first
+	undoing   []Record  // imports whose undo has to end first
+	overlaps  []overlap // imports that stay, because they have other files too
+	isRetimed bool      // an earlier import has payments of the files at other times
+	ownOrders int64     // of the earlier imports that are resumed or go
+}
+
+// overlap is an earlier import that has some of the files, and others.
+type overlap struct {
+	Record
+	hasAll          bool // of the files
+	isReadOtherwise bool
+}
+
+// gone returns the imports that will have been undone when the files are sent.
+func (p *plan) gone() []string {
+	ids := slices.Clone(p.replaced)
+	for _, r := range p.undoing {
+		ids = append(ids, r.ID)
+	}
+	return ids
+}
+
+// newPlan compares the files with those of earlier imports. One that read the same files in the same way is resumed. One
+// whose files are all among them is replaced if they now say something else: they are read in another way, or are joined
+// with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
+func newPlan(u *Understanding, past *past) *plan {
+	r := u.Preview
+	p := &plan{register: past.register, record: Record{State: StateImporting, Files: u.files, Answers: u.answers,
+		Mapping: u.Mapping, Orders: r.Orders, Events: r.Events, Money: r.Money, First: r.First, Last: r.Last}}
+	var resumed []Guess
+	for _, earlier := range past.records {
+		o := overlap{Record: earlier, hasAll: hasAll(earlier.Files, u.files, contentOf)}
+		isShared := false
+		for _, f := range earlier.Files {
+			if i := slices.IndexFunc(u.files, func(ours FileInfo) bool { return ours.SHA256 == f.SHA256 }); i >= 0 {
+				isShared, o.isReadOtherwise = true, o.isReadOtherwise || u.files[i].Reading != f.Reading
+			}
+		}
+		isCovered := hasAll(u.files, earlier.Files, contentOf)
+		isSame := isCovered && o.hasAll && !o.isReadOtherwise && hasSameSums(&earlier, &p.record)
+		switch {
+		case earlier.State == StateUndoing:
+			if p.undoing = append(p.undoing, earlier); isShared {
+				p.ownOrders += earlier.Orders
+			}
+		case !earlier.stands() || !isShared:
+		case isSame:
+			if p.record.ID == "" {
+				p.record.ID, resumed = earlier.ID, earlier.Guesses
+				p.ownOrders += earlier.Orders
+			}
+		case !earlier.UndoUntil.IsZero() && past.status.Time.After(earlier.UndoUntil): // its orders may be archived
+		case !isCovered:
+			p.overlaps = append(p.overlaps, o)
+		case o.hasAll || o.isReadOtherwise || !hasAll(earlier.Files, u.files, func(f FileInfo) string { return f.Header }):
+			p.replaced, p.ownOrders = append(p.replaced, earlier.ID), p.ownOrders+earlier.Orders
+		}
+	}
+	if p.record.ID == "" {
+		p.record.ID = strings.ToLower(rand.Text()[:8])
+	}
+	p.record.Guesses = u.guessesFor(append(p.gone(), p.record.ID), resumed)
+	return p
+}
+
+func contentOf(f FileInfo) string { return f.SHA256 }
+
+// hasAll reports whether each of the wanted files has a counterpart with the same key.
+func hasAll(files, wanted []FileInfo, key func(FileInfo) string) bool {
+	has := map[string]bool{}
+	for _, f := range files {
+		has[key(f)] = true
+	}
+	return !slices.ContainsFunc(wanted, func(f FileInfo) bool { return !has[key(f)] })
+}
+
+// hasSameSums notices what a file's Reading doesn't: a changed preset, or another mapping for a file of events.
+func hasSameSums(a, b *Record) bool {
+	inFiles := func(all []Sum) (sums []Sum) {
+		for _, s := range all {
+			if s.Counted = 0; s.InFiles != 0 {
+				sums = append(sums, s)
+			}
+		}
+		return sums
+	}
+	return a.Orders == b.Orders && a.Events == b.Events && a.First.Equal(b.First) && a.Last.Equal(b.Last) &&
+		slices.Equal(inFiles(a.Money), inFiles(b.Money))
+}
+
+// identify returns the files that are read, each with the hashes of its content and of how it is read.
+func (s *survey) identify(ctx context.Context, files []File, store string) (all []FileInfo, _ error) {
+	for _, f := range files {
+		if !s.isUsed[f.Path] && !slices.Contains(s.events, f) {
+			continue
+		}
+		info, err := hashFile(ctx, f)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", f.Name, err)
+		}
+		var headers [][]string
+		var mappings []join.Mapping
+		for _, r := range s.readings {
+			if s.fileOf[r.Table] == f && len(r.Mappings) > 0 {
+				headers, mappings = append(headers, r.Table.Header), append(mappings, written(&r)...)
+			}
+		}
+		for i := range mappings {
+			mappings[i].File = ""
+		}
+		info.Header, info.Reading = shortHash(headers), shortHash([]any{mappings, store})
+		all = append(all, info)
+	}
+	return all, nil
+}
+
+func hashFile(ctx context.Context, f File) (FileInfo, error) {
+	info := FileInfo{Name: filepath.Base(f.Name)}
+	file, err := os.Open(f.Path)
+	if err != nil {
+		return info, err
+	}
+	defer file.Close()
+	hash := sha256.New()
+	for ctx.Err() == nil {
+		n, err := io.CopyN(hash, file, 16<<20)
+		if info.Bytes += n; err == io.EOF {
+			break
+		} else if err != nil {
+			return info, err
+		}
+	}
+	info.SHA256 = hex.EncodeToString(hash.Sum(nil))
+	return info, ctx.Err()
+}
+
+func shortHash(value any) string {
+	data, _ := json.Marshal(value) // strings, maps and slices always can be
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:8])
+}
+
+// undoStalledFor is how long an undo may go without progress. It scans all orders, and may find none for a while.
+const undoStalledFor = 10 * time.Minute
+
+// enter saves the import's record, and waits until the imports that it replaces are undone. Each step can be repeated.
+func (im *importing) enter(ctx context.Context) error {
+	p := im.plan
+	if p.register == nil {
+		return nil
+	}
+	if _, err := p.register.Save(ctx, p.record); err != nil {
+		return err
+	}
+	im.report.ImportID = p.record.ID
+	for _, r := range p.undoing {
+		if err := im.undo(ctx, r.ID, r.Undo.ReplacedBy); err != nil {
+			return err
+		}
+	}
+	for _, id := range p.replaced {
+		if err := im.undo(ctx, id, p.record.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (im *importing) undo(ctx context.Context, id, replacedBy string) error {
+	var done int64
+	for pause, moved := pollEvery, time.Now(); ; pause = min(2*pause, 5*time.Second) {
+		r, err := im.plan.register.Undo(ctx, id, replacedBy)
+		switch {
+		case err != nil:
+			return fmt.Errorf("undoing import %s: %w", id, err)
+		case r.State == StateUndone:
+			if r.Undo.Inexact > 0 {
+				im.report.Notes = append(im.report.Notes, fmt.Sprintf("import %s is undone, but what it said stays in %s",
+					id, spelling.Count(r.Undo.Inexact, "order")))
+			}
+			return nil
+		case r.Undo.Removed+r.Undo.Remaining != done:
+			done, moved = r.Undo.Removed+r.Undo.Remaining, time.Now()
+		case time.Since(moved) > undoStalledFor:
+			return fmt.Errorf("undoing import %s has stalled; check that weir's processors are running (weir doctor)", id)
+		}
+		if !retry.Pause(ctx, pause) {
+			return ctx.Err()
+		}
+	}
+}
+
+// conclude records that the import has been counted.
+func (im *importing) conclude(ctx context.Context) (err error) {
+	if p := im.plan; p.register != nil {
+		r := p.record
+		r.State, r.Money = StateImported, im.report.Money
+		_, err = p.register.Save(ctx, r)
+	}
+	return err
+}
