@@ -13,6 +13,7 @@ import (
 type sketches struct {
 	hashes   []uint64
 	distinct []byte
+	repeats  int64 // values of events that the cell has had before
 
 	numbers   []int64
 	quantiles []byte
@@ -21,6 +22,8 @@ type sketches struct {
 
 	weights map[string]*table.TopEntry // assigning to a map of numbers would replace its key by a borrowed one
 	top     []*table.TopEntry
+
+	undone undone
 }
 
 const (
@@ -104,7 +107,7 @@ func (s *sketches) merge(other *sketches) {
 	if len(other.distinct) > 0 {
 		s.distinct = mustMerge(sketch.MergeDistinct(s.distinct, other.distinct))
 	}
-	s.hashes = append(s.hashes, other.hashes...)
+	s.hashes, s.repeats = append(s.hashes, other.hashes...), s.repeats+other.repeats
 	if len(s.hashes) >= manyHashes {
 		s.foldHashes()
 	}
@@ -122,6 +125,9 @@ func (s *sketches) merge(other *sketches) {
 		s.addTop(value, entry.Count)
 	}
 	s.top = sketch.MergeTop(s.top, other.top)
+	if len(other.undone.times) > 0 {
+		s.undone.merge(&other.undone)
+	}
 }
 
 // write puts what was collected into a cell, which borrows memory of s.
@@ -144,7 +150,10 @@ func (s *sketches) write(c *table.Cell) {
 	if len(s.weights) > 0 {
 		s.foldWeights()
 	}
-	c.Top = s.top
+	c.Top, c.ExtraEvents = s.top, -s.repeats
+	if len(s.undone.times) > 0 {
+		c.Undone = s.undone.cell()
+	}
 }
 
 func (s *sketches) reset() {
