@@ -240,7 +240,7 @@ func (a *acls) serve() {
 		a.Allow(client.TopicACL, topic, client.OpWrite)
 	}
 	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
-	if a.forwards() { // for labels
+	if a.forwards() { // for labels, and to undo imports
 		a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpWrite)
 	}
 	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
@@ -250,6 +250,7 @@ func (a *acls) serve() {
 	a.elected(topology.Cases, topology.CaseEvents)
 	a.elected(topology.Digests, topology.Digests)
 	a.elected(topology.Connections, topology.Connections)
+	a.Allow(client.TopicACL, n.In(topology.Imports), client.OpCreate, client.OpRead, client.OpWrite)
 	a.storedReceivers()
 	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
 		client.OpDescribeConfigs)

@@ -11,7 +11,7 @@ func (c *Config) OptionalTopics() []client.TopicSpec {
 	topics := []client.TopicSpec{
 		c.IncidentsTopic(), c.IncidentEventsTopic(), c.BookTopic(topology.Monitors), c.BookTopic(topology.Panels),
 		c.AssessmentsTopic(),
-		c.ListsTopic(), c.BookTopic(topology.Settings),
+		c.ListsTopic(), c.BookTopic(topology.Settings), c.BookTopic(topology.Imports),
 	}
 	if c.Facts.Retention > 0 {
 		topics = append(topics, c.ArchiveTopic())

@@ -49,6 +49,8 @@ const (
 	Settings = "weir-settings" // the book of the dashboard's settings, and exchange rates; compacted; exists if needed
 
 	Connections = "weir-connections" // how far each provider has been read, and its books; compacted; exists if needed
+
+	Imports = "weir-imports" // the record of each import, and the requests to undo them; compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.

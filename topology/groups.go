@@ -141,6 +141,7 @@ var otherTopics = []TopicErasure{
 	{IncidentEvents, AwaitRetention}, // they quote marks
 	{Learning, ReplaceValues},        // rules may quote frequent values of custom fields
 	{Archive, ReplaceValues},         // customer ids and email hashes, with facts.keep_customers
+	{Imports, ReplaceValues},         // a file may be named after a customer
 	{DeadLetters, DropRecords},
 	{Audit, AnonymizeRecords},
 	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention

@@ -16,6 +16,7 @@ import (
 
 	"weir/cmd/weir/internal/metricbook"
 	"weir/cmd/weir/internal/pipeline"
+	"weir/cmd/weir/internal/register"
 	"weir/cmd/weir/internal/rules"
 	"weir/configs"
 	"weir/topology"
@@ -162,7 +163,9 @@ func (a *app) withPair(ctx context.Context, old string, fn func(*upgrade.Pair) e
 	}
 	before := a.Config
 	before.Topics.Prefix, before.Topics.Alerts, before.Muted = old, "", false
-	p := &upgrade.Pair{Logger: a.log}
+	p := &upgrade.Pair{Logger: a.log, CopyImports: func(ctx context.Context) error {
+		return register.Copy(ctx, a.Kafka, before.BookTopic(topology.Imports), a.BookTopic(topology.Imports), a.log)
+	}}
 	var err error
 	if p.Old, err = a.installation(ctx, before); err != nil {
 		return err

@@ -68,6 +68,7 @@ type Deps struct {
 	Events    Events              // nil: none are taken here
 	Connector Connector           // nil: no records are looked at here
 	Uploads   *imports.Uploads    // nil: files can't be imported here
+	Register  ImportRegister      // nil: imports can't be listed or undone here
 	Incidents Incidents           // nil: none are shown here
 	Topology  topology.Graph      // without groups: the one of the usual names
 	Gatherer  prometheus.Gatherer // nil: no /metrics
@@ -314,6 +315,7 @@ func (s *server) register(a huma.API) {
 	s.registerIntake(a)
 	s.registerConnect(a)
 	s.registerImports(a)
+	s.registerImportRegister(a)
 	s.registerLabels(a)
 	s.registerSession(a)
 	s.registerTokens(a)

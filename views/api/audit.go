@@ -54,6 +54,7 @@ var personalReads = map[string]string{
 	"get-alert": access.ActionView, "get-dead-letter": access.ActionView, "list-entities": access.ActionSearch,
 	"list-orders": access.ActionSearch, "get-order-totals": access.ActionView, "get-import": access.ActionView,
 	"search": access.ActionSearch, "search-by-post": access.ActionSearch,
+	"list-imports":   access.ActionView,
 	"get-verdict":    access.ActionView,
 	"get-assessment": access.ActionView, "list-order-assessments": access.ActionView,
 	"list-assessments": access.ActionSearch,
@@ -67,6 +68,9 @@ var personalReads = map[string]string{
 var unaudited = []string{"check-rules", "test-rules", "check-metric-definitions", "check-monitors", "preview-monitor",
 	"check-panels"}
 
+// viewerChanges lists the operations that change something, although a viewer may call them.
+var viewerChanges = []string{"save-import", "undo-import"}
+
 // sessionActions maps sign-in and sign-out to their audit actions. They are audited even though they require no role.
 var sessionActions = map[string]string{"start-session": access.ActionSignIn, "end-session": access.ActionSignOut,
 	"create-first-admin": access.ActionSignIn}
@@ -78,6 +82,8 @@ func actionOf(method, operation string, minRole access.Role) string {
 		return personalReads[operation]
 	case sessionActions[operation] != "":
 		return sessionActions[operation]
+	case slices.Contains(viewerChanges, operation):
+		return operation
 	case method == http.MethodGet || !minRole.Includes(access.Analyst) || slices.Contains(unaudited, operation):
 		return ""
 	}

@@ -55,7 +55,7 @@ type orderTotalsOutput struct {
 // destination lets an import reach this server without HTTP. It checks no roles.
 type destination struct{ s *server }
 
-func (s *server) destination(*http.Request) imports.Destination { return destination{s} }
+func (s *server) destination(r *http.Request) imports.Destination { return s.importer(r) }
 
 // Status implements imports.Destination.
 func (d destination) Status(ctx context.Context) (*imports.Status, error) {

@@ -12,6 +12,7 @@ import (
 	"weir/views/authoring"
 	"weir/views/backtest"
 	"weir/views/demo"
+	"weir/views/imports"
 	"weir/views/labels"
 	"weir/views/ledger"
 	"weir/views/panels"
@@ -61,6 +62,12 @@ var maskings = declare(
 	shows[OrderList]("Warnings"),
 	impersonal[orderTotalsOutput](), // order ids and amounts
 	impersonal[countedOutput](),
+	shows[imports.Record]("ID State By Mapping Limits"), // listImports decides who sees how files were read
+	shows[imports.FileInfo]("SHA256"),
+	impersonal[imports.Answers](),
+	impersonal[imports.Guess](),
+	impersonal[imports.Sum](),
+	impersonal[imports.Undo](),
 	shows[ListedOrder]("ID Number Store State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
 	shows[OrderState]("Findings"),
 	impersonal[OrderOutcome](),

@@ -13,6 +13,7 @@
 //	events.go         files whose records are events
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
+//	register_remote.go  that list over HTTP
 //	run.go            sends the events, and waits until they are counted
 //	compare.go        compares weir's rows and metrics with the files
 //	report.go         the result of the comparison

@@ -2,8 +2,20 @@ package imports
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 )
+
+// IDPattern matches the id of an import.
+const IDPattern = `^[a-z2-7]{8}$`
+
+// ErrNoRegister means that a server can't record an import. It can still take the events, but can't undo them. Errors
+// that wrap it add the cause and the fix.
+var ErrNoRegister = errors.New("the server can't record or undo imports")
+
+// ErrRecordTooLarge is the ErrNoRegister for one import with thousands of files.
+var ErrRecordTooLarge = fmt.Errorf("%w with so many files or columns; import fewer files at a time", ErrNoRegister)
 
 // The states of a Record.
 const (
@@ -58,9 +70,11 @@ type Undo struct {
 	Remaining  int64     `json:"orders_remaining" doc:"orders that other imports or live events report too"`
 	Inexact    int64     `json:"orders_inexact" doc:"how many of those keep what this import said"`
 	Labels     int64     `json:"labels_removed" doc:"labels from elsewhere that went with their orders"`
+	Problem    string    `json:"problem,omitempty" doc:"what keeps the undo from finishing; the server keeps trying"`
 }
 
-// Register is the list of a weir's imports. A Destination that doesn't implement it can't undo them.
+// Register is the list of a weir's imports. A Destination that doesn't implement it can't undo them, and neither can
+// one whose methods return ErrNoRegister.
 type Register interface {
 	// Imports returns the records, newest first.
 	Imports(ctx context.Context) ([]Record, error)

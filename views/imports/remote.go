@@ -84,9 +84,16 @@ func (r Remote) UploadLabels(ctx context.Context, file []byte, isDryRun, withdra
 // call sends a GET, or a POST if there is a body, and decodes the response. It retries while the server is busy, which
 // is safe because weir recognizes repeated events.
 func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (status int, err error) {
+	if body == nil {
+		return r.callWith(ctx, http.MethodGet, path, nil, into)
+	}
+	return r.callWith(ctx, http.MethodPost, path, body, into)
+}
+
+func (r *Remote) callWith(ctx context.Context, method, path string, body []byte, into any) (status int, err error) {
 	giveUp := time.Now().Add(busyFor)
 	for {
-		status, err = r.callOnce(ctx, path, body, into)
+		status, err = r.callOnce(ctx, method, path, body, into)
 		isBusy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
 		if !isBusy || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
 			return status, err
@@ -94,13 +101,9 @@ func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (
 	}
 }
 
-func (r *Remote) callOnce(ctx context.Context, path string, body []byte, into any) (int, error) {
+func (r *Remote) callOnce(ctx context.Context, method, path string, body []byte, into any) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.within, requestWithin))
 	defer cancel()
-	method := http.MethodGet
-	if body != nil {
-		method = http.MethodPost
-	}
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(r.URL, "/")+path, bytes.NewReader(body))
 	if err != nil {
 		return 0, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)

@@ -47,6 +47,14 @@ func (s *Source) AwaitMetrics(ctx context.Context) error {
 	return s.counters.await(ctx, func() []flow.Stage { return s.stages(topology.GroupMetrics) }, s.sampleOffsets)
 }
 
+// AwaitCopyOfMetrics is like AwaitMetrics, but also waits until this server's table of metrics has the result.
+func (s *Source) AwaitCopyOfMetrics(ctx context.Context) error {
+	return s.readers.await(ctx, func() []flow.Stage {
+		own := flow.Stage{Reader: copyOf, Topics: []string{s.Names.In(topology.TableMetrics)}}
+		return append(s.stages(topology.GroupMetrics), own)
+	}, s.sampleOffsets)
+}
+
 // waiters are the callers of Await.
 type waiters struct {
 	mu        sync.Mutex

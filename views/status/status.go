@@ -59,7 +59,7 @@ type Source struct {
 	changes []api.GroupChange
 	begun   map[behindKey]int64 // how far behind a partition was when it was first seen so
 
-	waiters, deciders, counters waiters
+	waiters, deciders, counters, readers waiters
 
 	within time.Duration // the cluster has to answer
 }

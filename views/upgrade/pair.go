@@ -54,6 +54,8 @@ type Pair struct {
 	Old, New *Installation
 	Admin    *kadm.Client
 	Logger   *slog.Logger
+	// CopyImports copies the list of imports to the new installation. It may be nil.
+	CopyImports func(context.Context) error
 }
 
 func (p *Pair) scanner(i *Installation) *sink.Scanner {

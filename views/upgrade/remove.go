@@ -35,7 +35,7 @@ func (p *Pair) Remains(ctx context.Context) (*Remains, error) {
 	names := n.AllIn(append(topology.InternalStreams(), topology.Tokens, topology.Erasures, topology.TableAliases,
 		topology.Incidents, topology.IncidentEvents, topology.Monitors, topology.Panels, topology.Assessments,
 		topology.Lists, topology.Holds, topology.Cases, topology.CaseEvents, topology.Learning, topology.Digests,
-		topology.Settings, topology.Connections))
+		topology.Settings, topology.Connections, topology.Imports))
 	if isNeeded, err := p.needsOldArchive(ctx); err != nil && !client.IsDenied(err) {
 		return nil, client.Diagnose(p.Old.Kafka, err)
 	} else if isNeeded || err != nil {

@@ -20,10 +20,10 @@ import (
 	"weir/views/verdict/push"
 )
 
-// team copies monitors, panels, incidents, marks, lists, holds, settings and the connections' positions to the new
-// installation. Kafka ACLs may predate their topics, so a refusal is only a warning.
+// team copies monitors, panels, incidents, marks, lists, holds, settings, the connections' positions and the list of
+// imports to the new installation. ACLs may predate their topics, so a refusal is only a warning.
 func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [7]error
+	var errs [8]error
 	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
 	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
 	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
@@ -35,8 +35,11 @@ func (p *Pair) team(ctx context.Context, out *Handover) error {
 	positions := p.New.Incidents // of the same shape
 	positions.Name = p.New.Names.In(topology.Connections)
 	errs[6] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Connections), positions)
+	if p.CopyImports != nil {
+		errs[7] = p.CopyImports(ctx)
+	}
 	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds", "settings",
-		"connections"} {
+		"connections", "imports"} {
 		if client.IsDenied(errs[i]) {
 			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
 			errs[i] = nil

@@ -38,7 +38,8 @@ var stores = []store{
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
-		views.Facts views/internal/facts/store views/verdict/push.Recorder views/internal/linkkeys`},
+		views.Facts views/internal/facts/store views/verdict/push.Recorder views/internal/linkkeys
+		cmd/weir/internal/register`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing

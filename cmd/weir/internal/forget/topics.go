@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/cmd/weir/internal/register"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/client"
@@ -59,7 +60,7 @@ func (j *job) stepFor(t topology.TopicErasure) step {
 	case topology.ReplaceValues:
 		return map[string]step{topology.Lists: j.lists, topology.Incidents: j.ifAllowed(j.marks),
 			topology.Assessments: j.ifAllowed(j.assessments), topology.Learning: j.ifAllowed(j.learned),
-			topology.Archive: j.ifAllowed(j.archived)}[t.Topic]
+			topology.Archive: j.ifAllowed(j.archived), topology.Imports: j.ifAllowed(j.imports)}[t.Topic]
 	case topology.AmendRevisions:
 		return map[string]step{topology.Rules: j.book(rulebook.Rules), topology.MetricBook: j.book(rulebook.Metrics),
 			topology.Monitors: j.book(rulebook.Monitors), topology.Panels: j.book(rulebook.Panels)}[t.Topic]
@@ -158,6 +159,18 @@ func (j *job) learned(ctx context.Context, topic string) error {
 			return nil
 		}
 		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key}
+	})
+}
+
+// imports removes the customer from the names of imported files.
+func (j *job) imports(ctx context.Context, topic string) error {
+	search := j.request.Search()
+	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		value := register.Erase(record.Key, record.Value, search.Without)
+		if value == nil {
+			return nil
+		}
+		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key, Value: value}
 	})
 }
 

@@ -88,6 +88,7 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	w.serveSettings()
 	w.serveBooks()
 	w.serveFindings()
+	w.serveImports()
 	return &Server{Handler: api.New(*w.served), Checkout: w.served.Checkout, parts: w}, nil
 }
 

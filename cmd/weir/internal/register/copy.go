@@ -1,0 +1,86 @@
+package register
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/client"
+	"weir/views/imports"
+)
+
+// Copy adds the imports and undos that one installation's topic has to that of its successor. The successor has read
+// the undone imports from the source topics, and now undoes them too. The other imports can't be undone there, because
+// some of their orders may only have reached its archive.
+func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec, log *slog.Logger) error {
+	old, own := newStore(kafka, from, log), newStore(kafka, to, log)
+	if err := errors.Join(old.topic.Load(ctx), own.topic.Load(ctx)); err != nil {
+		return err
+	}
+	now := time.Now().UTC().Truncate(time.Millisecond)
+	missing := map[string]any{}
+	for _, e := range old.all() {
+		known, isKnown := own.get(e.ID)
+		if copied := *e.saved; !isKnown {
+			if e.undo == nil && copied.UndoUntil.After(now) {
+				copied.UndoUntil = now
+			}
+			missing[e.ID] = copied
+		}
+		if e.undo != nil && known.undo == nil {
+			missing[e.ID+undoSuffix] = e.undo
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	var records []*kgo.Record
+	for key, value := range missing {
+		record, err := encode(key, value)
+		if err != nil {
+			return err
+		}
+		records = append(records, record)
+	}
+	return own.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error {
+		return own.explain(cl.ProduceSync(ctx, records...).FirstErr())
+	})
+}
+
+// Erase applies without to the names of an import's files, and to the texts that may quote them. It returns the new
+// value of the topic's record, or nil if nothing changes.
+func Erase(key, value []byte, without func(text string) string) []byte {
+	s, _ := decode[saved](value) // servers ignore what they can't decode
+	if s == nil || strings.HasSuffix(string(key), undoSuffix) {
+		return nil
+	}
+	before, _ := json.Marshal(s) // it came from JSON
+	eraseAnswers := func(a *imports.Answers) {
+		columns := map[string]string{}
+		for field, column := range a.Columns {
+			columns[without(field)] = without(column)
+		}
+		a.Columns, a.Store = columns, without(a.Store)
+	}
+	s.Mapping = without(s.Mapping)
+	eraseAnswers(&s.Answers)
+	for i := range s.Guesses {
+		eraseAnswers(&s.Guesses[i].Answers)
+	}
+	for i := range s.Files {
+		s.Files[i].Name = without(s.Files[i].Name)
+	}
+	for i := range s.Limits {
+		s.Limits[i] = without(s.Limits[i])
+	}
+	if after, _ := json.Marshal(s); !bytes.Equal(before, after) {
+		return after
+	}
+	return nil
+}

@@ -1,0 +1,201 @@
+package register
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/client"
+	"weir/topology/table"
+	"weir/views/api"
+	"weir/views/imports"
+)
+
+// Config holds the dependencies of a Service.
+type Config struct {
+	Kafka     client.Config
+	Topic     client.TopicSpec
+	Retention time.Duration // of orders
+	Orders    Orders
+	// Send writes records to the partitions of the orders group.
+	Send func(context.Context, []*kgo.Record) error
+	// AwaitFigures waits until metrics, features and this server's copies have what the orders group has committed.
+	AwaitFigures func(context.Context) error
+	Logger       *slog.Logger
+	Now          func() time.Time
+}
+
+// Orders is the view server's copy of the orders table.
+type Orders interface {
+	// Undos returns each partition's row at table.UndosKey.
+	Undos() ([]*table.Undos, error)
+	// TakesUndos reports whether the processors of all partitions can undo an import.
+	TakesUndos() (bool, error)
+	// UndosChanged is signalled when the result of Undos may have changed.
+	UndosChanged() <-chan struct{}
+}
+
+// Service implements api.ImportRegister. It needs two tasks: Follow and RunUndos.
+type Service struct {
+	Config
+	store *store
+
+	mu       sync.Mutex
+	underway map[string]progress // by import; the map is replaced, never modified
+}
+
+// New returns a service. It doesn't connect to Kafka.
+func New(c Config) *Service { return &Service{Config: c, store: newStore(c.Kafka, c.Topic, c.Logger)} }
+
+// Follow keeps this server's copy of the records until ctx ends.
+func (s *Service) Follow(ctx context.Context) error { return s.store.run(ctx) }
+
+// Imports implements api.ImportRegister.
+func (s *Service) Imports(ctx context.Context) ([]imports.Record, error) {
+	if err := s.store.await(ctx, 0); err != nil {
+		return nil, err
+	}
+	records := []imports.Record{}
+	for _, e := range s.store.all() {
+		records = append(records, s.describe(e))
+	}
+	return records, nil
+}
+
+// describe returns an import's record as clients see it.
+func (s *Service) describe(e entry) imports.Record {
+	r := e.Record
+	if end := r.At.Add(s.Retention); end.Before(r.UndoUntil) { // the setting has been lowered since
+		r.UndoUntil = end
+	}
+	if e.undo == nil {
+		return r
+	}
+	p, isUnderway := s.progress()[r.ID]
+	r.State, r.Undo = imports.StateUndoing, new(e.undo.Undo)
+	if !e.undo.IsDone {
+		p.count(r.Undo)
+	} else if !isUnderway {
+		r.State = imports.StateUndone
+	}
+	r.Undo.Problem = p.problem
+	return r
+}
+
+func (s *Service) record(id string) (imports.Record, error) {
+	e, ok := s.store.get(id)
+	if !ok {
+		return imports.Record{}, refuse(http.StatusNotFound, "there is no import %.100q; `weir imports` lists them", id)
+	}
+	return s.describe(e), nil
+}
+
+func refuse(status int, format string, args ...any) error {
+	return &api.RegisterError{Status: status, Detail: fmt.Sprintf(format, args...)}
+}
+
+var validID = regexp.MustCompile(imports.IDPattern)
+
+// Save implements api.ImportRegister.
+func (s *Service) Save(ctx context.Context, by api.Importer, r imports.Record) (imports.Record, error) {
+	switch {
+	case !validID.MatchString(r.ID):
+		return r, refuse(http.StatusUnprocessableEntity, "an import's id has 8 characters from a-z and 2-7")
+	case r.State != "" && r.State != imports.StateImporting && r.State != imports.StateImported:
+		return r, refuse(http.StatusUnprocessableEntity, "state must be importing or imported")
+	case len(r.Files) == 0 || slices.ContainsFunc(r.Files, func(f imports.FileInfo) bool { return f.SHA256 == "" }):
+		return r, refuse(http.StatusUnprocessableEntity, "an import needs at least one file, and each file's sha256")
+	}
+	if err := s.store.update(ctx, func() ([]*kgo.Record, error) { return s.planSave(by, r) }); err != nil {
+		return r, err
+	}
+	return s.record(r.ID)
+}
+
+func (s *Service) planSave(by api.Importer, r imports.Record) ([]*kgo.Record, error) {
+	now := s.Now().UTC().Truncate(time.Millisecond)
+	next := saved{r, by.ID}
+	next.By, next.At, next.UndoUntil, next.Undo = by.Name, now, now.Add(s.Retention), nil
+	if next.State == "" {
+		next.State = imports.StateImporting
+	}
+	switch old, isKnown := s.store.get(r.ID); {
+	case old.undo != nil:
+		return nil, refuse(http.StatusConflict, "import %s has been undone, so weir ignores its events; "+
+			"to get them back, import the files again", r.ID)
+	case !isKnown:
+	case !hasFiles(&old.Record, r.Files) || !hasFiles(&r, old.Files):
+		return nil, refuse(http.StatusConflict, "import %s has other files; choose another id", r.ID)
+	case old.Owner != by.ID && !by.IsAdmin: // anybody may send the same files again, but the record isn't theirs
+		return nil, nil
+	default: // repeated events don't renew their orders, so the time to undo them stays
+		next.Owner, next.By, next.At, next.UndoUntil, next.Files = old.Owner, old.By, old.At, old.UndoUntil, old.Files
+		if old.State == imports.StateImported {
+			next.State = old.State
+		}
+	}
+	record, err := encode(r.ID, next)
+	if err != nil {
+		return nil, refuse(http.StatusUnprocessableEntity, "invalid record: %v", err)
+	}
+	if len(record.Value) > maxRecordBytes {
+		return nil, imports.ErrRecordTooLarge
+	}
+	var records []*kgo.Record
+	others := slices.DeleteFunc(s.store.all(), func(e entry) bool { return e.ID == r.ID })
+	for _, id := range surplus(others, len(record.Value), now) {
+		records = append(records, &kgo.Record{Key: []byte(id)}, &kgo.Record{Key: []byte(id + undoSuffix)})
+	}
+	return append(records, record), nil
+}
+
+// Undo implements api.ImportRegister. It only stores the request, which wakes RunUndos on every server.
+func (s *Service) Undo(ctx context.Context, by api.Importer, id, replacedBy string,
+) (r imports.Record, isNew bool, err error) {
+	if !by.IsAdmin && replacedBy == "" {
+		return r, false, refuse(http.StatusForbidden, "undoing an import needs the role admin")
+	}
+	if e, _ := s.store.get(id); e.undo == nil { // clients repeat the call while they wait, which needs no write
+		err = s.store.update(ctx, func() ([]*kgo.Record, error) {
+			if r, err = s.record(id); err != nil || r.Undo != nil {
+				return nil, err
+			}
+			if err := s.checkUndo(&r, replacedBy); err != nil {
+				return nil, err
+			}
+			record, err := encode(id+undoSuffix, undo{Undo: imports.Undo{By: by.Name, ReplacedBy: replacedBy,
+				At: s.Now().UTC().Truncate(time.Millisecond)}})
+			isNew = true
+			return []*kgo.Record{record}, err
+		})
+	}
+	if err == nil {
+		r, err = s.record(id)
+	}
+	return r, isNew, err
+}
+
+func (s *Service) checkUndo(r *imports.Record, replacedBy string) error {
+	if replacedBy != "" {
+		other, ok := s.store.get(replacedBy)
+		if !ok || replacedBy == r.ID || other.undo != nil || !hasFiles(&other.Record, r.Files) {
+			return refuse(http.StatusConflict, "replaced_by must name another saved import that has the files of %s, "+
+				"and that hasn't been undone", r.ID)
+		}
+	}
+	if s.Now().After(r.UndoUntil) {
+		return refuse(http.StatusConflict, "import %s could only be undone until %s, because its orders may have "+
+			"been archived since (see orders.retention)", r.ID, r.UndoUntil.Format("2006-01-02 15:04 MST"))
+	}
+	if takes, err := s.Orders.TakesUndos(); err == nil && !takes { // without the table, the task finds out later
+		return refuse(http.StatusConflict, "%v", errNotTaken)
+	}
+	return nil
+}

@@ -1,0 +1,57 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+var _ Register = (*Remote)(nil)
+
+// Imports implements Register.
+func (r *Remote) Imports(ctx context.Context) ([]Record, error) {
+	var list struct{ Imports []Record }
+	err := r.callRegister(ctx, http.MethodGet, "", nil, &list)
+	return list.Imports, err
+}
+
+// Save implements Register.
+func (r *Remote) Save(ctx context.Context, record Record) (stored Record, err error) {
+	record.State = cmp.Or(record.State, StateImporting)
+	body, err := json.Marshal(record)
+	if err == nil {
+		err = r.callRegister(ctx, http.MethodPut, "/"+url.PathEscape(record.ID), body, &stored)
+	}
+	return stored, err
+}
+
+// Undo implements Register.
+func (r *Remote) Undo(ctx context.Context, id, replacedBy string) (record Record, err error) {
+	body, err := json.Marshal(map[string]string{"replaced_by": replacedBy})
+	if err == nil {
+		err = r.callRegister(ctx, http.MethodPost, "/"+url.PathEscape(id)+"/undo", body, &record)
+	}
+	return record, err
+}
+
+// callRegister calls a path below /v1/imports. It returns ErrNoRegister if the server has no list of imports.
+func (r *Remote) callRegister(ctx context.Context, method, path string, body []byte, into any) error {
+	status, err := r.callWith(ctx, method, "/v1/imports"+path, body, into)
+	switch {
+	case err == nil:
+		return nil
+	case status == http.StatusRequestEntityTooLarge:
+		return ErrRecordTooLarge
+	case status == http.StatusNotImplemented:
+		return fmt.Errorf("%w%s", ErrNoRegister, strings.TrimPrefix(err.Error(), ErrNoRegister.Error()))
+	// An earlier version has only the routes of uploads. A current one that doesn't know an id says "no import".
+	case status == http.StatusMethodNotAllowed,
+		status == http.StatusNotFound && !strings.HasPrefix(err.Error(), "there is no import "):
+		return fmt.Errorf("%w: %s runs an earlier version; upgrade it", ErrNoRegister, r.URL)
+	}
+	return err
+}
