@@ -39,7 +39,7 @@ func (o *Orders) TakesUndos() (bool, error) {
 	err := o.eachPartition(engine.MarksKey, func(row []byte) error {
 		var marks rows.Marks
 		err := marks.UnmarshalVT(row)
-		takes = takes && marks.TakesStatuses
+		takes = takes && marks.TakesUndos
 		return err
 	})
 	return takes, err

@@ -153,7 +153,8 @@ func (p *Partition) join(g *generation, now time.Time) error {
 	}
 	corrected := p.takeBackFuture(now)
 	p.restore()
-	isOutdated := p.committedMarks.SizeVT() > 0 && p.committedMarks.TakesStatuses != p.rt.forwarding
+	isOutdated := p.committedMarks.SizeVT() > 0 &&
+		(p.committedMarks.TakesStatuses != p.rt.forwarding || p.committedMarks.TakesUndos != p.rt.forwarding)
 	p.dirty = corrected || isOutdated
 	p.resumeClock(now)
 	p.awaitMissed(now)
@@ -257,7 +258,7 @@ func (p *Partition) marks(now time.Time) *table.Marks {
 	m := &table.Marks{WatermarkMs: int64(p.Watermark()), ExpiredMs: int64(p.expired), Counters: maps.Clone(p.counters),
 		Sources: p.clock.Marks(), WrittenMs: now.UnixMilli(), WokeMs: wallMs(now, p.clock.WokeAt)}
 	m.RebuiltMs = max(int64(p.rt.rebuiltAt), p.committedMarks.GetRebuiltMs())
-	m.TakesStatuses = p.rt.forwarding
+	m.TakesStatuses, m.TakesUndos = p.rt.forwarding, p.rt.forwarding
 	for _, c := range p.claims {
 		if c.position >= 0 {
 			m.Inputs = append(m.Inputs, &table.Position{Topic: c.topic, TopicId: c.topicID, NextOffset: c.position, LastMs: wallMs(now, c.inputAt)})

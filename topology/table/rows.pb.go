@@ -2816,6 +2816,7 @@ type Marks struct {
 	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`                                                        // rows whose last event is up to this time may have expired; never goes back
 	RebuiltMs     int64                  `protobuf:"varint,8,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"`                                                        // wall clock when this table replaced a deleted one; 0 = it is the original
 	TakesStatuses bool                   `protobuf:"varint,9,opt,name=takes_statuses,json=takesStatuses,proto3" json:"takes_statuses,omitempty"`                                            // its writer reads changes of risk status on weir-forwarded; older versions refuse them
+	TakesUndos    bool                   `protobuf:"varint,10,opt,name=takes_undos,json=takesUndos,proto3" json:"takes_undos,omitempty"`                                                    // likewise, requests to undo an import
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2906,6 +2907,13 @@ func (x *Marks) GetRebuiltMs() int64 {
 func (x *Marks) GetTakesStatuses() bool {
 	if x != nil {
 		return x.TakesStatuses
+	}
+	return false
+}
+
+func (x *Marks) GetTakesUndos() bool {
+	if x != nil {
+		return x.TakesUndos
 	}
 	return false
 }
@@ -4852,7 +4860,7 @@ const file_rows_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\x05R\n" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\bR\x04idle\"\x9b\x03\n" +
+	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xbc\x03\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -4865,7 +4873,10 @@ const file_rows_proto_rawDesc = "" +
 	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12\x1d\n" +
 	"\n" +
 	"rebuilt_ms\x18\b \x01(\x03R\trebuiltMs\x12%\n" +
-	"\x0etakes_statuses\x18\t \x01(\bR\rtakesStatuses\x1a;\n" +
+	"\x0etakes_statuses\x18\t \x01(\bR\rtakesStatuses\x12\x1f\n" +
+	"\vtakes_undos\x18\n" +
+	" \x01(\bR\n" +
+	"takesUndos\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"u\n" +

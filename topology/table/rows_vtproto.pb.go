@@ -859,6 +859,7 @@ func (m *Marks) CloneVT() *Marks {
 	r.ExpiredMs = m.ExpiredMs
 	r.RebuiltMs = m.RebuiltMs
 	r.TakesStatuses = m.TakesStatuses
+	r.TakesUndos = m.TakesUndos
 	if rhs := m.Sources; rhs != nil {
 		tmpContainer := make([]*Mark, len(rhs))
 		for k, v := range rhs {
@@ -2844,6 +2845,9 @@ func (this *Marks) EqualVT(that *Marks) bool {
 		return false
 	}
 	if this.TakesStatuses != that.TakesStatuses {
+		return false
+	}
+	if this.TakesUndos != that.TakesUndos {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -6434,6 +6438,16 @@ func (m *Marks) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.TakesUndos {
+		i--
+		if m.TakesUndos {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.TakesStatuses {
 		i--
 		if m.TakesStatuses {
@@ -9394,6 +9408,9 @@ func (m *Marks) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
 	}
 	if m.TakesStatuses {
+		n += 2
+	}
+	if m.TakesUndos {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -17809,6 +17826,26 @@ func (m *Marks) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.TakesStatuses = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakesUndos", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.TakesUndos = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -30362,6 +30399,26 @@ func (m *Marks) UnmarshalVTUnsafe(dAtA []byte) error {
 				}
 			}
 			m.TakesStatuses = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakesUndos", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.TakesUndos = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
