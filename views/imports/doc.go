@@ -16,6 +16,7 @@
 //	match.go          compares an order of the files with its stored row; pure
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
+//	register_remote.go  that list over HTTP
 //	run.go            sends the events, and waits until they are counted
 //	compare.go        compares weir's rows and metrics with the files
 //	report.go         the result of the comparison
