@@ -16,12 +16,14 @@ const (
 	// AlertPrefix and a rule's id make the id of the labels that come from decisions on that rule's alerts. An alert's
 	// own id won't do: it is a hash of a customer or card, and changes when alerts merge or the customer is erased.
 	AlertPrefix = "weir:alert:"
+	// importPrefix starts the ids of the labels in an imported table. They replace no others, so they can be undone.
+	importPrefix = "import:"
 )
 
 // SourceOf returns the source of the label event that has the given id.
 func SourceOf(eventID string) Source {
 	switch {
-	case eventID == UploadID:
+	case eventID == UploadID, strings.HasPrefix(eventID, importPrefix):
 		return Upload
 	case strings.HasPrefix(eventID, AlertPrefix):
 		return Analyst

@@ -90,7 +90,8 @@ func decide(row *table.Order, at event.UnixMilli) (Outcome, *table.Entry) {
 	decisive := statement{Outcome: Outcome{Kind: Pending}}
 	for _, s := range statements(row, at) {
 		// Dismissing an alert says that its rule was wrong, which is weaker than any report of fraud.
-		isWeaker := s.Source == Analyst && decisive.Kind == Fraud
+		// So is an export's "good" without a time: the export may be older than the report.
+		isWeaker := (s.Source == Analyst || s.entry.TimeAssumed) && decisive.Kind == Fraud
 		if s.Kind != decisive.Kind && !isWeaker {
 			decisive = s
 		}
