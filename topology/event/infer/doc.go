@@ -10,6 +10,7 @@
 //	vocabulary.go words in other languages, for records and tables alike
 //	translated.go applies that vocabulary to records
 //	headers.go    the same names and statuses, for the columns of tables
+//	payer.go      the columns of tables that identify a card, a device or a network
 //	types.go      common names of event types
 //	states.go     status columns such as paymentOrderStatus
 //	notation.go   detects amount and time formats

@@ -7,6 +7,7 @@
 //	record.go    the label of one record, and what only the whole file shows
 //	dispute.go   what a dispute's reason and status mean
 //	times.go     when labels became known
+//	marks.go     the same columns in an export of orders
 package labelfile
 
 import (

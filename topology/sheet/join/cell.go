@@ -2,7 +2,6 @@ package join
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -30,6 +29,8 @@ const (
 	tooLong     = "is longer than 400 bytes"
 	roundedID   = "is an id that a spreadsheet has rounded"
 	otherSymbol = "is in another currency than its row"
+	notMark     = "is neither true nor false"
+	notReason   = "isn't a known reason, so the dispute doesn't count as fraud"
 )
 
 var fixes = map[string]string{
@@ -42,6 +43,8 @@ var fixes = map[string]string{
 	notChoice:   editMapping + "translate it under values.",
 	roundedID:   "Export the file again, and import it without saving it in a spreadsheet.",
 	otherSymbol: "Add a column with each row's currency.",
+	notMark:     editMapping + "translate it to true or false under values.",
+	notReason:   editMapping + "translate it under values.",
 }
 
 // readColumn gives a field the first of its sources that has a value.
@@ -76,7 +79,11 @@ func (in *reader) readColumn(r *row, c *column, cells []string) {
 }
 
 func (in *reader) readCell(r *row, f form, field, label, cell string) {
-	if cell == "" || (field == "card.bin" || field == "card.last4") && r.addMaskedCard(cell) {
+	if cell == "" {
+		return
+	}
+	if field == "card.fingerprint" || field == "card.bin" || field == "card.last4" {
+		in.readCard(r, field, label, cell)
 		return
 	}
 	text, problem := in.normal(f, field, cell)
@@ -86,24 +93,6 @@ func (in *reader) readCell(r *row, f form, field, label, cell string) {
 	if f == formEmail && !in.has("email_domain") {
 		r.add("email_domain", event.DomainOf(cell))
 	}
-	if field == "card.fingerprint" {
-		r.addMaskedCard(cell)
-	}
-}
-
-var (
-	maskedCard    = regexp.MustCompile(`^([0-9]{6}|[0-9]{8})[*xX•#.]{2,}([0-9]{4})$`)
-	withoutGroups = strings.NewReplacer(" ", "", "-", "")
-)
-
-// addMaskedCard takes the BIN and last digits from a cell such as 400217******1137, and reports whether it is one.
-func (r *row) addMaskedCard(cell string) bool {
-	digits := maskedCard.FindStringSubmatch(withoutGroups.Replace(cell))
-	if digits != nil {
-		r.add("card.bin", digits[1])
-		r.add("card.last4", digits[2])
-	}
-	return digits != nil
 }
 
 // complain records that a cell is unreadable. That loses the row only if the row can't be counted without the cell.
@@ -120,7 +109,7 @@ func (in *reader) complain(r *row, f form, field, label, problem, cell string) {
 		what.outcome = Refused
 		r.drop(what)
 		return
-	case f == formMoney, f == formRate, f == formTime && field != "customer_created_at",
+	case f == formMoney, f == formRate, f == formMark, f == formTime && field != "customer_created_at",
 		field == "items.quantity", field == "items.discount_percent":
 		what.outcome = Doubted
 	}
@@ -159,6 +148,10 @@ func (in *reader) normal(f form, field, cell string) (text, problem string) {
 		return "", notCountry
 	case formEmail:
 		return event.HashEmail(cell), ""
+	case formMark:
+		return readMark(cell)
+	case formReason:
+		return readDisputeReason(cell)
 	}
 	if len(cell) > maxTextBytes {
 		return "", tooLong

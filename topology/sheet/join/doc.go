@@ -8,14 +8,16 @@
 //	source.go     finds columns, fills templates and matches values
 //	reader.go     applies a mapping to a row
 //	cell.go       reads a cell as its field's value
+//	cards.go      reads and masks card numbers
 //	row.go        a row's values, and how they are packed for sorting
 //	money.go      exact arithmetic and rounding
 //
-//	order.go      joins the rows of one order; this and the next five files are pure
+//	order.go      joins the rows of one order; this and the next six files are pure
 //	versions.go   merges what overlapping files say about an order
 //	lines.go      an order's lines and their amounts
 //	payments.go   payments, refunds and disputes
 //	shipments.go  parcels
+//	marks.go      labels, and the card of an order without a payment
 //	encode.go     writes events
 //
 //	run.go        Run and its result

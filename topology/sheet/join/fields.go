@@ -22,6 +22,8 @@ const (
 	formCurrency
 	formCountry
 	formEmail
+	formMark   // yes or no
+	formReason // of a dispute
 )
 
 // ownFields are the keys of Mapping.Columns that events don't have. docs/tables.md explains them.
@@ -34,6 +36,7 @@ var ownFields = map[string]form{
 	"shipping": formMoney, "tax": formMoney, "discount": formMoney,
 	"items.total": formMoney, "items.discount": formMoney, "items.shipping": formMoney, "items.tax": formMoney,
 	"items.discount_rate": formRate, "items.discount_percent": formNumber,
+	fraudField: formMark, chargebackField: formMark, knownAtField: formTime,
 }
 
 func formOf(field string) form {
@@ -55,6 +58,8 @@ func formOf(field string) form {
 		return formCountry
 	case "merchant_reference", "capture.id", "dispute.id":
 		return formID
+	case "dispute.reason":
+		return formReason
 	}
 	switch own := event.AttributeOf(field); {
 	case own == nil && strings.HasSuffix(field, "_id"):

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/topology/event"
 	"weir/topology/spelling"
 )
 
@@ -83,9 +84,10 @@ func (t *table) reasonFor(r remark, number int) int32 {
 
 var emailAddress = regexp.MustCompile(`[^\s,;"<>@]+@[^\s,;"<>@]+`)
 
-// HideEmails replaces the email addresses in a cell that a message quotes. Any cell of a broken row may hold one.
+// HideEmails replaces the email addresses and card numbers in a cell that a message quotes. Any cell of a broken row
+// may hold one.
 func HideEmails(text string) string {
-	if !strings.Contains(text, "@") {
+	if text = event.MaskCardNumbers(text); !strings.Contains(text, "@") {
 		return text
 	}
 	return emailAddress.ReplaceAllLiteralString(text, "[email]")

@@ -74,14 +74,12 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 		o.create()
 	}
 	o.addPayments(byKind[Payments], byKind[Refunds], byKind[Disputes])
-	if len(o.rows) > 0 && o.head.has("card.fingerprint") &&
-		!slices.ContainsFunc(o.facts, func(f fact) bool { return f.event.IsPayment() }) {
-		o.rows[0].note(unpaidCard)
-	}
+	o.addAttempt()
 	o.addShipments(byKind[Shipments])
 	if o.isCancelled(byKind[Payments]) {
 		o.add(fact{event: event.OrderCancelled, name: Cancelled, from: o.head}, o.head, specNamed(Cancelled))
 	}
+	o.addLabel(rows)
 	return o
 }
 

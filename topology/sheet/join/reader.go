@@ -13,6 +13,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/event"
+	"weir/topology/outcome"
 )
 
 // reader applies a mapping to the rows of one table.
@@ -274,7 +275,9 @@ func (in *reader) readSteps(r *row, cells []string) {
 			r.steps |= parseStep(s.name)
 		}
 	}
-	r.steps |= in.impliedStep()
+	if r.steps |= in.impliedStep(); r.says(chargebackField, outcome.Fraud) {
+		r.steps |= disputed
+	}
 	r.denied &^= r.steps
 }
 

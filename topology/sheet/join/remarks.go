@@ -91,8 +91,6 @@ var (
 	unnumbered   = remark{outcome: Noted, text: "its order id is NA, so it counts as an order of its own"}
 	asDiscount   = remark{outcome: Noted, text: "the line is negative, and is subtracted from its order as a discount"}
 	furtherRow   = remark{outcome: Noted, text: "it is one of several rows of an order, which counts once"}
-	unpaidCard   = remark{outcome: Noted, text: "its card isn't read, because nothing says that it was paid or declined; " +
-		"if all orders were paid, pass the column of their totals as --column paid=NAME"}
 	alikeLines   = remark{outcome: Noted, text: "the line equals another one of its order, and both count"}
 	creditNote   = remark{outcome: Noted, text: "it is negative, and counts as a refund"}
 	beforeOrder  = remark{outcome: Noted, text: "a step is dated before its order, and takes the order's time"}

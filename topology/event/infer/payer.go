@@ -1,0 +1,88 @@
+package infer
+
+import (
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"weir/topology/spelling"
+)
+
+// payerNames lists the folded names of the columns that identify whoever paid. A wrong guess would link strangers, so
+// only whole names count, and the values have to fit.
+var payerNames = namesOf(`
+number: card cardnumber cardno cardnum cardnr cc ccnum ccnumber creditcard creditcardnumber creditcardno pan cardpan
+  maskedpan maskedcard maskedcardnumber cardmask cartao numerocartao tarjeta kartennummer
+card.fingerprint: cardfingerprint cardhash cardtoken cardid panhash hashedcard creditcardid paymentfingerprint
+card.bin: cardbin bin iin cardiin creditcardbin binnumber
+card.last4: cardlast4 last4 lastfour cardlastfour cardlast4digits last4digits cclast4
+card.country: cardcountry issuercountry bincountry cardissuecountry
+client.ip: ip ipaddress ipaddr clientip browserip customerip customeripaddress userip buyerip shopperip remoteip
+  remoteaddr
+client.device_id: deviceid devicefingerprint devicehash deviceuuid clientdeviceid
+client.session_id: sessionid clientsessionid
+client.user_agent: useragent customeruseragent clientuseragent
+`)
+
+var (
+	cardNumber = regexp.MustCompile(`^\d{6}(\d{6,13}(\.0)?|(\d\d)?[*xX•#.]{2,}\d{4})$`)
+	maskedCard = regexp.MustCompile(`^[2-6]\d{5}[*xX•]{5,9}\d{4}$`)
+	lastDigits = regexp.MustCompile(`^([*xX•#.]+\d{4}|\d{1,4})$`)
+	bin        = regexp.MustCompile(`^\d{6}(\d\d)?$`)
+	ungrouped  = strings.NewReplacer(" ", "", "-", "")
+)
+
+// PayerField returns the field of a table's column that identifies a card, a device or a network, or "". The function
+// mostly reports whether most of the column's values pass a test. rowsPerValue is the average number of rows that share
+// a value.
+func PayerField(name string, mostly func(test func(value string) bool) bool, rowsPerValue float64) string {
+	are := func(form *regexp.Regexp) bool {
+		return mostly(func(value string) bool { return form.MatchString(ungrouped.Replace(value)) })
+	}
+	if hasAny(Words(name), "gift loyalty merchant seller store shop server terminal") {
+		return ""
+	}
+	field, fits := payerNamed(name), true
+	switch field {
+	case "":
+		field, fits = "card.fingerprint", are(maskedCard)
+	case "number":
+		if field, fits = "card.fingerprint", are(cardNumber); !fits && !mostly(isWhole) {
+			field, fits = "card.last4", are(lastDigits)
+		}
+	case "card.fingerprint":
+		fits = mostly(func(value string) bool { return strings.ContainsAny(value, "0123456789") || len(value) > 11 })
+	case "card.bin":
+		fits = are(bin)
+	case "card.last4":
+		fits = are(lastDigits)
+	case "client.ip":
+		fits = mostly(func(value string) bool { _, err := netip.ParseAddr(value); return err == nil })
+	case "client.device_id", "client.session_id":
+		fits = rowsPerValue < 20 // otherwise it is the shop's till, or the till's shift
+	}
+	if !fits {
+		return ""
+	}
+	return field
+}
+
+func isWhole(value string) bool { return strings.Trim(value, "0123456789") == "" }
+
+// payerNamed returns the key of payerNames for a name. Of a path such as payment.card.bin, the end is enough.
+func payerNamed(name string) string {
+	for rest, ok := name, true; ok; _, rest, ok = strings.Cut(rest, ".") {
+		for field, names := range payerNames {
+			if slices.Contains(names, spelling.Fold(rest)) {
+				return field
+			}
+		}
+	}
+	return ""
+}
+
+// NamesCard reports whether a column's name suggests that it may hold card numbers.
+func NamesCard(name string) bool {
+	return payerNamed(name) == "number" || hasAny(Words(name), "card cc pan")
+}
