@@ -149,8 +149,12 @@ func (c *connection) printNext() error {
 				read = append(read, shellWord(name))
 			}
 		}
-		next = fmt.Sprintf("Start weir, then send the records:\n  weir up%[1]s\n  weir replay%[1]s %[2]s\n",
-			config, strings.Join(read, " "))
+		next = fmt.Sprintf(`To load the records as history, run:
+  weir import%[1]s %[2]s
+To send them as live events instead, run:
+  weir up%[1]s
+  weir replay%[1]s %[2]s
+`, config, strings.Join(read, " "))
 	case c.isEmbedded:
 		next = fmt.Sprintf("Restart weir up to read the topics:\n  weir up%s\n", config)
 	}

@@ -8,6 +8,8 @@
 //	unwrap.go    undoes the quoting of a spreadsheet that took whole lines for cells
 //	archive.go   checks that a zip archive is a sound workbook within the limits
 //	workbook.go  reads the sheets of a workbook as rows of cells
+//	json.go      finds the records of a JSON file
+//	flatten.go   turns those records into rows
 //	header.go    finds the header and the delimiter
 //	body.go      fits rows to the header, and recognizes totals, footers and repeated headers
 //	value.go     reads a cell as a time, a number or a country

@@ -19,16 +19,29 @@ const (
 	maxRowBytes  = 1 << 20
 )
 
-// Table is a CSV file, or one sheet of a workbook.
+// Table is a CSV file, one sheet of a workbook, or one list of a JSON file.
 type Table struct {
 	Name       string   // orders.csv, or book.xlsx!Orders
 	Header     []string // no name is empty, and a repeated name is numbered: Total, Total (2)
 	Repeated   []string // the names that several columns have
 	Notes      []string // what a person should know about how the table was read, such as "read as Windows-1252"
 	IsWorkbook bool     // if so, cells that hold numbers have a decimal point and no thousands separators
+	IsJSON     bool     // the rows are made from the records of a JSON file
 
 	layout layout
 	open   func(context.Context) (source, error) // starts below the header
+
+	titles []string                                    // only for JSON
+	rows   func(context.Context) iter.Seq2[Row, error] // likewise
+}
+
+// Title returns the words that describe a column. They differ from its name only for JSON: the id of an element of
+// line_items is named line_items.id, and its title is "item id".
+func (t *Table) Title(column int) string {
+	if t.titles != nil {
+		return t.titles[column]
+	}
+	return t.Header[column]
 }
 
 // Row is a row below the header. Empty rows are left out.
@@ -51,7 +64,7 @@ type source interface {
 // ErrNoHeader means that no row looks like the names of columns.
 var ErrNoHeader = errors.New("found no header; add a first row that names the columns")
 
-// ErrNotTable means that the file holds JSON, which package jsonfile reads.
+// ErrNotTable means that the file holds JSON, which package jsonfile reads as events, and OpenJSON as tables.
 var ErrNotTable = errors.New("this is JSON, not a table; export the data as CSV or xlsx")
 
 // ErrEmpty means that the file holds nothing but whitespace, or only empty sheets.
@@ -170,6 +183,9 @@ func startCSV(src io.Reader, o Options, e encoding) (*Table, *splitter, error) {
 
 // Rows iterates over the rows, reading the file again on each call. An error ends the iteration.
 func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
+	if t.rows != nil {
+		return t.rows(ctx)
+	}
 	return func(yield func(Row, error) bool) {
 		src, err := t.open(ctx)
 		if err != nil {

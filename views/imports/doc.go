@@ -11,6 +11,7 @@
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
 //	events.go         files whose records are events
+//	json.go           decides whether a JSON file has events, a provider's objects or a table
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
 //	run.go            sends the events, and waits until they are counted

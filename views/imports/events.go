@@ -2,6 +2,7 @@ package imports
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,6 +53,8 @@ type eventLog struct {
 	seed   maphash.Seed
 	report *Report
 	now    event.UnixMilli
+
+	summarized map[[2]int]int64 // money that only summaries report, by index in orders and kind
 }
 
 // readEvents parses the files, marks their events as history, and adds their figures to the report.
@@ -62,7 +65,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 	}
 	_ = os.Remove(file.Name()) // so that a crash leaves no personal data; Windows refuses, see close
 	l := &eventLog{file: file, out: bufio.NewWriter(file), index: map[[2]string]int{}, seen: map[uint64]bool{},
-		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli())}
+		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli()), summarized: map[[2]int]int64{}}
 	for _, f := range files {
 		for record, err := range records(ctx, f, o.Parser) {
 			if err == nil && len(l.seen) > maxLogEvents {
@@ -71,12 +74,12 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 			if err != nil {
 				return nil, errors.Join(fmt.Errorf("reading %s: %w", f.Name, err), l.close())
 			}
-			if l.addRecord(f.Name, record, o.Parser); r.Read%10_000 == 0 {
+			if l.addRecord(f.Name, record, cmp.Or(f.parser, o.Parser)); r.Read%10_000 == 0 {
 				o.Progress(Progress{Stage: Reading, Done: r.Read})
 			}
 		}
 	}
-	l.index, l.seen = nil, nil
+	l.index, l.seen, l.summarized = nil, nil, nil
 	if err := l.out.Flush(); err != nil {
 		return nil, errors.Join(err, l.close())
 	}
@@ -84,6 +87,9 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 }
 
 func records(ctx context.Context, f File, p Parser) iter.Seq2[jsonfile.Record, error] {
+	if f.parser != nil {
+		return jsonRecords(ctx, f)
+	}
 	return func(yield func(jsonfile.Record, error) bool) {
 		file, err := os.Open(f.Path)
 		if err != nil {
@@ -102,18 +108,20 @@ func records(ctx context.Context, f File, p Parser) iter.Seq2[jsonfile.Record, e
 	}
 }
 
-// startsWithEvent reports whether the parser can read the file's first record.
-func startsWithEvent(ctx context.Context, f File, p Parser) bool {
+// hasEvent reports whether the parser can read one of the file's first n records.
+func hasEvent(ctx context.Context, f File, p Parser, n int) bool {
 	for record, err := range records(ctx, f, p) {
-		if err != nil || record.Err != nil {
-			return false
+		if n--; err != nil || n < 0 {
+			break
+		}
+		if record.Err != nil {
+			continue
 		}
 		for _, err := range p.Events(record) {
 			if err == nil {
 				return true
 			}
 		}
-		break
 	}
 	return false
 }
@@ -132,16 +140,19 @@ func (l *eventLog) addRecord(name string, record jsonfile.Record, p Parser) {
 	}
 	r.Read++
 	line := fmt.Sprintf("%s:%d", name, record.Line)
-	switch {
+	switch _, isProviders := p.(providerFormat); {
 	case cause != nil:
 		text, fix := cause.Error(), ""
 		if m, ok := errors.AsType[*event.Malformed](cause); ok {
 			text, line = strings.TrimSpace(string(m.Reason)+" "+m.Field), line+": "+m.Detail
-			fix = "if the records aren't in weir's format, weir connect --write weir.yaml can write their mapping"
+			fix = "if the records aren't in weir's format, run weir connect --write weir.yaml FILE, check the mapping " +
+				"that it writes, and import again"
 		}
 		addReason(&r.Refused, text, fix, line)
 	case isUsed:
 		r.Used++
+	case isProviders:
+		addReason(&r.Skipped, "it is a test, a draft, or of a kind that weir doesn't use", "", line)
 	default:
 		addReason(&r.Skipped, "the mapping ignores their type", "", line)
 	}
@@ -156,7 +167,7 @@ func (l *eventLog) add(e *event.Event) {
 	switch e.Type {
 	case event.OrderCreated:
 		fact = "" // an order is placed once, whatever the ids of its events
-	case event.PaymentCaptured:
+	case event.PaymentCaptured, event.PaymentSummary:
 		kind = 1
 	case event.PaymentRefunded:
 		kind = 2
@@ -164,7 +175,8 @@ func (l *eventLog) add(e *event.Event) {
 		return
 	}
 	hash := maphash.Comparable(l.seed, [2]string{e.OrderID, fact})
-	if e.OrderID == "" || l.seen[hash] {
+	isSummary := kind > 0 && (e.Summary || e.Type == event.PaymentSummary)
+	if e.OrderID == "" || l.seen[hash] && !isSummary {
 		return
 	}
 	l.seen[hash] = true
@@ -179,10 +191,20 @@ func (l *eventLog) add(e *event.Event) {
 		o.Placed, o.HasTotal = true, e.HasAmount
 		l.report.Orders++
 	}
-	if e.HasAmount && e.AmountMinor != 0 {
-		*[]*int64{&o.Total, &o.Captured, &o.Refunded}[kind] += e.AmountMinor
-		l.report.sum(kind, o.Currency).InFiles += e.AmountMinor
+	if !e.HasAmount || e.AmountMinor == 0 {
+		return
 	}
+	// A summary says how much has moved so far, so it counts only for what the single events don't cover.
+	sum, key := []*int64{&o.Total, &o.Captured, &o.Refunded}[kind], [2]int{i, kind}
+	more := e.AmountMinor - min(e.AmountMinor, l.summarized[key])
+	if isSummary {
+		more = max(0, e.AmountMinor-*sum)
+		l.summarized[key] += more
+	} else if more < e.AmountMinor {
+		l.summarized[key] -= e.AmountMinor - more
+	}
+	*sum += more
+	l.report.sum(kind, o.Currency).InFiles += more
 }
 
 func (l *eventLog) each(yield func([]byte, error) bool) {

@@ -19,6 +19,11 @@ type File struct {
 	Name string // what to call it in messages
 
 	isOptional bool // if it isn't a table, it is left out instead of failing the import
+
+	// These are set for a JSON file of events that the configured sources don't read.
+	parser  Parser
+	preset  string
+	assumed []string
 }
 
 const maxFiles = 1000

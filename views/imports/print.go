@@ -2,7 +2,6 @@ package imports
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -39,19 +38,16 @@ func printTables(w io.Writer, tables []Table) {
 			fmt.Fprintf(w, "not read\t%s\n", printable(strings.Join(t.Unread, ", ")))
 		}
 		if i := slices.IndexFunc(t.Unread, marksFraud); i >= 0 {
-			fmt.Fprintf(w, "labels\tif %s marks fraud, pass this file to `weir labels upload` after the import\n",
-				printable(t.Unread[i]))
+			fmt.Fprintf(w, "labels\tif %[1]s says which orders were fraud, and is no prediction, pass "+
+				"--column \"outcome.fraud=%[1]s\"\n", printable(t.Unread[i]))
 		}
 		fmt.Fprintln(w)
 	}
 }
 
-// marksFraud reports whether an upload of labels would take a column as its fraud column. A similar name isn't enough:
-// a file without such a column is read as a list of fraudulent orders.
+// marksFraud reports whether a column is named like one that says which orders were fraud.
 func marksFraud(column string) bool {
-	record := fmt.Sprintf(`{"order_id":"1",%q:"false"}`, column)
-	f, err := labelfile.Read(context.Background(), strings.NewReader(record), labelfile.Options{})
-	return err == nil && len(f.Labels) == 1 && !f.OnlyFraud
+	return labelfile.MarkOf(column, []string{"0", "1"}) == labelfile.Verdict || strings.EqualFold(column, "class")
 }
 
 // Print writes how the files are read, and a sample order.

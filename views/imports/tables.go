@@ -9,6 +9,7 @@ import (
 	"iter"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/event/jsonfile"
@@ -83,7 +84,7 @@ func OpenTables(ctx context.Context, paths []string, mappings []join.Mapping, im
 	for _, path := range paths {
 		var tables []*sheet.Table
 		if len(mappings) > 0 && isRereadable(path) {
-			tables, _ = sheet.Open(ctx, path, path) // the reader of events reports what is wrong with the file
+			tables = tablesAt(ctx, path, mappings)
 		}
 		var unmapped []string
 		for _, t := range tables {
@@ -113,6 +114,21 @@ func OpenTables(ctx context.Context, paths []string, mappings []join.Mapping, im
 	r.Report.Notes = append(r.Report.Notes, notes...)
 	r.next, r.stop = iter.Pull2(r.joined.Events(ctx))
 	return r, rest, nil
+}
+
+// tablesAt returns the tables of a file. It has none if it is unreadable, which the reader of events reports. JSON has
+// tables only if a mapping names the file, because events may have the same fields as an export.
+func tablesAt(ctx context.Context, path string, mappings []join.Mapping) []*sheet.Table {
+	namesFile := func(m join.Mapping) bool {
+		m.File, _, _ = strings.Cut(m.File, "!")
+		return m.File != "" && m.Names(path)
+	}
+	tables, err := sheet.Open(ctx, path, path)
+	if errors.Is(err, sheet.ErrNotTable) && slices.ContainsFunc(mappings, namesFile) &&
+		!hasEvent(ctx, File{Path: path}, ownFormat{}, sampleRecords) {
+		tables, _ = sheet.OpenJSON(ctx, path, path)
+	}
+	return tables
 }
 
 // Next returns the next event in weir's own format, or io.EOF after the last one.

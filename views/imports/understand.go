@@ -45,7 +45,9 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 	}
 	u := &Understanding{Tables: s.describe(ctx), Questions: s.questions, Sample: []json.RawMessage{}}
 	for _, f := range s.events {
-		u.Tables = append(u.Tables, bareTable(f.Name, "", "events"))
+		t := bareTable(f.Name, "", "events")
+		t.Preset, t.Assumed = f.preset, append(t.Assumed, f.assumed...)
+		u.Tables = append(u.Tables, t)
 	}
 	if u.Mapping, err = s.yaml(); err != nil || len(u.Questions) > 0 {
 		return u, err
@@ -135,10 +137,11 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	fileOf := map[*sheet.Table]File{}
 	for _, f := range files {
 		tables, err := sheet.Open(ctx, f.Path, f.Name)
+		if errors.Is(err, sheet.ErrNotTable) {
+			tables, err = s.openJSON(ctx, f, o)
+		}
 		switch {
-		case errors.Is(err, sheet.ErrNotTable):
-			s.events = append(s.events, f)
-		case err != nil && f.isOptional:
+		case err != nil && (f.isOptional || errors.Is(err, sheet.ErrNoRecords)):
 			s.unopened = append(s.unopened, bareTable(f.Name, err.Error()))
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w; nothing was sent", f.Name, err)
@@ -168,9 +171,14 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	for _, r := range p.Tables {
 		f := fileOf[r.Table]
 		switch isCSV := !r.Table.IsWorkbook; {
+		case r.IsEvents && r.Table.IsJSON && r.Table.Name == f.Name:
+			s.addLog(ctx, f, &o.Answers)
+			continue
+		case r.IsEvents && r.Table.IsJSON:
+			r.LeftOut = "its records are events; save them as a file of their own to import them"
 		case r.IsEvents && !isCSV:
 			r.LeftOut = "its rows are events; save the sheet as CSV to import them"
-		case r.IsEvents || r.LeftOut != "" && isCSV && o.Parser != nil && startsWithEvent(ctx, f, o.Parser):
+		case r.IsEvents || r.LeftOut != "" && isCSV && o.Parser != nil && hasEvent(ctx, f, o.Parser, 1):
 			s.events = append(s.events, f)
 			continue
 		}
@@ -260,7 +268,7 @@ func examples(ctx context.Context, t *sheet.Table) []Cell {
 		}
 		for i, text := range row.Cells[:min(len(row.Cells), len(cells))] {
 			if cells[i].Example == "" && row.Err == nil && row.Skipped == "" {
-				cells[i].Example = fmt.Sprintf("%.80s", text)
+				cells[i].Example = fmt.Sprintf("%.80s", join.HideCards(cells[i].Name, text))
 			}
 		}
 	}

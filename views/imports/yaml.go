@@ -29,6 +29,8 @@ func (s *survey) yaml() (string, error) {
 		for _, m := range mappings {
 			if !isAlike {
 				m.File = patternEscaper.Replace(filepath.Base(s.readings[i].Table.Name))
+			} else if t := s.readings[i].Table; t.IsJSON && m.File == "" { // see tablesAt
+				m.File = "*" + patternEscaper.Replace(filepath.Ext(t.Name))
 			}
 			if !slices.ContainsFunc(all, func(known join.Mapping) bool { return reflect.DeepEqual(known, m) }) {
 				all = append(all, m)

@@ -90,6 +90,11 @@ func From(samples [][]byte, name, currency string) (*Shape, error) {
 		}
 		return shape, nil
 	}
+	return FromRecords(samples, name, currency)
+}
+
+// FromRecords is like From, but always proposes a mapping instead of a preset, so it reports all of its assumptions.
+func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
 	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency}
 	for _, c := range g.columns {
 		g.shape.Columns = append(g.shape.Columns, Column{c.list, c.path, c.example()})

@@ -68,6 +68,9 @@ type record struct {
 type snapshot struct {
 	TakenAt    text      `json:"taken_at"`
 	ImportedAt time.Time `json:"imported_at,omitzero"`
+
+	Summary     bool `json:"summary,omitempty"`
+	TimeAssumed bool `json:"time_assumed,omitempty"`
 }
 
 type breakdown struct {

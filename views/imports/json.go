@@ -1,0 +1,173 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/infer"
+	"weir/topology/event/jsonfile"
+	"weir/topology/event/provider"
+	"weir/topology/sheet"
+)
+
+// sampleRecords is how many records decide how a JSON file is read.
+const sampleRecords = 1000
+
+// openJSON returns the tables of a JSON file, or adds it to the files of events. The first reader that fits takes it:
+// the configured sources, a provider's webhooks, or else the one for tables.
+func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Table, error) {
+	if o.Parser == nil || hasEvent(ctx, f, o.Parser, sampleRecords) { // weir connect proposes sources for all JSON
+		s.events = append(s.events, f)
+		return nil, nil
+	}
+	samples := samplesOf(ctx, f)
+	for _, name := range provider.Names() {
+		if p := (providerFormat{provider.ByName(name)}); p.reads(samples) {
+			f.parser, f.preset, f.assumed = p, name, p.notes()
+			s.events = append(s.events, f)
+			return nil, nil
+		}
+	}
+	return sheet.OpenJSON(ctx, f.Path, f.Name)
+}
+
+// addLog adds a JSON file whose records are events in the shop's own format. If their mapping is in doubt, the records
+// are refused with the advice to write one.
+func (s *survey) addLog(ctx context.Context, f File, a *Answers) {
+	f.parser, f.assumed = inferFormat(samplesOf(ctx, f), f.Name, a)
+	s.events = append(s.events, f)
+}
+
+// jsonRecords returns the records of a file that needs a parser of its own. They may be in any wrapper.
+func jsonRecords(ctx context.Context, f File) iter.Seq2[jsonfile.Record, error] {
+	return func(yield func(jsonfile.Record, error) bool) {
+		for r, err := range sheet.Records(ctx, f.Path) {
+			if !yield(jsonfile.Record{Data: r.Data, Line: r.Line, Err: r.Err}, err) {
+				return
+			}
+		}
+	}
+}
+
+// maxSampleBytes limits the memory for the samples of a file.
+const maxSampleBytes = 16 << 20
+
+func samplesOf(ctx context.Context, f File) (samples [][]byte) {
+	size := 0
+	for r, err := range jsonRecords(ctx, f) {
+		if size += len(r.Data); err != nil || len(samples) == sampleRecords || size > maxSampleBytes {
+			break // the error comes again when the file is read
+		}
+		if r.Err == nil {
+			samples = append(samples, r.Data)
+		}
+	}
+	return samples
+}
+
+// providerFormat is the Parser for what a provider's API or webhooks write. Its events have the ids of the webhooks'.
+type providerFormat struct{ *provider.Provider }
+
+func (providerFormat) Fields() []string { return nil }
+
+func (p providerFormat) Events(record jsonfile.Record) iter.Seq2[*event.Event, error] {
+	return func(yield func(*event.Event, error) bool) {
+		events, err := p.ObjectEvents(record.Data, provider.Settings{})
+		if err != nil {
+			yield(nil, err)
+		}
+		parseEach(event.Canonical(), events, yield)
+	}
+}
+
+func parseEach(p *event.Parser, records [][]byte, yield func(*event.Event, error) bool) {
+	var e event.Event
+	for _, record := range records {
+		if !yield(&e, p.ParseInto(&e, record, event.UnixMilli(time.Now().UnixMilli()))) {
+			return
+		}
+	}
+}
+
+// reads reports whether most of the samples that look like the provider's give valid events. A shop's own format may
+// share a few names with it, and would then lose its totals.
+func (p providerFormat) reads(samples [][]byte) bool {
+	votes := 0
+	for _, record := range samples {
+		events, _ := p.ObjectEvents(record, provider.Settings{TestOrders: true}) // an error means another format
+		vote := min(len(events), 1)
+		parseEach(event.Canonical(), events, func(e *event.Event, err error) bool {
+			if err != nil || e.Type == event.OrderCreated && !e.HasAmount {
+				vote = -1
+			}
+			return true
+		})
+		votes += vote
+	}
+	return votes > 0
+}
+
+func (p providerFormat) notes() []string {
+	notes := []string{"the records are read like webhooks, so test orders and test payments are skipped"}
+	if p.Pays {
+		notes = append(notes, "a payment that names no order is an order of its own, even if a shop system reports it too")
+	}
+	return notes
+}
+
+// inferredFormat is the Parser for events whose mapping was inferred.
+type inferredFormat struct{ *event.Parser }
+
+func (p inferredFormat) Fields() []string { return p.Paths() }
+
+func (p inferredFormat) Events(record jsonfile.Record) iter.Seq2[*event.Event, error] {
+	return func(yield func(*event.Event, error) bool) { parseEach(p.Parser, [][]byte{record.Data}, yield) }
+}
+
+// sureName is the confidence that an inferred field needs. Below it, weir connect shows a question mark.
+const sureName = 0.75
+
+// inferFormat returns a parser for events, with the source of each field. If the samples leave any doubt, it returns
+// nil and the first doubt.
+func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
+	shape, err := infer.FromRecords(samples, filepath.Base(name), a.Currency)
+	if err != nil {
+		return nil, nil
+	}
+	m, doubts := shape.Mapping, slices.Clone(shape.Assumed)
+	m.TimeZone = cmp.Or(a.TimeZone, m.TimeZone)
+	doubts = slices.DeleteFunc(doubts, func(assumed string) bool {
+		return a.Currency != "" && strings.HasSuffix(assumed, "(--currency)") ||
+			a.TimeZone != "" && strings.HasSuffix(assumed, "(time_zone)")
+	})
+	if len(shape.Unknown) > 0 {
+		doubts = append(doubts, fmt.Sprintf("the type %.60q is unknown", shape.Unknown[0]))
+	}
+	var sources []string
+	for _, match := range shape.Matches {
+		if sources = append(sources, match.Field+" is "+match.Source); match.Sure < sureName &&
+			slices.Contains([]string{"type", "time", "order_id", "total", "amount", "currency"}, match.Field) {
+			doubts = append(doubts, match.Field+" may be "+match.Source)
+		}
+	}
+	delete(m.Types, "*") // a type that the samples lack is refused, not ignored
+	parser, err := event.Compile(m)
+	if err == nil && !parser.IsWhole() {
+		err = errors.New("a record has several events")
+	}
+	if err != nil {
+		doubts = append(doubts, err.Error())
+	}
+	if len(doubts) > 0 {
+		return nil, []string{"the events need a mapping, because this one would be a guess: " + doubts[0]}
+	}
+	return inferredFormat{parser}, sources
+}
