@@ -12,6 +12,7 @@
 //	grouping.go finds the order id by how a column groups the rows
 //	kinds.go    decides what each table holds, and how the tables refer to each other
 //	mapping.go  builds the mappings of a table
+//	payer.go    maps cards, devices and marks of fraud
 //	amounts.go  sorts numeric columns into prices, totals, discounts and so on
 //	money.go    works out the value of an order from them
 //	algebra.go  finds amounts by how columns add up, and asks about their rivals

@@ -23,7 +23,7 @@ var plainFields = map[string]string{
 		coupon cancel_reason paid_at dispatched_at delivered_at promised_at cancelled_at refunded_at returned_at disputed_at
 		updated_at customer_created_at ` + payerFields,
 	join.Lines:     lineFields + " order_id currency",
-	join.Payments:  "order_id payment_id customer_id currency method decline_code refunded_at " + payerFields,
+	join.Payments:  "order_id payment_id customer_id email currency method decline_code refunded_at " + payerFields,
 	join.Refunds:   "order_id payment_id refund_id currency",
 	join.Shipments: "order_id shipment_id carrier dispatched_at delivered_at returned_at",
 	join.Products:  "items.product_id items.name items.category items.seller_id",
@@ -69,6 +69,7 @@ func (t *table) build(tables []*table) {
 	if in(t.kind, "orders payments refunds shipments") {
 		t.mapStatuses(&m, has(tables, join.Payments), has(tables, join.Refunds))
 	}
+	t.mapPayer(&m)
 	t.override(&m)
 	if id := t.fields["order_id"]; id != nil && id.rounded != "" && m.Columns["order_id"] == id.name {
 		t.LeftOut = fmt.Sprintf("a spreadsheet has rounded the ids in %s, as in %s, so orders can't be told apart. "+

@@ -114,8 +114,8 @@ func (r *readings) isUsual() bool { return r.read > r.failed }
 func survey(ctx context.Context, r *Reading, budget int) (*table, error) {
 	t := &table{Reading: r, budget: budget, words: wordsOf(baseName(r.Table.Name)), fields: map[string]*column{}}
 	for i, name := range r.Table.Header {
-		t.columns = append(t.columns, &column{name: name, index: i, words: wordsOf(name), values: map[string]int64{},
-			dates: map[string]date{}, days: map[[2]int64]bool{}, currencies: map[string]bool{}})
+		t.columns = append(t.columns, &column{name: name, index: i, words: wordsOf(r.Table.Title(i)),
+			values: map[string]int64{}, dates: map[string]date{}, days: map[[2]int64]bool{}, currencies: map[string]bool{}})
 	}
 	room := budget
 	err := eachRow(ctx, r.Table, func(cells []string) {
