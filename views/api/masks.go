@@ -64,7 +64,7 @@ var maskings = declare(
 	impersonal[orderMatchesOutput](), // order ids, times and amounts
 	impersonal[countedOutput](),
 	shows[imports.Record]("ID State By Mapping Limits"), // listImports decides who sees how files were read
-	shows[imports.FileInfo]("SHA256"),
+	shows[imports.FileInfo]("SHA256 Header Reading"),
 	impersonal[imports.Answers](),
 	impersonal[imports.Guess](),
 	impersonal[imports.Sum](),

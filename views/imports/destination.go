@@ -37,7 +37,7 @@ type Status struct {
 	Demo        bool       `json:"demo" doc:"the data comes from the demo shop of weir up"`
 	TimeZone    string     `json:"time_zone,omitempty" doc:"the shop's time zone"`
 
-	KeepsImports      bool  `json:"keeps_imports,omitempty" doc:"the server lists imports, and can undo them"`
+	KeepsImports      bool  `json:"keeps_imports,omitempty" doc:"false for a version that can neither list imports nor compare orders"`
 	OrdersKeptSeconds int64 `json:"orders_kept_seconds,omitempty" doc:"orders.retention, after which an import can't be undone"`
 }
 

@@ -6,7 +6,8 @@
 //
 //	files.go          finds the files, and pairs their tables with configured mappings
 //	understand.go     works out how to read each file, and reads it
-//	understanding.go  the result of that, with the open questions and their answers
+//	understanding.go  the result of that, with the open questions
+//	answers.go        the answers to them, as flags give them
 //	columns.go        names the columns that each field comes from
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
@@ -14,6 +15,7 @@
 //	guesses.go        remembers confirmed guesses, and reads later files with them
 //	plan.go           identifies the files, chooses the import's id, and replaces earlier readings
 //	match.go          compares an order of the files with its stored row; pure
+//	json.go           decides whether a JSON file has events, a provider's objects or a table
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
 //	register_remote.go  that list over HTTP

@@ -30,7 +30,7 @@ func (t *Table) names() []string {
 	return names
 }
 
-func (t *Table) headerHash() string { return shortHash(t.names()) }
+func (t *Table) headerHash() string { return shortHash(slices.Sorted(slices.Values(t.names()))) }
 
 // source returns the column that a field is read from, or "".
 func (t *Table) source(field string) string {

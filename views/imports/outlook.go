@@ -275,6 +275,9 @@ func (l *lookout) otherOrders(ctx context.Context, to Destination) (n int64, _ e
 
 // limits says what an undo couldn't take back exactly.
 func (l *lookout) limits(past *past, otherOrders int64) []string {
+	if past.register == nil {
+		return []string{"the import can't be undone: " + cmp.Or(past.unlisted, ErrNoRegister).Error()}
+	}
 	all := []string{}
 	if kept := time.Duration(past.status.OrdersKeptSeconds) * time.Second; kept >= 2*day {
 		all = append(all, fmt.Sprintf("the import can be undone for %d days (orders.retention)", kept/day))

@@ -1,11 +1,13 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -23,6 +25,7 @@ import (
 type past struct {
 	status   *Status
 	register Register // nil if it keeps no list of imports
+	unlisted error    // why not, if it says so
 	records  []Record // newest first
 }
 
@@ -39,8 +42,11 @@ func consult(ctx context.Context, to Destination) (_ *past, err error) {
 		return nil, ErrDemo
 	}
 	if register, ok := to.(Register); ok && p.status.KeepsImports {
-		p.register = register
-		p.records, err = register.Imports(ctx)
+		if p.records, err = register.Imports(ctx); errors.Is(err, ErrNoRegister) {
+			p.unlisted, err = err, nil
+		} else {
+			p.register = register
+		}
 	}
 	return p, err
 }
@@ -147,7 +153,7 @@ func hasSameSums(a, b *Record) bool {
 // identify returns the files that are read, each with the hashes of its content and of how it is read.
 func (s *survey) identify(ctx context.Context, files []File, store string) (all []FileInfo, _ error) {
 	for _, f := range files {
-		if !s.isUsed[f.Path] && !slices.Contains(s.events, f) {
+		if !s.isUsed[f.Path] && !slices.ContainsFunc(s.events, func(e File) bool { return e.Path == f.Path }) {
 			continue
 		}
 		info, err := hashFile(ctx, f)
@@ -157,8 +163,9 @@ func (s *survey) identify(ctx context.Context, files []File, store string) (all 
 		var headers [][]string
 		var mappings []join.Mapping
 		for _, r := range s.readings {
-			if s.fileOf[r.Table] == f && len(r.Mappings) > 0 {
-				headers, mappings = append(headers, r.Table.Header), append(mappings, written(&r)...)
+			if s.fileOf[r.Table].Path == f.Path && len(r.Mappings) > 0 {
+				headers = append(headers, slices.Sorted(slices.Values(r.Table.Header)))
+				mappings = append(mappings, written(&r)...)
 			}
 		}
 		for i := range mappings {
@@ -238,7 +245,8 @@ func (im *importing) undo(ctx context.Context, id, replacedBy string) error {
 		case r.Undo.Removed+r.Undo.Remaining != done:
 			done, moved = r.Undo.Removed+r.Undo.Remaining, time.Now()
 		case time.Since(moved) > undoStalledFor:
-			return fmt.Errorf("undoing import %s has stalled; check that weir's processors are running (weir doctor)", id)
+			return fmt.Errorf("undoing import %s has stalled: %s", id,
+				cmp.Or(r.Undo.Problem, "check that weir's processors are running (weir doctor)"))
 		}
 		if !retry.Pause(ctx, pause) {
 			return ctx.Err()

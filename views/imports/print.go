@@ -2,7 +2,6 @@ package imports
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -58,8 +57,8 @@ func printTables(w io.Writer, tables []Table) {
 			fmt.Fprintf(w, "not read\t%s\n", printable(strings.Join(t.Unread, ", ")))
 		}
 		if i := slices.IndexFunc(t.Unread, marksFraud); i >= 0 {
-			fmt.Fprintf(w, "labels\tif %s marks fraud, pass this file to `weir labels upload` after the import\n",
-				printable(t.Unread[i]))
+			fmt.Fprintf(w, "labels\tif %[1]s says which orders were fraud, and is no prediction, pass "+
+				"--column \"outcome.fraud=%[1]s\"\n", printable(t.Unread[i]))
 		}
 		fmt.Fprintln(w)
 	}
@@ -94,7 +93,7 @@ func (o *Outlook) text() string {
 		fmt.Fprintf(&b, "  replaces: import %s, which read the same files in another way, is undone first\n", printable(id))
 	}
 	for _, limit := range o.Limits {
-		fmt.Fprintf(&b, "  limit: %s\n", limit)
+		fmt.Fprintf(&b, "  limit: %s\n", printable(limit))
 	}
 	return b.String() + "\n"
 }
@@ -115,12 +114,9 @@ func (o *Outlook) obstacle() error {
 	return errors.New(b.String() + "nothing was sent")
 }
 
-// marksFraud reports whether an upload of labels would take a column as its fraud column. A similar name isn't enough:
-// a file without such a column is read as a list of fraudulent orders.
+// marksFraud reports whether a column is named like one that says which orders were fraud.
 func marksFraud(column string) bool {
-	record := fmt.Sprintf(`{"order_id":"1",%q:"false"}`, column)
-	f, err := labelfile.Read(context.Background(), strings.NewReader(record), labelfile.Options{})
-	return err == nil && len(f.Labels) == 1 && !f.OnlyFraud
+	return labelfile.MarkOf(column, []string{"0", "1"}) == labelfile.Verdict || strings.EqualFold(column, "class")
 }
 
 // Print writes how the files are read, and a sample order.

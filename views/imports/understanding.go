@@ -5,127 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"iter"
-	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
-	"weir/topology/event"
 	"weir/topology/sheet/join"
 )
-
-// Answers holds the user's answers about the files. An empty field is detected, or becomes a Question.
-type Answers struct {
-	Currency    string            `json:"currency,omitempty" doc:"currency of amounts that don't name one"`
-	DateOrder   string            `json:"date_order,omitempty" doc:"day-first, month-first or year-first"`
-	DecimalMark string            `json:"decimal_mark,omitempty" doc:"a dot or a comma"`
-	TimeZone    string            `json:"time_zone,omitempty" doc:"time zone of times that don't name one"`
-	Money       string            `json:"money,omitempty" doc:"major, or minor if amounts are in cents"`
-	Columns     map[string]string `json:"columns,omitempty" doc:"corrections: the column for each field or TABLE:field; empty for none"`
-
-	Store  string   `json:"store,omitempty" doc:"the store that took the orders, if its numbers are also another's"`
-	Accept []string `json:"accept,omitempty" doc:"contradictions that are no mistakes"`
-}
-
-// set records the answer to a question, given its flag.
-func (a *Answers) set(flag, answer string) error {
-	fields := map[string]*string{"--currency": &a.Currency, "--date-order": &a.DateOrder,
-		"--decimal-mark": &a.DecimalMark, "--time-zone": &a.TimeZone, "--money": &a.Money, "--store": &a.Store}
-	switch field := fields[flag]; {
-	case field != nil:
-		*field = answer
-	case flag == "--accept":
-		a.accept(answer)
-	default:
-		return a.SetColumn(answer)
-	}
-	return a.Check()
-}
-
-func (a *Answers) accept(kind string) {
-	if !slices.Contains(a.Accept, kind) {
-		a.Accept = append(a.Accept, kind)
-	}
-}
-
-func (a *Answers) clone() Answers {
-	c := *a
-	c.Columns, c.Accept = maps.Clone(a.Columns), slices.Clone(a.Accept)
-	return c
-}
-
-// flags returns the answers as a shell would take them, each flag with its value.
-func (a *Answers) flags() (all []string) {
-	add := func(flag, value string) {
-		if value != "" {
-			all = append(all, flag+" "+shellWord(value))
-		}
-	}
-	add("--currency", a.Currency)
-	add("--date-order", a.DateOrder)
-	add("--decimal-mark", a.DecimalMark)
-	add("--time-zone", a.TimeZone)
-	add("--money", a.Money)
-	add("--store", a.Store)
-	for _, key := range slices.Sorted(maps.Keys(a.Columns)) {
-		add("--column", key+"="+a.Columns[key])
-	}
-	for _, kind := range a.Accept {
-		add("--accept", kind)
-	}
-	return all
-}
-
-var (
-	plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-	storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]{0,63}$`)
-)
-
-// shellWord quotes a text for a shell, if it needs that.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// SetColumn records a correction of the form field=column.
-func (a *Answers) SetColumn(text string) error {
-	field, column, ok := strings.Cut(text, "=")
-	if !ok {
-		return errors.New("expected field=column, such as total=Sales")
-	}
-	if a.Columns == nil {
-		a.Columns = map[string]string{}
-	}
-	a.Columns[field] = column
-	return nil
-}
-
-// Check normalizes the answers, and returns an error that names the flag of an invalid one.
-func (a *Answers) Check() (err error) {
-	if a.Currency != "" {
-		if a.Currency, err = event.ParseConstant("currency", a.Currency); err != nil {
-			return fmt.Errorf("--currency: %w", err)
-		}
-	}
-	if _, err := time.LoadLocation(a.TimeZone); err != nil || a.TimeZone == "Local" {
-		return fmt.Errorf("--time-zone: unknown time zone %.100q (example: Europe/Berlin)", a.TimeZone)
-	}
-	if a.Store != "" && !storeName.MatchString(a.Store) {
-		return fmt.Errorf("--store: expected up to 64 letters, digits, dots and dashes, got %.100q (example: outlet)", a.Store)
-	}
-	for _, c := range [][]string{{"--date-order", a.DateOrder, "day-first", "month-first", "year-first"},
-		{"--decimal-mark", a.DecimalMark, ".", ","}, {"--money", a.Money, "major", "minor"}} {
-		if c[1] != "" && !slices.Contains(c[2:], c[1]) {
-			return fmt.Errorf(`%s: expected "%s", got %.100q`, c[0], strings.Join(c[2:], `" or "`), c[1])
-		}
-	}
-	return nil
-}
 
 // Question is something that the files leave open. Nothing is sent until it is answered.
 type Question struct {
