@@ -6,19 +6,25 @@
 //
 //	files.go          finds the files, and pairs their tables with configured mappings
 //	understand.go     works out how to read each file, and reads it
-//	understanding.go  the result of that, with the open questions and their answers
+//	understanding.go  the result of that, with the open questions
+//	answers.go        the answers to them, as flags give them
 //	columns.go        names the columns that each field comes from
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
 //	events.go         files whose records are events
+//	guesses.go        remembers confirmed guesses, and reads later files with them
+//	plan.go           identifies the files, chooses the import's id, and replaces earlier readings
+//	match.go          compares an order of the files with its stored row; pure
+//	json.go           decides whether a JSON file has events, a provider's objects or a table
 //	outlook.go        what an import would change
 //	record.go         the record of an import, and the list of them
+//	register_remote.go  that list over HTTP
 //	run.go            sends the events, and waits until they are counted
 //	compare.go        compares weir's rows and metrics with the files
 //	report.go         the result of the comparison
 //	print.go          both results as text
 //	command.go        the steps of weir import
-//	terminal.go       asks the questions, and shows progress
+//	terminal.go       asks the questions, has guesses confirmed, and shows progress
 //	destination.go    what an import needs from weir
 //	remote.go         a destination over HTTP
 //	uploads.go        keeps the files of the Connect page, and imports them in the background
