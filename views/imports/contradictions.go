@@ -3,6 +3,7 @@ package imports
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/sheet/detect"
@@ -66,4 +67,15 @@ func optionsOf(from []crosscheck.Option) (options []Option) {
 		options = append(options, Option(o))
 	}
 	return options
+}
+
+// noteContradictions lists the contradictions among the tables' assumptions, for a command that asks no questions.
+func (s *survey) noteContradictions(tables []Table) {
+	for _, q := range s.questions {
+		for i := range tables {
+			if text, ok := strings.CutPrefix(q.Text, tables[i].Name+": "); ok {
+				tables[i].Assumed = append(tables[i].Assumed, text+" (weir import lists the answers)")
+			}
+		}
+	}
 }

@@ -7,6 +7,7 @@
 //	files.go          finds the files, and pairs their tables with configured mappings
 //	understand.go     works out how to read each file, and reads it
 //	understanding.go  the result of that, with the open questions
+//	contradictions.go the questions, with the checks of each reading against its values
 //	answers.go        the answers to them, as flags give them
 //	columns.go        names the columns that each field comes from
 //	yaml.go           writes the mappings as the setting tables

@@ -182,6 +182,7 @@ func Propose(ctx context.Context, paths []string, answers Answers) (*Proposal, e
 		}
 	}
 	p.Tables, s.events = s.describe(ctx), nil
+	s.noteContradictions(p.Tables)
 	if p.Mapping, err = s.yaml(); err != nil || len(p.Used) == 0 {
 		return p, err
 	}

@@ -42,12 +42,7 @@ func (t *table) column(name string) *column {
 }
 
 func (t *table) isTaken(c *column) bool {
-	for _, taken := range t.fields {
-		if taken == c {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(slices.Collect(maps.Values(t.fields)), c)
 }
 
 // find picks the best column for a field, unless the user has named one.

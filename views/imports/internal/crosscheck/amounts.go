@@ -368,7 +368,9 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 	isVague := !hasOnly(amount.words, plainWords) && detect.CurrenciesIn(amount.name) == nil &&
 		t.amountField() != "items.price"
 	for _, c := range t.amounts() {
-		if c.isRead || c.says(notCharged) || !slices.Contains([]string{"total", "paid", "price", ""}, c.meaning) {
+		isPaid := c == t.field("paid")
+		if c.isRead && !isPaid || c.says(notCharged) ||
+			!slices.Contains([]string{"total", "paid", "price", ""}, c.meaning) {
 			continue
 		}
 		own := t.valueOf(c)
@@ -386,6 +388,10 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 			len(ratios)*19
 		differs := areMost(count(ratios, func(r float64) bool { return r > 0 && math.Abs(r-1) > 0.01 }), len(ratios))
 		switch parts := t.difference(amount, c, values, own); {
+		case isPaid && differs && middle > 1.01:
+			why = c.name + " is more than " + amount.name + " in most orders"
+		case isPaid:
+			continue
 		case parts != "":
 			why = c.name + " is the value that is read" + parts
 		case isSlightlyMore && !amount.says("total") && c.meaning == "":
