@@ -14,7 +14,7 @@ import (
 // amountFields are the fields that can give an order or a payment its value, the one that counts first.
 var amountFields = []string{"amount", "total", "items.total", "items.price"}
 
-const searchOrders = 300 // in which columns are added up to find an identity
+const searchMisses = 100 // orders that don't fit, after which a sum of columns is no longer tried
 
 // amountField returns the field that gives the table's rows their value, or would if it had a column.
 func (t *table) amountField() string {
@@ -29,6 +29,9 @@ func (t *table) amountField() string {
 // isMoney reports whether the column has numbers, and a name that says what kind of money they are.
 func (c *column) isMoney() bool { return c.meaning != "" && c.meaning != "other" && c.isNumeric() }
 
+// ledgerWords mark an amount whose name says nothing about sales, such as Gross Credit.
+const ledgerWords = "amount gross net credit debit"
+
 // amounts returns the columns that could be amounts of any kind, those most like a total first.
 func (t *table) amounts() []*column {
 	if t.allAmounts != nil {
@@ -39,10 +42,13 @@ func (t *table) amounts() []*column {
 			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 0 || n < 0 }) {
 			return false
 		}
-		return c.isMoney() || !c.isRead && (c.meaning == "" && !c.looksLikeIDs() || c.hasFractions ||
-			c.says("amount gross net credit debit") && !c.says("id number count"))
+		return c.isMoney() || !c.isRead && !c.says("id no number reference code count rate zip") &&
+			(c.meaning == "" && !c.looksLikeIDs() || c.hasFractions || c.says(ledgerWords))
 	})
 	rank := func(c *column) int {
+		if c.meaning == "other" && c.says(ledgerWords) {
+			return -3 // like a price
+		}
 		return -slices.Index([]string{"other", "cost", "", "price", "paid", "total"}, c.meaning)
 	}
 	slices.SortStableFunc(found, func(a, b *column) int { return rank(a) - rank(b) })
@@ -243,7 +249,7 @@ func (t *table) missingAmounts(amount *column, values []float64, isAnswered bool
 		case count(missing, func(rows []int) bool { return c.number(rows[0]) != 0 })*2 <= len(missing):
 			return false
 		case c.meaning == "other":
-			return c.says("amount gross net credit debit")
+			return c.says(ledgerWords)
 		}
 		return c.meaning == "total" || slices.Contains([]string{"paid", "price", "cost", ""}, c.meaning) &&
 			amount.cell(missing[0][0]) == ""
@@ -392,7 +398,7 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 			why = c.name + " is more than " + amount.name + " in most orders"
 		case isPaid:
 			continue
-		case parts != "":
+		case parts != "" && middle < 3:
 			why = c.name + " is the value that is read" + parts
 		case isSlightlyMore && !amount.says("total") && c.meaning == "":
 			why = c.name + " is always a little more than " + amount.name + ", as if with tax or shipping"
@@ -441,10 +447,12 @@ func (t *table) difference(amount, rival *column, values, own []float64) string 
 		return ""
 	}
 	var terms []term
+	refunded := t.field("refunded") // an amount after refunds would lose them twice
 	for _, c := range t.amounts() {
 		isAdded := slices.Contains([]string{"tax", "shipping", "tip"}, c.meaning) || c.says("fee commission") ||
-			c.meaning == "" && rival.meaning == ""
-		if c == rival || c == amount || c.isRead || len(terms) == 10 || !isAdded && c.meaning != "discount" {
+			c.meaning == "" && rival.meaning == "" || c == refunded
+		if c == rival || c == amount || c.isRead && c != refunded || len(terms) == 10 ||
+			!isAdded && c.meaning != "discount" {
 			continue
 		}
 		next, sign := term{" + " + c.name, t.valueOf(c)}, 1.0
@@ -459,18 +467,18 @@ func (t *table) difference(amount, rival *column, values, own []float64) string 
 	var search func(rest, chosen []term) string
 	search = func(rest, chosen []term) string {
 		hits, misses, text := 0, 0, ""
-		for i := range min(len(values), searchOrders) {
+		for i := 0; i < len(values) && misses < searchMisses; i++ {
 			want := values[i]
 			for _, term := range chosen {
 				want += term.values[i]
 			}
-			if math.Abs(own[i]-want) > 0.011+0.0005*math.Abs(want) {
+			if math.Abs(own[i]-want) > 0.011+0.0005*math.Abs(values[i]) {
 				misses++
 			} else if math.Abs(own[i]-values[i]) > 0.02+0.001*math.Abs(want) {
 				hits++
 			}
 		}
-		if hits >= manyCount && hits >= 4*misses {
+		if misses < searchMisses && hits >= max(manyCount, 4*misses) || hits > 0 && misses == 0 && len(own) >= 10 {
 			for _, term := range chosen {
 				text += term.text
 			}
