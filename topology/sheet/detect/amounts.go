@@ -234,7 +234,7 @@ func (t *table) explain(c *column, base func(row []string) float64) formula {
 				for bit, extra := range [...]float64{s.tax, s.shipping, s.tip, want * s.tax / 100} {
 					want += when(extras&(1<<bit) != 0, extra)
 				}
-				return math.Abs(s.value-want) <= 0.011+0.002*math.Abs(want)
+				return math.Abs(s.value-want) <= 0.011+0.002*min(math.Abs(want), 2*math.Abs(s.base))
 			})
 			if fits > most {
 				best, most = formula{true, discount, extras != 0}, fits+0.01

@@ -407,6 +407,8 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 			why = amount.name + " is less than " + c.name + ", as if fees were deducted"
 		case isVague && middle >= 3 && (c.meaning != "" || c.hasFractions || moveTogether(values, own)):
 			why = amount.name + " is only a small part of " + c.name
+		case amount.meaning == "" && c.meaning == "total" && middle > 0 && middle < 0.1:
+			why = amount.name + " is over ten times " + c.name
 		case differs && middle > 0.5 && middle < 2 && (c.meaning == "paid" || c.meaning == "total") &&
 			(isVague && middle > 1 || c.says("buyer customer") && c.says("paid payment") && !amount.says("total order")):
 			why = amount.name + " differs from " + c.name + " in most orders"
