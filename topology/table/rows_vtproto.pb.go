@@ -167,6 +167,8 @@ func (m *Received) CloneVT() *Received {
 	r.Offset = m.Offset
 	r.ArrivedAtMs = m.ArrivedAtMs
 	r.ExpiredMs = m.ExpiredMs
+	r.SnapshotAtMs = m.SnapshotAtMs
+	r.ImportedAtMs = m.ImportedAtMs
 	if rhs := m.Event; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -489,6 +491,9 @@ func (m *Cell) CloneVT() *Cell {
 	r.OwnLabels = m.OwnLabels
 	r.Recounted = m.Recounted
 	r.RebuiltMs = m.RebuiltMs
+	r.Undone = m.Undone.CloneVT()
+	r.Joined = m.Joined
+	r.HasUndoneValues = m.HasUndoneValues
 	if rhs := m.Distinct; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -1682,6 +1687,12 @@ func (this *Received) EqualVT(that *Received) bool {
 	if this.ExpiredMs != that.ExpiredMs {
 		return false
 	}
+	if this.SnapshotAtMs != that.SnapshotAtMs {
+		return false
+	}
+	if this.ImportedAtMs != that.ImportedAtMs {
+		return false
+	}
 	return string(this.unknownFields) == string(that.unknownFields)
 }
 
@@ -2291,6 +2302,15 @@ func (this *Cell) EqualVT(that *Cell) bool {
 		}
 	}
 	if this.RebuiltMs != that.RebuiltMs {
+		return false
+	}
+	if !this.Undone.EqualVT(that.Undone) {
+		return false
+	}
+	if this.Joined != that.Joined {
+		return false
+	}
+	if this.HasUndoneValues != that.HasUndoneValues {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -4192,6 +4212,16 @@ func (m *Received) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ImportedAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ImportedAtMs))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.SnapshotAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SnapshotAtMs))
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.ExpiredMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiredMs))
 		i--
@@ -5382,6 +5412,37 @@ func (m *Cell) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.HasUndoneValues {
+		i--
+		if m.HasUndoneValues {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa8
+	}
+	if m.Joined != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.Joined)<<1)^uint64((m.Joined>>63))))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
+	}
+	if m.Undone != nil {
+		size, err := m.Undone.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x9a
 	}
 	if m.RebuiltMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RebuiltMs))
@@ -8093,6 +8154,7 @@ func (m *Cell) ResetVT() {
 		}
 		f4 := m.Slices[:0]
 		f5 := m.Subtotals[:0]
+		m.Undone.ReturnToVTPool()
 		m.Reset()
 		m.Distinct = f0
 		m.Quantiles = f1
@@ -8410,6 +8472,12 @@ func (m *Received) SizeVT() (n int) {
 	}
 	if m.ExpiredMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExpiredMs))
+	}
+	if m.SnapshotAtMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.SnapshotAtMs))
+	}
+	if m.ImportedAtMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ImportedAtMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8946,6 +9014,16 @@ func (m *Cell) SizeVT() (n int) {
 	}
 	if m.RebuiltMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.RebuiltMs))
+	}
+	if m.Undone != nil {
+		l = m.Undone.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Joined != 0 {
+		n += 2 + protohelpers.SizeOfZigzag(uint64(m.Joined))
+	}
+	if m.HasUndoneValues {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11614,6 +11692,44 @@ func (m *Received) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ExpiredMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SnapshotAtMs", wireType)
+			}
+			m.SnapshotAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SnapshotAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ImportedAtMs", wireType)
+			}
+			m.ImportedAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ImportedAtMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -15246,6 +15362,83 @@ func (m *Cell) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 19:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Undone", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Undone == nil {
+				m.Undone = CellFromVTPool()
+			}
+			if err := m.Undone.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Joined", wireType)
+			}
+			var v uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
+			m.Joined = int64(v)
+		case 21:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasUndoneValues = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -23837,6 +24030,44 @@ func (m *Received) UnmarshalVTUnsafe(dAtA []byte) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SnapshotAtMs", wireType)
+			}
+			m.SnapshotAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SnapshotAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ImportedAtMs", wireType)
+			}
+			m.ImportedAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ImportedAtMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -27651,6 +27882,83 @@ func (m *Cell) UnmarshalVTUnsafe(dAtA []byte) error {
 					break
 				}
 			}
+		case 19:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Undone", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Undone == nil {
+				m.Undone = CellFromVTPool()
+			}
+			if err := m.Undone.UnmarshalVTUnsafe(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Joined", wireType)
+			}
+			var v uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
+			m.Joined = int64(v)
+		case 21:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasUndoneValues = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
