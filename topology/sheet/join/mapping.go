@@ -42,6 +42,8 @@ type Mapping struct {
 	Reason string `yaml:"reason,omitempty" json:"reason,omitempty"`
 	// Computed are a preset's extra columns. The function cell returns "" for a column that the table lacks.
 	Computed map[string]func(cell func(column string) string) string `yaml:"-" json:"-"`
+	// FromAbove lists a preset's fields that a row without a value takes from the row above it.
+	FromAbove []string `yaml:"-" json:"-"`
 	// Items returns the lines of a row that holds several, each with fields such as items.quantity.
 	Items func(cell func(column string) string) []map[string]string `yaml:"-" json:"-"`
 	// Parent returns the id of a row's order, the id of its parent order if it has one, and whether the row says that

@@ -32,8 +32,9 @@ type reader struct {
 	statuses   []status
 	ids        []idTemplate
 	constants  []value
-	isState    map[int]bool // columns whose cells change as an order proceeds
-	zone       event.Zone   // of the row that is being read
+	above      map[string]string // the last values of the fields in FromAbove
+	isState    map[int]bool      // columns whose cells change as an order proceeds
+	zone       event.Zone        // of the row that is being read
 	usualZone  *time.Location
 	zoneColumn *column                   // nil if rows don't name their zone
 	zones      map[string]*time.Location // by cell; nil for an unknown name
@@ -72,7 +73,7 @@ func idField(eventType string) string { return "id " + eventType }
 // newReader finds the mapping's columns in the header, which it extends by the computed ones.
 func newReader(m *Mapping, h *header) (*reader, error) {
 	in := &reader{Mapping: m, kind: m.kind(), header: h, mark: cmp.Or(m.DecimalMark, ".")[0], isState: map[int]bool{},
-		positions: map[string]int{}, computed: slices.Sorted(maps.Keys(m.Computed))}
+		positions: map[string]int{}, above: map[string]string{}, computed: slices.Sorted(maps.Keys(m.Computed))}
 	h.names = slices.Concat(h.names, in.computed)
 	location, err := time.LoadLocation(m.TimeZone)
 	in.zone.Location, in.usualZone, in.zones = location, location, map[string]*time.Location{}
@@ -225,6 +226,12 @@ func (in *reader) read(number int, cells []string) *row {
 	in.readZone(r, cells)
 	for i := range in.columns {
 		in.readColumn(r, &in.columns[i], cells)
+	}
+	for _, field := range in.FromAbove {
+		if r.isUsed() {
+			r.add(field, in.above[field])
+		}
+		in.above[field] = r.text(field)
 	}
 	if in.kind == Orders || in.kind == Lines {
 		r.digest = digestOf(cells)

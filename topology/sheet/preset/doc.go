@@ -1,9 +1,10 @@
-// Package preset recognizes the files that Shopify, WooCommerce, Stripe, PayPal, Amazon and Etsy export, and returns
-// the mappings that read them. Package detect calls it before it guesses. Each export is described in a YAML file under
-// exports/; docs/import.md is the manual.
+// Package preset recognizes the files that shop systems, marketplaces and payment providers export, and returns the
+// mappings that read them. Package detect calls it before it guesses. Each export is one YAML file under exports/.
+// docs/exports.md is the manual, and docs/adding-a-preset.md explains the format.
 //
 //	preset.go     recognizing an export, its mappings and its notes
 //	export.go     the format of the files under exports/
+//	load.go       reading and checking these files
 //	header.go     fitting an export's mappings to the columns that a file has
 //	functions.go  the functions that derived columns can call
 //	items.go      the lines that WooCommerce's plugins pack into an order's row

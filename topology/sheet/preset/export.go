@@ -1,21 +1,17 @@
 package preset
 
 import (
-	"embed"
-	"fmt"
-	"io/fs"
 	"maps"
+	"regexp"
 	"slices"
-	"sync"
-
-	"github.com/goccy/go-yaml"
 
 	"weir/topology/sheet/join"
 )
 
-// export describes one kind of file. Everywhere, it names a column by its usual spelling.
+// export describes one kind of file. Everywhere, it names a column by its usual spelling. docs/adding-a-preset.md
+// explains the keys.
 type export struct {
-	Name  string `yaml:"name"`
+	Name  string `yaml:"-"` // of its file
 	Title string `yaml:"title"`
 	// A header is this export's if it has AtLeast of the Marks, and none of the columns in Never. Marks are names that
 	// other files are unlikely to have, so that one missing column doesn't matter and a lookalike isn't claimed. A mark
@@ -29,44 +25,76 @@ type export struct {
 	Refusal string `yaml:"refusal"`
 	// Needs lists the columns without which the numbers would be wrong. An entry may have alternatives: "A | B".
 	Needs []string `yaml:"needs"`
-	// Spellings lists a column's other names: older ones, and those in other languages. Case never matters.
+	// Spellings lists a column's other names: older ones, and those in other languages. Case never matters, and "*"
+	// stands for any text.
 	Spellings map[string][]string `yaml:"spellings"`
 	// Derived defines extra columns. The first choice whose condition holds gives the value.
 	Derived map[string][]choice `yaml:"derived"`
+	// Borrows lists derived columns that other presets define, by preset.
+	Borrows map[string][]string `yaml:"borrows"`
 	// SubOrders names the derived columns for join.Mapping.Parent. Mark has a value in the rows of sub-orders.
 	SubOrders *struct{ ID, Parent, Mark string } `yaml:"sub_orders"`
 	// PackedItems means that a row may hold all lines of its order; see items.go.
-	PackedItems bool           `yaml:"packed_items"`
-	Mappings    []join.Mapping `yaml:"mappings"`
-	Notes       []note         `yaml:"notes"`
+	PackedItems bool      `yaml:"packed_items"`
+	Mappings    []mapping `yaml:"mappings"`
+	Notes       []note    `yaml:"notes"`
+
+	// Only tests read these. Headers are examples of a refused export.
+	Samples []sample `yaml:"samples"`
+	Headers []string `yaml:"headers"`
 }
 
 // inputs returns the columns that a derived column reads, itself or through others.
 func (e *export) inputs(name string) (columns []string) {
-	for _, c := range e.Derived[name] {
-		names := slices.AppendSeq(slices.AppendSeq(slices.Clone(c.Of), maps.Keys(c.If.Where)), maps.Keys(c.If.Except))
-		for _, input := range names {
-			columns = append(append(columns, input), e.inputs(input)...)
+	columns = e.directInputs(name)
+	for i := 0; i < len(columns); i++ {
+		for _, input := range e.directInputs(columns[i]) {
+			if !slices.Contains(columns, input) {
+				columns = append(columns, input)
+			}
 		}
+	}
+	return columns
+}
+
+func (e *export) directInputs(name string) (columns []string) {
+	for _, c := range e.Derived[name] {
+		columns = slices.AppendSeq(slices.AppendSeq(append(columns, c.Of...), maps.Keys(c.If.Where)), maps.Keys(c.If.Except))
 	}
 	slices.Sort(columns)
 	return slices.Compact(columns)
 }
 
-// condition selects rows. Where and Except work as in a mapping. Lacks names a column that the file must not have.
+// mapping is a join.Mapping with the keys that only presets have. It applies to files that have the column Has and not
+// the column Lacks.
+type mapping struct {
+	join.Mapping `yaml:",inline"`
+	Has          string   `yaml:"has"`
+	Lacks        string   `yaml:"lacks"`
+	FromAbove    []string `yaml:"from_above"`
+}
+
+// condition selects rows. Where and Except work as in a mapping. Has names a column that the file must have, and Lacks
+// one that it must not.
 type condition struct {
 	Where  map[string][]string `yaml:"where"`
 	Except map[string][]string `yaml:"except"`
+	Has    string              `yaml:"has"`
 	Lacks  string              `yaml:"lacks"`
 }
 
-// choice is a value for a derived column: Value, or the first of the columns in Of that isn't empty, or the result of
-// a function for these columns.
+// choice is a value for a derived column: the result of a function for the columns in Of, or else the first of them
+// that isn't empty, the file's name for the column NameOf, or Value. Pattern then cuts out its first group; if it
+// doesn't match, the next choice is tried.
 type choice struct {
-	If    condition `yaml:",inline"`
-	Value string    `yaml:"value"`
-	Of    []string  `yaml:"of"`
-	Call  string    `yaml:"call"`
+	If      condition `yaml:",inline"`
+	Value   string    `yaml:"value"`
+	Of      []string  `yaml:"of"`
+	NameOf  string    `yaml:"name_of"`
+	Call    string    `yaml:"call"`
+	Pattern string    `yaml:"pattern"`
+
+	pattern *regexp.Regexp
 }
 
 // note is a limit of the export that the user should know. It applies if any row meets its condition.
@@ -75,23 +103,12 @@ type note struct {
 	Text string    `yaml:"text"`
 }
 
-//go:embed exports/*.yaml
-var files embed.FS
-
-// exports returns all exports, in the order in which they are tried. The files are part of the binary, so an error in
-// them is a bug.
-var exports = sync.OnceValue(func() (all []*export) {
-	names, _ := fs.Glob(files, "exports/*.yaml")
-	for _, name := range names {
-		data, err := files.ReadFile(name)
-		var some []*export
-		if err == nil {
-			err = yaml.UnmarshalWithOptions(data, &some, yaml.Strict())
-		}
-		if err != nil {
-			panic(fmt.Sprintf("invalid preset %s: %v", name, err))
-		}
-		all = append(all, some...)
-	}
-	return all
-})
+// sample says what importing some files of testdata together must give.
+type sample struct {
+	Files   []string     `yaml:"files"`
+	Answers join.Mapping `yaml:"answers"` // to what the files leave open, such as the currency
+	Figures string       `yaml:"figures"`
+	// Events and Notes are texts that must occur in them, or must not if they start with "!".
+	Events []string `yaml:"events"`
+	Notes  []string `yaml:"notes"`
+}

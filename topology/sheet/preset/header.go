@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"weir/topology/event/provider"
 	"weir/topology/sheet/join"
 )
@@ -29,7 +31,7 @@ type cells = func(column string) string
 type fitted struct {
 	*export
 	header  []string
-	columns map[string]string // the names in the file, by their usual spelling or its lower case
+	columns map[string]string // the names in the file, by their usual spelling as it is or folded
 	// computed has the derived columns of the mapping that is being fitted. Each is computed for each row.
 	computed map[string]func(cells) string
 }
@@ -39,7 +41,7 @@ func fit(e *export, header []string) *fitted {
 	metadata := map[string]string{}
 	var keys []string
 	for _, column := range slices.Backward(header) {
-		f.columns[strings.ToLower(column)] = column
+		f.columns[fold(column)] = column
 		if parts := metadataColumn.FindStringSubmatch(column); parts != nil {
 			key := parts[1] + parts[2]
 			metadata[key], keys = column, append(keys, key)
@@ -49,11 +51,11 @@ func fit(e *export, header []string) *fitted {
 	others := map[string]string{}
 	for usual, spellings := range e.Spellings {
 		for _, spelling := range slices.Backward(spellings) {
-			others[usual] = cmp.Or(f.column(spelling), others[usual])
+			others[usual] = cmp.Or(f.spelled(spelling), others[usual])
 		}
 	}
 	for usual, other := range others {
-		f.columns[strings.ToLower(usual)] = cmp.Or(f.column(usual), other)
+		f.columns[fold(usual)] = cmp.Or(f.column(usual), other)
 	}
 	return f
 }
@@ -63,8 +65,23 @@ func (f *fitted) column(name string) string {
 	if column, ok := f.columns[name]; ok {
 		return column
 	}
-	return f.columns[strings.ToLower(name)]
+	return f.columns[fold(name)]
 }
+
+// spelled is like column, for a name in which "*" stands for any text.
+func (f *fitted) spelled(name string) string {
+	if strings.Contains(name, "*") {
+		for _, column := range f.header {
+			if join.Matches([]string{name}, fold(column)) {
+				return column
+			}
+		}
+	}
+	return f.column(name)
+}
+
+// fold makes names comparable. Shopee writes some accents as separate characters, and others not.
+func fold(name string) string { return norm.NFC.String(strings.ToLower(name)) }
 
 func (f *fitted) has(name string) bool { return name != "" && f.column(name) != "" }
 
@@ -111,10 +128,16 @@ func (f *fitted) value(name string, cell cells) string {
 		for k, column := range c.Of {
 			values[k] = f.value(column, cell)
 		}
+		value := cmp.Or(cmp.Or(values...), f.column(c.NameOf), c.Value)
 		if c.Call != "" {
-			return functions[c.Call](values)
+			value = functions[c.Call].compute(values)
 		}
-		return cmp.Or(cmp.Or(values...), c.Value)
+		if c.pattern == nil {
+			return value
+		}
+		if groups := c.pattern.FindStringSubmatch(value); groups != nil {
+			return groups[1]
+		}
 	}
 	return ""
 }
@@ -130,12 +153,19 @@ func (f *fitted) holds(c *condition, cell cells) bool {
 			return false
 		}
 	}
-	return !f.has(c.Lacks)
+	return f.suits(c.Has, c.Lacks)
 }
+
+// suits reports whether the file has one column and lacks another. Either name may be empty.
+func (f *fitted) suits(has, lacks string) bool { return (has == "" || f.has(has)) && !f.has(lacks) }
 
 // mappings returns the export's mappings with the file's names for the columns. Missing columns are left out.
 func (f *fitted) mappings() (all []join.Mapping) {
-	for _, m := range f.Mappings {
+	for _, written := range f.Mappings {
+		if !f.suits(written.Has, written.Lacks) {
+			continue
+		}
+		m := written.Mapping
 		f.computed = map[string]func(cells) string{}
 		m.Where, m.Except, m.Statuses = renamed(f, m.Where), renamed(f, m.Except), renamed(f, m.Statuses)
 		columns := map[string]string{}
@@ -150,7 +180,7 @@ func (f *fitted) mappings() (all []join.Mapping) {
 				ids[eventType] = template
 			}
 		}
-		m.Columns, m.IDs, m.Computed = columns, ids, f.computed
+		m.Columns, m.IDs, m.Computed, m.FromAbove = columns, ids, f.computed, written.FromAbove
 		// Stripe's exports are in the zone that the user chose, unless the column's name says UTC.
 		if strings.Contains(strings.ToLower(columns["time"]), "utc") {
 			m.TimeZone = "UTC"

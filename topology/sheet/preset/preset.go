@@ -114,7 +114,7 @@ func Notes(ctx context.Context, name string, table *sheet.Table) (notes []string
 	var open []note
 	for _, n := range e.Notes {
 		switch {
-		case f.has(n.If.Lacks):
+		case !f.suits(n.If.Has, n.If.Lacks):
 		case len(n.If.Where)+len(n.If.Except) == 0:
 			notes = append(notes, n.Text)
 		default:
