@@ -50,6 +50,10 @@ func (b *body) next() (Row, error) {
 	switch {
 	case b.isHeader(all):
 		row.Skipped = "repeated header"
+	case b.count == 0 && isDescriptions(all):
+		row.Skipped = "descriptions of the columns"
+	case isRowCount(all) && b.isAtEnd():
+		row.Skipped = "footer"
 	case b.isTotal(all, row.Cells):
 		row.Skipped = "totals row"
 	case b.isRemark(all) && (isComment(all[0]) || b.isAtEnd()):
@@ -163,6 +167,21 @@ func (b *body) isTooWide(all []string) bool {
 func (b *body) isHeader(all []string) bool {
 	return !slices.ContainsFunc(b.named, func(i int) bool { return i >= len(all) || all[i] != b.names[i] })
 }
+
+// isDescriptions reports whether a row explains the columns, as TikTok Shop's first row does: it has no number or date,
+// and most of its cells are sentences.
+func isDescriptions(all []string) bool {
+	s, sentences := shapeOf(all, nil), 0
+	for _, cell := range all {
+		if strings.HasSuffix(cell, ".") && strings.Contains(cell, " ") || strings.HasSuffix(cell, "。") {
+			sentences++
+		}
+	}
+	return s.values == 0 && sentences >= 3 && 2*sentences > s.filled
+}
+
+// isRowCount reports whether a row is eBay's count of the rows, which a comma splits: 24,record(s) downloaded.
+func isRowCount(all []string) bool { return len(all) > 1 && strings.HasPrefix(all[1], "record(s) ") }
 
 var totalLabel = regexp.MustCompile(`(?i)^((grand|sub|overall|report)[ -]?)?` +
 	`(totals?|sum|summe|gesamt(summe|ergebnis|betrag)?|zwischensumme|ergebnis|totale|totales|totaal|totalt|somme|suma|` +
