@@ -119,6 +119,7 @@ const (
 	cancelled
 	refunded
 	disputed
+	disputeClosed
 	ignored
 )
 
@@ -144,6 +145,7 @@ var stepSpecs = []stepSpec{
 	{cancelled, Cancelled, event.OrderCancelled, "cancelled_at", "", authorized | paid | voided},
 	{refunded, Refunded, event.PaymentRefunded, "refunded_at", "refunded", paid | returned | cancelled},
 	{disputed, Disputed, event.PaymentDisputed, "disputed_at", "disputed", paid},
+	{disputeClosed, DisputeClosed, event.PaymentDisputeClosed, "", "", paid | disputed},
 }
 
 // parseStep returns the step with the steps that it implies, or 0 if there is none of that name.

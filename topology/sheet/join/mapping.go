@@ -76,6 +76,8 @@ const (
 	Delivered  = "delivered" // implies Dispatched
 	Returned   = "returned"
 	Ignored    = "ignored" // not a step: the row is a draft or a test, and is skipped. Also a value of Rows
+
+	DisputeClosed = "dispute_closed" // with the result in the field dispute.outcome
 )
 
 // Input is a table with one of its mappings. Inputs that share a table are read in one pass.

@@ -397,7 +397,7 @@ func (r *row) timeOf(s stepSpec) moment {
 			own = r.steps | refunded
 		}
 	case Refunds, Disputes, Shipments:
-		own = refunded | disputed | dispatched
+		own = refunded | disputed | disputeClosed | dispatched
 	case Orders, Lines:
 		if r.isCredit {
 			own = refunded

@@ -23,7 +23,8 @@ func (o *order) addPayments(payments, refunds, disputes []*row) {
 		}
 	}
 	o.addRefunds(refunds)
-	o.addEach(filter(disputes, func(r *row) bool { return r.steps&disputed != 0 }), specNamed(Disputed), "dispute.id")
+	o.addEach(disputes, specNamed(Disputed), "dispute.id")
+	o.addEach(disputes, specNamed(DisputeClosed), "dispute.id")
 	o.settlePayments(slices.Concat(payments, disputes), soFar)
 	if o.head != nil && o.rows == nil && !o.head.has("total") { // the order is made of its payments
 		o.growTo(o.sumOf(event.PaymentCaptured, o.currency))
