@@ -3,6 +3,7 @@ package preset
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,6 +55,13 @@ var functions = map[string]function{
 	}},
 	"unless_equal": {2, func(v []string) string {
 		if v[0] == v[1] {
+			return ""
+		}
+		return v[0]
+	}},
+	"unless_thousandfold": {2, func(v []string) string {
+		n, _ := strconv.ParseFloat(v[0], 64) // 0 if it isn't a number
+		if other, _ := strconv.ParseFloat(v[1], 64); other != 0 && n >= 900*math.Abs(other) {
 			return ""
 		}
 		return v[0]

@@ -137,6 +137,13 @@ func (e *export) checkMappings() (problems []string) {
 					"but %q isn't one", i+1, column))
 			}
 		}
+		for _, template := range m.IDs {
+			for _, parts := range placeholder.FindAllStringSubmatch(template, -1) {
+				if source := m.Columns[parts[2]]; source != "" && source != parts[2] {
+					problems = append(problems, fmt.Sprintf("mapping %d: ids: {%s} is a field; name its column", i+1, parts[2]))
+				}
+			}
+		}
 		for _, field := range m.FromAbove {
 			if m.Columns[field] == "" {
 				problems = append(problems, fmt.Sprintf("mapping %d: from_above: %q isn't in columns", i+1, field))

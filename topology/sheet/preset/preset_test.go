@@ -72,10 +72,12 @@ func figuresOf(tally *join.Tally) string {
 
 func expectTexts(t *testing.T, what, all string, wanted []string) {
 	t.Helper()
-	for _, want := range wanted {
-		if text, isAbsent := strings.CutPrefix(want, "!"); strings.Contains(all, text) == isAbsent {
-			t.Errorf("%s don't fit %s:\n%s", what, want, all)
-		}
+	failed := slices.DeleteFunc(slices.Clone(wanted), func(want string) bool {
+		text, isAbsent := strings.CutPrefix(want, "!")
+		return strings.Contains(all, text) != isAbsent
+	})
+	if len(failed) > 0 {
+		t.Errorf("%s don't fit %s:\n%s", what, failed, all)
 	}
 }
 
@@ -243,6 +245,8 @@ func TestMistakesInAPresetAreNamed(t *testing.T) {
 		strings.Replace(valid, "[{}]", "[]", 1):                  "samples: add",
 		strings.Replace(valid, "order_id", "orderid", 1):         `mapping 1: columns: unknown field "orderid"`,
 		strings.Replace(valid, "}}]", "}, where: {A: [x]}}]", 1): "need a derived column",
+
+		strings.Replace(valid, "}}]", "}, ids: {order.created: '{order_id}'}}]", 1): "is a field; name its column",
 	} {
 		_, err := load(fstest.MapFS{"exports/shop.yaml": {Data: []byte(text)}})
 		if err == nil || !strings.HasPrefix(err.Error(), "exports/shop.yaml: ") || !strings.Contains(err.Error(), want) {

@@ -22,6 +22,10 @@ derived:
     - {where: {Type: [dispute], Amount: ["-*"]}, value: dispute}
     - {where: {Type: [adjustment], Amount: ["-*"], Source: ["dp_*", "du_*"]}, value: dispute}
     - {where: {Type: [adjustment], Amount: ["-*"], Description: ["Chargeback withdrawal*"]}, value: dispute}
+    - {where: {Type: [dispute_reversal]}, value: dispute won}
+    - {where: {Type: [adjustment], Source: ["dp_*", "du_*"]}, except: {Amount: ["", "0", "0.0", "0.00", "0,00"]},
+        value: dispute won}
+    - {where: {Type: [adjustment], Description: ["Chargeback reversal*"]}, value: dispute won}
     - {where: {Type: ["payout*", "transfer*", "*fee", "*fees", "*fee_refund", "*reserve*", "topup*", "*adjustment",
         "dispute*", tax, network_cost, "connect_*", "platform_earning*", "issuing_*", "advance*", "financing_*",
         "anticipation_*", "climate_*", contribution, "*_hold", "*_release", "obligation_*", currency_conversion,
@@ -73,7 +77,7 @@ mappings:
       amount: Customer Facing Amount | Amount
       currency: Customer Facing Currency | Currency
   - rows: disputes
-    where: {movement: [dispute]}
+    where: {movement: [dispute, dispute won]}
     columns:
       order_id: order (metadata) | payment_intent_id
       payment_id: payment_intent_id | charge | Source | id
@@ -83,7 +87,10 @@ mappings:
       time: Created (UTC)
       amount: Customer Facing Amount | Amount
       currency: Customer Facing Currency | Currency
-    ids: {payment.disputed: "stripe:{dispute}"}
+    constants: {dispute.outcome: won}
+    statuses:
+      movement: {dispute: [disputed], dispute won: [dispute_closed]}
+    ids: {payment.disputed: "stripe:{dispute}", payment.dispute_closed: "stripe:{dispute}:won"}
   - rows: ignored
     where: {movement: [other]}
     reason: payouts, fees, transfers, reserves and adjustments
@@ -111,4 +118,5 @@ samples:
     notes: ["would count again"]
   - files: [stripe-balance.itemized.csv]
     figures: 1 order; USD 20.00 ordered, 20.00 captured, 0.00 refunded
+    events: ['"stripe:du_1:won","type":"payment.dispute_closed","time":"2024-07-01T08:00:00Z"', '"outcome":"won"']
     notes: ["!would count again"]
