@@ -67,6 +67,7 @@ func TestExamplesInTheManualLoad(t *testing.T) {
 func loadExample(t *testing.T, page, language, text string) (kind string, err error) {
 	t.Helper()
 	switch {
+	case page == "docs/adding-a-preset.md": // package preset tests it
 	case language == "json":
 		for d := json.NewDecoder(strings.NewReader(text)); ; {
 			var record json.RawMessage
