@@ -254,3 +254,15 @@ func TestMistakesInAPresetAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheGuidesExampleLoads(t *testing.T) {
+	guide, err := os.ReadFile("../../../docs/adding-a-preset.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, example, _ := strings.Cut(string(guide), "```yaml\n")
+	example, _, _ = strings.Cut(example, "```")
+	if _, err := load(fstest.MapFS{"exports/acme.yaml": {Data: []byte(example)}}); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,5 +1,5 @@
-# Payments > Transaction View. A row is a product that was paid or refunded, or a fee. The last column is net of Amazon's
-# fees, and only its name has the currency.
+# Payments > Transaction View. A row is a product that was paid or refunded, or a fee. The last column is net of
+# Amazon's fees, and only its name has the currency.
 title: Amazon's transaction view
 marks: [Total product charges, Total promotional rebates, Amazon fees, Product Details, Transaction type]
 at_least: 4

@@ -79,4 +79,5 @@ samples:
   - files: [amazon-transactions.csv]
     figures: 1 order; USD 43.00 ordered, 43.00 captured, 11.00 refunded
   - files: [amazon.txt, amazon-transactions.csv]
-    figures: 4 orders; EUR 23.80 ordered, 23.80 captured, 0.00 refunded; USD 53.00 ordered, 43.00 captured, 11.00 refunded
+    figures: 4 orders; EUR 23.80 ordered, 23.80 captured, 0.00 refunded; USD 53.00 ordered, 43.00 captured,
+      11.00 refunded

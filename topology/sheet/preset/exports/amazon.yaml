@@ -83,6 +83,7 @@ notes:
   - text: The report has no refunds. For those, import the date range report of transactions with it.
 samples:
   - files: [amazon.txt]
-    figures: 4 orders; EUR 23.80 ordered, 23.80 captured, 0.00 refunded; USD 53.00 ordered, 43.00 captured, 0.00 refunded
+    figures: 4 orders; EUR 23.80 ordered, 23.80 captured, 0.00 refunded; USD 53.00 ordered, 43.00 captured,
+      0.00 refunded
   - files: [amazon.orders.txt]
     figures: 1 order; EUR 31.00 ordered, 31.00 captured, 0.00 refunded

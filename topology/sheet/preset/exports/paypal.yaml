@@ -154,7 +154,8 @@ notes:
 samples:
   - files: [paypal.csv]
     answers: {date_order: month-first}
-    figures: 3 orders; EUR 40.00 ordered, 40.00 captured, 0.00 refunded; USD 1350.00 ordered, 1350.00 captured, 25.00 refunded
+    figures: 3 orders; EUR 40.00 ordered, 40.00 captured, 0.00 refunded; USD 1350.00 ordered, 1350.00 captured,
+      25.00 refunded
     events: ['"2024-05-14T17:00:00', '"payment.disputed"']
   - files: [paypal.short.csv]
     answers: {date_order: month-first}

@@ -114,7 +114,8 @@ samples:
   - files: [stripe.csv, stripe-refunds.csv, stripe-disputes.csv, stripe-balance.itemized.csv]
     figures: 5 orders; USD 210.00 ordered, 110.00 captured, 65.00 refunded
   - files: [stripe-balance.csv]
-    figures: 2 orders; EUR 20.00 ordered, 20.00 captured, 0.00 refunded; USD 50.00 ordered, 50.00 captured, 15.00 refunded
+    figures: 2 orders; EUR 20.00 ordered, 20.00 captured, 0.00 refunded; USD 50.00 ordered, 50.00 captured,
+      15.00 refunded
     notes: ["would count again"]
   - files: [stripe-balance.itemized.csv]
     figures: 1 order; USD 20.00 ordered, 20.00 captured, 0.00 refunded

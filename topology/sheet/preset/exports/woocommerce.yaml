@@ -29,7 +29,8 @@ spellings:
   customer_id: [customer_user, Customer User ID]
   customer_ip_address: [Customer IP address]
   created_via: [Created Via, _created_via, "meta:_created_via"]
-  parent_id: [parent_order_id, parent_order, order_parent, post_parent, Parent Order ID, Parent Order, Parent ID, Parent]
+  parent_id: [parent_order_id, parent_order, order_parent, post_parent, Parent Order ID, Parent Order, Parent ID,
+    Parent]
   billing_email: [Email (Billing), customer_email]
   billing_country: [Country Code (Billing)]
   shipping_country: [Country Code (Shipping)]
