@@ -21,11 +21,12 @@ const (
 
 // Table is a CSV file, or one sheet of a workbook.
 type Table struct {
-	Name       string   // orders.csv, or book.xlsx!Orders
-	Header     []string // no name is empty, and a repeated name is numbered: Total, Total (2)
-	Repeated   []string // the names that several columns have
-	Notes      []string // what a person should know about how the table was read, such as "read as Windows-1252"
-	IsWorkbook bool     // if so, cells that hold numbers have a decimal point and no thousands separators
+	Name           string   // orders.csv, or book.xlsx!Orders
+	Header         []string // no name is empty, and a repeated name is numbered: Total, Total (2)
+	Repeated       []string // the names that several columns have
+	Notes          []string // what a person should know about how the table was read, such as "read as Windows-1252"
+	IsWorkbook     bool     // if so, cells that hold numbers have a decimal point and no thousands separators
+	HasGroupedText bool     // the workbook's first rows have text such as 103.100, which no number cell can be
 
 	layout layout
 	open   func(context.Context) (source, error) // starts below the header

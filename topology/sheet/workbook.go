@@ -174,6 +174,8 @@ func markOf(id int, code string) string {
 	return ""
 }
 
+var groupedText = regexp.MustCompile(`^\D*[1-9]\d{0,2}(\.\d\d0|(\.\d{3}){2,})\D*$`)
+
 // table finds the header of a sheet.
 func (b *workbook) table(ctx context.Context, sheet string, known func(string) bool, open opener) (*Table, error) {
 	rows, err := b.rows(sheet)
@@ -199,6 +201,9 @@ func (b *workbook) table(ctx context.Context, sheet string, known func(string) b
 	if err != nil {
 		return nil, err
 	}
+	t.HasGroupedText = slices.ContainsFunc(sample, func(r Row) bool {
+		return slices.ContainsFunc(r.Cells, groupedText.MatchString)
+	})
 	t.open = func(context.Context) (source, error) {
 		book, err := openWorkbook(open)
 		if err != nil {

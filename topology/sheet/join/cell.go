@@ -234,7 +234,9 @@ func (in *reader) readTime(cell string, isDeadline bool) (text, problem string) 
 
 func (in *reader) readNumber(cell string, mark byte) (n decimal.Decimal, symbol, problem string) {
 	if in.isWorkbook && !strings.Contains(cell, ",") && strings.Count(cell, ".") == 1 {
-		mark = '.'
+		if _, _, fits := sheet.ParseNumber(cell, mark); !fits || !in.hasGroupedText {
+			mark = '.' // a number cell
+		}
 	}
 	digits, symbol, ok := sheet.ParseNumber(cell, mark)
 	if !ok {

@@ -61,6 +61,7 @@ func (c *collector) prepare(inputs []Input, now time.Time) (sources []*source, e
 			return nil, fmt.Errorf("%s: %w", t.Name, err)
 		}
 		in.number, in.table, in.isWorkbook = len(c.readers), sources[at].account, t.IsWorkbook
+		in.hasGroupedText = t.HasGroupedText
 		if !now.IsZero() {
 			in.latest = event.UnixMilli(now.UnixMilli()).Add(event.DefaultLimits().MaxFuture)
 		}

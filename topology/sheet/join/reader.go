@@ -23,24 +23,24 @@ type reader struct {
 	table  *table
 	shape  string // equal for mappings that read the same fields
 
-	header     *header // the table's columns, followed by the computed ones
-	computed   []string
-	positions  map[string]int // of the columns that computed ones have asked for
-	where      []condition
-	except     []condition
-	columns    []column
-	statuses   []status
-	ids        []idTemplate
-	constants  []value
-	above      map[string]string // the last values of the fields in FromAbove
-	isState    map[int]bool      // columns whose cells change as an order proceeds
-	zone       event.Zone        // of the row that is being read
-	usualZone  *time.Location
-	zoneColumn *column                   // nil if rows don't name their zone
-	zones      map[string]*time.Location // by cell; nil for an unknown name
-	mark       byte
-	isWorkbook bool
-	latest     event.UnixMilli // later times are in the future; 0 if there is no limit
+	header                     *header // the table's columns, followed by the computed ones
+	computed                   []string
+	positions                  map[string]int // of the columns that computed ones have asked for
+	where                      []condition
+	except                     []condition
+	columns                    []column
+	statuses                   []status
+	ids                        []idTemplate
+	constants                  []value
+	above                      map[string]string // the last values of the fields in FromAbove
+	isState                    map[int]bool      // columns whose cells change as an order proceeds
+	zone                       event.Zone        // of the row that is being read
+	usualZone                  *time.Location
+	zoneColumn                 *column                   // nil if rows don't name their zone
+	zones                      map[string]*time.Location // by cell; nil for an unknown name
+	mark                       byte
+	isWorkbook, hasGroupedText bool            // see sheet.Table
+	latest                     event.UnixMilli // later times are in the future; 0 if there is no limit
 }
 
 type condition struct {
