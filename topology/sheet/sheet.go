@@ -21,12 +21,13 @@ const (
 
 // Table is a CSV file, one sheet of a workbook, or one list of a JSON file.
 type Table struct {
-	Name       string   // orders.csv, or book.xlsx!Orders
-	Header     []string // no name is empty, and a repeated name is numbered: Total, Total (2)
-	Repeated   []string // the names that several columns have
-	Notes      []string // what a person should know about how the table was read, such as "read as Windows-1252"
-	IsWorkbook bool     // if so, cells that hold numbers have a decimal point and no thousands separators
-	IsJSON     bool     // the rows are made from the records of a JSON file
+	Name           string   // orders.csv, or book.xlsx!Orders
+	Header         []string // no name is empty, and a repeated name is numbered: Total, Total (2)
+	Repeated       []string // the names that several columns have
+	Notes          []string // what a person should know about how the table was read, such as "read as Windows-1252"
+	IsWorkbook     bool     // if so, cells that hold numbers have a decimal point and no thousands separators
+	HasGroupedText bool     // the workbook's first rows have text such as 103.100, which no number cell can be
+	IsJSON         bool     // the rows are made from the records of a JSON file
 
 	layout layout
 	open   func(context.Context) (source, error) // starts below the header
