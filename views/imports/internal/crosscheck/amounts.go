@@ -362,9 +362,9 @@ func (t *table) extras() (e struct{ added, off []float64 }) {
 
 // Words in the name of an amount that leave no doubt that it is a sale's, and those that say it isn't what was charged.
 const (
-	plainWords = `total subtotal amount sales sale revenue value sum gross net spent spend turnover gmv extended money price
-		order invoice bill receipt transaction purchase line item items product grand final paid payment due sub tax inc
-		incl including with after discount`
+	plainWords = `total subtotal amount sales sale revenue value sum gross net spent spend turnover gmv extended money
+		price order invoice bill receipt transaction purchase line item items product grand final paid payment due sub tax
+		inc incl including with after discount`
 	notCharged = "before pre list original regular retail mrp msrp base cumulative running"
 )
 

@@ -111,7 +111,7 @@ func (c *column) varies(rows []int) bool {
 // parseNumber reads a cell with the mapping's decimal mark, or else with the other one. It returns NaN if neither fits.
 func (t *table) parseNumber(cell string) float64 {
 	mark := cmp.Or(t.m.DecimalMark, ".")[0]
-	if t.IsWorkbook && !strings.Contains(cell, ",") && strings.Count(cell, ".") == 1 {
+	if t.IsWorkbook && !t.HasGroupedText && !strings.Contains(cell, ",") && strings.Count(cell, ".") == 1 {
 		mark = '.'
 	}
 	for _, mark := range []byte{mark, '.' + ',' - mark} {
