@@ -187,7 +187,8 @@ var commandGroups = []struct {
 	title    string
 	commands constructors
 }{
-	{"Get started", constructors{newUp, newConnections, newImport, newConnect, newMapping, newReplay, newGenerate}},
+	{"Get started", constructors{newUp, newConnections, newImport, newImports, newConnect, newMapping, newReplay,
+		newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
 	{"Manage rules, metrics and alerts", constructors{newRules, newModel, newMetrics, newMonitors, newLabels,
 		newWebhooks, newVerdicts}},

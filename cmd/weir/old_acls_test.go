@@ -36,7 +36,7 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		acls = append(acls, kfake.ACL{Resource: resource, Name: "*", Pattern: kmsg.ACLResourcePatternTypeLiteral,
 			Operation: kmsg.ACLOperationAll, Allow: true})
 		for _, name := range []string{topology.Lists, topology.Assessments, topology.Holds, topology.Learning,
-			topology.Archive} {
+			topology.Archive, topology.Imports} {
 			acls = append(acls, kfake.ACL{Resource: resource, Name: name, Pattern: kmsg.ACLResourcePatternTypePrefixed,
 				Operation: kmsg.ACLOperationAll})
 		}
@@ -74,6 +74,8 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		!strings.Contains(got.body, "weir topics acls") {
 		t.Errorf("adding to a list: %s", got)
 	}
+	serve.wantReply("", http.MethodPut, "/v1/imports/aaaaaaaa", recordOf("a.csv", "a"), http.StatusNotImplemented,
+		"weir topics acls")
 	process.says(`level=WARN msg="expired orders are not archived`)
 	succeeds("no access to "+topology.Archive, "upgrade", "check")
 	serve.keptUp()

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -118,6 +119,7 @@ func (r *running) walk(who walker) {
 			want = http.StatusUnauthorized
 		case who.signIn && v.request == "POST /v1/decide?dry_run=true" && !who.role.Includes(access.Analyst),
 			who.signIn && v.request == "POST /v1/decide" && who.role != access.Admin && who.role != access.Checkout,
+			regexp.MustCompile(`^POST /v1/imports/\w+/undo`).MatchString(v.request) && who.role != access.Admin,
 			!who.role.Includes(v.minRole) || who.masks && refusedWithMasks.MatchString(v.request):
 			want = http.StatusForbidden
 		}
@@ -298,7 +300,7 @@ type discovered map[string][]string
 func (r *running) discover(token string) discovered {
 	r.t.Helper()
 	known := discovered{"job": {"unknown"}, "letter": {"0/0"}, "now": {fmt.Sprint(time.Now().Unix())},
-		"upload": {"unknown"}, "learning": {"unknown"},
+		"upload": {"unknown"}, "learning": {"unknown"}, "import": {strings.ToLower(rand.Text()[:8])},
 		"hour_ago": {time.Now().Add(-time.Hour).Format(time.RFC3339)}}
 	add := func(name, value string) { known[name] = append(known[name], value) }
 	var order api.Order

@@ -98,7 +98,7 @@ func (s *server) saveImport(ctx context.Context, in *saveImportInput) (*importRe
 	if err := s.checkImporter(in.request); err != nil {
 		return nil, err
 	}
-	if err := s.admitImport(imports.CheckFolder); err != nil {
+	if err := s.admitImport(imports.PrepareFolder); err != nil {
 		return nil, err
 	}
 	in.Body.ID = in.ID
