@@ -31,17 +31,22 @@ func (c *column) isMoney() bool { return c.meaning != "" && c.meaning != "other"
 
 // amounts returns the columns that could be amounts of any kind, those most like a total first.
 func (t *table) amounts() []*column {
+	if t.allAmounts != nil {
+		return t.allAmounts
+	}
 	found := t.matching(func(c *column) bool {
 		if !c.isNumeric() || c == t.field("items.quantity") || c.isTime() ||
 			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 0 || n < 0 }) {
 			return false
 		}
-		return c.isMoney() || c.meaning == "" && !c.isRead && !c.looksLikeIDs() || c.hasFractions && !c.isRead
+		return c.isMoney() || !c.isRead && (c.meaning == "" && !c.looksLikeIDs() || c.hasFractions ||
+			c.says("amount gross net credit debit") && !c.says("id number count"))
 	})
 	rank := func(c *column) int {
 		return -slices.Index([]string{"other", "cost", "", "price", "paid", "total"}, c.meaning)
 	}
 	slices.SortStableFunc(found, func(a, b *column) int { return rank(a) - rank(b) })
+	t.allAmounts = found
 	return found
 }
 
@@ -128,7 +133,8 @@ func (t *table) values() []float64 {
 // amountOptions returns an option for each column that could have what the customer was charged.
 func (t *table) amountOptions(first ...*column) (options []Option) {
 	for _, c := range append(first, t.amounts()...) {
-		if slices.Contains([]string{"discount", "tip", "refunded"}, c.meaning) && !c.says("total") {
+		if slices.Contains([]string{"discount", "tip", "refunded", "shipping", "tax"}, c.meaning) &&
+			!(c.says("total amount") && slices.Max(t.valueOf(c)) > slices.Max(t.values())) {
 			continue
 		}
 		options = with(options, t.option(t.fieldFor(c), c))
@@ -148,6 +154,12 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
+		text = cmp.Or(t.differingTotals(), t.belowRefunds(amount, values))
+	}
+	if text == "" && amount != nil && !isAnswered {
+		if text = t.repeatedTotal(amount); text != "" {
+			return text + ". Is it the order's total?", with([]Option{t.option("total", amount)}, t.amountOptions()...)
+		}
 		text, rivals = t.outdone(amount, values)
 	}
 	if text == "" {
@@ -155,11 +167,58 @@ func (t *table) checkAmounts() (string, []Option) {
 	}
 	options := t.amountOptions(rivals...)
 	if amount != nil {
-		options = slices.DeleteFunc(options, func(o Option) bool { return o.Answer == t.option(t.amountField(), amount).Answer })
-		text += fmt.Sprintf(". With %s, the %s", amount.name,
-			strings.Replace(t.sum(t.amountField(), amount, 1), "sum", "sum is", 1))
+		options = slices.DeleteFunc(options, func(o Option) bool {
+			field, name := splitAnswer(o.Answer)
+			return t.m.Columns[field] == name && field == t.amountField()
+		})
+		text += ". As it is read, the table has the " + t.sumOf(values, 1)
 	}
 	return text + ". Which column has what the customer was charged?", options
+}
+
+// differingTotals describes the orders whose rows have different totals, if they are many. Such orders are refused.
+func (t *table) differingTotals() string {
+	for _, c := range t.sources("total") {
+		n := count(t.orders, func(rows []int) bool {
+			return c.varies(rows) && !slices.ContainsFunc(rows, func(i int) bool { return c.number(i) < 0 })
+		})
+		if n >= manyCount && areMany(n, len(t.orders)) {
+			return fmt.Sprintf("%s counts once for an order, but differs between the rows of %s", c.name,
+				t.outOf(n, len(t.orders), "orders"))
+		}
+	}
+	return ""
+}
+
+// belowRefunds describes an amount from which the refunds seem to be deducted already.
+func (t *table) belowRefunds(amount *column, values []float64) string {
+	c, refunded, below := t.field("refunded"), 0, 0
+	for i, rows := range t.orders {
+		if back := math.Abs(t.valueAs("refunded", c, rows)); back > 0 && values[i] >= 0 {
+			if refunded++; values[i] < back/2 {
+				below++
+			}
+		}
+	}
+	if below < 2 || below*2 <= refunded {
+		return ""
+	}
+	return fmt.Sprintf("%s is far less than %s in %s, as if refunds were deducted", amount.name, c.name,
+		t.outOf(below, refunded, "refunded orders"))
+}
+
+// repeatedTotal describes a line's amount that is the same on the different products of most orders.
+func (t *table) repeatedTotal(amount *column) string {
+	mixed := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool {
+		return !t.field("items.product_id").varies(rows)
+	})
+	same := count(mixed, func(rows []int) bool { return !amount.varies(rows) })
+	if t.m.Rows != join.Orders || t.amountField() != "items.total" || !areMost(same, len(mixed)) ||
+		len(amount.values(same)) < same {
+		return ""
+	}
+	return fmt.Sprintf("%s is added up over an order's rows, but it is the same on all rows of %s", amount.name,
+		t.outOf(same, len(mixed), "orders with several products"))
 }
 
 // hasAmountsElsewhere reports whether another table can give the table's rows their amounts.
@@ -180,9 +239,14 @@ func (t *table) missingAmounts(amount *column, values []float64, isAnswered bool
 		}
 	}
 	hasOther := slices.ContainsFunc(t.amounts(), func(c *column) bool {
-		return slices.Contains([]string{"total", "paid", "price", "cost", ""}, c.meaning) &&
-			count(missing, func(rows []int) bool { return c.number(rows[0]) != 0 })*2 > len(missing) &&
-			(amount == nil || c.meaning == "total" || amount.cell(missing[0][0]) == "")
+		switch {
+		case count(missing, func(rows []int) bool { return c.number(rows[0]) != 0 })*2 <= len(missing):
+			return false
+		case c.meaning == "other":
+			return c.says("amount gross net credit debit")
+		}
+		return c.meaning == "total" || slices.Contains([]string{"paid", "price", "cost", ""}, c.meaning) &&
+			amount.cell(missing[0][0]) == ""
 	})
 	switch {
 	case amount == nil && hasOther:
@@ -304,7 +368,9 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 	isVague := !hasOnly(amount.words, plainWords) && detect.CurrenciesIn(amount.name) == nil &&
 		t.amountField() != "items.price"
 	for _, c := range t.amounts() {
-		if c.isRead || c.says(notCharged) || !slices.Contains([]string{"total", "paid", "price", ""}, c.meaning) {
+		isPaid := c == t.field("paid")
+		if c.isRead && !isPaid || c.says(notCharged) ||
+			!slices.Contains([]string{"total", "paid", "price", ""}, c.meaning) {
 			continue
 		}
 		own := t.valueOf(c)
@@ -320,19 +386,48 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 		why, middle := "", ratios[len(ratios)/2]
 		isSlightlyMore := middle > 1.001 && count(ratios, func(r float64) bool { return r >= 1 && r <= 1.3 })*20 >
 			len(ratios)*19
+		differs := areMost(count(ratios, func(r float64) bool { return r > 0 && math.Abs(r-1) > 0.01 }), len(ratios))
 		switch parts := t.difference(amount, c, values, own); {
+		case isPaid && differs && middle > 1.01:
+			why = c.name + " is more than " + amount.name + " in most orders"
+		case isPaid:
+			continue
 		case parts != "":
-			why = c.name + " is " + amount.name + parts
+			why = c.name + " is the value that is read" + parts
 		case isSlightlyMore && !amount.says("total") && c.meaning == "":
 			why = c.name + " is always a little more than " + amount.name + ", as if with tax or shipping"
-		case isVague && middle >= 3 && (c.meaning != "" || c.hasFractions):
+		case isSlightlyMore && amount.says("net") && c.says("gross") && t.hasAmount("fee commission") &&
+			!t.hasAmount("discount"):
+			why = amount.name + " is less than " + c.name + ", as if fees were deducted"
+		case isVague && middle >= 3 && (c.meaning != "" || c.hasFractions || moveTogether(values, own)):
 			why = amount.name + " is only a small part of " + c.name
+		case differs && middle > 0.5 && middle < 2 && (c.meaning == "paid" || c.meaning == "total") &&
+			(isVague && middle > 1 || c.says("buyer customer") && c.says("paid payment") && !amount.says("total order")):
+			why = amount.name + " differs from " + c.name + " in most orders"
 		default:
 			continue
 		}
 		text, rivals = cmp.Or(text, why), append(rivals, c)
 	}
 	return text, rivals
+}
+
+// hasAmount reports whether the name of an amount has one of the words.
+func (t *table) hasAmount(words string) bool {
+	return slices.ContainsFunc(t.amounts(), func(c *column) bool { return c.says(words) })
+}
+
+// moveTogether reports whether two series mostly rise and fall together.
+func moveTogether(a, b []float64) bool {
+	same, opposite := 0, 0
+	for i := 1; i < len(a); i++ {
+		if product := (a[i] - a[i-1]) * (b[i] - b[i-1]); product > 0 {
+			same++
+		} else if product < 0 {
+			opposite++
+		}
+	}
+	return same >= 10 && same > 3*opposite
 }
 
 // difference returns the unread columns that lead from the orders' values to those of a rival, as in " + Tax", or "".

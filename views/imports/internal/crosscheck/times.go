@@ -42,7 +42,7 @@ func (t *table) checkDates() (string, []Option) {
 				continue
 			case at > limit:
 				future++
-			case at/day < placed.time(i)/day-1:
+			case c != placed && at/day < placed.time(i)/day-1:
 				early++
 			}
 			dated++
@@ -58,6 +58,46 @@ func (t *table) checkDates() (string, []Option) {
 		case early >= manyCount && isOdd(early, dated):
 			return fmt.Sprintf("%s is before the order's time, %s, in %s. Which of the two is something else?", c.name,
 				placed.name, t.outOf(early, dated, "rows")), with(t.optionsFor(own), t.dateOptions(c, field)...)
+		}
+	}
+	if placed == nil || t.m.Rows != join.Orders || t.isAnswered(own) {
+		return "", nil
+	}
+	undated := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool {
+		return slices.ContainsFunc(rows, func(i int) bool { return placed.cell(i) != "" })
+	})
+	if len(undated) >= manyCount && areMany(len(undated), len(t.orders)) &&
+		slices.ContainsFunc(t.candidates(own), func(c *column) bool {
+			return !c.isRead && areMost(count(undated, func(rows []int) bool { return c.time(rows[0]) != 0 }), len(undated))
+		}) {
+		return fmt.Sprintf("%s have no time in %s. Which column says when an order was placed?",
+			t.outOf(len(undated), len(t.orders), "orders"), placed.name), t.optionsFor(own)
+	}
+	return t.checkEarlierTime(placed)
+}
+
+// checkEarlierTime asks for the order's time if its column has a name that weir only partly knows, and an unread time
+// with such a name is usually some days earlier.
+func (t *table) checkEarlierTime(placed *column) (string, []Option) {
+	const plain = "order ordered purchase sale sales invoice transaction receipt bill created creation placed date time " +
+		"timestamp datetime ts at on day utc local"
+	if hasOnly(placed.words, plain) {
+		return "", nil
+	}
+	for _, c := range t.candidates("created_at") {
+		if field := infer.TimeField(c.words); c.isRead || field != infer.AnyTime && field != "created_at" {
+			continue
+		}
+		earlier := 0
+		for i := range t.rows {
+			if gap := placed.time(i) - c.time(i); gap >= day && gap < 60*day {
+				earlier++
+			}
+		}
+		if areMost(earlier, len(t.rows)) {
+			return fmt.Sprintf("%s is days before %s in %s. Which column says when an order was placed?", c.name,
+					placed.name, t.outOf(earlier, len(t.rows), "rows")),
+				with([]Option{t.option("created_at", c)}, t.optionsFor("created_at")...)
 		}
 	}
 	return "", nil
@@ -143,6 +183,12 @@ func (t *table) checkZone() (string, []Option) {
 		return hasZone
 	}) || at.says("utc gmt") {
 		return "", nil
+	}
+	for word := range strings.FieldsFuncSeq(at.name, func(r rune) bool { return strings.ContainsRune("()[] ", r) }) {
+		if zone, ok := sheet.ParseZone(word, nil); ok && word != t.m.TimeZone && strings.Contains(zone.String(), "/") {
+			return fmt.Sprintf("the times are read as %s, but their column is called %s. Which zone are they in?",
+				cmp.Or(t.m.TimeZone, "UTC"), at.name), []Option{{zoneFlag, zone.String(), "as in the header", at.samples()}}
+		}
 	}
 	for _, c := range t.columns {
 		isNamed := c.says("timezone tz") || c.says("time") && c.says("zone")
