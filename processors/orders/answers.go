@@ -11,6 +11,7 @@ import (
 // compare timestamps, because the shop and the provider have different clocks.
 func countAnswer(row *table.Order, e *table.Entry, out *Output) {
 	switch t := event.Type(e.Type); {
+	case t == event.PaymentAttempted && e.TimeAssumed: // it only carries the card of an export that has no results
 	case t == event.PaymentAttempted:
 		for _, other := range row.Entries {
 			if answers(other, e) {
