@@ -153,11 +153,15 @@ func (l *jsonList) lines() (array string) {
 	return array
 }
 
+// plainAmounts are the names that mean an order's total if the order has lines, folded.
+var plainAmounts = strings.Fields("total amount price totalamount totalprice")
+
 // recordID names the column that joins the rows of a record without an id. It has the record's key, or else its hash.
 const recordID = "(record)"
 
 func (l *jsonList) table() *Table {
-	t, lines, wrapper := &Table{IsJSON: true}, l.lines(), l.wrapper()
+	lines, wrapper := l.lines(), l.wrapper()
+	t := &Table{IsJSON: true, Lines: lines}
 	positions := map[jsonColumn]int{}
 	var unread, ids []string
 	for _, c := range l.columns {
@@ -171,6 +175,8 @@ func (l *jsonList) table() *Table {
 				title = lineTitle(c.path)
 			} else if isIDName(title) {
 				ids = append(ids, title)
+			} else if lines != "" && slices.Contains(plainAmounts, spelling.Fold(title)) {
+				title = "order total"
 			}
 			positions[c], t.Header, t.titles = len(t.Header), append(t.Header, c.String()), append(t.titles, title)
 		}

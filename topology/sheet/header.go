@@ -140,7 +140,8 @@ func isBlank(cells []string) bool {
 }
 
 func isComment(cell string) bool {
-	return strings.HasPrefix(cell, "# ") && !strings.HasPrefix(cell, "# of ") || strings.HasPrefix(cell, "//")
+	return strings.HasPrefix(cell, "# ") && !strings.HasPrefix(cell, "# of ") || strings.HasPrefix(cell, "//") ||
+		strings.HasPrefix(cell, "```") // a Markdown fence
 }
 
 // beats reports whether a delimiter that gives this header is more likely than one that gives the other.

@@ -233,6 +233,9 @@ var listNames = strings.Fields("orders sales invoices charges data results recor
 // isAtWrapper reports whether the next object holds records, instead of being one.
 func (w *walker) isAtWrapper() bool {
 	n, err := w.peek()
+	if errors.As(err, new(TooLargeError)) {
+		return !startsWithID(w.data)
+	}
 	if err != nil { // a broken record of NDJSON ends with its line, and the next record follows
 		_, below, _ := bytes.Cut(w.data, []byte{'\n'})
 		return !bytes.HasPrefix(below, []byte{'{'})
@@ -240,6 +243,21 @@ func (w *walker) isAtWrapper() bool {
 	for jsonscan.Space(w.data, n) == len(w.data) && len(w.data) < 2*maxRowBytes && w.more() {
 	}
 	return holdsRecords(w.data[:n], jsonscan.Space(w.data, n) == len(w.data))
+}
+
+// startsWithID reports whether an object has an id among the members that are complete.
+func startsWithID(object []byte) bool {
+	for at, isDone := jsonscan.First(object, 1, '}'); !isDone; {
+		end, _, from, fault := jsonscan.Name(object, at)
+		if fault != jsonscan.OK || isIDName(textOf(object[at:end+1])) {
+			return fault == jsonscan.OK
+		}
+		if at, _, fault = jsonscan.Value(object, from, 0); fault != jsonscan.OK {
+			break
+		}
+		at, isDone, _ = jsonscan.Next(object, at, '}')
+	}
+	return false
 }
 
 // holdsRecords reports whether an object is a wrapper. An order has lists too, but it has an id, or others follow it.
@@ -285,7 +303,7 @@ func isIDName(name string) bool {
 func members(container []byte) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		closer := container[len(container)-1]
-		for at, isDone := jsonscan.First(container, 1, closer); !isDone; at, isDone, _ = jsonscan.Next(container, at, closer) {
+		for at, isDone := jsonscan.First(container, 1, closer); !isDone; {
 			name, from := "", at
 			if closer == '}' {
 				var end int
@@ -295,6 +313,7 @@ func members(container []byte) iter.Seq2[string, []byte] {
 			if at, _, _ = jsonscan.Value(container, from, 0); !yield(name, container[from:at]) {
 				return
 			}
+			at, isDone, _ = jsonscan.Next(container, at, closer)
 		}
 	}
 }

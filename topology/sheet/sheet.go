@@ -27,6 +27,9 @@ type Table struct {
 	Notes      []string // what a person should know about how the table was read, such as "read as Windows-1252"
 	IsWorkbook bool     // if so, cells that hold numbers have a decimal point and no thousands separators
 	IsJSON     bool     // the rows are made from the records of a JSON file
+	// Lines is the array of a JSON file's orders whose elements are the rows, such as line_items, or "". The columns
+	// whose names don't start with it belong to the whole order.
+	Lines string
 
 	layout layout
 	open   func(context.Context) (source, error) // starts below the header

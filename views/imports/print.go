@@ -47,7 +47,8 @@ func printTables(w io.Writer, tables []Table) {
 
 // marksFraud reports whether a column is named like one that says which orders were fraud.
 func marksFraud(column string) bool {
-	return labelfile.MarkOf(column, []string{"0", "1"}) == labelfile.Verdict || strings.EqualFold(column, "class")
+	mark := labelfile.MarkOf(column, []string{"0", "1"})
+	return mark == labelfile.Verdict || mark == labelfile.Chargeback || strings.EqualFold(column, "class")
 }
 
 // Print writes how the files are read, and a sample order.

@@ -86,3 +86,17 @@ func payerNamed(name string) string {
 func NamesCard(name string) bool {
 	return payerNamed(name) == "number" || hasAny(Words(name), "card cc pan")
 }
+
+// Predicts reports whether a mark only says that a score is above a threshold, which makes it a prediction. The words
+// are those of the score's name.
+func Predicts(words []string, rows [][]string, score func(row []string) float64, isSet func(row []string) bool) bool {
+	if !hasAny(words, "score probability proba") {
+		return false
+	}
+	scores := map[bool][]float64{}
+	for _, row := range rows {
+		scores[isSet(row)] = append(scores[isSet(row)], score(row))
+	}
+	const enough = 10 // fewer may be apart by chance
+	return min(len(scores[true]), len(scores[false])) >= enough && slices.Min(scores[true]) > slices.Max(scores[false])
+}

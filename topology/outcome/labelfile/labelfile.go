@@ -11,6 +11,7 @@
 package labelfile
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -110,8 +111,8 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 				r.columns.add(name)
 			}
 		}
-		taken := false
-		if err = record.Err; err == nil && o.Other != nil {
+		taken := bytes.HasPrefix(record.Data, []byte("```")) // a Markdown fence
+		if err = record.Err; err == nil && !taken && o.Other != nil {
 			taken, err = o.Other(record.Data)
 		}
 		if err == nil && !taken {

@@ -155,3 +155,13 @@ func TestALabelThatIsNotLaterThanItsOrderGetsTheDelay(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsInAMarkdownFence(t *testing.T) {
+	for _, text := range []string{"csv\norder_id,fraud\n1,true\n2,false",
+		"json\n{\"order_id\":1,\"fraud\":true}\n{\"order_id\":2,\"fraud\":false}"} {
+		f, err := Read(t.Context(), strings.NewReader("```"+text+"\n```\n"), Options{})
+		if err != nil || len(f.Labels) != 2 {
+			t.Errorf("%q: got %v, %v", text, f, err)
+		}
+	}
+}

@@ -404,5 +404,8 @@ func (r *row) timeOf(s stepSpec) moment {
 	if s.step&own != 0 {
 		return r.time(s.time, "time", "created_at")
 	}
+	if s.step == disputed {
+		return r.time(s.time, knownAtField)
+	}
 	return r.time(s.time)
 }
