@@ -79,7 +79,8 @@ func (t *table) findColumns() {
 		})
 	}
 	t.find("items.name", func(c *column) float64 {
-		isName := in(spelling.Fold(c.name), "productname itemname producttitle itemtitle lineitemname description")
+		isName := in(spelling.Fold(t.Table.Title(c.index)),
+			"productname itemname producttitle itemtitle lineitemname description")
 		return when(isName && !t.isTaken(c) && t.fields["items.product_id"] != nil, 1)
 	})
 	t.replaceCashier()

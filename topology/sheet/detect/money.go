@@ -247,6 +247,9 @@ func (t *table) candidates(price *column) (all []*candidate) {
 
 // isOfOrder reports whether a column has one value for the whole order, rather than one for each line.
 func (t *table) isOfOrder(c *column, f formula, price *column) bool {
+	if t.Table.Lines != "" {
+		return !strings.HasPrefix(c.name, t.Table.Lines+".")
+	}
 	isNamed := c.words.has("order grand invoice") && !c.words.has("item line product")
 	if len(t.orders) == 0 {
 		return isNamed || f.extras || !t.hasLines() && price == nil
