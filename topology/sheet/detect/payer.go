@@ -24,7 +24,7 @@ func (t *table) mapPayer(m *join.Mapping) {
 		}); score != nil {
 			t.assume(c.name + " isn't read, because " + score.name + " decides it (--column " + quote(field+"="+c.name) + ")")
 		} else {
-			m.Columns[field] = c.name
+			m.Columns[field], t.fields[field] = c.name, c
 		}
 	}
 }
