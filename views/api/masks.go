@@ -12,6 +12,7 @@ import (
 	"weir/views/authoring"
 	"weir/views/backtest"
 	"weir/views/demo"
+	"weir/views/imports"
 	"weir/views/labels"
 	"weir/views/ledger"
 	"weir/views/panels"
@@ -59,8 +60,15 @@ var maskings = declare(
 	impersonal[RiskChange](),
 	shows[OrderSummary]("OrderID Number Status Country RiskStatus"),
 	shows[OrderList]("Warnings"),
-	impersonal[orderTotalsOutput](), // order ids and amounts
+	impersonal[orderTotalsOutput](),  // order ids and amounts
+	impersonal[orderMatchesOutput](), // order ids, times and amounts
 	impersonal[countedOutput](),
+	shows[imports.Record]("ID State By Mapping Limits"), // listImports decides who sees how files were read
+	shows[imports.FileInfo]("SHA256 Header Reading"),
+	impersonal[imports.Answers](),
+	impersonal[imports.Guess](),
+	impersonal[imports.Sum](),
+	impersonal[imports.Undo](),
 	shows[ListedOrder]("ID Number Store State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
 	shows[OrderState]("Findings"),
 	impersonal[OrderOutcome](),

@@ -10,6 +10,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,8 +54,10 @@ type eventLog struct {
 	seed   maphash.Seed
 	report *Report
 	now    event.UnixMilli
+	store  string
 
-	summarized map[[2]int]int64 // money that only summaries report, by index in orders and kind
+	withoutOrder int64            // events of accounts and stock
+	summarized   map[[2]int]int64 // money that only summaries report, by index in orders and kind
 }
 
 // readEvents parses the files, marks their events as history, and adds their figures to the report.
@@ -65,7 +68,8 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 	}
 	_ = os.Remove(file.Name()) // so that a crash leaves no personal data; Windows refuses, see close
 	l := &eventLog{file: file, out: bufio.NewWriter(file), index: map[[2]string]int{}, seen: map[uint64]bool{},
-		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli()), summarized: map[[2]int]int64{}}
+		seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli()), store: o.Store,
+		summarized: map[[2]int]int64{}}
 	for _, f := range files {
 		for record, err := range records(ctx, f, o.Parser) {
 			if err == nil && len(l.seen) > maxLogEvents {
@@ -79,6 +83,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 			}
 		}
 	}
+	slices.SortStableFunc(l.orders, func(a, b join.Order) int { return strings.Compare(a.ID, b.ID) })
 	l.index, l.seen, l.summarized = nil, nil, nil
 	if err := l.out.Flush(); err != nil {
 		return nil, errors.Join(err, l.close())
@@ -159,7 +164,15 @@ func (l *eventLog) addRecord(name string, record jsonfile.Record, p Parser) {
 }
 
 func (l *eventLog) add(e *event.Event) {
-	e.ImportedAt = l.now
+	e.ImportedAt, e.ImportID = l.now, ""
+	if !e.Type.HasOrder() {
+		l.withoutOrder++
+	} else if l.store != "" && e.OrderID != "" {
+		if e.Type == event.OrderCreated {
+			e.Number = cmp.Or(e.Number, e.OrderID)
+		}
+		e.Store, e.OrderID, e.ID = l.store, join.InStore(l.store, e.OrderID), join.InStore(l.store, e.ID)
+	}
 	l.out.Write(append(event.AppendJSON(l.out.AvailableBuffer(), e), '\n')) // Flush reports any error
 	l.report.Events++
 	l.report.include(e.At)
@@ -188,7 +201,9 @@ func (l *eventLog) add(e *event.Event) {
 	}
 	o := &l.orders[i]
 	if kind == 0 {
-		o.Placed, o.HasTotal = true, e.HasAmount
+		if o.Placed, o.HasTotal, o.Customer = true, e.HasAmount, strings.Clone(e.CustomerID); !e.TimeAssumed {
+			o.PlacedAt = e.At
+		}
 		l.report.Orders++
 	}
 	if !e.HasAmount || e.AmountMinor == 0 {

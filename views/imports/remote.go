@@ -22,8 +22,9 @@ type Remote struct {
 	URL   string
 	Token string // empty if there is no sign-in
 
-	within time.Duration // for a request; 0 means requestWithin
-	role   string        // that the token needs; empty means admin
+	within  time.Duration // for a request; 0 means requestWithin
+	role    string        // that the token needs; empty means admin
+	isHasty bool          // a busy server isn't waited for
 }
 
 const (
@@ -64,6 +65,17 @@ func (r *Remote) Totals(ctx context.Context, ids []string) ([]Totals, error) {
 	return answer.Totals, err
 }
 
+// Match implements Matcher.
+func (r *Remote) Match(ctx context.Context, orders []Probe, without []string) ([]Match, error) {
+	body, err := json.Marshal(map[string]any{"orders": orders, "without": append([]string{}, without...)})
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Matches []Match }
+	_, err = r.call(ctx, "/v1/order-matches", body, &answer)
+	return answer.Matches, err
+}
+
 // Metric implements Destination.
 func (r *Remote) Metric(ctx context.Context, name string, params url.Values) (*query.Answer, error) {
 	var answer query.Answer
@@ -84,23 +96,26 @@ func (r Remote) UploadLabels(ctx context.Context, file []byte, isDryRun, withdra
 // call sends a GET, or a POST if there is a body, and decodes the response. It retries while the server is busy, which
 // is safe because weir recognizes repeated events.
 func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (status int, err error) {
+	if body == nil {
+		return r.callWith(ctx, http.MethodGet, path, nil, into)
+	}
+	return r.callWith(ctx, http.MethodPost, path, body, into)
+}
+
+func (r *Remote) callWith(ctx context.Context, method, path string, body []byte, into any) (status int, err error) {
 	giveUp := time.Now().Add(busyFor)
 	for {
-		status, err = r.callOnce(ctx, path, body, into)
+		status, err = r.callOnce(ctx, method, path, body, into)
 		isBusy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
-		if !isBusy || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
+		if !isBusy || r.isHasty || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
 			return status, err
 		}
 	}
 }
 
-func (r *Remote) callOnce(ctx context.Context, path string, body []byte, into any) (int, error) {
+func (r *Remote) callOnce(ctx context.Context, method, path string, body []byte, into any) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.within, requestWithin))
 	defer cancel()
-	method := http.MethodGet
-	if body != nil {
-		method = http.MethodPost
-	}
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(r.URL, "/")+path, bytes.NewReader(body))
 	if err != nil {
 		return 0, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)
