@@ -58,8 +58,8 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 	}
 	addAnswerFlags(c, &run.Answers, "currency for amounts that don't specify one")
 	c.Flag("time-zone").Usage = "time zone for a table's times that don't specify one (default: the shop's)"
-	c.Flags().StringVar(&run.Store, "store", "", "keep the orders apart from others with the same numbers, as `name`:1001")
-	c.Flags().StringSliceVar(&run.Accept, "accept", nil, "import in spite of a contradiction of this `kind`, which weir names")
+	c.Flags().StringVar(&run.Store, "store", "", "keep the orders apart from others with their numbers, as `name`:1001")
+	c.Flags().StringSliceVar(&run.Accept, "accept", nil, "import in spite of a contradiction of this `kind`")
 	c.Flags().StringVar(&write, "write", "", "also write the mapping to this new configuration file")
 	c.Flags().BoolVar(&run.IsDryRun, "dry-run", false, "show what the files contain, without sending anything")
 	return c

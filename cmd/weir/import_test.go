@@ -199,3 +199,37 @@ func TestImportIsExactAfterTheServerWasKilled(t *testing.T) {
 	wantOutput(t, weir(t, invocation{args: []string{"import", "--server", again.api, file}}), 0, "orders 1500 1500",
 		"ordered 1875.00 EUR 1875.00 EUR", "captured 1875.00 EUR 1875.00 EUR", "of these orders already")
 }
+
+func TestImportLooksBeforeItSendsAndReplacesAnEarlierReading(t *testing.T) {
+	t.Parallel()
+	const header = "Order Number,Order Date,Customer,Total,Status\n"
+	first := writeFile(t, "a.csv", header+"1001,2024-03-14 00:30,ann,$10.50,paid\n1002,2024-03-15 12:00,bob,$20.50,paid\n")
+	second := writeFile(t, "b.csv", header+"1001,2025-03-20 12:00,cy,$100.50,paid\n")
+	data, config := filepath.Join(t.TempDir(), "shop"), "shop: {time_zone: Europe/Berlin}\n"
+	onFolder := func(args ...string) result {
+		return weir(t, invocation{args: append([]string{"import", "--config", writeFile(t, "weir.yaml", config),
+			"--data", data, "--listen", "127.0.0.1:0", "--kafka-listen", "127.0.0.1:0"}, args...)})
+	}
+	wantOutput(t, onFolder(writeFile(t, "sales.csv", lineExport)), 1, "nothing was sent")
+	if _, err := os.Stat(data); err == nil {
+		t.Error("a refused import has left a data folder")
+	}
+	wantOutput(t, onFolder(first), 0, "2 new, 0 unchanged", "from 2024-03-13", "To take it back: weir imports undo")
+	wantOutput(t, onFolder("--currency", "CAD", first), 0, "replaces: import", "captured 31.00 CAD 31.00 CAD")
+
+	up := launchUp(t, config, "--data", data)
+	defer up.stop()
+	up.says(`generator  off`)
+	run := func(args ...string) result {
+		return weir(t, invocation{args: append([]string{"import", "--server", up.api, "--currency", "CAD"}, args...)})
+	}
+	wantOutput(t, run(second), 1, "weir has other orders under these ids", "--store NAME", "nothing was sent")
+	wantOutput(t, run("--store", "b", second), 0, "1 new", "ordered 100.50 CAD 100.50 CAD")
+	wantOutput(t, run("--dry-run", first), 0, "0 new, 2 unchanged, 0 changed")
+	got := up.request("", http.MethodPost, "/v1/order-totals", `{"ids":["1001","b:1001"]}`).body
+	if strings.Contains(got, "USD") || strings.Count(got, `"currency":"CAD"`) != 2 {
+		t.Errorf("want two orders in CAD, got %s", got)
+	}
+	up.stop()
+	wantOutput(t, run("--dry-run", first), 0, "The files aren't compared", "ordered 31.00 CAD")
+}

@@ -112,7 +112,7 @@ func (a *Answers) Check() (err error) {
 		return fmt.Errorf("--time-zone: unknown time zone %.100q (example: Europe/Berlin)", a.TimeZone)
 	}
 	if a.Store != "" && !storeName.MatchString(a.Store) {
-		return fmt.Errorf("--store: expected up to 64 letters, digits, dots and dashes, got %.100q (example: outlet)", a.Store)
+		return fmt.Errorf("--store: expected up to 64 letters, digits, dots and dashes, got %.100q", a.Store)
 	}
 	for _, kind := range a.Accept {
 		if kinds := append(crosscheck.Kinds(), acceptSameOrders); !slices.Contains(kinds, kind) {

@@ -128,7 +128,8 @@ func (c *Command) printOutlook(u *Understanding) (err error) {
 	switch {
 	case c.IsJSON || u.plan == nil:
 	case u.Outlook == nil:
-		_, err = io.WriteString(c.Out, "This weir is too old to compare the files with its orders, or to undo an import.\n\n")
+		_, err = io.WriteString(c.Out, "This weir is too old to compare the files with its orders, or to undo the "+
+			"import.\n\n")
 	default:
 		_, err = io.WriteString(c.Out, u.Outlook.text())
 	}

@@ -31,16 +31,16 @@ type Probe struct {
 type ProbeMoney struct {
 	Currency string `json:"currency"`
 	HasTotal bool   `json:"has_total,omitempty"`
-	Ordered  int64  `json:"ordered,string"`
-	Captured int64  `json:"captured,string"`
-	Refunded int64  `json:"refunded,string"`
+	Ordered  int64  `json:"ordered"`
+	Captured int64  `json:"captured"`
+	Refunded int64  `json:"refunded"`
 }
 
 // ProbePayment is a capture or refund that would count twice if an earlier import had read its time in another way.
 type ProbePayment struct {
 	EventID string    `json:"event_id"`
 	At      time.Time `json:"at"`
-	Amount  int64     `json:"amount,string"`
+	Amount  int64     `json:"amount"`
 }
 
 // The findings of a Match.
@@ -71,7 +71,7 @@ type Match struct {
 
 	At       time.Time `json:"at,omitzero" required:"false" doc:"when weir's order was placed"`
 	Currency string    `json:"currency,omitempty"`
-	Ordered  int64     `json:"ordered,string"`
+	Ordered  int64     `json:"ordered"`
 	Imports  []string  `json:"imports,omitempty" doc:"the imports that have reported it"`
 	Undoable string    `json:"undoable,omitempty" enum:"newer,none" doc:"if not all, which imports of it could be undone after one more"`
 }
@@ -218,7 +218,8 @@ func isMisread(ours time.Time, theirsMs int64) bool {
 	if d := ours.Sub(theirs).Abs(); d <= zonesSpan {
 		return d > 0 && d%zoneStep == 0
 	}
-	for _, t := range []time.Time{theirs.Add(-zonesSpan), theirs, theirs.Add(zonesSpan)} { // its local date is one of these
+	// Its local date is that of one of these.
+	for _, t := range []time.Time{theirs.Add(-zonesSpan), theirs, theirs.Add(zonesSpan)} {
 		year, month, date := t.Date()
 		shift := time.Date(year, time.Month(date), int(month), 0, 0, 0, 0, time.UTC).Sub(t.Truncate(day))
 		if d := ours.Sub(theirs.Add(shift)).Abs(); date <= 12 && d <= zonesSpan && d%zoneStep == 0 {

@@ -102,7 +102,8 @@ func (a *Answers) ask(ctx context.Context, q Question, in *bufio.Reader, out io.
 		if o.Flag != q.Flag {
 			label = o.Flag + " " + label
 		}
-		fmt.Fprintln(w, strings.TrimSuffix(fmt.Sprintf("  %d) %s\t%s", i+1, printable(label), printable(o.evidence())), "\t"))
+		line := fmt.Sprintf("  %d) %s\t%s", i+1, printable(label), printable(o.evidence()))
+		fmt.Fprintln(w, strings.TrimSuffix(line, "\t"))
 	}
 	if err := w.Flush(); err != nil {
 		return err

@@ -51,20 +51,17 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 	}
 	o.ShopZone = cmp.Or(past.status.TimeZone, o.ShopZone)
 	u, err := understand(ctx, files, o, past)
-	if err != nil || u.plan == nil || !u.plan.isRetimed || u.answers.TimeZone != "" || cmp.Or(o.ShopZone, "UTC") == "UTC" {
+	if err != nil || u.plan == nil || !u.plan.isRetimed || u.answers.TimeZone != "" {
 		return u, err
 	}
 	// Earlier versions of weir import read times in UTC. If that is how weir has these payments, they stay so.
 	o.ShopZone = ""
 	inUTC, err := understand(ctx, files, o, past)
-	if err != nil || inUTC.Obstacle() != nil {
-		if err == nil {
-			err = inUTC.Close()
-		}
-		if err != nil {
-			return nil, errors.Join(err, u.Close())
-		}
-		return u, nil
+	if err != nil {
+		return nil, errors.Join(err, u.Close())
+	}
+	if inUTC.Obstacle() != nil {
+		return u, inUTC.Close()
 	}
 	inUTC.Preview.Notes = append(inUTC.Preview.Notes, "times are read in UTC and not in the shop's zone, because an "+
 		"earlier import of these orders did so")

@@ -1,0 +1,73 @@
+package imports
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+const (
+	twoTotals = "Order ID,Order Date,Total,Net Total\n1,13/03/2024,11.90,10.00\n2,14/03/2024,23.80,20.00\n"
+	nextMonth = "Order ID,Order Date,Total,Net Total\n3,03/04/2024,35.70,30.00\n"
+)
+
+// atTerminal imports a file, types the answers, and returns what was shown.
+func (w *currentWeir) atTerminal(t *testing.T, text, typed string) (shown string, _ error) {
+	t.Helper()
+	var out strings.Builder
+	c := Command{In: strings.NewReader(typed), Meter: NewMeter(&out, false)}
+	u, err := c.interview(t.Context(), filesOf(t, "sales.csv", text), Options{To: w})
+	if err == nil {
+		defer u.Close()
+		err = errors.Join(u.Print(&out), u.Obstacle())
+	}
+	if err == nil {
+		_, err = Run(t.Context(), u, w, nil)
+	}
+	return out.String(), err
+}
+
+func TestAGuessIsConfirmedOnce(t *testing.T) {
+	w := newCurrentWeir()
+	for _, typed := range []string{"EUR\nn\n", "EUR\n"} {
+		if shown, err := w.atTerminal(t, twoTotals, typed); !errors.Is(err, errDeclined) || len(w.rows) > 0 {
+			t.Fatalf("got %v after:\n%s", err, shown)
+		}
+	}
+	shown, err := w.atTerminal(t, twoTotals, "EUR\ntotal=Nett\ntotal=Net Total\ny\n")
+	if err != nil || !strings.Contains(shown, "35.70 EUR") || !strings.Contains(shown, `there is no column "Nett"`) {
+		t.Fatalf("got %v after:\n%s", err, shown)
+	}
+	t.Log(shown)
+	id := w.records[0].ID
+	if shown, err = w.atTerminal(t, nextMonth, ""); err != nil || !strings.Contains(shown, "as confirmed in import "+id) {
+		t.Fatalf("got %v after:\n%s", err, shown)
+	}
+	w.want(t, "1 1000/0 EUR, 2 2000/0 EUR, 3 3000/0 EUR")
+	if got := w.records[0].First.Month().String(); got != "April" {
+		t.Errorf("the order is from %s", got)
+	}
+
+	w.mustLoad(t, Answers{Columns: map[string]string{"total": "Total"}}, "sales.csv", nextMonth)
+	w.mustLoad(t, Answers{}, "us.csv", "Order ID,Order Date,Total,Net Total\n4,04/23/2024,$5.50,$5.00\n")
+	w.want(t, "1 1000/0 EUR, 2 2000/0 EUR, 3 3570/0 EUR, 4 500/0 USD")
+
+	if _, err := w.Undo(t.Context(), id, ""); err != nil {
+		t.Fatal(err)
+	}
+	_, err = w.atTerminal(t, nextMonth, "")
+	wantStop(t, err, "--currency")
+}
+
+func TestFilesWithOneHeaderPrintTheirMappingOnce(t *testing.T) {
+	u, err := Understand(t.Context(), filesOf(t, "a.csv", dollars, "b.csv", dollars), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	var out strings.Builder
+	if err := u.Print(&out); err != nil || strings.Count(out.String(), "Order Number") != 1 ||
+		!strings.Contains(out.String(), "b.csv") {
+		t.Errorf("got %v and:\n%s", err, &out)
+	}
+}
