@@ -38,7 +38,6 @@ func TestAGuessIsConfirmedOnce(t *testing.T) {
 	if err != nil || !strings.Contains(shown, "35.70 EUR") || !strings.Contains(shown, `there is no column "Nett"`) {
 		t.Fatalf("got %v after:\n%s", err, shown)
 	}
-	t.Log(shown)
 	id := w.records[0].ID
 	if shown, err = w.atTerminal(t, nextMonth, ""); err != nil || !strings.Contains(shown, "as confirmed in import "+id) {
 		t.Fatalf("got %v after:\n%s", err, shown)

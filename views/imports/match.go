@@ -185,7 +185,7 @@ func (p *Probe) conflict(o *table.Order) string {
 	isKnown := p.Payment == nil ||
 		slices.ContainsFunc(o.Entries, func(e *table.Entry) bool { return e.EventId == p.Payment.EventID })
 	for _, e := range o.Entries {
-		if t := e.EventType(); !e.Imported || e.Undone || t != event.PaymentCaptured && t != event.PaymentRefunded {
+		if t := event.Type(e.Type); !e.Imported || e.Undone || t != event.PaymentCaptured && t != event.PaymentRefunded {
 			continue
 		}
 		if p.isInOtherCurrency(o, e) {
@@ -256,7 +256,7 @@ func (p *Probe) change(o *table.Order) string {
 	}
 	for _, name := range p.Types {
 		t, _ := event.ParseType(name)
-		if !slices.ContainsFunc(o.Entries, func(e *table.Entry) bool { return e.EventType() == t }) {
+		if !slices.ContainsFunc(o.Entries, func(e *table.Entry) bool { return event.Type(e.Type) == t }) {
 			return matchStep
 		}
 	}

@@ -234,7 +234,8 @@ func (f *finding) wayBack() string {
 	if len(f.imports) == 0 {
 		return "if what weir has is wrong, import into a new data folder, because it has no import id to undo"
 	}
-	return "if the earlier import is wrong, take it back first: weir imports undo " + strings.Join(f.imports, "; weir imports undo ")
+	return "if the earlier import is wrong, take it back first: weir imports undo " +
+		strings.Join(f.imports, "; weir imports undo ")
 }
 
 // checkOverlaps stops an import that would contradict an earlier one of some of the same files. That one can't be

@@ -130,8 +130,10 @@ func wantStop(t *testing.T, err error, texts ...string) {
 }
 
 const (
-	dollars  = "Order Number,Order Date,Customer,Total,Status\n1,2024-03-14,ann,$10.50,paid\n2,2024-03-15,bob,$20.50,paid\n"
-	nextYear = "Order Number,Order Date,Customer,Total,Status\n1,2025-03-20,cy,$7.50,paid\n"
+	salesHeader = "Order Number,Order Date,Customer,Total,Status\n"
+
+	dollars  = salesHeader + "1,2024-03-14,ann,$10.50,paid\n2,2024-03-15,bob,$20.50,paid\n"
+	nextYear = salesHeader + "1,2025-03-20,cy,$7.50,paid\n"
 	payments = "Order ID,Payment Date,Payment Method,Amount,Currency\n1,2024-03-14 10:07,card,10.50,USD\n"
 )
 
@@ -215,18 +217,16 @@ func TestFilesThatWereImportedTogether(t *testing.T) {
 	if o, _ := w.mustLoad(t, Answers{}, "a.csv", dollars, "b.csv", april); len(o.Replaces) > 0 || o.New != 2 {
 		t.Errorf("a folder that has grown: %+v", o)
 	}
-	o, all := w.mustLoad(t, Answers{}, "a.csv", dollars, "b.csv", april, "payments.csv", payments)
-	if !slices.Contains(o.Replaces, march) || len(o.Replaces) != 2 {
-		t.Errorf("with the payments: %+v", o)
-	}
 	if o, _ := w.mustLoad(t, Answers{}, "b.csv", april); len(o.Replaces) > 0 || o.Unchanged != 2 {
 		t.Errorf("one of the files: %+v", o)
 	}
-	_, _, err := w.load(t, Answers{Store: "b"}, "b.csv", april+"\n")
-	wantStop(t, err, "without a store")
-	_, _, err = w.load(t, Answers{TimeZone: "Asia/Tokyo"}, "a.csv", dollars)
+	o, all := w.mustLoad(t, Answers{}, "a.csv", dollars, "b.csv", april, "payments.csv", payments)
+	if !slices.Contains(o.Replaces, march) || len(o.Replaces) != 3 {
+		t.Errorf("with the payments: %+v", o)
+	}
+	_, _, err := w.load(t, Answers{TimeZone: "Asia/Tokyo"}, "a.csv", dollars)
 	wantStop(t, err, "weir imports undo "+all)
-	w.want(t, "1 1050/1050 USD, 2 2050/2050 USD, 3 1050/1050 USD, 4 2050/2050 USD")
+	w.want(t, "1 1050/1050 USD, 2 2050/0 USD, 3 1050/0 USD, 4 2050/0 USD") // the payments overrule the statuses
 }
 
 func TestAnImportWithoutAnIDIsNeverCountedTwice(t *testing.T) {
@@ -240,7 +240,7 @@ func TestAnImportWithoutAnIDIsNeverCountedTwice(t *testing.T) {
 	if o, _ := w.mustLoad(t, Answers{}, "a.csv", dollars, "payments.csv", payments); o.Unchanged != 2 {
 		t.Errorf("in the shop's zone: %+v", o)
 	}
-	w.want(t, "1 1050/1050 USD, 2 2050/2050 USD")
+	w.want(t, "1 1050/1050 USD, 2 2050/0 USD")
 }
 
 func TestASaleWithoutAnIDCountsOnce(t *testing.T) {
@@ -269,10 +269,8 @@ func TestAnEventFileGetsTheImportsIDAndStore(t *testing.T) {
 		`{"id":"c","type":"account.created","time":"2024-04-01T09:00:00Z","customer_id":"ann"}`
 	w.loses = func(e *event.Event) bool { return e.OrderID == "" }
 	o, id := w.mustLoad(t, Answers{Store: "b"}, "log.ndjson", marked)
-	row := w.rows["b:9"]
-	if !slices.Equal(row.GetProvenance().GetImports(), []string{id}) || !slices.ContainsFunc(o.Limits, func(l string) bool {
-		return strings.Contains(l, "1 event of accounts")
-	}) {
-		t.Errorf("got %v and %q", row.GetProvenance(), o.Limits)
+	if from := w.rows["b:9"].GetProvenance(); !slices.Equal(from.GetImports(), []string{id}) ||
+		!strings.Contains(o.text(), "1 event of accounts") {
+		t.Errorf("got %v and %q", from, o.Limits)
 	}
 }

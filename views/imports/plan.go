@@ -82,9 +82,9 @@ func (p *plan) gone() []string {
 	return ids
 }
 
-// newPlan compares the files with those of earlier imports. One that read the same files in the same way is resumed. One
-// whose files are all among them is replaced if they now say something else: they are read in another way, or are joined
-// with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
+// newPlan compares the files with those of earlier imports. One that read the same files in the same way is resumed.
+// One whose files are all among them is replaced if they now say something else: they are read in another way, or are
+// joined with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
 func newPlan(u *Understanding, past *past) *plan {
 	r := u.Preview
 	p := &plan{register: past.register, record: Record{State: StateImporting, Files: u.files, Answers: u.answers,
