@@ -180,7 +180,7 @@ func (im *importing) compare(ctx context.Context, before *census) error {
 	if len(r.Differences) == 0 { // the orders agree one by one, so the files' own sums must be at odds with them
 		r.compareSums()
 	}
-	r.compareMetrics(before, after)
+	r.compareMetrics(before, after, im.plan.movesOrders)
 	if n := after.status.DeadLetters - before.status.DeadLetters; n > 0 {
 		r.Differences = append(r.Differences, Reason{Text: "events became dead letters during the import", Count: n,
 			Fix: "weir dead-letters lists them with their reasons", Examples: []string{}})
@@ -245,10 +245,11 @@ func (r *Report) compareSums() {
 }
 
 // compareMetrics checks that the dashboard has what the rows have. Over the import's days, each metric must hold at
-// least as much as the rows, and must have grown as much as they did.
-func (r *Report) compareMetrics(before, after *census) {
+// least as much as the rows, and must have grown as much as they did. If the import gives known orders other times,
+// they may arrive from other days.
+func (r *Report) compareMetrics(before, after *census, movesOrders bool) {
 	from, to := r.days()
-	isLive := after.status.Time.Before(to.Add(day)) // new events may add to the last days
+	mayGrow := movesOrders || after.status.Time.Before(to.Add(day)) // new events may add to the last days
 	text, fix := "the metrics differ from the orders on these days", "see late and missed_records in /v1/status"
 	if before.placed > 0 {
 		fix = "weir had some of these ids already, maybe on other days. If those were other orders, undo this import, " +
@@ -265,7 +266,7 @@ func (r *Report) compareMetrics(before, after *census) {
 	}
 	check := func(name string, rowsBefore, rows, metricBefore, metric int64, format func(int64) string) {
 		want := max(rows, metricBefore+rows-rowsBefore)
-		if !slices.Contains(after.lacking, name) && (metric < want || metric > want && !isLive && rows > 0) {
+		if !slices.Contains(after.lacking, name) && (metric < want || metric > want && !mayGrow && rows > 0) {
 			addReason(&r.Differences, text, fix, fmt.Sprintf("%s is %s instead of %s", name, format(metric), format(want)))
 		}
 	}

@@ -178,6 +178,7 @@ func (l *lookout) count(kind string) int64 {
 func (l *lookout) judge() {
 	out := l.plan.outlook
 	out.New, out.Unchanged = l.orders-l.known, l.count(matchUnchanged)
+	l.plan.movesOrders = l.count(matchTime)+l.count(matchOtherOrder) > 0
 	// A few totals may have been corrected. If many are far off, these are the orders of another till.
 	far := l.count(matchFarTotal)
 	areOthers := far >= 2 && 3*far >= l.known

@@ -56,14 +56,15 @@ func (r *Record) stands() bool { return r.State == StateImporting || r.State == 
 
 // plan says which import the files become, and what happens to earlier imports of them.
 type plan struct {
-	register  Register // may be nil
-	record    Record
-	outlook   *Outlook  // nil if weir can't tell
-	replaced  []string  // imports that are undone first
-	undoing   []Record  // imports whose undo has to end first
-	overlaps  []overlap // imports that stay, because they have other files too
-	isRetimed bool      // an earlier import has payments of the files at other times
-	ownOrders int64     // of the earlier imports that are resumed or go
+	register    Register // may be nil
+	record      Record
+	outlook     *Outlook  // nil if weir can't tell
+	replaced    []string  // imports that are undone first
+	undoing     []Record  // imports whose undo has to end first
+	overlaps    []overlap // imports that stay, because they have other files too
+	isRetimed   bool      // an earlier import has payments of the files at other times
+	movesOrders bool      // it changes the times of orders that weir has
+	ownOrders   int64     // of the earlier imports that are resumed or go
 }
 
 // overlap is an earlier import that has some of the files, and others.

@@ -123,7 +123,7 @@ func (q *Question) lines(command func(Option) string) []string {
 	lines := []string{q.Text}
 	if command != nil && slices.ContainsFunc(q.Options, func(o Option) bool { return o.evidence() != "" }) {
 		for _, o := range q.Options {
-			lines = append(lines, "  "+cmp.Or(o.evidence(), o.Answer)+":", "    "+command(o))
+			lines = append(lines, "  "+strings.TrimSuffix(o.Answer+": "+o.evidence(), ": "), "    "+command(o))
 		}
 		return lines
 	}
