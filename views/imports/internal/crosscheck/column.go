@@ -32,8 +32,9 @@ type column struct {
 }
 
 func newColumn(t *table, name string, index int, isRead bool) *column {
-	return &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(name),
-		meaning: detect.Meaning(name), isRead: isRead, labels: map[string]int{}}
+	title := t.Title(index)
+	return &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(title),
+		meaning: detect.Meaning(title), isRead: isRead, labels: map[string]int{}}
 }
 
 func (c *column) countLabel(cell string) {

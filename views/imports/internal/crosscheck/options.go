@@ -90,6 +90,7 @@ func (t *table) candidates(field string) []*column {
 	case field == "order_id" || field == "customer_id":
 		return t.matching(func(c *column) bool {
 			return len(c.values(maxSamples)) >= min(maxSamples, t.total) && !c.isMoney() && !c.isTime() &&
+				c != t.field("card.fingerprint") && // as an id, a card's number would be sent unmasked
 				c != t.field("items.quantity") && t.m.Statuses[c.name] == nil && !c.mostly(func(cell string) bool {
 				n := t.parseNumber(cell)
 				return !math.IsNaN(n) && n != math.Trunc(n) || strings.Count(cell, " ") > 3 ||
@@ -132,7 +133,7 @@ func quote(cell string) string { return fmt.Sprintf("%q", shorten(cell)) }
 func (c *column) samples() []string {
 	samples := []string{}
 	for _, cell := range c.values(maxSamples) {
-		samples = append(samples, shorten(cell))
+		samples = append(samples, shorten(join.HideCards(c.name, cell)))
 	}
 	return samples
 }
