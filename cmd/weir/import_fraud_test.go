@@ -11,11 +11,11 @@ import (
 // several times within minutes and are charged back.
 func disputedSales() string {
 	var b strings.Builder
-	b.WriteString("transaction_id,user_id,card_number,transaction_date,transaction_amount,device_id,has_cbk\n")
+	b.WriteString("transaction_id,user_id,card_fingerprint,transaction_date,transaction_amount,device_id,has_cbk\n")
 	start, id := time.Date(2024, 3, 1, 0, 0, 0, 0, time.UTC), 0
 	sale := func(at time.Time, card int, device string, isFraud bool) {
 		id++
-		fmt.Fprintf(&b, "%d,u%d,45%04d******%04d,%s,%d.50,%s,%t\n", 1000+id, id, card%7, card, at.Format(time.DateTime),
+		fmt.Fprintf(&b, "%d,u%d,k%d,%s,%d.50,%s,%t\n", 1000+id, id, card, at.Format(time.DateTime),
 			20+id*37%90, device, isFraud)
 	}
 	for hour := range 30 * 24 {

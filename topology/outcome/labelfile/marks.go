@@ -67,7 +67,8 @@ func ParseVerdict(cell string) (kind outcome.Kind, ok bool) {
 	return parseVerdict(OrderID(cell))
 }
 
-// DisputeReason returns dispute.reason for a reason's name or code, and whether it is known. An unknown one isn't fraud.
+// DisputeReason returns dispute.reason for a reason's name or code, and whether it is known. An unknown one is
+// not fraud.
 func DisputeReason(cell string) (reason string, isKnown bool) {
 	if isBlank(cell) {
 		return "", true
