@@ -31,6 +31,8 @@ type Table struct {
 	// whose names don't start with it belong to the whole order.
 	Lines string
 
+	HasGroupedText bool // the workbook's first rows have text such as 103.100, which no number cell can be
+
 	layout layout
 	open   func(context.Context) (source, error) // starts below the header
 
