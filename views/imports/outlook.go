@@ -178,6 +178,7 @@ func (l *lookout) count(kind string) int64 {
 func (l *lookout) judge() {
 	out := l.plan.outlook
 	out.New, out.Unchanged = l.orders-l.known, l.count(matchUnchanged)
+	l.plan.movesOrders = l.count(matchTime)+l.count(matchOtherOrder) > 0
 	// A few totals may have been corrected. If many are far off, these are the orders of another till.
 	far := l.count(matchFarTotal)
 	areOthers := far >= 2 && 3*far >= l.known
@@ -234,7 +235,8 @@ func (f *finding) wayBack() string {
 	if len(f.imports) == 0 {
 		return "if what weir has is wrong, import into a new data folder, because it has no import id to undo"
 	}
-	return "if the earlier import is wrong, take it back first: weir imports undo " + strings.Join(f.imports, ", and ")
+	return "if the earlier import is wrong, take it back first: weir imports undo " +
+		strings.Join(f.imports, "; weir imports undo ")
 }
 
 // checkOverlaps stops an import that would contradict an earlier one of some of the same files. That one can't be

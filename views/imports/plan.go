@@ -56,14 +56,15 @@ func (r *Record) stands() bool { return r.State == StateImporting || r.State == 
 
 // plan says which import the files become, and what happens to earlier imports of them.
 type plan struct {
-	register  Register // may be nil
-	record    Record
-	outlook   *Outlook  // nil if weir can't tell
-	replaced  []string  // imports that are undone first
-	undoing   []Record  // imports whose undo has to end first
-	overlaps  []overlap // imports that stay, because they have other files too
-	isRetimed bool      // an earlier import has payments of the files at other times
-	ownOrders int64     // of the earlier imports that are resumed or go
+	register    Register // may be nil
+	record      Record
+	outlook     *Outlook  // nil if weir can't tell
+	replaced    []string  // imports that are undone first
+	undoing     []Record  // imports whose undo has to end first
+	overlaps    []overlap // imports that stay, because they have other files too
+	isRetimed   bool      // an earlier import has payments of the files at other times
+	movesOrders bool      // it changes the times of orders that weir has
+	ownOrders   int64     // of the earlier imports that are resumed or go
 }
 
 // overlap is an earlier import that has some of the files, and others.
@@ -82,9 +83,9 @@ func (p *plan) gone() []string {
 	return ids
 }
 
-// newPlan compares the files with those of earlier imports. One that read the same files in the same way is resumed. One
-// whose files are all among them is replaced if they now say something else: they are read in another way, or are joined
-// with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
+// newPlan compares the files with those of earlier imports. One that read the same files in the same way is resumed.
+// One whose files are all among them is replaced if they now say something else: they are read in another way, or are
+// joined with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
 func newPlan(u *Understanding, past *past) *plan {
 	r := u.Preview
 	p := &plan{register: past.register, record: Record{State: StateImporting, Files: u.files, Answers: u.answers,
