@@ -17,6 +17,7 @@
 //	position.go   decides where a sink resumes, and when it must reread a table; pure
 //	topics.go     looks up the tables' topics and partitions in Kafka
 //	scan.go       reads a whole table, or only its changes
+//	undos.go      reads which imports are undone
 //	health.go     a sink's readiness and Prometheus metrics
 //
 // The subpackages postgres and files write the rows to their destinations.

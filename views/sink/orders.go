@@ -2,6 +2,7 @@ package sink
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"weir/topology/metric"
@@ -97,6 +98,20 @@ func EarlierOrderRows(id string, o *table.Order, updated time.Time) (rows []Row)
 		rows = append(rows, OrderRow(name, o.Earlier[i], updated))
 	}
 	return rows
+}
+
+// SharedID returns the id that an earlier order had in weir, given its name in EarlierOrderRows. Any other name is
+// returned as it is.
+func SharedID(name string) string {
+	id, suffix := name, ""
+	if i := strings.LastIndexByte(name, '@'); i >= 0 {
+		id, suffix = name[:i], name[i+1:]
+	}
+	suffix, _, _ = strings.Cut(suffix, "#")
+	if _, err := time.Parse(time.RFC3339Nano, suffix); err != nil {
+		return name
+	}
+	return id
 }
 
 func earlierIDs(id string, o *table.Order) (names []string) {

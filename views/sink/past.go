@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -11,6 +12,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/client"
+	"weir/topology/engine"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
@@ -20,11 +22,13 @@ import (
 type past struct {
 	definitions map[int32]*table.Definitions // current and former definitions, from the metrics table
 	fills       map[int32]*table.MetricFill  // backfill progress of new metrics, from the orders table
+	watermarks  map[int32]int64              // of the metrics table
 	orders      int                          // number of partitions in the orders table
 }
 
 func newPast() past {
-	return past{definitions: map[int32]*table.Definitions{}, fills: map[int32]*table.MetricFill{}}
+	return past{definitions: map[int32]*table.Definitions{}, fills: map[int32]*table.MetricFill{},
+		watermarks: map[int32]int64{}}
 }
 
 // history combines all partitions into a metric.History, which the view server also uses to interpret rows.
@@ -47,10 +51,14 @@ const maxEventTimeLead = time.Hour
 // unknown. It uses the retention stored in the table, because the sink's local metric files may differ from those that
 // the processors run with.
 func (p *past) expired(partition int32, k metric.Key, end event.UnixMilli, deleted time.Time) bool {
+	now := deleted.UnixMilli()
+	if watermark, ok := p.watermarks[partition]; ok { // it is far behind the clock if a shop only imports old files
+		now = min(now, watermark)
+	}
 	for _, d := range p.definitions[partition].GetMetrics() {
 		for _, w := range d.Windows {
 			if d.Metric == k.Metric && w.Window == k.Window {
-				return int64(end) <= w.SinceMs || int64(end)+w.KeepMs <= deleted.Add(maxEventTimeLead).UnixMilli()
+				return int64(end) <= w.SinceMs || int64(end)+w.KeepMs <= now+maxEventTimeLead.Milliseconds()
 			}
 		}
 	}
@@ -100,6 +108,12 @@ func (m *MetricRows) Learn(ctx context.Context, kafka client.Config, adm *kadm.C
 // group that owns them reports and rewrites them.
 func (m *MetricRows) Note(r *kgo.Record) {
 	switch string(r.Key) {
+	case engine.MarksKey:
+		var marks table.Marks
+		if strings.HasSuffix(r.Topic, topology.TableMetrics) && r.Value != nil && marks.UnmarshalVT(r.Value) == nil {
+			m.past.watermarks[r.Partition] = marks.WatermarkMs
+		}
+		return
 	case metric.DefinitionsKey:
 		known := new(table.Definitions)
 		if known.UnmarshalVT(r.Value) != nil {

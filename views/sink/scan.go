@@ -25,6 +25,8 @@ type Scanner struct {
 	Damaged func(key string, err error)
 	// Reserved, if set, is called for records that aren't rows, such as erasure markers.
 	Reserved func(*kgo.Record)
+	// OnOrder, if set, is called with each decoded row of the orders table, before the rows that are built from it.
+	OnOrder func(*kgo.Record, *table.Order)
 	// RawEntities turns off the hashing of IP addresses, cards and similar ids in the entity column. Such rows must not
 	// leave weir.
 	RawEntities bool
@@ -68,7 +70,7 @@ func (s *Scanner) Scan(ctx context.Context, t *Table, fn func(Row) error) error 
 	return nil
 }
 
-// Orders calls fn for each row of the orders table, as it is stored. It doesn't need Metrics.
+// Orders calls fn for each row of the orders table, as it is stored, unless it is vacated. It doesn't need Metrics.
 func (s Scanner) Orders(ctx context.Context, fn func(id string, row *table.Order)) error {
 	s.order = fn
 	return s.Scan(ctx, Orders, nil)
@@ -257,29 +259,10 @@ func (s *partitionScan) record(r *kgo.Record) error {
 }
 
 func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
-	if s.facts != nil {
-		var o table.Order
-		if err := o.UnmarshalVT(r.Value); err != nil {
-			return nil, err
-		}
-		return s.facts.found(key, &o, r.Timestamp), nil
+	if s.table.HasOrders() {
+		return s.orderRows(key, r)
 	}
 	switch s.table {
-	case Orders:
-		var o table.Order
-		err := o.UnmarshalVT(r.Value)
-		if s.order != nil && err == nil {
-			s.order(key, &o)
-			return nil, nil
-		}
-		if o.IsAbsent() {
-			return nil, err
-		}
-		all := []Found{{Row: OrderRow(key, &o, r.Timestamp)}}
-		for _, row := range EarlierOrderRows(key, &o, r.Timestamp) {
-			all = append(all, Found{Row: row, Formerly: []string{Clean(key)}})
-		}
-		return all, err
 	case Metrics:
 		return s.metric(key, r)
 	case Assessments:
@@ -305,6 +288,32 @@ func (s *partitionScan) rows(key string, r *kgo.Record) ([]Found, error) {
 	for i, row := range rows {
 		id, _ := row[s.table.Index("alert_id")].(string)
 		all[i] = Found{Row: row, Formerly: formerly[id]}
+	}
+	return all, nil
+}
+
+func (s *partitionScan) orderRows(id string, r *kgo.Record) ([]Found, error) {
+	o := new(table.Order)
+	if err := o.UnmarshalVT(r.Value); err != nil {
+		return nil, err
+	}
+	if s.OnOrder != nil {
+		s.OnOrder(r, o)
+	}
+	switch {
+	case o.IsVacated():
+		return nil, nil
+	case s.facts != nil:
+		return s.facts.found(id, o, r.Timestamp), nil
+	case s.order != nil:
+		s.order(id, o)
+		return nil, nil
+	case o.IsAbsent():
+		return nil, nil
+	}
+	all := []Found{{Row: OrderRow(id, o, r.Timestamp)}}
+	for _, row := range EarlierOrderRows(id, o, r.Timestamp) {
+		all = append(all, Found{Row: row, Formerly: []string{Clean(id)}})
 	}
 	return all, nil
 }

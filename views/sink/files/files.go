@@ -8,6 +8,7 @@
 //	whole.go       atomic file writes, and the store for local folders
 //	partitions.go  splits rows into one file per hour or day
 //	merge.go       merges new rows into an existing file, and erases customers from it
+//	undo.go        finds the rows that an undone import has left in the files
 //	temp.go        temporary folders
 //	lake.go        keeps the partitioned files up to date
 //	s3.go          the store for S3

@@ -24,6 +24,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/retry"
+	"weir/topology/table"
 	"weir/topology/window"
 	"weir/views/sink"
 )
@@ -74,6 +75,8 @@ type tableProgress struct {
 	// Started maps the ids of written alerts to their start times. An alert gets a new id when its start time changes,
 	// and this map locates the file with the old id. It is nil if an older version wrote the progress file.
 	Started map[string]event.UnixMilli `json:"started,omitzero"`
+	// Imports has the imports whose orders are in the files, by id.
+	Imports map[string]importReach `json:"imports,omitempty"`
 }
 
 // position is the lake's progress in one partition of a table's topic. The next update starts reading at Held, because
@@ -238,7 +241,7 @@ func (l *Lake) table(
 			return at.Time().Before(until.Add(-renameWindow))
 		})
 	}
-	written := 0
+	written, undos := 0, newUndoState(was.Imports)
 	for _, p := range partitions {
 		from, known := was.Positions[p.Partition]
 		if !known || from.TopicID != p.TopicID || from.Content != content || from.Next > p.End {
@@ -249,8 +252,9 @@ func (l *Lake) table(
 			from = position{Next: p.Start, Held: p.Start}
 		}
 		to := position{TopicID: p.TopicID, Content: content, Next: p.End, Held: p.End}
+		scanner.OnOrder = func(r *kgo.Record, row *table.Order) { undos.noteOrder(r, row, r.Offset >= from.Next) }
 		scanner.Reserved = func(r *kgo.Record) {
-			if !erasing.Note(r) {
+			if undos.noteUndos(r); !erasing.Note(r) {
 				return
 			}
 			erasing.allFiles = erasing.allFiles || r.Offset >= from.Next
@@ -277,10 +281,14 @@ func (l *Lake) table(
 		l.Records.Add(float64(p.End - from.Next))
 	}
 	if erasing.allFiles || was.Layout < layout {
-		if err := files.includeStored(ctx); err != nil {
+		if err := files.includeStored(ctx, nil); err != nil {
 			return nil, err
 		}
 	}
+	if err := undos.includeFiles(ctx, files); err != nil {
+		return nil, err
+	}
+	next.Imports = undos.remaining(len(partitions))
 	if err := next.store(ctx, files); err != nil {
 		return nil, err
 	}

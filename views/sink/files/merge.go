@@ -26,8 +26,9 @@ type lister interface {
 	list(ctx context.Context, folder string) ([]string, error)
 }
 
-// includeStored makes Store check all of the table's existing files, not just those that receive new rows.
-func (p *Partitions) includeStored(ctx context.Context) error {
+// includeStored makes Store check the table's existing files, not just those that receive new rows. isWanted selects
+// them by folder; nil selects all.
+func (p *Partitions) includeStored(ctx context.Context, isWanted func(folder string) bool) error {
 	store, ok := p.store.(lister)
 	if !ok {
 		return nil // a third-party store, which is responsible for its own older files
@@ -37,8 +38,9 @@ func (p *Partitions) includeStored(ctx context.Context) error {
 		return fmt.Errorf("listing the files: %w", err)
 	}
 	for _, name := range names {
-		if folder, ok := strings.CutSuffix(name, "/"+p.table.Name+"."+Parquet); ok && folder != p.table.Name {
-			p.named(strings.TrimPrefix(folder, p.table.Name+"/"))
+		path, isData := strings.CutSuffix(name, "/"+p.table.Name+"."+Parquet)
+		if folder, ok := strings.CutPrefix(path, p.table.Name+"/"); isData && ok && (isWanted == nil || isWanted(folder)) {
+			p.named(folder)
 		}
 	}
 	return nil
@@ -102,6 +104,11 @@ func (m *merger) note(n int, row sink.Row) error {
 	return nil
 }
 
+// isGone reports whether an existing row must be dropped, even if no new row has its key.
+func (m *merger) isGone(key string, row sink.Row) bool {
+	return m.gone[key] || m.erasures.Moved(m.table, row) || m.undos.outdates(m.table, row)
+}
+
 // copy writes the existing rows that are kept. It first scans the file for changes, so that an unchanged file isn't
 // re-encoded. After an erasure, most of the lake's files are unchanged.
 func (m *merger) copy(earlier *os.File, w Writer) (changed bool, err error) {
@@ -123,7 +130,7 @@ func (m *merger) copy(earlier *os.File, w Writer) (changed bool, err error) {
 				delete(m.successors, key) // it already replaced its predecessor in an earlier update
 			}
 			m.erasures.Observe(m.table, row)
-			changed = changed || m.gone[key] || m.erasures.Moved(m.table, row) || m.erasures.Anonymize(m.table, row)
+			changed = changed || m.isGone(key, row) || m.erasures.Anonymize(m.table, row)
 			return nil
 		}); err != nil {
 			return false, err
@@ -139,7 +146,7 @@ func (m *merger) copy(earlier *os.File, w Writer) (changed bool, err error) {
 	}
 	return true, file.each(func(row sink.Row) error {
 		key := keyOf(m.table, row)
-		if _, updated := m.newest[key]; updated || m.gone[key] || m.erasures.Moved(m.table, row) {
+		if _, updated := m.newest[key]; updated || m.isGone(key, row) {
 			return nil
 		}
 		m.table.Hide(row)

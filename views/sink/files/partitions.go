@@ -49,6 +49,8 @@ type Partitions struct {
 	stored int // files written to the store
 	// erasures is non-nil if new rows are merged into existing files.
 	erasures *sink.Erasures
+	// undos is non-nil if existing files may have rows of an undone import.
+	undos *undoState
 	// missing holds keys to look for. A key is deleted from it when it is found in a merged file.
 	missing map[string]bool
 }

@@ -96,14 +96,14 @@ func (f *follower) batch(records []*kgo.Record) *batch {
 func (f *follower) add(b *batch, r *kgo.Record, from source) error {
 	switch r.Topic {
 	case f.topics[0]:
-		if r.Value == nil {
+		var o table.Order
+		if err := o.UnmarshalVT(r.Value); err != nil {
+			return err
+		}
+		if r.Value == nil || o.IsAbsent() { // it may have had an order until an import was undone
 			b.orders.cleared = append(b.orders.cleared, from)
 			b.earlier.cleared = append(b.earlier.cleared, from)
 			return nil
-		}
-		var o table.Order
-		if err := o.UnmarshalVT(r.Value); err != nil || o.IsAbsent() {
-			return err
 		}
 		b.orders.add(sink.OrderRow(from.key, &o, from.at), from)
 		b.earlier.cleared = append(b.earlier.cleared, from)
