@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"bytes"
 	"container/heap"
 	"context"
 	"errors"
@@ -20,10 +21,15 @@ import (
 	"weir/topology/rule"
 	"weir/topology/schema/frame"
 	"weir/topology/sim"
+	"weir/topology/table"
 )
 
 // History is what the source topics hold, up to the moment when it was opened.
 type History struct {
+	// Undos, if set, returns the imports whose events must be left out. It is called at the first event of an import.
+	Undos func(context.Context) ([]*table.Undo, error)
+
+	undone  map[string]bool // nil until Undos was called
 	kafka   client.Config
 	cl      *kgo.Client
 	cursors map[string]map[int32]*cursor
@@ -147,12 +153,32 @@ func (h *History) Records(ctx context.Context) iter.Seq2[sim.Record, error] {
 				return
 			}
 			for _, r := range h.take() {
-				if !yield(r, nil) {
+				if isUndone, err := h.isUndone(ctx, r); !isUndone && (!yield(r, err) || err != nil) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// isUndone reports whether an event is of an import that has been undone.
+func (h *History) isUndone(ctx context.Context, r sim.Record) (bool, error) {
+	var e event.Event
+	if h.Undos == nil || !bytes.Contains(r.Value, []byte("import_id")) ||
+		h.sources[r.Topic].parser.ParseInto(&e, r.Value, 0) != nil || e.ImportedAt == 0 || e.ImportID == "" {
+		return false, nil
+	}
+	if h.undone == nil {
+		undos, err := h.Undos(ctx)
+		if err != nil {
+			return false, fmt.Errorf("reading which imports are undone: %w", client.Diagnose(h.kafka, err))
+		}
+		h.undone = map[string]bool{}
+		for _, u := range undos {
+			h.undone[u.ImportId] = true
+		}
+	}
+	return h.undone[e.ImportID], nil
 }
 
 // events are those of a record, each with its order as the key. What is no event stays as it is.

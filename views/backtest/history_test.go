@@ -15,6 +15,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/sim"
+	"weir/topology/table"
 )
 
 // cluster is a broker with the topics orders and payments of three partitions.
@@ -218,5 +219,35 @@ func TestEventsOfTheHistoryHaveTheirOrderAsKey(t *testing.T) {
 	slices.Sort(got)
 	if want := []string{"orders o-1", "payments o-1", "payments o-2"}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
+	}
+}
+
+func TestHistoryLeavesOutUndoneImports(t *testing.T) {
+	kafka, cl := cluster(t)
+	for i, importID := range []string{"", "aaaaaaaa", "bbbbbbbb", "aaaaaaaa"} {
+		e := event.Event{ID: fmt.Sprint(i), OrderID: fmt.Sprint(i), Type: event.OrderCreated, At: 1_780_000_000_000}
+		if e.ImportID = importID; importID != "" {
+			e.ImportedAt = e.At
+		}
+		r := &kgo.Record{Topic: "orders", Timestamp: second(i), Value: event.AppendJSON(nil, &e)}
+		if err := cl.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h, err := OpenHistory(t.Context(), kafka, canonical("orders"), time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close()
+	h.Undos = func(context.Context) ([]*table.Undo, error) { return []*table.Undo{{ImportId: "aaaaaaaa"}}, nil }
+	var ids []string
+	for r, err := range h.Records(t.Context()) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, r.Key)
+	}
+	if !slices.Equal(ids, []string{"0", "2"}) {
+		t.Errorf("read the orders %q", ids)
 	}
 }

@@ -3,13 +3,18 @@ package rules
 import (
 	"context"
 	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"weir/configs"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/topology/table"
 	"weir/views/backtest"
 	"weir/views/query"
+	"weir/views/sink"
 )
 
 // BacktestOptions are those that the configuration decides: how events are read, and what is late.
@@ -29,11 +34,29 @@ func BacktestOptions(cfg *configs.Config) (backtest.Options, error) {
 
 // OpenHistory opens what the source topics hold and makes it the events of a backtest.
 func OpenHistory(ctx context.Context, cfg *configs.Config, o *backtest.Options) (*backtest.History, error) {
-	h, err := backtest.OpenHistory(ctx, cfg.Kafka, o.Parsers, backtest.Warmup(o.From, o.Set, o.Against))
+	h, err := openSources(ctx, cfg, o.Parsers, backtest.Warmup(o.From, o.Set, o.Against))
 	if err != nil {
 		return nil, err
 	}
 	o.Events, o.Partitions, o.Aliases = h.Records(ctx), h.Partitions(), AliasesOf(cfg)
+	return h, nil
+}
+
+// openSources opens the source topics for reading them again, without the events of undone imports.
+func openSources(ctx context.Context, cfg *configs.Config, parsers map[string]*event.Parser, since time.Time,
+) (*backtest.History, error) {
+	h, err := backtest.OpenHistory(ctx, cfg.Kafka, parsers, since)
+	if err != nil {
+		return nil, err
+	}
+	h.Undos = func(ctx context.Context) ([]*table.Undo, error) {
+		cl, err := cfg.Kafka.Client()
+		if err != nil {
+			return nil, err
+		}
+		defer cl.Close()
+		return (&sink.Scanner{Kafka: cfg.Kafka, Admin: kadm.NewClient(cl), Names: cfg.Names()}).Undos(ctx)
+	}
 	return h, nil
 }
 

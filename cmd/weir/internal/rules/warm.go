@@ -54,7 +54,7 @@ func Warm(ctx context.Context, cfg *configs.Config, w Warming) (*Warmed, error) 
 	if since.IsZero() {
 		since = backtest.Warmup(time.Now(), set)
 	}
-	h, err := backtest.OpenHistory(ctx, cfg.Kafka, o.Parsers, since)
+	h, err := openSources(ctx, cfg, o.Parsers, since)
 	if err != nil {
 		return nil, err
 	}
