@@ -8,6 +8,7 @@
 //	plan.go   pure functions: the target count, each row's destination, and the table's checksum
 //	move.go   reads and writes the table
 //	fills.go  carries the state of metric backfills over to new partitions
+//	undos.go  does the same for undone imports
 //
 // # Order of steps
 //

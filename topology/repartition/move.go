@@ -66,6 +66,7 @@ type mover struct {
 	produced client.Produced
 	n        int32            // target partition count
 	fills    map[int32][]byte // metric backfill rows by partition; set by mover.table
+	undos    map[int32][]byte // likewise, the rows of undone imports
 }
 
 // Run repartitions the table to cfg.Partitions, or to the sources' partition count if that is 0. If nothing has to
@@ -328,7 +329,7 @@ func (m *mover) table(
 	ctx context.Context, spans map[int32]client.Span,
 ) (map[int32]rowIndex, map[int32]*table.Marks, error) {
 	indexes, marks := map[int32]rowIndex{}, map[int32]*table.Marks{}
-	m.fills = map[int32][]byte{}
+	m.fills, m.undos = map[int32][]byte{}, map[int32][]byte{}
 	err := m.read(ctx, spans, func(r *kgo.Record) error {
 		if key := string(r.Key); !logic.IsReserved(key) {
 			if indexes[r.Partition] == nil {
@@ -338,6 +339,9 @@ func (m *mover) table(
 			return nil
 		} else if key == metric.FillKey {
 			m.fills[r.Partition] = r.Value
+			return nil
+		} else if key == table.UndosKey {
+			m.undos[r.Partition] = r.Value
 			return nil
 		} else if key != engine.MarksKey || r.Value == nil {
 			return nil
@@ -386,6 +390,9 @@ func (m *mover) moveSpans(ctx context.Context, spans map[int32]client.Span, r *R
 		return err
 	}
 	b := &batch{m: m}
+	if err := m.spreadUndos(ctx, b, marks); err != nil {
+		return errors.Join(err, b.end(ctx, false))
+	}
 	err = m.eachRow(ctx, spans, indexes, func(rec *kgo.Record) error {
 		to, as, err := m.Rows.settle(string(rec.Key), rec.Value, rec.Partition, m.n)
 		if err != nil {
