@@ -100,7 +100,7 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 	return changes, err
 }
 
-// changeOf decodes a row. A corrupt one counts as deleted, so that it doesn't hold up the others.
+// changeOf decodes a row. A vacated one counts as deleted. So does a corrupt one, or it would hold up the others.
 func (f *factsFeed) changeOf(r batchRow) store.Change {
 	c := store.Change{ID: r.key, Partition: r.partition}
 	var row *rows.Order
@@ -113,7 +113,7 @@ func (f *factsFeed) changeOf(r batchRow) store.Change {
 		defer row.ReturnToVTPool() // facts share only its strings
 		err = row.UnmarshalVT(r.value)
 	}
-	if err == nil && row != nil {
+	if err == nil && row != nil && !row.IsVacated() {
 		err = panics.AsError(func() error {
 			f.describe(&c, row)
 			return nil

@@ -25,11 +25,7 @@ func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []
 	}
 	switch kind {
 	case "order":
-		add(v.Orders.keys("", prefix, limit))
-		ids = slices.DeleteFunc(ids, func(id string) bool { // see table.Order.IsAbsent
-			row, _, failure := v.Orders.Get(id)
-			return row == nil && failure == nil
-		})
+		add(v.Orders.ids(prefix, limit))
 	case "alert":
 		if !v.Alerts.Missing() {
 			add(v.Alerts.index.IDs(prefix, limit), v.Alerts.searchable())
@@ -45,6 +41,28 @@ func (v *Views) IDs(ctx context.Context, kind, prefix string, limit int) (ids []
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	return ids[:min(len(ids), limit)], complete, err
+}
+
+// maxAbsent limits how many rows without an order a search skips. An undone import leaves many in a row.
+const maxAbsent = 2000
+
+// ids returns the first ids of orders that start with prefix, as keys does. See table.Order.IsAbsent.
+func (o *Orders) ids(prefix string, limit int) (ids []string, err error) {
+	keys, err := o.keys("", prefix, limit)
+	for size, read := limit, 0; ; {
+		for _, id := range keys {
+			if row, _, failure := o.Get(id); row != nil || failure != nil {
+				if ids = append(ids, id); len(ids) == limit {
+					return ids, err
+				}
+			}
+		}
+		if read += len(keys); err != nil || len(keys) == 0 || len(keys) < size || read-len(ids) >= maxAbsent {
+			return ids, err
+		}
+		size = pageRows
+		keys, err = o.keysBetween(keys[len(keys)-1]+"\x00", prefix+lastKey, size, 0)
+	}
 }
 
 // entityIDs returns the first ids of a kind that start with prefix and have orders, and whether the links are complete.

@@ -50,3 +50,29 @@ func TestIDsComeFromEveryTableThatHasThem(t *testing.T) {
 	k.write(row{topology.TableOrders, "o-2", -1, encode(&table.Order{Created: true, CustomerId: "erased"})})
 	finds("customer", "c-order", 9, "c-order-0", "c-order-1")
 }
+
+func TestUndoneOrdersAreNeitherFoundNorCounted(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	k.write(soldTo("o-1", "ann"), soldTo("o-2", "ann"), soldTo("o-3", "bob"), soldTo("o-4", "bob"))
+	v, _, _ := k.open(t.TempDir())
+	awaitFacts(t, v, "o-1=ann o-2=ann o-3=bob o-4=bob")
+
+	vacated, err := (&table.Order{CustomerId: table.StandPrefix + "1", Provenance: &table.Provenance{}}).MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	k.write(row{topology.TableOrders, "o-1", -1, vacated}, row{topology.TableOrders, "o-2", -1, vacated},
+		row{topology.TableOrders, table.UndosKey, 0, []byte{}})
+	awaitFacts(t, v, "o-3=bob o-4=bob")
+	until(t, "the search to skip them", func() bool {
+		orders, _, _ := v.IDs(t.Context(), "order", "o", 1)
+		customers, _, _ := v.IDs(t.Context(), "customer", "", 9)
+		return slices.Equal(orders, []string{"o-3"}) && slices.Equal(customers, []string{"bob"})
+	})
+	until(t, "the metrics to know of the undo", func() bool { return !v.Metrics.Progress().UndoneAt.IsZero() })
+
+	k.write(soldTo("o-1", "cy"), tombstoneOf("o-2"))
+	awaitFacts(t, v, "o-1=cy o-3=bob o-4=bob")
+}

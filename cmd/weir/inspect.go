@@ -249,5 +249,8 @@ func (a *app) scanOrder(ctx context.Context, id string) (*table.Order, int32, er
 	if err := row.UnmarshalVT(value); err != nil {
 		return nil, 0, fmt.Errorf("cannot decode the row of order %q: %w", id, err)
 	}
+	if row.IsAbsent() {
+		return nil, partition, nil
+	}
 	return row, partition, nil
 }

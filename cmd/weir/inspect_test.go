@@ -45,9 +45,13 @@ func TestInspectWaitsForASlowBroker(t *testing.T) {
 		old, newest := encode(&table.Order{Duplicates: 1}), encode(&table.Order{Duplicates: 2})
 		err = producer.ProduceSync(t.Context(), kgo.KeySliceRecord([]byte("o-1"), old),
 			kgo.KeySliceRecord([]byte("deleted"), old), kgo.KeySliceRecord([]byte("o-1"), newest),
-			kgo.KeySliceRecord([]byte("deleted"), nil)).FirstErr()
+			kgo.KeySliceRecord([]byte("deleted"), nil),
+			kgo.KeySliceRecord([]byte("undone"), encode(&table.Order{Provenance: &table.Provenance{}}))).FirstErr()
 		if err != nil {
 			t.Fatal(err)
+		}
+		if row, _, err := a.scanOrder(t.Context(), "undone"); err != nil || row != nil {
+			t.Errorf("an undone order has the row %v, %v", row, err)
 		}
 
 		const delay = 8 * time.Second

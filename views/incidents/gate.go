@@ -13,6 +13,8 @@ const (
 	maxDelay = time.Minute
 	// stallAfter is how long the table must be unchanged before event time goes on without the watermark.
 	stallAfter = 2 * time.Minute
+	// undoSettles is how long checks pause after the undo of an import. Its files may be about to come again.
+	undoSettles = 2 * time.Minute
 )
 
 // moment is the event time at which the shop is checked.
@@ -22,9 +24,11 @@ type moment struct {
 }
 
 // momentOf returns the moment to check. It returns false if the table may lack events, because partitions are missing,
-// records are queued or Kafka is unreachable: weir being behind must not look like the shop being silent.
+// records are queued or Kafka is unreachable: weir being behind must not look like the shop being silent. Nor must an
+// import that is half undone.
 func momentOf(p query.Progress, now time.Time) (moment, bool) {
-	if p.Watermark == 0 || p.Expected == 0 || p.Meta().Partial || now.Sub(p.CaughtUpAt) > maxDelay {
+	if p.Watermark == 0 || p.Expected == 0 || p.Meta().Partial || now.Sub(p.CaughtUpAt) > maxDelay ||
+		now.Sub(p.UndoneAt).Abs() < undoSettles {
 		return moment{}, false
 	}
 	at, queued := p.Watermark.Time().UTC(), p.LagRecords+p.Waiting > 0

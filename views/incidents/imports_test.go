@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/normal"
 	"weir/views/query"
@@ -60,5 +61,15 @@ func TestAMonitorOnlyMeasuresTheLiveFeed(t *testing.T) {
 	}
 	if len(s.records) != 2 {
 		t.Errorf("got %d incidents, want one of the past and one of the live feed", len(s.records))
+	}
+}
+
+func TestChecksPauseForAnUndo(t *testing.T) {
+	for ago, want := range map[time.Duration]bool{0: false, time.Minute: false, 2 * time.Minute: true} {
+		p := query.Progress{Watermark: event.UnixMilli(noon.UnixMilli()), Present: 1, Expected: 1, CaughtUpAt: noon,
+			UndoneAt: noon.Add(-ago)}
+		if _, isReady := momentOf(p, noon); isReady != want {
+			t.Errorf("%v after an undo: ready is %v", ago, isReady)
+		}
 	}
 }

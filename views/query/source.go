@@ -61,6 +61,8 @@ type Progress struct {
 	Definitions *metric.History
 	// Imports says how far imported history reaches, and when the live feed began; nil if nothing was imported.
 	Imports *table.Imports
+	// UndoneAt is when the undo of an import last made progress; zero if none has since the server started.
+	UndoneAt time.Time
 }
 
 // CurrentAt is of when the table is: where nothing is sent nothing is written, and yet nothing is missing. Zero while unknown.
