@@ -285,9 +285,6 @@ func (a *app) printHandover(h *upgrade.Handover) error {
 	fmt.Fprintf(a.out, "copied: %d monitors, %d panels, %d incidents, %d marks, %d list entries\n", h.Monitors,
 		h.Panels, h.Incidents, h.Marks, h.ListEntries)
 	fmt.Fprintf(a.out, "copied: %d orders to the archive\n", h.Orders)
-	if h.UndoneImports > 0 {
-		fmt.Fprintf(a.out, "copied: %d undone imports, which the new installation undoes when it starts\n", h.UndoneImports)
-	}
 	if h.WithoutAlert > 0 {
 		fmt.Fprintf(a.out, "%d decisions refer to alerts that exist only in the old installation\n", h.WithoutAlert)
 	}

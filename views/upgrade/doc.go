@@ -9,7 +9,6 @@
 //	access.go   copies tokens, sign-in records and revoked sessions
 //	team.go     copies monitors, panels, incidents and marks
 //	history.go  copies the orders that only the old installation has to the new archive
-//	undos.go    repeats the old installation's undos of imports in the new one
 //	overlap.go  works out which orders and events both have; pure
 //	switch.go   copies decisions and consumer offsets to the new installation
 //	remove.go   deletes the old installation's topics and groups

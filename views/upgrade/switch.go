@@ -34,8 +34,6 @@ type Handover struct {
 	Marks        int `json:"marks"`
 	ListEntries  int `json:"list_entries"`
 	Orders       int `json:"archived_orders"`
-	// UndoneImports counts the imports that the new installation will undo when it starts.
-	UndoneImports int `json:"undone_imports,omitempty"`
 	// Receivers lists the webhook receivers that will resume where they stopped.
 	Receivers []string `json:"receivers"`
 	// OldAlerts and NewAlerts are the alert topics before and after the switch.
@@ -64,7 +62,7 @@ func (p *Pair) Switch(ctx context.Context) (*Handover, error) {
 	out := &Handover{Receivers: []string{}, NewAlerts: p.New.Names.In(topology.Alerts),
 		OldAlerts: cmp.Or(p.New.AlertsTopic, p.Old.Names.In(topology.Alerts))}
 	for _, step := range []func(context.Context, *Handover) error{p.access, p.decisions, p.positions, p.team,
-		p.undos, p.history} {
+		p.history} {
 		if err := step(ctx, out); err != nil {
 			return out, client.Diagnose(p.New.Kafka, err)
 		}
