@@ -134,7 +134,7 @@ func (e *eraser) rows(ctx context.Context, table string, visit func(key string, 
 }
 
 // ordersIn returns the orders stored in a row. There are several if the order id was reused, and none if the row is
-// corrupt.
+// corrupt. The last is the row itself.
 func ordersIn(stored []byte) []*table.Order {
 	row := new(table.Order)
 	if stored == nil || row.UnmarshalVT(stored) != nil {
@@ -143,10 +143,23 @@ func ordersIn(stored []byte) []*table.Order {
 	return append(row.Earlier, row)
 }
 
+// ownVersions returns the customer's orders among those that a row keeps for undoing imports. If the row is theirs
+// alone, that includes the versions that name nobody.
+func (t *traces) ownVersions(row *table.Order, isTheirs bool) []*table.Order {
+	return slices.DeleteFunc(orders.Versions(row), func(o *table.Order) bool {
+		namesNobody := o.CustomerId == "" && o.EmailHash == ""
+		return !orders.BelongsTo(t.request, o) && !(isTheirs && namesNobody)
+	})
+}
+
 // ownOrders collects the customer's orders, along with their values and events.
 func (t *traces) ownOrders(id string, stored []byte) {
 	delete(t.accounts, id)
-	isIn := func(name string) bool { return bytes.Contains(stored, []byte(name)) }
+	isIn := func(name string) bool { // a row's journal has JSON, which escapes some characters
+		return bytes.Contains(stored, []byte(name)) || strings.ContainsFunc(name, func(r rune) bool {
+			return r < ' ' || r == '"' || r == '\\'
+		})
+	}
 	if !isIn(t.request.Customer) && !slices.ContainsFunc(t.request.Emails, isIn) {
 		return
 	}
@@ -162,6 +175,11 @@ func (t *traces) ownOrders(id string, stored []byte) {
 			len(t.request.Emails) > 0 {
 			t.accounts[id] = account
 		}
+	}
+	if len(all) > 0 {
+		own = append(own, t.ownVersions(all[len(all)-1], len(own) == len(all))...)
+	}
+	for _, o := range own {
 		for _, value := range orders.Traces(o) {
 			t.values[value] = true
 		}

@@ -249,3 +249,28 @@ func TestOnlyOtherPeoplesFraudMakesACardShared(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesThatOnlyAnImportsJournalHasAreFound(t *testing.T) {
+	e, topic := start(t, topology.TableOrders, 1)
+	order := func(id, customer, ip string, base *table.Order) *kgo.Record {
+		p := &table.Provenance{Journal: []*table.Received{{ImportId: "aaaaaaaa", Event: []byte("{}")}}}
+		p.Base, _ = base.MarshalVT()
+		row, err := (&table.Order{CustomerId: customer, Client: &table.Client{Ip: ip}, Provenance: p}).MarshalVT()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &kgo.Record{Key: []byte(id), Value: row}
+	}
+	e.produce(t, topic,
+		order("o-1", "c-8", "192.0.2.8", &table.Order{CustomerId: "c-7", Client: &table.Client{Ip: "192.0.2.1"}}),
+		order("o-2", "c-7", "", &table.Order{Client: &table.Client{Ip: "192.0.2.2"}}),
+		order("o-3", "c-9", "", &table.Order{Client: &table.Client{Ip: "192.0.2.9"}}))
+	r, _, err := e.trace(t.Context(), &erasure.Request{Customer: "c-7", Stand: "NAME"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(r.Traces.Orders, slices.Sorted(maps.Keys(r.Traces.Names)))
+	if want := "[o-2] [ip:192.0.2.1 ip:192.0.2.2]"; got != want {
+		t.Errorf("found %s, want %s", got, want)
+	}
+}
