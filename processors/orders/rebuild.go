@@ -67,7 +67,7 @@ func stepUndo(old *table.Order, orderID string, u *table.Undo, in *Input, out *O
 	out.Waiting = int(Uncounted(row) - Uncounted(old))
 	carryOver(old, row, orderID, in, out)
 	if in.Rules != nil {
-		correctFeatures(old, row, orderID, in, out)
+		correctFeatures(old, row, orderID, u.IsReplaced, in, out)
 	}
 	return row, nil
 }
@@ -217,12 +217,14 @@ func shownBy(row *table.Order, orderID string, in *Input) (map[observationID]tab
 }
 
 // correctFeatures takes from entities what only the old row showed them, and shows them what is new. It withdraws the
-// findings that no longer hold, but raises none for events of the past.
-func correctFeatures(old, row *table.Order, orderID string, in *Input, out *Output) {
+// findings that no longer hold, but raises none for events of the past. So they stay if the files are about to be read
+// again, or a card that a live dispute has put on a list would come off it for good.
+func correctFeatures(old, row *table.Order, orderID string, isReplaced bool, in *Input, out *Output) {
 	before, found := shownBy(old, orderID, in)
 	after, holding := shownBy(row, orderID, in)
 	for _, f := range found {
-		if !slices.ContainsFunc(holding, func(h *table.Finding) bool { return h.Identity() == f.Identity() }) {
+		holds := slices.ContainsFunc(holding, func(h *table.Finding) bool { return h.Identity() == f.Identity() })
+		if !holds && !isReplaced {
 			out.Findings = append(out.Findings, f.Withdrawal())
 		}
 	}
