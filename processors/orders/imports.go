@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/event"
@@ -104,11 +105,12 @@ func (l *importLog) noteImported(p logic.Partition, ev *event.Event) error {
 		}
 		l.orderedAt = ev.At
 	}
-	if importedTo <= l.row.ImportedToMs && orderedTo <= l.row.OrderedToMs {
+	if l.row.HasReached(ev.ImportID, importedTo, orderedTo) {
 		return nil
 	}
 	return l.change(p, func(row *table.Imports) {
-		row.Add(&table.Imports{ImportedToMs: importedTo, OrderedToMs: orderedTo})
+		row.Reach(&table.ImportReach{ImportId: strings.Clone(ev.ImportID), ImportedToMs: importedTo,
+			OrderedToMs: orderedTo})
 	})
 }
 

@@ -153,6 +153,9 @@ func (g *processor) undoBatch(p logic.Partition, u *table.Undo, budget *undoBudg
 	}
 	if u.Done {
 		u.Reached = nil
+		if err := s.imports.change(p, func(row *table.Imports) { row.Withdraw(u.ImportId) }); err != nil {
+			return err
+		}
 	}
 	for key, row := range rebuilt {
 		if err := write(p, key, row); err != nil {

@@ -2331,6 +2331,7 @@ type Imports struct {
 	LiveMs          int64                  `protobuf:"varint,6,opt,name=live_ms,json=liveMs,proto3" json:"live_ms,omitempty"`                              // wall clock when the first event arrived that wasn't imported; 0 = never, 1 = long ago
 	LivePaymentsMs  int64                  `protobuf:"varint,7,opt,name=live_payments_ms,json=livePaymentsMs,proto3" json:"live_payments_ms,omitempty"`    // likewise, of payments
 	LiveShipmentsMs int64                  `protobuf:"varint,8,opt,name=live_shipments_ms,json=liveShipmentsMs,proto3" json:"live_shipments_ms,omitempty"` // likewise, of shipments
+	Reaches         []*ImportReach         `protobuf:"bytes,9,rep,name=reaches,proto3" json:"reaches,omitempty"`                                           // none until an import has an id. The first then stands for all that can't be undone
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2418,6 +2419,71 @@ func (x *Imports) GetLiveShipmentsMs() int64 {
 	return 0
 }
 
+func (x *Imports) GetReaches() []*ImportReach {
+	if x != nil {
+		return x.Reaches
+	}
+	return nil
+}
+
+// ImportReach is one import's part in Imports.imported_to_ms and ordered_to_ms, so that an undo can lower them.
+type ImportReach struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ImportId      string                 `protobuf:"bytes,1,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	ImportedToMs  int64                  `protobuf:"varint,2,opt,name=imported_to_ms,json=importedToMs,proto3" json:"imported_to_ms,omitempty"`
+	OrderedToMs   int64                  `protobuf:"varint,3,opt,name=ordered_to_ms,json=orderedToMs,proto3" json:"ordered_to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportReach) Reset() {
+	*x = ImportReach{}
+}
+
+func (x *ImportReach) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportReach) ProtoMessage() {}
+
+func (x *ImportReach) ProtoReflect() protoreflect.Message {
+	mi := &file_rows_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportReach.ProtoReflect.Descriptor instead.
+func (*ImportReach) Descriptor() ([]byte, []int) {
+	return file_rows_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ImportReach) GetImportId() string {
+	if x != nil {
+		return x.ImportId
+	}
+	return ""
+}
+
+func (x *ImportReach) GetImportedToMs() int64 {
+	if x != nil {
+		return x.ImportedToMs
+	}
+	return 0
+}
+
+func (x *ImportReach) GetOrderedToMs() int64 {
+	if x != nil {
+		return x.OrderedToMs
+	}
+	return 0
+}
+
 // Undos is the reserved row "\x00undos" of weir-orders-table: the imports that a partition takes back, or has taken back.
 type Undos struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2437,7 +2503,7 @@ func (x *Undos) String() string {
 func (*Undos) ProtoMessage() {}
 
 func (x *Undos) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[22]
+	mi := &file_rows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2516,7 @@ func (x *Undos) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undos.ProtoReflect.Descriptor instead.
 func (*Undos) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{22}
+	return file_rows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Undos) GetUndos() []*Undo {
@@ -2486,7 +2552,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[23]
+	mi := &file_rows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2565,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{23}
+	return file_rows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Undo) GetImportId() string {
@@ -2578,7 +2644,7 @@ func (x *TopEntry) String() string {
 func (*TopEntry) ProtoMessage() {}
 
 func (x *TopEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[24]
+	mi := &file_rows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2657,7 @@ func (x *TopEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopEntry.ProtoReflect.Descriptor instead.
 func (*TopEntry) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{24}
+	return file_rows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TopEntry) GetValue() string {
@@ -2636,7 +2702,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[25]
+	mi := &file_rows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2715,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{25}
+	return file_rows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Session) GetStartMs() int64 {
@@ -2699,7 +2765,7 @@ func (x *Slice) String() string {
 func (*Slice) ProtoMessage() {}
 
 func (x *Slice) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[26]
+	mi := &file_rows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2712,7 +2778,7 @@ func (x *Slice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slice.ProtoReflect.Descriptor instead.
 func (*Slice) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{26}
+	return file_rows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Slice) GetStartMs() int64 {
@@ -2753,7 +2819,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[27]
+	mi := &file_rows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +2832,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{27}
+	return file_rows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Mark) GetSource() string {
@@ -2831,7 +2897,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[28]
+	mi := &file_rows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2910,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{28}
+	return file_rows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Marks) GetSources() []*Mark {
@@ -2933,7 +2999,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[29]
+	mi := &file_rows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3012,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{29}
+	return file_rows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Position) GetTopic() string {
@@ -3020,7 +3086,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[30]
+	mi := &file_rows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3099,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{30}
+	return file_rows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Finding) GetRule() string {
@@ -3204,7 +3270,7 @@ func (x *Inputs) String() string {
 func (*Inputs) ProtoMessage() {}
 
 func (x *Inputs) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[31]
+	mi := &file_rows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3283,7 @@ func (x *Inputs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inputs.ProtoReflect.Descriptor instead.
 func (*Inputs) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{31}
+	return file_rows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Inputs) GetValues() []float64 {
@@ -3266,7 +3332,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[32]
+	mi := &file_rows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3345,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{32}
+	return file_rows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Place) GetTopic() string {
@@ -3359,7 +3425,7 @@ func (x *Predicate) String() string {
 func (*Predicate) ProtoMessage() {}
 
 func (x *Predicate) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[33]
+	mi := &file_rows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3438,7 @@ func (x *Predicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Predicate.ProtoReflect.Descriptor instead.
 func (*Predicate) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{33}
+	return file_rows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Predicate) GetText() string {
@@ -3471,7 +3537,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[34]
+	mi := &file_rows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3550,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{34}
+	return file_rows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Case) GetAlerts() []*Alert {
@@ -3578,7 +3644,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[35]
+	mi := &file_rows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3657,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{35}
+	return file_rows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Alert) GetId() string {
@@ -3840,7 +3906,7 @@ func (x *HitRef) String() string {
 func (*HitRef) ProtoMessage() {}
 
 func (x *HitRef) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[36]
+	mi := &file_rows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +3919,7 @@ func (x *HitRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitRef.ProtoReflect.Descriptor instead.
 func (*HitRef) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{36}
+	return file_rows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HitRef) GetHit() uint64 {
@@ -3958,7 +4024,7 @@ func (x *Pending) String() string {
 func (*Pending) ProtoMessage() {}
 
 func (x *Pending) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[37]
+	mi := &file_rows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3971,7 +4037,7 @@ func (x *Pending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pending.ProtoReflect.Descriptor instead.
 func (*Pending) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{37}
+	return file_rows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Pending) GetRule() string {
@@ -4049,7 +4115,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[38]
+	mi := &file_rows_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4062,7 +4128,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{38}
+	return file_rows_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Change) GetSeenAtMs() int64 {
@@ -4149,7 +4215,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[39]
+	mi := &file_rows_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4162,7 +4228,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{39}
+	return file_rows_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Decision) GetId() string {
@@ -4257,7 +4323,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[40]
+	mi := &file_rows_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4270,7 +4336,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{40}
+	return file_rows_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Refusal) GetDecision() string {
@@ -4324,7 +4390,7 @@ func (x *Reference) String() string {
 func (*Reference) ProtoMessage() {}
 
 func (x *Reference) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[41]
+	mi := &file_rows_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4403,7 @@ func (x *Reference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reference.ProtoReflect.Descriptor instead.
 func (*Reference) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{41}
+	return file_rows_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Reference) GetOrderId() string {
@@ -4398,7 +4464,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[42]
+	mi := &file_rows_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4411,7 +4477,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{42}
+	return file_rows_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Alias) GetOrderId() string {
@@ -4475,7 +4541,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_rows_proto_msgTypes[43]
+	mi := &file_rows_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4488,7 +4554,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_rows_proto_rawDescGZIP(), []int{43}
+	return file_rows_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Stray) GetSinceMs() int64 {
@@ -4809,7 +4875,7 @@ const file_rows_proto_rawDesc = "" +
 	"\bbegan_ms\x18\x01 \x01(\x03R\abeganMs\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x1d\n" +
 	"\n" +
-	"counted_ms\x18\x03 \x01(\x03R\tcountedMs\"\xa8\x02\n" +
+	"counted_ms\x18\x03 \x01(\x03R\tcountedMs\"\xdb\x02\n" +
 	"\aImports\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -4820,7 +4886,12 @@ const file_rows_proto_rawDesc = "" +
 	"\rordered_to_ms\x18\x05 \x01(\x03R\vorderedToMs\x12\x17\n" +
 	"\alive_ms\x18\x06 \x01(\x03R\x06liveMs\x12(\n" +
 	"\x10live_payments_ms\x18\a \x01(\x03R\x0elivePaymentsMs\x12*\n" +
-	"\x11live_shipments_ms\x18\b \x01(\x03R\x0fliveShipmentsMs\"/\n" +
+	"\x11live_shipments_ms\x18\b \x01(\x03R\x0fliveShipmentsMs\x121\n" +
+	"\areaches\x18\t \x03(\v2\x17.weir.table.ImportReachR\areaches\"t\n" +
+	"\vImportReach\x12\x1b\n" +
+	"\timport_id\x18\x01 \x01(\tR\bimportId\x12$\n" +
+	"\x0eimported_to_ms\x18\x02 \x01(\x03R\fimportedToMs\x12\"\n" +
+	"\rordered_to_ms\x18\x03 \x01(\x03R\vorderedToMs\"/\n" +
 	"\x05Undos\x12&\n" +
 	"\x05undos\x18\x01 \x03(\v2\x10.weir.table.UndoR\x05undos\"\xdc\x01\n" +
 	"\x04Undo\x12\x1b\n" +
@@ -5055,7 +5126,7 @@ func file_rows_proto_rawDescGZIP() []byte {
 	return file_rows_proto_rawDescData
 }
 
-var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_rows_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_rows_proto_goTypes = []any{
 	(*Order)(nil),            // 0: weir.table.Order
 	(*Provenance)(nil),       // 1: weir.table.Provenance
@@ -5079,30 +5150,31 @@ var file_rows_proto_goTypes = []any{
 	(*MetricFill)(nil),       // 19: weir.table.MetricFill
 	(*MetricsFilled)(nil),    // 20: weir.table.MetricsFilled
 	(*Imports)(nil),          // 21: weir.table.Imports
-	(*Undos)(nil),            // 22: weir.table.Undos
-	(*Undo)(nil),             // 23: weir.table.Undo
-	(*TopEntry)(nil),         // 24: weir.table.TopEntry
-	(*Session)(nil),          // 25: weir.table.Session
-	(*Slice)(nil),            // 26: weir.table.Slice
-	(*Mark)(nil),             // 27: weir.table.Mark
-	(*Marks)(nil),            // 28: weir.table.Marks
-	(*Position)(nil),         // 29: weir.table.Position
-	(*Finding)(nil),          // 30: weir.table.Finding
-	(*Inputs)(nil),           // 31: weir.table.Inputs
-	(*Place)(nil),            // 32: weir.table.Place
-	(*Predicate)(nil),        // 33: weir.table.Predicate
-	(*Case)(nil),             // 34: weir.table.Case
-	(*Alert)(nil),            // 35: weir.table.Alert
-	(*HitRef)(nil),           // 36: weir.table.HitRef
-	(*Pending)(nil),          // 37: weir.table.Pending
-	(*Change)(nil),           // 38: weir.table.Change
-	(*Decision)(nil),         // 39: weir.table.Decision
-	(*Refusal)(nil),          // 40: weir.table.Refusal
-	(*Reference)(nil),        // 41: weir.table.Reference
-	(*Alias)(nil),            // 42: weir.table.Alias
-	(*Stray)(nil),            // 43: weir.table.Stray
-	nil,                      // 44: weir.table.Marks.CountersEntry
-	nil,                      // 45: weir.table.Stray.HeadersEntry
+	(*ImportReach)(nil),      // 22: weir.table.ImportReach
+	(*Undos)(nil),            // 23: weir.table.Undos
+	(*Undo)(nil),             // 24: weir.table.Undo
+	(*TopEntry)(nil),         // 25: weir.table.TopEntry
+	(*Session)(nil),          // 26: weir.table.Session
+	(*Slice)(nil),            // 27: weir.table.Slice
+	(*Mark)(nil),             // 28: weir.table.Mark
+	(*Marks)(nil),            // 29: weir.table.Marks
+	(*Position)(nil),         // 30: weir.table.Position
+	(*Finding)(nil),          // 31: weir.table.Finding
+	(*Inputs)(nil),           // 32: weir.table.Inputs
+	(*Place)(nil),            // 33: weir.table.Place
+	(*Predicate)(nil),        // 34: weir.table.Predicate
+	(*Case)(nil),             // 35: weir.table.Case
+	(*Alert)(nil),            // 36: weir.table.Alert
+	(*HitRef)(nil),           // 37: weir.table.HitRef
+	(*Pending)(nil),          // 38: weir.table.Pending
+	(*Change)(nil),           // 39: weir.table.Change
+	(*Decision)(nil),         // 40: weir.table.Decision
+	(*Refusal)(nil),          // 41: weir.table.Refusal
+	(*Reference)(nil),        // 42: weir.table.Reference
+	(*Alias)(nil),            // 43: weir.table.Alias
+	(*Stray)(nil),            // 44: weir.table.Stray
+	nil,                      // 45: weir.table.Marks.CountersEntry
+	nil,                      // 46: weir.table.Stray.HeadersEntry
 }
 var file_rows_proto_depIdxs = []int32{
 	6,  // 0: weir.table.Order.items:type_name -> weir.table.Item
@@ -5121,38 +5193,39 @@ var file_rows_proto_depIdxs = []int32{
 	10, // 13: weir.table.Entry.risk:type_name -> weir.table.Risk
 	11, // 14: weir.table.Entry.checks:type_name -> weir.table.Checks
 	9,  // 15: weir.table.Entry.breakdown:type_name -> weir.table.Breakdown
-	24, // 16: weir.table.Cell.top:type_name -> weir.table.TopEntry
-	25, // 17: weir.table.Cell.sessions:type_name -> weir.table.Session
-	26, // 18: weir.table.Cell.slices:type_name -> weir.table.Slice
+	25, // 16: weir.table.Cell.top:type_name -> weir.table.TopEntry
+	26, // 17: weir.table.Cell.sessions:type_name -> weir.table.Session
+	27, // 18: weir.table.Cell.slices:type_name -> weir.table.Slice
 	14, // 19: weir.table.Cell.undone:type_name -> weir.table.Cell
 	16, // 20: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
 	17, // 21: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
 	20, // 22: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	23, // 23: weir.table.Undos.undos:type_name -> weir.table.Undo
-	14, // 24: weir.table.Slice.cell:type_name -> weir.table.Cell
-	27, // 25: weir.table.Marks.sources:type_name -> weir.table.Mark
-	44, // 26: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	29, // 27: weir.table.Marks.inputs:type_name -> weir.table.Position
-	32, // 28: weir.table.Finding.event:type_name -> weir.table.Place
-	33, // 29: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	31, // 30: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	32, // 31: weir.table.Predicate.events:type_name -> weir.table.Place
-	35, // 32: weir.table.Case.alerts:type_name -> weir.table.Alert
-	37, // 33: weir.table.Case.pending:type_name -> weir.table.Pending
-	40, // 34: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	30, // 35: weir.table.Alert.first:type_name -> weir.table.Finding
-	30, // 36: weir.table.Alert.latest:type_name -> weir.table.Finding
-	36, // 37: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	38, // 38: weir.table.Alert.history:type_name -> weir.table.Change
-	30, // 39: weir.table.Pending.parts:type_name -> weir.table.Finding
-	43, // 40: weir.table.Reference.stray:type_name -> weir.table.Stray
-	43, // 41: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	45, // 42: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	22, // 23: weir.table.Imports.reaches:type_name -> weir.table.ImportReach
+	24, // 24: weir.table.Undos.undos:type_name -> weir.table.Undo
+	14, // 25: weir.table.Slice.cell:type_name -> weir.table.Cell
+	28, // 26: weir.table.Marks.sources:type_name -> weir.table.Mark
+	45, // 27: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	30, // 28: weir.table.Marks.inputs:type_name -> weir.table.Position
+	33, // 29: weir.table.Finding.event:type_name -> weir.table.Place
+	34, // 30: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	32, // 31: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	33, // 32: weir.table.Predicate.events:type_name -> weir.table.Place
+	36, // 33: weir.table.Case.alerts:type_name -> weir.table.Alert
+	38, // 34: weir.table.Case.pending:type_name -> weir.table.Pending
+	41, // 35: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	31, // 36: weir.table.Alert.first:type_name -> weir.table.Finding
+	31, // 37: weir.table.Alert.latest:type_name -> weir.table.Finding
+	37, // 38: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	39, // 39: weir.table.Alert.history:type_name -> weir.table.Change
+	31, // 40: weir.table.Pending.parts:type_name -> weir.table.Finding
+	44, // 41: weir.table.Reference.stray:type_name -> weir.table.Stray
+	44, // 42: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	46, // 43: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
@@ -5166,7 +5239,7 @@ func file_rows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rows_proto_rawDesc), len(file_rows_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

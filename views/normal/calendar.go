@@ -60,7 +60,7 @@ func exclusions(known []Incident) []span {
 func importGap(p query.Progress) []span {
 	i, at := p.Imports, func(ms int64) minute { return minuteOf(time.UnixMilli(ms)) }
 	switch {
-	case i == nil:
+	case i == nil, i.ImportedToMs == 0 && i.LiveMs != 0: // the second has only imports that were undone
 		return nil
 	case i.LiveMs == 0:
 		return []span{{at(cmp.Or(i.OrderedToMs, i.ImportedToMs)), math.MaxFloat64}}

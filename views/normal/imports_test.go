@@ -38,3 +38,11 @@ func TestHistoryWithoutTimesOfDayTeachesNoHours(t *testing.T) {
 		t.Errorf("got %s with %d days to learn, want learning with 14", s.report.State, s.report.LearningDays)
 	}
 }
+
+func TestAnUndoneImportHidesNoLiveHistory(t *testing.T) {
+	s := newEstablishedShop(t, 1)
+	s.imports = &table.Imports{LiveMs: s.now.UnixMilli()}
+	if s.watch(time.Minute, time.Minute); s.report.State != normal.Normal {
+		t.Errorf("the shop is %s", s.report.State)
+	}
+}

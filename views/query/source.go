@@ -60,6 +60,7 @@ type Progress struct {
 	// Definitions is what the table's metrics have been; nil while unknown.
 	Definitions *metric.History
 	// Imports says how far imported history reaches, and when the live feed began; nil if nothing was imported.
+	// Once all imports are undone, it only says the latter, so that a shop without a live feed still pages nobody.
 	Imports *table.Imports
 	// UndoneAt is when the undo of an import last made progress; zero if none has since the server started.
 	UndoneAt time.Time
