@@ -2333,7 +2333,7 @@ type Imports struct {
 	LiveMs          int64                  `protobuf:"varint,6,opt,name=live_ms,json=liveMs,proto3" json:"live_ms,omitempty"`                              // wall clock when the first event arrived that wasn't imported; 0 = never, 1 = long ago
 	LivePaymentsMs  int64                  `protobuf:"varint,7,opt,name=live_payments_ms,json=livePaymentsMs,proto3" json:"live_payments_ms,omitempty"`    // likewise, of payments
 	LiveShipmentsMs int64                  `protobuf:"varint,8,opt,name=live_shipments_ms,json=liveShipmentsMs,proto3" json:"live_shipments_ms,omitempty"` // likewise, of shipments
-	Reaches         []*ImportReach         `protobuf:"bytes,9,rep,name=reaches,proto3" json:"reaches,omitempty"`                                           // none until an import has an id. The first then stands for all that can't be undone
+	Reaches         []*ImportReach         `protobuf:"bytes,9,rep,name=reaches,proto3" json:"reaches,omitempty"`                                           // none until an import has an id. The first is for all that can't be undone
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
