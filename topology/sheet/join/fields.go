@@ -26,7 +26,7 @@ const (
 
 // ownFields are the keys of Mapping.Columns that events don't have. docs/tables.md explains them.
 var ownFields = map[string]form{
-	"order_key": formID, "items.id": formID, "email": formEmail,
+	"order_key": formID, "items.id": formID, "email": formEmail, "time_zone": formText,
 	"created_at": formTime, "updated_at": formTime, "authorized_at": formTime, "paid_at": formTime,
 	"failed_at": formTime, "voided_at": formTime, "refunded_at": formTime, "disputed_at": formTime,
 	"cancelled_at": formTime, "dispatched_at": formTime, "delivered_at": formTime, "returned_at": formTime,
@@ -119,6 +119,7 @@ const (
 	cancelled
 	refunded
 	disputed
+	disputeClosed
 	ignored
 )
 
@@ -144,6 +145,7 @@ var stepSpecs = []stepSpec{
 	{cancelled, Cancelled, event.OrderCancelled, "cancelled_at", "", authorized | paid | voided},
 	{refunded, Refunded, event.PaymentRefunded, "refunded_at", "refunded", paid | returned | cancelled},
 	{disputed, Disputed, event.PaymentDisputed, "disputed_at", "disputed", paid},
+	{disputeClosed, DisputeClosed, event.PaymentDisputeClosed, "", "", paid | disputed},
 }
 
 // parseStep returns the step with the steps that it implies, or 0 if there is none of that name.
