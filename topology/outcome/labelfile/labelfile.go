@@ -7,9 +7,11 @@
 //	record.go    the label of one record, and what only the whole file shows
 //	dispute.go   what a dispute's reason and status mean
 //	times.go     when labels became known
+//	marks.go     the same columns in an export of orders
 package labelfile
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -109,8 +111,8 @@ func Read(ctx context.Context, src io.Reader, o Options) (*File, error) {
 				r.columns.add(name)
 			}
 		}
-		taken := false
-		if err = record.Err; err == nil && o.Other != nil {
+		taken := bytes.HasPrefix(record.Data, []byte("```")) // a Markdown fence
+		if err = record.Err; err == nil && !taken && o.Other != nil {
 			taken, err = o.Other(record.Data)
 		}
 		if err == nil && !taken {
