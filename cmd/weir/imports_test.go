@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology"
 	"weir/topology/access"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/imports"
 )
@@ -27,7 +29,7 @@ func recordOf(file, hash string) string {
 func (r *running) wantReply(token, method, path, body string, status int, text string, header ...string) {
 	r.t.Helper()
 	if got := r.request(token, method, path, body, header...); got.status != status || !strings.Contains(got.body, text) {
-		r.t.Errorf("%s %s: want status %d and %q, got %s", method, path, status, text, got)
+		r.t.Fatalf("%s %s: want status %d and %q, got %s", method, path, status, text, got)
 	}
 }
 
@@ -146,4 +148,23 @@ func TestAnUndoSurvivesAKillAndARestore(t *testing.T) {
 			t.Errorf("got %+v with %+v", r, r.Undo)
 		}
 	}
+}
+
+func TestAnImportStaysUndoneInARebuiltRemoteTable(t *testing.T) {
+	tier.Slow(t)
+	o := newOperator(t, remoteSettings(t, "a")+serveRemotely)
+	o.serve.importOrders("", "aaaaaaaa", "a.csv", "o-1", "o-2")
+	o.serve.importOrders("", "bbbbbbbb", "b.csv", "o-3")
+	o.serve.awaitAnswer("", importedOrders, `"value":3\b`)
+	wantOutput(t, o.try("import: Take an import back", "weir imports", "undo", "aaaaaaaa", "--server", o.serve.api), 0,
+		"2 orders removed")
+
+	// Without its stream, the group has only the events, and not the request.
+	o.deleteTables(topology.GroupOrders, topology.GroupMetrics, topology.GroupEntities)
+	o.deleteTopic(topology.Forwarded)
+	o.run(rebuildSection, "weir topics --ensure")
+	o.start()
+	o.awaitRebuilt(topology.GroupMetrics, "")
+	o.serve.awaitAnswer("", importedOrders, `"value":1\b`)
+	o.serve.awaitAnswer("", "/v1/imports", `"state":"undone".*"orders_removed":2`)
 }

@@ -47,6 +47,8 @@ func (s *server) registerImportRegister(a huma.API) {
 	route(a, access.Viewer, huma.Operation{OperationID: "save-import", Method: http.MethodPut, Path: "/v1/imports/{id}",
 		Tags: tags, Summary: "Record an import before its events are sent, and again when they are counted",
 		Errors: []int{409, 413, 501, 503},
+		// Amounts are strings, which the schema takes for integers. The register checks the record.
+		SkipValidateBody: true,
 		Description: "Choose a new id, and put it in each event as snapshot.import_id. The caller must also be allowed " +
 			"to send events. Only an admin can change another person's record; for others it is returned unchanged."},
 		s.saveImport)

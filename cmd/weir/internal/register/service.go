@@ -101,7 +101,10 @@ func refuse(status int, format string, args ...any) error {
 	return &api.RegisterError{Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
-var validID = regexp.MustCompile(imports.IDPattern)
+var (
+	validID  = regexp.MustCompile(imports.IDPattern)
+	sumKinds = []string{"ordered", "captured", "refunded"}
+)
 
 // Save implements api.ImportRegister.
 func (s *Service) Save(ctx context.Context, by api.Importer, r imports.Record) (imports.Record, error) {
@@ -112,6 +115,8 @@ func (s *Service) Save(ctx context.Context, by api.Importer, r imports.Record) (
 		return r, refuse(http.StatusUnprocessableEntity, "state must be importing or imported")
 	case len(r.Files) == 0 || slices.ContainsFunc(r.Files, func(f imports.FileInfo) bool { return f.SHA256 == "" }):
 		return r, refuse(http.StatusUnprocessableEntity, "an import needs at least one file, and each file's sha256")
+	case slices.ContainsFunc(r.Money, func(s imports.Sum) bool { return !slices.Contains(sumKinds, s.Kind) }):
+		return r, refuse(http.StatusUnprocessableEntity, "the kind of a sum must be ordered, captured or refunded")
 	}
 	if err := s.store.update(ctx, func() ([]*kgo.Record, error) { return s.planSave(by, r) }); err != nil {
 		return r, err
@@ -159,10 +164,10 @@ func (s *Service) planSave(by api.Importer, r imports.Record) ([]*kgo.Record, er
 // Undo implements api.ImportRegister. It only stores the request, which wakes RunUndos on every server.
 func (s *Service) Undo(ctx context.Context, by api.Importer, id, replacedBy string,
 ) (r imports.Record, isNew bool, err error) {
-	if !by.IsAdmin && replacedBy == "" {
-		return r, false, refuse(http.StatusForbidden, "undoing an import needs the role admin")
-	}
-	if e, _ := s.store.get(id); e.undo == nil { // clients repeat the call while they wait, which needs no write
+	if e, _ := s.store.get(id); e.undo == nil { // clients repeat the call while they wait, which changes nothing
+		if !by.IsAdmin && replacedBy == "" {
+			return r, false, refuse(http.StatusForbidden, "undoing an import needs the role admin")
+		}
 		err = s.store.update(ctx, func() ([]*kgo.Record, error) {
 			if r, err = s.record(id); err != nil || r.Undo != nil {
 				return nil, err
