@@ -25,6 +25,7 @@ locals {
     "weir-assessments" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact,delete", "min.insync.replicas" = "2", "retention.ms" = "2592000000" } }
     "weir-lists" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
     "weir-settings" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
+    "weir-imports" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
     "weir-archive" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact", "max.compaction.lag.ms" = "604800000", "min.insync.replicas" = "2" } }
     "weir-learning" = { partitions = 1, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
   }

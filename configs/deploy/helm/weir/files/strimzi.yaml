@@ -368,6 +368,20 @@ spec:
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
+  name: "weir-imports"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-imports"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
   name: "weir-archive"
   labels:
     strimzi.io/cluster: "kafka"
@@ -436,6 +450,8 @@ spec:
       - resource: {type: topic, name: "weir-findings", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-forwarded", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-imports", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-incident-events", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
@@ -605,6 +621,8 @@ spec:
         operations: [Describe]
       - resource: {type: topic, name: "weir-forwarded", patternType: literal}
         operations: [Write]
+      - resource: {type: topic, name: "weir-imports", patternType: literal}
+        operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-incident-events", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-incidents", patternType: literal}
