@@ -5,71 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
-	"weir/topology/event"
 	"weir/topology/sheet/join"
 )
-
-// Answers holds the user's answers about the files. An empty field is detected, or becomes a Question.
-type Answers struct {
-	Currency    string            `json:"currency,omitempty" doc:"currency of amounts that don't name one"`
-	DateOrder   string            `json:"date_order,omitempty" doc:"day-first, month-first or year-first"`
-	DecimalMark string            `json:"decimal_mark,omitempty" doc:"a dot or a comma"`
-	TimeZone    string            `json:"time_zone,omitempty" doc:"time zone of times that don't name one"`
-	Money       string            `json:"money,omitempty" doc:"major, or minor if amounts are in cents"`
-	Columns     map[string]string `json:"columns,omitempty" doc:"corrections: the column for each field or TABLE:field; empty for none"`
-
-	Store  string   `json:"store,omitempty" doc:"the store that took the orders, if its numbers are also another's"`
-	Accept []string `json:"accept,omitempty" doc:"contradictions that are no mistakes"`
-}
-
-// set records the answer to a question, given its flag.
-func (a *Answers) set(flag, answer string) error {
-	fields := map[string]*string{"--currency": &a.Currency, "--date-order": &a.DateOrder,
-		"--decimal-mark": &a.DecimalMark, "--time-zone": &a.TimeZone, "--money": &a.Money}
-	if field := fields[flag]; field != nil {
-		*field = answer
-		return a.Check()
-	}
-	return a.SetColumn(answer)
-}
-
-// SetColumn records a correction of the form field=column.
-func (a *Answers) SetColumn(text string) error {
-	field, column, ok := strings.Cut(text, "=")
-	if !ok {
-		return errors.New("expected field=column, such as total=Sales")
-	}
-	if a.Columns == nil {
-		a.Columns = map[string]string{}
-	}
-	a.Columns[field] = column
-	return nil
-}
-
-// Check normalizes the answers, and returns an error that names the flag of an invalid one.
-func (a *Answers) Check() (err error) {
-	if a.Currency != "" {
-		if a.Currency, err = event.ParseConstant("currency", a.Currency); err != nil {
-			return fmt.Errorf("--currency: %w", err)
-		}
-	}
-	if _, err := time.LoadLocation(a.TimeZone); err != nil || a.TimeZone == "Local" {
-		return fmt.Errorf("--time-zone: unknown time zone %.100q (example: Europe/Berlin)", a.TimeZone)
-	}
-	for _, c := range [][]string{{"--date-order", a.DateOrder, "day-first", "month-first", "year-first"},
-		{"--decimal-mark", a.DecimalMark, ".", ","}, {"--money", a.Money, "major", "minor"}} {
-		if c[1] != "" && !slices.Contains(c[2:], c[1]) {
-			return fmt.Errorf(`%s: expected "%s", got %.100q`, c[0], strings.Join(c[2:], `" or "`), c[1])
-		}
-	}
-	return nil
-}
 
 // Question is something that the files leave open. Nothing is sent until it is answered.
 type Question struct {
@@ -98,6 +39,12 @@ type Understanding struct {
 
 	joined *join.Result // nil if there are no tables to read
 	events *eventLog    // nil if there are no event files
+
+	files       []FileInfo
+	answers     Answers       // including the remembered ones
+	guesses     map[int]Guess // how each of Tables is read
+	isConfirmed bool          // a person has seen the guesses
+	plan        *plan         // nil without Options.To
 }
 
 // Table describes one file, or one sheet of a workbook.
@@ -143,23 +90,18 @@ func (u *Understanding) Close() (err error) {
 }
 
 // Obstacle returns the reason why nothing can be sent, or nil if Run can go ahead.
-func (u *Understanding) Obstacle() error {
+func (u *Understanding) Obstacle() error { return u.obstacle(nil) }
+
+// obstacle is Obstacle. If command is set, it returns the command line that gives an option's answer.
+func (u *Understanding) obstacle(command func(Option) string) error {
 	var lines []string
 	for _, q := range u.Questions {
-		var answers []string
-		for _, choice := range q.Choices {
-			if strings.ContainsAny(choice, " '()&;#") {
-				choice = `"` + choice + `"`
-			}
-			answers = append(answers, q.Flag+" "+choice)
-		}
-		if len(answers) == 0 {
-			answers = []string{q.Flag}
-		}
-		lines = append(lines, q.Text, "answer with "+strings.Join(answers, " or "))
+		lines = append(lines, q.lines(command)...)
 	}
 	switch {
 	case len(lines) > 0:
+	case u.Outlook != nil && len(u.Outlook.Conflicts) > 0:
+		return u.Outlook.obstacle()
 	case u.Preview != nil && u.Preview.Events > 0:
 		return nil
 	case u.Preview != nil && len(u.Preview.Refused) > 0 && (u.joined != nil || u.events != nil):
@@ -174,6 +116,63 @@ func (u *Understanding) Obstacle() error {
 		lines[i] = printable(line)
 	}
 	return errors.New(strings.Join(append(lines, "nothing was sent"), "\n"))
+}
+
+// lines returns the question with its possible answers.
+func (q *Question) lines(command func(Option) string) []string {
+	lines := []string{q.Text}
+	if command != nil && slices.ContainsFunc(q.Options, func(o Option) bool { return o.evidence() != "" }) {
+		for _, o := range q.Options {
+			lines = append(lines, "  "+strings.TrimSuffix(o.Answer+": "+o.evidence(), ": "), "    "+command(o))
+		}
+		return lines
+	}
+	var answers []string
+	for _, o := range q.options() {
+		answers = append(answers, o.Flag+" "+shellWord(o.Answer))
+	}
+	return append(lines, "answer with "+cmp.Or(strings.Join(answers, " or "), q.Flag))
+}
+
+// options returns the question's options, or else its choices as options.
+func (q *Question) options() []Option {
+	all := slices.Clone(q.Options)
+	for i := 0; len(q.Options) == 0 && i < len(q.Choices); i++ {
+		all = append(all, Option{Flag: q.Flag, Answer: q.Choices[i]})
+	}
+	return all
+}
+
+// evidence returns the option's summary and samples.
+func (o *Option) evidence() string {
+	if len(o.Samples) == 0 {
+		return o.Summary
+	}
+	return strings.TrimSpace(o.Summary + " (" + strings.Join(o.Samples, "; ") + ")")
+}
+
+// eachBatch passes on the files' orders, up to MaxIDs ids at a time.
+func (u *Understanding) eachBatch(ctx context.Context, see func([]join.Order) error) error {
+	return inBatches(u.allOrders(ctx), func(o join.Order) string { return o.ID }, see)
+}
+
+// inBatches passes on values in batches of up to MaxIDs ids. Values with the same id follow each other, and stay
+// together.
+func inBatches[T any](all iter.Seq2[T, error], idOf func(T) string, see func([]T) error) error {
+	var batch []T
+	for v, err := range all {
+		if err == nil && len(batch) >= MaxIDs && idOf(v) != idOf(batch[len(batch)-1]) {
+			err, batch = see(batch), batch[:0]
+		}
+		if err != nil {
+			return err
+		}
+		batch = append(batch, v)
+	}
+	if len(batch) == 0 {
+		return nil
+	}
+	return see(batch)
 }
 
 // allEvents returns the events of the tables, and then those of the event files.

@@ -42,12 +42,7 @@ func (t *table) column(name string) *column {
 }
 
 func (t *table) isTaken(c *column) bool {
-	for _, taken := range t.fields {
-		if taken == c {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(slices.Collect(maps.Values(t.fields)), c)
 }
 
 // find picks the best column for a field, unless the user has named one.
@@ -79,7 +74,8 @@ func (t *table) findColumns() {
 		})
 	}
 	t.find("items.name", func(c *column) float64 {
-		isName := in(spelling.Fold(c.name), "productname itemname producttitle itemtitle lineitemname description")
+		isName := in(spelling.Fold(t.Table.Title(c.index)),
+			"productname itemname producttitle itemtitle lineitemname description")
 		return when(isName && !t.isTaken(c) && t.fields["items.product_id"] != nil, 1)
 	})
 	t.replaceCashier()

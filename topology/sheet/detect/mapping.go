@@ -23,7 +23,7 @@ var plainFields = map[string]string{
 		coupon cancel_reason paid_at dispatched_at delivered_at promised_at cancelled_at refunded_at returned_at disputed_at
 		updated_at customer_created_at ` + payerFields,
 	join.Lines:     lineFields + " order_id currency",
-	join.Payments:  "order_id payment_id customer_id currency method decline_code refunded_at " + payerFields,
+	join.Payments:  "order_id payment_id customer_id email currency method decline_code refunded_at " + payerFields,
 	join.Refunds:   "order_id payment_id refund_id currency",
 	join.Shipments: "order_id shipment_id carrier dispatched_at delivered_at returned_at",
 	join.Products:  "items.product_id items.name items.category items.seller_id",
@@ -69,6 +69,7 @@ func (t *table) build(tables []*table) {
 	if in(t.kind, "orders payments refunds shipments") {
 		t.mapStatuses(&m, has(tables, join.Payments), has(tables, join.Refunds))
 	}
+	t.mapPayer(&m)
 	t.override(&m)
 	if id := t.fields["order_id"]; id != nil && id.rounded != "" && m.Columns["order_id"] == id.name {
 		t.LeftOut = fmt.Sprintf("a spreadsheet has rounded the ids in %s, as in %s, so orders can't be told apart. "+
@@ -97,7 +98,7 @@ func (t *table) build(tables []*table) {
 // override applies the sources that the user has named.
 func (t *table) override(m *join.Mapping) {
 	for field, source := range t.given {
-		if source == "" || field == statusField && event.AttributeOf(field) == nil {
+		if source == "" || (field == statusField || field == typeField) && event.AttributeOf(field) == nil {
 			delete(m.Columns, field)
 		} else if c := t.column(source); c != nil && strings.HasSuffix(field, "_at") {
 			m.Columns[field] = t.timeSource(c)
@@ -190,31 +191,23 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		t.LeftOut = "no column is recognized as an amount" + hint + ". Correct the column, or do without: --column total="
 		return
 	}
-	var choices []string
-	for _, c := range t.columns {
-		sort, _ := nameOfMoney(c.words)
-		isUnknown := sort == "" && !c.words.has(notMoney+" "+notSales+" lat latitude lon lng longitude") &&
-			(c.fractions > 0 || len(c.currencies) > 0)
-		if !c.numbers.isUsual() || t.isTaken(c) || !isUnknown && sort != "cost" {
-			continue
-		}
-		field := "items.total"
-		if c.words.has("unit") {
-			field = "items.price"
-		} else if t.isOfOrder(c, formula{}, nil) {
-			field = "total"
-		}
-		if len(choices) == 0 {
-			m.Columns[field] = c.name
-		}
-		choices = append(choices, field+"="+c.name)
-	}
-	if len(choices) == 0 {
+	c := t.best(func(c *column) float64 {
+		isUnknown := t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0)
+		return when(isUnknown || c.words.meaning() == "cost" && c.numbers.isUsual() && !t.isTaken(c), 1)
+	})
+	if c == nil {
 		t.assume("the orders have no value, because no column is recognized as an amount (--column total=NAME)")
 		return
 	}
+	field := "items.total"
+	if c.words.has("unit") {
+		field = "items.price"
+	} else if t.isOfOrder(c, formula{}, nil) {
+		field = "total"
+	}
+	m.Columns[field] = c.name
 	t.askColumn("No column of "+t.Table.Name+" is named like a sales amount. Which one has what the customer was charged?",
-		append(choices[:min(len(choices), 5)], "total=")...)
+		field+"="+c.name, "total=")
 }
 
 // mapLineID keeps the id of a line only if rows that share it are the same line. If the only rows that share an order

@@ -22,11 +22,13 @@ const (
 	formCurrency
 	formCountry
 	formEmail
+	formMark   // yes or no
+	formReason // of a dispute
 )
 
 // ownFields are the keys of Mapping.Columns that events don't have. docs/tables.md explains them.
 var ownFields = map[string]form{
-	"order_key": formID, "items.id": formID, "email": formEmail,
+	"order_key": formID, "items.id": formID, "email": formEmail, "time_zone": formText,
 	"created_at": formTime, "updated_at": formTime, "authorized_at": formTime, "paid_at": formTime,
 	"failed_at": formTime, "voided_at": formTime, "refunded_at": formTime, "disputed_at": formTime,
 	"cancelled_at": formTime, "dispatched_at": formTime, "delivered_at": formTime, "returned_at": formTime,
@@ -34,6 +36,7 @@ var ownFields = map[string]form{
 	"shipping": formMoney, "tax": formMoney, "discount": formMoney,
 	"items.total": formMoney, "items.discount": formMoney, "items.shipping": formMoney, "items.tax": formMoney,
 	"items.discount_rate": formRate, "items.discount_percent": formNumber,
+	fraudField: formMark, chargebackField: formMark, knownAtField: formTime,
 }
 
 func formOf(field string) form {
@@ -55,6 +58,8 @@ func formOf(field string) form {
 		return formCountry
 	case "merchant_reference", "capture.id", "dispute.id":
 		return formID
+	case "dispute.reason":
+		return formReason
 	}
 	switch own := event.AttributeOf(field); {
 	case own == nil && strings.HasSuffix(field, "_id"):
@@ -119,6 +124,7 @@ const (
 	cancelled
 	refunded
 	disputed
+	disputeClosed
 	ignored
 )
 
@@ -144,6 +150,7 @@ var stepSpecs = []stepSpec{
 	{cancelled, Cancelled, event.OrderCancelled, "cancelled_at", "", authorized | paid | voided},
 	{refunded, Refunded, event.PaymentRefunded, "refunded_at", "refunded", paid | returned | cancelled},
 	{disputed, Disputed, event.PaymentDisputed, "disputed_at", "disputed", paid},
+	{disputeClosed, DisputeClosed, event.PaymentDisputeClosed, "", "", paid | disputed},
 }
 
 // parseStep returns the step with the steps that it implies, or 0 if there is none of that name.

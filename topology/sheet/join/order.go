@@ -74,14 +74,12 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 		o.create()
 	}
 	o.addPayments(byKind[Payments], byKind[Refunds], byKind[Disputes])
-	if len(o.rows) > 0 && o.head.has("card.fingerprint") &&
-		!slices.ContainsFunc(o.facts, func(f fact) bool { return f.event.IsPayment() }) {
-		o.rows[0].note(unpaidCard)
-	}
+	o.addAttempt()
 	o.addShipments(byKind[Shipments])
 	if o.isCancelled(byKind[Payments]) {
 		o.add(fact{event: event.OrderCancelled, name: Cancelled, from: o.head}, o.head, specNamed(Cancelled))
 	}
+	o.addLabel(rows)
 	return o
 }
 
@@ -397,7 +395,7 @@ func (r *row) timeOf(s stepSpec) moment {
 			own = r.steps | refunded
 		}
 	case Refunds, Disputes, Shipments:
-		own = refunded | disputed | dispatched
+		own = refunded | disputed | disputeClosed | dispatched
 	case Orders, Lines:
 		if r.isCredit {
 			own = refunded
@@ -405,6 +403,9 @@ func (r *row) timeOf(s stepSpec) moment {
 	}
 	if s.step&own != 0 {
 		return r.time(s.time, "time", "created_at")
+	}
+	if s.step == disputed {
+		return r.time(s.time, knownAtField)
 	}
 	return r.time(s.time)
 }
