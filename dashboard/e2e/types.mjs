@@ -6,7 +6,7 @@ import openapiTS, { astToString } from 'openapi-typescript'
 // The document allows null for every list, because any Go slice can be nil. Most handlers send [] instead, so pages
 // only have to expect null in these.
 const NULLABLE_LISTS = [
-  /^Import(Question|Reason|Report|Table|Understanding)\./,
+  /^Import(Answers|Option|Outlook|Question|Reason|Record|Report|Table|Understanding)\./,
   /^(MeasuredModel|Suggestions|Training)\./,
   /^Findings\.(fraud|warming)$/,
   /^Ledger(Account|Rule)\.days$/,

@@ -100,7 +100,7 @@ export const PAGES = {
   },
   '/connect': {
     place: 'Settings', title: 'Connections', key: 'c', role: 'admin',
-    words: 'shopify woocommerce stripe adyen paypal kafka webhooks import csv',
+    words: 'shopify woocommerce stripe adyen paypal kafka webhooks import csv undo',
     load: () => import('../pages/connect/connect.js').then(m => m.Connect),
   },
   '/notifications': {

@@ -18,6 +18,7 @@ import { SearchField } from '../../ui/search.js'
 import { useSettings } from '../../ui/settings/settings.js'
 
 const Providers = lazy(() => import('./providers.js').then(m => m.Providers))
+const Imports = lazy(() => import('./imports.js').then(m => m.Imports))
 
 const STEPS = ['Choose records', 'Match fields', 'Test', 'Watch live', 'Get configuration']
 const LAST = STEPS.length - 1
@@ -147,6 +148,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
         </div>
       )}
       {step === 0 && <DropZone isDragging={isDragging} onFiles={onFiles} />}
+      {step === 0 && !isDemo && <Imports />}
       <div class="connect-live">
         <h2>Your own events, from Kafka</h2>
         <p class="muted sm">These steps only read your data. Nothing is stored or changed.</p>

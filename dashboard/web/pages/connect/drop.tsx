@@ -44,8 +44,9 @@ export function DropZone({ isDragging, onFiles }: { isDragging: boolean; onFiles
         <div>
           <h2 id="p-drop">Drop your exports here</h2>
           <p class="muted">
-            CSV or Excel files from Shopify, WooCommerce, Stripe, PayPal, Amazon, Etsy or your own system. Drop related
-            files together. You’ll see what weir understood before anything is imported.
+            CSV, Excel or JSON files from Shopify, WooCommerce, Stripe, PayPal, Adyen, Square, Amazon, eBay, Etsy,
+            Shopee, Mercado Libre or your own system. Drop related files together. You’ll see what weir understood
+            before anything is imported.
           </p>
         </div>
       )}

@@ -8,11 +8,13 @@ import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
-import { useUnsaved } from '../../router.js'
+import { set, useUnsaved } from '../../router.js'
 import { plural } from '../../say.js'
 import { readCatalogue } from '../../store.js'
-import { Figures, isExact, sentenceFor } from './report.js'
+import { useImports } from './imports.js'
+import { Figures, isExact, namesOf, sentenceFor } from './report.js'
 import { Review } from './review.js'
+import { UndoDialog, canUndo, resultOf } from './undo.js'
 import { send } from './upload.js'
 
 interface Importing {
@@ -25,7 +27,15 @@ interface Importing {
 
 const POLL_MS = 300
 const RETRY_MS = 2000
-const PARTLY_SENT = 'Events that were already sent stay in weir. Import the files again to add the rest.'
+const PARTLY_SENT =
+  'Events that were already sent stay in weir. Import the files again to add the rest, or undo the import.'
+
+/** Returns the import that an upload has begun, if it can be found. An upload names it only in its report. */
+async function unfinishedOf({ files }: api.ImportUpload) {
+  const listed = await ask('/v1/imports').catch(() => null)
+  const records: api.ImportRecord[] = listed?.body.imports ?? []
+  return records.find(r => r.state === 'importing' && r.files?.every(file => files.includes(file.name)))
+}
 
 export function Import({ files, id, onChange }: Importing) {
   const [upload, setUpload] = useState<api.ImportUpload | null>(null)
@@ -93,8 +103,10 @@ export function Import({ files, id, onChange }: Importing) {
   async function stop() {
     try {
       await ask(path, { method: 'DELETE' })
-      tell(`Import cancelled. ${PARTLY_SENT}`)
+      const begun = await unfinishedOf(upload!)
+      if (!begun) tell(`Import cancelled. ${PARTLY_SENT}`)
       onChange('')
+      set({ undo: begun?.id })
     } catch (e) {
       tell(`Couldn’t cancel the import. ${sentenceFor((e as Error).message)}`, { bad: true })
     }
@@ -102,7 +114,7 @@ export function Import({ files, id, onChange }: Importing) {
   const isPending = !!id && (state === 'reading' || state === 'ready')
   useUnsaved(isPending, 'These files haven’t been imported yet. Leave this page?', discard)
 
-  const names = (upload?.files ?? files.map(file => file.name)).join(', ')
+  const names = namesOf(upload?.files ?? files.map(file => file.name))
   const warning = problem || (state === 'ready' && upload?.problem)
   return (
     <div class="col gap connect-import">
@@ -202,20 +214,30 @@ function Progress({ of }: { of: api.ImportUpload['progress'] }) {
 
 function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => void; onLeave: () => void }) {
   const { upload, busy } = props
-  const { questions, preview } = upload.understanding!
+  const { questions, preview, outlook, tables } = upload.understanding!
   const open = questions?.length ?? 0
-  const isUsable = !open && !!preview?.rows_used
+  const conflicts = !!outlook?.conflicts?.length
+  const isUsable = !open && !conflicts && !!preview?.rows_used
+  const isGuess = tables?.some(t => t.guess && !t.omitted)
   const found = preview?.orders ? plural(preview.orders, 'order') : plural(preview?.events ?? 0, 'event')
-  const [tone, icon, title] = open
-    ? ['warn', 'warn', `weir has ${plural(open, 'question')} about these files`]
-    : !isUsable
-      ? ['bad', 'warn', 'weir found nothing to import']
-      : isExact(preview)
-        ? ['good', 'check', `weir found ${found}`]
-        : ['warn', 'warn', `weir found ${found}, but some rows have problems`]
+  const [tone, icon, title] = conflicts
+    ? ['bad', 'warn', 'These files conflict with orders that weir has']
+    : open
+      ? ['warn', 'warn', `weir has ${plural(open, 'question')} about these files`]
+      : !isUsable
+        ? ['bad', 'warn', 'weir found nothing to import']
+        : isExact(preview)
+          ? ['good', 'check', `weir found ${found}`]
+          : ['warn', 'warn', `weir found ${found}, but some rows have problems`]
   return (
-    <Headline tone={tone} icon={icon} title={title} about={upload.files.join(', ')}>
+    <Headline tone={tone} icon={icon} title={title} about={namesOf(upload.files)}>
       {upload.state === 'reading' && <Progress of={upload.progress} />}
+      {isUsable && isGuess && (
+        <p>
+          weir guessed what the columns mean, so check them below. Importing confirms them, and weir will remember them
+          for files with this header.
+        </p>
+      )}
       <div class="row wrap">
         {isUsable && (
           <button class="btn pri" disabled={busy} onClick={props.onStart}>
@@ -226,7 +248,8 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
           Cancel
         </button>
         <span class="muted sm">
-          Nothing has been imported yet.{isUsable && ' Check the figures first: an import can’t be undone.'}
+          Nothing has been imported yet.
+          {isUsable && outlook && ' You can undo it later, within the limits below.'}
         </span>
       </div>
     </Headline>
@@ -235,9 +258,24 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
 
 function Result({ report, names, onLeave }: { report: api.ImportReport; names: string; onLeave: () => void }) {
   useEffect(readCatalogue, [])
+  const [, records] = useImports()
+  const record = records.find(r => r.id === report.import_id)
+  const [isUndoing, setUndoing] = useState(false)
+  const more = (
+    <button class="btn" onClick={onLeave}>
+      Import more files
+    </button>
+  )
   const exact = isExact(report)
   const imported = `Imported ${report.orders ? plural(report.orders_counted, 'order') : plural(report.events, 'event')}`
   const caveat = report.differences?.length ? 'weir’s figures differ from the files' : 'some rows have problems'
+  if (record?.undo && !isUndoing)
+    return (
+      <Headline icon="undo" title="This import has been undone" about={names}>
+        {record.state === 'undone' && <p>{resultOf(record.undo)}</p>}
+        <div class="row">{more}</div>
+      </Headline>
+    )
   return (
     <>
       <Headline
@@ -252,13 +290,17 @@ function Result({ report, names, onLeave }: { report: api.ImportReport; names: s
               Show on the dashboard
             </a>
           )}
-          <button class="btn" onClick={onLeave}>
-            Import more files
-          </button>
+          {more}
+          {record && canUndo(record) && (
+            <button class="btn" onClick={() => setUndoing(true)}>
+              Undo this import
+            </button>
+          )}
           <span class="muted sm">The uploaded files have been deleted.</span>
         </div>
       </Headline>
       <Figures report={report} isCounted />
+      {isUndoing && record && <UndoDialog of={record} onClose={now => (now.undo ? onLeave() : setUndoing(false))} />}
     </>
   )
 }

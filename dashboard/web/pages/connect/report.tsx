@@ -5,6 +5,7 @@ import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Panel, sentenceOf } from '../../parts.js'
 import { plural } from '../../say.js'
+import { FIELDS } from './answers.js'
 
 /** Reports whether every row is accepted, and weir's figures equal those of the files. */
 export const isExact = (r: api.ImportReport) =>
@@ -12,17 +13,28 @@ export const isExact = (r: api.ImportReport) =>
 
 /**
  * Turns a message that is shared with the command line into a sentence. It drops hints at flags, such as
- * "(--time-zone)", and doesn't capitalize "weir" or a file's name.
+ * "(--time-zone)", says the choice of a column in words, and doesn't capitalize "weir" or a file's name.
  */
 export function sentenceFor(message = '') {
   const text = message
-    .replace(/ \(--[a-z-]+\)/g, '')
+    .replace(/ \(--[a-z-]+( [a-z_.]+=NAME)?\)/g, '')
+    .replace(/(: |pass )--column ([a-z_.]+)=(NAME\b|(?!\S))(?! ?(or )?--)/g, (all, lead, field, column) =>
+      field in FIELDS ? `${lead === ': ' ? lead : ''}choose ${column ? 'a' : 'no'} column for “${FIELDS[field]}”` : all,
+    )
     .replaceAll('\n', '; ')
     .trim()
   return /^(weir\b|\S+[._]\w)/.test(text) ? text[0] + sentenceOf(text).slice(1) : sentenceOf(text)
 }
 
-const KINDS: Record<string, string> = { ordered: 'Order value', captured: 'Paid', refunded: 'Refunded' }
+const MAX_NAMES = 3
+
+/** Lists the names of a few files, and counts the others. */
+export const namesOf = (names: string[]) =>
+  names.length > MAX_NAMES
+    ? `${names.slice(0, MAX_NAMES - 1).join(', ')} and ${names.length - MAX_NAMES + 1} more`
+    : names.join(', ')
+
+export const KINDS: Record<string, string> = { ordered: 'Order value', captured: 'Paid', refunded: 'Refunded' }
 
 /** Without `isCounted`, the report is a preview, which has only the files' side. */
 export function Figures({ report, isCounted }: { report: api.ImportReport; isCounted?: boolean }) {
@@ -34,7 +46,8 @@ export function Figures({ report, isCounted }: { report: api.ImportReport; isCou
       ...[m.in_files, m.counted].map(amount => f.exact({ ...m, amount })),
     ]),
   ]
-  const known = report.orders_known ? [`weir already had ${plural(report.orders_known, 'order')} of these.`] : []
+  const known =
+    isCounted && report.orders_known ? [`weir already had ${plural(report.orders_known, 'order')} of these.`] : []
   return (
     <div class="grid">
       <Panel id="p-money" title="Orders and money" what={first === last ? first : `${first} – ${last}`} span={6}>
@@ -90,14 +103,14 @@ export function Figures({ report, isCounted }: { report: api.ImportReport; isCou
 
 const total = (reasons: api.ImportReason[] | null) => (reasons ?? []).reduce((sum, reason) => sum + reason.count, 0)
 
-const Count = ({ name, n }: { name: string; n: number }) => (
+export const Count = ({ name, n }: { name: string; n: number }) => (
   <div>
     <dt>{name}</dt>
     <dd>{f.number(n)}</dd>
   </div>
 )
 
-function Reasons({ title, tone, of }: { title: string; tone: string; of: api.ImportReason[] | null }) {
+export function Reasons({ title, tone, of }: { title: string; tone: string; of: api.ImportReason[] | null }) {
   if (!of?.length) return null
   return (
     <div class="connect-reasons">
@@ -109,7 +122,7 @@ function Reasons({ title, tone, of }: { title: string; tone: string; of: api.Imp
             <span>
               {text}
               {fix && <span class="sm">{sentenceFor(fix)}</span>}
-              <span class="mono muted">{examples?.join(', ')}</span>
+              <span class="mono muted">{examples?.join(examples.some(e => e.includes(', ')) ? '\n' : ', ')}</span>
             </span>
           </li>
         ))}

@@ -2,8 +2,6 @@
 import type * as api from 'weir/api'
 import { at } from '../../base.js'
 
-export type Setting = Exclude<keyof api.ImportAnswers, 'columns'>
-
 // The server's limits. It would refuse the files too, but only after receiving them.
 const MAX_FILES = 20
 const MAX_BYTES = 2 ** 30

@@ -1,0 +1,84 @@
+// What the user can say about the files, and the words for it. The server names each choice by a flag of weir import.
+import type * as api from 'weir/api'
+import { sentence } from '../../say.js'
+
+export interface Answering {
+  answers: api.ImportAnswers
+  busy: boolean
+  onAnswer: (answers: api.ImportAnswers) => void
+}
+
+export type Setting = Exclude<keyof api.ImportAnswers, 'columns' | 'accept'>
+
+/** The settings that the user can answer: their names, and their choices in words. */
+export const SETTINGS: Record<Setting, [name: string, choices?: Record<string, string>]> = {
+  currency: ['Currency'],
+  date_order: ['Dates', { 'day-first': 'Day first, as in 31/12', 'month-first': 'Month first, as in 12/31' }],
+  decimal_mark: ['Decimal mark', { '.': 'Dot, as in 1,234.50', ',': 'Comma, as in 1.234,50' }],
+  money: ['Amounts', { major: 'Whole units: 1250 is 1,250.00', minor: 'Cents: 1250 is 12.50' }],
+  time_zone: ['Time zone'],
+  store: ['Store'],
+}
+
+/** The fields that the user can add to a table, in words, most important first. Others are shown by name. */
+export const FIELDS: Record<string, string> = {
+  order_id: 'Order id',
+  created_at: 'Order time',
+  total: 'Order total',
+  currency: 'Currency',
+  customer_id: 'Customer id',
+  email: 'E-mail address',
+  country: 'Country',
+  shipping: 'Shipping cost',
+  tax: 'Tax',
+  discount: 'Discount',
+  'items.product_id': 'Product id',
+  'items.category': 'Product category',
+  'items.quantity': 'Quantity',
+  'items.price': 'Unit price',
+  'items.total': 'Line total',
+  payment_id: 'Payment id',
+  method: 'Payment method',
+  amount: 'Amount',
+  time: 'Time',
+  paid_at: 'Payment time',
+  refunded: 'Amount refunded',
+  dispatched_at: 'Dispatch time',
+  delivered_at: 'Delivery time',
+  carrier: 'Carrier',
+}
+
+const rank = (field: string) => Object.keys(FIELDS).indexOf(field) + 1 || 1000
+
+/** Compares entries by the importance of their fields. */
+export const byField = ([a]: [string, unknown], [b]: [string, unknown]) => rank(a) - rank(b)
+
+export const wordsFor = (field: string) =>
+  FIELDS[field] ?? sentence(field.replace(/^items\./, 'line_').replaceAll('.', '_'))
+
+export const settingOf = (flag: string) => flag.replace(/^-+/, '').replaceAll('-', '_') as Setting
+
+/** Splits the choice of a column, such as "items.total=Sales" or "orders.csv:total=Sales". */
+export function assignment(choice: string) {
+  const [, key, column] = /^(.*?:[a-z_.]+(?==)|[^=]*)=?(.*)$/s.exec(choice)!
+  return { key, field: key.slice(key.lastIndexOf(':') + 1), column }
+}
+
+/** Returns the answers with one more, which is given as a flag and its value. */
+export function withAnswer(answers: api.ImportAnswers, flag: string, value: string): api.ImportAnswers {
+  if (flag === '--accept') return { ...answers, accept: [...new Set([...(answers.accept ?? []), value])] }
+  if (flag !== '--column') return { ...answers, [settingOf(flag)]: flag === '--currency' ? value.toUpperCase() : value }
+  const { key, column } = assignment(value)
+  return { ...answers, columns: { ...answers.columns, [key]: column } }
+}
+
+/** Says what choosing an option means. */
+export function describe({ flag, answer }: api.ImportOption) {
+  if (flag === '--accept') return 'It’s right as it is'
+  if (flag === '--column') {
+    const { field, column } = assignment(answer)
+    return `${wordsFor(field)}: ${column ? `the column “${column}”` : 'no column'}`
+  }
+  const [name, choices] = SETTINGS[settingOf(flag)] ?? [sentence(settingOf(flag))]
+  return choices?.[answer] ?? (answer ? `${name}: ${answer}` : `Another ${name.toLowerCase()}`)
+}
