@@ -485,7 +485,9 @@ type Received struct {
 	Partition     int32                  `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
 	Offset        int64                  `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
 	ArrivedAtMs   int64                  `protobuf:"varint,6,opt,name=arrived_at_ms,json=arrivedAtMs,proto3" json:"arrived_at_ms,omitempty"`
-	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"` // orders up to this time may have expired by then
+	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`            // orders up to this time may have expired by then
+	SnapshotAtMs  int64                  `protobuf:"varint,8,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"` // the event's two fields are kept apart, so that its copies have the same bytes
+	ImportedAtMs  int64                  `protobuf:"varint,9,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -562,6 +564,20 @@ func (x *Received) GetArrivedAtMs() int64 {
 func (x *Received) GetExpiredMs() int64 {
 	if x != nil {
 		return x.ExpiredMs
+	}
+	return 0
+}
+
+func (x *Received) GetSnapshotAtMs() int64 {
+	if x != nil {
+		return x.SnapshotAtMs
+	}
+	return 0
+}
+
+func (x *Received) GetImportedAtMs() int64 {
+	if x != nil {
+		return x.ImportedAtMs
 	}
 	return 0
 }
@@ -1720,10 +1736,17 @@ type Cell struct {
 	Recounted bool   `protobuf:"varint,16,opt,name=recounted,proto3" json:"recounted,omitempty"`                 // of a delta: orders known before their metric, see MetricFill. They are neither late nor revisions
 	// Count and sum for parts of the window, see metric.Cut. Each part is four numbers: its start and end in minutes
 	// from the window's start, its count and its sum.
-	Subtotals     []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
-	RebuiltMs     int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Subtotals []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
+	RebuiltMs int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
+	// Of a delta: what an undone import had added to a sketch. It is subtracted after the other fields are merged, so it
+	// must come after the deltas that added it. Earlier versions ignore it.
+	Undone *Cell `protobuf:"bytes,19,opt,name=undone,proto3" json:"undone,omitempty"`
+	// The number of events less count, which shows when an undo leaves none. It is positive for sessions of several
+	// events, and negative where a distinct count has taken an event again.
+	ExtraEvents     int64 `protobuf:"zigzag64,20,opt,name=extra_events,json=extraEvents,proto3" json:"extra_events,omitempty"`
+	HasUndoneValues bool  `protobuf:"varint,21,opt,name=has_undone_values,json=hasUndoneValues,proto3" json:"has_undone_values,omitempty"` // distinct may have values of an undone import, so count is its upper limit
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Cell) Reset() {
@@ -1877,6 +1900,27 @@ func (x *Cell) GetRebuiltMs() int64 {
 		return x.RebuiltMs
 	}
 	return 0
+}
+
+func (x *Cell) GetUndone() *Cell {
+	if x != nil {
+		return x.Undone
+	}
+	return nil
+}
+
+func (x *Cell) GetExtraEvents() int64 {
+	if x != nil {
+		return x.ExtraEvents
+	}
+	return 0
+}
+
+func (x *Cell) GetHasUndoneValues() bool {
+	if x != nil {
+		return x.HasUndoneValues
+	}
+	return false
 }
 
 // Definitions is the reserved row "\x00definitions" of weir-metrics-table: the metrics as the partition has known them.
@@ -2774,6 +2818,7 @@ type Marks struct {
 	ExpiredMs     int64                  `protobuf:"varint,7,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`                                                        // rows whose last event is up to this time may have expired; never goes back
 	RebuiltMs     int64                  `protobuf:"varint,8,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"`                                                        // wall clock when this table replaced a deleted one; 0 = it is the original
 	TakesStatuses bool                   `protobuf:"varint,9,opt,name=takes_statuses,json=takesStatuses,proto3" json:"takes_statuses,omitempty"`                                            // its writer reads changes of risk status on weir-forwarded; older versions refuse them
+	TakesUndos    bool                   `protobuf:"varint,10,opt,name=takes_undos,json=takesUndos,proto3" json:"takes_undos,omitempty"`                                                    // likewise, requests to undo an import
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2864,6 +2909,13 @@ func (x *Marks) GetRebuiltMs() int64 {
 func (x *Marks) GetTakesStatuses() bool {
 	if x != nil {
 		return x.TakesStatuses
+	}
+	return false
+}
+
+func (x *Marks) GetTakesUndos() bool {
+	if x != nil {
+		return x.TakesUndos
 	}
 	return false
 }
@@ -4573,7 +4625,7 @@ const file_rows_proto_rawDesc = "" +
 	"has_others\x18\x02 \x01(\bR\thasOthers\x12\x12\n" +
 	"\x04base\x18\x03 \x01(\fR\x04base\x12%\n" +
 	"\x0ebase_partition\x18\x04 \x01(\x05R\rbasePartition\x12.\n" +
-	"\ajournal\x18\x05 \x03(\v2\x14.weir.table.ReceivedR\ajournal\"\xcc\x01\n" +
+	"\ajournal\x18\x05 \x03(\v2\x14.weir.table.ReceivedR\ajournal\"\x98\x02\n" +
 	"\bReceived\x12\x1b\n" +
 	"\timport_id\x18\x01 \x01(\tR\bimportId\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\fR\x05event\x12\x14\n" +
@@ -4582,7 +4634,9 @@ const file_rows_proto_rawDesc = "" +
 	"\x06offset\x18\x05 \x01(\x03R\x06offset\x12\"\n" +
 	"\rarrived_at_ms\x18\x06 \x01(\x03R\varrivedAtMs\x12\x1d\n" +
 	"\n" +
-	"expired_ms\x18\a \x01(\x03R\texpiredMs\"\xbe\x01\n" +
+	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12$\n" +
+	"\x0esnapshot_at_ms\x18\b \x01(\x03R\fsnapshotAtMs\x12$\n" +
+	"\x0eimported_at_ms\x18\t \x01(\x03R\fimportedAtMs\"\xbe\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -4704,7 +4758,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x05last4\x18\x03 \x01(\tR\x05last4\x12\x18\n" +
 	"\acountry\x18\x04 \x01(\tR\acountry\x12\x18\n" +
 	"\afunding\x18\x05 \x01(\tR\afunding\x12\x14\n" +
-	"\x05brand\x18\x06 \x01(\tR\x05brand\"\x82\x04\n" +
+	"\x05brand\x18\x06 \x01(\tR\x05brand\"\xfb\x04\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -4726,7 +4780,10 @@ const file_rows_proto_rawDesc = "" +
 	"\trecounted\x18\x10 \x01(\bR\trecounted\x12\x1c\n" +
 	"\tsubtotals\x18\x11 \x03(\x12R\tsubtotals\x12\x1d\n" +
 	"\n" +
-	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\"E\n" +
+	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\x12(\n" +
+	"\x06undone\x18\x13 \x01(\v2\x10.weir.table.CellR\x06undone\x12!\n" +
+	"\fextra_events\x18\x14 \x01(\x12R\vextraEvents\x12*\n" +
+	"\x11has_undone_values\x18\x15 \x01(\bR\x0fhasUndoneValues\"E\n" +
 	"\vDefinitions\x126\n" +
 	"\ametrics\x18\x01 \x03(\v2\x1c.weir.table.MetricDefinitionR\ametrics\"\xe2\x01\n" +
 	"\x10MetricDefinition\x12\x16\n" +
@@ -4805,7 +4862,7 @@ const file_rows_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\x05R\n" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\bR\x04idle\"\x9b\x03\n" +
+	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xbc\x03\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -4818,7 +4875,10 @@ const file_rows_proto_rawDesc = "" +
 	"expired_ms\x18\a \x01(\x03R\texpiredMs\x12\x1d\n" +
 	"\n" +
 	"rebuilt_ms\x18\b \x01(\x03R\trebuiltMs\x12%\n" +
-	"\x0etakes_statuses\x18\t \x01(\bR\rtakesStatuses\x1a;\n" +
+	"\x0etakes_statuses\x18\t \x01(\bR\rtakesStatuses\x12\x1f\n" +
+	"\vtakes_undos\x18\n" +
+	" \x01(\bR\n" +
+	"takesUndos\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"u\n" +
@@ -5077,34 +5137,35 @@ var file_rows_proto_depIdxs = []int32{
 	24, // 16: weir.table.Cell.top:type_name -> weir.table.TopEntry
 	25, // 17: weir.table.Cell.sessions:type_name -> weir.table.Session
 	26, // 18: weir.table.Cell.slices:type_name -> weir.table.Slice
-	16, // 19: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
-	17, // 20: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
-	20, // 21: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
-	23, // 22: weir.table.Undos.undos:type_name -> weir.table.Undo
-	14, // 23: weir.table.Slice.cell:type_name -> weir.table.Cell
-	27, // 24: weir.table.Marks.sources:type_name -> weir.table.Mark
-	44, // 25: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	29, // 26: weir.table.Marks.inputs:type_name -> weir.table.Position
-	32, // 27: weir.table.Finding.event:type_name -> weir.table.Place
-	33, // 28: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	31, // 29: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	32, // 30: weir.table.Predicate.events:type_name -> weir.table.Place
-	35, // 31: weir.table.Case.alerts:type_name -> weir.table.Alert
-	37, // 32: weir.table.Case.pending:type_name -> weir.table.Pending
-	40, // 33: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	30, // 34: weir.table.Alert.first:type_name -> weir.table.Finding
-	30, // 35: weir.table.Alert.latest:type_name -> weir.table.Finding
-	36, // 36: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	38, // 37: weir.table.Alert.history:type_name -> weir.table.Change
-	30, // 38: weir.table.Pending.parts:type_name -> weir.table.Finding
-	43, // 39: weir.table.Reference.stray:type_name -> weir.table.Stray
-	43, // 40: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	45, // 41: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	14, // 19: weir.table.Cell.undone:type_name -> weir.table.Cell
+	16, // 20: weir.table.Definitions.metrics:type_name -> weir.table.MetricDefinition
+	17, // 21: weir.table.MetricDefinition.windows:type_name -> weir.table.CountedWindow
+	20, // 22: weir.table.MetricFill.filled:type_name -> weir.table.MetricsFilled
+	23, // 23: weir.table.Undos.undos:type_name -> weir.table.Undo
+	14, // 24: weir.table.Slice.cell:type_name -> weir.table.Cell
+	27, // 25: weir.table.Marks.sources:type_name -> weir.table.Mark
+	44, // 26: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	29, // 27: weir.table.Marks.inputs:type_name -> weir.table.Position
+	32, // 28: weir.table.Finding.event:type_name -> weir.table.Place
+	33, // 29: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	31, // 30: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	32, // 31: weir.table.Predicate.events:type_name -> weir.table.Place
+	35, // 32: weir.table.Case.alerts:type_name -> weir.table.Alert
+	37, // 33: weir.table.Case.pending:type_name -> weir.table.Pending
+	40, // 34: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	30, // 35: weir.table.Alert.first:type_name -> weir.table.Finding
+	30, // 36: weir.table.Alert.latest:type_name -> weir.table.Finding
+	36, // 37: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	38, // 38: weir.table.Alert.history:type_name -> weir.table.Change
+	30, // 39: weir.table.Pending.parts:type_name -> weir.table.Finding
+	43, // 40: weir.table.Reference.stray:type_name -> weir.table.Stray
+	43, // 41: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	45, // 42: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }
