@@ -78,7 +78,7 @@ function stateOf(record: api.ImportRecord): [pill: string[], text: string] {
   const { state, undo } = record
   const expired = isExpired(record) ? 'It can no longer be undone, because its orders may have been archived.' : ''
   if (state === 'undoing')
-    return [['info', 'Undoing', 'refresh'], `The undo began ${byWhom(undo!)}. ${sentenceFor(undo!.problem)}`]
+    return [['info', 'Undoing', 'refresh'], `The undo began ${byWhom(undo!)}. ${sentenceFor(undo!.problem ?? '')}`]
   if (undo?.replaced_by)
     return [['', 'Replaced', 'undo'], `Import ${undo.replaced_by} read the same files in another way, ${byWhom(undo)}.`]
   if (undo) return [['', 'Undone', 'undo'], `Undone ${byWhom(undo)}. ${resultOf(undo)}`]
