@@ -21,6 +21,7 @@ type Table struct {
 // Answers holds what the user has said so far.
 type Answers struct {
 	Columns  map[string]string // by field or TABLE:field
+	Currency string
 	TimeZone string
 	Accept   []string // kinds of contradictions that are no mistakes
 }
@@ -64,7 +65,7 @@ var checks = []check{
 	{"types", (*table).checkTypes, nil},
 	{"orders", (*table).checkOrders, []string{"types", "order_id"}},
 	{"total", (*table).checkAmounts, []string{"types", "orders", "order_id", "total", markFlag}},
-	{"currency", (*table).checkCurrency, []string{currencyFlag}},
+	{"currency", (*table).checkCurrency, []string{currencyFlag, "types", "total"}},
 	{"status", (*table).checkStatuses, []string{"types"}},
 	{"dates", (*table).checkDates, []string{dateOrderFlag}},
 	{"shipped", (*table).checkDispatch, []string{"dates", "status"}},
