@@ -21,7 +21,7 @@ const NEXT_YEAR = EXPORT.replaceAll('/2019', '/2020').replaceAll(',c-', ',d-').r
 
 /** Three orders from the given number on. Their totals are 12 times that number, and their net amounts 10 times. */
 const till = first => 'Order No,Order Date,Customer,Net Amount,Total,Currency,Time Zone\n' + [0, 1, 2]
-  .map(i => first + i).map(n => `B-${n},2019-05-1${n} 10:00,c-${n},${n}0.00,${n * 12}.00,EUR,Europe/Lisbon\n`).join('')
+  .map(i => first + i).map(n => `B-${n},2019-05-1${n} 10:00,c-${n},${n}0.00,${n * 12}.00,EUR,Head office\n`).join('')
 
 const LONG_NAME = `<img src=x>${'long'.repeat(50)}.csv`
 const JSON_ORDERS = JSON.stringify([1, 2].map(n =>
@@ -59,7 +59,7 @@ const orderCount = async url =>
 
 async function correctsAGuess(page, url) {
   await choose(page, url, { 'till.csv': till(1), [LONG_NAME]: till(4) })
-  await shows(page, 'the contradiction', panel('questions'), /Time zone: Europe\/Lisbon.*It’s right as it is/)
+  await shows(page, 'the contradiction', panel('questions'), /"Head office".*It’s right as it is/)
   assert.doesNotMatch(await page.textContent('main'), /--[a-z]/, 'no flags')
   await page.check('text=Another time zone')
   await page.fill('.connect-typed input', 'Europe/London')
@@ -102,10 +102,10 @@ async function resolvesAConflict(page, url) {
   await page.click('text=Use this store')
   await shows(page, 'another store', counts, 'New3Unchanged0Changed0Conflicting0')
   await page.fill('.connect-notation [name=store]', '')
-  await page.click('text=Apply')
+  await page.click('button:text-is("Apply")')
   await page.click('.connect-imports button:text("Undo")')
-  await page.click('dialog button:text-is("Undo import")')
-  await shows(page, 'no conflict after the undo', counts, 'New3Unchanged0Changed0Conflicting0')
+  await undo(page, 'Removed 3 orders.')
+  await shows(page, 'that the reading went with the import', headline, 'weir has 2 questions about these files')
   await page.click('button:text-is("Cancel")')
 }
 

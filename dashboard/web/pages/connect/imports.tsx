@@ -37,9 +37,10 @@ export function Imports({ title = 'Imports', only = () => true, onUndone }: List
   const undone = asked.data && records.filter(r => r.state === 'undone').length
   const before = useRef(undone)
   useEffect(() => {
+    if (undoing) return // its result is still on display
     if (before.current !== null && undone > before.current) onUndone?.()
     before.current = undone
-  }, [undone])
+  }, [undone, undoing])
 
   function close(record: api.ImportRecord) {
     set({ undo: '' })

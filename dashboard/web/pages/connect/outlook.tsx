@@ -65,7 +65,9 @@ function WaysOut({ fixes, ...answering }: Answering & { fixes: string }) {
       {fixes.includes('--store NAME') && (
         <form onSubmit={submitTo(answering)}>
           <label>
-            If the files are from another store, or the numbers have started again, name a store to keep them apart.
+            <span>
+              If the files are from another store, or the numbers have started again, name a store to keep them apart.
+            </span>
             <TextSetting of="store" name="store" required />
           </label>
           <button class="btn pri" disabled={busy}>

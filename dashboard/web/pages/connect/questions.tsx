@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Panel } from '../../parts.js'
-import { plural } from '../../say.js'
+import { plural, prose } from '../../say.js'
 import { type Answering, SETTINGS, type Setting, describe, settingOf, withAnswer } from './answers.js'
 import { sentenceFor } from './report.js'
 
@@ -91,7 +91,7 @@ function Question({ of: question, n }: { of: api.ImportQuestion; n: number }) {
 export const Evidence = ({ of: { summary, samples } }: { of: api.ImportOption }) => (
   <>
     {!['', 'no column', 'it is right as it is'].includes(summary) && (
-      <span class="sm">{sentenceFor(summary).replace(/\.$/, '')}</span>
+      <span class="sm">{sentenceFor(prose(summary)).replace(/\.$/, '')}</span>
     )}
     {!!samples?.length && <span class="mono muted">{samples.join(' · ')}</span>}
   </>

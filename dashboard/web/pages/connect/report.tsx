@@ -13,13 +13,19 @@ export const isExact = (r: api.ImportReport) =>
 
 /**
  * Turns a message that is shared with the command line into a sentence. It drops hints at flags, such as
- * "(--time-zone)", says the choice of a column in words, and doesn't capitalize "weir" or a file's name.
+ * "(--time-zone)", says columns and answers in words, and doesn't capitalize "weir" or a file's name.
  */
 export function sentenceFor(message = '') {
   const text = message
     .replace(/ \(--[a-z-]+( [a-z_.]+=NAME)?\)/g, '')
     .replace(/(: |pass )--column ([a-z_.]+)=(NAME\b|(?!\S))(?! ?(or )?--)/g, (all, lead, field, column) =>
       field in FIELDS ? `${lead === ': ' ? lead : ''}choose ${column ? 'a' : 'no'} column for “${FIELDS[field]}”` : all,
+    )
+    .replace(/(?<=: )--(?!column)[a-z-]+ \S+( --[a-z-]+ \S+)*$/, flags =>
+      flags
+        .slice(2)
+        .replaceAll(' --', ', ')
+        .replace(/(?<=date|decimal|time)-/g, ' '),
     )
     .replaceAll('\n', '; ')
     .trim()

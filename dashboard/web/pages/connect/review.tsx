@@ -15,11 +15,11 @@ export function Review({ found, ...answering }: Answering & { found: api.ImportU
     <>
       {isAsking && <Questions questions={found.questions!} {...answering} />}
       {found.outlook && <Outlook of={found.outlook} {...answering} />}
-      {found.preview && <Figures report={found.preview} />}
       {!isAsking &&
         groups.map((tables, i) => (
           <Guess key={i} id={`p-guess-${i}`} tables={tables} isAlone={isAlone} {...answering} />
         ))}
+      {found.preview && <Figures report={found.preview} />}
       {groups.map((tables, i) => (
         <Columns key={i} id={`p-table-${i}`} tables={tables} isAlone={isAlone} {...answering} />
       ))}

@@ -149,6 +149,7 @@ const Consequences = ({ of }: { of: api.ImportRecord }) => (
     <p>
       <b class="b">What goes:</b> the orders that only this import reported, with their outcomes, and what it added to
       other orders, metrics and customers’ histories.
+      {!!of.guesses?.length && ' weir also forgets the columns that it confirmed.'}
     </p>
     <p>
       <b class="b">What stays:</b> whatever other imports or live events also reported, and the matches that rules have
