@@ -94,11 +94,16 @@ func (a *Answers) SetColumn(text string) error {
 	if !ok {
 		return errors.New("expected field=column, such as total=Sales")
 	}
+	a.setColumn(field, column)
+	return nil
+}
+
+// setColumn records a correction. Its key may have an equals sign, in the name of a table.
+func (a *Answers) setColumn(key, column string) {
 	if a.Columns == nil {
 		a.Columns = map[string]string{}
 	}
-	a.Columns[field] = column
-	return nil
+	a.Columns[key] = column
 }
 
 // Check normalizes the answers, and returns an error that names the flag of an invalid one.

@@ -187,7 +187,7 @@ func (a *Answers) recallColumns(t *Table, g *Answers, given map[string]string, i
 		_, isGiven := given[field]
 		isTaken := column != "" && slices.Contains(slices.Collect(maps.Values(given)), column)
 		if isNeeded && !isGiven && !isTaken && !(hasMoney && slices.Contains(moneyFields, field)) {
-			_ = a.SetColumn(t.Name + ":" + field + "=" + column) // it has the equals sign
+			a.setColumn(t.Name+":"+field, column)
 		}
 	}
 }

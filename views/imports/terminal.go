@@ -195,7 +195,7 @@ func (a *Answers) confirm(ctx context.Context, u *Understanding, in *bufio.Reade
 		}
 		key, column, _ := strings.Cut(options[n-1].Answer, "=")
 		for _, t := range tablesOf[n-1] {
-			_ = a.SetColumn(t.Name + ":" + fieldOf(key) + "=" + column) // it has the equals sign
+			a.setColumn(t.Name+":"+fieldOf(key), column)
 		}
 		return false, nil
 	}
