@@ -120,8 +120,8 @@ async function cancels(page, url) {
   const saved = await fetch(url + '/v1/imports/aaaaaaaa',
     { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(record) })
   assert.ok(saved.ok, await saved.text())
-  await page.route(`**${path}{,/start}`, route =>
-    route.request().method() === 'DELETE' ? route.continue() : route.fulfill({ json: { ...upload, state: 'importing' } }))
+  await page.route(`**${path}{,/start}`, route => route.request().method() === 'DELETE'
+    ? route.continue() : route.fulfill({ json: { ...upload, state: 'importing' } }))
   await page.click('text=Import 2 orders')
   await shows(page, 'the sending', headline, 'Importing')
   await page.click('button:text-is("Cancel")')
@@ -136,7 +136,8 @@ async function listsAHundred(page, url) {
   const expired = { ...done, id: 'expired', undo_until: '2020-01-01T00:00:00Z' }
   const stuck = { ...imports[1], id: 'stuck', state: 'undoing', undo: { ...imports[1].undo, problem: 'Kafka is away' } }
   const many = Array.from({ length: 94 }, (_, i) => ({ ...done, id: 'more' + i }))
-  await page.route('**/v1/imports', route => route.fulfill({ json: { imports: [expired, stuck, ...imports, ...many] } }))
+  const json = { imports: [expired, stuck, ...imports, ...many] }
+  await page.route('**/v1/imports', route => route.fulfill({ json }))
   await page.goto(url + '/connect')
   await shows(page, 'an old import', entry(1), /by Ana <i>.*can no longer be undone.*Details of import expired$/)
   await shows(page, 'a stuck undo', entry(2), /Undoing.*Kafka is away/)
@@ -147,6 +148,11 @@ async function listsAHundred(page, url) {
   await shows(page, 'the imports', `document.querySelectorAll('.connect-imports li').length`, 100)
   await page.click('.connect-imports a')
   await shows(page, 'its days', 'decodeURIComponent(location.search)', /from=2019-05-11T00:00.*to=2019-05-17T00:00/)
+
+  const session = { required: true, signed_in: true, name: 'ben', role: 'analyst' }
+  await page.route('**/v1/session', route => route.fulfill({ json: session }))
+  await page.goto(url + '/connect')
+  await shows(page, 'no Undo for an analyst', entry(3), /Details of import aaaaaaaa$/)
 }
 
 export function importing(at) {

@@ -6,6 +6,7 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Dialog } from '../../parts.js'
 import { plural } from '../../say.js'
+import { hasRole } from '../../session.js'
 import { readCatalogue } from '../../store.js'
 import { KINDS, namesOf, sentenceFor } from './report.js'
 
@@ -15,9 +16,9 @@ export const filesOf = (record: api.ImportRecord) => namesOf((record.files ?? []
 
 export const isExpired = (record: api.ImportRecord) => Date.parse(record.undo_until) < Date.now()
 
-/** Reports whether an undo can be started, or continued. */
+/** Reports whether the user can start an undo, or continue one. */
 export const canUndo = (record: api.ImportRecord) =>
-  record.state === 'undoing' || (record.state !== 'undone' && !isExpired(record))
+  hasRole('admin') && (record.state === 'undoing' || (record.state !== 'undone' && !isExpired(record)))
 
 export const byWhom = ({ by, at }: { by: string; at: string }) => f.stamp(Date.parse(at), 0) + (by && ` by ${by}`)
 
