@@ -213,7 +213,10 @@ func (im *importing) enter(ctx context.Context) error {
 	if p.register == nil {
 		return nil
 	}
-	if _, err := p.register.Save(ctx, p.record); err != nil {
+	if _, err := p.register.Save(ctx, p.record); errors.Is(err, ErrNoRegister) && len(p.gone()) == 0 {
+		p.register, im.report.Notes = nil, append(im.report.Notes, "this import can't be undone: "+err.Error())
+		return nil
+	} else if err != nil {
 		return err
 	}
 	im.report.ImportID = p.record.ID

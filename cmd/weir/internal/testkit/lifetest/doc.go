@@ -11,6 +11,7 @@
 //	holds.go        likewise for the holds webhook
 //	sinks.go        likewise for exports and the lake
 //	digests.go      the steps for daily and weekly digests
+//	imports.go      the steps that import a file, and undo that
 //	learning.go     the steps for the weekly search
 //	providers.go    the stand-ins for providers that weir reads with keys, and their faults
 //	connections.go  the steps and checks for those connections

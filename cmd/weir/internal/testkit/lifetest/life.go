@@ -43,11 +43,12 @@ type life struct {
 
 	artifacts string // the folder for profiles
 
-	attacks  []attack
-	outages  []period        // in which the shop sold nothing, though it was open
-	blocked  map[string]bool // false for a card that was taken off the block list
-	saved    backup
-	baseline usage // at the first check
+	attacks   []attack
+	outages   []period        // in which the shop sold nothing, though it was open
+	blocked   map[string]bool // false for a card that was taken off the block list
+	saved     backup
+	oldOrders export
+	baseline  usage // at the first check
 
 	suspects   []*suspect
 	suspicious []int64  // the times of their events, in milliseconds

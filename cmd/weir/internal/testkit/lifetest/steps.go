@@ -46,6 +46,9 @@ var steps = map[string]func(l *life, rest string){
 	"an analyst undoes that":          (*life).undo,
 	"weir erases the buyer of":        onOrders((*life).erase),
 
+	"the owner imports an export in": (*life).importExport,
+	"the owner undoes the import":    (*life).undoImport,
+
 	"the owner takes digests":   (*life).takeDigests,
 	"the owner gets a test":     (*life).testOwner,
 	"the owner has the digests": (*life).expectDigests,

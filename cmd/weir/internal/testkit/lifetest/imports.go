@@ -1,0 +1,87 @@
+package lifetest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"time"
+
+	"weir/views/imports"
+)
+
+// export is a file of orders from the shop's previous system.
+type export struct {
+	until    time.Time       // its orders are on the twenty days before
+	importID string          // "" unless it is imported
+	books    map[entry]int64 // what that import has added
+}
+
+// importExport uploads the export, and says that its amounts are in a currency. That replaces an earlier reading.
+func (l *life) importExport(currency string) {
+	if l.oldOrders.until.IsZero() {
+		l.oldOrders.until = time.Now()
+	}
+	l.takeOutOfBooks()
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	file, err := form.CreateFormFile("file", "orders.csv")
+	must(l.T, err)
+	fmt.Fprintln(file, "Order Number,Order Date,Customer ID,Total,Status")
+	for n := range 20 {
+		at := l.oldOrders.until.AddDate(0, 0, -1-n).In(l.zone)
+		fmt.Fprintf(file, "old-%d,%s,buyer-%d,%d.50,paid\n", n, at.Format(time.DateTime), n%7, 10+n)
+		l.oldOrders.books[entry{"orders", l.shop.dayOf(at), currency}] = 1
+		l.oldOrders.books[entry{"revenue", l.shop.dayOf(at), currency}] = int64(1050 + 100*n)
+	}
+	must(l.T, form.Close())
+	answer, err := l.weir.request(http.MethodPost, "/v1/imports",
+		http.Header{"Authorization": {"Bearer " + secret}, "Content-Type": {form.FormDataContentType()}}, body.Bytes())
+	must(l.T, err)
+	var upload imports.Upload
+	must(l.T, json.Unmarshal(answer, &upload))
+	path := "/v1/imports/" + upload.ID
+	await := func(state string) {
+		l.awaitImport(func() bool { l.weir.get(path, &upload); return upload.State == state }, &upload)
+	}
+	await("ready")
+	l.weir.post(path+"/answers", fmt.Appendf(nil, `{"currency":%q}`, currency))
+	await("ready")
+	l.weir.post(path+"/start", nil)
+	if await("done"); !upload.Report.IsExact() {
+		l.Errorf("the import isn't exact:\n%s", upload.Report.Text())
+	}
+	l.oldOrders.importID = upload.Report.ImportID
+	for key, amount := range l.oldOrders.books {
+		l.shop.books[key] += amount
+	}
+}
+
+func (l *life) undoImport(string) {
+	var r imports.Record
+	l.awaitImport(func() bool {
+		l.weir.ask("/v1/imports/"+l.oldOrders.importID+"/undo", "{}", &r)
+		return r.State == imports.StateUndone
+	}, &r)
+	if r.Undo.Removed != 20 {
+		l.Errorf("the undo reports %+v", r.Undo)
+	}
+	l.takeOutOfBooks()
+}
+
+func (l *life) takeOutOfBooks() {
+	for key, amount := range l.oldOrders.books {
+		l.shop.books[key] -= amount
+	}
+	l.oldOrders.importID, l.oldOrders.books = "", map[entry]int64{}
+}
+
+// awaitImport waits for a step of an import, and fails with its latest state.
+func (l *life) awaitImport(isDone func() bool, state any) {
+	for deadline := time.Now().Add(settleTime); !isDone(); time.Sleep(time.Second) {
+		if time.Now().After(deadline) {
+			l.Fatalf("the import is stuck at %+v", state)
+		}
+	}
+}
