@@ -59,6 +59,7 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 	addAnswerFlags(c, &run.Answers, "currency for amounts that don't specify one")
 	c.Flag("time-zone").Usage = "time zone for a table's times that don't specify one (default: the shop's)"
 	c.Flags().StringVar(&run.Store, "store", "", "keep the orders apart from others with their numbers, as `name`:1001")
+	c.Flags().Func("status", "say what a status means, as `value=step`, such as Return=returned", run.SetStatus)
 	c.Flags().StringSliceVar(&run.Accept, "accept", nil, "import in spite of a contradiction of this `kind`")
 	c.Flags().StringVar(&write, "write", "", "also write the mapping to this new configuration file")
 	c.Flags().BoolVar(&run.IsDryRun, "dry-run", false, "show what the files contain, without sending anything")
@@ -68,7 +69,8 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 // lineWithoutAnswers returns the command with the flags that were given, apart from those of imports.Answers.
 func lineWithoutAnswers(c *cobra.Command) string {
 	line := c.CommandPath()
-	answers := []string{"currency", "date-order", "decimal-mark", "time-zone", "money", "column", "store", "accept"}
+	answers := []string{"currency", "date-order", "decimal-mark", "time-zone", "money", "column", "store", "accept",
+		"status"}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {

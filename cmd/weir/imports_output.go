@@ -107,6 +107,9 @@ func answerFlags(a *imports.Answers) (flags []string) {
 	for _, field := range slices.Sorted(maps.Keys(a.Columns)) {
 		add("--column", field+"="+a.Columns[field])
 	}
+	for _, value := range slices.Sorted(maps.Keys(a.Statuses)) {
+		add("--status", value+"="+a.Statuses[value])
+	}
 	for _, kind := range a.Accept {
 		add("--accept", kind)
 	}

@@ -24,6 +24,8 @@ type Answers struct {
 
 	Store  string   `json:"store,omitempty" doc:"the store that took the orders, if its numbers are also another's"`
 	Accept []string `json:"accept,omitempty" doc:"contradictions that are no mistakes"`
+
+	Statuses map[string]string `json:"statuses,omitempty" doc:"the steps that each status stands for, such as paid,returned"`
 }
 
 // set records the answer to a question, given its flag.
@@ -35,6 +37,8 @@ func (a *Answers) set(flag, answer string) error {
 		*field = answer
 	case flag == "--accept":
 		a.accept(answer)
+	case flag == "--status":
+		return a.SetStatus(answer)
 	default:
 		return a.SetColumn(answer)
 	}
@@ -49,7 +53,7 @@ func (a *Answers) accept(kind string) {
 
 func (a *Answers) clone() Answers {
 	c := *a
-	c.Columns, c.Accept = maps.Clone(a.Columns), slices.Clone(a.Accept)
+	c.Columns, c.Statuses, c.Accept = maps.Clone(a.Columns), maps.Clone(a.Statuses), slices.Clone(a.Accept)
 	return c
 }
 
@@ -68,6 +72,9 @@ func (a *Answers) flags() (all []string) {
 	add("--store", a.Store)
 	for _, key := range slices.Sorted(maps.Keys(a.Columns)) {
 		add("--column", key+"="+a.Columns[key])
+	}
+	for _, value := range slices.Sorted(maps.Keys(a.Statuses)) {
+		add("--status", value+"="+a.Statuses[value])
 	}
 	for _, kind := range a.Accept {
 		add("--accept", kind)
@@ -122,6 +129,11 @@ func (a *Answers) Check() (err error) {
 	for _, kind := range a.Accept {
 		if kinds := append(crosscheck.Kinds(), acceptSameOrders); !slices.Contains(kinds, kind) {
 			return fmt.Errorf("--accept: expected one of %s, got %.100q", strings.Join(kinds, ", "), kind)
+		}
+	}
+	for value, meaning := range a.Statuses {
+		if _, err := parseSteps(value, meaning); err != nil {
+			return err
 		}
 	}
 	for _, c := range [][]string{{"--date-order", a.DateOrder, "day-first", "month-first", "year-first"},

@@ -20,8 +20,8 @@ func (s *survey) crosscheck(ctx context.Context, open []detect.Question, a *Answ
 			tables = append(tables, crosscheck.Table{Table: r.Table, Mappings: r.Mappings, IsGuess: s.isGuess(&r)})
 		}
 	}
-	samples, err := crosscheck.Read(ctx, tables,
-		crosscheck.Answers{Columns: a.Columns, Currency: a.Currency, TimeZone: a.TimeZone, Accept: a.Accept}, time.Now())
+	samples, err := crosscheck.Read(ctx, tables, crosscheck.Answers{Columns: a.Columns, Currency: a.Currency,
+		TimeZone: a.TimeZone, Money: a.Money, HasStatuses: len(a.Statuses) > 0, Accept: a.Accept}, time.Now())
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@
 //	understanding.go  the result of that, with the open questions
 //	contradictions.go the questions, with the checks of each reading against its values
 //	answers.go        the answers to them, as flags give them
+//	statuses.go       adds the meanings that --status gives to the mappings
 //	columns.go        names the columns that each field comes from
 //	yaml.go           writes the mappings as the setting tables
 //	tables.go         the same reading for weir connect, replay, mapping try and rules backtest

@@ -10,12 +10,13 @@ import (
 
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
+	"weir/views/imports/internal/crosscheck"
 )
 
 // A confirmed guess is stored with its import, as the answers that read a table with its header in the same way.
 
 // acceptedByHeader lists the contradictions that come from what a column means, rather than from one file's values.
-var acceptedByHeader = []string{"orders", "shipped", "zone"}
+var acceptedByHeader = []string{"orders", "shipping", "tax", "discount", "cents", "later", "shipped", "zone"}
 
 // moneyFields compete for an order's value: a flag for one of them overrules what is remembered for all.
 var moneyFields = []string{"total", "amount", "items.total", "items.price"}
@@ -52,7 +53,7 @@ func fieldOf(key string) string { return key[strings.LastIndex(key, ":")+1:] }
 func (a *Answers) columnsFor(t *Table) map[string]string {
 	all := map[string]string{}
 	for key, column := range a.Columns {
-		if key == fieldOf(key) && (column == "" || slices.Contains(t.names(), column)) {
+		if key == fieldOf(key) && (column == "" || crosscheck.IsSourceIn(t.names(), column)) {
 			all[key] = column
 		}
 	}
@@ -67,7 +68,7 @@ func (a *Answers) columnsFor(t *Table) map[string]string {
 // guessOf returns how a table is read.
 func guessOf(t *Table, m *join.Mapping, a *Answers) Guess {
 	g := Answers{Currency: a.Currency, TimeZone: a.TimeZone, Money: a.Money, DateOrder: m.DateOrder,
-		DecimalMark: m.DecimalMark, Columns: map[string]string{}}
+		DecimalMark: m.DecimalMark, Columns: map[string]string{}, Statuses: maps.Clone(a.Statuses)}
 	for field := range t.Alternatives {
 		if column := t.source(field); column != "" && slices.Contains(t.names(), column) {
 			g.Columns[field] = column
@@ -167,6 +168,12 @@ func (p *past) recall(s *survey, tables []Table, given Answers) (Answers, map[st
 	mark := shared(func(g *Answers) string { return g.DecimalMark })
 	if s.asks("--decimal-mark") || s.readsOtherwise(func(m *join.Mapping) string { return m.DecimalMark }, mark) {
 		a.DecimalMark = cmp.Or(a.DecimalMark, mark)
+	}
+	for value := range guesses[0].Statuses {
+		meaning := shared(func(g *Answers) string { return g.Statuses[value] })
+		if meaning != "" && !slices.ContainsFunc(slices.Collect(maps.Keys(given.Statuses)), isLike(value)) {
+			a.setStatus(value, meaning)
+		}
 	}
 	for _, kind := range guesses[0].Accept {
 		if isComplete && !slices.ContainsFunc(guesses, func(g Answers) bool { return !slices.Contains(g.Accept, kind) }) {

@@ -17,6 +17,7 @@ import (
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/views/imports/internal/crosscheck"
 )
 
 // Options holds what an import needs besides its files.
@@ -295,6 +296,11 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	for _, in := range s.inputs() {
 		s.isUsed[fileOf[in.Table].Path] = true
 	}
+	for i := range s.readings {
+		if err := o.applyStatuses(ctx, &s.readings[i]); err != nil {
+			return nil, err
+		}
+	}
 	s.detected = unknown
 	return s, s.crosscheck(ctx, p.Questions, &o.Answers)
 }
@@ -313,7 +319,7 @@ func configured(t *sheet.Table, mappings []join.Mapping, a *Answers) detect.Read
 			case strings.Contains(field, ":"): // for another table
 			case column == "":
 				delete(m.Columns, field)
-			case slices.Contains(t.Header, column):
+			case crosscheck.IsSourceIn(t.Header, column):
 				m.Columns[field] = column
 			}
 		}
@@ -336,7 +342,7 @@ func (a *Answers) checkColumns(tables []*sheet.Table) error {
 		switch {
 		case len(names) == 0:
 			return fmt.Errorf("--column %.100s: there is no such table", key)
-		case column != "" && !slices.Contains(names, column):
+		case column != "" && !crosscheck.IsSourceIn(names, column):
 			return fmt.Errorf("--column %.100s: there is no column %.100q; the columns are %s", key, column,
 				printable(strings.Join(names, ", ")))
 		}

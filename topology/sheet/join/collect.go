@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/event"
@@ -170,6 +171,8 @@ func (c *collector) take(r *row, cells []string) {
 		completeLine(r)
 		if key := c.keyOf(r, cells); key == "" {
 			r.drop(noOrderID)
+		} else if in.kind == Orders && strings.HasPrefix(key, unnamed) && in.continuesSale(r) {
+			r.drop(furtherLine)
 		} else if r.isUsed() {
 			c.store(key, r)
 		}

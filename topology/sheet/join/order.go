@@ -222,7 +222,9 @@ func (o *order) accept(head *row) (why remark, ok bool) {
 				placed = m
 			}
 		}
-		if placed.at == 0 {
+		if placed.at == 0 && head.in.has("created_at") {
+			return badOrderTime, false
+		} else if placed.at == 0 {
 			return noOrderTime, false
 		}
 		o.rows[0].note(borrowedOrderTime.about(o.id))

@@ -34,6 +34,7 @@ type reader struct {
 	ids                        []idTemplate
 	constants                  []value
 	above                      map[string]string // the last values of the fields in FromAbove
+	lastSale                   *row              // the row above, or the one that it continues, if that has an amount but no id
 	isState                    map[int]bool      // columns whose cells change as an order proceeds
 	zone                       event.Zone        // of the row that is being read
 	usualZone                  *time.Location
@@ -277,7 +278,7 @@ func (in *reader) readSteps(r *row, cells []string) {
 			r.denied |= s.named
 		default:
 			r.note(remark{outcome: Doubted, text: "its " + in.describe(s.column, cells) + ", which the mapping doesn't list",
-				fix: editMapping + "add the value to statuses, with the steps that it stands for."})
+				fix: unknownStatusFix})
 		}
 	}
 	stated := r.steps

@@ -3,6 +3,9 @@ package join
 // editMapping starts a fix that no flag can make. Most users have no mapping yet.
 const editMapping = "Edit the mapping (weir import --write weir.yaml saves it): "
 
+const unknownStatusFix = "Say what the value means, as in --status 'VALUE=cancelled' (or paid, dispatched, " +
+	"delivered, returned, refunded or none). With --accept status, unknown values count as no step."
+
 // checkDates is the fix for a table that has many rows with farFromOrder.
 const checkDates = "Check the dates. If a spreadsheet has changed them, export the file again; " +
 	"if day and month are swapped, pass --date-order."
@@ -16,7 +19,8 @@ var (
 		fix: "Import the file with the orders together with this one."}
 	noOrderTime = remark{outcome: Refused, text: "no row says when the order was placed",
 		fix: "Fill in the date, or name the column that has it: --column created_at=NAME"}
-	noTime = remark{outcome: Refused, text: "it has no time, and its order isn't in the files",
+	badOrderTime = remark{outcome: Refused, text: noOrderTime.text, fix: "Fill in or correct the date."}
+	noTime       = remark{outcome: Refused, text: "it has no time, and its order isn't in the files",
 		fix: "Import the file with the orders together with this one, or name the column: --column time=NAME"}
 	noCurrency = remark{outcome: Refused, text: "the amount has no currency",
 		fix: "Fill in the currency, or give one for the whole file."}
@@ -74,7 +78,7 @@ var (
 	copied       = remark{outcome: Skipped, text: "another file has it too"}
 	superseded   = remark{outcome: Skipped, text: "another file has a later state of it"}
 	repeated     = remark{outcome: Skipped, text: "it repeats another row"}
-	sameLineID   = remark{outcome: Skipped, text: "another row has the same line id, product and amount"}
+	furtherLine  = remark{outcome: Skipped, text: "it has no id and no amount, and continues the order above it"}
 	creditPaid   = remark{outcome: Skipped, text: "a table of payments or refunds has the same refund"}
 	linesCovered = remark{outcome: Skipped, text: "another table has the order's lines in more detail"}
 	inParent     = remark{outcome: Skipped, text: "it is a marketplace's sub-order, and its parent order has the money"}
@@ -92,6 +96,7 @@ var (
 	asDiscount   = remark{outcome: Noted, text: "the line is negative, and is subtracted from its order as a discount"}
 	furtherRow   = remark{outcome: Noted, text: "it is one of several rows of an order, which counts once"}
 	alikeLines   = remark{outcome: Noted, text: "the line equals another one of its order, and both count"}
+	sameLineID   = remark{outcome: Noted, text: "another row has its line id but differs in a cell, and both count"}
 	creditNote   = remark{outcome: Noted, text: "it is negative, and counts as a refund"}
 	beforeOrder  = remark{outcome: Noted, text: "a step is dated before its order, and takes the order's time"}
 	withoutTotal = remark{outcome: Noted, text: "the order has no amount, and counts without one"}

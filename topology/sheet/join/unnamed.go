@@ -46,6 +46,21 @@ func (c *collector) unnamedKey(r *row, cells []string) string {
 	return unnamed + c.saleColumns[r.in].fingerprint(cells, isPrecise)
 }
 
+// continuesSale reports whether a row without an id is a further line of the sale above it: it has no money of its own,
+// and the same customer, time and steps. Without a customer, a date isn't enough.
+func (in *reader) continuesSale(r *row) bool {
+	sale, above := []string{"created_at", "customer_id", "email_hash"}, in.lastSale
+	if r.has("total", "items.total") {
+		in.lastSale = r
+		return false
+	}
+	if above == nil || r.key(sale...) != above.key(sale...) || r.steps&^above.steps != 0 || !r.has("created_at") ||
+		r.time("created_at").isDate && !r.has(sale[1:]...) || r.has("paid", "refunded", "disputed") {
+		in.lastSale = nil
+	}
+	return in.lastSale != nil
+}
+
 // saleColumns holds the positions of the columns that identify a sale, and of the others that don't change.
 type saleColumns struct{ own, others []int }
 

@@ -91,7 +91,7 @@ func newVersion(rows []*row) *version {
 	return v
 }
 
-// dropRepeats drops the copies of rows. Lines that are alike both count, unless they have the same id.
+// dropRepeats drops the rows that equal another in every cell. Such lines both count, unless they have an id.
 func dropRepeats(rows []*row) {
 	for i, r := range rows[1:] { // they are sorted by content
 		id := r.text("order_key", "order_id")
@@ -104,7 +104,7 @@ func dropRepeats(rows []*row) {
 		case isCopy:
 			r.drop(repeated)
 		case r.isLine():
-			r.drop(sameLineID)
+			r.note(sameLineID.about(id))
 		default:
 			r.note(furtherRow.about(id))
 		}

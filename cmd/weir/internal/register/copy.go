@@ -66,7 +66,11 @@ func Erase(key, value []byte, without func(text string) string) []byte {
 		for field, column := range a.Columns {
 			columns[without(field)] = without(column)
 		}
-		a.Columns, a.Store = columns, without(a.Store)
+		statuses := map[string]string{}
+		for value, steps := range a.Statuses {
+			statuses[without(value)] = steps
+		}
+		a.Columns, a.Statuses, a.Store = columns, statuses, without(a.Store)
 	}
 	s.Mapping = without(s.Mapping)
 	eraseAnswers(&s.Answers)

@@ -8,7 +8,7 @@ export interface Answering {
   onAnswer: (answers: api.ImportAnswers) => void
 }
 
-export type Setting = Exclude<keyof api.ImportAnswers, 'columns' | 'accept'>
+export type Setting = Exclude<keyof api.ImportAnswers, 'columns' | 'accept' | 'statuses'>
 
 /** The settings that the user can answer: their names, and their choices in words. */
 export const SETTINGS: Record<Setting, [name: string, choices?: Record<string, string>]> = {
@@ -64,9 +64,19 @@ export function assignment(choice: string) {
   return { key, field: key.slice(key.lastIndexOf(':') + 1), column }
 }
 
+/** Splits the meaning of a status, such as "Return=returned". */
+function meaning(answer: string) {
+  const at = answer.lastIndexOf('=')
+  return { status: answer.slice(0, at), steps: answer.slice(at + 1) }
+}
+
 /** Returns the answers with one more, which is given as a flag and its value. */
 export function withAnswer(answers: api.ImportAnswers, flag: string, value: string): api.ImportAnswers {
   if (flag === '--accept') return { ...answers, accept: [...new Set([...(answers.accept ?? []), value])] }
+  if (flag === '--status') {
+    const { status, steps } = meaning(value)
+    return { ...answers, statuses: { ...answers.statuses, [status]: steps } }
+  }
   if (flag !== '--column') return { ...answers, [settingOf(flag)]: flag === '--currency' ? value.toUpperCase() : value }
   const { key, column } = assignment(value)
   return { ...answers, columns: { ...answers.columns, [key]: column } }
@@ -75,6 +85,10 @@ export function withAnswer(answers: api.ImportAnswers, flag: string, value: stri
 /** Says what choosing an option means. */
 export function describe({ flag, answer }: api.ImportOption) {
   if (flag === '--accept') return 'It’s right as it is'
+  if (flag === '--status') {
+    const { status, steps } = meaning(answer)
+    return `“${status}” means ${steps === 'none' ? 'that nothing has happened yet' : steps.replaceAll(',', ' and ')}`
+  }
   if (flag === '--column') {
     const { field, column } = assignment(answer)
     return `${wordsFor(field)}: ${column ? `the column “${column}”` : 'no column'}`

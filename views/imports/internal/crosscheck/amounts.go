@@ -51,7 +51,12 @@ func (t *table) amounts() []*column {
 		}
 		return -slices.Index([]string{"other", "cost", "", "price", "paid", "total"}, c.meaning)
 	}
-	slices.SortStableFunc(found, func(a, b *column) int { return rank(a) - rank(b) })
+	strangeness := func(c *column) int { // the words that don't belong in the name of a sale's amount
+		return count(c.words, func(word string) bool {
+			return !c.says("plus") && !hasAny([]string{word}, plainWords) && detect.CurrenciesIn(strings.ToUpper(word)) == nil
+		})
+	}
+	slices.SortStableFunc(found, func(a, b *column) int { return cmp.Or(rank(a)-rank(b), strangeness(a)-strangeness(b)) })
 	t.allAmounts = found
 	return found
 }
@@ -136,9 +141,21 @@ func (t *table) values() []float64 {
 	return values
 }
 
+// notAmounts are words in the names of numbers that are no money.
+const notAmounts = "percent percentage pct terms pin pincode zip postal postcode phone year month days weight quantity qty"
+
+// couldBeCharged reports whether an amount is worth offering as what the customer was charged.
+func (c *column) couldBeCharged() bool {
+	return !c.says(notAmounts) && (c.meaning != "other" || c.says(ledgerWords) && !c.says("id no number code")) &&
+		!c.mostly(func(cell string) bool { return strings.HasSuffix(cell, "%") })
+}
+
 // amountOptions returns an option for each column that could have what the customer was charged.
 func (t *table) amountOptions(first ...*column) (options []Option) {
 	for _, c := range append(first, t.amounts()...) {
+		if !slices.Contains(first, c) && !c.couldBeCharged() {
+			continue
+		}
 		if slices.Contains([]string{"discount", "tip", "refunded", "shipping", "tax"}, c.meaning) &&
 			!(c.says("total amount") && slices.Max(t.valueOf(c)) > slices.Max(t.values())) {
 			continue
@@ -160,7 +177,11 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
-		text = cmp.Or(t.differingTotals(), t.belowRefunds(amount, values))
+		if text = t.differingTotals(); text != "" {
+			return text + ". Is it the amount of a line?",
+				with([]Option{t.option("items.total", amount)}, t.otherAmounts(amount)...)
+		}
+		text = t.belowRefunds(amount, values)
 	}
 	if text == "" && amount != nil && !isAnswered {
 		if text = t.repeatedTotal(amount); text != "" {
@@ -171,26 +192,29 @@ func (t *table) checkAmounts() (string, []Option) {
 	if text == "" {
 		return "", nil
 	}
-	options := t.amountOptions(rivals...)
 	if amount != nil {
-		options = slices.DeleteFunc(options, func(o Option) bool {
-			field, name := splitAnswer(o.Answer)
-			return t.m.Columns[field] == name && field == t.amountField()
-		})
 		text += ". As it is read, the table has the " + t.sumOf(values, 1)
 	}
-	return text + ". Which column has what the customer was charged?", options
+	return text + ". Which column has what the customer was charged?", t.otherAmounts(amount, rivals...)
 }
 
-// differingTotals describes the orders whose rows have different totals, if they are many. Such orders are refused.
+// otherAmounts returns the amountOptions that would change the reading.
+func (t *table) otherAmounts(amount *column, first ...*column) []Option {
+	return slices.DeleteFunc(t.amountOptions(first...), func(o Option) bool {
+		field, name := splitAnswer(o.Answer)
+		return amount != nil && t.m.Columns[field] == name && field == t.amountField()
+	})
+}
+
+// differingTotals describes the orders whose rows have different totals, unless they are a trace. Such orders are refused.
 func (t *table) differingTotals() string {
 	for _, c := range t.sources("total") {
 		n := count(t.orders, func(rows []int) bool {
 			return c.varies(rows) && !slices.ContainsFunc(rows, func(i int) bool { return c.number(i) < 0 })
 		})
-		if n >= manyCount && areMany(n, len(t.orders)) {
+		if n > 0 && n*traceOf > count(t.orders, hasSeveral) {
 			return fmt.Sprintf("%s counts once for an order, but differs between the rows of %s", c.name,
-				t.outOf(n, len(t.orders), "orders"))
+				t.outOf(n, count(t.orders, hasSeveral), "orders with several rows"))
 		}
 	}
 	return ""
@@ -215,9 +239,8 @@ func (t *table) belowRefunds(amount *column, values []float64) string {
 
 // repeatedTotal describes a line's amount that is the same on the different products of most orders.
 func (t *table) repeatedTotal(amount *column) string {
-	mixed := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool {
-		return !t.field("items.product_id").varies(rows)
-	})
+	product := cmp.Or(t.field("items.product_id"), t.field("items.name"), t.field("items.category"))
+	mixed := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool { return !product.varies(rows) })
 	same := count(mixed, func(rows []int) bool { return !amount.varies(rows) })
 	if t.m.Rows != join.Orders || t.amountField() != "items.total" || !areMost(same, len(mixed)) ||
 		len(amount.values(same)) < same {

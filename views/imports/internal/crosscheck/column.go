@@ -33,8 +33,15 @@ type column struct {
 
 func newColumn(t *table, name string, index int, isRead bool) *column {
 	title := t.Title(index)
-	return &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(title),
+	c := &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(title),
 		meaning: detect.Meaning(title), isRead: isRead, labels: map[string]int{}}
+	switch {
+	case c.says("plus") && c.says("price amount subtotal"):
+		c.meaning = "total"
+	case slices.Contains([]string{"", "cost", "total", "price"}, c.meaning) && c.says(carriage):
+		c.meaning = "shipping"
+	}
+	return c
 }
 
 func (c *column) countLabel(cell string) {

@@ -3,6 +3,7 @@ package crosscheck
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,10 @@ type Answers struct {
 	Columns  map[string]string // by field or TABLE:field
 	Currency string
 	TimeZone string
+	Money    string
 	Accept   []string // kinds of contradictions that are no mistakes
+
+	HasStatuses bool // the user has said what some statuses mean
 }
 
 // Question is something that must be answered before anything is sent.
@@ -49,6 +53,7 @@ const (
 	markFlag      = "--decimal-mark"
 	moneyFlag     = "--money"
 	zoneFlag      = "--time-zone"
+	statusFlag    = "--status"
 	acceptFlag    = "--accept"
 )
 
@@ -61,14 +66,22 @@ type check struct {
 	after []string
 }
 
+var afterTotal = []string{"types", "orders", "order_id", "total", markFlag}
+
 var checks = []check{
 	{"types", (*table).checkTypes, nil},
 	{"orders", (*table).checkOrders, []string{"types", "order_id"}},
 	{"total", (*table).checkAmounts, []string{"types", "orders", "order_id", "total", markFlag}},
+	{"empty", (*table).checkEmpty, afterTotal},
+	{"shipping", checkExtra("shipping"), afterTotal},
+	{"tax", checkExtra("tax"), afterTotal},
+	{"discount", checkExtra("discount"), afterTotal},
+	{"cents", (*table).checkCents, []string{currencyFlag, moneyFlag, markFlag, "total"}},
 	{"currency", (*table).checkCurrency, []string{currencyFlag, "types", "total"}},
 	{"status", (*table).checkStatuses, []string{"types"}},
 	{"dates", (*table).checkDates, []string{dateOrderFlag}},
-	{"shipped", (*table).checkDispatch, []string{"dates", "status"}},
+	{"later", (*table).checkLaterTimes, []string{dateOrderFlag, "types", "dates", "status"}},
+	{"shipped", (*table).checkParcels, []string{"dates", "status"}},
 	{"zone", (*table).checkZone, nil},
 }
 
@@ -103,6 +116,9 @@ func Read(ctx context.Context, tables []Table, answers Answers, now time.Time) (
 		if err := t.sample(ctx, sampleBytes/len(tables)); err != nil {
 			return nil, fmt.Errorf("%s: %w", from.Name, err)
 		}
+		if err := t.sampleRefunds(ctx, sampleBytes/len(tables)/4); err != nil {
+			return nil, fmt.Errorf("%s: %w", from.Name, err)
+		}
 		set.all = append(set.all, t)
 	}
 	return set, nil
@@ -132,7 +148,10 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 			if text, options := c.find(t); text != "" {
 				accept := Option{acceptFlag, c.kind, "it is right as it is", []string{}}
 				all = append(all, Question{t.Name, t.Name + ": " + text, append(options, accept)})
-				asked[t.shape] = append(asked[t.shape], c.kind)
+				// Two answers for one field would overwrite each other.
+				if asked[t.shape] = append(asked[t.shape], c.kind); len(options) > 0 && subjectOf(options[0]) == "total" {
+					asked[t.shape] = append(asked[t.shape], "total")
+				}
 			}
 		}
 	}
@@ -167,7 +186,7 @@ func (s *Tables) named(name string) *table {
 func (t *table) isAnswered(fields ...string) bool {
 	for key, source := range t.set.answers.Columns {
 		colon := strings.LastIndex(key, ":")
-		isOwn := colon < 0 && (source == "" || t.column(source) != nil) || colon >= 0 && key[:colon] == t.Name
+		isOwn := colon < 0 && (source == "" || IsSourceIn(t.Header, source)) || colon >= 0 && key[:colon] == t.Name
 		if isOwn && slices.Contains(fields, key[colon+1:]) {
 			return true
 		}
@@ -175,10 +194,22 @@ func (t *table) isAnswered(fields ...string) bool {
 	return !t.IsGuess
 }
 
+var placeholder = regexp.MustCompile(`\{([^{}]+)\}`)
+
+// IsSourceIn reports whether a source is one of the columns, or is made of them, as "{Price} + {Tax}" and "A | B" are.
+func IsSourceIn(header []string, source string) bool {
+	isMissing := func(match []string) bool { return !slices.Contains(header, match[1]) }
+	return slices.Contains(header, source) || !slices.ContainsFunc(strings.Split(source, " | "), func(part string) bool {
+		names := placeholder.FindAllStringSubmatch(part, -1)
+		return !slices.Contains(header, part) && (names == nil || slices.ContainsFunc(names, isMissing))
+	})
+}
+
 // The share of rows or orders, and their number, from which odd ones are no longer slips.
 const (
 	manyShare = 0.2
 	manyCount = 3
+	traceOf   = 50 // one in so many is a trace
 )
 
 // areMany reports whether so many are odd that the reading must be in question.

@@ -6,6 +6,7 @@
 //	column.go     reads a column of the sample as numbers or times
 //	options.go    the columns that could be a field, each with its evidence
 //	amounts.go    checks the orders' amounts against their lines and the other amounts
+//	extras.go     checks for shipping, tax and discounts that an amount lacks, for empty amounts, and for cents
 //	orders.go     checks that rows which look like one order count as one
 //	times.go      checks times against each other, the clock, the status and a column of zones
 //	labels.go     checks for unread statuses, types of rows and currencies

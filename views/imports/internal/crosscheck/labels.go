@@ -65,14 +65,16 @@ func (t *table) areHarmless(c *column, label string, amount *column) bool {
 
 // checkStatuses asks for the status if a column that is named like one has mostly values that the mapping doesn't list.
 func (t *table) checkStatuses() (string, []Option) {
-	if t.m.Rows == join.Lines || t.isAnswered("status", "paid") {
+	isBegun := t.set.answers.HasStatuses && t.IsGuess // then the other values are asked for too
+	if t.m.Rows == join.Lines || t.isAnswered("status", "paid") && !isBegun {
 		return "", nil
 	}
 	for _, c := range t.columns {
 		listed := t.m.Statuses[c.name]
 		isOwn := c.says("status") && hasOnly(c.words, "status order payment financial transaction invoice sale current "+
 			"name code id") || c.says("state") && c.says("order payment") && hasOnly(c.words, "state order payment")
-		if !isOwn || listed == nil && (c.isRead || t.hasKnownStatus() && !c.says("payment financial")) {
+		if !isOwn && !(isBegun && listed != nil) || listed == nil && t.isAnswered("status", "paid") ||
+			listed == nil && (c.isRead || t.hasKnownStatus() && !c.says("payment financial")) {
 			continue
 		}
 		rows, all := 0, 0
@@ -86,20 +88,41 @@ func (t *table) checkStatuses() (string, []Option) {
 			rows += c.labels[label]
 			return false
 		})
-		if rows*2 < all || rows == 0 {
+		if rows*2 < all && !(isBegun && listed != nil) || rows == 0 {
 			continue
 		}
-		options := with([]Option{t.option("status", c)}, t.optionsFor("status")...)
-		options[0].Summary = "the unknown values count as no step, and are reported as in doubt"
-		if total := t.field("total"); total != nil {
-			options = append(options, t.option("paid", total))
-			options[len(options)-1].Summary += ", if all orders were paid"
-		}
-		return fmt.Sprintf("most values of %s are unknown, so they say neither paid nor cancelled: %s. Which column has "+
-			"the status? To say what the values mean, answer, save the mapping with --write, and list them under statuses.",
-			c.name, c.tally(unknown)), options
+		return fmt.Sprintf("%s has unknown values, which say neither paid nor cancelled: %s. What does %s mean?", c.name,
+			c.tally(unknown), quote(unknown[0])), t.statusOptions(c, unknown[0])
 	}
 	return "", nil
+}
+
+// statusOptions returns the usual meanings of an unknown status, and one other way to learn what has happened.
+func (t *table) statusOptions(c *column, label string) (options []Option) {
+	if label != join.HideEmails(label) { // it can't be shown
+		return t.optionsFor("status")
+	}
+	for _, meaning := range []string{"paid", "paid,delivered", "cancelled", "refunded", "none"} {
+		options = append(options, Option{statusFlag, label + "=" + meaning, c.tally([]string{label}), []string{}})
+	}
+	for _, other := range t.candidates("status") {
+		if other != c && !other.isRead && other.hasKnownLabel() {
+			return append(options, t.option("status", other))
+		}
+	}
+	if total := t.field("total"); total != nil {
+		options = append(options, t.option("paid", total))
+		options[len(options)-1].Summary += ", if all orders were paid"
+	}
+	return options
+}
+
+// hasKnownLabel reports whether one of the column's values is a status that weir knows.
+func (c *column) hasKnownLabel() bool {
+	return slices.ContainsFunc(c.commonLabels(), func(label string) bool {
+		meant, _ := infer.Status(infer.Translate(label), "order")
+		return meant != 0
+	})
 }
 
 // hasKnownStatus reports whether a status that is read says that something has happened.

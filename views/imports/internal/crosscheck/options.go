@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 )
 
 const (
-	maxOptions = 30 // columns for one field
+	maxOptions = 6 // for one field or question
 	maxSamples = 3
 )
 
@@ -82,13 +83,22 @@ func (t *table) candidates(field string) []*column {
 	case field == "currency":
 		return t.matching((*column).hasCurrencies)
 	case field == "status" || field == "type":
-		return t.matching(func(c *column) bool {
+		return likeliestFirst(t.matching(func(c *column) bool {
 			isRepeated := len(c.labels) > 1 && len(c.labels) <= 15 && len(c.labels)*2 <= t.total && !c.isNumeric()
-			return len(c.labels) > 0 && (c.says("status state type") || isRepeated && !c.isRead && !c.isTime() &&
-				!c.hasCurrencies())
-		})
+			isYesOrNo := hasOnly(infer.Translate(strings.Join(c.commonLabels(), " ")), "yes no y n true false")
+			return len(c.labels) > 0 && (c.says("status "+field) || !c.says(traits) && !isYesOrNo && (c.says("state") &&
+				len(c.labels) <= 15 || isRepeated && !c.isRead && !c.isTime() && !c.hasCurrencies()))
+		}), func(c *column) bool { return c.says(field) || field == "status" && c.hasKnownLabel() })
 	case field == "order_id" || field == "customer_id":
-		return t.matching(func(c *column) bool {
+		own, foreign := documents, buyers
+		if field == "customer_id" {
+			own, foreign = buyers, documents
+		}
+		return likeliestFirst(t.matching(func(c *column) bool {
+			if !c.says(own) && (c.says(foreign) || c.says(traits+" time date status state type quantity") ||
+				len(c.labels) > 0 && len(c.labels)*20 < t.total) {
+				return false
+			}
 			return len(c.values(maxSamples)) >= min(maxSamples, t.total) && !c.isMoney() && !c.isTime() &&
 				c != t.field("card.fingerprint") && // as an id, a card's number would be sent unmasked
 				c != t.field("items.quantity") && t.m.Statuses[c.name] == nil && !c.mostly(func(cell string) bool {
@@ -96,9 +106,22 @@ func (t *table) candidates(field string) []*column {
 				return !math.IsNaN(n) && n != math.Trunc(n) || strings.Count(cell, " ") > 3 ||
 					field == "order_id" && !strings.ContainsAny(cell, "0123456789")
 			})
-		})
+		}), func(c *column) bool { return c.says(own) && !c.says(foreign+" "+traits) })
 	}
 	return nil
+}
+
+// Words in the names of columns: those that describe goods or places, and those that name an order or a buyer.
+const (
+	traits = `size color colour brand department category subcategory gender product item sku title description city
+		country region province address zip pin postal postcode method channel`
+	documents = "order invoice receipt ticket bill transaction sale basket cart document reference voucher"
+	buyers    = "customer buyer client user username email member"
+)
+
+func likeliestFirst(columns []*column, isLikely func(*column) bool) []*column {
+	likely := slices.DeleteFunc(slices.Clone(columns), func(c *column) bool { return !isLikely(c) })
+	return append(likely, slices.DeleteFunc(columns, isLikely)...)
 }
 
 // optionsFor returns an option for each column, other than the chosen one, that could be a field.
@@ -158,7 +181,7 @@ func (t *table) summary(field string, c *column) string {
 	case len(c.labels) > 0 && !strings.HasSuffix(field, "_id"):
 		return c.tally(c.commonLabels())
 	}
-	return t.outOf(len(c.values(len(t.rows))), len(t.rows), "rows") + " have different values"
+	return strings.Replace(t.outOf(len(c.values(len(t.rows))), len(t.rows), "rows"), " of ", " different values in ", 1)
 }
 
 // sum formats what the whole table adds up to if an amount comes from a column, and is multiplied by a factor.
@@ -259,7 +282,32 @@ func (t *table) currencyHints() (options []Option) {
 			options = with(options, Option{currencyFlag, code, "as in the header " + c.name, c.samples()})
 		}
 	}
-	return options
+	for _, c := range t.columns {
+		for _, hint := range localNames {
+			if hint.name.MatchString(c.name) {
+				options = with(options, Option{currencyFlag, hint.currency, "to judge by the header " + c.name, []string{}})
+			}
+		}
+	}
+	return options[:min(len(options), maxOptions/2)]
+}
+
+// localNames match the headers that are typical of a country, by their script or its taxes and addresses.
+var localNames = []struct {
+	currency string
+	name     *regexp.Regexp
+}{
+	{"INR", localWords("[csi]?gst|gstin|hsn|pincode|vch|mrp")}, {"CLP", localWords("rut|comuna|boleta")},
+	{"BRL", localWords("cpf|cnpj|cep|frete")}, {"MXN", localWords("rfc|cfdi|colonia")}, {"ARS", localWords("cuit")},
+	{"IDR", localWords("pesanan|harga|ongkir")}, {"TRY", localWords("sipariş|tutar|kdv")},
+	{"PLN", localWords("zamówienia|kwota")}, {"VND", localWords("đơn|hàng")},
+	{"JPY", regexp.MustCompile(`[\p{Hiragana}\p{Katakana}]|注文`)}, {"TWD", regexp.MustCompile(`訂單`)},
+	{"CNY", regexp.MustCompile(`[订单额买价]`)}, {"KRW", regexp.MustCompile(`\p{Hangul}`)},
+	{"THB", regexp.MustCompile(`\p{Thai}`)}, {"RUB", localWords("заказа?|сумма")},
+}
+
+func localWords(words string) *regexp.Regexp {
+	return regexp.MustCompile(`(?i)(^|\PL)(` + words + `)($|\PL)`)
 }
 
 // currencies returns the codes of the currencies in a column, the most common first.

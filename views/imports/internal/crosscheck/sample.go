@@ -37,6 +37,8 @@ type table struct {
 	total   int     // rows that the mapping takes
 	scale   float64 // rows of the table for each one of the sample
 
+	refunds *table // the rows that another mapping reads as refunds, if it dates them as the orders; or nil
+
 	allAmounts []*column // a cache
 }
 
@@ -148,6 +150,17 @@ func (t *table) sample(ctx context.Context, budget int) error {
 	}
 	t.scale = float64(t.total) / float64(max(1, len(t.rows)))
 	t.orders = t.groups(func(i int) string { return t.rows[i].order })
+	return nil
+}
+
+// sampleRefunds samples the refunds among a guess's orders, if they take their time from the orders' column.
+func (t *table) sampleRefunds(ctx context.Context, budget int) error {
+	for _, m := range t.Mappings {
+		if at := m.Columns["time"]; t.IsGuess && m.Rows == join.Refunds && at != "" && at == t.m.Columns["created_at"] {
+			t.refunds = newTable(Table{t.Table.Table, []join.Mapping{m}, true}, t.set)
+			return t.refunds.sample(ctx, budget)
+		}
+	}
 	return nil
 }
 

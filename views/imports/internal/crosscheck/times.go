@@ -138,6 +138,83 @@ func (t *table) steps(row int) (all []string) {
 // unshipped are the words in a status that say that no parcel has left.
 const unshipped = "unshipped unfulfilled pending awaiting waiting processing hold new cancelled canceled"
 
+// checkParcels asks about the dates of parcels that can't have left or arrived.
+func (t *table) checkParcels() (string, []Option) {
+	if text, options := t.checkDispatch(); text != "" {
+		return text, options
+	}
+	const field = "delivered_at"
+	c, cancelled := t.chosen(field), t.rowsWith(join.Cancelled)
+	dated := count(cancelled, func(i int) bool { return c.time(i) != 0 })
+	if t.isAnswered(field) || dated < 2 || dated*2 <= len(cancelled) {
+		return "", nil
+	}
+	return fmt.Sprintf("%s have a date in %s, and would count as delivered. Which column says when an order was really "+
+			"delivered?", t.outOf(dated, len(cancelled), "cancelled rows"), c.name),
+		slices.DeleteFunc(t.dateOptions(c, field), func(o Option) bool { return o.Flag == dateOrderFlag })
+}
+
+// rowsWith returns the rows whose status stands for a step.
+func (t *table) rowsWith(step string) (rows []int) {
+	for i := range t.rows {
+		if slices.Contains(t.steps(i), step) {
+			rows = append(rows, i)
+		}
+	}
+	return rows
+}
+
+// checkLaterTimes asks about steps that take their order's time, although an unread time is later on just their rows.
+func (t *table) checkLaterTimes() (string, []Option) {
+	placed := t.chosen("created_at")
+	if placed == nil || !t.IsGuess {
+		return "", nil
+	}
+	laterIn := func(from *table, c *column) (rows []int) {
+		for i := range from.rows {
+			if at := from.column(placed.name).time(i); at != 0 && from.column(c.name).time(i)/day > at/day {
+				rows = append(rows, i)
+			}
+		}
+		return rows
+	}
+	ask := func(c *column, field, what string, later, all int) (string, []Option) {
+		return fmt.Sprintf("%s are dated by their order's %s, but %s is later in %s. Which column has their time?", what,
+			placed.name, c.name, t.outOf(later, all, "such rows")), []Option{t.option(field, c)}
+	}
+	for _, c := range t.matching(func(c *column) bool { return !c.isRead && c.isTime() }) {
+		if r := t.refunds; r != nil && r.column(c.name) != nil && !t.isAnswered("time") {
+			// The share is clearly higher than among the sales.
+			later := len(laterIn(r, c))
+			if later >= 2 && areMany(later, len(r.rows)) && later*len(t.rows) > 2*len(laterIn(t, c))*len(r.rows) {
+				return ask(c, "time", "refunds", later, len(r.rows))
+			}
+		}
+		for _, step := range []string{join.Refunded, join.Returned, join.Cancelled, join.Delivered, join.Dispatched} {
+			field := step + "_at"
+			if t.m.Columns[field] != "" || t.isAnswered(field) || c.says("estimated expected promised due planned") {
+				continue
+			}
+			var all, later, stray int // a time on another row would add the step to it
+			for i := 0; i < len(t.rows) && stray == 0; i++ {
+				switch hasStep := slices.Contains(t.steps(i), step) || step == join.Refunded &&
+					t.field("refunded").number(i) != 0; {
+				case hasStep && c.time(i)/day > placed.time(i)/day:
+					all, later = all+1, later+1
+				case hasStep:
+					all++
+				case c.time(i) != 0:
+					stray++
+				}
+			}
+			if stray == 0 && later >= 2 && later*2 > all && all < len(t.rows) {
+				return ask(c, field, step+" orders", later, all)
+			}
+		}
+	}
+	return "", nil
+}
+
 // checkDispatch asks about the date of dispatch if orders that haven't left have one too. It is then only a plan.
 func (t *table) checkDispatch() (string, []Option) {
 	const field = "dispatched_at"

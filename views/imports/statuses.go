@@ -1,0 +1,173 @@
+package imports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/topology/event/infer"
+	"weir/topology/sheet/detect"
+	"weir/topology/sheet/join"
+)
+
+const noStep = "none"
+
+// statusSteps are the meanings that --status can give a value.
+var statusSteps = []string{join.Authorized, join.Paid, join.Failed, join.Voided, join.Dispatched, join.Delivered,
+	join.Returned, join.Cancelled, join.Refunded, join.Disputed, join.Ignored, noStep}
+
+// SetStatus records what a status means, in the form value=step or value=step,step.
+func (a *Answers) SetStatus(text string) error {
+	i := strings.LastIndex(text, "=")
+	if i < 0 {
+		return errors.New("expected value=step, such as Return=returned")
+	}
+	_, err := parseSteps(text[:i], text[i+1:])
+	if err == nil {
+		a.setStatus(text[:i], text[i+1:])
+	}
+	return err
+}
+
+func (a *Answers) setStatus(value, meaning string) {
+	if a.Statuses == nil {
+		a.Statuses = map[string]string{}
+	}
+	maps.DeleteFunc(a.Statuses, func(other, _ string) bool { return strings.EqualFold(other, value) })
+	a.Statuses[value] = meaning
+}
+
+func parseSteps(value, meaning string) ([]string, error) {
+	steps := []string{}
+	for step := range strings.SplitSeq(meaning, ",") {
+		if step = strings.TrimSpace(step); !slices.Contains(statusSteps, step) {
+			return nil, fmt.Errorf("--status %.100q: expected some of %s, got %.100q", value,
+				strings.Join(statusSteps, ", "), step)
+		} else if step != noStep {
+			steps = append(steps, step)
+		}
+	}
+	return steps, nil
+}
+
+// applyStatuses adds what the user has said about statuses to a table's mappings.
+func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading) error {
+	isAccepted := slices.Contains(a.Accept, "status")
+	if len(r.Mappings) == 0 || len(a.Statuses) == 0 && !isAccepted {
+		return nil
+	}
+	r.Mappings = slices.Clone(r.Mappings) // those of presets and settings are shared
+	for i := range r.Mappings {
+		m := &r.Mappings[i]
+		own := map[string]map[string][]string{}
+		for name, byValue := range m.Statuses {
+			own[name] = maps.Collect(maps.All(byValue))
+			if _, ok := byValue["*"]; isAccepted && !ok {
+				own[name]["*"] = []string{}
+			}
+		}
+		if len(own) > 0 {
+			m.Statuses = own
+		}
+	}
+	found, err := a.findStatuses(ctx, r)
+	for _, value := range slices.Sorted(maps.Keys(found)) {
+		steps, _ := parseSteps(value, a.Statuses[value]) // Check has passed
+		// Of several columns with the value, those are meant in which it is unknown.
+		columns := slices.DeleteFunc(slices.Clone(found[value]), func(name string) bool {
+			return slices.ContainsFunc(slices.Collect(maps.Keys(r.Mappings[0].Statuses[name])), isLike(value))
+		})
+		if len(columns) == 0 {
+			columns = found[value]
+		}
+		for _, name := range columns {
+			setSteps(r, name, value, steps, isAccepted)
+		}
+	}
+	return err
+}
+
+func isLike(value string) func(string) bool {
+	return func(other string) bool { return strings.EqualFold(value, other) }
+}
+
+// findStatuses returns the columns that have each answered value, among those that are read or named as statuses.
+func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[string][]string, error) {
+	found, columns := map[string][]string{}, map[int]string{}
+	for i, name := range r.Table.Header {
+		words := infer.Translate(r.Table.Title(i))
+		if slices.ContainsFunc(r.Mappings, func(m join.Mapping) bool { return m.Statuses[name] != nil }) ||
+			r.Preset == "" && slices.Contains(r.Unread, name) &&
+				(slices.Contains(words, "status") || slices.Contains(words, "state")) {
+			columns[i] = name
+		}
+	}
+	if len(a.Statuses) == 0 || len(columns) == 0 {
+		return nil, nil
+	}
+	for row, err := range r.Table.Rows(ctx) {
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", r.Table.Name, err)
+		} else if row.Err != nil || row.Skipped != "" {
+			continue
+		}
+		for value := range a.Statuses {
+			for i, name := range columns {
+				if strings.EqualFold(row.Cells[i], value) && !slices.Contains(found[value], name) {
+					found[value] = append(found[value], name)
+					slices.Sort(found[value])
+				}
+			}
+		}
+	}
+	return found, nil
+}
+
+// setSteps makes the mappings read a value of a column. The first one starts to read the column, if none does.
+func setSteps(r *detect.Reading, column, value string, steps []string, isAccepted bool) {
+	if first := &r.Mappings[0]; slices.Contains(r.Unread, column) {
+		first.Statuses = maps.Collect(maps.All(first.Statuses))
+		if first.Statuses[column] = map[string][]string{}; isAccepted {
+			first.Statuses[column]["*"] = []string{}
+		}
+		r.Unread = slices.DeleteFunc(slices.Clone(r.Unread), isLike(column))
+	}
+	for _, m := range r.Mappings {
+		if byValue := m.Statuses[column]; byValue != nil {
+			maps.DeleteFunc(byValue, func(other string, _ []string) bool { return strings.EqualFold(other, value) })
+			byValue[value] = withPayment(steps, &m, column)
+			steps = byValue[value]
+		}
+	}
+	r.Assumed = slices.DeleteFunc(slices.Clone(r.Assumed), func(text string) bool {
+		return strings.HasPrefix(text, "no status is read") || strings.HasPrefix(text, "the values of "+column+",") ||
+			strings.HasPrefix(text, "no column says that an order was paid") && slices.Contains(steps, join.Paid)
+	})
+	meaning := strings.Join(steps, " and ")
+	if meaning == "" {
+		meaning = "no step"
+	}
+	r.Assumed = append(r.Assumed, fmt.Sprintf("%q in %s is read as: %s (--status)", join.HideEmails(value), column,
+		meaning))
+}
+
+// withPayment adds the payment that steps imply: before a refund or dispute, and before a parcel if the column's other
+// parcels are paid.
+func withPayment(steps []string, m *join.Mapping, column string) []string {
+	hasParcel := func(steps []string) bool {
+		return slices.Contains(steps, join.Dispatched) || slices.Contains(steps, join.Delivered) ||
+			slices.Contains(steps, join.Returned)
+	}
+	isPaid := m.Rows != join.Refunds && m.Rows != join.Disputes &&
+		(slices.Contains(steps, join.Refunded) || slices.Contains(steps, join.Disputed))
+	for _, other := range m.Statuses[column] {
+		isPaid = isPaid || hasParcel(steps) && hasParcel(other) && slices.Contains(other, join.Paid)
+	}
+	if isPaid && !slices.Contains(steps, join.Paid) {
+		return append([]string{join.Paid}, steps...)
+	}
+	return steps
+}
