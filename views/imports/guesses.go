@@ -74,7 +74,9 @@ func guessOf(t *Table, m *join.Mapping, a *Answers) Guess {
 			g.Columns[field] = column
 		}
 	}
-	maps.Copy(g.Columns, a.columnsFor(t))
+	if maps.Copy(g.Columns, a.columnsFor(t)); m.Rows == join.Orders {
+		delete(g.Columns, "time") // it dates refunds, and a table of orders without any refuses it
+	}
 	for _, kind := range a.Accept {
 		if slices.Contains(acceptedByHeader, kind) {
 			g.Accept = append(g.Accept, kind)

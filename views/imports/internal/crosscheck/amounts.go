@@ -177,7 +177,7 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
-		if text = t.differingTotals(); text != "" {
+		if text = cmp.Or(t.differingTotals(), t.totalOfLine()); text != "" {
 			return text + ". Is it the amount of a line?",
 				with([]Option{t.option("items.total", amount)}, t.otherAmounts(amount)...)
 		}
@@ -218,6 +218,25 @@ func (t *table) differingTotals() string {
 		}
 	}
 	return ""
+}
+
+// totalOfLine describes a total that counts once for several rows, although it is named like a line's amount and the
+// rows aren't copies.
+func (t *table) totalOfLine() string {
+	c := t.field("total")
+	if c == nil || t.m.Columns["items.total"]+t.m.Columns["items.price"] != "" ||
+		!c.says("line unit") && (!c.says("price item") || c.says("total grand invoice")) {
+		return ""
+	}
+	n := count(t.orders, func(rows []int) bool {
+		return count(rows, func(i int) bool { return c.number(i) > 0 }) > 1 &&
+			slices.ContainsFunc(t.columns, func(other *column) bool { return other.varies(rows) })
+	})
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s counts once for the rows of %s, but isn't named like an order's total", c.name,
+		t.outOf(n, len(t.orders), "orders"))
 }
 
 // belowRefunds describes an amount from which the refunds seem to be deducted already.
@@ -263,7 +282,8 @@ func (t *table) missingAmounts(amount *column, values []float64, isAnswered bool
 	lines := cmp.Or(t.field("items.total"), t.field("items.price"))
 	for i, rows := range t.orders {
 		isEmpty := !slices.ContainsFunc(rows, func(row int) bool { return amount.cell(row)+lines.cell(row) != "" })
-		if values[i] == 0 && (isEmpty || !isAnswered && amount.cell(rows[0]) != "") && !t.isCalledOff(rows[0]) {
+		if values[i] == 0 && (isEmpty || !isAnswered && amount.cell(rows[0]) != "") && !t.isCalledOff(rows[0]) &&
+			!t.continuesSale(rows[0]) {
 			missing = append(missing, rows)
 		}
 	}

@@ -238,14 +238,11 @@ func (t *table) checkEmpty() (string, []Option) {
 		return "", nil
 	}
 	hasAmount := func(i int) bool { return amount.cell(i)+lines.cell(i) != "" }
-	at, customer := t.chosen("created_at"), cmp.Or(t.field("customer_id"), t.field("email"))
+	at := t.chosen("created_at")
 	var empty []int
 	for _, rows := range t.orders {
 		i := rows[0]
-		isLine := t.m.Columns["order_id"] == "" && i > 0 && at.cell(i) == at.cell(i-1) &&
-			customer.cell(i) == customer.cell(i-1) && (customer.cell(i) != "" || at.time(i)%day != 0) &&
-			(len(empty) == 0 || empty[len(empty)-1] != i-1) // package join counts it with the order above
-		if !slices.ContainsFunc(rows, hasAmount) && !t.isCalledOff(i) && !isLine && at.cell(i) != "" {
+		if !slices.ContainsFunc(rows, hasAmount) && !t.isCalledOff(i) && !t.continuesSale(i) && at.cell(i) != "" {
 			empty = append(empty, i)
 		}
 	}
@@ -269,6 +266,21 @@ func (t *table) checkEmpty() (string, []Option) {
 	}
 	return fmt.Sprintf("%s have no amount in %s, and would count without a value. Does another column have it?",
 		t.outOf(len(empty), len(t.orders), "orders"), amount.name), options
+}
+
+// continuesSale reports whether package join takes a row without an amount for a further line of the sale above it.
+func (t *table) continuesSale(row int) bool {
+	at, amount := t.chosen("created_at"), t.chosen(t.amountField())
+	customer := cmp.Or(t.field("customer_id"), t.field("email"))
+	if t.m.Columns["order_id"] != "" || amount.cell(row) != "" || customer.cell(row) == "" && at.time(row)%day == 0 {
+		return false
+	}
+	for i := row - 1; i >= max(0, row-block) && at.cell(i) == at.cell(row) && customer.cell(i) == customer.cell(row); i-- {
+		if amount.cell(i) != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // checkCents asks for the unit if all amounts are whole numbers that end as prices in cents do, such as 499 and 250.

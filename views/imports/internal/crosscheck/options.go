@@ -242,6 +242,9 @@ func (t *table) complete(asked []Option) (options []Option) {
 	}
 	for _, o := range asked {
 		switch field, name := splitAnswer(o.Answer); {
+		case o.Flag == columnFlag && field == "total" && t.column(name) != nil &&
+			t.fieldFor(t.column(name)) == "items.total":
+			o = t.option("items.total", t.column(name)) // as a total, it would lose the orders in which it differs
 		case o.Flag == columnFlag && (name == "" || t.column(name) != nil):
 			o = t.option(field, t.column(name))
 		case o.Flag == dateOrderFlag && at != nil:

@@ -164,19 +164,13 @@ func (t *table) rowsWith(step string) (rows []int) {
 	return rows
 }
 
+const plans = "estimated expected promised due planned"
+
 // checkLaterTimes asks about steps that take their order's time, although an unread time is later on just their rows.
 func (t *table) checkLaterTimes() (string, []Option) {
 	placed := t.chosen("created_at")
 	if placed == nil || !t.IsGuess {
 		return "", nil
-	}
-	laterIn := func(from *table, c *column) (rows []int) {
-		for i := range from.rows {
-			if at := from.column(placed.name).time(i); at != 0 && from.column(c.name).time(i)/day > at/day {
-				rows = append(rows, i)
-			}
-		}
-		return rows
 	}
 	ask := func(c *column, field, what string, later, all int) (string, []Option) {
 		return fmt.Sprintf("%s are dated by their order's %s, but %s is later in %s. Which column has their time?", what,
@@ -184,15 +178,19 @@ func (t *table) checkLaterTimes() (string, []Option) {
 	}
 	for _, c := range t.matching(func(c *column) bool { return !c.isRead && c.isTime() }) {
 		if r := t.refunds; r != nil && r.column(c.name) != nil && !t.isAnswered("time") {
-			// The share is clearly higher than among the sales.
-			later := len(laterIn(r, c))
-			if later >= 2 && areMany(later, len(r.rows)) && later*len(t.rows) > 2*len(laterIn(t, c))*len(r.rows) {
+			later := 0
+			for i := range r.rows {
+				if at := r.column(placed.name).time(i); at != 0 && r.column(c.name).time(i)/day > at/day {
+					later++
+				}
+			}
+			if later >= 2 && areMany(later, len(r.rows)) && !c.says(plans+" ship shipment delivery payout settlement") {
 				return ask(c, "time", "refunds", later, len(r.rows))
 			}
 		}
 		for _, step := range []string{join.Refunded, join.Returned, join.Cancelled, join.Delivered, join.Dispatched} {
 			field := step + "_at"
-			if t.m.Columns[field] != "" || t.isAnswered(field) || c.says("estimated expected promised due planned") {
+			if t.m.Columns[field] != "" || t.isAnswered(field) || c.says(plans) {
 				continue
 			}
 			var all, later, stray int // a time on another row would add the step to it
