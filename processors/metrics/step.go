@@ -141,6 +141,9 @@ func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) 
 	if in.Delta.Undone != nil && m.Session != nil {
 		out.Undone = appendSessionDeltas(nil, m, shape, metric.UndoSessions(row, in.Delta.Undone.Sessions))
 	}
+	if row.Count == 0 && row.Sum == 0 { // subtotals don't cancel out if the shop's zone has changed in between
+		row.Subtotals = nil
+	}
 	// What was counted and taken back leaves no row, also where both came in one delta.
 	out.Delete = metric.Empty(row)
 	out.Unchanged = out.Delete && isNew

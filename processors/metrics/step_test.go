@@ -95,6 +95,13 @@ func TestWhatIsTakenBackLeavesNoRow(t *testing.T) {
 	}
 }
 
+func TestWhatIsTakenBackInAnotherZoneLeavesNoRow(t *testing.T) {
+	p := newPartition(t)
+	p.step(Input{Key: row, Delta: &table.Cell{Count: 1, Subtotals: []int64{0, 1380, 1, 0}}})
+	p.step(Input{Key: row, Delta: &table.Cell{Count: -1, Subtotals: []int64{0, 1020, -1, 0}}})
+	p.expect("rows", len(p.rows), 0)
+}
+
 func TestWhatComesAfterEndAndGraceRevises(t *testing.T) {
 	p := newPartition(t)
 	last := noon + minute + event.UnixMilli((24 * time.Hour).Milliseconds())

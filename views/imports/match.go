@@ -101,7 +101,7 @@ func MatchOf(p *Probe, row *table.Order) Match {
 	if o.Created {
 		m.At, m.Currency, m.Ordered = time.UnixMilli(o.CreatedAtMs).UTC(), o.Currency, o.CreatedTotalMinor
 	}
-	m.Finding = cmp.Or(p.conflict(o), p.change(o), matchUnchanged)
+	m.Finding = cmp.Or(p.conflict(o, len(m.Imports) > 0), p.change(o), matchUnchanged)
 	return m
 }
 
@@ -177,10 +177,15 @@ func (p *Probe) isAnother(o *table.Order) bool {
 	return hasOtherTotal && (isOtherTime || d > 0 && isOursDate == isTheirsDate)
 }
 
-// conflict returns the finding that would make figures wrong, or "".
-func (p *Probe) conflict(o *table.Order) string {
+// conflict returns the finding that would make figures wrong, or "". An order's total follows the latest import,
+// which is the only way to correct the currency of one that can't be undone.
+func (p *Probe) conflict(o *table.Order, isUndoable bool) string {
 	if p.isAnother(o) {
 		return matchOtherOrder
+	}
+	if t := p.total(); t != nil && t.Currency != o.Currency && o.HasCreatedTotal() && !p.hasOtherTotal(o) &&
+		o.Creation().GetImported() && isUndoable {
+		return matchOtherCurrency
 	}
 	isKnown := p.Payment == nil ||
 		slices.ContainsFunc(o.Entries, func(e *table.Entry) bool { return e.EventId == p.Payment.EventID })

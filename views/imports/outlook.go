@@ -191,8 +191,8 @@ func (l *lookout) judge() {
 		}
 		switch {
 		case kind == matchOtherCurrency:
-			l.stop(f, "an earlier import has the money of these orders in another currency, so it would count twice",
-				f.wayBack()+"; if it is right, pass its currency with --currency")
+			l.stop(f, "an earlier import has the money of these orders in another currency",
+				f.wayBack()+"; if it is right, pass its currency with --currency, or correct the files if they name one")
 		case kind == matchRetimed:
 			l.plan.isRetimed = true
 			l.stop(f, "an earlier import has these orders' payments or refunds at other times, so they would count twice",

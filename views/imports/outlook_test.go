@@ -158,6 +158,13 @@ func TestAnotherReadingReplacesTheFirstEvenIfItIsInterrupted(t *testing.T) {
 	}
 }
 
+func TestAnotherFileDoesNotChangeTheCurrencyOfUnpaidOrders(t *testing.T) {
+	w, unpaid := newCurrentWeir(), strings.ReplaceAll(dollars, "paid", "pending")
+	_, first := w.mustLoad(t, Answers{}, "a.csv", unpaid)
+	_, _, err := w.load(t, inCAD, "longer.csv", unpaid+"3,2024-03-16,cy,$1.50,pending\n")
+	wantStop(t, err, "in another currency", "weir imports undo "+first)
+}
+
 func TestAnotherOrderUnderAKnownNumberNeedsAStore(t *testing.T) {
 	w := newCurrentWeir()
 	_, first := w.mustLoad(t, Answers{}, "a.csv", dollars)

@@ -18,6 +18,7 @@ derived:
     - {where: {Status: ["requires_payment_method", requires_confirmation, requires_action, Incomplete, Pending,
         Processing]}, value: incomplete}
     - {where: {Status: [Canceled, Cancelled], id: ["", "pi_*"]}, value: incomplete}
+    - {where: {Status: [Succeeded], id: [""]}, value: intent}
     - {where: {Status: [Uncaptured, requires_capture]}, value: authorized}
     - {where: {Status: [Canceled, Cancelled, Reversed, Expired]}, value: voided}
     - {where: {Captured: ["false"], Status: [Refunded]}, value: voided}
@@ -61,7 +62,7 @@ derived:
     - {where: {id: ["ch_*"]}, value: card}
 mappings:
   - rows: payments
-    except: {charge state: [test, incomplete]}
+    except: {charge state: [test, incomplete, intent]}
     columns:
       order_id: order (metadata) | PaymentIntent ID
       payment_id: PaymentIntent ID | id
@@ -113,6 +114,9 @@ mappings:
   - rows: ignored
     where: {charge state: [incomplete]}
     reason: payments that were never completed
+  - rows: ignored
+    where: {charge state: [intent]}
+    reason: payment intents without an id, whose charges have rows of their own
   - rows: ignored
     where: {charge state: [test]}
     reason: payments in Stripe's test mode (to import them anyway, delete the column Mode)
