@@ -308,8 +308,8 @@ func TestEveryFlagIsAKeyOfTheFileAndAVariable(t *testing.T) {
 	seen := 0
 	for _, c := range append(root.Commands(), subcommand(t, root.Commands(), "inspect", "order")) {
 		name := c.Name()
-		if name == "order" {
-			name = "inspect"
+		if keys, ok := map[string]string{"order": "inspect", "imports": importKeys}[name]; ok {
+			name = keys
 		}
 		byFlag := map[string]configs.Key{}
 		for _, k := range configs.KeysOf(name) {
