@@ -95,7 +95,10 @@ func (u *Understanding) Obstacle() error { return u.obstacle(nil) }
 // obstacle is Obstacle. If command is set, it returns the command line that gives an option's answer.
 func (u *Understanding) obstacle(command func(Option) string) error {
 	var lines []string
-	for _, q := range u.Questions {
+	for i, q := range u.Questions {
+		if i > 0 && len(q.Options) > 0 && command != nil {
+			lines = append(lines, "")
+		}
 		lines = append(lines, q.lines(command)...)
 	}
 	switch {

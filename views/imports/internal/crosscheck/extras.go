@@ -133,6 +133,12 @@ func (t *table) lacks(amount, extra *column) bool {
 			(isBare || field == "items.price" || amount.says("gross before"))
 	case extra.meaning == "tax" && amount.says("inc incl including gross"):
 		return false
+	case extra.says("buyer customer charged") && count(rows, func(i int) bool { return size(extra, i) > own(i) }) > 1:
+		return true // it can't be a part of a smaller amount
+	case field == "items.total" && count(t.orders, amount.varies) > 1 && count(t.orders, func(rows []int) bool {
+		return amount.varies(rows) && !extra.varies(rows) && extra.number(rows[0]) != 0
+	})*2 > count(t.orders, amount.varies):
+		return true // it is the whole order's, so no line has it
 	}
 	return isBare || field == "items.price" || amount.says(goodsOnly) || !amount.says(allIn) && amount.says("price net")
 }
