@@ -32,7 +32,7 @@ var ownFields = map[string]form{
 	"created_at": formTime, "updated_at": formTime, "authorized_at": formTime, "paid_at": formTime,
 	"failed_at": formTime, "voided_at": formTime, "refunded_at": formTime, "disputed_at": formTime,
 	"cancelled_at": formTime, "dispatched_at": formTime, "delivered_at": formTime, "returned_at": formTime,
-	"paid": formMoney, "refunded": formMoney, "disputed": formMoney,
+	"credited_at": formTime, "paid": formMoney, "refunded": formMoney, "disputed": formMoney,
 	"shipping": formMoney, "tax": formMoney, "discount": formMoney,
 	"items.total": formMoney, "items.discount": formMoney, "items.shipping": formMoney, "items.tax": formMoney,
 	"items.discount_rate": formRate, "items.discount_percent": formNumber,

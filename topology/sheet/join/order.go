@@ -349,6 +349,9 @@ func (o *order) add(f fact, r *row, s stepSpec) bool {
 // since the order is unknown: only one of the two has a clock time, or both are the same date.
 func (o *order) date(r *row, s stepSpec) (at event.UnixMilli, isAssumed bool) {
 	m := r.timeOf(s)
+	if s.step == refunded && (r.isCredit || r.in.kind == Refunds) && r.has("credited_at") {
+		m = r.time("credited_at")
+	}
 	if m.at == 0 && o.head != nil && r != o.head && len(o.rows) > 0 && s.step&(authorized|paid) != 0 {
 		m = o.head.time(s.time)
 	}
