@@ -286,7 +286,8 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 			r.LeftOut = "its records are events; save them as a file of their own to import them"
 		case r.IsEvents && !isCSV:
 			r.LeftOut = "its rows are events; save the sheet as CSV to import them"
-		case r.IsEvents || r.LeftOut != "" && isCSV && o.Parser != nil && hasEvent(ctx, f, o.Parser, 1):
+		case r.IsEvents || (r.LeftOut != "" || r.IsUnsure) && isCSV && o.Parser != nil && hasEvent(ctx, f, o.Parser, 1):
+			p.Questions = slices.DeleteFunc(p.Questions, func(q detect.Question) bool { return q.Table == r.Table.Name })
 			s.events = append(s.events, f)
 			continue
 		}
