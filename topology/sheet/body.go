@@ -52,6 +52,8 @@ func (b *body) next() (Row, error) {
 		row.Skipped = "repeated header"
 	case b.count == 0 && isDescriptions(all):
 		row.Skipped = "descriptions of the columns"
+	case b.count == 0 && b.isSubheader(all):
+		row.Skipped = "second row of the header"
 	case isRowCount(all) && b.isAtEnd():
 		row.Skipped = "footer"
 	case b.isTotal(all, row.Cells):
@@ -178,6 +180,24 @@ func isDescriptions(all []string) bool {
 		}
 	}
 	return s.values == 0 && sentences >= 3 && 2*sentences > s.filled
+}
+
+// isSubheader reports whether a row continues the header, as in Tally's day book: it has no digits, and its words are
+// only above numbers and empty cells.
+func (b *body) isSubheader(all []string) bool {
+	if all[0] != "" || strings.ContainsAny(strings.Join(all, ""), "0123456789") || !b.has(0) {
+		return false
+	}
+	below, hasNumber := b.ahead[0].Cells, false
+	for i, cell := range all {
+		if cell == "" || i >= len(below) || below[i] == "" {
+			continue
+		}
+		if hasNumber = isValue(below[i]); !hasNumber {
+			return false
+		}
+	}
+	return hasNumber
 }
 
 // isRowCount reports whether a row is eBay's count of the rows, which a comma splits: 24,record(s) downloaded.

@@ -29,6 +29,10 @@ func ParseTime(cell string, zone event.Zone) (at event.UnixMilli, isDate, ok boo
 	if strings.HasPrefix(cell, "0000-00-00") {
 		return 0, false, true
 	}
+	if date, clock, ok := strings.Cut(cell, " "); ok && len(date) == len("20241113") && strings.Contains(clock, ":") &&
+		strings.Trim(date, "0123456789") == "" {
+		return event.ReadTime(date[:4]+"-"+date[4:6]+"-"+date[6:]+" "+clock, zone)
+	}
 	if days, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64); err == nil {
 		switch {
 		case days >= firstSerial && days < endSerial:

@@ -30,6 +30,18 @@ func ParseZone(cell string, usual *time.Location) (zone *time.Location, ok bool)
 	return nil, false
 }
 
+// CutAmbiguousZone splits a time that ends in an abbreviation with several meanings, such as IST, into the rest and the
+// zones that it can mean. It returns any other cell as it is.
+func CutAmbiguousZone(cell string) (rest string, zones []string) {
+	if rest, ok := strings.CutSuffix(cell, " IST"); ok {
+		return rest, []string{"Asia/Kolkata", "Europe/Dublin", "Asia/Jerusalem"}
+	}
+	if rest, ok := strings.CutSuffix(cell, " CST"); ok {
+		return rest, []string{"America/Chicago", "Asia/Shanghai", "America/Mexico_City"}
+	}
+	return cell, nil
+}
+
 var (
 	railsOffset = regexp.MustCompile(`^\((GMT|UTC)[-+]\d\d:\d\d\) `)
 	// zoneLabel rules out the other things that may follow a time, such as PM.

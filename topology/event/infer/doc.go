@@ -8,6 +8,7 @@
 //	names.go      common field names, and how they are scored
 //	german.go     German compounds and statuses
 //	vocabulary.go words in other languages, for records and tables alike
+//	wider.go      further words, for tables whose ids are settled
 //	translated.go applies that vocabulary to records
 //	headers.go    the same names and statuses, for the columns of tables
 //	payer.go      the columns of tables that identify a card, a device or a network

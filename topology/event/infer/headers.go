@@ -88,7 +88,7 @@ func Status(words []string, stream string) (t event.Type, known bool) {
 	case hasAny(first, "shipped") && !hasAny(words, "delivered"), hasAny(words, "transit way picked"),
 		hasAny(words, "out") && hasAny(words, "delivery"):
 		return event.ShipmentDispatched, true
-	case hasAny(words, "delivered") && !hasAny(words, "not"):
+	case hasAny(words, "delivered") && !hasAny(words, "not") && !hasAny(first, notYet):
 		return event.ShipmentDelivered, true
 	case hasAny(words, "cancelled canceled void voided") && !hasAny(words, "not"):
 		return event.OrderCancelled, true

@@ -109,9 +109,16 @@ id: no: key: line: each: ordered: sub: subtotal: grand: ship: due: required: nam
 timestamp: extended: selling: mode: email: detail: details:
 `
 
-// english maps each word of the vocabulary, without accents, to its English word or phrase. The replacer unspaced
-// translates the scripts that have no spaces between words.
-var english, unspaced = func() (map[string]string, *strings.Replacer) {
+// glossary translates the words of a vocabulary.
+type glossary struct {
+	english  map[string]string // the English word or phrase for each word, without accents
+	unspaced *strings.Replacer // translates the scripts that have no spaces between words
+}
+
+var common = newGlossary(vocabulary)
+
+// newGlossary reads a vocabulary. If a word is listed twice, the later meaning counts.
+func newGlossary(vocabulary string) glossary {
 	all, meaning := map[string]string{}, ""
 	var runs, pairs []string
 	for word := range strings.FieldsSeq(vocabulary) {
@@ -128,8 +135,8 @@ var english, unspaced = func() (map[string]string, *strings.Replacer) {
 	for _, run := range runs {
 		pairs = append(pairs, run, " "+all[run]+" ")
 	}
-	return all, strings.NewReplacer(append(pairs, "%", " percent ", "#", " no ", "°", "o ", "º", "o ")...)
-}()
+	return glossary{all, strings.NewReplacer(append(pairs, "%", " percent ", "#", " no ", "°", "o ", "º", "o ")...)}
+}
 
 // firstUnspaced is the first letter of Thai. The letters of Chinese, Japanese and Korean come later.
 const firstUnspaced = 'ก'
@@ -146,18 +153,20 @@ func unaccented(word string) string {
 }
 
 // Translate splits a name or a status into lowercase words, and translates those that it knows to English.
-func Translate(name string) (all []string) {
-	rest := wordsOf(unspaced.Replace(name))
+func Translate(name string) (all []string) { return common.translate(name) }
+
+func (g glossary) translate(name string) (all []string) {
+	rest := wordsOf(g.unspaced.Replace(name))
 	for i, word := range rest {
 		rest[i] = unaccented(word)
 	}
 	for len(rest) > 0 {
 		n := min(len(rest), 3)
-		for n > 1 && english[strings.Join(rest[:n], "_")] == "" {
+		for n > 1 && g.english[strings.Join(rest[:n], "_")] == "" {
 			n--
 		}
 		word := strings.Join(rest[:n], "_")
-		if parts := split(word, 4); parts != nil {
+		if parts := g.split(word, 4); parts != nil {
 			all = append(all, strings.Split(strings.Join(parts, "_"), "_")...)
 		} else if !hasAny([]string{word}, "de da do del della di du la of the") {
 			all = append(all, word)
@@ -168,13 +177,13 @@ func Translate(name string) (all []string) {
 }
 
 // split translates a word that consists of at most n words of the vocabulary. It returns nil for other words.
-func split(word string, n int) []string {
-	if meaning, ok := english[word]; ok {
+func (g glossary) split(word string, n int) []string {
+	if meaning, ok := g.english[word]; ok {
 		return []string{meaning}
 	}
 	for i := min(len(word)-2, longestWord); i >= 2 && n > 1; i-- {
-		if meaning, ok := english[word[:i]]; ok {
-			if rest := split(word[i:], n-1); rest != nil {
+		if meaning, ok := g.english[word[:i]]; ok {
+			if rest := g.split(word[i:], n-1); rest != nil {
 				return append([]string{meaning}, rest...)
 			}
 		}

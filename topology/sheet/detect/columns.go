@@ -59,8 +59,13 @@ func (t *table) find(field string, score func(*column) float64) {
 // findColumns fills in t.fields.
 func (t *table) findColumns() {
 	t.find("order_id", t.orderIDScore)
+	for _, c := range t.columns { // without an id, the columns that are read decide a row's
+		if t.hasOrderID() || t.fields["order_id"] != nil && c.isTime() {
+			c.words = infer.TranslateName(t.Table.Title(c.index))
+		}
+	}
 	t.findTimes()
-	t.find("items.quantity", quantityScore)
+	t.find("items.quantity", t.quantityScore)
 	for _, field := range strings.Fields(`items.id email customer_id items.product_id items.category items.seller_id
 		currency method payment_id refund_id decline_code shipment_id carrier country billing_country region channel coupon
 		cancel_reason`) {
@@ -70,12 +75,14 @@ func (t *table) findColumns() {
 			if t.isTaken(c) && !isShared || !c.fits(field) {
 				return 0
 			}
+			if field == "region" && len(c.values) == 1 { // it may be the seller's
+				return min(c.score(field), minScore+0.01)
+			}
 			return c.score(field)
 		})
 	}
 	t.find("items.name", func(c *column) float64 {
-		isName := in(spelling.Fold(t.Table.Title(c.index)),
-			"productname itemname producttitle itemtitle lineitemname description")
+		isName := in(strings.Join(c.words, ""), "productname itemname producttitle itemtitle lineitemname description")
 		return when(isName && !t.isTaken(c) && t.fields["items.product_id"] != nil, 1)
 	})
 	t.replaceCashier()
@@ -109,7 +116,7 @@ var tableNames = map[string]string{
 	"method":         "paymentmode modepayment payment paymentmethodtitle tendertype tender cashtype paymentoption",
 	"refund_id":      "refundid refundno refundnumber returnid creditnoteid creditnotenumber creditmemoid",
 	"country":        "ordercountry buyercountry posttocountry countryregion",
-	"region":         "shipstate shippingstate orderregion territory",
+	"region":         "shipstate shippingstate orderregion territory endcustomerstate buyerstate shiptostate",
 	"channel":        "orderchannel channelname purchasepoint",
 }
 
@@ -139,9 +146,7 @@ func (c *column) fits(field string) bool {
 	switch field {
 	case "currency":
 		// One is enough. Without the column, rows in several currencies would all get the same one.
-		return slices.ContainsFunc(slices.Collect(maps.Keys(c.values)), func(v string) bool {
-			return sheet.Currencies(v) != nil
-		})
+		return c.count(func(value string) bool { return sheet.Currencies(value) != nil }) > 0
 	case "country", "billing_country":
 		return c.mostly(isCountry)
 	case "email":
@@ -232,16 +237,17 @@ func (t *table) replaceSparseID() {
 	})
 }
 
-func quantityScore(c *column) float64 {
+func (t *table) quantityScore(c *column) float64 {
 	w := c.words
 	switch {
 	case !c.numbers.isUsual() || w.has(`stock hand available per price cost value amount shipped refunded returned return
 		cancelled canceled reorder backorder invoiced inventory min max on weight discount`):
 		return 0
-	case w.has("total") && !w.has("quantity") && c.fractions > 0: // such as items_total, which is money
+	case w.has("total") && !w.has("quantity") && c.fractions > 0, // such as items_total, which is money
+		len(c.values) == 1 && isZero(c.first) && t.hasOrderID():
 		return 0
 	case w.has("quantity"):
-		return 1 - 0.02*float64(len(w))
+		return 1 - 0.02*float64(len(w)) - when(len(c.values) == 1 && t.hasOrderID(), 0.01)
 	case w.has("units items") && w.only("units items sold total number no count ordered purchased"),
 		w.only("unit item sold count") && len(w) == 2:
 		return 0.7
@@ -305,13 +311,10 @@ func (t *table) timeScore(c *column, field string) float64 {
 func (t *table) isBefore(a, b *column) bool {
 	before, after := 0, 0
 	for _, row := range t.sample[:min(len(t.sample), 500)] {
-		if x, y := a.day(row), b.day(row); x != 0 && y != 0 {
-			switch cmp.Compare(x, y) {
-			case -1:
-				before++
-			case 1:
-				after++
-			}
+		if x, y := a.day(row), b.day(row); x != 0 && y != 0 && x < y {
+			before++
+		} else if x != 0 && y != 0 && y < x {
+			after++
 		}
 	}
 	return before > 10*after
@@ -324,7 +327,8 @@ func (t *table) timeSource(c *column) string {
 		isOwn := field == c.timeField() || c == t.placed() && (field == infer.AnyTime || field == "created_at")
 		return when(other.clocks*10 >= other.filled*9 && isOwn && other.words.has("time hour"), 1)
 	})
-	if clock == nil || c.withClock > 0 || c.numbers.isUsual() {
+	isCompact := len(c.first) == len("20240513") && t.hasOrderID()
+	if clock == nil || c.withClock > 0 || c.numbers.isUsual() && !isCompact {
 		return c.name
 	}
 	both := "{" + c.name + "} {" + clock.name + "}"

@@ -37,6 +37,9 @@ func Propose(ctx context.Context, sheets []*sheet.Table, answers Answers) (*Prop
 		tables = append(tables, t)
 	}
 	adoptLoneTable(tables)
+	if !answers.Assume {
+		adoptWithQuestions(tables)
+	}
 	link(tables)
 	leaveOutSummaries(tables)
 	lookUp(tables)
@@ -145,14 +148,10 @@ func (t *table) usePreset(ctx context.Context) {
 		if m := &mappings[i]; m.Rows != join.Ignored {
 			m.Columns = maps.Clone(m.Columns)
 			t.override(m)
-			if t.kind == "" {
-				t.kind = m.Rows
-			}
+			t.kind = cmp.Or(t.kind, m.Rows)
 		}
 	}
-	if t.kind == "" {
-		t.kind = join.Orders
-	}
+	t.kind = cmp.Or(t.kind, join.Orders)
 }
 
 // leaveOutSummaries leaves out the tables that would count sales as orders that aren't, or count them twice.
@@ -229,20 +228,21 @@ func (t *table) finish(p *Proposal, answers Answers) {
 	}
 }
 
+// assumptions describes an answer, by its flag.
+var assumptions = map[string]string{
+	"currency":     "amounts are in %s (--currency)",
+	"date-order":   "dates are %s, which the file leaves open (date_order)",
+	"decimal-mark": "the decimal mark is %q, which the file leaves open (decimal_mark)",
+	"time-zone":    "times are in %s, which the file leaves open (time_zone)",
+	"money":        "amounts are in %s units, which the file leaves open (amounts)",
+}
+
 // assumption describes the default answer to a question.
 func assumption(q Question) string {
-	answer := q.Choices[0]
-	switch q.Flag {
-	case "currency":
-		return "amounts are in " + answer + " (--currency)"
-	case "date-order":
-		return "dates are " + answer + ", which the file leaves open (date_order)"
-	case "decimal-mark":
-		return "the decimal mark is " + quote(answer) + ", which the file leaves open (decimal_mark)"
-	case "money":
-		return "amounts are in " + answer + " units, which the file leaves open (amounts)"
+	if format, ok := assumptions[q.Flag]; ok {
+		return fmt.Sprintf(format, q.Choices[0])
 	}
-	field, name, _ := strings.Cut(answer, "=")
+	field, name, _ := strings.Cut(q.Choices[0], "=")
 	return name + " is " + field + ", which the file leaves open (columns)"
 }
 

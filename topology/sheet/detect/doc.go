@@ -9,7 +9,7 @@
 //	values.go   reads cells as times and numbers, in both notations of each
 //	words.go    matches the words in the names of columns
 //	columns.go  finds the columns of ids, times and other fields
-//	grouping.go finds the order id by how a column groups the rows
+//	grouping.go finds the order id by how a column groups the rows, and asks for what is missing
 //	kinds.go    decides what each table holds, and how the tables refer to each other
 //	mapping.go  builds the mappings of a table
 //	payer.go    maps cards, devices and marks of fraud

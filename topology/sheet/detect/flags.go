@@ -33,9 +33,7 @@ func markOf(w words) string {
 
 // isYesNo reports whether the column has values, and all are yes or no.
 func (c *column) isYesNo() bool {
-	return c != nil && c.filled > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.values)), func(v string) bool {
-		return !isYes(v) && !isNo(v)
-	})
+	return c != nil && c.filled > 0 && c.count(isYes)+c.count(isNo) == c.filled
 }
 
 // marked returns the values with which a column marks rows as something other than sales, and the list of marks.
@@ -113,7 +111,7 @@ func (t *table) areUndone(rows [][]string) bool {
 	m := t.Mappings[0]
 	return share(rows, func(row []string) bool {
 		for name := range m.Statuses {
-			if markOf(wordsOf(t.column(name).of(row))) != "" || markOf(wordsOf(name)) != "" && isYes(t.column(name).of(row)) {
+			if markOf(statusOf(t.column(name).of(row))) != "" || markOf(wordsOf(name)) != "" && isYes(t.column(name).of(row)) {
 				return true
 			}
 		}

@@ -110,7 +110,7 @@ func adoptLoneTable(tables []*table) {
 	found := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool {
 		return t.isSettled() || t.kind != "" || t.placed() == nil || len(t.money.totals) == 0 ||
 			t.placed().withClock == 0 && len(groups(t.sample, t.placed())) == 0 ||
-			t.says(notShop) || t.words.has(notShop+" "+productTables+" "+customerTables+" "+refundTables)
+			t.says(notShop) || t.words.has(notSalesTables)
 	})
 	if len(found) != 1 || has(tables, join.Orders) {
 		return
@@ -130,16 +130,44 @@ func adoptLoneTable(tables []*table) {
 // notShop are words that suggest a bank statement, a stock list or the shop's own spending.
 const notShop = "balance stock reorder salary ticker expense expenses debit withdrawal budget supplier"
 
-// likely names up to three columns that no field has and that pass the test, as the end of a hint.
-func (t *table) likely(test func(*column) bool) string {
-	found := slices.DeleteFunc(slices.Clone(t.columns), func(c *column) bool { return t.isTaken(c) || !test(c) })
+const notSalesTables = notShop + " " + productTables + " " + customerTables + " " + refundTables
+
+// adoptWithQuestions takes the largest table with times for orders if no table is of any use, and asks for the columns
+// that it lacks. Tables with the same header go with it.
+func adoptWithQuestions(tables []*table) {
+	found := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool {
+		_, isAnswered := t.given["created_at"]
+		return t.isSettled() || isAnswered && t.placed() == nil || t.badTime() != nil || len(t.allTimes()) == 0 ||
+			!t.hasOrderID() && (t.says("balance salary ticker reorder") || t.words.has(notSalesTables) ||
+				!t.hasAmounts() && !slices.ContainsFunc(t.columns, t.isUnknown))
+	})
+	if len(found) == 0 || slices.ContainsFunc(tables, func(t *table) bool { return t.kind != "" || t.IsEvents }) {
+		return
+	}
+	largest := slices.MaxFunc(found, func(a, b *table) int { return cmp.Compare(a.Rows, b.Rows) })
+	for _, t := range found {
+		if !slices.Equal(t.Table.Header, largest.Table.Header) {
+			continue
+		}
+		t.kind, t.IsUnsure = join.Orders, true
+		if t.placed() == nil {
+			t.askFor("created_at", "says when an order was placed", (*column).isTime)
+		}
+		if _, isAnswered := t.given["order_id"]; !isAnswered && !t.hasOrderID() {
+			t.askFor("order_id", "has the order id (with none, each row is an order)", func(c *column) bool {
+				return t.canBeID(c) || c == t.fields["order_id"]
+			})
+		}
+	}
+}
+
+// askFor asks which of the columns that pass the test has a field, if any. Until the answer, it is the most varied one.
+func (t *table) askFor(field, text string, test func(*column) bool) {
+	found := slices.DeleteFunc(slices.Clone(t.columns), func(c *column) bool { return !test(c) })
 	slices.SortStableFunc(found, func(a, b *column) int { return cmp.Compare(b.distinct(), a.distinct()) })
-	var names []string
-	for _, c := range found[:min(len(found), 3)] {
-		names = append(names, c.name)
+	var choices []string
+	for _, c := range found[:min(len(found), 6)] {
+		t.fields[field], choices = found[0], append(choices, field+"="+c.name)
 	}
-	if names == nil {
-		return ""
-	}
-	return " (perhaps " + strings.Join(names, " or ") + ")"
+	t.askColumn("Which column of "+t.Table.Name+" "+text+"?", append(choices, field+"=")...)
 }

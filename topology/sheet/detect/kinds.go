@@ -84,7 +84,7 @@ func (t *table) looksLikeSales() bool {
 	f := t.fields
 	switch {
 	case t.isGiven("created_at total items.total items.price"), slices.ContainsFunc(t.columns, func(c *column) bool {
-		return c.words.has("type") && c.words.has(voucherWords) && c.says("sale sales")
+		return c.words.has("type") && c.words.has(voucherWords) && c.says("sale sales supply")
 	}):
 		return true
 	case t.says("balance stock reorder salary ticker") && !t.says("sales sale sold order customer"):
@@ -312,19 +312,15 @@ func (t *table) whyUseless(hasOrders bool) string {
 	if hasOrders && (t.placed() == nil && !t.words.has(orderTables) || !t.hasAmounts()) {
 		return "its rows aren't recognized as lines, payments, refunds or shipments of the other tables' orders"
 	}
-	if t.placed() != nil && t.hasAmounts() {
-		return "it has times and amounts, but weir doesn't know any of its column names as an order id, product or " +
-			"customer. If its rows are orders, name the id" + t.likely(t.canBeID) + ": --column order_id=NAME"
-	}
 	var lacks, flags []string
 	if !t.hasOrderID() {
-		lacks, flags = append(lacks, "an order id"+t.likely(t.canBeID)), append(flags, "--column order_id=NAME")
+		lacks, flags = append(lacks, "an order id"), append(flags, "--column order_id=NAME")
 	}
 	if t.placed() == nil {
 		lacks, flags = append(lacks, "the order's time"+t.timeHint()), append(flags, "--column created_at=NAME")
 	}
 	if !t.hasAmounts() {
-		lacks, flags = append(lacks, "an amount"+cmp.Or(t.amountHint(), t.likely(t.isUnknown))), append(flags, "--column total=NAME")
+		lacks, flags = append(lacks, "an amount"+t.amountHint()), append(flags, "--column total=NAME")
 	}
 	text := "no column is recognized as " + strings.Join(lacks, ", or as ") + ". "
 	if t.hasOrderID() && t.placed() == nil && !hasOrders {
@@ -346,9 +342,6 @@ func (t *table) badTime() *column {
 func (t *table) timeHint() string {
 	if c := t.badTime(); c != nil {
 		return fmt.Sprintf(" (%s has %s, which can't be read as a date)", c.name, quote(c.times.bad))
-	}
-	if i := slices.IndexFunc(t.columns, (*column).isTime); i >= 0 {
-		return " (" + t.columns[i].name + " is the time of something else)"
 	}
 	return ""
 }

@@ -334,7 +334,12 @@ func (t *table) mapLines(m *join.Mapping, line *candidate, price *column, all []
 		}
 	} else {
 		t.checkPrices()
-		if text = t.priceName(price); t.fields["items.quantity"] != nil {
+		if price != nil {
+			text = price.name
+		} else {
+			text = t.prices.money.prices[0].name + " of " + t.prices.Table.Name
+		}
+		if t.fields["items.quantity"] != nil {
 			text = t.fields["items.quantity"].name + " × " + text
 		}
 		text += t.mapDiscount(m, price)
@@ -378,13 +383,6 @@ func (t *table) checkPrices() {
 
 func (t *table) areEqual(a, b *column) bool {
 	return share(t.sample, func(row []string) bool { return math.Abs(a.number(row)-b.number(row)) < 0.011 }) >= 0.99
-}
-
-func (t *table) priceName(price *column) string {
-	if price == nil {
-		return t.prices.money.prices[0].name + " of " + t.prices.Table.Name
-	}
-	return price.name
 }
 
 // mapExtras maps shipping and tax, and returns them as the end of a sum.

@@ -18,12 +18,13 @@ import (
 const moneyFields = `total amount paid refunded disputed shipping tax discount items.price items.total items.discount
 	items.shipping items.tax`
 
+func isTimeField(field string) bool { return field == "time" || strings.HasSuffix(field, "_at") }
+
 // settleNotation fills in what the table's mappings leave open about its times and amounts.
 func (t *table) settleNotation(tables []*table, answers Answers) {
 	var times, money []*column
 	for _, c := range t.columns {
-		if t.reads(c, func(field string) bool { return field == "time" || strings.HasSuffix(field, "_at") }) &&
-			c.times.read > 0 {
+		if t.reads(c, isTimeField) && c.times.read > 0 {
 			times = append(times, c)
 		}
 		if t.reads(c, func(field string) bool { return in(field, moneyFields) }) && c.numbers.isUsual() {
@@ -231,6 +232,12 @@ func (t *table) isYearFirst(c *column) bool {
 func (t *table) timeZone(times []*column, answers Answers) string {
 	if answers.TimeZone != "" {
 		return answers.TimeZone
+	}
+	for _, c := range t.columns {
+		if _, zones := sheet.CutAmbiguousZone(c.first); zones != nil && t.reads(c, isTimeField) {
+			t.ask("time-zone", fmt.Sprintf("Which zone is meant in %s (%s in %s)?", quote(c.first), c.name, t.Table.Name), zones)
+			return zones[0]
+		}
 	}
 	for _, c := range times {
 		_, _, hasZone := sheet.ParseTime(c.first, event.Zone{})

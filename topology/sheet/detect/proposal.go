@@ -44,7 +44,7 @@ func (a *Answers) Set(flag, answer string) {
 
 // Question is something that the files leave open, and that changes the result.
 type Question struct {
-	Flag    string   // the flag that answers it, without dashes: currency, date-order, decimal-mark, money or column
+	Flag    string   // the flag that answers it, without dashes, such as currency, time-zone or column
 	Text    string   // a full sentence that names the file and an example value
 	Choices []string // likely answers, with the default first; a currency may also be any other code
 	Table   string   // the name of the first table that leaves it open
@@ -65,6 +65,7 @@ type Reading struct {
 	IsEvents bool     // each row is an event, to be read through the setting "sources"
 	LeftOut  string   // why the table can't be used
 	IsLoss   bool     // the table is left out although it seems to hold sales or payments
+	IsUnsure bool     // the rows are taken for orders only in order to ask for their columns
 	Assumed  []string // what was assumed, in lowercase sentences without a full stop
 	Unread   []string // the columns that no mapping reads
 }

@@ -39,13 +39,11 @@ func isNo(value string) bool {
 
 // isStatus reports whether most of the column's values are known statuses.
 func (c *column) isStatus(stream string) bool {
-	var known int64
-	for value, n := range c.values {
-		if _, ok := infer.Status(wordsOf(value), stream); ok {
-			known += n
-		}
-	}
-	return known*2 > c.filled
+	return c.filled < 2*c.count(func(value string) bool {
+		_, isCommon := infer.Status(wordsOf(value), stream)
+		_, isKnown := infer.Status(statusOf(value), stream)
+		return isCommon || isKnown && c.hasIDs
+	})
 }
 
 // isNamedStatus reports whether a column's name is that of the status of the table's rows.
@@ -89,6 +87,9 @@ func (t *table) statusStream(c *column) string {
 // mapStatuses maps the status columns. If another table has the payments, they aren't read from these.
 func (t *table) mapStatuses(m *join.Mapping, hasPayments, hasRefunds bool) {
 	m.Statuses = map[string]map[string][]string{}
+	for _, c := range t.columns {
+		c.hasIDs = t.kind == join.Orders && t.fields["order_id"] != nil
+	}
 	saysPaid := hasPayments && t.kind != join.Payments || m.Columns["paid_at"] != "" || m.Columns["paid"] != "" ||
 		slices.ContainsFunc(t.columns, t.isStatusOf("payment"))
 	for _, c := range t.columns {
@@ -125,12 +126,7 @@ func (t *table) mapStatuses(m *join.Mapping, hasPayments, hasRefunds bool) {
 func (c *column) describeStatuses(byValue map[string][]string) string {
 	var parts []string
 	for _, value := range slices.Sorted(maps.Keys(byValue)) {
-		var rows int64
-		for written, n := range c.values {
-			if strings.EqualFold(written, value) {
-				rows += n
-			}
-		}
+		rows := c.count(func(written string) bool { return strings.EqualFold(written, value) })
 		meaning := cmp.Or(strings.Join(byValue[value], " and "), "no step")
 		parts = append(parts, fmt.Sprintf("%d × %s = %s", rows, quote(value), meaning))
 	}
@@ -142,7 +138,7 @@ func (t *table) statusesOf(c *column, stream string, saysPaid bool) map[string][
 	types := map[string]event.Type{}
 	var hasMoney, hasParcels, hasComplete bool
 	for _, value := range slices.Sorted(maps.Keys(c.values)) {
-		if meant, ok := infer.Status(wordsOf(value), stream); ok && !hasKey(types, value) {
+		if meant, ok := infer.Status(statusOf(value), stream); ok && !hasKey(types, value) {
 			types[value] = meant
 			hasMoney = hasMoney || slices.Contains(steps[meant], join.Paid)
 			hasParcels = hasParcels || meant == event.ShipmentDispatched || meant == event.ShipmentDelivered
@@ -154,12 +150,12 @@ func (t *table) statusesOf(c *column, stream string, saysPaid bool) map[string][
 	isWooCommerce := stream == "order" && t.isFromWooCommerce()
 	for value, meant := range types {
 		list, isComplete := append([]string{}, steps[meant]...), meant == event.OrderUpdated
-		switch {
+		switch w := statusOf(value); {
 		case t.kind == join.Refunds:
 			if list = refundSteps(value, meant); list == nil {
 				continue
 			}
-		case stream == "payment" && (meant == 0 && !wordsOf(value).has(unsettled) || wordsOf(value).only("approved payment")):
+		case stream == "payment" && (meant == 0 && !w.has(unsettled) || w.only("approved payment")):
 			continue // money may have moved, as for "confirmed"
 		case meant == event.OrderCancelled && stream == "payment":
 			list = []string{join.Voided}
@@ -206,7 +202,7 @@ const unsettled = `not no un non unpaid pending awaiting await waiting requested
 
 // refundSteps returns the steps for the status of a refund, or nil if it doesn't say whether money has gone back.
 func refundSteps(value string, meant event.Type) []string {
-	switch w := wordsOf(value); {
+	switch w := statusOf(value); {
 	case meant == event.PaymentCaptured, meant == event.PaymentRefunded, meant == event.PaymentAuthorized,
 		w.only("issued refund"):
 		return []string{join.Refunded}
@@ -219,38 +215,9 @@ func refundSteps(value string, meant event.Type) []string {
 
 // explainStatus warns if nothing says which orders were cancelled.
 func (t *table) explainStatus(m join.Mapping) {
-	if len(m.Statuses) > 0 || m.Columns["cancelled_at"] != "" {
-		return
+	if len(m.Statuses) == 0 && m.Columns["cancelled_at"] == "" {
+		t.assume("no status is read, so a cancelled order counts like any other (--column status=NAME)")
 	}
-	hint := " (--column status=NAME)"
-	if c := t.best(t.statusScore); c != nil {
-		hint = ". " + c.name + ", with values such as " + quote(c.first) + ", may be one: --column " +
-			quote(statusField+"="+c.name)
-	}
-	t.assume("no status is read, so a cancelled order counts like any other" + hint)
-}
-
-// statusScore returns how much a column looks like a status in any language. It has a few texts, which say whether the
-// cells of other columns, such as the time of delivery, are empty.
-func (t *table) statusScore(c *column) (score float64) {
-	if t.isTaken(c) || len(c.values) < 2 || len(c.values) > 15 || c.filled*10 < t.Rows*9 || c.numbers.isUsual() ||
-		c.isTime() || t.Mappings[0].Where[c.name] != nil ||
-		(c.words.has("name item product") || strings.ContainsAny(c.first, "0123456789")) && !c.words.has("status") {
-		return 0
-	}
-	if c.words.has("status") || c.isStatus("order") {
-		score = float64(len(t.columns))
-	}
-	sets := groups(t.sample[:min(len(t.sample), 2000)], c)
-	for _, other := range t.columns {
-		var hasFull, hasEmpty bool
-		for _, rows := range sets {
-			filled := share(rows, func(row []string) bool { return other.of(row) != "" })
-			hasFull, hasEmpty = hasFull || filled == 1 && len(rows) > 2, hasEmpty || filled == 0 && len(rows) > 2
-		}
-		score += when(hasFull && hasEmpty, 0.3+when(other.isTime(), 0.7))
-	}
-	return score
 }
 
 // hasKey reports whether the map has a key, in any letter case.
@@ -266,19 +233,15 @@ func (t *table) isStatusOf(stream string) func(*column) bool {
 // flags returns the steps for a column of yes and no, such as is_cancelled, or nil for other columns.
 func (c *column) flags() map[string][]string {
 	name := slices.DeleteFunc(slices.Clone(c.words), func(word string) bool { return in(word, "is was order flag") })
-	if !name.only("paid cancelled canceled refunded returned shipped delivered") || c.filled == 0 {
+	if !name.only("paid cancelled canceled refunded returned shipped delivered") || !c.isYesNo() {
 		return nil
 	}
 	meant, _ := infer.Status(name, "order")
 	byValue := map[string][]string{}
 	for value := range c.values {
-		switch {
-		case isYes(value):
+		byValue[strings.ToLower(value)] = []string{}
+		if isYes(value) {
 			byValue[strings.ToLower(value)] = slices.Clone(steps[meant])
-		case isNo(value):
-			byValue[strings.ToLower(value)] = []string{}
-		default:
-			return nil
 		}
 	}
 	return byValue
@@ -288,20 +251,12 @@ func (c *column) flags() map[string][]string {
 // one status after another.
 func (t *table) isEventLog() bool {
 	if slices.ContainsFunc(t.columns, func(c *column) bool {
-		var named int64
-		for value, n := range c.values {
-			if infer.IsEventName(value) {
-				named += n
-			}
-		}
-		return named*2 > t.Rows && t.statusStream(c) == "" && !c.words.has("customer user account member")
+		return c.count(infer.IsEventName)*2 > t.Rows && t.statusStream(c) == "" &&
+			!c.words.has("customer user account member")
 	}) {
 		return true
 	}
-	at := t.placed()
-	if at == nil {
-		at = t.fields["updated_at"]
-	}
+	at := cmp.Or(t.placed(), t.fields["updated_at"])
 	sets := t.orders
 	if id := t.fields["payment_id"]; id != nil {
 		sets = groups(t.sample, id)

@@ -58,6 +58,7 @@ type column struct {
 	numbers readings
 
 	isNoTime, isCode bool // further values needn't be tried as times, or as numbers
+	hasIDs           bool // the rows have order ids, so reading the column as a status changes no id
 
 	dates      map[string]date   // a cache
 	withClock  int64             // times that have a time of day
@@ -99,10 +100,7 @@ func (r *readings) add(value string, first, second, same bool) {
 
 // likelier returns the notation that more values need: 0 or 1.
 func (r *readings) likelier() int {
-	if r.only[1] > r.only[0] {
-		return 1
-	}
-	return 0
+	return max(0, cmp.Compare(r.only[1], r.only[0]))
 }
 
 func (r *readings) isHopeless() bool { return r.failed > patience && r.failed > r.read }
@@ -323,11 +321,16 @@ func (c *column) overlap(other *column) float64 {
 
 // mostly reports whether at least 80% of the counted values pass the test.
 func (c *column) mostly(test func(value string) bool) bool {
-	var passed, all int64
+	all := c.count(func(string) bool { return true })
+	return all > 0 && c.count(test)*5 >= all*4
+}
+
+// count returns the number of counted values that pass the test.
+func (c *column) count(test func(value string) bool) (passed int64) {
 	for value, n := range c.values {
-		if all += n; test(value) {
+		if test(value) {
 			passed += n
 		}
 	}
-	return all > 0 && passed*5 >= all*4
+	return passed
 }

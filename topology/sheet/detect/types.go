@@ -17,6 +17,7 @@ const (
 	otherTypes  = "view cart click wishlist expense withdrawal deposit adjustment quote estimate void transfer"
 	bookTypes   = "purchase order payment receipt journal contra delivery debit consumption payroll" +
 		" rejections inward outward"
+	bookSales    = "sale sales invoice supply"
 	voucherWords = "voucher vch"
 )
 
@@ -31,7 +32,7 @@ type rowTypes struct {
 
 // says reports whether one of the column's values has one of the words.
 func (c *column) says(list string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(c.values)), func(v string) bool { return wordsOf(v).has(list) })
+	return c.count(func(value string) bool { return wordsOf(value).has(list) }) > 0
 }
 
 // rowTypes returns nil unless the table has other transactions beside sales.
@@ -41,7 +42,7 @@ func (t *table) rowTypes() *rowTypes {
 			c.words.only("type kind event action transaction receipt document doc record invoice order entry sale sales "+
 				"line row")
 		isType = isType || c.words.has("type") && c.words.only("type name "+voucherWords) && c.words.has(voucherWords) &&
-			c.says("sale sales invoice") // and not a gift voucher
+			c.says(bookSales) // and not a gift voucher
 		return when(isType && !t.isTaken(c) && len(c.values) < maxValues, 1-when(c.words.has("line row"), 0.1))
 	})
 	given, isGiven := t.given[typeField]
@@ -54,13 +55,13 @@ func (t *table) rowTypes() *rowTypes {
 	types, values := &rowTypes{column: c}, slices.Sorted(maps.Keys(c.values))
 	var unknown []string
 	// In an accountant's day book, the order, the delivery and the receipt of one sale are rows of their own.
-	isBook := c.says("sale sales invoice") && (c.says("journal contra") || c.words.has(voucherWords)) ||
+	isBook := c.says(bookSales) && (c.says("journal contra") || c.words.has(voucherWords)) ||
 		c.says("sale sales") && c.says("purchase") && c.says("payment receipt")
 	for _, value := range values {
 		switch w := wordsOf(value); {
 		case isBook && w.has(bookTypes) && !w.only("sale sales receipt") || isBook && w.only("receipt"):
 			types.others = append(types.others, value)
-		case isBook && w.has("sale sales invoice") && !w.has(refundTypes+" "+otherTypes+" note memo"):
+		case isBook && w.has(bookSales) && !w.has(refundTypes+" "+otherTypes+" note memo"):
 			types.sales = append(types.sales, value)
 		case w.has("cash card debit") && !c.says(refundTypes) && !isBook && !isGiven:
 			return nil // these are payment methods
@@ -69,7 +70,7 @@ func (t *table) rowTypes() *rowTypes {
 		case w.has("dispute chargeback claim"), w.only("credit") && c.says(ledgerTypes): // which may be that of a fee
 		case w.has(refundTypes), w.has("credit") && (w.has("note memo") || !w.has("card sale") && !c.says("cash debit")):
 			types.refunds = append(types.refunds, value)
-		case w.has(otherTypes):
+		case w.has(otherTypes), w.has(cancelMarks) && t.areEmpty(c, value):
 			types.others = append(types.others, value)
 		case w.has("purchase") && c.says("sale sales"): // beside sales, purchases are the shop's own
 		case w.has(saleTypes):
@@ -87,6 +88,13 @@ func (t *table) rowTypes() *rowTypes {
 	return types
 }
 
+// areEmpty reports whether the rows of a type have neither a date nor an amount.
+func (t *table) areEmpty(types *column, value string) bool {
+	return !slices.ContainsFunc(t.sample, func(row []string) bool {
+		return types.of(row) == value && (t.placed().of(row) != "" || cmp.Or(t.money.totals...).number(row) != 0)
+	})
+}
+
 // keepSales removes the fees and refunds from the sample's orders, where they would look like lines. A returned item
 // stays, since the total of an exchange may allow for it.
 func (t *table) keepSales(types *rowTypes) {
@@ -101,6 +109,10 @@ func (t *table) keepSales(types *rowTypes) {
 // splitByType returns a mapping for each type of row. Rows of an unknown type are left for join to report.
 func (t *table) splitByType(m join.Mapping, types *rowTypes) []join.Mapping {
 	sales, refunds := types.sales, types.refunds
+	own := cmp.Or(t.fields["refunded_at"], t.fields["returned_at"], t.fields["time"])
+	if refunds != nil && own != nil && own != t.placed() && own.words.only(timeNames+" invoice transaction "+returnMarks) {
+		m.Columns["credited_at"] = t.timeSource(own)
+	}
 	if t.areCredits(types, m) {
 		sales, refunds = slices.Concat(sales, refunds), nil
 	}
@@ -135,7 +147,7 @@ func (t *table) creditBeside(amount *column) *column {
 func refundsOf(sales join.Mapping, where map[string][]string) join.Mapping {
 	m := join.Mapping{Rows: join.Refunds, Where: where, Columns: maps.Clone(sales.Columns)}
 	maps.DeleteFunc(m.Columns, func(field, _ string) bool {
-		return !in(field, "order_id order_key currency amount total") && !strings.HasPrefix(field, "items.")
+		return !in(field, "order_id order_key currency amount total credited_at") && !strings.HasPrefix(field, "items.")
 	})
 	if at := cmp.Or(sales.Columns["time"], sales.Columns["created_at"]); at != "" {
 		m.Columns["time"] = at

@@ -18,6 +18,7 @@ var (
 const dayMillis = 24 * 60 * 60 * 1000
 
 func timeOf(cell string, order event.DateOrder) (at event.UnixMilli, isDate, ok bool) {
+	cell, _ = sheet.CutAmbiguousZone(cell) // timeZone asks about it
 	return sheet.ParseTime(cell, event.Zone{Location: time.UTC, Order: order})
 }
 

@@ -12,6 +12,8 @@ type words []string
 
 func wordsOf(name string) words { return infer.Translate(name) }
 
+func statusOf(cell string) words { return infer.TranslateStatus(cell) }
+
 // in reports whether a list, which is separated by spaces, has the word.
 func in(word, list string) bool {
 	for listed := range strings.FieldsSeq(list) {
