@@ -191,11 +191,10 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		t.LeftOut = "no column is recognized as an amount" + hint + ". Correct the column, or do without: --column total="
 		return
 	}
-	isLikely := func(c *column) bool {
-		return t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0) ||
-			c.words.meaning() == "cost" && c.numbers.isUsual() && !t.isTaken(c)
-	}
-	c := t.best(func(c *column) float64 { return max(when(isLikely(c), 1), when(t.isUnknown(c), 0.6)) })
+	c := t.best(func(c *column) float64 {
+		isUnknown := t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0)
+		return when(isUnknown || c.words.meaning() == "cost" && c.numbers.isUsual() && !t.isTaken(c), 1)
+	})
 	if c == nil {
 		t.assume("the orders have no value, because no column is recognized as an amount (--column total=NAME)")
 		return
@@ -206,13 +205,9 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 	} else if t.isOfOrder(c, formula{}, nil) {
 		field = "total"
 	}
-	choices := []string{"total=", field + "=" + c.name}
-	if isLikely(c) {
-		m.Columns[field] = c.name
-		slices.Reverse(choices)
-	}
+	m.Columns[field] = c.name
 	t.askColumn("No column of "+t.Table.Name+" is named like a sales amount. Which one has what the customer was charged?",
-		choices...)
+		field+"="+c.name, "total=")
 }
 
 // mapLineID keeps the id of a line only if rows that share it are the same line. If the only rows that share an order
