@@ -80,9 +80,7 @@ func (t *table) build(tables []*table) {
 	}
 	t.Mappings = []join.Mapping{m}
 	if types != nil {
-		if t.Mappings = t.splitByType(m, types); t.kind == join.Orders && len(t.Mappings) > 1 {
-			delete(m.Columns, "time") // it is for the refunds among the orders
-		}
+		t.Mappings = t.splitByType(m, types)
 	}
 	if t.kind == join.Orders {
 		t.separateSummaryRows()
