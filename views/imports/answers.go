@@ -25,7 +25,7 @@ type Answers struct {
 	Store  string   `json:"store,omitempty" doc:"the store that took the orders, if its numbers are also another's"`
 	Accept []string `json:"accept,omitempty" doc:"contradictions that are no mistakes"`
 
-	Statuses map[string]string `json:"statuses,omitempty" doc:"the steps that each status stands for, such as paid,returned"`
+	Statuses map[string]string `json:"statuses,omitempty" doc:"the steps of each status, such as paid,returned"`
 }
 
 // set records the answer to a question, given its flag.

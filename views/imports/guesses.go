@@ -74,9 +74,7 @@ func guessOf(t *Table, m *join.Mapping, a *Answers) Guess {
 			g.Columns[field] = column
 		}
 	}
-	if maps.Copy(g.Columns, a.columnsFor(t)); m.Rows == join.Orders {
-		delete(g.Columns, "time") // it dates refunds, and a table of orders without any refuses it
-	}
+	maps.Copy(g.Columns, a.columnsFor(t))
 	for _, kind := range a.Accept {
 		if slices.Contains(acceptedByHeader, kind) {
 			g.Accept = append(g.Accept, kind)

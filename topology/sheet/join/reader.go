@@ -34,7 +34,7 @@ type reader struct {
 	ids                        []idTemplate
 	constants                  []value
 	above                      map[string]string // the last values of the fields in FromAbove
-	lastSale                   *row              // the row above, or the one that it continues, if that has an amount but no id
+	lastSale                   *row              // the sale without an id that the next row may continue
 	isState                    map[int]bool      // columns whose cells change as an order proceeds
 	zone                       event.Zone        // of the row that is being read
 	usualZone                  *time.Location

@@ -142,7 +142,8 @@ func (t *table) values() []float64 {
 }
 
 // notAmounts are words in the names of numbers that are no money.
-const notAmounts = "percent percentage pct terms pin pincode zip postal postcode phone year month days weight quantity qty"
+const notAmounts = `percent percentage pct terms pin pincode zip postal postcode phone year month days weight quantity
+	qty`
 
 // couldBeCharged reports whether an amount is worth offering as what the customer was charged.
 func (c *column) couldBeCharged() bool {
@@ -206,7 +207,7 @@ func (t *table) otherAmounts(amount *column, first ...*column) []Option {
 	})
 }
 
-// differingTotals describes the orders whose rows have different totals, unless they are a trace. Such orders are refused.
+// differingTotals describes the orders whose rows have different totals, unless they are a trace. They are refused.
 func (t *table) differingTotals() string {
 	for _, c := range t.sources("total") {
 		n := count(t.orders, func(rows []int) bool {

@@ -104,7 +104,8 @@ func (t *table) lacks(amount, extra *column) bool {
 	}
 	isBare := false // the amount is just the quantity times a price
 	for _, base := range t.amounts() {
-		if base == amount || !slices.Contains([]string{"price", "total", "paid", "", "tax"}, base.meaning) || base == extra {
+		if base == amount || base == extra ||
+			!slices.Contains([]string{"price", "total", "paid", "", "tax"}, base.meaning) {
 			continue
 		}
 		times := func(i int) float64 { return size(base, i) * math.Abs(t.quantity(i)) }
@@ -281,7 +282,8 @@ func (t *table) continuesSale(row int) bool {
 	if t.m.Columns["order_id"] != "" || amount.cell(row) != "" || customer.cell(row) == "" && at.time(row)%day == 0 {
 		return false
 	}
-	for i := row - 1; i >= max(0, row-block) && at.cell(i) == at.cell(row) && customer.cell(i) == customer.cell(row); i-- {
+	isSame := func(i int) bool { return at.cell(i) == at.cell(row) && customer.cell(i) == customer.cell(row) }
+	for i := row - 1; i >= max(0, row-block) && isSame(i); i-- {
 		if amount.cell(i) != "" {
 			return true
 		}

@@ -156,7 +156,8 @@ func (t *table) sample(ctx context.Context, budget int) error {
 // sampleRefunds samples the refunds among a guess's orders, if they take their time from the orders' column.
 func (t *table) sampleRefunds(ctx context.Context, budget int) error {
 	for _, m := range t.Mappings {
-		if at := m.Columns["time"]; t.IsGuess && m.Rows == join.Refunds && at != "" && at == t.m.Columns["created_at"] {
+		if at := m.Columns["time"]; t.IsGuess && m.Rows == join.Refunds && at != "" && at == t.m.Columns["created_at"] &&
+			m.Columns["credited_at"] == "" {
 			t.refunds = newTable(Table{t.Table.Table, []join.Mapping{m}, true}, t.set)
 			return t.refunds.sample(ctx, budget)
 		}

@@ -177,7 +177,7 @@ func (t *table) checkLaterTimes() (string, []Option) {
 			placed.name, c.name, t.outOf(later, all, "such rows")), []Option{t.option(field, c)}
 	}
 	for _, c := range t.matching(func(c *column) bool { return !c.isRead && c.isTime() }) {
-		if r := t.refunds; r != nil && r.column(c.name) != nil && !t.isAnswered("time") {
+		if r := t.refunds; r != nil && r.column(c.name) != nil && !t.isAnswered("credited_at") {
 			later := 0
 			for i := range r.rows {
 				if at := r.column(placed.name).time(i); at != 0 && r.column(c.name).time(i)/day > at/day {
@@ -185,7 +185,7 @@ func (t *table) checkLaterTimes() (string, []Option) {
 				}
 			}
 			if later >= 2 && areMany(later, len(r.rows)) && !c.says(plans+" ship shipment delivery payout settlement") {
-				return ask(c, "time", "refunds", later, len(r.rows))
+				return ask(c, "credited_at", "refunds", later, len(r.rows))
 			}
 		}
 		for _, step := range []string{join.Refunded, join.Returned, join.Cancelled, join.Delivered, join.Dispatched} {
