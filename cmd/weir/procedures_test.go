@@ -21,6 +21,7 @@ var procedures = map[string]string{
 	"backup: A cluster":      "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"backup: Check a backup": "TestRebuiltMetricsSurviveRepartitionAndRestore",
 
+	"adding-a-preset: Add a preset":       "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
 	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
 	"grafana: Ready dashboards":           "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
