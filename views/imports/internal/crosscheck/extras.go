@@ -78,7 +78,7 @@ func (c *column) isCustomers() bool {
 		})
 	case c.meaning == "tax":
 		isRate := len(c.labels) > 0 && len(c.labels) <= 5 && c.t.total > 20 && !c.says("amount total") &&
-			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 30 || n > 1 && math.Mod(n, 0.5) != 0 })
+			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 30 || n > 2 && math.Mod(n, 0.5) != 0 })
 		return !c.says(shopsOwn+" fee fees") && !isRate
 	}
 	return !c.says(shopsOwn) && !(c.says("cost") && c.t.hasAmount("profit margin"))
