@@ -40,7 +40,7 @@ without: sin sem senza sans hors zonder ohne
 with_tax: com_impostos impuestos_incluidos impostos_incluidos iva_incluido iva_inclusa imposte_incluse tva_incluse
   mit_mehrwertsteuer mit_umsatzsteuer
 before_tax: antes_de_impuestos antes_de_iva antes_impuestos
-sku: sku_seller seller_sku sku_vendedor sku_del_vendedor sku_do_vendedor sku_vendeur sku_venditore merchant_sku
+item_sku: sku_seller seller_sku sku_vendedor sku_del_vendedor sku_do_vendedor sku_vendeur sku_venditore merchant_sku
   sku_producto sku_del_producto sku_produto sku_do_produto артикул
 product_name: nombre_producto nombre_del_producto nombre_de_producto nome_produto nome_do_produto nome_prodotto
   nome_del_prodotto nom_produit nom_du_produit nama_produk nama_barang nazwa_produktu nazwa_towaru название_товара
@@ -82,7 +82,8 @@ paid: pagada pagados pagadas paga pagas pagata pagati pagate payes payees cobrad
 shipped: enviada enviados enviadas despachado despachada despachados despachadas expedido expedida postado postada
   spedita spediti spedite expedies expediees envoye envoyee verstuurd kargoda kargolandı kargoya_verildi gönderildi
   wysłane wysłana wysłano wysłany отправлен отправлено отправлена отгружен تم_الشحن مشحون dang_giao dang_giao_hang
-  entregado_al_courier entregado_al_transportista entregue_a_transportadora 已发货 已發貨 已出貨 発送済 出荷済 発送完了 배송중
+  entregado_al_courier entregado_al_transportista entregue_a_transportadora dikirimkan
+  已发货 已發貨 已出貨 発送済 出荷済 発送完了 배송중
   발송완료 จัดส่งแล้ว กำลังจัดส่ง
 transit: reparto ruta caminho acheminement onderweg perjalanan yolda drodze пути الطريق 运输中 配送中
 delivered: entregada entregados entregadas entregues consegnata consegnati consegnate livres livrees
