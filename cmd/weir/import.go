@@ -57,7 +57,7 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 		run.Line = lineWithoutAnswers(c)
 	}
 	addAnswerFlags(c, &run.Answers, "currency for amounts that don't specify one")
-	c.Flag("time-zone").Usage = "time zone for a table's times that don't specify one (default: the shop's)"
+	c.Flag("time-zone").Usage = "time zone for a table's times that don't specify one, if not the shop's (default UTC)"
 	c.Flags().StringVar(&run.Store, "store", "", "keep the orders apart from others with their numbers, as `name`:1001")
 	c.Flags().Func("status", "say what a status means, as `value=step`, such as Return=returned", run.SetStatus)
 	c.Flags().StringSliceVar(&run.Accept, "accept", nil, "import in spite of a contradiction of this `kind`")

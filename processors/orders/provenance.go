@@ -259,7 +259,7 @@ type Undoable uint8
 // The degrees of Undoable.
 const (
 	AllImports   Undoable = iota
-	NewerImports          // the oldest imports can no longer be told apart
+	NewerImports          // the oldest import is merged with the others
 	NoImport              // the row is too large
 )
 

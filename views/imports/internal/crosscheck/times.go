@@ -296,6 +296,6 @@ func zonesFor(cell string) []string {
 	if zone, ok := sheet.ParseZone(cell, nil); ok && strings.Contains(zone.String(), "/") {
 		return []string{zone.String()}
 	}
-	return map[string][]string{"CST": {"America/Chicago", "Asia/Shanghai"},
-		"IST": {"Asia/Kolkata", "Europe/Dublin", "Asia/Jerusalem"}}[cell]
+	_, zones := sheet.CutAmbiguousZone(" " + cell)
+	return zones
 }
