@@ -26,6 +26,9 @@ func ParseTime(cell string, zone event.Zone) (at event.UnixMilli, isDate, ok boo
 	if at, isDate, ok = event.ReadTime(cell, zone); ok {
 		return at, isDate, true
 	}
+	if strings.HasSuffix(cell, ")") && namedOffset.MatchString(cell) {
+		return event.ReadTime(namedOffset.ReplaceAllString(cell, " $1"), zone)
+	}
 	if strings.HasPrefix(cell, "0000-00-00") {
 		return 0, false, true
 	}
@@ -43,6 +46,9 @@ func ParseTime(cell string, zone event.Zone) (at event.UnixMilli, isDate, ok boo
 	}
 	return 0, false, false
 }
+
+// namedOffset matches the end of a time such as 12:32 CET(UTC+1).
+var namedOffset = regexp.MustCompile(` [A-Z]{2,5} ?\(((?:UTC|GMT)[-+][\d:]+)\)$`)
 
 const midnight = " 00:00:00"
 

@@ -105,7 +105,7 @@ func Status(words []string, stream string) (t event.Type, known bool) {
 		return event.PaymentRefunded, true
 	case stream == "order" && hasAny(words, over):
 		return event.OrderUpdated, true
-	case stream == "order" && hasAny(words, "failed declined rejected") && !hasAny(words, "delivery"):
+	case stream == "order" && hasAny(words, "failed declined denied rejected") && !hasAny(words, "delivery"):
 		return event.PaymentFailed, true
 	case stream == "shipment" && hasAny(words, over):
 		return event.ShipmentDelivered, true

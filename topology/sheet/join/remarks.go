@@ -4,7 +4,8 @@ package join
 const editMapping = "Edit the mapping (weir import --write weir.yaml saves it): "
 
 const unknownStatusFix = "Say what the value means, as in --status 'VALUE=cancelled' (or paid, dispatched, " +
-	"delivered, returned, refunded or none). With --accept status, unknown values count as no step."
+	"delivered, returned, refunded, failed or none; ignored leaves the rows out, as for drafts). With --accept status, " +
+	"unknown values count as no step."
 
 // checkDates is the fix for a table that has many rows with farFromOrder.
 const checkDates = "Check the dates. If a spreadsheet has changed them, export the file again; " +

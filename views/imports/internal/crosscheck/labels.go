@@ -97,12 +97,40 @@ func (t *table) checkStatuses() (string, []Option) {
 	return "", nil
 }
 
+// checkAttempts asks about payments that didn't go through, if a list of payments is read as orders. They would be
+// added to their order's value, or count as paid because they have a date.
+func (t *table) checkAttempts() (string, []Option) {
+	isPaymentID := func(c *column) bool { return c.says("payment") && c.says("id") && hasOnly(c.words, "payment id") }
+	if !t.IsGuess || t.m.Rows == join.Payments || !slices.ContainsFunc(t.columns, isPaymentID) {
+		return "", nil
+	}
+	has := func(i int, steps ...string) bool {
+		return slices.ContainsFunc(t.steps(i), func(step string) bool { return slices.Contains(steps, step) })
+	}
+	for _, rows := range t.orders {
+		isAdded := t.field("total") == nil && slices.ContainsFunc(rows, func(i int) bool { return has(i, join.Paid) })
+		for _, i := range rows {
+			isDated := !has(i, join.Failed, join.Voided) && t.field("paid_at").time(i) != 0
+			for _, c := range t.columns {
+				label := c.cell(i)
+				isVoid := hasAny(infer.Translate(label), "void voided") || has(i, join.Failed, join.Voided)
+				if t.m.Statuses[c.name] != nil && isVoid && !has(i, join.Paid, join.Ignored) && (isAdded || isDated) {
+					return fmt.Sprintf("the rows seem to be payments, and those whose %s is %s would count in the sums. "+
+							"Should they be left out?", c.name, quote(label)),
+						[]Option{{statusFlag, label + "=" + join.Ignored, c.tally([]string{label}), []string{}}}
+				}
+			}
+		}
+	}
+	return "", nil
+}
+
 // statusOptions returns the usual meanings of an unknown status, and one other way to learn what has happened.
 func (t *table) statusOptions(c *column, label string) (options []Option) {
 	if label != join.HideEmails(label) { // it can't be shown
 		return t.optionsFor("status")
 	}
-	for _, meaning := range []string{"paid", "paid,delivered", "cancelled", "refunded", "none"} {
+	for _, meaning := range []string{"paid", "paid,delivered", "cancelled", "failed", "refunded", "ignored", "none"} {
 		options = append(options, Option{statusFlag, label + "=" + meaning, c.tally([]string{label}), []string{}})
 	}
 	for _, other := range t.candidates("status") {
