@@ -57,7 +57,7 @@ func (b *body) next() (Row, error) {
 	case isRowCount(all) && b.isAtEnd():
 		row.Skipped = "footer"
 	case b.isTotal(all, row.Cells):
-		row.Skipped = "totals row"
+		row.Skipped = TotalsRow
 	case b.isRemark(all) && (isComment(all[0]) || b.isAtEnd()):
 		row.Skipped = "footer"
 	case b.isStrict && len(all) != len(b.names):
@@ -324,3 +324,6 @@ func roughNumber(cell string) (n float64, ok bool) {
 	}
 	return sign * n, ok
 }
+
+// TotalsRow is Row.Skipped of a row that adds up the others.
+const TotalsRow = "totals row"

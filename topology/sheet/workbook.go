@@ -67,6 +67,8 @@ func sheetsOf(ctx context.Context, name string, notes []string, known func(strin
 		case errors.Is(err, ErrNoHeader) || errors.Is(err, errHidden) || errors.Is(err, errOneColumn):
 			why = fmt.Errorf("sheet %q: %w", sheet, err)
 			notes = append(notes, fmt.Sprintf("sheet %q isn't read: %v", sheet, err))
+		case errors.Is(err, excelize.ErrSheetNameLength):
+			return nil, fmt.Errorf("sheet %q: its name is longer than Excel allows; shorten it, or save it as CSV", sheet)
 		case !errors.Is(err, ErrEmpty):
 			return nil, fmt.Errorf("sheet %q: %w", sheet, err)
 		}

@@ -178,7 +178,7 @@ func (t *table) checkAmounts() (string, []Option) {
 		text = t.farFromLines(amount, values, isAnswered)
 	}
 	if text == "" && amount != nil && !isAnswered {
-		if text = cmp.Or(t.differingTotals(), t.totalOfLine()); text != "" {
+		if text = cmp.Or(t.differingTotals(), t.totalOfLine(), t.belowTotalsRow()); text != "" {
 			return text + ". Is it the amount of a line?",
 				with([]Option{t.option("items.total", amount)}, t.otherAmounts(amount)...)
 		}
@@ -221,22 +221,37 @@ func (t *table) differingTotals() string {
 	return ""
 }
 
-// totalOfLine describes a total that counts once for several rows, although it is named like a line's amount and the
-// rows aren't copies.
+// totalOfLine describes a total that counts once for several rows that aren't copies, although it is named like a line's
+// amount. If its name says neither, so few orders may repeat it by chance.
 func (t *table) totalOfLine() string {
+	const fewOrders = 10
 	c := t.field("total")
-	if c == nil || t.m.Columns["items.total"]+t.m.Columns["items.price"] != "" ||
-		!c.says("line unit") && (!c.says("price item") || c.says("total grand invoice")) {
+	if c == nil || t.m.Columns["items.total"]+t.m.Columns["items.price"] != "" {
 		return ""
 	}
 	n := count(t.orders, func(rows []int) bool {
 		return count(rows, func(i int) bool { return c.number(i) > 0 }) > 1 &&
 			slices.ContainsFunc(t.columns, func(other *column) bool { return other.varies(rows) })
 	})
-	if n == 0 {
+	isOfLine := c.says("line unit") || c.says("price item") && !c.says("total grand invoice")
+	if n == 0 || !isOfLine && (n >= fewOrders || c.says("total grand invoice order bill")) {
 		return ""
 	}
 	return fmt.Sprintf("%s counts once for the rows of %s, but isn't named like an order's total", c.name,
+		t.outOf(n, len(t.orders), "orders"))
+}
+
+// belowTotalsRow describes a total that counts once for several rows, although the table's own totals row adds it up.
+func (t *table) belowTotalsRow() string {
+	c := t.field("total")
+	if c == nil || c.index >= len(t.totalsRow) || t.totalsRow[c.index] == "" {
+		return ""
+	}
+	n := count(t.orders, func(rows []int) bool { return count(rows, func(i int) bool { return c.number(i) > 0 }) > 1 })
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s counts once for the rows of %s, so its sum will differ from the table's totals row", c.name,
 		t.outOf(n, len(t.orders), "orders"))
 }
 

@@ -300,7 +300,7 @@ var localNames = []struct {
 	currency string
 	name     *regexp.Regexp
 }{
-	{"INR", localWords("[csi]?gst|gstin|hsn|pincode|vch|mrp")}, {"CLP", localWords("rut|comuna|boleta")},
+	{"INR", localWords("[csi]?gst|gstin|hsn|pincode|vch|mrp|paise|razorpay")}, {"CLP", localWords("rut|comuna|boleta")},
 	{"BRL", localWords("cpf|cnpj|cep|frete")}, {"MXN", localWords("rfc|cfdi|colonia")}, {"ARS", localWords("cuit")},
 	{"IDR", localWords("pesanan|harga|ongkir")}, {"TRY", localWords("sipariş|tutar|kdv")},
 	{"PLN", localWords("zamówienia|kwota")}, {"VND", localWords("đơn|hàng")},
