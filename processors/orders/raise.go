@@ -16,7 +16,8 @@ import (
 // observe asks what an event that counts means to fraud. Each event has memory of its own in out, so that nothing is copied.
 func observe(row *table.Order, e *table.Entry, orderID string, in *Input, out *Output) {
 	t := out.earlierState(e)
-	isJudged := t != nil && in.isQuietStep() && !t.then.Imported && !e.Undone // a live event that an import completes
+	// Rules have already judged a live event that an import completes.
+	isJudged := t != nil && in.isQuietStep() && !t.then.Imported && !e.Undone
 	n := len(out.Observed)
 	if n < cap(out.Observed) {
 		out.Observed = out.Observed[:n+1]

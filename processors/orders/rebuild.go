@@ -85,7 +85,9 @@ func rebuild(old *table.Order, id string, in *Input, sketch func(*metric.Facts, 
 		}
 	}
 	remove, add := func(f *metric.Facts) { sketch(f, -1) }, func(f *metric.Facts) { sketch(f, 1) }
-	left := &table.Provenance{HasOthers: p.HasOthers,
+	// In a rolling upgrade, an earlier version may have added a live event without noting that.
+	hasLive := slices.ContainsFunc(base.Entries, func(e *table.Entry) bool { return !e.Imported })
+	left := &table.Provenance{HasOthers: p.HasOthers || hasLive,
 		Imports: slices.DeleteFunc(slices.Clone(p.Imports), func(other string) bool { return other == id })}
 	if row, isExact = new(table.Order), true; left.HasOthers || len(left.Imports) > 0 {
 		row, isExact = base.CloneVT(), len(left.Imports) == len(p.Imports)

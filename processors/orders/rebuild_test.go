@@ -201,6 +201,17 @@ func TestAJournalNeverOutgrowsARecord(t *testing.T) {
 	}
 }
 
+func TestAnUndoKeepsALiveEventThatAnEarlierVersionAdded(t *testing.T) {
+	h := newTracked(t)
+	h.send(asImport(1, created("e1", noon, 100))...)
+	provenance := h.row.Provenance.CloneVT()
+	h.send(captured("live", noon, 100, "EUR"))
+	h.row.Provenance = provenance
+	if u := h.undo(&table.Undo{ImportId: "i1"}); u.Inexact != 1 || h.row.CapturedMinor != 100 {
+		t.Errorf("after %v, the row is %v", u, h.row)
+	}
+}
+
 func TestLabelsStayIfTheFilesAreReadAgain(t *testing.T) {
 	for isReplaced, labels := range map[bool]int{false: 0, true: 1} {
 		h, order := newTracked(t), created("e1", noon, 100)

@@ -221,8 +221,8 @@ func (t *table) differingTotals() string {
 	return ""
 }
 
-// totalOfLine describes a total that counts once for several rows that aren't copies, although it is named like a line's
-// amount. If its name says neither, so few orders may repeat it by chance.
+// totalOfLine describes a total that counts once for several rows that aren't copies, although it is named like a
+// line's amount. If its name says neither, a few orders may repeat it by chance.
 func (t *table) totalOfLine() string {
 	const fewOrders = 10
 	c := t.field("total")
