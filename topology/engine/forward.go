@@ -94,21 +94,6 @@ func (rt *Runtime) peerGroup() string {
 	return rt.name
 }
 
-// sendPeerMarks publishes the watermark of the partition's own inputs to all partitions of the group, if it is due.
-func (p *Partition) sendPeerMarks(tx *Tx, now time.Time) error {
-	if !p.clock.PeersDue(now) {
-		return nil
-	}
-	key, value, err := p.clock.EncodeForPeers(tx.g.partitions, now)
-	if err != nil {
-		return err
-	}
-	for to := range tx.g.partitions {
-		tx.EmitTo(p.rt.spec.Forwarded, to, key, value)
-	}
-	return nil
-}
-
 // Rekey sends the current record to another group, in the partition that owns the given key. It writes to the topic set
 // by bundleFor, which is the receiving group's Spec.Forwarded topic. Rekey returns false if the record is too large to
 // send.

@@ -2806,6 +2806,7 @@ type Mark struct {
 	Partitions    int32                  `protobuf:"varint,3,opt,name=partitions,proto3" json:"partitions,omitempty"` // how many source partitions there are
 	WatermarkMs   int64                  `protobuf:"varint,4,opt,name=watermark_ms,json=watermarkMs,proto3" json:"watermark_ms,omitempty"`
 	Idle          bool                   `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`
+	Others        []*Mark                `protobuf:"bytes,6,rep,name=others,proto3" json:"others,omitempty"` // between groups: more partitions of the same source; older versions skip them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2870,6 +2871,13 @@ func (x *Mark) GetIdle() bool {
 		return x.Idle
 	}
 	return false
+}
+
+func (x *Mark) GetOthers() []*Mark {
+	if x != nil {
+		return x.Others
+	}
+	return nil
 }
 
 // Marks is the reserved row "\x00marks" of a table partition: what the partition knows about event time.
@@ -4925,7 +4933,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x06labels\x18\x04 \x03(\tR\x06labels\"H\n" +
 	"\x05Slice\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12$\n" +
-	"\x04cell\x18\x02 \x01(\v2\x10.weir.table.CellR\x04cell\"\x93\x01\n" +
+	"\x04cell\x18\x02 \x01(\v2\x10.weir.table.CellR\x04cell\"\xbd\x01\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1e\n" +
@@ -4933,7 +4941,8 @@ const file_rows_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\x05R\n" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\bR\x04idle\"\xbc\x03\n" +
+	"\x04idle\x18\x05 \x01(\bR\x04idle\x12(\n" +
+	"\x06others\x18\x06 \x03(\v2\x10.weir.table.MarkR\x06others\"\xbc\x03\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -5216,29 +5225,30 @@ var file_rows_proto_depIdxs = []int32{
 	22, // 23: weir.table.Imports.reaches:type_name -> weir.table.ImportReach
 	24, // 24: weir.table.Undos.undos:type_name -> weir.table.Undo
 	14, // 25: weir.table.Slice.cell:type_name -> weir.table.Cell
-	28, // 26: weir.table.Marks.sources:type_name -> weir.table.Mark
-	45, // 27: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
-	30, // 28: weir.table.Marks.inputs:type_name -> weir.table.Position
-	33, // 29: weir.table.Finding.event:type_name -> weir.table.Place
-	34, // 30: weir.table.Finding.predicates:type_name -> weir.table.Predicate
-	32, // 31: weir.table.Finding.inputs:type_name -> weir.table.Inputs
-	33, // 32: weir.table.Predicate.events:type_name -> weir.table.Place
-	36, // 33: weir.table.Case.alerts:type_name -> weir.table.Alert
-	38, // 34: weir.table.Case.pending:type_name -> weir.table.Pending
-	41, // 35: weir.table.Case.refusals:type_name -> weir.table.Refusal
-	31, // 36: weir.table.Alert.first:type_name -> weir.table.Finding
-	31, // 37: weir.table.Alert.latest:type_name -> weir.table.Finding
-	37, // 38: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
-	39, // 39: weir.table.Alert.history:type_name -> weir.table.Change
-	31, // 40: weir.table.Pending.parts:type_name -> weir.table.Finding
-	44, // 41: weir.table.Reference.stray:type_name -> weir.table.Stray
-	44, // 42: weir.table.Alias.waiting:type_name -> weir.table.Stray
-	46, // 43: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	28, // 26: weir.table.Mark.others:type_name -> weir.table.Mark
+	28, // 27: weir.table.Marks.sources:type_name -> weir.table.Mark
+	45, // 28: weir.table.Marks.counters:type_name -> weir.table.Marks.CountersEntry
+	30, // 29: weir.table.Marks.inputs:type_name -> weir.table.Position
+	33, // 30: weir.table.Finding.event:type_name -> weir.table.Place
+	34, // 31: weir.table.Finding.predicates:type_name -> weir.table.Predicate
+	32, // 32: weir.table.Finding.inputs:type_name -> weir.table.Inputs
+	33, // 33: weir.table.Predicate.events:type_name -> weir.table.Place
+	36, // 34: weir.table.Case.alerts:type_name -> weir.table.Alert
+	38, // 35: weir.table.Case.pending:type_name -> weir.table.Pending
+	41, // 36: weir.table.Case.refusals:type_name -> weir.table.Refusal
+	31, // 37: weir.table.Alert.first:type_name -> weir.table.Finding
+	31, // 38: weir.table.Alert.latest:type_name -> weir.table.Finding
+	37, // 39: weir.table.Alert.hits_kept:type_name -> weir.table.HitRef
+	39, // 40: weir.table.Alert.history:type_name -> weir.table.Change
+	31, // 41: weir.table.Pending.parts:type_name -> weir.table.Finding
+	44, // 42: weir.table.Reference.stray:type_name -> weir.table.Stray
+	44, // 43: weir.table.Alias.waiting:type_name -> weir.table.Stray
+	46, // 44: weir.table.Stray.headers:type_name -> weir.table.Stray.HeadersEntry
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_rows_proto_init() }

@@ -164,7 +164,7 @@ func (c *Clock) Observe(topic string, at event.UnixMilli) bool {
 // maxSources is the largest partition count accepted in an upstream watermark.
 const maxSources = 4096
 
-// Mark applies a watermark record from an upstream partition.
+// Mark applies a watermark record from one or more upstream partitions.
 func (c *Clock) Mark(value []byte) error { return c.MarkUpTo(value, math.MaxInt64) }
 
 // MarkUpTo is like Mark, but ignores the record's time if it is later than limit.
@@ -173,6 +173,15 @@ func (c *Clock) MarkUpTo(value []byte, limit event.UnixMilli) error {
 	if err := m.UnmarshalVT(value); err != nil {
 		return fmt.Errorf("watermark record: %w", err)
 	}
+	for _, one := range append(m.Others, &m) {
+		if err := c.apply(one, limit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Clock) apply(m *table.Mark, limit event.UnixMilli) error {
 	if m.Partitions <= 0 || m.Partitions > maxSources || m.Partition < 0 || m.Partition >= m.Partitions {
 		return fmt.Errorf("watermark from %s has invalid partition %d of %d", m.Source, m.Partition, m.Partitions)
 	}
@@ -184,7 +193,7 @@ func (c *Clock) MarkUpTo(value []byte, limit event.UnixMilli) error {
 	if known := c.cfg.Upstream; len(known) > 0 && !slices.Contains(known, m.Source) {
 		return fmt.Errorf("watermark from %q, which is not an upstream group", m.Source)
 	}
-	s := c.upstream(&m)
+	s := c.upstream(m)
 	if at := event.UnixMilli(m.WatermarkMs); at <= limit {
 		s.At = max(s.At, at)
 	}
@@ -216,7 +225,8 @@ func (c *Clock) find(name string, partition int32) int {
 	return slices.IndexFunc(c.Sources, func(s Source) bool { return s.Partition == partition && s.Name == name })
 }
 
-// idleStep is the step by which an idle partition's event time advances. Each step costs a transaction.
+// idleStep is how often an idle partition's event time advances. Each step costs transactions, so all partitions take it
+// at the same moments of the wall clock.
 const idleStep = 10 * time.Second
 
 // Advance recomputes the watermark and reports whether it moved.
@@ -283,7 +293,8 @@ func (c *Clock) afterSilence(last, now time.Time) event.UnixMilli {
 	if setBack := silence - now.Round(0).Sub(last); setBack > time.Second { // Round drops the monotonic reading
 		arrived = arrived.Add(-setBack.Round(time.Second))
 	}
-	return min(newest, arrived).Add((silence - c.cfg.IdleAfter).Truncate(idleStep))
+	counted := max(silence-c.cfg.IdleAfter-now.Sub(now.Truncate(idleStep)), 0)
+	return min(newest, arrived).Add(counted.Truncate(time.Second)) // the two clocks never agree to the millisecond
 }
 
 // HoldUntil keeps silence from advancing event time until the given wall time. Events still advance it.

@@ -22,7 +22,8 @@ type Told struct {
 	SentAt    time.Time // zero if nothing has been published yet
 }
 
-// ToldEvery is the minimum interval between a partition's watermark records, unless its idle state changes.
+// ToldEvery is how often a partition publishes its watermark, unless its idle state changes. The intervals are those of
+// the wall clock, so that all partitions and instances publish together, and their readers need only one transaction.
 const ToldEvery = time.Second
 
 // Due returns the watermark to publish, capped at the given limit, and whether it is time to publish it. While the cap
@@ -34,14 +35,21 @@ func (c *Clock) Due(limit event.UnixMilli, now time.Time) (Told, bool) {
 		return next, false // nothing changed
 	}
 	// Even a partition that never had a record must publish that it is idle, so that it doesn't hold the others back.
-	return next, next.Idle != c.Told.Idle || now.Sub(c.Told.SentAt) >= ToldEvery
+	return next, next.Idle != c.Told.Idle || !now.Truncate(ToldEvery).Equal(c.Told.SentAt.Truncate(ToldEvery))
 }
 
 // Tell builds the watermark record for each downstream partition, and remembers t as published.
 func (c *Clock) Tell(group string, partitions int32, t Told) (key string, value []byte, err error) {
-	m := table.Mark{Source: group, Partition: c.cfg.Partition, Partitions: partitions,
-		WatermarkMs: int64(t.Watermark), Idle: t.Idle}
+	return encode(c.tell(group, partitions, t))
+}
+
+func (c *Clock) tell(group string, partitions int32, t Told) *table.Mark {
 	c.Told = t
+	return &table.Mark{Source: group, Partition: c.cfg.Partition, Partitions: partitions,
+		WatermarkMs: int64(t.Watermark), Idle: t.Idle}
+}
+
+func encode(m *table.Mark) (key string, value []byte, err error) {
 	value, err = m.MarshalVT()
-	return prefix + group + "/" + strconv.Itoa(int(m.Partition)), value, err
+	return prefix + m.Source + "/" + strconv.Itoa(int(m.Partition)), value, err
 }
