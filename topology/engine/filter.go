@@ -2,6 +2,7 @@ package engine
 
 import (
 	"hash/maphash"
+	"sync/atomic"
 	"time"
 
 	"github.com/greatroar/blobloom"
@@ -16,10 +17,14 @@ import (
 // four times as large as the one before; a deleted key stays in it, which costs a search and nothing else.
 //
 // A table that held rows when it was opened is read in the background; until that has ended the filter knows nothing.
+//
+// Any goroutine may call absent. The rest is for the store's owner, which adds a key before it commits the row.
 type keyFilter struct {
-	layers []*blobloom.Filter
+	layers []*blobloom.SyncFilter
 	room   uint64 // left in the last layer
 	size   uint64 // of the last layer, in keys
+
+	whole atomic.Pointer[[]*blobloom.SyncFilter] // the layers while they have all keys; otherwise nil
 
 	complete bool
 	older    chan olderKeys // the rows from before, empty when they have been taken in
@@ -33,7 +38,7 @@ var keySeed = maphash.MakeSeed()
 
 // olderKeys are what a database held when it was opened; no filter and no error where that was too much.
 type olderKeys struct {
-	filter *blobloom.Filter
+	filter *blobloom.SyncFilter
 	err    error
 }
 
@@ -56,12 +61,12 @@ func (f *keyFilter) open(db *level) {
 	}()
 }
 
-func newLayer(keys uint64) *blobloom.Filter {
+func newLayer(keys uint64) *blobloom.SyncFilter {
 	rate := filterErrors
 	if keys <= smallLayerKeys {
 		rate = smallLayerErrors
 	}
-	return blobloom.NewOptimized(blobloom.Config{Capacity: keys, FPRate: rate})
+	return blobloom.NewSyncOptimized(blobloom.Config{Capacity: keys, FPRate: rate})
 }
 
 // Reading the keys of large tables takes seconds of CPU, just when their partitions have come to this instance. So it
@@ -88,7 +93,7 @@ func awaitTurn(stop <-chan struct{}) bool {
 	}
 }
 
-func readKeys(db *level, stop <-chan struct{}) (*blobloom.Filter, error) {
+func readKeys(db *level, stop <-chan struct{}) (*blobloom.SyncFilter, error) {
 	it := db.NewIterator(&util.Range{Start: []byte{rowPrefix}, Limit: []byte{rowPrefix + 1}}, &opt.ReadOptions{DontFillCache: true})
 	defer it.Release()
 	var hashes []uint64
@@ -140,6 +145,7 @@ func (f *keyFilter) settle() error {
 			f.layers = append(f.layers, o.filter)
 			f.size, f.room = 0, 0
 			f.complete = true
+			f.publish()
 		}
 		return o.err
 	default:
@@ -166,30 +172,39 @@ func (f *keyFilter) add(key string) {
 		return
 	}
 	hash := maphash.String(keySeed, key)
-	if f.has(hash) {
+	if anyHas(f.layers, hash) {
 		return
 	}
 	if f.keys++; f.keys > maxFilterKeys {
 		f.off, f.layers = true, nil
+		f.whole.Store(nil)
 		return
 	}
 	if f.room == 0 {
 		f.size = max(firstLayerKeys, 4*f.size)
 		f.room = f.size
 		f.layers = append(f.layers, newLayer(f.size))
+		f.publish()
 	}
 	f.room--
 	f.layers[len(f.layers)-1].Add(hash)
 }
 
-// absent reports that there is certainly no committed row.
-func (f *keyFilter) absent(key string) bool {
-	return f.complete && !f.off && !f.has(maphash.String(keySeed, key))
+func (f *keyFilter) publish() {
+	if f.complete && !f.off {
+		f.whole.Store(new(f.layers))
+	}
 }
 
-func (f *keyFilter) has(hash uint64) bool {
-	for i := len(f.layers) - 1; i >= 0; i-- {
-		if f.layers[i].Has(hash) {
+// absent reports that there is certainly no committed row.
+func (f *keyFilter) absent(key string) bool {
+	layers := f.whole.Load()
+	return layers != nil && !anyHas(*layers, maphash.String(keySeed, key))
+}
+
+func anyHas(layers []*blobloom.SyncFilter, hash uint64) bool {
+	for i := len(layers) - 1; i >= 0; i-- {
+		if layers[i].Has(hash) {
 			return true
 		}
 	}

@@ -24,3 +24,27 @@ func TestFilterLoadsAllKeysOfLargeTable(t *testing.T) {
 		}
 	}
 }
+
+// Views ask the filter while its group adds keys and layers.
+func TestReadersFindEveryKeyThatWasAdded(t *testing.T) {
+	const keys = 30 * firstLayerKeys
+	var f keyFilter
+	f.open(testStore(t, t.TempDir(), nil).db)
+	f.older <- <-f.older
+	if err := f.settle(); err != nil || !f.absent("0") {
+		t.Fatalf("the filter of an empty table doesn't know that: %v", err)
+	}
+	added := make(chan string, 64)
+	go func() {
+		defer close(added)
+		for i := range keys {
+			f.add(fmt.Sprint(i))
+			added <- fmt.Sprint(i)
+		}
+	}()
+	for key := range added {
+		if f.absent(key) {
+			t.Errorf("the filter reports row %s as absent", key)
+		}
+	}
+}

@@ -197,6 +197,9 @@ func (s *Store) committedRow(key string) ([]byte, error) {
 	if !s.reading.isOpen() {
 		return nil, errStoreClosed
 	}
+	if s.filter.absent(key) {
+		return nil, nil
+	}
 	for _, committed := range s.inMemory() {
 		if row, ok := committed.get(key); ok {
 			return row, nil
