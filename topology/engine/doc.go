@@ -20,8 +20,9 @@
 //	commit.go          when and how to commit, and what an abort discards
 //	chain.go           Chain: passes output to later groups of the process, within one transaction
 //	guest.go           a later group's part in that transaction
+//	tick.go            makes several instances commit at the same moments
 //	rest.go            skips the pause between commits while events are rare
-//	hurry.go           commits sooner while a request waits for the results
+//	hurry.go           commits sooner while somebody waits for the results
 //	size.go            adapts the number of records per transaction
 //	session.go         the guarantees: transactions (exactly_once) or flush, then commit (at_least_once)
 //	positions.go       where to resume reading; counts missed records

@@ -138,7 +138,7 @@ func (g *generation) pollOrVisit() (kgo.Fetches, error) {
 // isLed reports whether this group is a guest and owns all of its partitions. If other instances had some, their
 // records would arrive through Kafka, and it would need transactions of its own anyway.
 func (g *generation) isLed() bool {
-	return g.rt.link.asGuest != nil && len(g.owned) == int(g.partitions)
+	return g.rt.link.asGuest != nil && !g.hasPeers()
 }
 
 // canVisit reports whether this group could join the leader's transaction now. It must have nothing in its own

@@ -3,12 +3,15 @@ package engine
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// Hurry lets a view server tell the groups in its process that a request is waiting for their results. They then stop
-// putting off commits to save work. A nil Hurry has no effect.
+// Hurry lets a view server tell the groups in its process that a request is waiting for their results, or that somebody
+// is watching them. They then put off commits less, or not at all. A nil Hurry has no effect.
 type Hurry struct {
+	watchedAt atomic.Pointer[time.Time]
+
 	mu    sync.Mutex
 	until time.Time
 	next  context.Context // cancelled when the next hurry begins; nil if no group has asked since the last one
@@ -31,6 +34,26 @@ func (h *Hurry) Ask() {
 		h.next = nil
 	}
 	h.until = now.Add(hurryFor)
+}
+
+const (
+	watchFor    = 2 * time.Second        // how long one call of Watch lasts
+	watchedRest = 400 * time.Millisecond // the longest rest between commits meanwhile
+)
+
+// Watch shortens the groups' rests, so that a dashboard is live. Call it every second while somebody is subscribed.
+func (h *Hurry) Watch() {
+	if h != nil {
+		h.watchedAt.Store(new(time.Now()))
+	}
+}
+
+func (h *Hurry) isWatched(now time.Time) bool {
+	if h == nil {
+		return false
+	}
+	at := h.watchedAt.Load()
+	return at != nil && now.Sub(*at) < watchFor
 }
 
 func (h *Hurry) lasts(now time.Time) bool {

@@ -33,9 +33,11 @@ type Config struct {
 	Private *Private
 	// Subscribed is told who sees what; nil: nobody asks.
 	Subscribed func(who access.Identity, address, topic string, filter map[string][]string)
-	Build      string
-	Logger     *slog.Logger
-	Registry   prometheus.Registerer
+	// Watched is called every second while anybody is subscribed. It may be nil, and must not block.
+	Watched  func()
+	Build    string
+	Logger   *slog.Logger
+	Registry prometheus.Registerer
 }
 
 // Hub accepts connections and spreads changes to cohorts. It is an http.Handler for Paths.
@@ -47,6 +49,7 @@ type Hub struct {
 	authorize func(*http.Request) access.Check
 	private   *Private
 	told      func(who access.Identity, address, topic string, filter map[string][]string)
+	watched   func()
 	build     string
 	log       *slog.Logger
 	stats     *stats
@@ -84,6 +87,7 @@ func New(cfg Config) *Hub {
 	}
 	h := &Hub{
 		topics: cfg.Topics, freshness: cfg.Freshness, limits: cfg.Limits, origins: cfg.AllowedOrigins,
+		watched:   cfg.Watched,
 		authorize: cfg.Authorize, told: cfg.Subscribed, private: cfg.Private, build: cfg.Build, log: cfg.Logger, stats: newStats(cfg.Registry),
 		pending: newPending(), slots: make(chan struct{}, cores.Most), epoch: rand.Text()[:10],
 		starts: starts{moved: sync.NewCond(new(sync.Mutex))},

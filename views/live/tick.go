@@ -27,6 +27,9 @@ func (h *Hub) ticking(ctx context.Context) error {
 			return nil
 		case now := <-tick.C:
 			h.pending.secondPassed()
+			if h.watched != nil && slices.ContainsFunc(h.allCohorts(), func(c *cohort) bool { return c.members() > 0 }) {
+				h.watched()
+			}
 			panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
 			h.dropCohorts(now)
 		}

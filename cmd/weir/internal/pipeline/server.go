@@ -174,7 +174,7 @@ func (w *wiring) serveTables() error {
 		Version: served.Version, Logger: deps.Logger, Registry: deps.Registry})
 
 	hubStats := prometheus.NewRegistry() // apart, so that the status need not gather everything for it
-	w.tables, w.hub = tables, newHub(cfg, served, tables, hubStats)
+	w.tables, w.hub = tables, newHub(cfg, served, tables, deps.Hurry, hubStats)
 	w.status = status.New(status.Config{Admin: w.adm, Ping: w.kafka.Ping, Names: cfg.Names(), Graph: served.Topology,
 		Views: tables, Rows: copies, Registry: hubStats, Receivers: receivers(cfg), Warnings: deps.Warnings,
 		Hurry: deps.Hurry, Rules: deps.Rules})
@@ -301,7 +301,9 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 }
 
 // newHub is live push of all topics, told of what changes in tables.
-func newHub(cfg *configs.Config, served *api.Deps, tables *views.Views, stats prometheus.Registerer) *live.Hub {
+func newHub(cfg *configs.Config, served *api.Deps, tables *views.Views, hurry *engine.Hurry,
+	stats prometheus.Registerer,
+) *live.Hub {
 	var authorize func(*http.Request) access.Check
 	if served.SignIn != nil {
 		authorize = served.SignIn.Authorize
@@ -321,6 +323,7 @@ func newHub(cfg *configs.Config, served *api.Deps, tables *views.Views, stats pr
 		Freshness:      func() live.Freshness { return live.FreshnessOf(tables.Metrics.Progress()) },
 		Authorize:      authorize,
 		Subscribed:     subscribed,
+		Watched:        hurry.Watch,
 		AllowedOrigins: served.Origins, Build: served.Version, Logger: served.Logger, Registry: stats,
 	})
 	tables.Metrics.Subscribe(hub)
