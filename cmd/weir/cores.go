@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/cores"
+	"weir/topology/retry"
 )
 
 // A calm (mostly idle) process runs on one core. Go wakes another core whenever work could run in parallel. A live
@@ -18,6 +19,15 @@ const (
 	lookEvery = 500 * time.Millisecond
 )
 
+// Go only takes a core from a goroutine after 10 ms, so an answer to a checkout would queue behind an import or a
+// training. While both go on, the process runs more threads than it has cores, and Linux prefers those that just woke.
+const (
+	crowdedThreads = 4                      // per core
+	answerCPU      = 2 * time.Millisecond   // at most; CPU time beyond that is other work
+	asksFor        = time.Minute            // after a checkout's request, more are expected
+	lookSooner     = 100 * time.Millisecond // replaces lookEvery meanwhile
+)
+
 // calmSlack is how late timers may fire in a calm process. While a goroutine runs, Go's monitor thread wakes every 20
 // µs plus the slack. With Linux's default slack, that takes a seventh of a live stream's CPU. A busy process keeps the
 // default, because Go's scheduler relies on short sleeps when it runs on several cores.
@@ -25,52 +35,70 @@ const calmSlack = time.Millisecond
 
 // calmness tracks the CPU usage of the process. It averages, so that a brief garbage collection doesn't count as load.
 type calmness struct {
-	average float64   // moving average over the last few seconds, in cores
-	busyAt  time.Time // when the process was last busy, or when tracking started
+	average  float64   // moving average over the last few seconds, in cores
+	busyAt   time.Time // when the process was last busy, or when tracking started
+	lookedAt time.Time
 }
 
 // after records the number of cores used since the last call, and reports whether the process is calm.
 func (c *calmness) after(used float64, now time.Time) bool {
-	c.average += (used - c.average) / 8
-	if used >= busyCores || c.average >= calmCores {
+	c.average += (used - c.average) * min(now.Sub(c.lookedAt), lookEvery).Seconds() / 4
+	if c.lookedAt = now; used >= busyCores || c.average >= calmCores {
 		c.busyAt = now
 	}
 	return now.Sub(c.busyAt) >= calmFor
 }
 
-// shareCores limits the process to one core while it is calm, and restores Go's default when it gets busy. It does
-// nothing if $GOMAXPROCS is set.
+// crowding tracks whether checkouts compete with other work.
+type crowding struct{ askedAt, crowdedAt time.Time }
+
+func (c *crowding) expectsCheckouts(now time.Time) bool { return now.Sub(c.askedAt) < asksFor }
+
+// after records the cores used and the checkouts' requests per second since the last call, and reports whether the
+// process is crowded.
+func (c *crowding) after(used, requests float64, now time.Time) bool {
+	if requests > 0 {
+		c.askedAt = now
+	}
+	if c.expectsCheckouts(now) && used-requests*answerCPU.Seconds() >= busyCores {
+		c.crowdedAt = now
+	}
+	return now.Sub(c.crowdedAt) < calmFor
+}
+
+// shareCores limits the process to one core while it is calm, gives it more threads while it is crowded, and otherwise
+// restores Go's default. It does nothing if $GOMAXPROCS is set.
 func (a *app) shareCores(ctx context.Context) error {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return nil
 	}
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	var wake func() // nil unless the process is calm
-	defer func() {
-		if wake != nil {
-			wake()
+	type state struct{ isCalm, isCrowded bool }
+	var was state
+	undo := func() {}
+	defer func() { undo() }()
+	last, cpu, asked := time.Now(), cpuTime(), int64(0)
+	calm, crowd := calmness{busyAt: last}, crowding{}
+	for pause := lookEvery; retry.Pause(ctx, pause); {
+		now, cpuNow, askedNow := time.Now(), cpuTime(), a.checkout.Load().Asked()
+		seconds := now.Sub(last).Seconds()
+		used := (cpuNow - cpu).Seconds() / seconds
+		is := state{calm.after(used, now), crowd.after(used, float64(askedNow-asked)/seconds, now)}
+		last, cpu, asked, pause = now, cpuNow, askedNow, lookEvery
+		if crowd.expectsCheckouts(now) {
+			pause = lookSooner
 		}
-	}()
-	last, used := time.Now(), cpuTime()
-	c := calmness{busyAt: last}
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
+		if is == was {
+			continue
 		}
-		now, total := time.Now(), cpuTime()
-		isCalm := c.after(float64(total-used)/float64(now.Sub(last)), now)
-		last, used = now, total
-		switch {
-		case isCalm && wake == nil:
-			wake = a.calmDown()
-		case !isCalm && wake != nil:
-			wake()
-			wake = nil
+		undo()
+		switch was, undo = is, runtime.SetDefaultGOMAXPROCS; {
+		case is.isCalm:
+			undo = a.calmDown()
+		case is.isCrowded && cores.Most == runtime.NumCPU(): // under a container's CPU limit, all would be throttled
+			runtime.GOMAXPROCS(crowdedThreads * cores.Most)
 		}
 	}
+	return nil
 }
 
 // calmDown switches to one core and less precise timers. The returned function undoes both.
