@@ -66,6 +66,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 	}
 	fmt.Fprintf(a.out, "\nKafka: %d partitions per topic, %s on disk, %.1f MB/s written at the peak (%d replicas)\n",
 		p.Partitions, size(p.Kafka.DiskGB), p.Kafka.WriteMBPerSecond, l.Replicas)
+	fmt.Fprintf(a.out, "The instances' transactions take at least %.1f cores on the brokers.\n", p.Kafka.TransactionCores)
 	if price > 0 {
 		fmt.Fprintf(a.out, "CPU cost per million orders: %.2f\n", p.PerMillionOrders(l, price))
 	}

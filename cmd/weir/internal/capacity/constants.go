@@ -15,6 +15,10 @@ const (
 	// with all built-in metrics and rules.
 	BacklogMicros = 6.3
 	ShopMicros    = 18.5
+	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
+	// BrokerCores is what those transactions take on the brokers.
+	InstanceCores = 0.06
+	BrokerCores   = 0.09
 
 	// SourceBytes and OwnBytes are the compressed bytes per event in the source topics and in weir's own topics.
 	SourceBytes = 120

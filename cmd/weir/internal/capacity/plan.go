@@ -61,6 +61,7 @@ type Instances struct {
 type Brokers struct {
 	WriteMBPerSecond float64 `json:"write_mb_per_second"` // at peak, including replication
 	DiskGB           float64 `json:"disk_gb"`
+	TransactionCores float64 `json:"transaction_cores"` // without replication
 }
 
 // For returns the plan for a load. It fails if the load is invalid, or too large for one installation.
@@ -73,7 +74,7 @@ func For(l Load) (Plan, error) {
 	p := Plan{EventsPerSecond: daily / 86400}
 	p.PeakPerSecond = p.EventsPerSecond * l.Peak
 	cores := p.PeakPerSecond * (LiveMicros + ShopMicros - BacklogMicros) / 1e6 / busyShare
-	n := max(minInstances, int(math.Ceil(cores/coresPerProcess)))
+	n := max(minInstances, int(math.Ceil(cores/(coresPerProcess-InstanceCores/busyShare))))
 	if n > maxPartitions {
 		return Plan{}, errors.New("this load is too large for one installation; split it across several, " +
 			"each with its own topics.prefix")
@@ -81,7 +82,7 @@ func For(l Load) (Plan, error) {
 	p.Partitions = min(max(minPartitions, growth*n), maxPartitions)
 	orders := l.OrdersPerDay * days(l.Orders)
 	stored := orders * StoredBytes / 1e9
-	each := max(leastCores, math.Ceil(10*cores/float64(n))/10)
+	each := max(leastCores, math.Ceil(10*(cores/float64(n)+InstanceCores/busyShare))/10)
 	p.Process = Instances{n, each, InstanceMB, stored * uncompacted}
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
@@ -94,6 +95,7 @@ func For(l Load) (Plan, error) {
 	p.FactsGB = ((orders+archived)*FactBytes + orders*KeyBytes) / 1e9 * uncompacted
 	p.Serve.DiskGB += p.FactsGB
 	replicas := float64(l.Replicas)
+	p.Kafka.TransactionCores = float64(n) * BrokerCores
 	p.Kafka.WriteMBPerSecond = p.PeakPerSecond * (SourceBytes + OwnBytes) * replicas / 1e6
 	p.Kafka.DiskGB = (daily*days(l.Streams)*(SourceBytes+OwnBytes)/1e9 + stored*uncompacted) * replicas
 	p.Kafka.DiskGB += archived * ArchiveBytes / 1e9 * replicas
