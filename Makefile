@@ -164,11 +164,12 @@ storybook: build $(NODE_MODULES) ## record the data of /storybook again, after a
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent record
 
 .PHONY: bench
-bench: optimized ## measure throughput, CPU and latency on Kafka against their goals; CPU profiles and a plot go to bin/bench
+bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE names an older binary to compare
 	.ci/peer/run
 	.ci/flink/run
-	.ci/kafka exec bash -c 'kafka=$$WEIR_KAFKA; unset WEIR_KAFKA; exec ./bin/weir bench --brokers "$$kafka" \
-		--config all --peer .ci/peer/run --flink .ci/flink/run --profiles bin/bench $(ARGS)'
+	.ci/kafka exec bash -ec 'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
+		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
+		$$bench --config speed --runs 3 --warm 6s --measure 6s --beside "$(BESIDE)" $(ARGS)'
 
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg

@@ -381,6 +381,7 @@ type Bench struct {
 	Growth  int           `yaml:"growth"` // times the orders of a further backlog
 	Peer    string        `yaml:"peer"`   // a program that works off the same events
 	Flink   string        `yaml:"flink"`  // another such program, on Flink
+	Beside  string        `yaml:"beside"` // another version of weir
 	// Profiles is where CPU profiles of the measured processes are written; "": nowhere.
 	Profiles string `yaml:"profiles"`
 	// Clients are websockets that a view server is loaded with; 0: none. Subs are the subscriptions of each, Stuck the share of those

@@ -262,6 +262,7 @@ bench:
   growth: 1
   peer: ""
   flink: ""
+  beside: ""
   profiles: ""
   clients: 0
   subs: 3

@@ -136,7 +136,7 @@ var keys = []Key{
 	{Path: "guarantee", Flag: "guarantee", On: onGroups, Help: "delivery guarantee after a crash",
 		OneOf: []string{"exactly_once", "at_least_once"}},
 	{Path: "commit_interval", Flag: "commit-interval", On: onGroups,
-		Help: "base commit interval; a live stream commits at twice this interval"},
+		Help: "base commit interval; a live stream commits at twice this interval, or 2.5 times with several instances"},
 	{Path: "backlog_interval", Help: "commit interval while catching up on a backlog"},
 	{Path: "session_timeout",
 		Help: "time without heartbeats after which other instances take over this one's partitions"},
@@ -388,7 +388,8 @@ var keys = []Key{
 
 	{Path: "bench.orders", Flag: "orders", On: []string{"bench"},
 		Help: "number of orders in the reference workload, with three events each"},
-	{Path: "bench.runs", Flag: "runs", On: []string{"bench"}, Help: "number of backlog runs (0: none)"},
+	{Path: "bench.runs", Flag: "runs", On: []string{"bench"},
+		Help: "number of backlog runs, or of rounds with --config speed (0: none)"},
 	{Path: "bench.rate", Flag: "rate", On: []string{"bench"}, Help: "events per second in the live phase (0: skip it)"},
 	{Path: "bench.warm", Flag: "warm", On: []string{"bench"}, Help: "warm-up time before the live phase is measured"},
 	{Path: "bench.measure", Flag: "measure", On: []string{"bench"}, Help: "how long to measure the live phase"},
@@ -401,6 +402,8 @@ var keys = []Key{
 	{Path: "bench.flink", Flag: "flink", On: []string{"bench"},
 		Help: "a Flink program to compare on the same events, with the same arguments as --peer; " +
 			"its results must equal weir's (default: none)"},
+	{Path: "bench.beside", Flag: "beside", On: []string{"bench"},
+		Help: "with --config speed, another weir binary to measure in turn with this one (default: none)"},
 	{Path: "bench.profiles", Flag: "profiles", On: []string{"bench"},
 		Help: "folder for CPU profiles, and for the plot of --config all (default: none)"},
 	{Path: "bench.clients", Flag: "clients", On: []string{"bench"},

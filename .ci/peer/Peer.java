@@ -33,7 +33,7 @@ import org.apache.kafka.streams.state.Stores;
  * combined before they are sent on, because a record for each event and sum would cost several times as much.
  */
 public final class Peer {
-  private static final Duration COMBINE = Duration.ofSeconds(1);
+  private static Duration combine = Duration.ofSeconds(1);
   private static final long MINUTE_MS = 60_000;
   private static final long VELOCITY_MS = 5 * MINUTE_MS;
   private static final int VELOCITY_ORDERS = 5;
@@ -42,12 +42,16 @@ public final class Peer {
   public static void main(String[] args) {
     String brokers = args[0];
     String prefix = args[1];
+    boolean isLive = args.length > 3; // each further thread would have transactions of its own
+    if (isLive) {
+      combine = Duration.ofMillis(Long.parseLong(args[3]));
+    }
     Properties config = new Properties();
     config.put(StreamsConfig.APPLICATION_ID_CONFIG, prefix + "peer");
     config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, brokers);
     config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
-    config.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, COMBINE.toMillis());
-    config.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, Runtime.getRuntime().availableProcessors());
+    config.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, combine.toMillis());
+    config.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, isLive ? 1 : Runtime.getRuntime().availableProcessors());
     config.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 128L << 20);
     config.put(StreamsConfig.STATE_DIR_CONFIG, args[2]);
     config.put(StreamsConfig.consumerPrefix("auto.offset.reset"), "earliest");
@@ -165,7 +169,7 @@ public final class Peer {
       this.context = context;
       rows = context.getStateStore("rows");
       partial = context.getStateStore("partial");
-      context.schedule(COMBINE, PunctuationType.WALL_CLOCK_TIME, this::send);
+      context.schedule(combine, PunctuationType.WALL_CLOCK_TIME, this::send);
     }
 
     private void send(long now) {

@@ -25,9 +25,11 @@ type workloadFlag string
 func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
-	known := []string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchQuestions, benchAll}
+	known := []string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchQuestions, benchSpeed,
+		benchAll}
 	if !slices.Contains(known, text) {
-		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions or all (see weir bench --help)")
+		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed or all " +
+			"(see weir bench --help)")
 	}
 	*w = workloadFlag(text)
 	return nil
@@ -53,6 +55,9 @@ every order, then random ones during a rolling restart. --orders sets the size o
 			`With --config questions, it runs six queries on five million stored orders (--orders), and compares answers
 and CPU time with DuckDB's on the same files. It needs python3 with the duckdb package, and no cluster. With --data,
 the orders are kept for the next run.`,
+			`With --config speed, it measures one, two and four instances, the delay on weir up, answers to checkouts
+and a backlog, all with the built-in metrics and rules. It repeats them --runs times, and prints medians with their
+range. If the broker runs on this machine, set KAFKA_PID to its process id to include its CPU time.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092
@@ -86,6 +91,8 @@ figures exclude startup and the first third of the events. Machines vary, so com
 			switch workload {
 			case benchAll:
 				return runBenchGoals(ctx, a, binary, dir)
+			case benchSpeed:
+				return runBenchSpeed(ctx, a, binary, dir)
 			case benchFleet:
 				return runBenchFleet(ctx, a, binary, dir)
 			}
@@ -97,7 +104,8 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
 		"shop (realistic shop events with the built-in metrics and rules), "+
 		"history (a year of orders into weir up), fleet (order lookups on four instances and two view servers), "+
-		"questions (queries on stored orders, against DuckDB), all (every other performance goal, in one table)")
+		"questions (queries on stored orders, against DuckDB), speed (several instances, and delays), "+
+		"all (every other performance goal, in one table)")
 	return c
 }
 
@@ -140,10 +148,11 @@ func (a *app) benchOptions(workload, binary, dir string) (bench.Options, error) 
 		Data: func(role, prefix, listen string) string { return benchData(dir, role, prefix, listen) },
 		Up: func(listen, kafka string) []string {
 			return []string{"up", "--listen", listen, "--kafka-listen", kafka, "--generate", "0",
-				"--data", filepath.Join(dir, "up"), "--log-level", "warn"}
+				"--data", benchData(dir, "up", "", listen), "--log-level", "warn"}
 		},
 		Process: children("process"), Serve: children("serve"), Progress: newBenchProgress(a.err),
 	}
+	o.BrokerPID, _ = strconv.Atoi(os.Getenv("KAFKA_PID")) // 0 if it isn't set
 	if workload == "w" {
 		o.Floor = func(prefix string, events int, upTo bench.Duty) []string {
 			return []string{"bench", "floor", prefix, strconv.Itoa(events), strconv.Itoa(int(upTo)),
@@ -174,7 +183,7 @@ func runBench(ctx context.Context, a *app, workload, binary, dir string) error {
 	if a.Bench.Rate == 0 || workload == bench.Shop || workload == benchRekeyed || a.Process.StockGoka {
 		return nil
 	}
-	l, err := bench.RunLatency(ctx, o, map[string]string{"w": benchMetric, "default": "gmv"}[workload])
+	l, err := bench.RunLatency(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -215,7 +224,11 @@ func (a *app) benchChildren(dir, workload string) (func(role string) func(prefix
 	if err := a.Write(&text); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(file, []byte(text.String()), 0o600); err != nil {
+	given := slices.DeleteFunc(strings.SplitAfter(text.String(), "\n"), func(line string) bool {
+		// An earlier version would refuse the settings that it doesn't know.
+		return strings.HasSuffix(line, "# default\n") || strings.HasPrefix(line, "bench.")
+	})
+	if err := os.WriteFile(file, []byte(strings.Join(given, "")), 0o600); err != nil {
 		return nil, err
 	}
 	declarations := configs.MetricsDefault

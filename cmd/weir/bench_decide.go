@@ -14,8 +14,8 @@ func runBenchDecide(ctx context.Context, a *app, binary, dir string) error {
 	if err != nil {
 		return err
 	}
-	o := bench.DecideOptions{Options: options, Hot: a.Bench.Hot, Embedded: !a.isGiven("kafka.brokers")}
-	o.Rate = cmp.Or(a.Bench.Queries, benchQueries)
+	o := bench.DecideOptions{Options: options, Hot: a.Bench.Hot}
+	o.Rate, o.Embedded = cmp.Or(a.Bench.Queries, benchQueries), !a.isGiven("kafka.brokers")
 	if !o.Embedded {
 		if _, err := a.probe(ctx); err != nil {
 			return err

@@ -17,7 +17,7 @@ const (
 	benchRekeyed = "rekeyed" // --config value: workload W with re-keyed sources
 	benchHistory = "history" // --config value: a year of orders into weir up
 	benchFleet   = "fleet"   // --config value: order lookups on several instances and view servers
-	benchMetric  = "gross"   // the workload W metric that the latency test subscribes to
+	benchSpeed   = "speed"   // --config value: scaling and delay
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
 
@@ -27,16 +27,8 @@ const (
 
 // runBenchGoals measures all performance goals, and prints the results as a table.
 func runBenchGoals(ctx context.Context, a *app, binary, dir string) error {
-	s := bench.Suite{Live: benchMetric, Growth: a.Bench.Growth, Clients: a.benchClients(binary, dir),
-		Of: func(workload string) (bench.Options, error) {
-			own := filepath.Join(dir, workload)
-			if err := os.Mkdir(own, 0o700); err != nil {
-				return bench.Options{}, fmt.Errorf("create a folder for workload %s: %w", workload, err)
-			}
-			return a.benchOptions(workload, binary, own)
-		},
-		Done: func(text string) { fmt.Fprintln(a.out, text) },
-	}
+	s := bench.Suite{Growth: a.Bench.Growth, Clients: a.benchClients(binary, dir), Of: a.benchWorkloads(binary, dir),
+		Done: func(text string) { fmt.Fprintln(a.out, text) }}
 	s.Clients.Queries = cmp.Or(s.Clients.Queries, benchQueries)
 	s.Clients.Clients = cmp.Or(s.Clients.Clients, benchReaders)
 	goals, err := bench.RunGoals(ctx, s)
@@ -49,6 +41,28 @@ func runBenchGoals(ctx context.Context, a *app, binary, dir string) error {
 		return err
 	}
 	return errors.Join(err, writePlot(filepath.Join(a.Bench.Profiles, "cost.svg"), goals))
+}
+
+// benchWorkloads returns a function that gives each workload its options, and a folder of its own.
+func (a *app) benchWorkloads(binary, dir string) func(workload string) (bench.Options, error) {
+	return func(workload string) (bench.Options, error) {
+		own := filepath.Join(dir, workload)
+		if err := os.Mkdir(own, 0o700); err != nil {
+			return bench.Options{}, fmt.Errorf("create a folder for workload %s: %w", workload, err)
+		}
+		return a.benchOptions(workload, binary, own)
+	}
+}
+
+// runBenchSpeed measures scaling and delay, and prints the results as a table.
+func runBenchSpeed(ctx context.Context, a *app, binary, dir string) error {
+	goals, err := bench.RunSpeed(ctx, bench.Speed{Of: a.benchWorkloads(binary, dir), Rounds: a.Bench.Runs,
+		Beside: a.Bench.Beside, Done: func(text string) { fmt.Fprintln(a.out, text) }})
+	if goals.Empty() {
+		return err
+	}
+	fmt.Fprintln(a.out)
+	return errors.Join(err, goals.Print(a.out))
 }
 
 func runBenchHistory(ctx context.Context, a *app, binary, dir string) error {

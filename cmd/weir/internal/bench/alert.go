@@ -47,8 +47,10 @@ func (a *alarms) opened(entity string, now time.Time) {
 	}
 }
 
-// read follows the committed alerts of topic until ctx ends.
-func (a *alarms) read(ctx context.Context, kafka client.Config, topic string) error {
+// read passes the committed records of a topic to take, until ctx ends.
+func (a *alarms) read(
+	ctx context.Context, kafka client.Config, topic string, take func(*kgo.Record, time.Time) error,
+) error {
 	cl, err := kafka.Client(kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(100*time.Millisecond))
 	if err != nil {
@@ -64,21 +66,22 @@ func (a *alarms) read(ctx context.Context, kafka client.Config, topic string) er
 			return fmt.Errorf("reading %s: %w", topic, err)
 		}
 		now := time.Now()
-		var failed error
-		fetches.EachRecord(func(r *kgo.Record) {
-			var e struct{ Type, Subject string }
-			if err := json.Unmarshal(r.Value, &e); err != nil {
-				failed = fmt.Errorf("decoding an alert from %s: %w", topic, err)
-				return
+		for r := range fetches.RecordsAll() {
+			if err := take(r, now); err != nil {
+				return fmt.Errorf("decoding an alert from %s: %w", topic, err)
 			}
-			if e.Type == "weir.alert.opened" {
-				a.opened(e.Subject, now)
-			}
-		})
-		if failed != nil {
-			return failed
 		}
 	}
+}
+
+// takeAlert notes one of weir's alerts.
+func (a *alarms) takeAlert(r *kgo.Record, now time.Time) error {
+	var e struct{ Type, Subject string }
+	err := json.Unmarshal(r.Value, &e)
+	if e.Type == "weir.alert.opened" {
+		a.opened(e.Subject, now)
+	}
+	return err
 }
 
 // await waits until every order that must raise an alert has, and no longer than patience.

@@ -18,13 +18,8 @@ func liveShop(start time.Time) (*shop.Shop, error) {
 	return newShop(shop.Options{Seed: 7, Start: start, Rate: decideOrders, LifeScale: liveScale})
 }
 
-// checkouts returns n request bodies, each with an order and its first payment attempt.
-func checkouts(n int, hot bool) (bodies [][]byte, err error) {
-	// Start early enough that no customer signs up in the future.
-	s, err := liveShop(time.Now().Add(-time.Hour - time.Duration(n)*time.Second/decideOrders))
-	if err != nil {
-		return nil, err
-	}
+// checkouts returns request bodies for a shop's next n orders, each with the first payment attempt.
+func checkouts(s *shop.Shop, n int, hot bool) (bodies [][]byte, err error) {
 	orders := map[string]map[string]any{}
 	for len(bodies) < n {
 		r, _ := s.Next()

@@ -238,8 +238,11 @@ const clockTick = 10 * time.Millisecond
 // cpu is the CPU time the child has used so far; 0 where /proc is missing.
 func (c *child) cpu() time.Duration { return cpuOf(c.cmd.Process.Pid) }
 
-func cpuOf(pid int) time.Duration {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+func cpuOf(pid int) time.Duration { return cpuIn(fmt.Sprintf("/proc/%d", pid)) }
+
+// cpuIn returns the CPU time of a process or thread, given its folder in /proc.
+func cpuIn(dir string) time.Duration {
+	b, err := os.ReadFile(dir + "/stat")
 	if err != nil {
 		return 0
 	}

@@ -13,8 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"weir/topology/assessment"
@@ -23,9 +21,8 @@ import (
 
 // DecideOptions describe a load of checkouts that ask before they pay.
 type DecideOptions struct {
-	Options       // of the workload Shop; Rate is in answers per second
-	Hot      bool // all requests have the same card
-	Embedded bool // measure `weir up`, instead of a process and a view server on Kafka
+	Options      // of the workload Shop; Rate is in answers per second
+	Hot     bool // all requests have the same card
 }
 
 // Decisions is what the checkouts saw, and what they cost the server.
@@ -40,6 +37,10 @@ type Decisions struct {
 	cores     float64       // the server's CPU use under the load
 	shopCores float64       // and with only the shop
 	load      string
+}
+
+func newDecisions(o DecideOptions) *Decisions {
+	return &Decisions{options: o, actions: map[assessment.Action]int{}}
 }
 
 func (d *Decisions) String() string {
@@ -67,12 +68,17 @@ func RunDecide(ctx context.Context, o DecideOptions) (d *Decisions, err error) {
 		return nil, fmt.Errorf("%d requests are out of range (1 to %d); change --queries or --measure",
 			warm+measured, maxCheckouts)
 	}
-	bodies, err := checkouts(warm+measured, o.Hot)
+	// Start early enough that no customer signs up in the future.
+	shoppers, err := liveShop(time.Now().Add(-time.Hour - time.Duration(warm+measured)*time.Second/decideOrders))
 	if err != nil {
 		return nil, err
 	}
-	server, produce, stop, err := startDeciding(ctx, o)
-	defer func() { err = errors.Join(err, stop()) }()
+	bodies, err := checkouts(shoppers, warm+measured, o.Hot)
+	if err != nil {
+		return nil, err
+	}
+	in, err := install(ctx, o.Options)
+	defer func() { err = errors.Join(err, in.stop()) }()
 	if err != nil {
 		return nil, err
 	}
@@ -82,54 +88,16 @@ func RunDecide(ctx context.Context, o DecideOptions) (d *Decisions, err error) {
 	g.Go(func() error {
 		s, err := liveShop(time.Now())
 		if err == nil {
-			runShop(ctx, s, func(r *shop.Record) { produce(recordOf(r)) })
+			runShop(ctx, s, func(r *shop.Record) { in.send(ctx, recordOf(r)) })
 		}
 		return err
 	})
 	g.Go(func() error {
 		defer cancel()
-		d = &Decisions{options: o, actions: map[assessment.Action]int{}}
-		return errors.Join(d.measure(ctx, server, bodies, warm), server.check())
+		d = newDecisions(o)
+		return errors.Join(d.measure(ctx, in.server, bodies, warm), in.server.check())
 	})
 	return d, g.Wait()
-}
-
-// startDeciding starts weir, and returns its view server and a function that sends it an event. The caller must call
-// stop, even after an error.
-func startDeciding(
-	ctx context.Context, o DecideOptions,
-) (server *child, produce func(record), stop func() error, err error) {
-	var all children
-	var cl *kgo.Client
-	to := new(sender)
-	prefix := ""
-	stop = func() (err error) {
-		err = errors.Join(to.err(), all.stop())
-		if cl != nil {
-			if prefix != "" {
-				o.removeTopics(kadm.NewClient(cl), prefix)
-			}
-			cl.Close()
-		}
-		return err
-	}
-	if o.Embedded {
-		all, o.Kafka, err = startEmbedded(ctx, o.Options)
-	}
-	if err == nil {
-		cl, err = o.Kafka.Client(kgo.ProducerLinger(5 * time.Millisecond))
-	}
-	if err == nil && !o.Embedded {
-		prefix = newPrefix()
-		if err = topicsOf(prefix).create(ctx, kadm.NewClient(cl), o.Partitions); err == nil {
-			all, err = startBoth(ctx, o.Options, prefix)
-		}
-	}
-	if err != nil {
-		return nil, nil, stop, err
-	}
-	to.cl, to.topics = cl, topicsOf(prefix)
-	return all[len(all)-1], func(r record) { to.send(ctx, r) }, stop, nil
 }
 
 // measure sends the requests. The shop's own cost grows as its orders age, so it is measured both before and after.
@@ -148,10 +116,9 @@ func (d *Decisions) measure(ctx context.Context, server *child, bodies [][]byte,
 	if err != nil {
 		return err
 	}
-	a := &asker{url: "http://" + server.listen + "/v1/decide", rate: o.Rate, bodies: bodies, progress: o.Progress,
-		client: &http.Client{Timeout: queryTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxCheckoutsAtOnce}}}
+	a := newAsker(server, bodies, o.Options)
 	defer a.client.CloseIdleConnections()
-	if err := a.ask(ctx, 0, warm, &Decisions{actions: map[assessment.Action]int{}}); err != nil {
+	if err := a.ask(ctx, 0, warm, newDecisions(*o)); err != nil {
 		return err
 	}
 	profiled := server.profile(ctx, o.Profiles, "decide")
@@ -178,6 +145,11 @@ type asker struct {
 	bodies   [][]byte
 	client   *http.Client
 	progress func(what string, done, of int)
+}
+
+func newAsker(server *child, bodies [][]byte, o Options) *asker {
+	return &asker{url: "http://" + server.listen + "/v1/decide", rate: o.Rate, bodies: bodies, progress: o.Progress,
+		client: &http.Client{Timeout: queryTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxCheckoutsAtOnce}}}
 }
 
 // ask sends a range of the requests, and adds their answers to d.
@@ -213,7 +185,7 @@ func (a *asker) ask(ctx context.Context, from, to int, d *Decisions) error {
 
 // post sends one request, and returns the answer and when it was read.
 func (a *asker) post(ctx context.Context, n int) (answer assessment.Assessment, read time.Time, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.url, bytes.NewReader(a.bodies[n]))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.url, bytes.NewReader(a.bodies[n%len(a.bodies)]))
 	if err != nil {
 		return answer, read, err
 	}

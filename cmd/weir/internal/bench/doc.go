@@ -17,6 +17,10 @@
 //	decide.go                            answers to checkouts
 //	soak.go, soak_report.go,
 //	soak_plot.go                         `weir up` over a long time
+//	answers.go                           the same in a shop with history, and beside other work
+//	installation.go, usage.go            a running weir for a live stream, and what it uses
+//	speed.go, speed_report.go,
+//	peer_live.go                         scaling and delay in rounds, beside another version and Kafka Streams
 //	goals.go                             the suite that measures every goal in one run
 //	goals_backlog.go, goals_live.go,
 //	goals_storage.go                     its measurements

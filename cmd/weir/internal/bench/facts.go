@@ -183,36 +183,43 @@ func aggregates(cells map[string][]byte) ([]string, error) {
 
 // readTable returns a table's committed rows, except for the engine's reserved ones.
 func readTable(ctx context.Context, kafka client.Config, topic string) (map[string][]byte, error) {
+	rows := map[string][]byte{}
+	return rows, readTopic(ctx, kafka, topic, func(r *kgo.Record) {
+		switch key := string(r.Key); {
+		case logic.IsReserved(key):
+		case r.Value == nil:
+			delete(rows, key)
+		default:
+			rows[key] = r.Value
+		}
+	})
+}
+
+// readTopic passes all committed records of a topic to take.
+func readTopic(ctx context.Context, kafka client.Config, topic string, take func(*kgo.Record)) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	cl, err := kafka.Client()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer cl.Close()
 	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), topic)
 	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", topic, err)
+		return fmt.Errorf("topic %s: %w", topic, err)
 	}
 	spans, err := client.NewestSpans(topic, starts, ends, math.MaxInt64)
 	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", topic, err)
+		return fmt.Errorf("topic %s: %w", topic, err)
 	}
-	rows := map[string][]byte{}
 	err = client.ReadSpans(ctx, kafka, topic, spans, func(records []*kgo.Record) error {
 		for _, r := range records {
-			switch key := string(r.Key); {
-			case logic.IsReserved(key):
-			case r.Value == nil:
-				delete(rows, key)
-			default:
-				rows[key] = r.Value
-			}
+			take(r)
 		}
 		return nil
 	}, func(int32, int64) {})
 	if err != nil {
-		return nil, fmt.Errorf("reading table %s: %w", topic, err)
+		return fmt.Errorf("reading topic %s: %w", topic, err)
 	}
-	return rows, nil
+	return nil
 }

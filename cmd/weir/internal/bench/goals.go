@@ -9,8 +9,7 @@ import (
 // machine. The goals assume two cores, shared with the broker and the load generator.
 type Suite struct {
 	Of      func(workload string) (Options, error)
-	Live    string // the workload W metric that the latency test subscribes to
-	Growth  int    // size of an extra backlog, as a multiple of W; 1 skips it
+	Growth  int // size of an extra backlog, as a multiple of W; 1 skips it
 	Clients ClientOptions
 	Done    func(text string) // called with the result of each measurement
 }

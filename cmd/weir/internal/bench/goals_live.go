@@ -34,7 +34,7 @@ func (g *Goals) live(ctx context.Context, s Suite, w Options) error {
 			o.Measure, o.Profiles = w.Measure/2, ""
 		}
 		what := fmt.Sprintf("live at %d events/s", o.Rate)
-		l, err := RunLatency(ctx, o, s.Live)
+		l, err := RunLatency(ctx, o)
 		if err != nil && stream.goal == 0 && ctx.Err() == nil {
 			s.Done(fmt.Sprintf("%s: omitted from the plot: %v", what, err))
 			continue

@@ -44,7 +44,12 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 	defer cancel()
 	file := filepath.Join(o.Dir, "history.ndjson")
 	start := time.Now().UTC().Add(-historySpan - orderLife).Truncate(day)
-	if err := h.write(ctx, file, start, o.Orders); err != nil {
+	s, err := newShop(shop.Options{Seed: 1, Start: start, Rate: float64(o.Orders) / historySpan.Seconds(),
+		Orders: int64(o.Orders), Rhythm: true, Duplicates: shopDuplicates})
+	if err == nil {
+		err = h.write(ctx, file, s, time.Now()) // a small shop's last orders may be much later than planned
+	}
+	if err != nil {
 		return h, err
 	}
 	all, kafka, err := startEmbedded(ctx, o)
@@ -61,20 +66,14 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 	return h, nil
 }
 
-// write saves the year's events as `weir generate` would, and counts them.
-func (h *Backfill) write(ctx context.Context, file string, start time.Time, orders int) error {
-	s, err := newShop(shop.Options{Seed: 1, Start: start, Rate: float64(orders) / historySpan.Seconds(),
-		Orders: int64(orders), Rhythm: true, Duplicates: shopDuplicates})
-	if err != nil {
-		return err
-	}
+// write saves a shop's events up to a time as `weir generate` would, and counts them.
+func (h *Backfill) write(ctx context.Context, file string, s *shop.Shop, until time.Time) error {
 	f, err := os.Create(file)
 	if err != nil {
 		return err
 	}
 	w := bufio.NewWriter(f)
-	now := time.Now() // a small shop's last orders may be much later than planned
-	for r, ok := s.Next(); ok && r.Due.Time().Before(now) && ctx.Err() == nil; r, ok = s.Next() {
+	for r, ok := s.Next(); ok && r.Due.Time().Before(until) && ctx.Err() == nil; r, ok = s.Next() {
 		_, _ = w.Write(r.Value) // Flush returns any error
 		_ = w.WriteByte('\n')
 		if h.Events++; createsOrder(r) {

@@ -40,6 +40,9 @@ func (o *Options) start(prefix string, listens []string) (all children, err erro
 	if o.Takeover {
 		env = append(env, "WEIR_STANDBY=true")
 	}
+	if o.Idle {
+		env = append(env, "WEIR_WATERMARK_IDLE="+idleAfter.String())
+	}
 	for _, listen := range listens {
 		c, err := startChild("process", o.Binary, sourcesOf(prefix, *o), env, listen, o.Process(prefix, listen)...)
 		if err != nil {
@@ -57,6 +60,11 @@ func (o *Options) share(ctx context.Context, prefix string, listens []string) (e
 	if err != nil {
 		return err
 	}
+	return o.awaitBalance(ctx, all)
+}
+
+// awaitBalance waits until the instances have divided the partitions evenly.
+func (o *Options) awaitBalance(ctx context.Context, all children) error {
 	for deadline := time.Now().Add(rebalanceTimeout); time.Now().Before(deadline); {
 		if err := errors.Join(wait(ctx, sampleEvery), all.check()); err != nil {
 			return err
@@ -90,7 +98,7 @@ func startEmbedded(ctx context.Context, o Options) (all children, kafka client.C
 			return nil, kafka, err
 		}
 	}
-	up, err := startProcess("up", o.Binary, nil, addresses[0], o.Up(addresses[0], addresses[1])...)
+	up, err := startChild("up", o.Binary, sourcesOf("", o), nil, addresses[0], o.Up(addresses[0], addresses[1])...)
 	if err != nil {
 		return nil, kafka, err
 	}

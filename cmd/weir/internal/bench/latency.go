@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/retry"
 )
@@ -26,6 +24,10 @@ type Latency struct {
 	AlertMax            time.Duration
 	ProcessCPU          time.Duration
 	ServeCPU            time.Duration
+	BrokerCPU           time.Duration // 0 without Options.BrokerPID
+	Commits             float64       // per second, of all groups and instances; a shared one counts for each group
+	Watermarks          float64       // records per second
+	IdleCommits         float64       // per second, with Options.Idle
 }
 
 func (l Latency) String() string {
@@ -33,34 +35,27 @@ func (l Latency) String() string {
 	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	text := fmt.Sprintf("sent=%d rate=%.0f/s seen=%d p50_ms=%.0f p99_ms=%.0f p999_ms=%.0f max_ms=%.0f cpu_us_per_event=%.1f (process %.1f, serve %.1f)",
 		l.Sent, l.Rate, l.Seen, ms(l.P50), ms(l.P99), ms(l.P999), ms(l.Max), us(l.ProcessCPU+l.ServeCPU), us(l.ProcessCPU), us(l.ServeCPU))
+	text += fmt.Sprintf(" broker_us_per_event=%.1f commits_per_s=%.1f watermarks_per_s=%.0f",
+		us(l.BrokerCPU), l.Commits, l.Watermarks)
+	if l.IdleCommits > 0 {
+		text += fmt.Sprintf(" idle_commits_per_s=%.1f", l.IdleCommits)
+	}
 	if l.AlertsDue > 0 {
 		text += fmt.Sprintf("\nALERTS due=%d seen=%d p50_ms=%.0f p99_ms=%.0f max_ms=%.0f", l.AlertsDue, l.AlertsSeen, ms(l.AlertP50), ms(l.AlertP99), ms(l.AlertMax))
 	}
 	return text
 }
 
-// RunLatency paces the workload through fresh topics, a process and a view server.
-func RunLatency(ctx context.Context, o Options, metric string) (l Latency, err error) {
-	prefix := newPrefix()
-	cl, err := o.Kafka.Client(kgo.ProducerLinger(time.Millisecond))
-	if err != nil {
-		return l, err
-	}
-	defer cl.Close()
-	adm := kadm.NewClient(cl)
-	defer o.removeTopics(adm, prefix)
-	t := topicsOf(prefix)
-	if err := t.create(ctx, adm, o.Partitions); err != nil {
-		return l, err
-	}
-	both, err := startBoth(ctx, o, prefix)
-	defer func() { err = errors.Join(err, both.stop()) }()
+// RunLatency paces the workload through fresh topics, the instances and a view server.
+func RunLatency(ctx context.Context, o Options) (l Latency, err error) {
+	in, err := install(ctx, o)
+	defer func() { err = errors.Join(err, in.stop()) }()
 	if err != nil {
 		return l, err
 	}
 	from := time.Now().Add(o.Warm)
 	m, alerts := &minutes{at: map[int64]*minute{}, from: from}, newAlarms(from)
-	ws, err := subscribe(ctx, both[1].listen, metric)
+	ws, err := subscribe(ctx, in.server.listen, o.liveMetric())
 	if err != nil {
 		return l, err
 	}
@@ -71,12 +66,12 @@ func RunLatency(ctx context.Context, o Options, metric string) (l Latency, err e
 	defer stopReading()
 	if o.alerts() {
 		go func() {
-			if err := alerts.read(reading, o.Kafka, prefix+"alerts"); err != nil {
+			if err := alerts.read(reading, in.options.Kafka, in.prefix+"alerts", alerts.takeAlert); err != nil {
 				readers <- err
 			}
 		}()
 	}
-	if err := l.pace(ctx, cl, t, o, both, m, alerts); err != nil {
+	if err := l.pace(ctx, in, m, alerts); err != nil {
 		return l, err
 	}
 	select {
@@ -84,51 +79,51 @@ func RunLatency(ctx context.Context, o Options, metric string) (l Latency, err e
 		return l, fmt.Errorf("a reader stopped unexpectedly: %w", err)
 	case <-time.After(3 * time.Second): // the last orders' frames
 	}
-	if err := l.take(m); err != nil || !o.alerts() {
+	if err := l.take(m); err != nil {
 		return l, err
 	}
-	return l, l.takeAlerts(ctx, alerts)
+	if o.alerts() {
+		err = l.takeAlerts(ctx, alerts)
+	}
+	if err == nil && !o.Embedded {
+		l.Watermarks, err = in.watermarks(ctx, from, o.Measure)
+	}
+	if err == nil && o.Idle {
+		l.IdleCommits, err = in.idleCommits(ctx)
+	}
+	return l, err
+}
+
+// liveMetric returns a metric that counts the workload's orders by minute.
+func (o *Options) liveMetric() string {
+	if o.Metrics == "w" {
+		return "gross"
+	}
+	return "gmv"
 }
 
 // alerts tells whether the orders that are probes raise alerts: W's own rules do that.
 func (o *Options) alerts() bool { return o.Fraud && o.Metrics == "w" }
 
-// startBoth starts a process and a view server that is ready. What was started is to be stopped after an error, too.
-func startBoth(ctx context.Context, o Options, prefix string) (both children, err error) {
-	for _, role := range []struct {
-		name string
-		args func(prefix, listen string) []string
-	}{{"process", o.Process}, {"serve", o.Serve}} {
-		listen, err := freeAddress()
-		if err != nil {
-			return both, err
-		}
-		c, err := startChild(role.name, o.Binary, sourcesOf(prefix, o), nil, listen, role.args(prefix, listen)...)
-		if err != nil {
-			return both, err
-		}
-		both = append(both, c)
-	}
-	return both, awaitReady(ctx, both[1])
-}
-
-// pace sends the stream and takes the CPU time of both, from the end of the warm part on.
-func (l *Latency) pace(ctx context.Context, cl *kgo.Client, t topics, o Options, both children, m *minutes, alerts *alarms) error {
-	var cpuFrom [2]time.Duration
+// pace sends the stream, and measures what it costs from the end of the warm-up on.
+func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts *alarms) error {
+	o := in.options
+	var from usage
 	var sentFrom int
 	profiled := [2]<-chan error{noProfile, noProfile}
 	began := time.Now()
-	sent, err := pace(ctx, cl, t, o, m, alerts, func(sent int) {
-		if sentFrom == 0 && time.Since(began) >= o.Warm {
-			sentFrom = sent
-			cpuFrom = [2]time.Duration{both[0].cpu(), both[1].cpu()}
-			profiled = [2]<-chan error{both[0].profile(ctx, o.Profiles, "paced"), both[1].profile(ctx, o.Profiles, "paced")}
+	err := pace(ctx, &in.sender, o, m, alerts, func() {
+		sentFrom, from = in.sent, in.usage(ctx)
+		if !o.Embedded {
+			profiled[0] = in.instances[0].profile(ctx, o.Profiles, "paced")
 		}
-		o.Progress("pacing", int(time.Since(began).Seconds()), int((o.Warm + o.Measure).Seconds()))
+		profiled[1] = in.server.profile(ctx, o.Profiles, "paced")
 	})
-	l.ProcessCPU, l.ServeCPU = both[0].cpu()-cpuFrom[0], both[1].cpu()-cpuFrom[1]
-	l.Sent, l.Rate = sent-sentFrom, float64(sent)/time.Since(began).Seconds()
-	return errors.Join(err, both[0].check(), both[1].check(), <-profiled[0], <-profiled[1])
+	to := in.usage(ctx)
+	l.ProcessCPU, l.ServeCPU, l.BrokerCPU = to.instances-from.instances, to.server-from.server, to.broker-from.broker
+	l.Commits = (to.commits - from.commits) / o.Measure.Seconds()
+	l.Sent, l.Rate = in.sent-sentFrom, float64(in.sent)/time.Since(began).Seconds()
+	return errors.Join(err, in.instances.check(), in.server.check(), <-profiled[0], <-profiled[1])
 }
 
 // take has the orders that were seen at the websocket.
@@ -167,13 +162,17 @@ func quantile(sorted []time.Duration, q float64) time.Duration {
 	return sorted[int(q*float64(len(sorted)-1))]
 }
 
-// pace produces o.Rate events a second at their own time, orders, payments and shipments in equal parts.
-func pace(ctx context.Context, cl *kgo.Client, t topics, o Options, m *minutes, alerts *alarms, tick func(sent int)) (int, error) {
+// pace produces o.Rate events a second at their own time, orders, payments and shipments in equal parts. It calls warm
+// once, at the end of the warm-up.
+func pace(ctx context.Context, to *sender, o Options, m *minutes, alerts *alarms, warm func()) error {
 	w := newWorkload()
 	raises := false
 	w.paced = func(o *order, i int) { raises = o.probe(i) }
-	run := time.Now().UnixMilli()
-	to, orders := &sender{cl: cl, topics: t}, 0
+	if o.Metrics != "w" { // the built-in rules would find W's customers suspicious all the time
+		w.paced = func(o *order, i int) { o.customer = i }
+	}
+	run, orders := time.Now().UnixMilli(), 0
+	warm = sync.OnceFunc(warm)
 	start := time.Now()
 	for elapsed := time.Duration(0); elapsed < o.Warm+o.Measure; elapsed = time.Since(start) {
 		for due := int(elapsed.Seconds() * float64(o.Rate) / 3); orders < due; orders++ {
@@ -196,10 +195,13 @@ func pace(ctx context.Context, cl *kgo.Client, t topics, o Options, m *minutes, 
 				to.send(ctx, w.shipmentEvent(j, now))
 			}
 		}
-		tick(to.sent)
+		if elapsed >= o.Warm {
+			warm()
+		}
+		o.Progress("pacing", int(elapsed.Seconds()), int((o.Warm + o.Measure).Seconds()))
 		if !retry.Pause(ctx, time.Millisecond) {
-			return to.sent, ctx.Err()
+			return ctx.Err()
 		}
 	}
-	return to.sent, to.flush(ctx)
+	return to.flush(ctx)
 }

@@ -16,7 +16,7 @@ import (
 const peerLimit = 10 * time.Minute
 
 // Peer is another program that processes W. Its arguments are the brokers, the run's prefix and a folder, and it runs
-// until SIGTERM.
+// until SIGTERM. For a live stream, Kafka Streams also gets its commit interval in milliseconds.
 type Peer struct {
 	Title   string
 	program string
@@ -50,6 +50,15 @@ func (p Peer) topics(prefix string) (all []string) {
 	return all
 }
 
+func (p Peer) createTopics(ctx context.Context, adm *kadm.Client, o Options, prefix string) error {
+	for _, topic := range p.topics(prefix) {
+		if _, err := adm.CreateTopic(ctx, o.Partitions, 1, nil, topic); err != nil {
+			return fmt.Errorf("create topic %s: %w", topic, err)
+		}
+	}
+	return nil
+}
+
 func (o *Options) peerGroups(prefix string) (all []string) {
 	for _, p := range o.Peers {
 		all = append(all, prefix+p.name)
@@ -61,10 +70,8 @@ func (o *Options) peerGroups(prefix string) (all []string) {
 func (t *Throughput) runPeer(ctx context.Context, adm *kadm.Client, o Options, prefix string, p Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, peerLimit)
 	defer cancel()
-	for _, topic := range p.topics(prefix) {
-		if _, err := adm.CreateTopic(ctx, o.Partitions, 1, nil, topic); err != nil {
-			return fmt.Errorf("create topic %s: %w", topic, err)
-		}
+	if err := p.createTopics(ctx, adm, o, prefix); err != nil {
+		return err
 	}
 	c, err := startProcess("bench "+p.name, p.program, nil, "",
 		strings.Join(o.Kafka.Brokers, ","), prefix, filepath.Join(o.Dir, p.name))

@@ -26,7 +26,10 @@ type Options struct {
 	Fraud      bool   // groups entities and alerts run too
 	Metrics    string // what the run computes, for the report: w, default, shop
 	Rekeyed    bool   // groups intake bring the events to the partitions of their orders
-	Instances  int    // processes that share the backlog; 0: one
+	Instances  int    // processes that share the events; 0: one
+	Embedded   bool   // a live stream goes to `weir up`, instead of a process and a view server on Kafka
+	Idle       bool   // after a live stream, count the transactions of the idle instances
+	BrokerPID  int    // of the Kafka broker, if it runs on this machine; otherwise 0
 	Takeover   bool   // after the backlog, another instance takes over
 	Rate       int    // events/s of the paced part; 0: leave it out
 	Warm       time.Duration

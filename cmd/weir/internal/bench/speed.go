@@ -1,0 +1,153 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Speed configures the measurements of scaling and delay, with the built-in metrics and rules. Single runs vary by more
+// than most gaps, so it repeats them in rounds, and reports medians.
+type Speed struct {
+	Of     func(workload string) (Options, error)
+	Rounds int
+	Beside string            // another version of weir, which runs in turn with this one; may be empty
+	Done   func(text string) // called with the result of each measurement
+}
+
+const (
+	scaledRate     = 500 // events per second
+	smallShopRate  = 30  // events per second: ten orders
+	manyPartitions = 4   // times the usual number
+	backlogOrders  = 50_000
+)
+
+var instanceCounts = []int{1, 2, 4}
+
+// figures has the measurements of one program by name, with one value for each round.
+type figures map[string]series
+
+func (f figures) add(name string, value float64) { f[name] = append(f[name], value) }
+
+func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
+
+// addLive adds the figures of a live stream. Its CPU leaves out the view server, which doesn't depend on the instances.
+func (f figures) addLive(name string, l Latency) {
+	f.add(name+" cpu", perEvent(l.ProcessCPU+l.BrokerCPU, float64(l.Sent)))
+	f.add(name+" delay", milliseconds(l.P50))
+	f.add(name+" alerts", milliseconds(l.AlertP50))
+	f.add(name+" watermarks", l.Watermarks)
+	f.add(name+" idle", l.IdleCommits)
+}
+
+// trial is one measurement of a round.
+type trial struct {
+	name    string
+	options Options
+	run     func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error)
+}
+
+// RunSpeed runs all rounds, and returns the table of those that it completed.
+func RunSpeed(ctx context.Context, s Speed) (*Goals, error) {
+	trials, err := s.trials()
+	ours, theirs := figures{}, figures{}
+	for round := 0; round < s.Rounds && err == nil; round++ {
+		for _, t := range trials {
+			other := t
+			other.options.Binary = s.Beside
+			turns := []func() error{func() error { return s.try(ctx, t, "", ours) }}
+			if s.Beside != "" && t.options.Metrics != "w" { // W is for the comparison with Kafka Streams
+				turns = append(turns, func() error { return s.try(ctx, other, ", other version", theirs) })
+			}
+			if round%2 == 1 {
+				slices.Reverse(turns)
+			}
+			for _, turn := range turns {
+				if err == nil {
+					err = turn()
+				}
+			}
+		}
+	}
+	return speedGoals(ours, theirs), err
+}
+
+func (s *Speed) try(ctx context.Context, t trial, version string, f figures) error {
+	result, err := t.run(ctx, t.options, t.name, f)
+	if err != nil {
+		return fmt.Errorf("%s%s: %w", t.name, version, err)
+	}
+	s.Done(fmt.Sprintf("%s%s: %s", t.name, version, result))
+	return nil
+}
+
+func (s *Speed) trials() (all []trial, err error) {
+	builtIn, err1 := s.Of("default")
+	w, err2 := s.Of("w")
+	shop, err3 := s.Of(Shop)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return nil, err
+	}
+	builtIn.Rate, w.Rate, shop.Orders = scaledRate, scaledRate, min(shop.Orders, backlogOrders)
+	all = append(all, trial{"answers", shop, tryAnswers}, trial{"backlog", shop, tryBacklog})
+	up := builtIn
+	up.Embedded, up.Rate = true, smallShopRate
+	all = append(all, trial{"weir up", up, tryLive})
+	for _, builtIn.Instances = range instanceCounts {
+		builtIn.Idle = builtIn.Instances == slices.Max(instanceCounts)
+		all = append(all, trial{onInstances("weir", builtIn.Instances), builtIn, tryLive})
+	}
+	builtIn.Idle, builtIn.Partitions = false, manyPartitions*builtIn.Partitions
+	all = append(all, trial{"many partitions", builtIn, tryLive})
+	if len(w.Peers) > 0 && w.Peers[0].name == KafkaStreams("").name {
+		for _, w.Instances = range instanceCounts {
+			all = append(all, trial{onInstances("W", w.Instances), w, tryLive},
+				trial{onInstances("Kafka Streams", w.Instances), w, tryPeer})
+		}
+	}
+	return all, nil
+}
+
+func onInstances(what string, n int) string { return fmt.Sprintf("%s × %d", what, n) }
+
+func tryLive(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	l, err := RunLatency(ctx, o)
+	if err == nil && !l.keptUp() {
+		err = fmt.Errorf("fell behind: %s", l)
+	}
+	if err == nil {
+		f.addLive(name, l)
+	}
+	return l, err
+}
+
+func tryPeer(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	l, err := o.Peers[0].runLive(ctx, o)
+	if err == nil {
+		f.addLive(name, l)
+	}
+	return l, err
+}
+
+func tryBacklog(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	t, err := RunThroughput(ctx, o)
+	if err == nil {
+		f.add(name, t.perEvent(t.CPU))
+	}
+	return t, err
+}
+
+func tryAnswers(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	a, err := RunAnswers(ctx, o)
+	if err != nil {
+		return a, err
+	}
+	f.add(name+" cpu", milliseconds(a.CPU))
+	f.add(name+" alone", milliseconds(a.Alone))
+	for i, p99 := range a.Beside {
+		f.add(name+" beside "+chores[i].name, milliseconds(p99))
+	}
+	return a, nil
+}
