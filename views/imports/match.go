@@ -38,6 +38,7 @@ type ProbeMoney struct {
 
 // ProbePayment is a capture or refund that would count twice if an earlier import had read its time in another way.
 type ProbePayment struct {
+	_       struct{}  `nullable:"true"` // the API takes null for any optional field
 	EventID string    `json:"event_id"`
 	At      time.Time `json:"at"`
 	Amount  int64     `json:"amount"`

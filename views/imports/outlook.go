@@ -94,7 +94,8 @@ func probesOf(orders []join.Order) (all []Probe) {
 			p.At = o.PlacedAt.Time().UTC()
 		}
 		if o.Payment.EventID != "" {
-			p.Payment = &ProbePayment{o.Payment.EventID, o.Payment.At.Time().UTC(), o.Payment.Amount}
+			p.Payment = &ProbePayment{EventID: o.Payment.EventID, At: o.Payment.At.Time().UTC(),
+				Amount: o.Payment.Amount}
 		}
 		for t := event.Type(0); len(p.Money) == 1 && o.Types>>t != 0; t++ {
 			if o.Types>>t&1 != 0 {
