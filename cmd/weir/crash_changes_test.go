@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -22,7 +23,10 @@ import (
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/client"
+	"weir/topology/engine"
 	"weir/topology/logic"
+	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/query"
 )
 
@@ -65,6 +69,30 @@ func placedOrders(t *testing.T, f *fleet, cl *kgo.Client) map[placedRow][]byte {
 		rows[at] = row
 	})
 	return rows
+}
+
+// awaitTimers waits until the orders group has fired all timers that are due, which change rows a moment after the last
+// event. A partition only passes its watermark on after that.
+func (f *fleet) awaitTimers(cl *kgo.Client) {
+	f.t.Helper()
+	marksOf := func(name string) map[int32]*table.Marks {
+		all := map[int32]*table.Marks{}
+		eachCommitted(f.t, cl, f.prefix+name, func(r *kgo.Record) {
+			if string(r.Key) == engine.MarksKey {
+				all[r.Partition] = new(table.Marks)
+				if err := all[r.Partition].UnmarshalVT(r.Value); err != nil {
+					f.t.Fatal(err)
+				}
+			}
+		})
+		return all
+	}
+	own := marksOf(topology.TableOrders)
+	tier.Until(f.t, "the timers of orders", func() bool {
+		told := marksOf(topology.TableMetrics)[0].GetSources()
+		return len(told) == len(own) &&
+			!slices.ContainsFunc(told, func(m *table.Mark) bool { return m.WatermarkMs < own[m.Partition].WatermarkMs })
+	})
 }
 
 // misplaced counts the rows that aren't in the partition that their key hashes to.
@@ -131,6 +159,7 @@ func TestRepartitionSurvivesKills(t *testing.T) {
 	f.start("one")
 	in.produce(t, immediately)
 	f.settle(in.cl)
+	f.awaitTimers(in.cl)
 
 	partitions := int32(4)
 	for halfway := false; !halfway; {

@@ -82,7 +82,7 @@ func withoutPositions(t *testing.T, rows tables) tables {
 		c := new(table.Cell)
 		err := c.UnmarshalVT(row)
 		if len(c.Distinct) > 0 {
-			c.Count = 0
+			c.Count, c.ExtraEvents = 0, c.Count+c.ExtraEvents // together they are the number of events
 		}
 		return c, err
 	})
