@@ -76,7 +76,8 @@ func (c *clerk) choose() string {
 }
 
 func (c *clerk) decide(key, id string) {
-	action := []string{"acknowledge", "confirm", "comment", "comment", "assign", "reopen"}[c.rand.IntN(6)]
+	// Confirming would label orders as fraud. Rules count such labels, and the undisturbed run doesn't have them.
+	action := []string{"acknowledge", "close", "comment", "comment", "assign", "reopen"}[c.rand.IntN(6)]
 	body, err := json.Marshal(api.DecisionBody{Action: action, Author: "ann", Reason: "because of " + key, Assignee: key})
 	if err != nil {
 		c.t.Error(err)

@@ -38,10 +38,10 @@ type ProbeMoney struct {
 
 // ProbePayment is a capture or refund that would count twice if an earlier import had read its time in another way.
 type ProbePayment struct {
-	_       struct{}  `nullable:"true"` // the API takes null for any optional field
-	EventID string    `json:"event_id"`
-	At      time.Time `json:"at"`
-	Amount  int64     `json:"amount"`
+	_       struct{}  `nullable:"true"` // huma then takes null for each field too, so none can be required
+	EventID string    `json:"event_id,omitempty"`
+	At      time.Time `json:"at,omitzero" required:"false"`
+	Amount  int64     `json:"amount,omitempty"`
 }
 
 // The findings of a Match.
