@@ -231,17 +231,13 @@ func (a *app) benchChildren(dir, workload string) (func(role string) func(prefix
 	if err := os.WriteFile(file, []byte(strings.Join(given, "")), 0o600); err != nil {
 		return nil, err
 	}
-	declarations := configs.MetricsDefault
+	metrics := "" // each version's built-in ones
 	if workload == "w" {
-		declarations = configs.MetricsReference
-	}
-	data, err := configs.EmbeddedMetrics(declarations)
-	if err != nil {
-		return nil, err
-	}
-	metrics := filepath.Join(dir, "metrics.yaml")
-	if err := os.WriteFile(metrics, data, 0o600); err != nil {
-		return nil, err
+		data, err := configs.EmbeddedMetrics(configs.MetricsReference)
+		metrics = filepath.Join(dir, "metrics.yaml")
+		if err := errors.Join(err, os.WriteFile(metrics, data, 0o600)); err != nil {
+			return nil, err
+		}
 	}
 	rules := a.Rules.File
 	if rules == "" && workload == "w" {

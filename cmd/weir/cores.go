@@ -25,7 +25,7 @@ const (
 	crowdedThreads = 4                      // per core
 	answerCPU      = 2 * time.Millisecond   // at most; CPU time beyond that is other work
 	asksFor        = time.Minute            // after a checkout's request, more are expected
-	lookSooner     = 100 * time.Millisecond // replaces lookEvery meanwhile
+	lookSooner     = 100 * time.Millisecond // how often crowding is checked meanwhile
 )
 
 // calmSlack is how late timers may fire in a calm process. While a goroutine runs, Go's monitor thread wakes every 20
@@ -35,15 +35,14 @@ const calmSlack = time.Millisecond
 
 // calmness tracks the CPU usage of the process. It averages, so that a brief garbage collection doesn't count as load.
 type calmness struct {
-	average  float64   // moving average over the last few seconds, in cores
-	busyAt   time.Time // when the process was last busy, or when tracking started
-	lookedAt time.Time
+	average float64   // moving average over the last few seconds, in cores
+	busyAt  time.Time // when the process was last busy, or when tracking started
 }
 
 // after records the number of cores used since the last call, and reports whether the process is calm.
 func (c *calmness) after(used float64, now time.Time) bool {
-	c.average += (used - c.average) * min(now.Sub(c.lookedAt), lookEvery).Seconds() / 4
-	if c.lookedAt = now; used >= busyCores || c.average >= calmCores {
+	c.average += (used - c.average) / 8
+	if used >= busyCores || c.average >= calmCores {
 		c.busyAt = now
 	}
 	return now.Sub(c.busyAt) >= calmFor
@@ -66,6 +65,21 @@ func (c *crowding) after(used, requests float64, now time.Time) bool {
 	return now.Sub(c.crowdedAt) < calmFor
 }
 
+// meter is the process's CPU time and its number of checkouts' requests at one moment.
+type meter struct {
+	at    time.Time
+	cpu   time.Duration
+	asked int64
+}
+
+func (a *app) readMeter() meter { return meter{time.Now(), cpuTime(), a.checkout.Load().Asked()} }
+
+// since returns the cores used and the requests per second since an earlier reading.
+func (m meter) since(earlier meter) (used, requests float64) {
+	seconds := m.at.Sub(earlier.at).Seconds()
+	return (m.cpu - earlier.cpu).Seconds() / seconds, float64(m.asked-earlier.asked) / seconds
+}
+
 // shareCores limits the process to one core while it is calm, gives it more threads while it is crowded, and otherwise
 // restores Go's default. It does nothing if $GOMAXPROCS is set.
 func (a *app) shareCores(ctx context.Context) error {
@@ -76,14 +90,19 @@ func (a *app) shareCores(ctx context.Context) error {
 	var was state
 	undo := func() {}
 	defer func() { undo() }()
-	last, cpu, asked := time.Now(), cpuTime(), int64(0)
-	calm, crowd := calmness{busyAt: last}, crowding{}
+	short := a.readMeter()
+	long, calm, crowd, isCalm := short, calmness{busyAt: short.at}, crowding{}, false
 	for pause := lookEvery; retry.Pause(ctx, pause); {
-		now, cpuNow, askedNow := time.Now(), cpuTime(), a.checkout.Load().Asked()
-		seconds := now.Sub(last).Seconds()
-		used := (cpuNow - cpu).Seconds() / seconds
-		is := state{calm.after(used, now), crowd.after(used, float64(askedNow-asked)/seconds, now)}
-		last, cpu, asked, pause = now, cpuNow, askedNow, lookEvery
+		m := a.readMeter()
+		now := m.at
+		if now.Sub(long.at) >= lookEvery { // over a shorter time, a few checkouts would look like load
+			used, _ := m.since(long)
+			long, isCalm = m, calm.after(used, now)
+		}
+		used, requests := m.since(short)
+		isCrowded := crowd.after(used, requests, now)
+		is := state{isCalm && !isCrowded, isCrowded}
+		short, pause = m, lookEvery
 		if crowd.expectsCheckouts(now) {
 			pause = lookSooner
 		}

@@ -30,9 +30,9 @@ var chores = []struct {
 
 // Answers is what POST /v1/decide costs on `weir up` in a shop with history, and how other work delays it.
 type Answers struct {
-	CPU    time.Duration   // per answer, including its recording and later comparisons
-	Alone  time.Duration   // p99 of the round trip
-	Beside []time.Duration // the same beside each of the chores
+	CPU    time.Duration            // per answer, including its recording and later comparisons
+	Alone  time.Duration            // p99 of the round trip
+	Beside map[string]time.Duration // the same by chore, unless the measured version lacks it
 }
 
 func (a Answers) String() string {
@@ -105,12 +105,14 @@ func (a *Answers) measure(ctx context.Context, in *installation, asker *asker) (
 	if a.Alone, err = p99During(func() error { return wait(ctx, span) }); err != nil {
 		return err
 	}
+	a.Beside = map[string]time.Duration{}
 	for _, chore := range chores {
 		p99, err := p99During(func() error { return chore.work(ctx, in) })
-		if err != nil {
+		if err == nil {
+			a.Beside[chore.name] = p99
+		} else if !errors.Is(err, errNoRoute) {
 			return fmt.Errorf("beside %s: %w", chore.name, err)
 		}
-		a.Beside = append(a.Beside, p99)
 	}
 	return nil
 }
@@ -146,7 +148,7 @@ func trainModel(ctx context.Context, in *installation) error {
 		return err
 	}
 	if err := res.Body.Close(); err != nil || res.StatusCode != http.StatusAccepted {
-		return errors.Join(fmt.Errorf("starting a training returned %s", res.Status), err)
+		return errors.Join(refusal(req.URL.Path, res), err)
 	}
 	job := struct{ State, Problem string }{State: "running"}
 	for job.State == "running" {

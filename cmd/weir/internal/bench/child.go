@@ -364,9 +364,19 @@ func (c *child) get(ctx context.Context, path string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	if res.StatusCode != http.StatusOK {
-		return nil, errors.Join(fmt.Errorf("%s returned %s", path, res.Status), res.Body.Close())
+		return nil, errors.Join(refusal(path, res), res.Body.Close())
 	}
 	return res.Body, nil
+}
+
+var errNoRoute = errors.New("404 Not Found")
+
+// refusal returns the error for an unexpected status.
+func refusal(path string, res *http.Response) error {
+	if res.StatusCode == http.StatusNotFound {
+		return fmt.Errorf("%s returned %w", path, errNoRoute)
+	}
+	return fmt.Errorf("%s returned %s", path, res.Status)
 }
 
 // getJSON decodes the response to a GET request into v.

@@ -55,7 +55,8 @@ func (in *installation) startOnKafka(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	in.server, err = startChild("serve", o.Binary, sourcesOf(in.prefix, *o), nil, listen, o.Serve(in.prefix, listen)...)
+	in.server, err = startChild("serve", o.Binary, sourcesOf(in.prefix, *o), []string{o.partitionsSetting()}, listen,
+		o.Serve(in.prefix, listen)...)
 	if err == nil {
 		err = awaitReady(ctx, in.server)
 	}

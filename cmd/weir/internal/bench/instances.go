@@ -31,11 +31,16 @@ func (o *Options) listens() (all []string, err error) {
 	return all, nil
 }
 
+// partitionsSetting gives weir's own topics as many partitions as the sources.
+func (o *Options) partitionsSetting() string {
+	return fmt.Sprint("WEIR_TOPICS_PARTITIONS=", o.Partitions)
+}
+
 // start starts one instance per address. The caller must stop the returned instances, even after an error.
 func (o *Options) start(prefix string, listens []string) (all children, err error) {
-	var env []string
+	env := []string{o.partitionsSetting()}
 	if len(listens) > 1 {
-		env = []string{longSession}
+		env = append(env, longSession)
 	}
 	if o.Takeover {
 		env = append(env, "WEIR_STANDBY=true")

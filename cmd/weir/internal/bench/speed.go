@@ -91,10 +91,9 @@ func (s *Speed) trials() (all []trial, err error) {
 		return nil, err
 	}
 	builtIn.Rate, w.Rate, shop.Orders = scaledRate, scaledRate, min(shop.Orders, backlogOrders)
-	all = append(all, trial{"answers", shop, tryAnswers}, trial{"backlog", shop, tryBacklog})
+	all = append(all, trial{"backlog", shop, tryBacklog})
 	up := builtIn
 	up.Embedded, up.Rate = true, smallShopRate
-	all = append(all, trial{"weir up", up, tryLive})
 	for _, builtIn.Instances = range instanceCounts {
 		builtIn.Idle = builtIn.Instances == slices.Max(instanceCounts)
 		all = append(all, trial{onInstances("weir", builtIn.Instances), builtIn, tryLive})
@@ -107,7 +106,7 @@ func (s *Speed) trials() (all []trial, err error) {
 				trial{onInstances("Kafka Streams", w.Instances), w, tryPeer})
 		}
 	}
-	return all, nil
+	return append(all, trial{"weir up", up, tryLive}, trial{"answers", shop, tryAnswers}), nil
 }
 
 func onInstances(what string, n int) string { return fmt.Sprintf("%s × %d", what, n) }
@@ -146,8 +145,8 @@ func tryAnswers(ctx context.Context, o Options, name string, f figures) (fmt.Str
 	}
 	f.add(name+" cpu", milliseconds(a.CPU))
 	f.add(name+" alone", milliseconds(a.Alone))
-	for i, p99 := range a.Beside {
-		f.add(name+" beside "+chores[i].name, milliseconds(p99))
+	for chore, p99 := range a.Beside {
+		f.add(name+" beside "+chore, milliseconds(p99))
 	}
 	return a, nil
 }
