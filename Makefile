@@ -169,7 +169,7 @@ bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE
 	.ci/flink/run
 	.ci/kafka exec bash -ec 'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
 		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
-		$$bench --config speed --runs 3 --warm 6s --measure 6s --beside "$(BESIDE)" $(ARGS)'
+		$$bench --config speed --runs 3 --warm 10s --measure 6s --beside "$(BESIDE)" $(ARGS)'
 
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg

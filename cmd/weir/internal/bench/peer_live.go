@@ -23,6 +23,8 @@ const (
 	peerWarm = 15 * time.Second
 )
 
+var errPeerBehind = errors.New("the peer fell behind")
+
 // runLive paces W through instances of Kafka Streams. The result has their CPU time and the delay of their alerts.
 func (p Peer) runLive(ctx context.Context, o Options) (l Latency, err error) {
 	ctx, cancel := context.WithTimeout(ctx, peerLimit)
@@ -64,7 +66,7 @@ func (p Peer) runLive(ctx context.Context, o Options) (l Latency, err error) {
 		return l, err
 	}
 	if l.AlertsDue, l.AlertsSeen = alerts.sent, len(alerts.seen); l.AlertsSeen < l.AlertsDue/2 {
-		return l, fmt.Errorf("%s fell behind: it raised %d of %d alerts", p.Title, l.AlertsSeen, l.AlertsDue)
+		return l, fmt.Errorf("%w: it raised %d of %d alerts", errPeerBehind, l.AlertsSeen, l.AlertsDue)
 	}
 	slices.Sort(alerts.seen)
 	l.AlertP50, l.AlertP99 = quantile(alerts.seen, .5), quantile(alerts.seen, .99)

@@ -76,6 +76,10 @@ func RunSpeed(ctx context.Context, s Speed) (*Goals, error) {
 
 func (s *Speed) try(ctx context.Context, t trial, version string, f figures) error {
 	result, err := t.run(ctx, t.options, t.name, f)
+	if errors.Is(err, errPeerBehind) { // several JVMs can overload a small machine
+		s.Done(fmt.Sprintf("%s: left out: %v", t.name, err))
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("%s%s: %w", t.name, version, err)
 	}
