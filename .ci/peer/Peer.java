@@ -289,26 +289,34 @@ public final class Peer {
       long at = order.value()[0];
       byte[] row = customers.get(order.key());
       ByteBuffer recent = ByteBuffer.allocate((row == null ? 0 : row.length) + 2 * Long.BYTES);
-      long orders = 1;
-      long cents = order.value()[1];
+      long end = at; // partitions deliver in any order, so the window may end at an order that came earlier
       for (ByteBuffer b = ByteBuffer.wrap(row == null ? new byte[0] : row); b.hasRemaining(); ) {
-        long before = b.getLong();
+        long other = b.getLong();
         long its = b.getLong();
-        if (before < at - 2 * VELOCITY_MS) {
+        if (other < at - 2 * VELOCITY_MS) {
           continue; // older than any that may still come late
         }
-        recent.putLong(before).putLong(its);
-        if (before <= at && before >= at - VELOCITY_MS) {
-          orders++;
-          cents += its;
+        recent.putLong(other).putLong(its);
+        if (other <= at + VELOCITY_MS) {
+          end = Math.max(end, other);
         }
       }
       recent.putLong(at).putLong(order.value()[1]);
       byte[] kept = new byte[recent.position()];
       recent.flip().get(kept);
       customers.put(order.key(), kept);
+      long orders = 0;
+      long cents = 0;
+      for (recent.rewind(); recent.hasRemaining(); ) {
+        long other = recent.getLong();
+        long its = recent.getLong();
+        if (other <= end && other >= end - VELOCITY_MS) {
+          orders++;
+          cents += its;
+        }
+      }
       if (orders >= VELOCITY_ORDERS || cents >= VELOCITY_CENTS) {
-        context.forward(new Record<>("!velocity " + order.key(), new long[] {at, orders, cents}, order.timestamp()));
+        context.forward(new Record<>("!velocity " + order.key(), new long[] {end, orders, cents}, order.timestamp()));
       }
     }
   }
