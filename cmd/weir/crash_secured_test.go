@@ -28,10 +28,14 @@ import (
 )
 
 // notExercised matches the ACLs that this test never triggers, such as those for alerts, dead letters, checkouts,
-// records with other keys and manual changes. Some topics already exist, so a view server doesn't create them.
+// expired orders, records with other keys and manual changes. Some topics already exist, so a view server doesn't
+// create them. Admins can add receivers and connections while weir runs, so their ACLs are always printed.
 var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-commands|-writer|erasures Read|` +
-	`forwarded Write|weir-serve topic shop-weir-(rules|metric-book|assessments|incident-events|lists) Write|` +
-	`weir-serve topic shop-weir-(assessments|incident-events|incidents|lists|monitors|panels) Create`)
+	`forwarded Write|weir-process topic shop-weir-archive (Read|Write)|` +
+	`weir-serve topic shop-weir-(rules|metric-book|assessments|incident-events|lists|imports|learning|settings) Write|` +
+	`weir-serve topic shop-weir-(assessments|incident-events|incidents|lists|monitors|panels) Create|` +
+	`weir-serve topic shop-weir-(imports|learning|settings) Create|weir-serve group shop-weir-learning|` +
+	`weir-serve \w+ shop-weir-(cases|case-events|digests|connections|webhooks-settings-|incident-events Read)`)
 
 // TestSecuredKafkaAndCrash runs weir against Apache Kafka with TLS and ACLs. Each command uses a different
 // authentication method and has exactly the ACLs that weir prints for it. The authorizer's log then shows that none of
