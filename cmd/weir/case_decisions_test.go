@@ -32,7 +32,14 @@ func paidOrder(name, card string) string {
 // decideCases posts to a route under /v1/cases, and fails unless the response has the given status.
 func (r *running) decideCases(path, key, body string, status int) (got api.CasesDecided) {
 	r.t.Helper()
-	reply := r.request("", http.MethodPost, "/v1/cases"+path, body, "Idempotency-Key", key)
+	var reply reply
+	r.eventually("the server has joined the alerts", func() string { // after a large decision, it asks for a retry
+		reply = r.request("", http.MethodPost, "/v1/cases"+path, body, "Idempotency-Key", key)
+		if reply.status != status && strings.Contains(reply.body, "alerts are being joined") {
+			return reply.body
+		}
+		return ""
+	})
 	if status == http.StatusOK && reply.status == http.StatusAccepted { // on a busy machine
 		r.eventually("the decision is processed", func() string {
 			if again := r.request("", http.MethodPost, "/v1/cases"+path, body, "Idempotency-Key", key); again.status != status {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/views/query"
 )
 
 // A rolling restart stops and starts one process at a time, as Kubernetes does.
@@ -92,6 +93,37 @@ func TestRollingRestarts(t *testing.T) {
 	}
 	reference.stop()
 	f.stop()
+}
+
+// The surviving instance keeps writing rows, which must not make the totals look fresh.
+func TestTotalsAreStaleWhileAKilledInstanceHasPartitions(t *testing.T) {
+	addr := crashKafka(t)
+	run := fmt.Sprintf("stale%d-", time.Now().UnixMilli())
+	in := &crashInput{cl: dial(t, addr), prefix: run, lines: liveEvents(t, 1_000), replicas: 1, over: patience}
+	in.makeTopics(t)
+	f := &fleet{t: t, addr: addr, source: run, prefix: run + "b-", session: 2 * time.Minute, dir: t.TempDir(),
+		running: map[string]*running{}}
+	f.startReady("one")
+	f.startReady("two")
+	view := startServe(t, f.config())
+	var working sync.WaitGroup
+	over := make(chan struct{})
+	working.Go(func() { in.produce(t, over) })
+	defer working.Wait()
+	defer close(over)
+	responds := func(want int) func() bool {
+		return func() bool {
+			var got struct{ Meta query.Meta }
+			view.get("/v1/metrics/orders", &got)
+			status, _ := view.get("/v1/metrics/orders?max_staleness=10s", nil)
+			return status == want && got.Meta.AsOf != nil && time.Since(*got.Meta.AsOf) < 2*time.Second
+		}
+	}
+	view.wait("fresh totals", responds(http.StatusOK))
+	f.kill("two")
+	view.wait("a refusal although rows are written", responds(http.StatusServiceUnavailable))
+	f.start("two")
+	view.wait("fresh totals again", responds(http.StatusOK))
 }
 
 // TestStandbysTakeOver kills an instance that stores many orders. Its peer has standby copies of the tables, so it

@@ -65,7 +65,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 		return err
 	}
 	fmt.Fprintf(a.out, "\nKafka: %d partitions per topic, %s on disk, %.1f MB/s written at the peak (%d replicas)\n",
-		p.Partitions, size(p.Kafka.DiskGB), p.Kafka.WriteMBPerSecond, l.Replicas)
+		p.Partitions, size(p.Kafka.DiskGB), max(p.Kafka.WriteMBPerSecond, 0.1), l.Replicas)
 	fmt.Fprintf(a.out, "The instances' transactions take at least %.1f cores on the brokers.\n", p.Kafka.TransactionCores)
 	if price > 0 {
 		fmt.Fprintf(a.out, "CPU cost per million orders: %.2f\n", p.PerMillionOrders(l, price))
@@ -87,7 +87,7 @@ func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 		fmt.Fprintf(a.out, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
 	}
 	if p.Process.DiskGB > max(least.Process.DiskGB, largeDiskGB) {
-		fmt.Fprintf(a.out, "Without standby and recover_ahead, each weir process needs %s of disk while all run.\n",
+		fmt.Fprintf(a.out, "If standby and recover_ahead are both off, each weir process needs %s of disk while all run.\n",
 			size(least.Process.DiskGB))
 	}
 	return nil

@@ -220,7 +220,7 @@ func matches(ifNoneMatch, tag string) bool {
 
 // Freshness is the parameter of all answers that say how fresh they are.
 type Freshness struct {
-	MaxStaleness string `query:"max_staleness" maxLength:"12" pattern:"^([0-9]{1,7}(ms|s|m|h|d))?$" doc:"respond with 503 if the data is incomplete or older than this, such as 10s; age is measured from the later of as_of and caught_up_at" example:"1d"`
+	MaxStaleness string `query:"max_staleness" maxLength:"12" pattern:"^([0-9]{1,7}(ms|s|m|h|d))?$" doc:"respond with 503 if the data is incomplete or older than this, such as 10s; age is measured from the later of as_of and caught_up_at, or from caught_up_at if records have waited for over 10 s" example:"1d"`
 }
 
 // enough refuses an answer that is older than the client allows.
@@ -236,6 +236,8 @@ func (in Freshness) enough(p query.Progress, now time.Time) error {
 	switch age := now.Sub(p.CurrentAt()); {
 	case err != nil:
 		return wrongField("query.max_staleness", err.Error(), in.MaxStaleness)
+	case p.CurrentAt().IsZero() && !p.AsOf.IsZero():
+		return refuse("weir is still catching up")
 	case p.CurrentAt().IsZero():
 		return refuse("nothing has been read yet")
 	case p.Present < p.Expected:

@@ -79,7 +79,19 @@ func TestStaleAnswersAreRefusedWhereAsked(t *testing.T) {
 	if w := s.ask(t, "/v1/orders/o-1?max_staleness=2s"); w.Code != 200 || w.Header().Get("Weir-Age") != "2" || w.Header().Get("Weir-Caught-Up-At") != "2026-01-01T12:59:58Z" {
 		t.Errorf("a quiet shop: %d %v %s", w.Code, w.Header(), w.Body)
 	}
-	s.orders.progress.AsOf, s.orders.progress.Present = now, 7
+	p := &s.orders.progress
+	p.AsOf, p.CaughtUpAt, p.Waiting = now, now.Add(-6*time.Second), 40
+	if w := s.ask(t, "/v1/orders/o-1?max_staleness=2s"); w.Code != 200 {
+		t.Errorf("a live stream: %d %s", w.Code, w.Body)
+	}
+	p.CaughtUpAt = now.Add(-17 * time.Second)
+	refused("17s ago")
+	if w := s.ask(t, "/v1/orders/o-1"); w.Header().Get("Weir-Age") != "17" {
+		t.Errorf("a backlog: %v", w.Header())
+	}
+	p.CaughtUpAt = time.Time{}
+	refused("still catching up")
+	p.Waiting, p.Present = 0, 7
 	refused("7 of 8")
 	if w := s.ask(t, "/v1/orders/o-1"); w.Code != 200 || w.Header().Get("Weir-Partial") != "7/8" || !strings.Contains(w.Body.String(), `"partial":true`) {
 		t.Errorf("%d %v %s", w.Code, w.Header(), w.Body)

@@ -158,7 +158,7 @@ func lag(h *flow.History, group string, l kadm.DescribedGroupLag) Check {
 			return Check{name, Problem, records + ", and no instance is reading them", "start weir process"}
 		}
 		return Check{name, Problem, records + ", and no progress in " + where,
-			"the instance is restoring its table or is stuck; check its log and /readyz"}
+			"its instance has died, is restoring its table, or is stuck; check its log and /readyz"}
 	}
 	return Check{name, Unknown, records + "; not measured yet", "run weir doctor again"}
 }

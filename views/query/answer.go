@@ -119,12 +119,16 @@ func Known(t time.Time) *time.Time {
 	return &t
 }
 
-// CurrentAt is of when the answer is, as Progress.CurrentAt; nil while unknown.
+// CurrentAt is like Progress.CurrentAt, but returns nil while the time is unknown.
 func (m Meta) CurrentAt() *time.Time {
-	if m.AsOf == nil || m.CaughtUpAt != nil && m.CaughtUpAt.After(*m.AsOf) {
-		return m.CaughtUpAt
+	p := Progress{LagRecords: m.LagRecords}
+	if m.AsOf != nil {
+		p.AsOf = *m.AsOf
 	}
-	return m.AsOf
+	if m.CaughtUpAt != nil {
+		p.CaughtUpAt = *m.CaughtUpAt
+	}
+	return Known(p.CurrentAt())
 }
 
 // Run answers a query from src.

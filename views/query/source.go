@@ -66,9 +66,15 @@ type Progress struct {
 	UndoneAt time.Time
 }
 
-// CurrentAt is of when the table is: where nothing is sent nothing is written, and yet nothing is missing. Zero while unknown.
+// confirmedWithin is how far CaughtUpAt may trail AsOf in a healthy stream. It is checked group by group, every 2 s.
+const confirmedWithin = 10 * time.Second
+
+// CurrentAt returns the time that the table's age is measured from, or zero while that is unknown. An idle table is
+// current although nothing is written to it. A table that is written to isn't current if older records still wait, as
+// in a backlog, or when one of several instances has died.
 func (p Progress) CurrentAt() time.Time {
-	if p.CaughtUpAt.After(p.AsOf) {
+	isBehind := p.LagRecords+p.Waiting > 0 && p.AsOf.Sub(p.CaughtUpAt) > confirmedWithin
+	if isBehind || p.CaughtUpAt.After(p.AsOf) {
 		return p.CaughtUpAt
 	}
 	return p.AsOf

@@ -22,7 +22,8 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 			return nil, err
 		}
 		p := s.cfg.Tables.Progress()
-		if state.Meta().Partial || p.LagRecords > 0 && s.cfg.Now().Sub(p.CurrentAt()) > maxCopyDelay {
+		delay := min(s.cfg.Now().Sub(p.AsOf), s.cfg.Now().Sub(p.CaughtUpAt)) // of this copy, not of the processors
+		if state.Meta().Partial || p.LagRecords > 0 && delay > maxCopyDelay {
 			return nil, notReady("the tables are being read")
 		}
 		if last == nil || state.Version != version {
