@@ -33,9 +33,9 @@ func paidOrder(name, card string) string {
 func (r *running) decideCases(path, key, body string, status int) (got api.CasesDecided) {
 	r.t.Helper()
 	var reply reply
-	r.eventually("the server has joined the alerts", func() string { // after a large decision, it asks for a retry
+	r.eventually("the server takes decisions", func() string { // after a large one or a restart, it asks for a retry
 		reply = r.request("", http.MethodPost, "/v1/cases"+path, body, "Idempotency-Key", key)
-		if reply.status != status && strings.Contains(reply.body, "alerts are being joined") {
+		if reply.status != status && reply.status == http.StatusServiceUnavailable {
 			return reply.body
 		}
 		return ""
