@@ -40,13 +40,14 @@ func (g *Goals) backlog(ctx context.Context, s Suite, w Options) error {
 		return err
 	}
 	g.fastestW = t.perEvent(t.CPU)
-	g.relative = append(g.relative, func(cpu float64) { g.addBacklog(t, cpu) })
+	g.addBacklog(t)
 	return nil
 }
 
-// addBacklog adds the rows that compare weir's CPU per event on workload W with the floor's and the peers'.
-func (g *Goals) addBacklog(t Throughput, cpu float64) {
-	floor := t.perEvent(t.FloorCPU)
+// addBacklog adds the rows that compare weir's CPU per event on workload W with the floor's and the peers'. It uses
+// the run that was measured beside them, because the fastest of several runs would flatter weir.
+func (g *Goals) addBacklog(t Throughput) {
+	cpu, floor := t.perEvent(t.CPU), t.perEvent(t.FloorCPU)
 	g.add(rowBaseline, "backlog of W",
 		fmt.Sprintf("%.1f µs per event, %.1f × the floor of %.1f", cpu, cpu/floor, floor),
 		fmt.Sprintf("%g × the floor", goalFloor), cpu <= goalFloor*floor)

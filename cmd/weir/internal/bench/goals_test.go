@@ -64,3 +64,11 @@ func TestLiveGoalsAreMultiplesOfW(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFloorIsComparedWithTheRunBesideIt(t *testing.T) {
+	g := Goals{fastestW: 6}
+	g.addBacklog(Throughput{Events: 1_000_000, CPU: 12 * time.Second, FloorCPU: 3 * time.Second})
+	if row := g.rows[0]; row.reached || !strings.Contains(row.result, "4.0 × the floor") {
+		t.Errorf("%+v", row)
+	}
+}
