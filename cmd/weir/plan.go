@@ -73,7 +73,8 @@ func plan(_ context.Context, a *app, _ []string) error {
 	return printPlanNotes(a, l, p)
 }
 
-// printPlanNotes prints the disk for the facts, and the settings that would make large disks smaller.
+// printPlanNotes prints the disk for the facts, the settings that would make large disks smaller, and a warning if the
+// load is above what was measured.
 func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 	const largeDiskGB = 20
 	fmt.Fprintf(a.out, "\nIn each weir serve, %s of the disk is for reports, lists of orders and search.\n",
@@ -89,6 +90,11 @@ func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
 	if p.Process.DiskGB > max(least.Process.DiskGB, largeDiskGB) {
 		fmt.Fprintf(a.out, "If standby and recover_ahead are both off, each weir process needs %s of disk while all run.\n",
 			size(least.Process.DiskGB))
+	}
+	if p.PeakPerSecond > capacity.MeasuredRate {
+		fmt.Fprintf(a.out, "\nweir was measured up to %d events per second. Every weir serve follows all events, so more\n"+
+			"of them don't share that work. Check that one keeps up: weir bench --rate %.0f\n",
+			capacity.MeasuredRate, p.PeakPerSecond)
 	}
 	return nil
 }

@@ -50,7 +50,9 @@ func (g *Goals) live(ctx context.Context, s Suite, w Options) error {
 			g.relative = append(g.relative, func(w float64) { g.addLive(what, l, w, stream.goal) })
 		}
 		if o.Rate == w.Rate {
-			g.constants = append(g.constants, cpuConstant(what, capacity.LiveMicros, l.perEvent()))
+			g.constants = append(g.constants,
+				cpuConstant(what+": process", capacity.ProcessMicros, perEvent(l.ProcessCPU, float64(l.Sent))),
+				cpuConstant(what+": serve", capacity.ServeMicros, perEvent(l.ServeCPU, float64(l.Sent))))
 		}
 	}
 	return nil

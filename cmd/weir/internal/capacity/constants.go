@@ -8,23 +8,26 @@ package capacity
 // These were measured on the machines described in docs/performance.md. `weir bench --config all` measures the CPU
 // costs again and prints them next to these values.
 const (
-	// LiveMicros is the CPU time per event of a live stream, in µs. It covers processing and one view server, with the
-	// metrics and rules of the reference workload W.
-	LiveMicros = 25.9
+	// ProcessMicros is the CPU time per event of a live stream, in µs, with the metrics and rules of the reference
+	// workload W. The instances share it. ServeMicros is what every view server takes to follow that stream.
+	ProcessMicros = 23.7
+	ServeMicros   = 79.4
+	// MeasuredRate is the fastest live stream that was measured, in events per second.
+	MeasuredRate = 20_000
 	// BacklogMicros is the CPU time per event in a backlog with W's metrics and rules, in µs. ShopMicros is the same
 	// with all built-in metrics and rules.
-	BacklogMicros = 6.3
-	ShopMicros    = 18.5
+	BacklogMicros = 12.1
+	ShopMicros    = 26.3
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
 	// BrokerCores is what those transactions take on the brokers.
-	InstanceCores = 0.06
-	BrokerCores   = 0.09
+	InstanceCores = 0.05
+	BrokerCores   = 0.08
 
 	// SourceBytes and OwnBytes are the compressed bytes per event in the source topics and in weir's own topics.
 	SourceBytes = 120
 	OwnBytes    = 550
 	// StoredBytes is the size of an order with its entities and alerts, both on disk and in Kafka after compaction.
-	StoredBytes = 1_300
+	StoredBytes = 1_500
 	// AlertBytes is the alerts' part of that, which is all that a view server with remote tables copies of an order.
 	AlertBytes = 100
 	// FactBytes is the size of an order's facts on a view server's disk. KeyBytes is the size of its keys for links and

@@ -73,7 +73,7 @@ func For(l Load) (Plan, error) {
 	daily := l.OrdersPerDay * l.EventsPerOrder
 	p := Plan{EventsPerSecond: daily / 86400}
 	p.PeakPerSecond = p.EventsPerSecond * l.Peak
-	cores := p.PeakPerSecond * (LiveMicros + ShopMicros - BacklogMicros) / 1e6 / busyShare
+	cores := p.PeakPerSecond * (ProcessMicros + ShopMicros - BacklogMicros) / 1e6 / busyShare
 	n := max(minInstances, int(math.Ceil(cores/(coresPerProcess-InstanceCores/busyShare))))
 	if n > maxPartitions {
 		return Plan{}, errors.New("this load is too large for one installation; split it across several, " +
@@ -82,12 +82,12 @@ func For(l Load) (Plan, error) {
 	p.Partitions = min(max(minPartitions, growth*n), maxPartitions)
 	orders := l.OrdersPerDay * days(l.Orders)
 	stored := orders * StoredBytes / 1e9
-	each := max(leastCores, math.Ceil(10*(cores/float64(n)+InstanceCores/busyShare))/10)
-	p.Process = Instances{n, each, InstanceMB, stored * uncompacted}
+	p.Process = Instances{n, roundCores(cores/float64(n) + InstanceCores/busyShare), InstanceMB, stored * uncompacted}
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
-	p.Serve = Instances{servers, leastCores, ServerMB, stored * uncompacted}
+	following := p.PeakPerSecond * ServeMicros / 1e6 / busyShare // not shared: every view server follows all events
+	p.Serve = Instances{servers, roundCores(following), ServerMB, stored * uncompacted}
 	if l.RemoteTables {
 		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
 	}
@@ -101,6 +101,9 @@ func For(l Load) (Plan, error) {
 	p.Kafka.DiskGB += archived * ArchiveBytes / 1e9 * replicas
 	return p, nil
 }
+
+// roundCores rounds a process's cores up to a tenth, and to the minimum.
+func roundCores(cores float64) float64 { return max(leastCores, math.Ceil(10*cores)/10) }
 
 func days(d time.Duration) float64 { return d.Hours() / 24 }
 

@@ -29,6 +29,7 @@ func TestPlansGrowWithTheShop(t *testing.T) {
 	}
 	for what, ratio := range map[string]float64{
 		"CPU of process": cores(large.Process) / cores(small.Process),
+		"CPU of serve":   large.Serve.Cores / small.Serve.Cores,
 		"disk of Kafka":  large.Kafka.DiskGB / small.Kafka.DiskGB,
 		"writes":         large.Kafka.WriteMBPerSecond / small.Kafka.WriteMBPerSecond,
 	} {
@@ -36,8 +37,11 @@ func TestPlansGrowWithTheShop(t *testing.T) {
 			t.Errorf("%s: %.2f ×", what, ratio)
 		}
 	}
-	if busy := large.PeakPerSecond * LiveMicros / 1e6; cores(large.Process) < busy {
+	if busy := large.PeakPerSecond * ProcessMicros / 1e6; cores(large.Process) < busy {
 		t.Errorf("%+v for %.1f busy cores", large.Process, busy)
+	}
+	if busy := large.PeakPerSecond * ServeMicros / 1e6; large.Serve.Cores < busy {
+		t.Errorf("%+v for %.1f busy cores in each", large.Serve, busy)
 	}
 	if large.Partitions < large.Process.Count {
 		t.Errorf("%d partitions for %d instances", large.Partitions, large.Process.Count)
@@ -94,8 +98,9 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"view server | 25.9 µs": LiveMicros == 25.9, "backlog of W | 6.3 µs": BacklogMicros == 6.3,
-		"events | 18.5 µs": ShopMicros == 18.5, "on disk | 1,300 |": StoredBytes == 1300,
+		"| 5,000 | 23.7 µs | 79.4 µs |": ProcessMicros == 23.7 && ServeMicros == 79.4,
+		"| 20,000 | 15.6 µs":            MeasuredRate == 20_000, "backlog of W | 12.1 µs": BacklogMicros == 12.1,
+		"events | 26.3 µs": ShopMicros == 26.3, "on disk | 1,500 |": StoredBytes == 1500,
 		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
