@@ -65,10 +65,10 @@ export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
     .sort((a, b) => Number(b.lost?.amount ?? 0) - Number(a.lost?.amount ?? 0))
   return (
     <section class="report-incidents">
-      <h3>
+      <h2>
         {all.length ? plural(all.length, 'incident') : 'No incidents'}
         {all.length > MAX_INCIDENTS && `, of which these ${MAX_INCIDENTS} cost the most`}
-      </h3>
+      </h2>
       <ul class="report-points">
         {all.slice(0, MAX_INCIDENTS).map(i => (
           <li key={i.id}>
