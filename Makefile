@@ -22,8 +22,8 @@ BINARY      ?=
 DIST        ?= bin/dist
 VERSION     ?= $(or $(shell git describe --tags --match 'v[0-9]*' 2> /dev/null | sed 's/^v//'),$(UNTAGGED))
 UNTAGGED     = $(shell TZ=UTC git show -s --date=format-local:%Y%m%d%H%M%S --abbrev=12 --format=0.0.0-%cd-%h)
-# What the tiers of tests do with few events, pages or requests, and `make exact` with all of them.
-SAMPLED     := GeneratedWebhooksAddUp|RealEvents|BadInput|EventsOfExpiredOrders|TheAPIIsAsDescribed|DashboardInABrowser|PresetsReachTheDashboard
+# What the tiers of tests do with few events or requests, and `make exact` with all of them.
+SAMPLED     := GeneratedWebhooksAddUp|RealEvents|BadInput|EventsOfExpiredOrders|TheAPIIsAsDescribed|PresetsReachTheDashboard
 # All scenario files; a number greater than 0 plays each under so many more schedules of crashes.
 SCENARIOS   := WEIR_TEST_SEEDS=$${WEIR_TEST_SEEDS:-0}
 
@@ -189,6 +189,7 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'EqualDuckDB' ./views/internal/facts/scan
+	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir
 
 .PHONY: life
 life: ## run a small shop for 48 hours of virtual time; SETUP is events, stripe, woocommerce, shopify,adyen and so on

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,14 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/exact"
 	"weir/topology/testkit/tier"
 )
 
 const (
-	browserSuite    = "../../dashboard/e2e"
-	browserPatience = 30 * time.Minute // about seven minutes on two cores of their own
-	leastNode       = 20               // playwright-core asks for it
+	browserSuite = "../../dashboard/e2e"
+	leastNode    = 20 // playwright-core asks for it
 )
 
 // TestDashboardInABrowser runs dashboard/e2e: the dashboard of the real binary over a seeded replay, in Chromium. `make exact` and
@@ -42,12 +41,16 @@ func TestDashboardInABrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), browserPatience)
-	defer cancel()
+	ctx := t.Context()
+	if deadline, ok := t.Deadline(); ok { // stop before go test does, which would lose the report
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-time.Minute))
+		defer cancel()
+	}
 	cmd := exec.CommandContext(ctx, "node", "--test", "--test-reporter=spec", "all.test.mjs")
 	cmd.Dir = browserSuite
 	cmd.Env = append(os.Environ(), "WEIR_BINARY="+name)
-	if !exact.Asked() && os.Getenv("WEIR_E2E") == "" && os.Getenv("WEIR_STORY") == "" {
+	if os.Getenv("WEIR_E2E") == "" && os.Getenv("WEIR_STORY") == "" {
 		cmd.Env = append(cmd.Env, "WEIR_E2E=quick")
 	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it ends its weir and its browser
@@ -57,7 +60,7 @@ func TestDashboardInABrowser(t *testing.T) {
 		if _, failures, ok := bytes.Cut(out, []byte("failing tests:")); ok {
 			out = failures
 		}
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("%v\n%s", errors.Join(ctx.Err(), err), out)
 	}
 }
 
