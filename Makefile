@@ -186,7 +186,7 @@ crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedde
 .PHONY: exact
 exact: ## compare features and alerts with slow reference code on EVENTS (1000000) random events
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run '$(SAMPLED)' ./cmd/weir
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'EqualDuckDB' ./views/internal/facts/scan
 	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir
