@@ -78,6 +78,13 @@ export async function workThrough(page, get, incidents) {
   await shows(page, 'the effect', text('.case-effect'), /^Marks 1 case as fraud/)
   await fits(page, 'the dialog')
   assert.deepEqual(await accessible(page, 'the dialog'), [])
+  await page.evaluate(async () => { // a busy page gets the next key before the dialog's close event
+    document.querySelector('dialog[open]').close()
+    for (let i = 0; i < 10; i++) await Promise.resolve()
+    document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'b', bubbles: true }))
+    await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))
+  })
+  assert.equal(await page.evaluate(DIALOG), 'Block', 'a key right after closing opens the dialog again')
   await press('Escape')
   await shows(page, 'the dialog', DIALOG, '')
   assert.equal(await count('open'), incidents, 'a key alone decides nothing')

@@ -164,13 +164,30 @@ export const Person = ({ name, mine }) => name ? html`<span class="who" title=${
 export const EntityLink = ({ of, full }) => { const { kind, id } = entityOf(of); return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}>${full ? id : short(id)}</a>` }
 
 /**
+ * Shows a dialog as a modal, and returns the ref for its element. It calls onClose as soon as the dialog closes. The
+ * browser's close event comes a frame later, and would close a dialog that a quick key had just opened again.
+ * @param {() => void} onClose
+ * @returns {import('preact').RefObject<HTMLDialogElement>}
+ */
+export function useModal(onClose) {
+  const ref = useRef(null), latest = useRef(onClose)
+  latest.current = onClose
+  useLayoutEffect(() => {
+    ref.current.showModal()
+    const observer = new MutationObserver(() => latest.current())
+    observer.observe(ref.current, { attributeFilter: ['open'] })
+    return () => observer.disconnect()
+  }, [])
+  return ref
+}
+
+/**
  * A modal dialog of the browser's own: it keeps the focus inside, gives it back, and closes by Escape.
  * @param {{title: any, onClose: () => void, children?: any, wide?: boolean}} props
  */
 export function Dialog({ title, onClose, children, wide }) {
-  const ref = useRef(null)
-  useLayoutEffect(() => { ref.current.showModal() }, [])
-  return html`<dialog class=${'panel dialog' + (wide ? ' wide' : '')} ref=${ref} aria-label=${title} onClose=${onClose} onMouseDown=${e => e.target === ref.current && ref.current.close()}>
+  const ref = useModal(onClose)
+  return html`<dialog class=${'panel dialog' + (wide ? ' wide' : '')} ref=${ref} aria-label=${title} onMouseDown=${e => e.target === ref.current && ref.current.close()}>
     <header class="ln" role="none"><h2>${title}</h2><span class="sp"></span>
         <button type="button" class="btn ghost s sq" onClick=${() => ref.current.close()} aria-label="Close">
         <${Icon} name="x" size="14" /></button></header>

@@ -2,6 +2,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
+import { useModal } from '../../parts.js'
 import { PROMPT, type FindProps } from './props.js'
 
 const APPLE = /Mac|iPhone|iPad/.test(navigator.platform)
@@ -46,23 +47,16 @@ let loaded: typeof import('./palette.js') | undefined
  * reach the page as shortcuts and could decide a case.
  */
 function FindDialog({ commands, onClose }: FindProps & { onClose: () => void }) {
-  const dialog = useRef<HTMLDialogElement>(null)
+  const dialog = useModal(onClose)
   const early = useRef({ text: '', entered: false })
   const [module, setModule] = useState(loaded)
   const [failed, setFailed] = useState(false)
-  useLayoutEffect(() => dialog.current?.showModal(), [])
   useEffect(() => {
     import('./palette.js').then(m => setModule((loaded = m))).catch(() => setFailed(true))
   }, [])
   const close = () => dialog.current?.close()
   return (
-    <dialog
-      class="find"
-      ref={dialog}
-      aria-label="Search"
-      onClose={onClose}
-      onMouseDown={e => e.target === dialog.current && close()}
-    >
+    <dialog class="find" ref={dialog} aria-label="Search" onMouseDown={e => e.target === dialog.current && close()}>
       {module ? (
         <module.Palette commands={commands} early={early.current} close={close} />
       ) : (
