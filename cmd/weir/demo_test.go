@@ -89,7 +89,7 @@ func TestDemoShowsEveryFeatureAndLoadsOnlyOnce(t *testing.T) {
 		}
 		ids[e.ID] = true
 	}
-	if again := len(records) - len(ids); again > 5 { // the last few events are resent, and deduplicated
+	if again := len(records) - len(ids); again > 0 { // only a crash makes the demo send events again
 		t.Errorf("%d of %d events were resent", again, len(records))
 	}
 	second.stop()

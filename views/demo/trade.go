@@ -3,6 +3,7 @@ package demo
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"strconv"
 	"time"
@@ -79,19 +80,25 @@ func (t *trade) eventsOf(second int64, staged []Scenario) (events []event.Event)
 	if second >= t.plannedTo {
 		t.planDay((second - t.opened) / days)
 	}
+	// Two scenarios can bring the same kind of buyer in one second. Both orders would get one id, so the first wins.
+	add := func(order []event.Event) {
+		if !slices.ContainsFunc(events, func(e event.Event) bool { return e.ID == order[0].ID }) {
+			events = append(events, order...)
+		}
+	}
 	for _, happen := range t.agenda[second] {
-		events = append(events, happen(staged)...)
+		add(happen(staged))
 	}
 	for _, s := range staged {
 		since := second - s.From.Unix()
 		switch n := int(since / fraudPace); {
 		case s.bringsOrder(second):
-			events = append(events, t.visit(s, second, staged)...)
+			add(t.visit(s, second, staged))
 		case !s.covers(second) || since%fraudPace != 0:
 		case s.Scenario == Attack:
-			events = append(events, t.testCards(s.From.Unix(), n, second)...)
+			add(t.testCards(s.From.Unix(), n, second))
 		case s.Scenario == Ring && n < t.ringSize(s.From.Unix()):
-			events = append(events, t.ringOrder(s.From.Unix(), second, express)...)
+			add(t.ringOrder(s.From.Unix(), second, express))
 		}
 	}
 	return events

@@ -26,6 +26,24 @@ func eventsBetween(st state, from, to time.Time) (all []event.Event) {
 	return all
 }
 
+// Scenarios overlap each other: the welcome, an outage, and the customers who return after an earlier one.
+func TestOverlappingScenariosNeverRepeatAnEventID(t *testing.T) {
+	for delay := range 2 * welcomePace {
+		st, from := state{Created: noon}, noon.Add(time.Duration(delay)*time.Second)
+		st.greet(noon)
+		ended := newScenario(Outage, noon)
+		ended.Until = from
+		st.Staged = append(st.Staged, ended, newScenario(Outage, from), newScenario(Ring, from))
+		seen := map[string]bool{}
+		for _, e := range eventsBetween(st, noon, noon.Add(firstWelcome)) {
+			if seen[e.ID] {
+				t.Fatalf("with an outage after %d s, two events have the id %s", delay, e.ID)
+			}
+			seen[e.ID] = true
+		}
+	}
+}
+
 func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
 	dir, b, held := t.TempDir(), &broker{events: map[string]event.Event{}}, map[string]bool{}
 	s, err := Create(dir, noon)
