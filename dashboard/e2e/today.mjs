@@ -21,8 +21,12 @@ export async function verdictToOrders(page, url) {
   await page.click(button)
   const listed = async () => page.evaluate(`${text('main')}.includes('${await count()} order')`)
   await agrees(page, 'that the list has the same count', 'true', listed)
+  // That list has every failed payment in the slice, including ordinary declines. A code's link has only its own.
+  const code = outage.errors[0].decline_code
+  await page.goBack()
+  await page.click(`.today-evidence a:has(code:text-is("${code}"))`)
   await page.click('main tbody a[href^="/orders/"]')
-  await shows(page, 'the order', text('main'), new RegExp(outage.errors[0].decline_code.replaceAll('_', '.'), 'i'))
+  await shows(page, 'the order', text('main'), new RegExp(code.replaceAll('_', '.'), 'i'))
 }
 
 const OUTAGE = {
