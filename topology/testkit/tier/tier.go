@@ -25,11 +25,10 @@ func Browser(t testing.TB) { leaveTo(t, "browser") }
 func Slow(t testing.TB) { leaveTo(t, "slow") }
 
 // Quality marks a measurement that needs a quiet machine or the public fraud data. All other tiers skip it.
-func Quality(t testing.TB) {
-	if running := os.Getenv(env); running != "" && running != "quality" {
-		skip(t, "quality")
-	}
-}
+func Quality(t testing.TB) { onlyIn(t, "quality") }
+
+// Release marks a test that is too long for CI, and whose code other tests also run. All other tiers skip it.
+func Release(t testing.TB) { onlyIn(t, "release") }
 
 // Sequential marks a test that computes for long in one goroutine. It is skipped with -short, and so in `make race`,
 // where it would take many times longer and could find no race.
@@ -42,6 +41,13 @@ func Sequential(t testing.TB) {
 // leaveTo skips only in `make test`. Otherwise, a test with two marks would run nowhere.
 func leaveTo(t testing.TB, target string) {
 	if os.Getenv(env) == "test" {
+		skip(t, target)
+	}
+}
+
+// onlyIn skips in every tier but the target.
+func onlyIn(t testing.TB, target string) {
+	if running := os.Getenv(env); running != "" && running != target {
 		skip(t, target)
 	}
 }
