@@ -24,7 +24,7 @@ var procedures = map[string]string{
 	"adding-a-preset: Add a preset":       "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
 	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
-	"grafana: Ready dashboards":           "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
+	"sinks: Ready dashboards":             "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
 	"kafka: Set up":                       "TestTheManualRuns",
 	"kafka: Add partitions":               "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"kafka: Upgrade":                      "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
@@ -49,7 +49,7 @@ var procedures = map[string]string{
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
 	"access: Single sign-on":                     "TestSignInAtTheProvider",
 	"access: When somebody leaves":               "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
-	"suggestions: What you get":                  "TestSuggestedRulesAreBacktestedAndStartInShadow",
+	"models: Suggested rules":                    "TestSuggestedRulesAreBacktestedAndStartInShadow",
 
 	"runbook: WeirDown":                 "TestRunbookForDamagedFolders",
 	"runbook: WeirNotRunning":           "TestProvisioningFitsTogether",

@@ -202,7 +202,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: '{{ $value | humanize }} answers of {{ $labels.instance }} were not written to Kafka'
-          description: 'They are missing from the Decisions page and the sinks, and other servers did not count them.'
+          description: 'They are missing from the checkout log and the sinks, and other servers did not count them.'
           runbook: 'docs/runbook.md#weiranswersunrecorded'
 
       - alert: WeirRulesBlind

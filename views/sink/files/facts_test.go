@@ -97,7 +97,7 @@ func TestTheManualsSQLGivesTheRightFigures(t *testing.T) {
 	if python == "" {
 		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python that has the packages duckdb and chdb")
 	}
-	page, err := os.ReadFile("../../../docs/sql.md")
+	page, err := os.ReadFile("../../../docs/sinks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,8 @@ visa 1 2
 JPY 1 900
 `
 	s := openSmallShop(t)
-	blocks := regexp.MustCompile("(?s)(?:In (\\w+):\n\n)?```sql\n(.*?);\n```").FindAllStringSubmatch(string(page), -1)
+	_, section, _ := strings.Cut(string(page), "\n### SQL\n") // earlier examples are for PostgreSQL
+	blocks := regexp.MustCompile("(?s)(?:In (\\w+):\n\n)?```sql\n(.*?);\n```").FindAllStringSubmatch(section, -1)
 	for _, system := range []string{"DuckDB", "ClickHouse"} {
 		var statements []string
 		for _, block := range blocks {
