@@ -6,4 +6,6 @@
 //
 // In an event's journey it stands before the first step: it names the cluster, the source topics and their shapes, the
 // guarantee, and the metrics that are kept.
+//
+// The YAML files beside it are the built-in metrics and rules. The folders have the files for deployment.
 package configs

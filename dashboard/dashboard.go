@@ -1,6 +1,10 @@
 // Package dashboard serves the web pages. They are embedded ES modules without a build step: pack.go joins and minifies
 // them for the first browser. They get their data from the query API and the websocket of the same server, and from
 // nowhere else.
+//
+//	web/app/     the shell, the table of pages, and older pages in JavaScript
+//	web/pages/   one folder per page, in TypeScript
+//	web/ui/      what several pages share
 package dashboard
 
 import (

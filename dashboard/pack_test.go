@@ -150,9 +150,9 @@ func (b bundle) with(name string) []string {
 	return list
 }
 
-// The example in docs/adding-a-page.md must keep compiling as the modules that it imports change.
+// The example in docs/contributing.md must keep compiling as the modules that it imports change.
 func TestThePageInTheManualCanBePacked(t *testing.T) {
-	manual, err := os.ReadFile("../docs/adding-a-page.md")
+	manual, err := os.ReadFile("../docs/contributing.md")
 	if err != nil {
 		t.Fatal(err)
 	}

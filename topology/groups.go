@@ -6,7 +6,7 @@ import (
 )
 
 // groups lists every processor group, with upstream groups before the groups that they feed. Topics, the graph, status,
-// ACLs, erasure, upgrades and the simulator are all derived from this list. See docs/adding-a-group.md.
+// ACLs, erasure, upgrades and the simulator are all derived from this list. See docs/contributing.md.
 //
 // The intake groups aren't listed, because an installation has one per source topic. See Names.Intake.
 var groups = []Group{

@@ -2,6 +2,8 @@
 //
 // It is the outermost layer: it reads the configuration, opens what a subcommand needs, starts the parts in the order of an
 // event's journey and stops them in the opposite one. What the parts do is in the packages below.
+// internal/pipeline starts the groups and lists the features. The other folders in internal have the features that need
+// the whole configuration, such as connections, forget and backup.
 //
 //	main.go       the tree of commands, exit codes
 //	command.go    flags from the table of keys, the configuration, logs

@@ -17,18 +17,19 @@ import (
 // procedures names the tests of each section of the manual that has steps to follow. Steps outside weir, such as adding
 // CPU or enabling a webhook at the provider, can't run. The tests then cover what the section says about weir.
 var procedures = map[string]string{
-	"backup: `weir up`":      "TestBackupOfUpUnderLoadResumesExactly",
-	"backup: A cluster":      "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
-	"backup: Check a backup": "TestRebuiltMetricsSurviveRepartitionAndRestore",
+	"operations: `weir up`":      "TestBackupOfUpUnderLoadResumesExactly",
+	"operations: A cluster":      "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
+	"operations: Check a backup": "TestRebuiltMetricsSurviveRepartitionAndRestore",
 
-	"adding-a-preset: Add a preset":       "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
+	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
+	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
 	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
 	"sinks: Ready dashboards":             "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
 	"kafka: Set up":                       "TestTheManualRuns",
 	"kafka: Add partitions":               "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
-	"kafka: Upgrade":                      "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
-	"kafka: Compare before you switch":    "TestASecondInstallationReplacesTheFirst",
+	"upgrade: Replace instances":          "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
+	"upgrade: Compare before you switch":  "TestASecondInstallationReplacesTheFirst",
 	"live: Client rules":                  "TestReconnectResumesWithADelta",
 
 	"operations: Check an installation":       "TestDoctorSuggestsFixes",
@@ -87,7 +88,7 @@ var procedures = map[string]string{
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
 var explanations = []string{"architecture: Erasing a customer", "decide: Precedence",
-	"normal: The method", "settings: Settings and commands"}
+	"normal: The method", "settings: Settings"}
 
 func TestEveryProcedureHasATest(t *testing.T) {
 	sections, tests := manualSections(t), declaredTests(t)

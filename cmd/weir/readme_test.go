@@ -67,7 +67,7 @@ func TestExamplesInTheManualLoad(t *testing.T) {
 func loadExample(t *testing.T, page, language, text string) (kind string, err error) {
 	t.Helper()
 	switch {
-	case page == "docs/adding-a-preset.md": // package preset tests it
+	case page == "docs/contributing.md": // package preset tests its YAML
 	case language == "json":
 		for d := json.NewDecoder(strings.NewReader(text)); ; {
 			var record json.RawMessage
@@ -236,11 +236,11 @@ func anchorsOf(text string) map[string]bool {
 func TestCodeInTheManualExists(t *testing.T) {
 	place := regexp.MustCompile("`((?:cmd|configs|dashboard|processors|topology|views)/[\\w./-]+)`")
 	named := regexp.MustCompile("((?:`\\w+`(?:,| and)? )+)in " + place.String())
-	// The contributors' guides also name files that the reader is about to create.
+	// The contributors' guide also names files that the reader is about to create.
 	create := regexp.MustCompile(`[Cc]reate\s+` + place.String())
 	places := 0
 	for page, text := range manual(t) {
-		if strings.HasPrefix(page, "docs/adding-a-") {
+		if page == "docs/contributing.md" {
 			text = create.ReplaceAllString(text, "")
 		}
 		for _, m := range place.FindAllStringSubmatch(text, -1) {
@@ -290,10 +290,16 @@ func declaredTests(t *testing.T) map[string]bool {
 	return tests
 }
 
-// The security checklist names a test for each claim.
+// The security checklist in testdata/asvs.md names a test for each claim of docs/security.md.
 func TestTestsInTheManualExist(t *testing.T) {
+	checklist, err := os.ReadFile("testdata/asvs.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages := manual(t)
+	pages["testdata/asvs.md"] = string(checklist)
 	tests, named := declaredTests(t), 0
-	for page, text := range manual(t) {
+	for page, text := range pages {
 		for _, m := range regexp.MustCompile("`((?:Test|Fuzz)[A-Z]\\w+)`").FindAllStringSubmatch(text, -1) {
 			if named++; !tests[m[1]] {
 				t.Errorf("%s: there is no test %s", page, m[1])

@@ -180,11 +180,11 @@ func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 	o.serve.settled(30)
 	o.serve.awaitCount("orders", 30)
 
-	const section = "backup: A cluster"
+	const section = "operations: A cluster"
 	file := filepath.Join(t.TempDir(), "shop.tar.zst")
 	o.process.stop()
 	o.run(section, "weir backup", file)
-	o.run("backup: Check a backup", "weir restore", file, "--check")
+	o.run("operations: Check a backup", "weir restore", file, "--check")
 	o.serve.stop()
 	topics, err := o.adm.ListTopics(t.Context())
 	if err != nil {

@@ -40,7 +40,7 @@ func TestRunbookForInstances(t *testing.T) {
 	start(t, "second", o.config, "process", "--instance", "b", "--data", t.TempDir())
 	o.serve.awaitAnswer("", "/v1/status", `"instance":"b"`)
 
-	o.run("kafka: Upgrade", "./weir-new upgrade check", "--data", o.data)
+	o.run("upgrade: Replace instances", "./weir-new upgrade check", "--data", o.data)
 	o.process.stop()
 	o.order("cat", 1, 4)
 	o.start()

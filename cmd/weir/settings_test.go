@@ -2,24 +2,19 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"os"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"weir/configs"
 )
 
 const settingsPage = "../../docs/settings.md"
 
-const settingsIntro = `# Settings and commands
+const settingsIntro = `# Settings
 
-` + "`weir COMMAND --help`" + ` explains a command with examples, ` + "`weir config KEY`" + ` a setting. ` + "`weir config`" + ` prints all
-values and where each comes from; its output is a valid configuration file.
+` + "`weir config KEY` explains a setting. `weir config`" + ` prints all values and where each comes from; its output is a valid
+configuration file. For commands and their flags, see ` + "`weir --help` and `weir COMMAND --help`" + `.
 
 weir reads settings from these places. Later ones win:
 
@@ -37,8 +32,7 @@ This page is generated from the code: ` + "`make rewrite`" + ` updates it.
 `
 
 func TestSettingsPageMatchesTheCode(t *testing.T) {
-	root := newRoot(system{in: strings.NewReader(""), out: io.Discard, err: io.Discard})
-	page := settingsIntro + commandTable(root) + settingTables() + flagTable(root)
+	page := settingsIntro + settingTables()
 	if *rewrite {
 		if err := os.WriteFile(settingsPage, []byte(page), 0o644); err != nil {
 			t.Fatal(err)
@@ -52,16 +46,6 @@ func TestSettingsPageMatchesTheCode(t *testing.T) {
 	if string(stored) != page {
 		t.Errorf("docs/settings.md is out of date; run go test ./cmd/weir -run SettingsPage -rewrite and commit it")
 	}
-}
-
-func commandTable(root *cobra.Command) string {
-	var b strings.Builder
-	b.WriteString("\n## Commands\n\n| command | description |\n|---|---|\n")
-	eachCommand(root, func(c *cobra.Command) {
-		use := strings.TrimSuffix(c.UseLine(), " [flags]")
-		fmt.Fprintf(&b, "| `%s` | %s |\n", cell(use), cell(c.Short))
-	})
-	return b.String()
 }
 
 // settingTables formats one table per section of the configuration file, plus one for the top-level keys.
@@ -79,9 +63,8 @@ func settingTables() string {
 		keys[part] = append(keys[part], k)
 	}
 	var b strings.Builder
-	b.WriteString("\n## Settings\n")
 	for _, part := range parts {
-		fmt.Fprintf(&b, "\n### %s\n\n| key | default | description | flag |\n|---|---|---|---|\n", part)
+		fmt.Fprintf(&b, "\n## %s\n\n| key | default | description | flag |\n|---|---|---|---|\n", part)
 		for _, k := range keys[part] {
 			help := k.Help
 			if choices := k.Choices(); len(choices) > 0 {
@@ -98,32 +81,6 @@ func settingTables() string {
 		}
 	}
 	return b.String()
-}
-
-// flagTable formats a table of the flags that have no matching setting.
-func flagTable(root *cobra.Command) string {
-	var b strings.Builder
-	b.WriteString("\n## Further flags\n\nThese flags are not settings: they exist only on the command line.\n\n| command | flag | description |\n|---|---|---|\n")
-	eachCommand(root, func(c *cobra.Command) {
-		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if _, isSetting := f.Value.(*keyFlag); !isSetting && f.Name != "help" && !f.Hidden {
-				fmt.Fprintf(&b, "| `%s` | `--%s` | %s |\n", c.CommandPath(), f.Name, cell(f.Usage))
-			}
-		})
-	})
-	return b.String()
-}
-
-// eachCommand visits the subcommands of c, parents first. It skips hidden commands and cobra's built-in ones.
-func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
-	if c.HasParent() {
-		visit(c)
-	}
-	for _, child := range c.Commands() {
-		if !child.Hidden && !slices.Contains([]string{"help", "completion"}, child.Name()) {
-			eachCommand(child, visit)
-		}
-	}
 }
 
 // cell escapes text for a Markdown table cell.

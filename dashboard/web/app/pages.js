@@ -1,4 +1,4 @@
-// The six places, and every page by its address. docs/adding-a-page.md describes the fields.
+// The six places, and every page by its address. If you move or remove a page, add its old address to `movedTo`.
 // Pages whose addresses end with an id are also in `pages` of dashboard.go, since an id may look like a file's name.
 
 /** The icon of each place. A place opens the first of its tabs that the user's role may see. */
@@ -8,7 +8,16 @@ export const PLACES = {
 
 const entity = () => import('./entity.js').then(m => m.Entity)
 
-/** A page with a `place` is one of its tabs, in this order. A tab without `load` is a view of another page. */
+/**
+ * A page with a `place` is one of its tabs, in this order; others mark the tab at the address `under`. A tab without
+ * `load` is a view of another page. The optional fields:
+ * - `words`: more words by which Ctrl K finds the tab
+ * - `key`: its shortcut after `g`, which no other page may have
+ * - `role`: the minimum role that sees the tab. Only the API's roles protect the data
+ * - `range`: the page shares the top bar's range, and opens with this one. `overTime` also shares filters and currency
+ * - `keeps`: the parameters that stay when the user switches between the page's views
+ * - `item`, `itemUnder`: the component, and the tab to mark, for addresses that end with an id
+ */
 export const PAGES = {
   '/': {
     place: 'Home', title: 'Home', key: 't',

@@ -8,8 +8,8 @@ import (
 	"weir/topology/sheet/join"
 )
 
-// export describes one kind of file. Everywhere, it names a column by its usual spelling. docs/adding-a-preset.md
-// explains the keys.
+// export describes one kind of file. Everywhere, it names a column by its usual spelling. docs/contributing.md
+// has an example.
 type export struct {
 	Name  string `yaml:"-"` // of its file
 	Title string `yaml:"title"`
@@ -66,7 +66,7 @@ func (e *export) directInputs(name string) (columns []string) {
 }
 
 // mapping is a join.Mapping with the keys that only presets have. It applies to files that have the column Has and not
-// the column Lacks.
+// the column Lacks. A row without a field in FromAbove takes it from the row above.
 type mapping struct {
 	join.Mapping `yaml:",inline"`
 	Has          string   `yaml:"has"`

@@ -256,7 +256,7 @@ func TestMistakesInAPresetAreNamed(t *testing.T) {
 }
 
 func TestTheGuidesExampleLoads(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/adding-a-preset.md")
+	guide, err := os.ReadFile("../../../docs/contributing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
