@@ -49,7 +49,7 @@ func askShop(w *world, s *shop.Shop, otherIDs bool) (answers []answered) {
 	return answers
 }
 
-// The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/decide.md has the figures for 30,000.
+// The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/performance.md has the figures for 30,000.
 func TestAnswersAgreeWithTheStream(t *testing.T) {
 	tier.Sequential(t)
 	size, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_DECIDE_ORDERS"), "1500"))
