@@ -44,7 +44,7 @@ var procedures = map[string]string{
 	"woocommerce: Make a key":                    "TestTheBooksAgreeSoonAfterAnOutage",
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
 	"connections: Connect a store with a key":    "TestDashboardInABrowser",
-	"woocommerce-plugin: Install it":             "TestWooCommercePluginStopsACardTester",
+	"woocommerce: Install the plugin":            "TestWooCommercePluginStopsACardTester",
 	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
 	"deployment: Protect remote tables":          "TestSecretsRotateWithoutAGap",
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
@@ -87,8 +87,7 @@ var procedures = map[string]string{
 }
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"architecture: Erasing a customer", "decide: Precedence",
-	"normal: The method", "settings: Settings"}
+var explanations = []string{"architecture: Erasing a customer", "decide: Precedence", "settings: Settings"}
 
 func TestEveryProcedureHasATest(t *testing.T) {
 	sections, tests := manualSections(t), declaredTests(t)

@@ -1,5 +1,10 @@
 // Package normal answers whether a shop is selling normally, and if not, where, since when and at what cost.
-// docs/normal.md explains the method. The package is pure: it reads rows through query.Metrics, and has no clock.
+// docs/incidents.md is the manual. The package is pure: it reads rows through query.Metrics, and has no clock.
+//
+// Each slice of a metric has an expected count for each hour of the week, learned from the middle half of eight weeks
+// and scaled by the median of the past 14 days. A check asks how likely the gap in its newest 2 minutes to 7 days is,
+// given how far the slice strayed in four weeks. The slices share the budget of false alarms by their size. The one
+// furthest beyond its limit gets the incident, and its gap is taken out of all others before they are tested again.
 //
 // What is normal:
 //

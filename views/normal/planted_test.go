@@ -119,8 +119,8 @@ func runPlanted(t *testing.T, seed uint64) *shop {
 	return s
 }
 
-// TestPlantedIncidents produces the table in docs/normal.md. Every incident beyond the first for a planted fault counts
-// as another one, even if it is about the same fault. If WEIR_BINARY is set, the events go to that binary.
+// TestPlantedIncidents produces the figures in docs/performance.md. Every incident beyond the first for a planted fault
+// counts as another one, even if it is about the same fault. If WEIR_BINARY is set, the events go to that binary.
 func TestPlantedIncidents(t *testing.T) {
 	tier.Quality(t)
 	if !exact.Asked() {
