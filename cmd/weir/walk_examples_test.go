@@ -5,13 +5,18 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
+	"path"
 	"regexp"
+	"strings"
 	"time"
 )
 
-// example describes how the walk calls an API operation. Operations without a body or path parameters don't need one.
+// example describes how the walk calls an API operation. It is needed only if the example tags of the
+// operation's path parameters and body don't make a request that succeeds.
 //
 // A {name} placeholder expands to each value that the current role found in earlier responses (see discover), so a
 // viewer uses masked ids, just as the dashboard does. A <name> placeholder expands to a canary.
@@ -132,7 +137,6 @@ var examples = map[string]example{
 	"decide-incident": {paths: []string{"/v1/incidents/unknown/decisions"}, body: `{"decision":"undo"}`,
 		status: http.StatusNotFound},
 	"delete-mark": {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},
-	"create-mark": {body: `{"text":"Checkout 4.12 was deployed"}`},
 
 	"get-dead-letter":     {paths: []string{"/v1/dead-letters/{letter}"}},
 	"replay-dead-letters": {body: `{"reason":["bad_money"],"author":"ann"}`},
@@ -259,4 +263,37 @@ func signWebhook(key []byte, message string) []byte {
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(message))
 	return mac.Sum(nil)
+}
+
+// apiSchema is a schema in /openapi.json.
+type apiSchema struct {
+	Ref            string `json:"$ref"`
+	Enum, Examples []any
+	Properties     map[string]apiSchema
+}
+
+// exampleFromTags builds a request from the example tags of an operation's path parameters and JSON body.
+func (op *operation) exampleFromTags(schemas map[string]apiSchema) (e example) {
+	filled := op.path
+	for _, p := range op.Parameters {
+		if len(p.Schema.Examples) > 0 {
+			filled = strings.ReplaceAll(filled, "{"+p.Name+"}", url.PathEscape(fmt.Sprint(p.Schema.Examples[0])))
+		}
+	}
+	if !strings.Contains(filled, "{") {
+		e.paths = []string{filled}
+	}
+	if op.RequestBody == nil {
+		return e
+	}
+	fields := map[string]any{}
+	for name, field := range schemas[path.Base(op.RequestBody.Content["application/json"].Schema.Ref)].Properties {
+		if len(field.Examples) > 0 {
+			fields[name] = field.Examples[0]
+		}
+	}
+	if body, err := json.Marshal(fields); err == nil && len(fields) > 0 {
+		e.body = string(body)
+	}
+	return e
 }

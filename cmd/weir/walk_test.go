@@ -190,7 +190,7 @@ func (r *running) visitAll(who walker) (visits []visit) {
 			}
 		default:
 			for _, path := range op.paths(known) {
-				e := examples[op.ID]
+				e := op.example
 				got := send(op.minRole, op.wantStatus(who), op.method, path, known.expand(e.body)[0], e.header...)
 				if id, found := strings.CutPrefix(got.header.Get("Location"), "/v1/imports/"); found {
 					known["upload"] = []string{id}
@@ -232,11 +232,14 @@ type operation struct {
 	ID          string `json:"operationId"`
 	Role        string `json:"x-weir-role"`
 	Tags        []string
-	RequestBody any
-	Parameters  []struct {
-		Name   string
-		Schema struct{ Enum []any }
+	RequestBody *struct {
+		Content map[string]struct{ Schema apiSchema }
 	}
+	Parameters []struct {
+		Name   string
+		Schema apiSchema
+	}
+	example      example
 	method, path string
 	minRole      access.Role
 }
@@ -245,17 +248,22 @@ type operation struct {
 func (r *running) operations(token string) (all []operation) {
 	r.t.Helper()
 	var doc struct {
-		Paths map[string]map[string]operation
+		Paths      map[string]map[string]operation
+		Components struct{ Schemas map[string]apiSchema }
 	}
 	r.decode(token, "/openapi.json", &doc)
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
 			op.method, op.path = strings.ToUpper(method), path
 			op.minRole, _ = access.ParseRole(op.Role) // "anyone" doesn't parse, but it is the zero value
-			e := examples[op.ID]
+			e, isListed := examples[op.ID]
+			if !isListed {
+				e = op.exampleFromTags(doc.Components.Schemas)
+			}
+			op.example = e
 			missing := strings.Contains(path, "{") && e.paths == nil || op.RequestBody != nil && e.body == ""
 			if missing && op.ID != "take-webhook" {
-				r.t.Fatalf("add the operation %s to examples", op.ID)
+				r.t.Fatalf("give the parameters and fields of %s an example tag, or add it to examples", op.ID)
 			}
 			all = append(all, op)
 		}
@@ -270,7 +278,7 @@ func (r *running) operations(token string) (all []operation) {
 // paths returns the operation's example paths, plus a variant of each for every supported format.
 func (op *operation) paths(known discovered) []string {
 	paths := []string{op.path}
-	if given := examples[op.ID].paths; given != nil {
+	if given := op.example.paths; given != nil {
 		paths = known.expand(given...)
 	}
 	for _, path := range slices.Clone(paths) {
@@ -290,7 +298,7 @@ func (op *operation) wantStatus(who walker) int {
 	if !who.signIn && slices.Contains(op.Tags, "access") && op.ID != "get-session" && op.ID != "end-session" {
 		return http.StatusConflict
 	}
-	return examples[op.ID].status
+	return op.example.status
 }
 
 // discovered maps each placeholder in the examples to its values.

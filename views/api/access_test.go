@@ -71,10 +71,7 @@ func (g *guarded) as(role access.Role, method, path, body string, header ...stri
 // routes returns the minimum role of every route: all operations in the OpenAPI document, plus the routes outside it.
 func routes(t *testing.T) map[string]access.Role {
 	t.Helper()
-	data, err := api.OpenAPI()
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := open(t).get(t, "/openapi.json", nil).Body.Bytes()
 	var doc struct {
 		Paths map[string]map[string]struct {
 			Role string `json:"x-weir-role"`

@@ -1,14 +1,11 @@
 package api_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -24,8 +21,6 @@ import (
 	"weir/views/query/querytest"
 	"weir/views/search"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write openapi.json anew")
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
@@ -356,29 +351,7 @@ func TestOverviewFollowsTheData(t *testing.T) {
 	}
 }
 
-// openapi.json is what clients are generated from, so it changes only on purpose: go test ./views/api -rewrite
-func TestOpenAPIDoesNotDrift(t *testing.T) {
-	raw, err := api.OpenAPI()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var now bytes.Buffer
-	if err := json.Indent(&now, raw, "", "  "); err != nil {
-		t.Fatal(err)
-	}
-	now.WriteByte('\n')
-	if *rewrite {
-		if err := os.WriteFile("openapi.json", now.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	kept, err := os.ReadFile("openapi.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(kept, now.Bytes()) {
-		t.Error("openapi.json differs from the handlers; if that is meant, run go test ./views/api -rewrite and commit it")
-	}
+func TestOpenAPIIsServed(t *testing.T) {
 	served := open(t).get(t, "/openapi.json", nil)
 	var doc struct{ Paths map[string]any }
 	if err := json.Unmarshal(served.Body.Bytes(), &doc); err != nil || doc.Paths["/v1/metrics/{name}"] == nil {

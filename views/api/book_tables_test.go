@@ -7,20 +7,24 @@ import (
 
 	"weir/topology/metric"
 	"weir/topology/monitor"
+	"weir/views/internal/definitions"
+	"weir/views/internal/routetest"
+	"weir/views/monitors"
 	"weir/views/panels"
 )
 
 func TestMetricsMonitorsAndPanelsAreTables(t *testing.T) {
-	for want, body := range map[string]any{
-		"gmv||sum|":       Definitions{Metrics: []Definition{{Name: "gmv", Kind: metric.Sum}}},
-		"few||orders|":    Monitors{Monitors: []CurrentMonitor{{Monitor: monitor.Monitor{ID: "few", Metric: "orders"}}}},
-		"p||gmv|a:b,c:d|": PanelList{Panels: []panels.Panel{{ID: "p", Metric: "gmv", Where: []string{"a:b", "c:d"}}}},
+	for want, out := range map[string]string{
+		"gmv||sum|": routetest.CSV(new(definitions.Routes).Feature(),
+			Definitions{Metrics: []Definition{{Name: "gmv", Kind: metric.Sum}}}),
+		"few||orders|": routetest.CSV(new(monitors.Routes).Feature(),
+			Monitors{Monitors: []CurrentMonitor{{Monitor: monitor.Monitor{ID: "few", Metric: "orders"}}}}),
+		"p||gmv|a:b,c:d|": routetest.CSV(new(panels.Routes).Feature(),
+			PanelList{Panels: []panels.Panel{{ID: "p", Metric: "gmv", Where: []string{"a:b", "c:d"}}}}),
 	} {
-		var out strings.Builder
-		writeCSV(&out, tableOf(body), false)
-		rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+		rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 		if err != nil || len(rows) != 2 || !strings.HasPrefix(strings.Join(rows[1], "|"), want) {
-			t.Errorf("%T: got %q, %v", body, rows, err)
+			t.Errorf("got %q, %v, want %s", rows, err, want)
 		}
 	}
 }

@@ -12,14 +12,14 @@ type Digests = digest.Config
 
 // RunDigests publishes digests until ctx ends. It reads the facts as requests do, so that both show the same figures.
 func RunDigests(ctx context.Context, deps Deps, cfg Digests) error {
-	s := &server{Deps: deps.withDefaults()}
+	s := deps.questions(deps.Server())
 	facts := func(ctx context.Context) (*figures.Reader, func(), error) {
-		r, err := s.openFacts(ctx)
+		r, err := s.Open(ctx)
 		if err != nil {
 			return nil, nil, err
 		}
 		return r.Reader, r.Close, nil
 	}
 	return digest.Run(ctx, cfg, &digest.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress, Facts: facts,
-		Incidents: s.Incidents.List, Ledger: s.Ledger, Cases: s.Cases})
+		Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases})
 }

@@ -1,10 +1,6 @@
-// Package api is weir on HTTP: queries over metrics, orders with their timelines, status and health, and the websocket. It
-// turns requests into calls of views/query and the readers of package views, and their errors into RFC 9457 problems. It is the
-// end of the journey for everything that is not a browser.
+// Package api assembles the view server's HTTP handler from its features. [Deps] describes what a server has, and
+// [Deps.Features] hands each feature its part. The routes themselves are in the features' packages, and views/route has
+// what they share.
 //
-// Each request passes the gate (access.go) after it is routed. masks.go declares what each answer shows to roles that
-// don't see personal data.
-//
-// openapi.json is generated from the handlers, and a test checks that it is up to date. docs/adding-a-route.md has the
-// steps for adding a route.
+// openapi.json is generated from the routes, and a test checks that it is up to date.
 package api

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
+
+	"weir/views/route"
 )
 
 // This file defends against DNS rebinding. A malicious page can point its own host name at 127.0.0.1 while it is open.
@@ -21,12 +22,6 @@ import (
 
 // AnyHost disables the host check when it appears in the list of allowed hosts.
 const AnyHost = "*"
-
-// localDomains are never resolved by public DNS.
-var localDomains = []string{"localhost", "local", "internal", "home.arpa"}
-
-// proxyHeaders are the headers that proxies add when they forward a request.
-var proxyHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Via"}
 
 // GuardHosts rejects requests for unknown host names. Each allowed entry is a host name without a port, or AnyHost.
 // Only connections to a loopback address are checked, unless the everywhere argument is true.
@@ -44,12 +39,14 @@ func GuardHosts(allowed []string, everywhere bool, next http.Handler) http.Handl
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, port := splitHost(r.Host)
 		at := loopback(r)
-		if names[name] || isLocalName(name) || !everywhere && (at == nil || port == "" && at.Port != 80 && IsProxied(r)) {
+		if names[name] || route.IsLocalName(name) || !everywhere && (at == nil || port == "" && at.Port != 80 &&
+			route.IsProxied(r)) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		writeProblem(w, http.StatusForbidden, fmt.Sprintf("host name %.100q isn't allowed; if it belongs to this "+
-			"server, add it to serve.allowed_hosts (--allow-host, WEIR_SERVE_ALLOWED_HOSTS)", name))
+		route.WriteProblem(w, http.StatusForbidden,
+			fmt.Sprintf("host name %.100q isn't allowed; if it belongs to this "+
+				"server, add it to serve.allowed_hosts (--allow-host, WEIR_SERVE_ALLOWED_HOSTS)", name))
 	})
 }
 
@@ -61,15 +58,6 @@ func splitHost(host string) (name, port string) {
 	return strings.ToLower(strings.TrimSuffix(strings.Trim(name, "[]"), ".")), port
 }
 
-// isLocalName reports whether name is safe from DNS rebinding: an IP address, a name that public DNS doesn't resolve,
-// or empty, as in HTTP/1.0.
-func isLocalName(name string) bool {
-	if _, err := netip.ParseAddr(name); err == nil || !strings.Contains(name, ".") {
-		return true
-	}
-	return slices.ContainsFunc(localDomains, func(domain string) bool { return strings.HasSuffix(name, "."+domain) })
-}
-
 // loopback returns the local address that received the request, or nil if it isn't a loopback address.
 func loopback(r *http.Request) *net.TCPAddr {
 	if at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok && at.IP.IsLoopback() {
@@ -78,13 +66,14 @@ func loopback(r *http.Request) *net.TCPAddr {
 	return nil
 }
 
-// IsLocal reports whether a request comes directly from a program on this machine, rather than through a proxy.
-func IsLocal(r *http.Request) bool {
-	from, err := netip.ParseAddrPort(r.RemoteAddr)
-	return err == nil && from.Addr().Unmap().IsLoopback() && !IsProxied(r)
-}
-
-// IsProxied reports whether a request has proxy headers. Clients can forge them.
-func IsProxied(r *http.Request) bool {
-	return slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header.Get(name) != "" })
+// ReadyHandler answers readiness of a process without an API.
+func ReadyHandler(ready func() (ready bool, why string)) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if ok, why := ready(); !ok {
+			w.Header().Set("Retry-After", "1")
+			route.WriteProblem(w, http.StatusServiceUnavailable, "not ready: "+why)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+	})
 }

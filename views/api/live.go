@@ -3,13 +3,19 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"net/http"
+	"net/url"
 	"strings"
+	"sync"
 
+	"weir/topology/access"
+	"weir/views/assessments"
 	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"
+	"weir/views/queue"
+	"weir/views/route"
 	"weir/views/search"
 )
 
@@ -32,18 +38,19 @@ func (p *Privacy) Live(rows LiveRows, alerts live.AlertSource, metrics live.Metr
 		return all, nil
 	}
 	metrics.Refuses = personal.Names
-	metrics.Mask = func(row query.Row) query.Row { return masked(p.Mask, row) }
-	maskAlert := func(a search.Summary) search.Summary { return masked(p.Mask, a) }
+	metrics.Mask = masking[query.Row](p.Mask)
 	topics := maskedTopics{
-		"status":  &live.StatusTopics{Source: rows, Others: metrics},
-		"orders":  live.OrderTopics{Source: maskedOrders{rows, p.Mask}, Others: metrics},
-		"alerts":  live.AlertTopics{Source: alerts, Whole: true, Mask: maskAlert, Others: metrics},
+		"status": &live.StatusTopics{Source: rows, Others: metrics},
+		"orders": live.OrderTopics{Source: maskedOrders{rows, p.Mask}, Others: metrics},
+		"alerts": live.AlertTopics{Source: alerts, Whole: true, Mask: masking[search.Summary](p.Mask),
+			Others: metrics},
 		"cases":   live.CaseTopics{Source: liveCases{rows, p.Mask}, Others: metrics},
 		"metrics": metrics,
 
 		"assessments": live.AssessmentTopics{Source: liveAssessments{rows, p.Mask}, Others: metrics},
 	}
-	return all, &live.Private{From: p.Hides, Topics: topics, Reveal: p.Mask.RevealFilters, Unnamed: redactedDetail}
+	return all, &live.Private{From: p.Hides, Topics: topics, Reveal: p.Mask.RevealFilters,
+		Unnamed: route.RedactedDetail}
 }
 
 // maskedTopics are the topics whose feeds mask their rows and keys, by the first part of their name.
@@ -65,75 +72,79 @@ type maskedOrders struct {
 	mask *personal.Mask
 }
 
-// Order implements live.OrderSource.
-func (m maskedOrders) Order(id string) (json.RawMessage, error) { return m.order(id, m.mask) }
-
-// liveOrder is an Order without meta: frames have their own.
-type liveOrder struct {
-	Order
-	Meta *struct{} `json:"meta,omitempty"` // hides the order's
-}
-
-// Order implements live.OrderSource.
-func (l LiveRows) Order(id string) (json.RawMessage, error) { return l.order(id, nil) }
-
-func (l LiveRows) order(id string, mask *personal.Mask) (json.RawMessage, error) {
-	row, partition, err := l.Deps.Orders.Get(id)
-	if row == nil || err != nil {
-		return nil, err
-	}
-	order := l.Deps.orderOf(id, partition, row, query.Meta{})
-	ended, cancel := context.WithCancel(context.Background())
-	cancel() // live push must not wait
-	l.Deps.setRisk(ended, &order, row)
-	return json.Marshal(liveOrder{Order: masked(mask, order)})
-}
-
 // Progress implements live.OrderSource and live.StatusSource: of the table of orders.
 func (l LiveRows) Progress() query.Progress { return l.Deps.Orders.Progress() }
 
-// StatusRows implements live.StatusSource: group/<name>, partition/<group>/<topic>/<number>, table/<name>, and each other field of
-// the status but time under its own name.
-func (l LiveRows) StatusRows(ctx context.Context) (map[string]json.RawMessage, error) {
-	out, err := (&server{Deps: l.Deps.withDefaults()}).status(ctx, nil)
-	if err != nil {
-		return nil, err
-	}
-	return statusRows(&out.Body)
+// liveAssessments implements live.AssessmentSource. It masks the rows unless mask is nil.
+type liveAssessments struct {
+	LiveRows
+	mask *personal.Mask
 }
 
-func statusRows(st *Status) (map[string]json.RawMessage, error) {
-	whole, err := json.Marshal(st)
+func (l liveAssessments) AssessmentRows(filter url.Values) (map[string]json.RawMessage, error) {
+	f, err := assessments.ParseFilter(filter)
 	if err != nil {
 		return nil, err
 	}
-	rows := map[string]json.RawMessage{}
-	if err := json.Unmarshal(whole, &rows); err != nil {
+	if l.Deps.Assessments == nil {
+		return nil, errors.New("this server doesn't record assessments")
+	}
+	list, err := l.Deps.Assessments.List(f)
+	if err != nil {
 		return nil, err
 	}
-	for _, split := range []string{"groups", "tables", "time"} {
-		delete(rows, split)
-	}
-	put := func(key string, v any) {
-		data, failed := json.Marshal(v)
-		if failed != nil {
-			err = failed
-			return
+	rows := make(map[string]json.RawMessage, len(list.Assessments))
+	for _, r := range list.Assessments {
+		if rows[r.ID], err = json.Marshal(route.Masked(masks(), l.mask, r)); err != nil {
+			return nil, err
 		}
-		rows[key] = data
 	}
-	for _, g := range st.Groups {
-		for _, p := range g.Partitions {
-			put(fmt.Sprintf("partition/%s/%s/%d", g.Name, p.Topic, p.Partition), p)
-		}
-		g.Partitions = nil
-		put("group/"+g.Name, struct {
-			GroupStatus
-			Partitions *struct{} `json:"partitions,omitempty"` // they are rows of their own
-		}{GroupStatus: g})
+	return rows, nil
+}
+
+// Privacy hides personal data from users whose role is too low to see it.
+type Privacy struct {
+	Mask  *personal.Mask
+	Least access.Role // minimum role that may see personal data
+}
+
+// Hides reports whether personal data must be hidden from the given user.
+func (p *Privacy) Hides(who access.Identity) bool { return (*route.Privacy)(p).Hides(who) }
+
+// masks returns the features' declarations, which are the same on every server.
+var masks = sync.OnceValue(func() route.Masks { return route.MasksOf(new(Deps).Features(new(route.Server))...) })
+
+// masking returns a function that masks a row, or leaves it as it is if mask is nil.
+func masking[T any](mask *personal.Mask) func(T) T {
+	return func(row T) T { return route.Masked(masks(), mask, row) }
+}
+
+// Order implements live.OrderSource.
+func (l LiveRows) Order(id string) (json.RawMessage, error) { return maskedOrders{l, nil}.Order(id) }
+
+// Order implements live.OrderSource.
+func (m maskedOrders) Order(id string) (json.RawMessage, error) {
+	return m.Deps.orders(m.Deps.Server(), nil).Row(id, masking[Order](m.mask))
+}
+
+// StatusRows implements live.StatusSource.
+func (l LiveRows) StatusRows(ctx context.Context) (map[string]json.RawMessage, error) {
+	return l.Deps.status(l.Deps.Server()).Rows(ctx)
+}
+
+// liveCases implements live.CaseSource.
+type liveCases struct {
+	LiveRows
+	mask *personal.Mask // nil shows everything
+}
+
+func (l liveCases) CaseState() (queue.State, error) {
+	if l.Deps.Cases == nil {
+		return queue.State{}, &query.NotReadyError{Table: "the list of cases", Why: "this server has no alerts"}
 	}
-	for _, t := range st.Tables {
-		put("table/"+t.Name, t)
-	}
-	return rows, err
+	return l.Deps.Cases.State(context.Background()) // it waits only briefly
+}
+
+func (l liveCases) CaseRows(f *queue.Filter) (map[string]json.RawMessage, error) {
+	return l.Deps.Cases.Rows(f, masking[CaseSummary](l.mask))
 }

@@ -1,24 +1,20 @@
 package api
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/danielgtaylor/huma/v2"
-
-	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/testkit/eventtest"
 	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"
+	"weir/views/route"
 )
 
 func newMask(t *testing.T) *personal.Mask {
@@ -30,27 +26,7 @@ func newMask(t *testing.T) *personal.Mask {
 	return mask
 }
 
-func TestEveryResponseDeclaresItsMasking(t *testing.T) {
-	rawRecords := []string{"list-dead-letters", "get-dead-letter"}
-	_, _, a := build(Deps{})
-	for _, item := range a.OpenAPI().Paths {
-		for _, op := range []*huma.Operation{item.Get, item.Put, item.Post, item.Delete, item.Patch} {
-			if op == nil || op.Extensions[roleExtension] == access.Admin.String() { // admins never see masks
-				continue
-			}
-			types := op.Metadata[undeclaredKey].([]string)
-			if (len(types) > 0) != slices.Contains(rawRecords, op.OperationID) {
-				t.Errorf("%s: types missing in maskings: %v", op.OperationID, types)
-			}
-		}
-	}
-	for of, declared := range maskings {
-		for _, name := range declared.shown {
-			if _, exists := of.FieldByName(name); !exists {
-				t.Errorf("%s has no field %s", of, name)
-			}
-		}
-	}
+func TestEveryLiveTopicIsMasked(t *testing.T) {
 	_, private := (&Privacy{Mask: newMask(t)}).Live(LiveRows{}, nil, live.MetricTopics{})
 	for name := range live.LeastRoles() {
 		if private.Topics.(maskedTopics)[name] == nil {
@@ -59,7 +35,7 @@ func TestEveryResponseDeclaresItsMasking(t *testing.T) {
 	}
 }
 
-func TestUndeclaredTypesAreRefusedOrMasked(t *testing.T) {
+func TestUndeclaredTopicsAreRefusedAndTypesMasked(t *testing.T) {
 	type novel struct {
 		Link string `header:"Link"`
 		Body struct {
@@ -69,19 +45,13 @@ func TestUndeclaredTypesAreRefusedOrMasked(t *testing.T) {
 		}
 	}
 	mask := newMask(t)
-	s, _, a := build(Deps{Privacy: &Privacy{Mask: mask, Least: access.Analyst}})
-	route(a, access.Viewer, huma.Operation{OperationID: "novel", Method: http.MethodGet, Path: "/v1/novel"},
-		func(context.Context, *struct{}) (*novel, error) { return nil, nil })
-	if s.operationRoles(a.OpenAPI()); s.roles["GET /v1/novel"] != access.Analyst {
-		t.Errorf("an undeclared response requires the role %s, want analyst", s.roles["GET /v1/novel"])
-	}
 	if _, err := (maskedTopics{}).Open("novel/1", nil); err.(*live.Problem).Status != http.StatusForbidden {
 		t.Errorf("an undeclared topic: %v", err)
 	}
 	v := &novel{Link: "ann"}
 	v.Body.ByName, v.Body.Raw, v.Body.Any = map[string]int{"ann": 1}, []byte(`"ann"`), []*Client{{IP: "ann"}}
 	plain, _ := json.Marshal(v)
-	hidden, err := json.Marshal(masked(mask, v))
+	hidden, err := json.Marshal(route.Masked(masks(), mask, v))
 	if err != nil || strings.Contains(string(hidden), `"ann"`) || strings.Count(string(hidden), mask.Hide("ann")) != 3 {
 		t.Errorf("%s, %v", hidden, err)
 	}
@@ -97,7 +67,7 @@ func TestMaskingDoesNotModifySharedResponses(t *testing.T) {
 			Labels: map[string]string{"nickname": nickname, "region": "eu"}, Points: []query.Point{{Value: "12"}}}}}
 	}
 	mask, shared := newMask(t), answer("bob")
-	if got := masked(mask, shared); !reflect.DeepEqual(got, answer(mask.Hide("bob"))) ||
+	if got := route.Masked(masks(), mask, shared); !reflect.DeepEqual(got, answer(mask.Hide("bob"))) ||
 		!reflect.DeepEqual(shared, answer("bob")) {
 		t.Errorf("masked %+v, shared %+v", got, shared)
 	}
@@ -122,7 +92,7 @@ func TestExplanationsShowNoPersonalData(t *testing.T) {
 		{`orders_of_customer[1h] >= 5`, "count(orders by customer, 1h)", ">=", false},
 	} {
 		p := alert.Predicate{Text: c.text, Feature: c.feature, Operator: c.operator, Observed: "FR", Threshold: "FR"}
-		got := masked(mask, p)
+		got := route.Masked(masks(), mask, p)
 		readable := got.Observed == "FR" || got.Threshold == "FR" || strings.Contains(got.Text, `"FR"`)
 		if c.isHidden && readable || !c.isHidden && !reflect.DeepEqual(got, p) {
 			t.Errorf("%s: %+v", c.text, got)
@@ -142,7 +112,7 @@ func TestDefinitionsWithPersonalDataAreHidden(t *testing.T) {
 		`when: known(card) and card != last(card, 1h)`:   false,
 		`where: billing_country != shipping_country`:     false,
 	} {
-		if got := masked(newMask(t), Rule{Text: yaml}); (got.Text != yaml) != isHidden {
+		if got := route.Masked(masks(), newMask(t), Rule{Text: yaml}); (got.Text != yaml) != isHidden {
 			t.Errorf("%s is shown as %s", yaml, got.Text)
 		}
 	}

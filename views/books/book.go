@@ -75,3 +75,9 @@ func AsFile(d rulebook.Document, name string) rulebook.Document {
 	}
 	return d
 }
+
+// RuleChange is who changes something and why. On is the revision that it is based on, −1 for the newest, whichever that is.
+type RuleChange struct {
+	Author, Comment string
+	On              int64
+}

@@ -13,7 +13,6 @@ import (
 
 	"weir/topology/retry"
 	"weir/topology/rulebook"
-	"weir/views/api"
 )
 
 // readWithin limits how long a process waits at startup to read the newest revision.
@@ -190,7 +189,7 @@ const changeAttempts = 3
 // writes nothing if the result is unchanged.
 func (f *Follower) Change(
 	ctx context.Context,
-	c api.RuleChange,
+	c RuleChange,
 	next func(rulebook.Book) (rulebook.Document, error),
 ) error {
 	for attempt := 1; ; attempt++ {

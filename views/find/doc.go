@@ -3,5 +3,5 @@
 //	find.go   turns what somebody typed into lookups, and ranks the results
 //	names.go  the sorted ids of the customers and cards that have orders
 //
-// The package does no I/O. views.Views looks up ids in the tables, and views/api describes the results.
+// Search does no I/O. views.Views looks up ids in the tables, and the routes describe the results.
 package find

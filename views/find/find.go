@@ -62,7 +62,7 @@ func IsPersonal(kind string) bool { return kind != "case" && kind != "alert" && 
 
 // Search returns the groups that have results. Exact results come first in their group, and so do their groups.
 func Search(src Source, q Query) ([]Group, error) {
-	s := search{Source: src, Query: q, hits: map[string][]Hit{}}
+	s := searcher{Source: src, Query: q, hits: map[string][]Hit{}}
 	if !s.parse() {
 		return nil, nil
 	}
@@ -101,7 +101,7 @@ func exactFirst(a, b Hit) int {
 	return 1
 }
 
-type search struct {
+type searcher struct {
 	Source
 	Query
 	revealed bool // the text was a mask
@@ -109,7 +109,7 @@ type search struct {
 }
 
 // parse cleans the text, and reports whether anything could match it.
-func (s *search) parse() bool {
+func (s *searcher) parse() bool {
 	s.Text = event.Unpaste(s.Text)
 	if kind, id, ok := strings.Cut(s.Text, ":"); ok && slices.Contains(kinds, kind) {
 		s.Kind, s.Text = cmp.Or(s.Kind, kind), event.Unpaste(id)
@@ -123,7 +123,7 @@ func (s *search) parse() bool {
 	return s.Text != "" && utf8.ValidString(s.Text) && !strings.ContainsFunc(s.Text, unicode.IsControl)
 }
 
-func (s *search) add(kind string, hit Hit) {
+func (s *searcher) add(kind string, hit Hit) {
 	hits := s.hits[kind]
 	if i := slices.IndexFunc(hits, func(h Hit) bool { return h.ID == hit.ID }); i >= 0 {
 		hits[i].Exact = hits[i].Exact || hit.Exact
@@ -132,7 +132,7 @@ func (s *search) add(kind string, hit Hit) {
 	}
 }
 
-func (s *search) byID(kind string) error {
+func (s *searcher) byID(kind string) error {
 	// Ids that aren't masked would show the value behind a mask.
 	if s.revealed && !IsPersonal(kind) {
 		return nil
@@ -154,7 +154,7 @@ func (s *search) byID(kind string) error {
 }
 
 // spellings returns the prefixes to look up for a kind, the likeliest first.
-func (s *search) spellings(kind string) (all []string) {
+func (s *searcher) spellings(kind string) (all []string) {
 	if s.revealed {
 		return []string{s.Text}
 	}
@@ -181,7 +181,7 @@ func (s *search) spellings(kind string) (all []string) {
 	return all
 }
 
-func (s *search) byEmail() error {
+func (s *searcher) byEmail() error {
 	if s.revealed {
 		return nil
 	}

@@ -21,7 +21,7 @@ func (e *StaleError) Error() string {
 // Add returns the book's document with a learned rules file applied. `base` has the rules that were in force when the
 // file was written. Add refuses to overwrite what has changed since then, such as a rule that has gone live.
 func Add(book rulebook.Book, base *rule.Document, yaml string) (rulebook.Document, error) {
-	return (&Work{Replaces: definitions(base)}).Add(book, yaml)
+	return (&Work{Replaces: hashesOf(base)}).Add(book, yaml)
 }
 
 // Add is like the function Add, for a file from Work.File.
@@ -34,7 +34,7 @@ func (w *Work) Add(book rulebook.Book, yaml string) (rulebook.Document, error) {
 	if err != nil {
 		return rulebook.Document{}, err
 	}
-	before, now, learned := w.Replaces, definitions(newest), definitions(file)
+	before, now, learned := w.Replaces, hashesOf(newest), hashesOf(file)
 	for _, name := range slices.Sorted(maps.Keys(learned)) {
 		if hash, exists := now[name]; exists && hash != before[name] && hash != learned[name] {
 			return rulebook.Document{}, &StaleError{name}
@@ -53,7 +53,7 @@ func (w *Work) IsOnOffer(book rulebook.Book) bool {
 		return false
 	}
 	// The other result may have brought the same features.
-	for name, hash := range definitions(&rule.Document{Models: newest.Models, Rules: newest.Rules}) {
+	for name, hash := range hashesOf(&rule.Document{Models: newest.Models, Rules: newest.Rules}) {
 		if before, isOwn := w.Replaces[name]; isOwn && hash != before {
 			return false
 		}
@@ -72,15 +72,15 @@ func (w *Work) noteReplaced() error {
 		return err
 	}
 	w.Replaces = map[string]uint64{}
-	before := definitions(w.Base)
-	for name := range definitions(file) {
+	before := hashesOf(w.Base)
+	for name := range hashesOf(file) {
 		w.Replaces[name] = before[name]
 	}
 	return nil
 }
 
-// definitions returns the hashes of a document's features, models and rules, by their kind and name.
-func definitions(d *rule.Document) map[string]uint64 {
+// hashesOf returns the hashes of a document's features, models and rules, by their kind and name.
+func hashesOf(d *rule.Document) map[string]uint64 {
 	hashes := map[string]uint64{}
 	for _, f := range d.Features {
 		hashes["feature "+f.Name] = xxhash.Sum64String(f.Text)

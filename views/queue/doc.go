@@ -1,7 +1,7 @@
 // Package queue keeps a view server's cases up to date, and answers queries about them from memory.
 //
 //	alerts table ─┐
-//	              ├─► Service ─► cases.Joiner ─► index ─► views/api, live push, webhooks
+//	              ├─► Service ─► cases.Joiner ─► index ─► routes, live push, webhooks
 //	orders table ─┘
 //
 // Nothing is stored. The service starts with the first request, and then rebuilds only the cases that a change touches.

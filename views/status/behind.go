@@ -8,7 +8,6 @@ import (
 	"weir/topology/engine"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/api"
 	"weir/views/flow"
 )
 
@@ -26,8 +25,8 @@ const (
 )
 
 // recoveries are the partitions that are behind, those first that take longest.
-func (s *Source) recoveries(groups []api.GroupStatus, tables []groupView) []api.Recovery {
-	out := []api.Recovery{}
+func (s *Source) recoveries(groups []GroupStatus, tables []groupView) []Recovery {
+	out := []Recovery{}
 	for _, t := range tables {
 		out = append(out, s.tableRecoveries(t)...)
 	}
@@ -45,12 +44,12 @@ func (s *Source) recoveries(groups []api.GroupStatus, tables []groupView) []api.
 		}
 	}
 	s.begun = still
-	slices.SortStableFunc(out, func(a, b api.Recovery) int { return cmp.Compare(left(b), left(a)) })
+	slices.SortStableFunc(out, func(a, b Recovery) int { return cmp.Compare(left(b), left(a)) })
 	return out
 }
 
 // left orders recoveries: what cannot be told comes first.
-func left(r api.Recovery) float64 {
+func left(r Recovery) float64 {
 	if r.Left == nil {
 		return 1e18
 	}
@@ -58,7 +57,7 @@ func left(r api.Recovery) float64 {
 }
 
 // tableRecoveries are the partitions of a copy that this server is still reading.
-func (s *Source) tableRecoveries(t groupView) (out []api.Recovery) {
+func (s *Source) tableRecoveries(t groupView) (out []Recovery) {
 	states, err := t.view.Partitions()
 	if err != nil {
 		return nil // readiness says why
@@ -68,7 +67,7 @@ func (s *Source) tableRecoveries(t groupView) (out []api.Recovery) {
 		if p.Recovered {
 			continue
 		}
-		r := api.Recovery{Kind: behindTable, Name: t.table, Partition: p.Partition, State: recovering, LagRecords: p.Lag}
+		r := Recovery{Kind: behindTable, Name: t.table, Partition: p.Partition, State: recovering, LagRecords: p.Lag}
 		s.estimate(&r, flow.Key{Group: copyOf, Topic: topic}, 0)
 		out = append(out, r)
 	}
@@ -76,33 +75,33 @@ func (s *Source) tableRecoveries(t groupView) (out []api.Recovery) {
 }
 
 // groupRecoveries are the partitions of a group that do not keep up. A group's inputs are read side by side: the partition's rows are one.
-func (s *Source) groupRecoveries(g api.GroupStatus) []api.Recovery {
-	byPartition := map[int32]*api.Recovery{}
+func (s *Source) groupRecoveries(g GroupStatus) []Recovery {
+	byPartition := map[int32]*Recovery{}
 	for _, p := range g.Partitions {
-		if p.State == api.PartitionRunning || p.LagRecords == 0 {
+		if p.State == PartitionRunning || p.LagRecords == 0 {
 			continue
 		}
 		r := byPartition[p.Partition]
 		if r == nil {
-			r = &api.Recovery{Kind: behindGroup, Name: g.Name, Partition: p.Partition, Instance: p.Instance, State: p.State}
+			r = &Recovery{Kind: behindGroup, Name: g.Name, Partition: p.Partition, Instance: p.Instance, State: p.State}
 			byPartition[p.Partition] = r
 		}
-		one := api.Recovery{LagRecords: p.LagRecords}
+		one := Recovery{LagRecords: p.LagRecords}
 		written, _ := s.history.PartitionRate(flow.Key{Topic: p.Topic}, int(p.Partition))
 		one.Partition = p.Partition
 		s.estimate(&one, flow.Key{Group: s.Names.In(g.Name), Topic: p.Topic}, written)
 		merge(r, &one)
 	}
-	var out []api.Recovery
+	var out []Recovery
 	for _, r := range byPartition {
 		out = append(out, *r)
 	}
-	slices.SortFunc(out, func(a, b api.Recovery) int { return cmp.Compare(a.Partition, b.Partition) })
+	slices.SortFunc(out, func(a, b Recovery) int { return cmp.Compare(a.Partition, b.Partition) })
 	return out
 }
 
 // merge adds one input of a partition: it takes as long as the slowest; where one cannot be told, neither can they.
-func merge(r, one *api.Recovery) {
+func merge(r, one *Recovery) {
 	first := r.LagRecords == 0
 	r.LagRecords += one.LagRecords
 	r.Rate = plus(r.Rate, one.Rate)
@@ -114,7 +113,7 @@ func merge(r, one *api.Recovery) {
 }
 
 // estimate says how fast a partition is read and how long the rest takes while so much is written to it.
-func (s *Source) estimate(r *api.Recovery, reads flow.Key, written float64) {
+func (s *Source) estimate(r *Recovery, reads flow.Key, written float64) {
 	rate, ok := s.history.PartitionRate(reads, int(r.Partition))
 	if !ok {
 		return
@@ -126,8 +125,8 @@ func (s *Source) estimate(r *api.Recovery, reads flow.Key, written float64) {
 }
 
 // sources are the watermarks that the partitions of group orders keep of their inputs.
-func (s *Source) sources() []api.SourceStatus {
-	out := []api.SourceStatus{}
+func (s *Source) sources() []SourceStatus {
+	out := []SourceStatus{}
 	upstream := map[behindKey]int{} // of group intake's topics: each partition of group orders knows of all partitions
 	states, err := s.Views.Orders.Partitions()
 	if err != nil {
@@ -144,7 +143,7 @@ func (s *Source) sources() []api.SourceStatus {
 			if at <= 0 || m.Source == s.Names.In(topology.GroupAliases) || m.Source == s.Names.In(topology.GroupOrders) {
 				continue // these groups only pass on the watermarks of source topics
 			}
-			one := api.SourceStatus{Topic: m.Source, Partition: p.Partition, Watermark: at.Time(), Idle: m.Idle}
+			one := SourceStatus{Topic: m.Source, Partition: p.Partition, Watermark: at.Time(), Idle: m.Idle}
 			if topic, ok := s.Names.IntakeSource(m.Source); ok {
 				one.Topic, one.Partition = topic, m.Partition
 				key := behindKey{behindGroup, topic, m.Partition}
@@ -160,17 +159,17 @@ func (s *Source) sources() []api.SourceStatus {
 		}
 	}
 	compareSources(out)
-	slices.SortFunc(out, func(a, b api.SourceStatus) int {
+	slices.SortFunc(out, func(a, b SourceStatus) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return out
 }
 
 // withWatermarks gives the inputs of group orders the event time that they have come to.
-func withWatermarks(partitions []api.PartitionStatus, sources []api.SourceStatus) {
+func withWatermarks(partitions []PartitionStatus, sources []SourceStatus) {
 	for i := range partitions {
 		p := &partitions[i]
-		at := slices.IndexFunc(sources, func(s api.SourceStatus) bool { return s.Topic == p.Topic && s.Partition == p.Partition })
+		at := slices.IndexFunc(sources, func(s SourceStatus) bool { return s.Topic == p.Topic && s.Partition == p.Partition })
 		if at >= 0 {
 			p.Watermark = &sources[at].Watermark
 		}
@@ -178,11 +177,11 @@ func withWatermarks(partitions []api.PartitionStatus, sources []api.SourceStatus
 }
 
 // compareSources says how far each is behind the newest, and which one holds the others back.
-func compareSources(all []api.SourceStatus) {
+func compareSources(all []SourceStatus) {
 	if len(all) == 0 {
 		return
 	}
-	newest := slices.MaxFunc(all, func(a, b api.SourceStatus) int { return a.Watermark.Compare(b.Watermark) }).Watermark
+	newest := slices.MaxFunc(all, func(a, b SourceStatus) int { return a.Watermark.Compare(b.Watermark) }).Watermark
 	holds := -1
 	for i := range all {
 		all[i].Behind = newest.Sub(all[i].Watermark).Seconds()

@@ -12,14 +12,13 @@ import (
 	"weir/processors/entities"
 	"weir/topology"
 	"weir/topology/client"
-	"weir/views/api"
 	"weir/views/flow"
 	"weir/views/webhook"
 )
 
-func (s *Source) groupStatus(name string, lag kadm.DescribedGroupLag) api.GroupStatus {
-	g := api.GroupStatus{Name: name, State: lag.State, Standbys: standbys(lag.Members),
-		Partitions: []api.PartitionStatus{}}
+func (s *Source) groupStatus(name string, lag kadm.DescribedGroupLag) GroupStatus {
+	g := GroupStatus{Name: name, State: lag.State, Standbys: standbys(lag.Members),
+		Partitions: []PartitionStatus{}}
 	instances, outlooks := map[string]bool{}, s.outlooks(s.Names.In(name), lag.Lag)
 	worst := flow.Outlook{Verdict: flow.KeepsUp}
 	for _, o := range outlooks {
@@ -39,7 +38,7 @@ func (s *Source) groupStatus(name string, lag kadm.DescribedGroupLag) api.GroupS
 		}
 	}
 	g.Instances = len(instances)
-	slices.SortFunc(g.Partitions, func(a, b api.PartitionStatus) int {
+	slices.SortFunc(g.Partitions, func(a, b PartitionStatus) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return g
@@ -77,8 +76,8 @@ func verdict(o flow.Outlook) (string, *float64) {
 	return string(o.Verdict), seconds(o.Left)
 }
 
-func (s *Source) partitionStatus(group, state string, m kadm.GroupMemberLag, o flow.Outlook) api.PartitionStatus {
-	p := api.PartitionStatus{Topic: m.Topic, Partition: m.Partition, Instance: client.InstanceOf(m.Member), Committed: m.Commit.At, End: m.End.Offset, LagRecords: max(m.Lag, 0)}
+func (s *Source) partitionStatus(group, state string, m kadm.GroupMemberLag, o flow.Outlook) PartitionStatus {
+	p := PartitionStatus{Topic: m.Topic, Partition: m.Partition, Instance: client.InstanceOf(m.Member), Committed: m.Commit.At, End: m.End.Offset, LagRecords: max(m.Lag, 0)}
 	p.Verdict, p.Left = verdict(o)
 	if wait, ok := s.history.Wait(group, m.Topic, int(m.Partition)); ok {
 		p.LagSeconds = seconds(wait)
@@ -88,15 +87,15 @@ func (s *Source) partitionStatus(group, state string, m kadm.GroupMemberLag, o f
 	}
 	switch {
 	case p.Instance == "":
-		p.State = api.PartitionUnowned
+		p.State = PartitionUnowned
 	case state != stable:
-		p.State = api.PartitionRebalancing
+		p.State = PartitionRebalancing
 	case o.Verdict == flow.Stuck && p.LagRecords > 0:
-		p.State = api.PartitionStalled
+		p.State = PartitionStalled
 	case p.LagSeconds != nil && *p.LagSeconds >= flow.Lagging.Seconds():
-		p.State = api.PartitionCatchingUp
+		p.State = PartitionCatchingUp
 	default:
-		p.State = api.PartitionRunning
+		p.State = PartitionRunning
 	}
 	return p
 }
@@ -140,7 +139,7 @@ func (s *Source) noteMembers(group string, a *asked) {
 	if !known || maps.Equal(before, now) {
 		return
 	}
-	c := api.GroupChange{At: a.at.UTC(), Group: group, Joined: missingFrom(before, now), Left: missingFrom(now, before)}
+	c := GroupChange{At: a.at.UTC(), Group: group, Joined: missingFrom(before, now), Left: missingFrom(now, before)}
 	s.changes = slices.Insert(s.changes, 0, c)
 	s.changes = s.changes[:min(len(s.changes), maxChanges)]
 }
@@ -158,10 +157,10 @@ func missingFrom(a, b map[string]bool) []string {
 }
 
 // edges are the ways of the topology with what goes over them.
-func (s *Source) edges(groups []api.GroupStatus) []api.EdgeStatus {
-	out := []api.EdgeStatus{}
+func (s *Source) edges(groups []GroupStatus) []EdgeStatus {
+	out := []EdgeStatus{}
 	for _, e := range s.Graph.Edges {
-		edge := api.EdgeStatus{Edge: e}
+		edge := EdgeStatus{Edge: e}
 		key := flow.Key{Topic: e.To} // what is written is what its topic grows by, whoever else writes to it
 		switch e.Kind {
 		case topology.Reads:
@@ -211,8 +210,8 @@ func (s *Source) countRate(group string, names ...string) (sum float64, known bo
 }
 
 // readEdge says how far a group is behind in a topic.
-func (s *Source) readEdge(edge *api.EdgeStatus, groups []api.GroupStatus) {
-	i := slices.IndexFunc(groups, func(g api.GroupStatus) bool { return s.Names.In(g.Name) == edge.To })
+func (s *Source) readEdge(edge *EdgeStatus, groups []GroupStatus) {
+	i := slices.IndexFunc(groups, func(g GroupStatus) bool { return s.Names.In(g.Name) == edge.To })
 	if i < 0 {
 		return
 	}
@@ -223,9 +222,9 @@ func (s *Source) readEdge(edge *api.EdgeStatus, groups []api.GroupStatus) {
 		edge.LagRecords += p.LagRecords
 		edge.LagSeconds = greater(edge.LagSeconds, p.LagSeconds)
 		switch p.State {
-		case api.PartitionCatchingUp, api.PartitionStalled:
+		case PartitionCatchingUp, PartitionStalled:
 			edge.Lagging = true
-		case api.PartitionUnowned:
+		case PartitionUnowned:
 			edge.Lagging = edge.Lagging || p.LagRecords > 0
 		}
 	}
@@ -235,8 +234,8 @@ func (s *Source) webhookGroup(receiver string) string {
 	return s.Names.In(webhook.GroupPrefix + receiver)
 }
 
-func (s *Source) webhookStatus(receiver string, lag kadm.DescribedGroupLag) api.WebhookStatus {
-	w := api.WebhookStatus{Receiver: receiver, Instances: len(lag.Members)}
+func (s *Source) webhookStatus(receiver string, lag kadm.DescribedGroupLag) WebhookStatus {
+	w := WebhookStatus{Receiver: receiver, Instances: len(lag.Members)}
 	for _, byPartition := range lag.Lag {
 		for _, m := range byPartition {
 			w.LagRecords += max(m.Lag, 0)

@@ -3,22 +3,20 @@ package status
 import (
 	"slices"
 	"time"
-
-	"weir/views/api"
 )
 
 const lagHistoryLength = 3 * time.Hour
 
 // LagHistory returns the highest lag of each recent minute, oldest first.
-func (s *Source) LagHistory() []api.LagPoint {
+func (s *Source) LagHistory() []LagPoint {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.lags)
 }
 
 // recordLag adds a status to the history of the lag.
-func (s *Source) recordLag(status *api.Status, now time.Time) {
-	point := api.LagPoint{Start: now.UTC().Truncate(time.Minute)}
+func (s *Source) recordLag(status *Status, now time.Time) {
+	point := LagPoint{Start: now.UTC().Truncate(time.Minute)}
 	for _, g := range status.Groups {
 		point.Records += g.LagRecords
 	}
@@ -28,7 +26,7 @@ func (s *Source) recordLag(status *api.Status, now time.Time) {
 		s.lags[n-1].Records = max(s.lags[n-1].Records, point.Records)
 		return
 	}
-	s.lags = slices.DeleteFunc(append(s.lags, point), func(p api.LagPoint) bool {
+	s.lags = slices.DeleteFunc(append(s.lags, point), func(p LagPoint) bool {
 		return point.Start.Sub(p.Start) >= lagHistoryLength
 	})
 }

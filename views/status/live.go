@@ -4,8 +4,6 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"weir/views/api"
 )
 
 // livePrefix begins the names of the hub's metrics, which /metrics tells as well.
@@ -42,12 +40,12 @@ func gathered(g prometheus.Gatherer) map[string]float64 {
 }
 
 // live tells of the hub; nil where this process has none.
-func (s *Source) live(a *asked) *api.LiveStatus {
+func (s *Source) live(a *asked) *LiveStatus {
 	m := a.metrics
 	if _, ok := m["connections"]; !ok {
 		return nil
 	}
-	l := &api.LiveStatus{Connections: int64(m["connections"]), Subscriptions: int64(m["subscriptions"]), Shared: int64(m["cohorts"]),
+	l := &LiveStatus{Connections: int64(m["connections"]), Subscriptions: int64(m["subscriptions"]), Shared: int64(m["cohorts"]),
 		Merged: int64(m["merged_deltas_total"]), Gaps: int64(m["gaps_total"]), Refused: int64(m["refused_total"]), Closed: map[string]int64{}}
 	rate := func(name string) *float64 {
 		if r, ok := s.history.CountRate(name); ok {

@@ -18,7 +18,6 @@ import (
 	"weir/topology/engine"
 	"weir/topology/rule"
 	"weir/views"
-	"weir/views/api"
 	"weir/views/flow"
 	"weir/views/query"
 )
@@ -47,16 +46,16 @@ type Source struct {
 	turn chan struct{} // of who may ask Kafka: one at a time
 
 	mu      sync.Mutex
-	last    api.Status
+	last    Status
 	lastErr error
 	lastAt  time.Time
-	lags    []api.LagPoint
+	lags    []LagPoint
 	away    string // why Kafka cannot be reached; "": it can
 
 	history flow.History // with the fields below only touched by whoever has the turn
 	delays  delays
 	members map[string]map[string]bool
-	changes []api.GroupChange
+	changes []GroupChange
 	begun   map[behindKey]int64 // how far behind a partition was when it was first seen so
 
 	waiters, deciders, counters, readers waiters
@@ -64,7 +63,7 @@ type Source struct {
 	within time.Duration // the cluster has to answer
 }
 
-var _ api.StatusSource = (*Source)(nil)
+var _ StatusSource = (*Source)(nil)
 
 // RowReader reads one partition of a table's copy; nil without an error where there is no such row.
 type RowReader interface {
@@ -86,8 +85,8 @@ func New(c Config) *Source {
 		within: statusTimeout}
 }
 
-// Status implements api.StatusSource.
-func (s *Source) Status(ctx context.Context) (api.Status, error) {
+// Status implements StatusSource.
+func (s *Source) Status(ctx context.Context) (Status, error) {
 	if st, err, ok := s.recent(); ok {
 		return st, err
 	}
@@ -95,7 +94,7 @@ func (s *Source) Status(ctx context.Context) (api.Status, error) {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
 	case <-ctx.Done():
-		return api.Status{}, ctx.Err()
+		return Status{}, ctx.Err()
 	}
 	if st, err, ok := s.recent(); ok { // somebody asked while this request waited
 		return st, err
@@ -110,14 +109,14 @@ func (s *Source) Status(ctx context.Context) (api.Status, error) {
 	return st, err
 }
 
-func (s *Source) recent() (api.Status, error, bool) {
+func (s *Source) recent() (Status, error, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last, s.lastErr, !s.lastAt.IsZero() && s.Now().Sub(s.lastAt) < statusEvery
 }
 
-func (s *Source) ask(ctx context.Context) (api.Status, error) {
-	st := api.Status{Groups: []api.GroupStatus{}, Counters: map[string]int64{}, Edges: []api.EdgeStatus{}, Webhooks: []api.WebhookStatus{}, Warnings: s.Warnings}
+func (s *Source) ask(ctx context.Context) (Status, error) {
+	st := Status{Groups: []GroupStatus{}, Counters: map[string]int64{}, Edges: []EdgeStatus{}, Webhooks: []WebhookStatus{}, Warnings: s.Warnings}
 	groups := groupViews(s.Views)
 	asked, err := s.sample(ctx, groups)
 	if err != nil {
@@ -145,11 +144,11 @@ func (s *Source) ask(ctx context.Context) (api.Status, error) {
 	for _, t := range s.Views.Tables() {
 		if t.Group.Runs != topology.WithAliases {
 			st.Tables = append(st.Tables,
-				api.TableStatus{Name: t.Group.Table(), Meta: t.Progress().Meta(), Missing: t.Missing()})
+				TableStatus{Name: t.Group.Table(), Meta: t.Progress().Meta(), Missing: t.Missing()})
 		}
 	}
 	st.Warnings = append(s.rebuildWarnings(), st.Warnings...)
-	st.Facts = new(api.FactsStatus(s.Views.Facts.Status()))
+	st.Facts = new(FactsStatus(s.Views.Facts.Status()))
 	st.Orphans = st.Counters[orders.CounterWaiting]
 	st.Strays = st.Counters[aliases.CounterWaiting]
 	st.Duplicates = st.Counters[orders.CounterDuplicates]
@@ -161,12 +160,12 @@ func (s *Source) ask(ctx context.Context) (api.Status, error) {
 	st.Sources = s.sources()
 	withWatermarks(st.Groups[0].Partitions, st.Sources)
 	st.Recoveries = s.recoveries(st.Groups, groups)
-	st.Changes = append([]api.GroupChange{}, s.changes...)
+	st.Changes = append([]GroupChange{}, s.changes...)
 	for _, r := range s.Receivers {
 		st.Webhooks = append(st.Webhooks, s.webhookStatus(r, asked.lags[s.webhookGroup(r)]))
 	}
 	st.Live = s.live(asked)
-	st.Measured = api.Measured{At: &asked.at, Over: s.history.Over().Seconds()}
+	st.Measured = Measured{At: &asked.at, Over: s.history.Over().Seconds()}
 	return st, nil
 }
 

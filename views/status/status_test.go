@@ -19,7 +19,6 @@ import (
 	"weir/topology/engine"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/api"
 	"weir/views/flow"
 	"weir/views/query"
 )
@@ -127,7 +126,7 @@ func TestStatusSaysHowMuchGoesOverEachEdge(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(st.Edges, func(e api.EdgeStatus) bool { return e.From == topology.Orders && e.To == topology.GroupOrders })
+	i := slices.IndexFunc(st.Edges, func(e EdgeStatus) bool { return e.From == topology.Orders && e.To == topology.GroupOrders })
 	e := st.Edges[i]
 	if e.Rate == nil || *e.Rate != 5 || e.LagRecords != 15 || e.LagSeconds == nil || *e.LagSeconds != 1.5 || !e.Lagging {
 		t.Errorf("%+v: want 5 records a second, 15 and 1.5 seconds behind, read by nobody", e)
@@ -136,7 +135,7 @@ func TestStatusSaysHowMuchGoesOverEachEdge(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 	g := st.Groups[0]
-	if g.Name != topology.GroupOrders || g.LagRecords != 15 || g.Partitions[0].State != api.PartitionUnowned {
+	if g.Name != topology.GroupOrders || g.LagRecords != 15 || g.Partitions[0].State != PartitionUnowned {
 		t.Errorf("%+v", g)
 	}
 	if g.Verdict != string(flow.KeepsUp) || g.Partitions[1].Verdict != g.Verdict {
@@ -162,7 +161,7 @@ func TestStatusSaysHowMuchGoesOverEachEdge(t *testing.T) {
 		told["weir_group_partitions weir-orders keeps_up"] != 2 {
 		t.Errorf("/metrics tells %v", told)
 	}
-	if len(st.Recoveries) != 1 || st.Recoveries[0].LagRecords != 15 || st.Recoveries[0].State != api.PartitionUnowned {
+	if len(st.Recoveries) != 1 || st.Recoveries[0].LagRecords != 15 || st.Recoveries[0].State != PartitionUnowned {
 		t.Errorf("%+v", st.Recoveries)
 	}
 }
@@ -194,11 +193,11 @@ func TestWhatAPartitionDoes(t *testing.T) {
 		state string
 		m     kadm.GroupMemberLag
 	}{
-		api.PartitionRunning:     {source(grows(100, 0), grows(100, 10)), stable, lagOf("a", 1690, 1700)},
-		api.PartitionCatchingUp:  {source(grows(100, 0), grows(110, 900)), stable, lagOf("a", 870, 1700)},
-		api.PartitionStalled:     {source(grows(100, 0), grows(0, 10)), stable, lagOf("a", 990, 1700)},
-		api.PartitionRebalancing: {source(grows(100, 0), grows(100, 0)), "PreparingRebalance", lagOf("a", 1700, 1700)},
-		api.PartitionUnowned:     {source(grows(0, 0), grows(0, 0)), "Empty", lagOf("", 1000, 1000)},
+		PartitionRunning:     {source(grows(100, 0), grows(100, 10)), stable, lagOf("a", 1690, 1700)},
+		PartitionCatchingUp:  {source(grows(100, 0), grows(110, 900)), stable, lagOf("a", 870, 1700)},
+		PartitionStalled:     {source(grows(100, 0), grows(0, 10)), stable, lagOf("a", 990, 1700)},
+		PartitionRebalancing: {source(grows(100, 0), grows(100, 0)), "PreparingRebalance", lagOf("a", 1700, 1700)},
+		PartitionUnowned:     {source(grows(0, 0), grows(0, 0)), "Empty", lagOf("", 1000, 1000)},
 	} {
 		if p := c.s.partitionStatus(group, c.state, c.m, c.s.history.Outlook(group, []string{"orders"}, 0)); p.State != want {
 			t.Errorf("%s: %+v", want, p)
@@ -209,9 +208,9 @@ func TestWhatAPartitionDoes(t *testing.T) {
 func TestARecoveryTellsItsProgressAndEnd(t *testing.T) {
 	s := New(Config{})
 	at := time.Now()
-	behind := func(second int, lag int64) []api.Recovery {
+	behind := func(second int, lag int64) []Recovery {
 		s.history.Add(flow.Sample{At: at.Add(time.Duration(second) * time.Second), Offsets: map[flow.Key][]int64{{Topic: "orders"}: {1000}, {Group: "weir-orders", Topic: "orders"}: {1000 - lag}}})
-		return s.recoveries([]api.GroupStatus{{Name: "weir-orders", Partitions: []api.PartitionStatus{{Topic: "orders", Instance: "a", LagRecords: lag, State: api.PartitionCatchingUp}}}}, nil)
+		return s.recoveries([]GroupStatus{{Name: "weir-orders", Partitions: []PartitionStatus{{Topic: "orders", Instance: "a", LagRecords: lag, State: PartitionCatchingUp}}}}, nil)
 	}
 	if r := behind(0, 800); r[0].Left != nil || *r[0].Progress != 0 {
 		t.Errorf("%+v", r)
@@ -251,7 +250,7 @@ func TestWhoCameAndWentIsRemembered(t *testing.T) {
 }
 
 func TestTheOneThatHoldsTheWatermarkIsNamed(t *testing.T) {
-	all := []api.SourceStatus{{Topic: "a", Watermark: noon}, {Topic: "b", Watermark: noon.Add(-time.Hour), Idle: true}, {Topic: "c", Watermark: noon.Add(-time.Minute)}}
+	all := []SourceStatus{{Topic: "a", Watermark: noon}, {Topic: "b", Watermark: noon.Add(-time.Hour), Idle: true}, {Topic: "c", Watermark: noon.Add(-time.Minute)}}
 	compareSources(all)
 	if all[0].Holds || all[1].Holds || !all[2].Holds || all[2].Behind != 60 || all[1].Behind != 3600 {
 		t.Errorf("%+v: who is idle holds nothing", all)

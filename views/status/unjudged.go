@@ -8,7 +8,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/topology"
-	"weir/views/api"
 	"weir/views/flow"
 	"weir/views/internal/unjudged"
 )
@@ -23,7 +22,7 @@ type delays struct {
 }
 
 // note takes a status, or the error in its place, and returns why events have waited too long, or "".
-func (d *delays) note(st *api.Status, err error, caughtUpAt, now time.Time) string {
+func (d *delays) note(st *Status, err error, caughtUpAt, now time.Time) string {
 	if d.watchedSince.IsZero() {
 		d.watchedSince = now
 	}
@@ -53,7 +52,7 @@ func (d *delays) note(st *api.Status, err error, caughtUpAt, now time.Time) stri
 }
 
 // findUnjudged returns the reasons why fresh events aren't judged. The caller must have the turn.
-func (s *Source) findUnjudged(st *api.Status, err error) (all []api.Unjudged) {
+func (s *Source) findUnjudged(st *Status, err error) (all []Unjudged) {
 	if s.Rules == nil {
 		return nil
 	}
@@ -61,7 +60,7 @@ func (s *Source) findUnjudged(st *api.Status, err error) (all []api.Unjudged) {
 		Watermark: s.Views.Entities.Progress().Watermark.Time()}
 	facts.Behind = s.delays.note(st, err, s.Views.Alerts.Progress().CaughtUpAt, facts.Now)
 	for _, w := range facts.Warnings() {
-		all = append(all, api.Unjudged(w))
+		all = append(all, Unjudged(w))
 	}
 	return all
 }
@@ -74,7 +73,7 @@ func (s *Source) IsBlind() bool {
 func (s *Source) warnsOf(cause string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.last.Unjudged, func(u api.Unjudged) bool { return u.Cause == cause })
+	return slices.ContainsFunc(s.last.Unjudged, func(u Unjudged) bool { return u.Cause == cause })
 }
 
 var eventsUnjudged = prometheus.NewDesc("weir_events_unjudged",

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"weir/views/api"
 )
 
 func TestOnlyLongDelaysAreReported(t *testing.T) {
@@ -30,7 +28,7 @@ func TestOnlyLongDelaysAreReported(t *testing.T) {
 		{601, 600, "orders", "", "", nil}, // without an instance
 		{602, 600, "orders", "", "group weir-orders", nil},
 	} {
-		st := &api.Status{Groups: []api.GroupStatus{{Name: "weir-" + step.group, Verdict: step.verdict}}}
+		st := &Status{Groups: []GroupStatus{{Name: "weir-" + step.group, Verdict: step.verdict}}}
 		if step.verdict != "" {
 			st.Groups[0].Instances = 1
 		}

@@ -15,7 +15,6 @@ import (
 	"weir/topology/access"
 	"weir/topology/client"
 	"weir/topology/compacted"
-	"weir/views/api"
 )
 
 // Book is a view server's copy of the cluster's tokens.
@@ -29,7 +28,7 @@ type Book struct {
 
 const copiedKey = "copied:"
 
-var _ api.TokenBook = (*Book)(nil)
+var _ TokenBook = (*Book)(nil)
 
 // Open returns an empty Book. Call Load or Run to fill it.
 func Open(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Book {

@@ -12,7 +12,6 @@ import (
 
 	"weir/topology/access"
 	"weir/topology/compacted"
-	"weir/views/api"
 )
 
 // Roster holds the users who signed in at the identity provider and the revoked sessions. They share the tokens' topic,
@@ -23,7 +22,7 @@ type Roster struct {
 	log   *slog.Logger
 }
 
-var _ api.PeopleBook = (*Roster)(nil)
+var _ PeopleBook = (*Roster)(nil)
 
 // Key prefixes, each followed by an id. Sign-outs have their own prefix so that they can't overwrite a removal that
 // this server hasn't seen yet.
@@ -78,7 +77,7 @@ func (r *Roster) write(ctx context.Context, key string, value any) error {
 	return r.topic.Write(ctx, key, data)
 }
 
-// End implements api.PeopleBook. This server rejects the sessions even if the write to Kafka fails.
+// End implements PeopleBook. This server rejects the sessions even if the write to Kafka fails.
 func (r *Roster) End(ctx context.Context, e access.Ending) error {
 	if !r.People.End(e) {
 		return nil
@@ -89,7 +88,7 @@ func (r *Roster) End(ctx context.Context, e access.Ending) error {
 	return r.write(ctx, signOutKey+e.Of, e)
 }
 
-// Restore implements api.PeopleBook.
+// Restore implements PeopleBook.
 func (r *Roster) Restore(ctx context.Context, e access.Ending) error {
 	r.PutEnding(e)
 	return r.write(ctx, endingKey+e.Of, e)

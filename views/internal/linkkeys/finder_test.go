@@ -1,4 +1,4 @@
-package linkkeys
+package linkkeys_test
 
 import (
 	"bytes"
@@ -9,12 +9,13 @@ import (
 
 	"weir/topology/table"
 	"weir/views/find"
+	"weir/views/internal/linkkeys"
 	"weir/views/links"
 )
 
 // shop keeps the keys in a sorted slice, and counts how many are read.
 type shop struct {
-	Finder
+	linkkeys.Finder
 	keys    [][]byte
 	ofOrder map[string][][]byte
 	read    int
@@ -39,7 +40,7 @@ func (s *shop) seek(key []byte) int {
 }
 
 func (s *shop) put(id string, row *table.Order) {
-	old, keys := s.ofOrder[id], Of(id, row)
+	old, keys := s.ofOrder[id], linkkeys.Of(id, row)
 	for _, key := range old {
 		s.keys = slices.Delete(s.keys, s.seek(key), s.seek(key)+1)
 	}
@@ -94,7 +95,7 @@ func TestAHotEntityIsCountedOnlyOnce(t *testing.T) {
 	for n := range 600 {
 		s.read = 0
 		_, total, _ := s.Orders("customer:guest", links.Span{}, 20)
-		if total != orders+n || n > 0 && s.read > 2*maxRun {
+		if total != orders+n || n > 0 && s.read > 2*linkkeys.MaxRun {
 			t.Fatalf("after %d more orders, it read %d keys and counted %d", n, s.read, total)
 		}
 		add(orders + n + 1)

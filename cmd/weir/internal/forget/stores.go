@@ -43,17 +43,18 @@ var stores = []store{
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing
-		views.feeds views.LinkFeed views/api.queryCache views/assessments.unstored views/checkout.Service
-		views/api.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
+		views.feeds views.LinkFeed views/internal/questions.queryCache views/assessments.unstored views/checkout.Service
+		views/internal/questions.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile cmd/weir/connect.go cmd/weir/tokens.go
 		cmd/weir/internal/pipeline/signin.go views/doctor/folder.go views/imports/folder.go`,
 		memory: `cmd/weir.app cmd/weir.certificate cmd/weir/internal/rules.stats topology/access topology/broker
-		topology/client topology/enrich topology/products topology/registry views/api.clientLimiter views/api.overview
+		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
+		views/internal/questions.overviewCache
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
-		views/webhook.turnstile cmd/weir/internal/settings views/api.Invitation
+		views/webhook.turnstile cmd/weir/internal/settings views/tokens.Invitation
 		cmd/weir/internal/connections cmd/weir/internal/ingest.received
 		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
 		topology/statefile cmd/weir/internal/rebuild.Tracker cmd/weir/internal/supervisor`},
@@ -65,7 +66,7 @@ var stores = []store{
 	{fate: expires, memory: `views/jobs.Pool`,
 		receipt: Left{Where: "backtest results in view servers' memory",
 			Why: "for an hour after the backtest ends; the same goes for suggested rules and trained models"}},
-	{fate: expires, memory: `views.damagedRows views/api.Auditor views/api.replies views/decide.hotCache views/find.Names
+	{fate: expires, memory: `views.damagedRows views/audit.Auditor views/route.replies views/decide.hotCache views/find.Names
 		views/holdout.Sampler views/normal.Ranges views/verdict.largeCases
 		views/live.cohort views/live.conn views/live.Hub views/live.pending`,
 		receipt: Left{Where: "caches in view servers' memory",

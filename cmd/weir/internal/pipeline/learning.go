@@ -11,7 +11,7 @@ import (
 // weeklyLearning returns the task that looks for better rules and a better model, or nil if that is turned off.
 func (w *wiring) weeklyLearning() func(context.Context) error {
 	cfg, served := w.cfg, w.served
-	if !cfg.Outcomes.LearnWeekly {
+	if !cfg.Outcomes.LearnWeekly || served.Learning == nil {
 		return nil
 	}
 	weekly := learning.Weekly{Kafka: cfg.Kafka, Topic: cfg.BookTopic(topology.Learning), Session: cfg.SessionTimeout,

@@ -25,6 +25,5 @@ func (w *wiring) serveLedger(records *assessments.Service) {
 		Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,
 
 		AlertsRebuilt: func() event.UnixMilli { return tables.Alerts.Progress().RebuiltAt }})
-	w.tasks.Add("ledger", served.Ledger.Run)
 	w.tasks.Add("rule shares", watcher.Run)
 }

@@ -35,6 +35,7 @@ import (
 	"weir/views/panics"
 	"weir/views/prom"
 	"weir/views/query"
+	"weir/views/route"
 	"weir/views/status"
 )
 
@@ -56,6 +57,7 @@ type wiring struct {
 	served *api.Deps
 
 	// Earlier parts set these for later ones.
+	routes  *route.Server
 	events  *ingest.Ingest
 	tables  *views.Views
 	hub     *live.Hub
@@ -89,7 +91,12 @@ func NewServer(cfg *configs.Config, deps Deps, version string) (*Server, error) 
 	w.serveBooks()
 	w.serveFindings()
 	w.serveImports()
-	return &Server{Handler: api.New(*w.served), Checkout: w.served.Checkout, parts: w}, nil
+	w.routes = w.served.Server()
+	features := w.features(w.routes)
+	for _, f := range features {
+		tasks.AddAll(f.Tasks)
+	}
+	return &Server{Handler: w.routes.Handler(features...), Checkout: w.served.Checkout, parts: w}, nil
 }
 
 // Run runs the server's tasks, and answers requests by listen, until ctx ends. Live push ends first, because a stream
@@ -129,7 +136,6 @@ func (w *wiring) serveInput() error {
 	served.Connector = connector(cfg, deps, w.adm)
 	served.Uploads = imports.NewUploads(filepath.Join(cfg.DataDir, "uploads"), deps.Logger)
 	served.Uploads.Tables = cfg.Tables
-	w.tasks.Add("uploads", served.Uploads.Run)
 	served.Letters, err = deadLetters(cfg, w.adm, deps.Logger, deps.Settings)
 	return err
 }
@@ -143,14 +149,6 @@ func (w *wiring) serveAccess() (err error) {
 	served.Audit = newAuditor(deps)
 	if served.SignIn, err = newSignIn(cfg, deps, served.Audit); err != nil {
 		return err
-	}
-	if served.SignIn != nil && served.SignIn.Provider != nil {
-		w.tasks.Add("sign-in check", func(ctx context.Context) error {
-			if err := served.SignIn.Provider.Check(ctx); err != nil && ctx.Err() == nil {
-				deps.Logger.Warn("sign-in provider unavailable; retrying at the next sign-in", "error", err)
-			}
-			return nil
-		})
 	}
 	served.Privacy, err = newPrivacy(cfg, deps)
 	return err
@@ -207,7 +205,6 @@ func (w *wiring) serveCheckout() error {
 	}
 	served.Assessments = records
 	served.Checkout = newCheckout(cfg, deps, tables, w.events, recent, records, sampler, w.status.IsBlind)
-	w.tasks.AddFoundation("assessments", records.Run)
 	w.serveLedger(records)
 	served.Enforcers = newEnforcers(cfg, deps)
 	holds, err := newHolds(cfg, deps, tables, served.Verdicts, served.Enforcers)
@@ -227,14 +224,11 @@ func (w *wiring) serveBooks() {
 		w.tasks.Add("noisy rules", noise.Run)
 		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
 		served.Learning.Budget = w.tables.Derived.Budget
-		w.tasks.Add("weekly learning", w.weeklyLearning())
 		w.endJobs = append(w.endJobs, backtests.Close, served.Learning.Close)
 	}
 	if deps.MonitorBook != nil {
 		served.MonitorBook, served.PanelBook = deps.MonitorBook, deps.PanelBook
 		served.NotifiesIncidents = cfg.NotifiesIncidents()
-		w.tasks.Add("monitors", deps.MonitorBook.Run)
-		w.tasks.Add("panels", deps.PanelBook.Run)
 	}
 	if deps.MetricBook != nil {
 		served.Book = deps.MetricBook
@@ -247,15 +241,11 @@ func (w *wiring) serveFindings() {
 	served.Cases = newQueue(deps, tables, served.Catalogue, w.hub.AlertsChanged)
 	served.Triage = newTriage(cfg, deps, tables.Alerts, w.status)
 	served.Commands = &commands{cfg.Kafka, w.kafka, cfg.Names().In(topology.Commands), commandsWithin}
-	w.tasks.AddFoundation("cases", served.Cases.Run)
-	w.tasks.Add("case events", w.caseEvents())
 	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
 	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
 
 	incidents := newIncidents(cfg, deps, served, w.serveConnections())
 	served.Incidents, w.leads = incidents, incidents.Leads
-	w.tasks.Add("incidents", incidents.Run)
-	w.tasks.Add("digests", w.digests())
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())
 	if deps.Settings != nil {
@@ -264,7 +254,6 @@ func (w *wiring) serveFindings() {
 	monitor.Follow(tables.Derived)
 	monitor.Features, served.Coverage = tables.Entities, monitor
 	w.register(monitor)
-	w.tasks.Add("coverage", monitor.Run)
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages

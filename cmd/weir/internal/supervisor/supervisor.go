@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/topology/retry"
-	"weir/views/api"
 	"weir/views/panics"
+	"weir/views/route"
 )
 
 // Task runs until its context ends, or returns nil when it has nothing more to do. It must be safe to call again.
@@ -36,7 +36,7 @@ type Supervisor struct {
 type supervised struct {
 	run          Task
 	isFoundation bool
-	status       api.TaskStatus
+	status       route.TaskStatus
 }
 
 // Add adds a task that stops as soon as the shutdown begins. It ignores nil, the task of a feature that is off.
@@ -44,6 +44,13 @@ func (s *Supervisor) Add(name string, task Task) { s.add(name, task, false) }
 
 // AddFoundation adds a task that requests and other tasks depend on. These stop last, in reverse order.
 func (s *Supervisor) AddFoundation(name string, task Task) { s.add(name, task, true) }
+
+// AddAll adds the tasks that a feature declares.
+func (s *Supervisor) AddAll(tasks []route.Task) {
+	for _, t := range tasks {
+		s.add(t.Name, t.Run, t.IsFoundation)
+	}
+}
 
 func (s *Supervisor) add(name string, task Task, isFoundation bool) {
 	if task == nil {
@@ -54,7 +61,7 @@ func (s *Supervisor) add(name string, task Task, isFoundation bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tasks = append(s.tasks, &supervised{task, isFoundation, api.TaskStatus{Name: name, State: "running"}})
+	s.tasks = append(s.tasks, &supervised{task, isFoundation, route.TaskStatus{Name: name, State: "running"}})
 }
 
 // Run runs the tasks until serve returns. It returns the errors of serve, and of tasks that failed while stopping.
@@ -124,7 +131,7 @@ func (s *Supervisor) noteFailure(t *supervised) {
 }
 
 // Status returns each task's status. It leaves errors to the log, because they may quote a customer's data.
-func (s *Supervisor) Status() (all []api.TaskStatus) {
+func (s *Supervisor) Status() (all []route.TaskStatus) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, t := range s.tasks {

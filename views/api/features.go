@@ -1,0 +1,169 @@
+package api
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"weir/topology"
+	"weir/topology/access"
+	"weir/views/assessments"
+	"weir/views/audit"
+	"weir/views/authoring"
+	"weir/views/checkout"
+	"weir/views/coverage"
+	"weir/views/deadletter"
+	"weir/views/demo"
+	"weir/views/find"
+	"weir/views/imports"
+	"weir/views/incidents"
+	"weir/views/internal/advice"
+	"weir/views/internal/alerts"
+	"weir/views/internal/bodies"
+	"weir/views/internal/definitions"
+	"weir/views/internal/entities"
+	"weir/views/internal/intake"
+	"weir/views/internal/orders"
+	"weir/views/internal/questions"
+	"weir/views/internal/settings"
+	"weir/views/labels"
+	"weir/views/learning"
+	"weir/views/ledger"
+	"weir/views/links"
+	liststore "weir/views/lists"
+	"weir/views/live"
+	"weir/views/monitors"
+	"weir/views/panels"
+	"weir/views/queue"
+	"weir/views/route"
+	"weir/views/signin"
+	"weir/views/status"
+	"weir/views/tokens"
+	"weir/views/triage"
+	verdicts "weir/views/verdict"
+)
+
+// Features returns the features that d describes. Foundation tasks start in this order.
+func (d *Deps) Features(s *route.Server) []route.Feature {
+	var links bodies.Links
+	if index, ok := d.OrderList.(linkIndexer); ok {
+		links = index.Links
+	}
+	figures := d.questions(s)
+	cases := &queue.Routes{Server: s, Cases: d.Cases, Alerts: d.Alerts}
+	known := &entities.Routes{Server: s, Entities: d.Entities, Alerts: d.Alerts, Links: links, ProductName: d.nameOf}
+	rules := &authoring.Routes{Server: s, RuleBook: d.RuleBook, Backtests: d.Backtests, Queue: cases, Ledger: d.Ledger,
+		AddNoise: d.AddNoise}
+	learner := &learning.Routes{Server: s, Learning: d.Learning, Rules: rules}
+	history := &imports.Routes{Server: s, Uploads: d.Uploads, Register: d.Register, Events: d.Events,
+		DeadLetters: d.deadLetters, OrderRetention: d.OrderRetention, Demo: d.Demo, UpFolder: d.UpFolder}
+	sessions := &tokens.Routes{Server: s, Tokens: d.Tokens, People: d.People, Invitation: d.Invitation,
+		Exposed: d.Exposed}
+	verdict := &verdicts.Routes{Server: s, Verdicts: d.Verdicts, Stream: d.Stream}
+	if d.Enforcers != nil {
+		verdict.NoteAsked = d.Enforcers.NoteAsked
+	}
+	features := []route.Feature{bodies.Feature(), {Name: "handlers", Routes: d.handlers}}
+	for _, routes := range []interface{ Feature() route.Feature }{
+		d.status(s),
+		sessions,
+		&audit.Routes{Server: s, Auditor: d.Audit},
+		&settings.Routes{Server: s, Settings: d.Settings, Connections: d.Connections, Imports: history,
+			Questions: figures, Tokens: sessions},
+		&intake.Routes{Server: s, Events: d.Events, Connector: d.Connector,
+			AdmitImport: func() error { return history.Admit(imports.PrepareFolder) }},
+		history,
+		&deadletter.Routes{Server: s, Letters: d.Letters},
+		&demo.Routes{Server: s, DemoShop: d.DemoShop, CaseOf: cases.CaseOf},
+
+		figures,
+		d.orders(s, figures),
+		&definitions.Routes{Server: s, Book: d.Book},
+		&panels.Routes{Server: s, PanelBook: d.PanelBook},
+		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges,
+			NotifiesIncidents: d.notifiesIncidents},
+		&incidents.Routes{Server: s, Incidents: d.Incidents},
+
+		&checkout.Routes{Server: s, Checkout: d.Checkout},
+		&assessments.Routes{Server: s, Assessments: d.Assessments},
+		verdict,
+		&alerts.Routes{Server: s, Alerts: d.Alerts},
+		cases,
+		&triage.Routes{Server: s, Alerts: d.Alerts, Commands: d.Commands, Queue: cases, Triage: d.Triage,
+			Enforcers: d.Enforcers, Lists: d.Lists},
+		&liststore.Routes{Server: s, Lists: d.Lists, ListStore: d.ListStore, RuleBook: d.RuleBook, Links: links,
+			IsKnown: known.IsKnown},
+		known,
+		&find.Routes{Server: s, Finder: d.Finder, Alerts: d.Alerts, Cases: d.Cases, Links: links},
+
+		rules,
+		&coverage.Routes{Server: s, Coverage: d.Coverage},
+		&labels.Routes{Server: s, Labels: d.Labels},
+		&ledger.Routes{Server: s, Ledger: d.Ledger},
+		learner,
+		&advice.Routes{Server: s, Coverage: d.Coverage, Ledger: d.Ledger, Learner: learner},
+	} {
+		features = append(features, routes.Feature())
+	}
+	return features
+}
+
+// linkIndexer is an OrderLister that also has the index of each entity's orders.
+type linkIndexer interface {
+	Links(ctx context.Context) (index *links.Index, complete bool, err error)
+}
+
+func (d *Deps) questions(s *route.Server) *questions.Routes {
+	return &questions.Routes{Server: s, Ranges: d.Ranges, Facts: d.Facts, DisputeLimits: d.DisputeLimits,
+		ArchivedBefore: d.ArchivedBefore, WaitingEvents: d.WaitingEvents, Demo: d.Demo}
+}
+
+func (d *Deps) orders(s *route.Server, figures *questions.Routes) *orders.Routes {
+	return &orders.Routes{Server: s, OrderList: d.OrderList, OrderRetention: d.OrderRetention, Questions: figures,
+		ProductName: d.nameOf, Verdicts: d.Verdicts, Cases: d.Cases, Labels: d.Labels}
+}
+
+func (d *Deps) status(s *route.Server) *status.Routes {
+	graph := d.Topology
+	if len(graph.Groups) == 0 {
+		graph = topology.Describe(topology.Names{}, nil, false)
+	}
+	return &status.Routes{Server: s, Status: d.Status, Ready: d.Ready, KafkaAway: d.KafkaAway, Tasks: d.Tasks,
+		RuleBook: d.RuleBook, Alerts: d.Alerts, Entities: d.Entities, Topology: graph}
+}
+
+// handlers adds the routes that aren't part of the OpenAPI document.
+func (d *Deps) handlers(r route.Router) {
+	if d.Gatherer != nil {
+		r.HandleForMasked(access.Viewer, "GET /metrics",
+			promhttp.HandlerFor(d.Gatherer, promhttp.HandlerOpts{EnableOpenMetrics: true}))
+	}
+	for _, path := range live.Paths() { // they check who connects themselves: browsers send tokens after the request
+		r.HandleForMasked(access.Anyone, "GET "+path, d.Live)
+	}
+	r.HandleForMasked(access.Viewer, route.PromPattern, d.Prom)
+	r.Handle(access.Admin, "/debug/pprof/", d.Profiles)
+	r.HandleForMasked(access.Viewer, "/", d.Dashboard)
+	r.HandleForMasked(access.Anyone, "GET "+signin.Page, d.Dashboard)
+}
+
+// nameOf returns the name of a product, or "" if it isn't known.
+func (d *Deps) nameOf(product string) string {
+	if d.ProductName == nil {
+		return ""
+	}
+	return d.ProductName(product)
+}
+
+func (d *Deps) notifiesIncidents() bool {
+	return d.NotifiesIncidents || d.Settings != nil && d.Settings.NotifiesIncidents()
+}
+
+// deadLetters returns the number of dead letters.
+func (d *Deps) deadLetters(ctx context.Context) (int64, error) {
+	if d.Status == nil {
+		return 0, nil
+	}
+	current, err := d.Status.Status(ctx)
+	return current.Dead, err
+}

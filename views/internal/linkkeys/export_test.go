@@ -1,0 +1,3 @@
+package linkkeys
+
+const MaxRun = maxRun

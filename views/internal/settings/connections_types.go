@@ -1,0 +1,132 @@
+package settings
+
+import (
+	"context"
+	"time"
+
+	"weir/topology/alert"
+)
+
+// Connections reads stores and payment accounts with their keys. Errors that are the caller's fault are huma errors.
+type Connections interface {
+	// List returns all but ReadOnly.
+	List() ConnectionList
+	Check(ctx context.Context, login *ConnectionLogin) (ConnectionAccount, error)
+	// Connect adds a connection, or replaces the one to the same account. It returns the connection's id.
+	Connect(ctx context.Context, author string, c *ConnectionChange) (string, error)
+	Disconnect(ctx context.Context, author, id string) error
+	// Compare asks for a comparison of the books, and doesn't wait for it.
+	Compare(ctx context.Context, author, id string) error
+}
+
+// ConnectionList is the response body of GET /v1/settings/connections. It never has a key.
+type ConnectionList struct {
+	Connections []ProviderConnection `json:"connections"`
+	PublicURL   string               `json:"public_url" doc:"where providers can send webhooks; empty without serve.public_url"`
+	Received    []ReceivedType       `json:"received" doc:"what providers have sent to this server, by provider and type"`
+	Since       time.Time            `json:"since" doc:"when this server began to count what it received"`
+	ReadOnly    string               `json:"read_only" doc:"why the caller can't change connections; empty if they can"`
+}
+
+// ReceivedType counts the webhooks of one type.
+type ReceivedType struct {
+	Provider string `json:"provider"`
+	Type     string `json:"type" example:"charge.succeeded"`
+	Accepted int64  `json:"accepted" doc:"those that had an event"`
+	Ignored  int64  `json:"ignored" doc:"those that had none"`
+	Advice   string `json:"advice,omitempty" doc:"what to change at the provider, if these shouldn't be ignored"`
+}
+
+// ConnectionLogin is an address and a key.
+type ConnectionLogin struct {
+	Provider string `json:"provider" enum:"woocommerce,stripe,shopify"`
+	URL      string `json:"url,omitempty" maxLength:"200" doc:"the store's address; Stripe needs none"`
+	Key      string `json:"key,omitempty" maxLength:"200" doc:"WooCommerce's consumer key, or a Shopify app's client id"`
+	Secret   string `json:"secret" maxLength:"1000" doc:"the consumer secret, API key, client secret or access token"`
+}
+
+// ConnectionChange is the request body of POST /v1/settings/connections.
+type ConnectionChange struct {
+	ConnectionLogin
+	Webhooks bool   `json:"webhooks,omitempty" doc:"let weir create webhooks, and enable them again; needs public_url"`
+	Adopt    bool   `json:"adopt,omitempty" doc:"take the account's time zone and currency, where none is chosen yet"`
+	Replaces string `json:"replaces,omitempty" maxLength:"200" doc:"the id of a store that has moved to this address"`
+}
+
+// ConnectionAccount is what a key gives access to.
+type ConnectionAccount struct {
+	ID       string   `json:"id" doc:"of the connection" example:"shop.example.com"`
+	Title    string   `json:"title" doc:"the account's own name; may be empty"`
+	TimeZone string   `json:"time_zone" doc:"may be empty"`
+	Currency string   `json:"currency" doc:"may be empty"`
+	Limits   []string `json:"limits" doc:"what this key can't read, and how to change that"`
+}
+
+// ProviderConnection is a store or an account that weir reads with a key.
+type ProviderConnection struct {
+	ConnectionAccount
+	Provider string `json:"provider"`
+	URL      string `json:"url"`
+	Store    string `json:"store" doc:"the label store of its orders"`
+	Prefix   string `json:"prefix" doc:"starts this store's ids in weir; empty for the first store"`
+	Locked   string `json:"locked" doc:"where it is configured, if it can't be changed here"`
+
+	State   string     `json:"state" enum:"loading,comparing,agrees,differs,failing,refused"`
+	Summary string     `json:"summary" example:"Agrees with WooCommerce through yesterday"`
+	Problem string     `json:"problem" doc:"why it is failing or refused, and what to do"`
+	Polled  *time.Time `json:"polled" doc:"when weir last had all changes; null if it never had"`
+
+	History  ConnectionHistory  `json:"history"`
+	Webhooks ConnectionWebhooks `json:"webhooks"`
+	Books    ConnectionBooks    `json:"books"`
+}
+
+// ConnectionHistory is how far the history is loaded.
+type ConnectionHistory struct {
+	Loaded int  `json:"loaded" doc:"orders or payments"`
+	Total  int  `json:"total" doc:"0 if the provider doesn't say"`
+	Done   bool `json:"done"`
+}
+
+// ConnectionWebhooks is the state of the webhooks that go to weir.
+type ConnectionWebhooks struct {
+	Managed  bool   `json:"managed" doc:"weir may create them, and enable them again"`
+	Active   int    `json:"active"`
+	Disabled int    `json:"disabled"`
+	Problem  string `json:"problem"`
+}
+
+// ConnectionBooks is the latest comparison with the provider's own figures.
+type ConnectionBooks struct {
+	Compared    *time.Time       `json:"compared" doc:"null before the first comparison"`
+	Through     string           `json:"through" doc:"the last day up to which all days agree; empty if none does"`
+	Days        []BooksDay       `json:"days" doc:"newest first; a day has a row for each currency"`
+	Differences []BookDifference `json:"differences" doc:"at most 100, newest first"`
+	More        int              `json:"more" doc:"differences that aren't listed"`
+	Unrefunded  []BookDifference `json:"unrefunded" doc:"orders that were paid, and cancelled without a refund"`
+}
+
+// BooksDay has both sides' figures for a day in the account's time zone.
+type BooksDay struct {
+	Day      string       `json:"day" example:"2026-12-28"`
+	Agrees   bool         `json:"agrees"`
+	Provider BooksFigures `json:"provider"`
+	Weir     BooksFigures `json:"weir"`
+}
+
+// BooksFigures is one side of a day.
+type BooksFigures struct {
+	Orders  int         `json:"orders" doc:"that were sold; at a payment provider, captured payments"`
+	Sales   alert.Money `json:"sales" doc:"their totals, before refunds"`
+	Refunds alert.Money `json:"refunds"`
+}
+
+// BookDifference is an order or payment that the two sides count differently on a day.
+type BookDifference struct {
+	Day      string       `json:"day"`
+	Kind     string       `json:"kind" enum:"sale,refund"`
+	OrderID  string       `json:"order_id" doc:"in weir; empty if weir doesn't have it"`
+	Name     string       `json:"name" doc:"the order's number, or the payment's id"`
+	Provider *alert.Money `json:"provider" doc:"null if it has nothing on that day"`
+	Weir     *alert.Money `json:"weir" doc:"likewise"`
+}
