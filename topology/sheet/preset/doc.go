@@ -1,6 +1,6 @@
 // Package preset recognizes the files that shop systems, marketplaces and payment providers export, and returns the
 // mappings that read them. Package detect calls it before it guesses. Each export is one YAML file under exports/.
-// docs/exports.md is the manual, and docs/contributing.md explains how to add one.
+// docs/import.md is the manual, and docs/contributing.md explains how to add one.
 //
 //	preset.go     recognizing an export, its mappings and its notes
 //	export.go     the format of the files under exports/
