@@ -287,13 +287,8 @@ func (f *factsFeed) skipEmptyEnds(ctx context.Context) error {
 			continue
 		}
 		rest := map[int32]client.Span{p.Partition.Partition: {From: p.Next, To: p.End}}
-		err := client.ReadSpans(ctx, f.orders.deps.Kafka, p.Topic, rest, func(records []*kgo.Record) error {
-			if len(records) > 0 {
-				return errors.New("the records are only slow to arrive")
-			}
-			return nil
-		}, func(int32, int64) {})
-		if err != nil {
+		found := func(*kgo.Record) error { return errors.New("the records are only slow to arrive") }
+		if client.EachRecord(ctx, f.orders.deps.Kafka, p.Topic, rest, found) != nil {
 			continue
 		}
 		if err := errors.Join(p.skipTo(p.End, time.Now()), f.openConsumer()); err != nil {

@@ -147,3 +147,21 @@ func ReadLayout(
 	}
 	return l, nil
 }
+
+// Instances returns the sorted names of the instances that are members of any of the groups.
+func Instances(ctx context.Context, adm *kadm.Client, groups ...string) (instances []string, err error) {
+	described, err := adm.DescribeGroups(ctx, groups...)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range described {
+		if g.Err != nil && !errors.Is(g.Err, kerr.GroupIDNotFound) {
+			return nil, fmt.Errorf("describe group %s: %w", g.Group, g.Err)
+		}
+		for i := range g.Members {
+			instances = append(instances, InstanceOf(&g.Members[i]))
+		}
+	}
+	slices.Sort(instances)
+	return slices.Compact(instances), nil
+}

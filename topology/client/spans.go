@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -22,6 +24,7 @@ const (
 	spanPollRecords = 2000
 	spanFetchWait   = 250 * time.Millisecond
 	stablePause     = 10 * time.Millisecond
+	settlePause     = 200 * time.Millisecond
 	spanIdle        = time.Second // if no records arrive for this long, ReadSpans checks whether any are left
 )
 
@@ -84,6 +87,53 @@ func NewestSpans(topic string, starts, ends kadm.ListedOffsets, n int64) (map[in
 		}
 	}
 	return spans, nil
+}
+
+// Spans returns the NewestSpans of a topic as it is now. An n of math.MaxInt64 covers the whole topic.
+func Spans(ctx context.Context, adm *kadm.Client, topic string, n int64) (map[int32]Span, error) {
+	starts, ends, err := Bounds(ctx, adm, topic)
+	if err != nil {
+		return nil, err
+	}
+	return NewestSpans(topic, starts, ends, n)
+}
+
+// SettledBounds is like Bounds, but first waits for the transactions that are open now, because they hide any records
+// committed after them.
+func SettledBounds(ctx context.Context, adm *kadm.Client, topics ...string) (
+	starts, ends kadm.ListedOffsets, err error,
+) {
+	written, err := adm.ListEndOffsets(ctx, topics...)
+	for err = cmp.Or(err, written.Error()); err == nil; {
+		starts, ends, err = Bounds(ctx, adm, topics...)
+		open := false
+		ends.Each(func(o kadm.ListedOffset) { open = open || o.Offset < written[o.Topic][o.Partition].Offset })
+		if !open {
+			break
+		}
+		if !retry.Pause(ctx, settlePause) {
+			err = fmt.Errorf("a transaction is still open on %s: %w", strings.Join(topics, ", "), ctx.Err())
+		}
+	}
+	return starts, ends, err
+}
+
+// EachRecord is like ReadSpans, but passes one record at a time. It skips empty spans, and doesn't modify the map.
+func EachRecord(ctx context.Context, kafka Config, topic string, spans map[int32]Span,
+	fn func(*kgo.Record) error,
+) error {
+	spans = maps.Clone(spans)
+	if maps.DeleteFunc(spans, func(_ int32, s Span) bool { return s.From >= s.To }); len(spans) == 0 {
+		return nil
+	}
+	return ReadSpans(ctx, kafka, topic, spans, func(records []*kgo.Record) error {
+		for _, r := range records {
+			if err := fn(r); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, func(int32, int64) {})
 }
 
 // ReadSpans reads the committed records in the given spans, using its own client. It passes them to fn in batches, in

@@ -53,7 +53,7 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 	if f.next = nil; f.Reset != nil {
 		f.Reset()
 	}
-	next := map[int32]int64{}
+	next, take := map[int32]int64{}, func(r *kgo.Record) error { f.Take(r); return nil }
 	for moved := true; moved; {
 		todo := map[int32]client.Span{}
 		for p, end := range ends[f.Topic] {
@@ -65,7 +65,7 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 		if len(todo) == 0 {
 			break
 		}
-		if err := client.ReadSpans(ctx, f.Kafka, f.Topic, todo, f.takeAll, func(int32, int64) {}); err != nil {
+		if err := client.EachRecord(ctx, f.Kafka, f.Topic, todo, take); err != nil {
 			return err
 		}
 		before := starts[f.Topic]
@@ -75,13 +75,6 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 		moved = !maps.Equal(before, starts[f.Topic])
 	}
 	f.next = next
-	return nil
-}
-
-func (f *Follower) takeAll(records []*kgo.Record) error {
-	for _, r := range records {
-		f.Take(r)
-	}
 	return nil
 }
 

@@ -120,17 +120,12 @@ func (g *generation) lastEvents(
 	for partition := range todo {
 		last[partition] = 0
 	}
-	if len(todo) == 0 {
-		return last, nil
-	}
-	err = client.ReadSpans(ctx, g.rt.cfg.Kafka, topic, todo, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if at, ok := g.rt.spec.EventTime(r); ok {
-				last[r.Partition] = max(last[r.Partition], at)
-			}
+	err = client.EachRecord(ctx, g.rt.cfg.Kafka, topic, todo, func(r *kgo.Record) error {
+		if at, ok := g.rt.spec.EventTime(r); ok {
+			last[r.Partition] = max(last[r.Partition], at)
 		}
 		return nil
-	}, func(int32, int64) {})
+	})
 	return last, err
 }
 

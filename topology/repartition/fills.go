@@ -14,11 +14,7 @@ import (
 func (m *mover) checkFills(ctx context.Context) error {
 	listing, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	starts, ends, err := client.Bounds(listing, m.adm, m.Table)
-	if err != nil {
-		return err
-	}
-	spans, err := client.NewestSpans(m.Table, starts, ends, math.MaxInt64)
+	spans, err := client.Spans(listing, m.adm, m.Table, math.MaxInt64)
 	if err != nil {
 		return err
 	}

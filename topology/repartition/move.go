@@ -222,16 +222,8 @@ func (m *mover) spans(ctx context.Context) (map[int32]client.Span, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for {
-		starts, err := m.adm.ListStartOffsets(ctx, m.Table)
-		if err == nil {
-			err = starts.Error()
-		}
-		var committed, ends kadm.ListedOffsets
-		if err == nil {
-			if committed, err = m.adm.ListCommittedOffsets(ctx, m.Table); err == nil {
-				err = committed.Error()
-			}
-		}
+		starts, committed, err := client.Bounds(ctx, m.adm, m.Table)
+		var ends kadm.ListedOffsets
 		if err == nil {
 			if ends, err = m.adm.ListEndOffsets(ctx, m.Table); err == nil {
 				err = ends.Error()
@@ -262,29 +254,15 @@ func (m *mover) spans(ctx context.Context) (map[int32]client.Span, error) {
 
 // read calls fn for every committed record in spans. It fails if no record arrives for readTimeout.
 func (m *mover) read(ctx context.Context, spans map[int32]client.Span, fn func(*kgo.Record) error) error {
-	if len(spans) == 0 {
-		return nil
-	}
-	todo := map[int32]client.Span{}
-	for p, s := range spans {
-		todo[p] = s
-	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silent := fmt.Errorf("reading %s: no record for %v", m.Table, readTimeout)
 	alarm := time.AfterFunc(readTimeout, func() { cancel(silent) })
 	defer alarm.Stop()
-	err := client.ReadSpans(ctx, m.Kafka, m.Table, todo, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if err := fn(r); err != nil {
-				return err
-			}
-		}
-		if len(records) > 0 {
-			alarm.Reset(readTimeout)
-		}
-		return nil
-	}, func(int32, int64) {})
+	err := client.EachRecord(ctx, m.Kafka, m.Table, spans, func(r *kgo.Record) error {
+		defer alarm.Reset(readTimeout)
+		return fn(r)
+	})
 	if err != nil && errors.Is(context.Cause(ctx), silent) {
 		return silent
 	}

@@ -53,16 +53,14 @@ func (s *Service) refill(ctx context.Context) (map[int32]int64, error) {
 		at     time.Time
 	}
 	requests := map[string]request{}
-	if err := client.ReadSpans(ctx, s.cfg.Kafka, s.cfg.Topic.Name, spans, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if s.isShared(r) {
-				requests[string(r.Key)] = request{bytes.Clone(header(r, headerShared)), r.Timestamp}
-			} else if r.Value == nil || header(r, headerErased) != nil {
-				delete(requests, string(r.Key))
-			}
+	if err := client.EachRecord(ctx, s.cfg.Kafka, s.cfg.Topic.Name, spans, func(r *kgo.Record) error {
+		if s.isShared(r) {
+			requests[string(r.Key)] = request{bytes.Clone(header(r, headerShared)), r.Timestamp}
+		} else if r.Value == nil || header(r, headerErased) != nil {
+			delete(requests, string(r.Key))
 		}
 		return nil
-	}, func(int32, int64) {}); err != nil {
+	}); err != nil {
 		return nil, err
 	}
 	for _, r := range slices.SortedFunc(maps.Values(requests), func(a, b request) int { return a.at.Compare(b.at) }) {

@@ -27,22 +27,18 @@ func (r *Reader) oldest(ctx context.Context, f *Filter, limit int) (ids []ID, le
 	}
 	all := map[int32]client.Span{}
 	for p, end := range ends {
-		if starts[p] < end {
-			all[p] = client.Span{From: starts[p], To: end}
-		}
+		all[p] = client.Span{From: starts[p], To: end}
 	}
 	refusedAt := map[ID]time.Time{}
-	err = client.ReadSpans(ctx, r.cfg.Kafka, r.cfg.Topic, all, func(records []*kgo.Record) error {
-		for _, rec := range records {
-			switch l, n := decode(rec, 0); {
-			case n != nil: // a replay note always follows its dead letter, in the same partition
-				delete(refusedAt, n.letter)
-			case l != nil && f.has(l):
-				refusedAt[l.id] = l.At
-			}
+	err = client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, all, func(rec *kgo.Record) error {
+		switch l, n := decode(rec, 0); {
+		case n != nil: // a replay note always follows its dead letter, in the same partition
+			delete(refusedAt, n.letter)
+		case l != nil && f.has(l):
+			refusedAt[l.id] = l.At
 		}
 		return nil
-	}, func(int32, int64) {})
+	})
 	if err != nil {
 		return nil, 0, err
 	}

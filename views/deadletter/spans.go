@@ -45,18 +45,11 @@ func (r *Reader) pick(ctx context.Context, wanted []ID, fn func(*kgo.Record) err
 		todo[id.Partition] = client.Span{From: min(s.From, id.Offset), To: max(s.To, id.Offset+1)}
 		want[id] = true
 	}
-	if len(todo) == 0 {
-		return nil
-	}
-	err = client.ReadSpans(ctx, r.cfg.Kafka, r.cfg.Topic, todo, func(records []*kgo.Record) error {
-		for _, rec := range records {
-			if want[ID{rec.Partition, rec.Offset}] {
-				if err := fn(rec); err != nil {
-					return err
-				}
-			}
+	err = client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, todo, func(rec *kgo.Record) error {
+		if want[ID{rec.Partition, rec.Offset}] {
+			return fn(rec)
 		}
 		return nil
-	}, func(int32, int64) {})
+	})
 	return client.Diagnose(r.cfg.Kafka, err)
 }

@@ -79,30 +79,24 @@ func (c *Config) readFacts(ctx context.Context, adm *kadm.Client) (facts unjudge
 // readSkips adds a table's skips to the facts, and its watermark if it is the entities table.
 func (c *Config) readSkips(ctx context.Context, adm *kadm.Client, name string, facts *unjudged.Facts) error {
 	topic := c.Names.In(name)
-	starts, ends, err := client.Bounds(ctx, adm, topic)
-	if err != nil {
-		return err
-	}
-	spans, err := client.NewestSpans(topic, starts, ends, newestChanges)
+	spans, err := client.Spans(ctx, adm, topic, newestChanges)
 	if err != nil {
 		return err
 	}
 	watermarks, skips := map[int32]int64{}, map[int32]logic.Skips{}
-	err = client.ReadSpans(ctx, c.Kafka, topic, spans, func(records []*kgo.Record) error {
-		for _, r := range records {
-			switch string(r.Key) {
-			case logic.SkipsKey:
-				skips[r.Partition] = logic.ParseSkips(r.Value)
-			case engine.MarksKey:
-				var marks table.Marks
-				if err := marks.UnmarshalVT(r.Value); err != nil {
-					return err
-				}
-				watermarks[r.Partition] = marks.WatermarkMs
+	err = client.EachRecord(ctx, c.Kafka, topic, spans, func(r *kgo.Record) error {
+		switch string(r.Key) {
+		case logic.SkipsKey:
+			skips[r.Partition] = logic.ParseSkips(r.Value)
+		case engine.MarksKey:
+			var marks table.Marks
+			if err := marks.UnmarshalVT(r.Value); err != nil {
+				return err
 			}
+			watermarks[r.Partition] = marks.WatermarkMs
 		}
 		return nil
-	}, func(int32, int64) {})
+	})
 	if len(watermarks) > 0 && name == topology.TableEntities {
 		facts.Watermark = time.UnixMilli(slices.Max(slices.Collect(maps.Values(watermarks))))
 	}

@@ -87,17 +87,13 @@ func (m *MetricRows) Learn(ctx context.Context, kafka client.Config, adm *kadm.C
 		if spans[p.Topic] == nil {
 			spans[p.Topic] = map[int32]client.Span{}
 		}
-		if p.Start < p.End {
-			spans[p.Topic][p.Partition] = client.Span{From: p.Start, To: p.End}
-		}
+		spans[p.Topic][p.Partition] = client.Span{From: p.Start, To: p.End}
 	}
 	for topic, todo := range spans {
-		if err := client.ReadSpans(ctx, kafka, topic, todo, func(records []*kgo.Record) error {
-			for _, r := range records {
-				m.Note(r)
-			}
+		if err := client.EachRecord(ctx, kafka, topic, todo, func(r *kgo.Record) error {
+			m.Note(r)
 			return nil
-		}, func(int32, int64) {}); err != nil {
+		}); err != nil {
 			return err
 		}
 	}

@@ -116,18 +116,7 @@ func (s *Scanner) Read(ctx context.Context, t *Table, p Partition, since int64, 
 }
 
 func (s *Scanner) read(ctx context.Context, p Partition, from, to int64, fn func(*kgo.Record) error) error {
-	if from >= to {
-		return nil
-	}
-	todo := map[int32]client.Span{p.Partition: {From: from, To: to}}
-	return client.ReadSpans(ctx, s.Kafka, p.Topic, todo, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if err := fn(r); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, func(int32, int64) {})
+	return client.EachRecord(ctx, s.Kafka, p.Topic, map[int32]client.Span{p.Partition: {From: from, To: to}}, fn)
 }
 
 type partitionScan struct {

@@ -213,18 +213,8 @@ func (p *Pair) readLatest(ctx context.Context, from sink.Partition, fn func(*kgo
 }
 
 func (p *Pair) read(ctx context.Context, from sink.Partition, fn func(*kgo.Record) error) error {
-	if from.Start >= from.End {
-		return nil
-	}
 	span := map[int32]client.Span{from.Partition: {From: from.Start, To: from.End}}
-	return client.ReadSpans(ctx, p.New.Kafka, from.Topic, span, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if err := fn(r); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, func(int32, int64) {})
+	return client.EachRecord(ctx, p.New.Kafka, from.Topic, span, fn)
 }
 
 // needsOldArchive reports whether the old archive has records, and no switch has copied them.

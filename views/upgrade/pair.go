@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"weir/topology"
 	"weir/topology/client"
@@ -166,21 +164,8 @@ func unread(lags kadm.DescribedGroupLags, ends map[place]int64, first bool) (lef
 
 // running returns the instances that are members of any of the groups.
 func (p *Pair) running(ctx context.Context, groups []string) ([]string, error) {
-	described, err := p.Admin.DescribeGroups(ctx, groups...)
-	if err != nil {
-		return nil, client.Diagnose(p.New.Kafka, err)
-	}
-	var instances []string
-	for _, g := range described {
-		if g.Err != nil && !errors.Is(g.Err, kerr.GroupIDNotFound) {
-			return nil, client.Diagnose(p.New.Kafka, g.Err)
-		}
-		for i := range g.Members {
-			instances = append(instances, client.InstanceOf(&g.Members[i]))
-		}
-	}
-	slices.Sort(instances)
-	return slices.Compact(instances), nil
+	instances, err := client.Instances(ctx, p.Admin, groups...)
+	return instances, client.Diagnose(p.New.Kafka, err)
 }
 
 // stopped waits until the groups have no members. Kafka needs a session_timeout to notice that an instance has stopped.

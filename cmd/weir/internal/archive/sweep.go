@@ -72,11 +72,7 @@ func (k *Keeper) sweep(ctx context.Context, t task) error {
 		return err
 	}
 	defer cl.Close()
-	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), k.topic)
-	if err != nil {
-		return err
-	}
-	spans, err := client.NewestSpans(k.topic, starts, ends, math.MaxInt64)
+	spans, err := client.Spans(ctx, kadm.NewClient(cl), k.topic, math.MaxInt64)
 	if err != nil {
 		return err
 	}
@@ -104,12 +100,8 @@ func (k *Keeper) sweep(ctx context.Context, t task) error {
 
 // run reads a span and writes the changes. The note goes first, so no reader takes what remains for complete.
 func (k *Keeper) run(ctx context.Context, cl *kgo.Client, p *pass, partition int32, span client.Span) error {
-	err := client.ReadSpans(ctx, k.kafka, k.topic, map[int32]client.Span{partition: span}, func(rs []*kgo.Record) error {
-		for _, r := range rs {
-			p.take(r)
-		}
-		return nil
-	}, func(int32, int64) {})
+	take := func(r *kgo.Record) error { p.take(r); return nil }
+	err := client.EachRecord(ctx, k.kafka, k.topic, map[int32]client.Span{partition: span}, take)
 	if err != nil || len(p.changes) == 0 {
 		return err
 	}

@@ -204,20 +204,14 @@ func readTopic(ctx context.Context, kafka client.Config, topic string, take func
 		return err
 	}
 	defer cl.Close()
-	starts, ends, err := client.Bounds(ctx, kadm.NewClient(cl), topic)
+	spans, err := client.Spans(ctx, kadm.NewClient(cl), topic, math.MaxInt64)
 	if err != nil {
 		return fmt.Errorf("topic %s: %w", topic, err)
 	}
-	spans, err := client.NewestSpans(topic, starts, ends, math.MaxInt64)
-	if err != nil {
-		return fmt.Errorf("topic %s: %w", topic, err)
-	}
-	err = client.ReadSpans(ctx, kafka, topic, spans, func(records []*kgo.Record) error {
-		for _, r := range records {
-			take(r)
-		}
+	err = client.EachRecord(ctx, kafka, topic, spans, func(r *kgo.Record) error {
+		take(r)
 		return nil
-	}, func(int32, int64) {})
+	})
 	if err != nil {
 		return fmt.Errorf("reading topic %s: %w", topic, err)
 	}

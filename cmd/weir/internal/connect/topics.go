@@ -173,12 +173,10 @@ func (in format) of(r *kgo.Record) jsonfile.Record {
 
 // each runs the callback for every record in the spans, skipping records without a value.
 func (c *Cluster) each(ctx context.Context, name string, todo map[int32]client.Span, do func(*kgo.Record)) error {
-	return client.ReadSpans(ctx, c.Config.Kafka, name, todo, func(batch []*kgo.Record) error {
-		for _, r := range batch {
-			if len(r.Value) > 0 {
-				do(r)
-			}
+	return client.EachRecord(ctx, c.Config.Kafka, name, todo, func(r *kgo.Record) error {
+		if len(r.Value) > 0 {
+			do(r)
 		}
 		return ctx.Err()
-	}, func(int32, int64) {})
+	})
 }

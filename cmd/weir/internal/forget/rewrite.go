@@ -94,7 +94,7 @@ func (e *eraser) copy(ctx context.Context, topic string, before offsets, edit ed
 	}
 	return c.letters, e.write(ctx, topic, kgo.TryCommit, func(ctx context.Context, send send) error {
 		c.send = send
-		if err := e.each(ctx, topic, spans, func(record *kgo.Record) error {
+		if err := client.EachRecord(ctx, e.cfg.Kafka, topic, spans, func(record *kgo.Record) error {
 			kept := edit(record)
 			if kept == nil {
 				return nil
@@ -184,7 +184,7 @@ func (e *eraser) copyNotes(ctx context.Context, topic string, since offsets, let
 			}
 		}
 		var notes []*kgo.Record
-		if err := e.each(ctx, topic, spans, func(record *kgo.Record) error {
+		if err := client.EachRecord(ctx, e.cfg.Kafka, topic, spans, func(record *kgo.Record) error {
 			if letter, is := deadletter.Noted(record); is {
 				if headers, useful := deadletter.Readdress(record, letters.now); useful {
 					notes = append(notes, &kgo.Record{Topic: topic, Partition: letter.Partition, Key: record.Key,

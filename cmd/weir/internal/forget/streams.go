@@ -29,28 +29,7 @@ type matches struct {
 
 // spans returns the current offset range of each partition.
 func (e *eraser) spans(ctx context.Context, topic string) (map[int32]client.Span, error) {
-	starts, ends, err := client.Bounds(ctx, e.adm, topic)
-	if err != nil {
-		return nil, err
-	}
-	return client.NewestSpans(topic, starts, ends, math.MaxInt64)
-}
-
-func (e *eraser) each(
-	ctx context.Context, topic string, spans map[int32]client.Span, fn func(*kgo.Record) error,
-) error {
-	maps.DeleteFunc(spans, func(_ int32, s client.Span) bool { return s.From >= s.To })
-	if len(spans) == 0 {
-		return nil
-	}
-	return client.ReadSpans(ctx, e.cfg.Kafka, topic, spans, func(records []*kgo.Record) error {
-		for _, r := range records {
-			if err := fn(r); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, func(int32, int64) {})
+	return client.Spans(ctx, e.adm, topic, math.MaxInt64)
 }
 
 // find scans a topic for records that the given edit would change. A missing topic has no matches.
@@ -60,7 +39,7 @@ func (e *eraser) find(ctx context.Context, topic string, edit edit) (f matches, 
 		return f, nil
 	}
 	for err == nil {
-		began := maps.Clone(spans)
+		began := spans
 		if f, err = e.scan(ctx, topic, spans, edit); err != nil {
 			break
 		}
@@ -87,7 +66,7 @@ func (e *eraser) scan(
 		return f, err
 	}
 	first := offsets{}
-	err = e.each(ctx, topic, spans, func(record *kgo.Record) error {
+	err = client.EachRecord(ctx, e.cfg.Kafka, topic, spans, func(record *kgo.Record) error {
 		if _, known := first[record.Partition]; !known {
 			first[record.Partition] = record.Offset
 		}

@@ -168,7 +168,7 @@ func (e *eraser) auditSubjects(t *testing.T, topic string) (about []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := e.each(t.Context(), topic, spans, func(r *kgo.Record) error {
+	if err := client.EachRecord(t.Context(), e.cfg.Kafka, topic, spans, func(r *kgo.Record) error {
 		d, err := access.ParseDeed(r.Value)
 		about = append(about, d.About)
 		return err

@@ -139,11 +139,7 @@ func (c *Cluster) readDirectly(ctx context.Context, table kadm.TopicDetail) (fun
 // returns true, the scan stops at the end of the current batch. It skips weir's reserved rows and transaction markers,
 // which exist even if no event has been processed.
 func (c *Cluster) eachOrder(ctx context.Context, table string, do func(*kgo.Record) (enough bool)) error {
-	starts, ends, err := client.Bounds(ctx, c.Admin, table)
-	if err != nil {
-		return err
-	}
-	todo, err := client.NewestSpans(table, starts, ends, math.MaxInt64)
+	todo, err := client.Spans(ctx, c.Admin, table, math.MaxInt64)
 	if err != nil || len(todo) == 0 {
 		return err
 	}
@@ -176,12 +172,10 @@ func (c *Cluster) sample(ctx context.Context, in configs.Input) (s Sample, err e
 		return s, err
 	}
 	partitions := int32(len(ends[in.Topic]))
-	err = client.ReadSpans(ctx, c.Kafka, in.Topic, todo, func(records []*kgo.Record) error {
-		for _, r := range records {
-			s.add(in.Parser, r, partitions)
-		}
+	err = client.EachRecord(ctx, c.Kafka, in.Topic, todo, func(r *kgo.Record) error {
+		s.add(in.Parser, r, partitions)
 		return nil
-	}, func(int32, int64) {})
+	})
 	return s, err
 }
 
