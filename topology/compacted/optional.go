@@ -24,6 +24,7 @@ type Optional struct {
 
 const (
 	readTimeout  = 15 * time.Second
+	loadTimeout  = time.Minute // for topics of unknown size
 	writeTimeout = 15 * time.Second
 	checkEvery   = 2 * time.Second // how often to check whether the topic exists
 )
@@ -58,15 +59,45 @@ func (o *Optional) Run(ctx context.Context) error {
 
 // Write stores value under key, or deletes the key if value is nil. It creates the topic if necessary.
 func (o *Optional) Write(ctx context.Context, key string, value []byte) error {
+	return o.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error {
+		return o.produce(ctx, cl, &kgo.Record{Key: []byte(key), Value: value})
+	})
+}
+
+// withClient creates the topic if it is missing, and calls do. Writes are rare, so no connection is kept.
+func (o *Optional) withClient(ctx context.Context, do func(context.Context, *kgo.Client) error, opts ...kgo.Opt) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	cl, err := o.Kafka.Client(kgo.ProducerLinger(0), kgo.RecordDeliveryTimeout(writeTimeout))
+	cl, err := o.Kafka.Client(append(opts, kgo.DefaultProduceTopic(o.Topic), kgo.ProducerLinger(0),
+		kgo.RecordDeliveryTimeout(writeTimeout))...)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	if err = client.EnsureTopic(ctx, kadm.NewClient(cl), o.Spec); err == nil {
-		err = cl.ProduceSync(ctx, &kgo.Record{Topic: o.Topic, Key: []byte(key), Value: value}).FirstErr()
+	defer context.AfterFunc(ctx, cl.Close)() // a record that was sent doesn't give up with its context
+	if err := client.EnsureTopic(ctx, kadm.NewClient(cl), o.Spec); err != nil {
+		return o.explain(err)
+	}
+	return do(ctx, cl)
+}
+
+func (o *Optional) produce(ctx context.Context, cl *kgo.Client, records ...*kgo.Record) error {
+	return o.explain(cl.ProduceSync(ctx, records...).FirstErr())
+}
+
+// explain adds the cause and the fix to an error from Kafka.
+func (o *Optional) explain(err error) error {
+	if client.IsDenied(err) {
+		return fmt.Errorf("topic %s: %w; add the ACLs that `weir topics acls` prints", o.Topic,
+			kerr.TopicAuthorizationFailed)
 	}
 	return client.Diagnose(o.Kafka, err)
+}
+
+// Read returns each key's latest value, which is nil if the key was deleted. A missing topic counts as empty.
+func Read(ctx context.Context, kafka client.Config, topic string) (map[string][]byte, error) {
+	values := map[string][]byte{}
+	reader := Optional{LoadTimeout: loadTimeout, Follower: Follower{Kafka: kafka, Topic: topic, Of: "records",
+		Take: func(r *kgo.Record) { values[string(r.Key)] = r.Value }}}
+	return values, reader.Load(ctx)
 }

@@ -100,3 +100,10 @@ func (cfg *Config) commit(ctx context.Context, w *election.Writer, updates []upd
 	}
 	return w.Commit(ctx, records...)
 }
+
+// Copy tells another installation which cases have been announced, so that it announces the decisions on them. Without
+// the marker, its publisher starts by silently noting the differences, such as old cases that only its rules find.
+func Copy(ctx context.Context, kafka client.Config, from string, to client.TopicSpec) error {
+	_, err := election.Copy(ctx, kafka, from, to, markerKey)
+	return err
+}

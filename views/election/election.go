@@ -5,6 +5,7 @@
 package election
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -142,8 +143,9 @@ func (e *Election) lead(ctx context.Context, publish func(context.Context) error
 
 // Writer writes for the leader. It is safe for concurrent use.
 type Writer struct {
-	mu sync.Mutex // allows one transaction at a time
-	cl *kgo.Client
+	mu    sync.Mutex // allows one transaction at a time
+	cl    *kgo.Client
+	topic string
 }
 
 // Fence stops all earlier writers and aborts their open transactions. Read the topic only after it returns.
@@ -159,13 +161,14 @@ func (e *Election) Fence(ctx context.Context) (*Writer, error) {
 		cl.Close()
 		return nil, fmt.Errorf("take over transactional id %s: %w", e.transactionalID(), err)
 	}
-	return &Writer{cl: cl}, nil
+	return &Writer{cl: cl, topic: e.Topic}, nil
 }
 
 // Close releases the writer's connections.
 func (w *Writer) Close() { w.cl.Close() }
 
-// Commit writes records in one transaction. If it fails, the next writer aborts the transaction.
+// Commit writes records in one transaction. If it fails, the next writer aborts the transaction. Records without a
+// topic go to the election's.
 func (w *Writer) Commit(ctx context.Context, records ...*kgo.Record) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -173,6 +176,7 @@ func (w *Writer) Commit(ctx context.Context, records ...*kgo.Record) error {
 	defer cancel()
 	var produced client.Produced
 	for _, r := range records {
+		r.Topic = cmp.Or(r.Topic, w.topic)
 		produced.Add(r.Topic)
 	}
 	if err := w.cl.BeginTransaction(); err != nil {

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/views/jobs"
@@ -68,13 +66,8 @@ func (r *results) list() (all []jobs.Job[Work]) {
 	return all
 }
 
-func (r *results) follower(kafka client.Config, topic string, log *slog.Logger) compacted.Follower {
-	return compacted.Follower{Kafka: kafka, Topic: topic, Of: "weekly suggestions", Logger: log,
-		Take: func(record *kgo.Record) {
-			if err := r.apply(string(record.Key), record.Value); err != nil {
-				log.Warn("invalid record skipped", "topic", topic, "offset", record.Offset, "error", err)
-			}
-		}}
+func (r *results) replica(kafka client.Config, topic string, log *slog.Logger) *compacted.Replica {
+	return compacted.NewReplica(kafka, client.TopicSpec{Name: topic}, "weekly suggestions", log, r.apply)
 }
 
 // WeeklyResults returns the results of the last weekly search, whichever server ran it.
@@ -86,8 +79,7 @@ var ErrNoWeeklyResult = errors.New("no result of a weekly search")
 // ReadWeekly reads one kind of result from the weekly search's topic.
 func ReadWeekly(ctx context.Context, kafka client.Config, topic, kind string, log *slog.Logger) (*Work, error) {
 	var r results
-	stored := compacted.Optional{Follower: r.follower(kafka, topic, log)}
-	if err := stored.Load(ctx); err != nil {
+	if err := r.replica(kafka, topic, log).Load(ctx); err != nil {
 		return nil, err
 	}
 	for _, job := range r.list() {

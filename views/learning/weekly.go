@@ -3,7 +3,6 @@ package learning
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/outcome"
 	"weir/topology/retry"
 	"weir/topology/rule"
@@ -52,23 +52,12 @@ type Weekly struct {
 // It never changes a rule.
 func (s *Service) RunWeekly(ctx context.Context, cfg Weekly) error {
 	w := &weekly{s, cfg}
-	return tasks.Together(ctx, w.follow, w.schedule)
+	return tasks.Together(ctx, s.weekly.replica(cfg.Kafka, cfg.Topic.Name, cfg.Logger).Run, w.schedule)
 }
 
 type weekly struct {
 	*Service
 	Weekly
-}
-
-// follow waits for the topic in silence, because most installations start without it or without its ACLs.
-func (w *weekly) follow(ctx context.Context) error {
-	f := w.weekly.follower(w.Kafka, w.Topic.Name, w.Logger)
-	loading, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	if f.Load(loading) != nil {
-		_ = f.Await(ctx, 5*time.Second, time.Minute, func(error) bool { return true }) // fails only when ctx ends
-	}
-	return f.Run(ctx)
 }
 
 func (w *weekly) schedule(ctx context.Context) error {
@@ -173,11 +162,11 @@ func (w *weekly) lead(ctx context.Context, writer *election.Writer) error {
 func (w *weekly) commit(ctx context.Context, writer *election.Writer, values map[string]any) error {
 	var records []*kgo.Record
 	for key, value := range values {
-		data, err := json.Marshal(value)
+		record, err := compacted.Encode(key, value)
 		if err != nil {
 			return err
 		}
-		records = append(records, &kgo.Record{Topic: w.Topic.Name, Key: []byte(key), Value: data})
+		records = append(records, record)
 	}
 	return writer.Commit(ctx, records...)
 }

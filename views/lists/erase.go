@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/lists"
@@ -26,12 +24,10 @@ type Erased struct {
 // removes the customer from the reasons of all others.
 func (s *Store) Erase(ctx context.Context, r *erasure.Request, keep bool) (Erased, error) {
 	search, isOwn, keys := r.Search(), ownedBy(r), map[string]bool{}
-	s.topic.Take = func(record *kgo.Record) {
-		e, _ := lists.Decode(string(record.Key), record.Value) // even an invalid value leaves the key's fields set
+	s.onRecord = func(e lists.Entry) {
 		if e.List != "" && (isOwn(e.Entity) || slices.ContainsFunc(e.AllAliases(), isOwn)) {
 			keys[e.Key()] = true
 		}
-		s.take(record)
 	}
 	if err := s.topic.Load(ctx); err != nil {
 		return Erased{}, err

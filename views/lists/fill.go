@@ -142,10 +142,13 @@ func (f *Filler) fill(ctx context.Context) error {
 	return err
 }
 
+// maxSwept keeps a sweep within the timeout of one update.
+const maxSwept = 100_000
+
 func (f *Filler) sweep(ctx context.Context, now time.Time) error {
 	expired := func() (c Changes, _ error) {
 		for e := range f.store.Table.All() {
-			if e.Until != 0 && e.Until < millis(now.Add(-keepExpired)) && c.Len() < maxWritten {
+			if e.Until != 0 && e.Until < millis(now.Add(-keepExpired)) && c.Len() < maxSwept {
 				c.Delete = append(c.Delete, e)
 			}
 		}

@@ -3,14 +3,13 @@
 package tokens
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
+	"errors"
 	"log/slog"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/access"
 	"weir/topology/client"
@@ -21,8 +20,7 @@ import (
 type Book struct {
 	access.Tokens
 	People Roster
-	topic  compacted.Optional
-	log    *slog.Logger
+	topic  *compacted.Replica
 	copied sync.Map // when tokens were last copied from another installation, by its topics.prefix
 }
 
@@ -32,11 +30,9 @@ var _ TokenBook = (*Book)(nil)
 
 // Open returns an empty Book. Call Load or Run to fill it.
 func Open(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Book {
-	b := &Book{log: log}
-	b.topic = compacted.Optional{Spec: spec,
-		Follower: compacted.Follower{Kafka: kafka, Topic: spec.Name, Of: "API tokens", Take: b.apply, Reset: b.reset,
-			Logger: log}}
-	b.People.topic, b.People.log = &b.topic, log
+	b := new(Book)
+	b.topic = compacted.NewReplica(kafka, spec, "API tokens", log, b.apply)
+	b.People.topic, b.topic.OnReset = b.topic, b.reset
 	return b
 }
 
@@ -45,27 +41,27 @@ func (b *Book) reset() {
 	b.People.Clear()
 }
 
-func (b *Book) apply(r *kgo.Record) {
-	if b.People.apply(r) {
-		return
+func (b *Book) apply(key string, value []byte) error {
+	if isApplied, err := b.People.apply(key, value); isApplied {
+		return err
 	}
-	if from, ok := strings.CutPrefix(string(r.Key), copiedKey); ok {
+	if from, ok := strings.CutPrefix(key, copiedKey); ok {
 		var at time.Time
-		if at.UnmarshalText(r.Value) == nil {
+		if at.UnmarshalText(value) == nil {
 			b.copied.Store(from, at)
 		}
-		return
+		return nil
 	}
-	if r.Value == nil {
-		b.Remove(string(r.Key))
-		return
+	if value == nil {
+		b.Remove(key)
+		return nil
 	}
-	t, err := access.ParseToken(r.Value)
-	if err != nil || t.ID != string(r.Key) {
-		b.log.Warn("invalid API token skipped", "topic", r.Topic, "partition", r.Partition, "offset", r.Offset, "error", err)
-		return
+	t, err := access.ParseToken(value)
+	if err != nil || t.ID != key {
+		return cmp.Or(err, errors.New("the key isn't the token's id"))
 	}
 	b.Put(t)
+	return nil
 }
 
 // Load reads the topic once, up to its current end.
@@ -76,11 +72,7 @@ func (b *Book) Run(ctx context.Context) error { return b.topic.Run(ctx) }
 
 // Create stores a token, creating the topic if necessary.
 func (b *Book) Create(ctx context.Context, t access.Token) error {
-	value, err := json.Marshal(t)
-	if err != nil {
-		return err
-	}
-	if err := b.topic.Write(ctx, t.ID, value); err != nil {
+	if err := b.topic.WriteJSON(ctx, t.ID, t); err != nil {
 		return err
 	}
 	b.Put(t)

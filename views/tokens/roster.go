@@ -4,11 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"strings"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/access"
 	"weir/topology/compacted"
@@ -18,8 +15,7 @@ import (
 // under their own key prefixes.
 type Roster struct {
 	access.People
-	topic *compacted.Optional
-	log   *slog.Logger
+	topic *compacted.Replica
 }
 
 var _ PeopleBook = (*Roster)(nil)
@@ -33,16 +29,15 @@ const (
 )
 
 // apply applies a record about a user or session. It returns false for any other record.
-func (r *Roster) apply(record *kgo.Record) bool {
-	key := string(record.Key)
+func (r *Roster) apply(key string, value []byte) (isApplied bool, err error) {
 	if id, ok := strings.CutPrefix(key, personKey); ok {
 		var p access.Person
-		if record.Value == nil {
+		if value == nil {
 			r.RemovePerson(id)
-		} else if r.read(record, &p) && p.ID == id {
+		} else if err = json.Unmarshal(value, &p); err == nil && p.ID == id {
 			r.PutPerson(p)
 		}
-		return true
+		return true, err
 	}
 	store := func(e access.Ending) { r.People.End(e) }
 	of, ok := strings.CutPrefix(key, signOutKey)
@@ -52,29 +47,13 @@ func (r *Roster) apply(record *kgo.Record) bool {
 	}
 	if ok {
 		var e access.Ending
-		if record.Value == nil {
+		if value == nil {
 			r.RemoveOutdated(of, time.Now())
-		} else if r.read(record, &e) && e.Of == of {
+		} else if err = json.Unmarshal(value, &e); err == nil && e.Of == of {
 			store(e)
 		}
 	}
-	return ok
-}
-
-func (r *Roster) read(record *kgo.Record, into any) bool {
-	err := json.Unmarshal(record.Value, into)
-	if err != nil {
-		r.log.Warn("invalid user or session record skipped", "topic", record.Topic, "offset", record.Offset, "error", err)
-	}
-	return err == nil
-}
-
-func (r *Roster) write(ctx context.Context, key string, value any) error {
-	data, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	return r.topic.Write(ctx, key, data)
+	return ok, err
 }
 
 // End implements PeopleBook. This server rejects the sessions even if the write to Kafka fails.
@@ -83,21 +62,21 @@ func (r *Roster) End(ctx context.Context, e access.Ending) error {
 		return nil
 	}
 	if e.IsRemoval() {
-		return r.write(ctx, endingKey+e.Of, e)
+		return r.topic.WriteJSON(ctx, endingKey+e.Of, e)
 	}
-	return r.write(ctx, signOutKey+e.Of, e)
+	return r.topic.WriteJSON(ctx, signOutKey+e.Of, e)
 }
 
 // Restore implements PeopleBook.
 func (r *Roster) Restore(ctx context.Context, e access.Ending) error {
 	r.PutEnding(e)
-	return r.write(ctx, endingKey+e.Of, e)
+	return r.topic.WriteJSON(ctx, endingKey+e.Of, e)
 }
 
 // Note stores a user who just signed in, and deletes expired users and revocations.
 func (r *Roster) Note(ctx context.Context, p access.Person) error {
 	r.PutPerson(p)
-	err := r.write(ctx, personKey+p.ID, p)
+	err := r.topic.WriteJSON(ctx, personKey+p.ID, p)
 	persons, endings := r.Outdated(time.Now())
 	for _, id := range persons {
 		err = errors.Join(err, r.topic.Write(ctx, personKey+id, nil))

@@ -3,21 +3,16 @@ package push
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
-	"weir/topology/compacted"
 	"weir/views/election"
 )
-
-const loadTimeout = time.Minute
 
 // The topic has two kinds of key. "since/TARGET" has the time at which the target was switched on, and
 // "order/TARGET/ORDER_ID" has a state.
@@ -33,16 +28,6 @@ type ledger struct {
 	states map[string]state
 	// write stores values by key in one transaction. A nil value deletes its key.
 	write func(ctx context.Context, values map[string][]byte) error
-}
-
-// readTopic returns each key's latest value, which is nil if the key was deleted. A missing topic counts as empty.
-func readTopic(ctx context.Context, kafka client.Config, topic string) (map[string][]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
-	defer cancel()
-	values := map[string][]byte{}
-	reader := compacted.Optional{Follower: compacted.Follower{Kafka: kafka, Topic: topic, Of: "holds",
-		Take: func(r *kgo.Record) { values[string(r.Key)] = r.Value }}}
-	return values, reader.Load(ctx)
 }
 
 func writeTopic(ctx context.Context, w *election.Writer, topic string, values map[string][]byte) error {
@@ -126,31 +111,6 @@ func (l *ledger) put(ctx context.Context, orderID string, s state) (err error) {
 // Copy adds one installation's holds to another's, so that the second can release what the first has held. It skips
 // the orders that the second already knows, so it is safe to run again.
 func Copy(ctx context.Context, kafka client.Config, from string, to client.TopicSpec) error {
-	old, err := readTopic(ctx, kafka, from)
-	if err != nil || len(old) == 0 {
-		return err
-	}
-	cl, err := kafka.Client()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	if err := client.EnsureTopic(ctx, kadm.NewClient(cl), to); err != nil {
-		return fmt.Errorf("topic %s: %w", to.Name, err)
-	}
-	// A running leader reads the topic again once it is fenced.
-	w, err := (&election.Election{Kafka: kafka, Topic: to.Name}).Fence(ctx)
-	if err != nil {
-		return err
-	}
-	defer w.Close()
-	present, err := readTopic(ctx, kafka, to.Name)
-	if err != nil {
-		return err
-	}
-	maps.DeleteFunc(old, func(key string, value []byte) bool {
-		_, known := present[key]
-		return value == nil || known
-	})
-	return writeTopic(ctx, w, to.Name, old)
+	_, err := election.Copy(ctx, kafka, from, to)
+	return err
 }

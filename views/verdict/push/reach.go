@@ -3,6 +3,8 @@ package push
 import (
 	"context"
 	"time"
+
+	"weir/topology/compacted"
 )
 
 const (
@@ -46,7 +48,7 @@ func (s *Service) readReach(ctx context.Context) *reach {
 	r := &reach{since: map[string]time.Time{}, at: time.Now()}
 	reading, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
-	values, err := readTopic(reading, s.cfg.Kafka, s.cfg.Topic.Name)
+	values, err := compacted.Read(reading, s.cfg.Kafka, s.cfg.Topic.Name)
 	if err != nil {
 		return r
 	}

@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/broker"
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/views/election"
 )
 
@@ -33,7 +34,7 @@ func TestHoldsOutliveServersUpgradesAndObservingMode(t *testing.T) {
 		s.started = w.now
 		defer election.Background(t.Context(), func(ctx context.Context) { _ = s.Run(ctx) })()
 		for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-			if topic, _ := readTopic(t.Context(), w.cfg.Kafka, w.cfg.Topic.Name); done(topic) {
+			if topic, _ := compacted.Read(t.Context(), w.cfg.Kafka, w.cfg.Topic.Name); done(topic) {
 				return
 			} else if time.Now().After(deadline) {
 				t.Fatalf("not %s; the topic has %q", what, topic)

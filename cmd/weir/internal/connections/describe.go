@@ -86,7 +86,7 @@ func (s *Service) Problems() (all []incidents.Problem, isKnown bool) {
 	for i := range views {
 		all = append(all, views[i].problems()...)
 	}
-	return all, len(views) == 0 || s.states.Load() != nil
+	return all, len(views) == 0 || s.topic.IsLoaded()
 }
 
 // problems returns what has been wrong with a connection for long. It measures between tries, so that the time in which

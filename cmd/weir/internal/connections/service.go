@@ -3,21 +3,18 @@ package connections
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"weir/cmd/weir/internal/ingest"
 	"weir/cmd/weir/internal/settings"
 	"weir/topology/client"
 	"weir/topology/compacted"
-	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/api"
 	"weir/views/election"
@@ -65,7 +62,8 @@ func (s Stream) catchUp(ctx context.Context) bool {
 // Service keeps a view server's copy of the connections' states, and polls while that server is elected.
 type Service struct {
 	Config
-	states atomic.Pointer[states] // nil until the topic has been read
+	states *states
+	topic  *compacted.Replica // keeps states current
 	// refusal is why Kafka doesn't let this server poll, if it doesn't.
 	refusal atomic.Pointer[error]
 }
@@ -73,7 +71,11 @@ type Service struct {
 var _ api.Connections = (*Service)(nil)
 
 // New returns a Service. It doesn't connect to Kafka until Run finds a connection.
-func New(cfg Config) *Service { return &Service{Config: cfg} }
+func New(cfg Config) *Service {
+	all := newStates()
+	return &Service{Config: cfg, states: all,
+		topic: compacted.NewReplica(cfg.Kafka, cfg.Topic, "connections", cfg.Logger, all.apply)}
+}
 
 // provider returns the provider of that name, or nil.
 func (s *Service) provider(name string) *Provider {
@@ -104,7 +106,7 @@ func (s *Service) Run(ctx context.Context) error {
 			OnRefused:  func(err error) { s.refusal.Store(&err) },
 			OnPrepared: func(context.Context) error { s.refusal.Store(nil); return nil },
 			New:        newStates, Apply: (*states).apply, Lead: s.lead}
-		parts := []func(context.Context) error{func(ctx context.Context) error { return s.follow(ctx, loop) }}
+		parts := []func(context.Context) error{s.topic.Run}
 		if !s.IsMuted {
 			parts = append(parts, loop.Run)
 		}
@@ -121,34 +123,20 @@ func together(ctx context.Context, parts []func(context.Context) error) error {
 	return group.Wait()
 }
 
-// follow keeps this server's copy of the states current.
-func (s *Service) follow(ctx context.Context, loop *election.Loop[*states]) error {
-	all := newStates()
-	topic := compacted.Optional{Spec: s.Topic, Follower: *loop.Follower(all)}
-	for pauses := (retry.Growing{First: time.Second, Longest: time.Minute}); topic.Load(ctx) != nil; {
-		if !retry.Pause(ctx, pauses.Next()) {
-			return nil
-		}
-	}
-	s.states.Store(all)
-	return topic.Run(ctx)
-}
-
 // lead polls all connections, and starts over from their positions whenever one of them changes.
 func (s *Service) lead(ctx context.Context, term election.Term[*states]) error {
 	save := func(key string, state any) error {
-		value, err := json.Marshal(state)
+		record, err := compacted.Encode(key, state)
 		if err != nil {
 			return err
 		}
 		// A cancelled commit would leave the writer unusable for the pollers that start over.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
 		defer cancel()
-		err = term.Writer.Commit(ctx, &kgo.Record{Topic: s.Topic.Name, Key: []byte(key), Value: value})
-		if err != nil {
+		if err := term.Writer.Commit(ctx, record); err != nil {
 			return err
 		}
-		return term.State.apply(key, value)
+		return term.State.apply(key, record.Value)
 	}
 	return settings.Rerun(s.Settings, s.connections, func(ctx context.Context, all []settings.Connection) error {
 		var parts []func(context.Context) error
@@ -215,13 +203,12 @@ func (s *Service) List() api.ConnectionList {
 }
 
 func (s *Service) views() (all []view) {
-	known := cmp.Or(s.states.Load(), newStates())
 	for _, c := range s.connections() {
 		v := view{Connection: c, title: s.provider(c.Provider).Title, store: s.Settings.StoreOf(c)}
 		if err := s.refusal.Load(); err != nil {
 			v.Problem = "Kafka doesn't let weir store its position; grant the ACLs from `weir topics acls`"
 		}
-		v.position, v.report = known.of(c.ID)
+		v.position, v.report = s.states.of(c.ID)
 		v.zone = zoneOf(cmp.Or(v.position.Account.TimeZone, c.Account.TimeZone), s.Settings.Shop().Location())
 		all = append(all, v)
 	}

@@ -121,7 +121,7 @@ func (e *eraser) deleteRequests(ctx context.Context) (err error) {
 		return err
 	}
 	ended := func(record *kgo.Record) *kgo.Record {
-		if record.Value != nil && e.requests.byID[string(record.Key)] == nil {
+		if _, isPending := e.requests.topic.Get(string(record.Key)); record.Value != nil && !isPending {
 			return nil
 		}
 		return record

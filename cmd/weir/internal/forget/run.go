@@ -133,7 +133,7 @@ func (e *eraser) removeStaleRequests(ctx context.Context, customer string) error
 	if err := e.requests.topic.Load(ctx); err != nil {
 		return err
 	}
-	for id, r := range e.requests.byID {
+	for id, r := range e.requests.topic.All() {
 		if r.Customer == customer || time.Since(r.At) > time.Hour {
 			if err := e.requests.remove(ctx, id); err != nil {
 				return err

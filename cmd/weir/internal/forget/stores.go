@@ -35,7 +35,7 @@ var stores = []store{
 		topology/erasure.Requests views/internal/derived cmd/weir/internal/rules.NoiseWatch
 		views.view views.Alerts views.OrderList views/orderlist.Index views/links.Index views/search.Index
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
-		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided views/lists.Store
+		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
 		views.Facts views/internal/facts/store views/verdict/push.Recorder views/internal/linkkeys

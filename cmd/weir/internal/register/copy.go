@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/views/imports"
 )
 
@@ -20,44 +20,36 @@ import (
 // some of their orders may only have reached its archive.
 func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec, log *slog.Logger) error {
 	old, own := newStore(kafka, from, log), newStore(kafka, to, log)
-	if err := errors.Join(old.topic.Load(ctx), own.topic.Load(ctx)); err != nil {
+	if err := errors.Join(old.Load(ctx), own.Load(ctx)); err != nil {
 		return err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	missing := map[string]any{}
+	var records []*kgo.Record
+	add := func(key string, value any) {
+		record, _ := compacted.Encode(key, value) // it came from JSON
+		records = append(records, record)
+	}
 	for _, e := range old.all() {
 		known, isKnown := own.get(e.ID)
 		if copied := *e.saved; !isKnown {
 			if e.undo == nil && copied.UndoUntil.After(now) {
 				copied.UndoUntil = now
 			}
-			missing[e.ID] = copied
+			add(e.ID, copied)
 		}
 		if e.undo != nil && known.undo == nil {
-			missing[e.ID+undoSuffix] = e.undo
+			add(e.ID+undoSuffix, e.undo)
 		}
 	}
-	if len(missing) == 0 {
-		return nil
-	}
-	var records []*kgo.Record
-	for key, value := range missing {
-		record, err := encode(key, value)
-		if err != nil {
-			return err
-		}
-		records = append(records, record)
-	}
-	return own.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error {
-		return own.explain(cl.ProduceSync(ctx, records...).FirstErr())
-	})
+	return own.Append(ctx, records)
 }
 
 // Erase applies without to the names of an import's files, and to the texts that may quote them. It returns the new
 // value of the topic's record, or nil if nothing changes.
 func Erase(key, value []byte, without func(text string) string) []byte {
-	s, _ := decode[saved](value) // servers ignore what they can't decode
-	if s == nil || strings.HasSuffix(string(key), undoSuffix) {
+	e, err := decode(string(key), value)
+	s := e.saved
+	if err != nil || s == nil { // servers ignore what they can't decode
 		return nil
 	}
 	before, _ := json.Marshal(s) // it came from JSON

@@ -6,7 +6,7 @@
 // partitions and a restore all end in the same way.
 //
 //	entry.go    the stored form of an import, and which ones to drop
-//	store.go    follows the topic, and writes to it
+//	store.go    this server's copy of the topic
 //	service.go  lists, saves and requests to undo
 //	undo.go     the task that carries out those requests
 //	forward.go  sends a request to the partitions

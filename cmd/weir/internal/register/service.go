@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/table"
 	"weir/views/api"
 	"weir/views/imports"
@@ -55,11 +56,15 @@ type Service struct {
 func New(c Config) *Service { return &Service{Config: c, store: newStore(c.Kafka, c.Topic, c.Logger)} }
 
 // Follow keeps this server's copy of the records until ctx ends.
-func (s *Service) Follow(ctx context.Context) error { return s.store.run(ctx) }
+func (s *Service) Follow(ctx context.Context) error {
+	// With the topic in place, the first import needn't wait until all servers have found it. A write reports failures.
+	_ = s.store.Create(ctx)
+	return s.store.Run(ctx)
+}
 
 // Imports implements api.ImportRegister.
 func (s *Service) Imports(ctx context.Context) ([]imports.Record, error) {
-	if err := s.store.await(ctx, 0); err != nil {
+	if err := explain(s.store.AwaitLoad(ctx)); err != nil {
 		return nil, err
 	}
 	records := []imports.Record{}
@@ -146,7 +151,7 @@ func (s *Service) planSave(by api.Importer, r imports.Record) ([]*kgo.Record, er
 			next.State = old.State
 		}
 	}
-	record, err := encode(r.ID, next)
+	record, err := compacted.Encode(r.ID, next)
 	if err != nil {
 		return nil, refuse(http.StatusUnprocessableEntity, "invalid record: %v", err)
 	}
@@ -175,7 +180,7 @@ func (s *Service) Undo(ctx context.Context, by api.Importer, id, replacedBy stri
 			if err := s.checkUndo(&r, replacedBy); err != nil {
 				return nil, err
 			}
-			record, err := encode(id+undoSuffix, undo{Undo: imports.Undo{By: by.Name, ReplacedBy: replacedBy,
+			record, err := compacted.Encode(id+undoSuffix, undo{Undo: imports.Undo{By: by.Name, ReplacedBy: replacedBy,
 				At: s.Now().UTC().Truncate(time.Millisecond)}})
 			isNew = true
 			return []*kgo.Record{record}, err

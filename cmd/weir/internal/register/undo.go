@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
+	"weir/topology/compacted"
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/imports"
@@ -100,7 +101,7 @@ func (s *Service) advance(ctx context.Context, resends map[string]*resend) (isId
 	if len(requested) == 0 {
 		return true
 	}
-	if s.store.await(ctx, 0) != nil { // during the first load, a finished undo may still look unfinished
+	if s.store.AwaitLoad(ctx) != nil { // during the first load, a finished undo may still look unfinished
 		return false
 	}
 	partitions, unreadable := s.Orders.Undos()
@@ -190,7 +191,7 @@ func (s *Service) finish(ctx context.Context, finished []string, underway map[st
 				}
 				p, final := underway[id], undo{e.undo.Undo, true}
 				p.count(&final.Undo)
-				record, err := encode(id+undoSuffix, final)
+				record, err := compacted.Encode(id+undoSuffix, final)
 				if err != nil {
 					return nil, err
 				}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
 	"weir/topology"
@@ -36,7 +35,7 @@ type Service struct {
 	allowed []netip.Prefix
 	ecbURL  string
 	// attachments has the rates, and when receivers and providers first worked. Only view servers follow them.
-	attachments compacted.Optional
+	attachments *compacted.Replica
 
 	values atomic.Pointer[values]
 	shop   atomic.Pointer[query.Shop]
@@ -65,8 +64,8 @@ func Follow(ctx context.Context, cfg *configs.Loaded, in books.Process, key func
 	s := &Service{cfg: cfg, log: in.Logger, box: newBox(key), allowed: allowed, ecbURL: ecbURL,
 		changed: make(chan struct{}), rates: map[string]*rateTable{}, worked: map[string]time.Time{},
 		failing: map[string]string{}}
-	s.attachments = compacted.Optional{Spec: topic, Follower: compacted.Follower{Kafka: cfg.Kafka, Topic: topic.Name,
-		Of: "exchange rates", Logger: in.Logger, Take: func(r *kgo.Record) { s.attach(string(r.Key), r.Value) }}}
+	s.attachments = compacted.NewReplica(cfg.Kafka, topic, "exchange rates", in.Logger,
+		func(key string, value []byte) error { s.attach(key, value); return nil })
 	if err := s.use(rulebook.Book{}); err != nil {
 		return nil, err
 	}
