@@ -20,6 +20,9 @@ const (
 	ACLsOfReplay  = "replay" // also weir generate
 	ACLsOfForget  = "forget"
 	ACLsOfSink    = "sink"
+
+	ACLsOfBackup      = "backup"
+	ACLsOfRepartition = "repartition" // weir topics repartition
 )
 
 // ACLs returns the minimum ACLs that a command needs. The result depends on Rekeyed and Aliases.On, which are detected
@@ -43,37 +46,27 @@ func (c *Config) ACLs(command string) ([]client.ACL, error) {
 		}
 		a.Add(later)
 	}
-	if command == ACLsOfSink {
-		a.sink()
-		return a.List(), nil
-	}
-	if command == ACLsOfReplay {
-		a.streams(client.OpWrite, client.OpDescribeConfigs)
-		return a.List(), nil
-	}
-	if command == ACLsOfForget {
-		a.forget()
-		return a.List(), nil
-	}
-	a.intake(command)
-	for _, s := range specs {
-		a.Allow(client.TopicACL, s.Name, client.OpDescribe)
-		if command != ACLsOfServe { // the other commands check topic settings
-			a.Allow(client.TopicACL, s.Name, client.OpDescribeConfigs)
-		}
-		if command == ACLsOfTopics {
-			a.Allow(client.TopicACL, s.Name, client.OpCreate)
-		}
-	}
 	switch command {
+	case ACLsOfSink:
+		a.sink()
+	case ACLsOfReplay:
+		a.streams(client.OpWrite, client.OpDescribeConfigs)
+	case ACLsOfForget:
+		a.forget()
+	case ACLsOfBackup:
+		a.backup()
+	case ACLsOfRepartition:
+		a.repartition()
 	case ACLsOfTopics:
-		for _, s := range c.OptionalTopics() {
-			a.Allow(client.TopicACL, s.Name, client.OpDescribe, client.OpDescribeConfigs, client.OpCreate)
-		}
-	case ACLsOfProcess:
-		a.process()
+		a.start(append(specs, c.OptionalTopics()...), client.OpDescribeConfigs, client.OpCreate)
 	case ACLsOfServe:
+		a.start(specs)
 		a.serve()
+	case ACLsOfProcess:
+		a.start(specs, client.OpDescribeConfigs)
+		a.process()
+	default:
+		a.start(specs, client.OpDescribeConfigs)
 	}
 	return a.List(), nil
 }
@@ -112,14 +105,30 @@ type acls struct {
 	inputs []Input
 }
 
+// start adds the ACLs for finding the topics at startup, and allows further operations on them.
+func (a *acls) start(specs []client.TopicSpec, operations ...client.Operation) {
+	a.intake()
+	for _, s := range specs {
+		a.Allow(client.TopicACL, s.Name, append(operations, client.OpDescribe)...)
+	}
+}
+
+// declared adds the ACLs that the table of topics gives to a command or group. Other commands than process and serve
+// may run with fewer settings than those two, so they get theirs whatever the topic's condition.
+func (a *acls) declared(user string) {
+	for _, t := range topology.OwnTopics() {
+		if user == ACLsOfSink || user == ACLsOfBackup || a.meets(t.When) {
+			t.Allow(&a.ACLs, a.Names(), user)
+		}
+	}
+}
+
 // intake adds the ACLs for detecting which sources need an intake group. weir samples a source's newest records, unless
-// the group's table already exists.
-func (a *acls) intake(command string) {
+// the group's table already exists. Backtests on view servers read the sources too.
+func (a *acls) intake() {
 	n := a.Names()
 	for _, in := range a.inputs {
-		if !in.Rekeyed || command != ACLsOfServe {
-			a.Allow(client.TopicACL, in.Topic, client.OpRead)
-		}
+		a.Allow(client.TopicACL, in.Topic, client.OpRead)
 		a.Allow(client.TopicACL, n.IntakeTable(in.Topic), client.OpDescribe)
 	}
 	a.Allow(client.TopicACL, n.In(topology.TableAliases), client.OpDescribe)
@@ -151,15 +160,12 @@ func (a *acls) process() {
 	}
 	if runs[n.In(topology.GroupOrders)] { // the orders group checks for this topic, and uses it if it exists
 		a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpDescribe)
-		if a.Facts.Retention > 0 { // to find the records that are due for deletion
-			a.Allow(client.TopicACL, n.In(topology.Archive), client.OpRead, client.OpDescribeConfigs)
-		}
-		if a.forwards() {
-			a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpRead, client.OpWrite)
-		}
 	}
-	a.books()
-	a.Allow(client.TopicACL, n.In(topology.Erasures), client.OpRead)
+	for _, group := range a.Groups {
+		a.declared("weir-" + group)
+	}
+	a.declared(ACLsOfProcess)
+	a.products()
 	if runs[n.In(topology.GroupAlerts)] {
 		a.webhooks()
 	}
@@ -172,16 +178,7 @@ func (a *acls) process() {
 	}
 }
 
-// books adds the ACLs for rules, metrics, lists, settings and products. Every process follows these topics, and
-// publishes the rules and metrics from its files.
-func (a *acls) books() {
-	n := a.Names()
-	a.Allow(client.TopicACL, n.In(topology.MetricBook), client.OpRead, client.OpWrite)
-	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpRead)
-	a.Allow(client.TopicACL, n.In(topology.Settings), client.OpRead)
-	if a.Rules.File != RulesOff {
-		a.Allow(client.TopicACL, n.In(topology.Rules), client.OpRead, client.OpWrite)
-	}
+func (a *acls) products() {
 	if a.Topics.Products != "" {
 		a.Allow(client.TopicACL, a.Topics.Products, client.OpRead)
 	}
@@ -215,16 +212,6 @@ func (a *acls) webhooks() {
 	}
 }
 
-// storedReceivers adds the ACLs for the receivers that admins enter in the dashboard. View servers deliver to them.
-func (a *acls) storedReceivers() {
-	n := a.Names()
-	a.AllowPrefix(client.GroupACL, n.In(webhook.GroupPrefix+webhook.StoredPrefix), client.OpRead)
-	for _, topic := range []string{topology.IncidentEvents, topology.CaseEvents, topology.Digests} {
-		a.Allow(client.TopicACL, n.In(topic), client.OpRead)
-	}
-	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpWrite)
-}
-
 func (a *acls) serve() {
 	n, g := a.Names(), a.Graph(a.inputs)
 	for _, group := range g.Groups {
@@ -233,45 +220,17 @@ func (a *acls) serve() {
 	for _, r := range a.Webhooks {
 		a.Allow(client.GroupACL, n.In(webhook.GroupPrefix+r.Name), client.OpDescribe)
 	}
-	for _, topic := range g.Server.Follows {
-		a.Allow(client.TopicACL, topic, client.OpRead)
+	// View servers deliver to the receivers that admins enter in the dashboard.
+	a.AllowPrefix(client.GroupACL, n.In(webhook.GroupPrefix+webhook.StoredPrefix), client.OpRead)
+	for _, topic := range g.Server.Follows { // delete.retention.ms shows whether a copy may have missed deletes
+		a.Allow(client.TopicACL, topic, client.OpRead, client.OpDescribeConfigs)
 	}
 	for _, topic := range g.Server.Writes {
 		a.Allow(client.TopicACL, topic, client.OpWrite)
 	}
-	a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpRead)
-	if a.forwards() { // for labels, and to undo imports
-		a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpWrite)
-	}
-	a.Allow(client.TopicACL, n.In(topology.Lists), client.OpCreate, client.OpWrite)
 	a.Allow(client.TxnACL, triage.TransactionalID(n.In(topology.Commands)), client.OpWrite)
-	a.books()
-	a.elected(topology.Incidents, topology.IncidentEvents)
-	a.elected(topology.Cases, topology.CaseEvents)
-	a.elected(topology.Digests, topology.Digests)
-	a.elected(topology.Connections, topology.Connections)
-	a.Allow(client.TopicACL, n.In(topology.Imports), client.OpCreate, client.OpRead, client.OpWrite)
-	a.storedReceivers()
-	a.Allow(client.TopicACL, n.In(topology.Assessments), client.OpCreate, client.OpRead, client.OpWrite,
-		client.OpDescribeConfigs)
-	a.holds()
-	if a.Outcomes.LearnWeekly {
-		a.elected(topology.Learning, topology.Learning)
-	}
-	for _, book := range n.AllIn([]string{topology.Monitors, topology.Panels, topology.Settings}) {
-		a.Allow(client.TopicACL, book, client.OpCreate, client.OpRead, client.OpWrite)
-		a.Allow(client.TxnACL, book+"-writer", client.OpWrite)
-	}
-	for _, book := range []string{topology.Rules, topology.MetricBook} {
-		if book != topology.Rules || a.Rules.File != RulesOff {
-			a.Allow(client.TxnACL, n.In(book)+"-writer", client.OpWrite)
-		}
-	}
-	if a.Access.On() { // the dashboard manages tokens and shows the audit log
-		for _, topic := range []string{topology.Tokens, topology.Audit} {
-			a.Allow(client.TopicACL, n.In(topic), client.OpRead, client.OpWrite, client.OpDescribeConfigs)
-		}
-	}
+	a.declared(ACLsOfServe)
+	a.products()
 	if a.Serve.EventsTokenFile != "" {
 		a.streams(client.OpWrite)
 	}
@@ -280,13 +239,40 @@ func (a *acls) serve() {
 	}
 }
 
-// elected adds the ACLs for electing the view server that writes the topics `state` and `events`, and for writing them.
-func (a *acls) elected(state, events string) {
+// backup adds the ACLs for reading the saved topics, and for checking that the groups have stopped.
+func (a *acls) backup() {
 	n := a.Names()
-	a.Allow(client.TopicACL, n.In(state), client.OpCreate, client.OpRead, client.OpWrite)
-	a.Allow(client.TopicACL, n.In(events), client.OpCreate, client.OpWrite)
-	a.Allow(client.GroupACL, n.In(state), client.OpRead)
-	a.Allow(client.TxnACL, n.In(state)+"-writer", client.OpWrite)
+	a.intake()
+	a.declared(ACLsOfBackup)
+	for _, t := range topology.OwnTopics() {
+		if t.Backup == topology.Saved {
+			a.Allow(client.TopicACL, n.In(t.Name), client.OpRead, client.OpDescribeConfigs)
+		}
+	}
+	for _, g := range topology.Groups() {
+		a.Allow(client.GroupACL, n.In(g.Name), client.OpDescribe)
+	}
+	for _, source := range a.Rekeyed {
+		a.Allow(client.TopicACL, n.IntakeTable(source), client.OpRead, client.OpDescribeConfigs)
+		a.Allow(client.GroupACL, n.Intake(source), client.OpDescribe)
+	}
+}
+
+// repartition adds the ACLs for adding partitions, and for moving the rows of the orders table.
+func (a *acls) repartition() {
+	n := a.Names()
+	a.intake()
+	for _, in := range a.inputs {
+		if in.Rekeyed {
+			a.Allow(client.TopicACL, n.IntakeTable(in.Topic), client.OpAlter)
+		} else {
+			a.Allow(client.TopicACL, in.Topic, client.OpAlter)
+		}
+	}
+	a.Allow(client.TopicACL, n.In(topology.TableOrders), client.OpRead, client.OpWrite, client.OpAlter)
+	a.Allow(client.TopicACL, n.In(topology.Forwarded), client.OpCreate, client.OpAlter, client.OpDescribe,
+		client.OpDescribeConfigs)
+	a.Allow(client.TxnACL, n.In(topology.GroupOrders)+"-repartition", client.OpWrite)
 }
 
 // sink adds the ACLs for reading the exported tables and the current metric definitions.
@@ -294,9 +280,7 @@ func (a *acls) sink() {
 	for _, topic := range sink.Topics(a.Names()) {
 		a.Allow(client.TopicACL, topic, client.OpRead, client.OpDescribeConfigs)
 	}
-	a.Allow(client.TopicACL, a.Names().In(topology.MetricBook), client.OpRead)
-	a.Allow(client.TopicACL, a.Names().In(topology.Assessments), client.OpRead, client.OpDescribeConfigs)
-	a.Allow(client.TopicACL, a.Names().In(topology.Audit), client.OpWrite) // to record where data is exported
+	a.declared(ACLsOfSink)
 }
 
 // providers adds the ACLs for writing events from provider webhooks to the source topics.

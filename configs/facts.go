@@ -4,22 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"weir/topology"
-	"weir/topology/client"
 )
 
 // Facts holds the settings for the history of orders beyond orders.retention.
 type Facts struct {
 	Retention     time.Duration `yaml:"retention"` // 0: no archive
 	KeepCustomers bool          `yaml:"keep_customers"`
-}
-
-// ArchiveTopic returns the topic that stores expired orders. Few of its records are ever replaced, so without a time
-// limit, Kafka would take years to remove those that were deleted or erased.
-func (c *Config) ArchiveTopic() client.TopicSpec {
-	return client.TopicSpec{Name: c.Names().In(topology.Archive), Partitions: int32(c.Topics.Partitions),
-		Replication: int16(c.Topics.Replication), Cleanup: client.Compact, CompactWithin: 7 * 24 * time.Hour}
 }
 
 // LimitsByBrand returns shop.dispute_limits as shares from 0 to 1, by card brand in lower case.

@@ -12,7 +12,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"weir/topology"
-	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/provider"
 	"weir/topology/registry"
@@ -387,88 +386,6 @@ func (c *Config) StreamTopics() map[string]string {
 		}
 	}
 	return topics
-}
-
-// TopicSpecs are all topics of the installation: the sources first.
-func (c *Config) TopicSpecs() ([]client.TopicSpec, error) {
-	inputs, err := c.inputs()
-	if err != nil {
-		return nil, err
-	}
-	n := c.Names()
-	partitions, replication := int32(c.Topics.Partitions), int16(c.Topics.Replication)
-	stream := func(name, meets string) client.TopicSpec {
-		return client.TopicSpec{Name: name, Partitions: partitions, Replication: replication, CoPartition: meets, Cleanup: client.Delete, Retention: c.Topics.Retention}
-	}
-	table := func(name, meets string) client.TopicSpec {
-		return client.TopicSpec{Name: name, Partitions: partitions, Replication: replication, CoPartition: meets, Cleanup: client.Compact}
-	}
-	var specs []client.TopicSpec
-	for _, in := range inputs {
-		if in.Rekeyed {
-			own := "records of " + in.Topic
-			specs = append(specs, stream(in.Topic, own), table(n.IntakeTable(in.Topic), own))
-			continue
-		}
-		specs = append(specs, stream(in.Topic, "order_id"))
-	}
-	for _, topic := range slices.Sorted(maps.Keys(c.WebhookTopics())) {
-		specs = append(specs, stream(topic, ""))
-	}
-	if c.forwards() {
-		specs = append(specs, c.ForwardedTopic())
-	}
-	if c.Aliases.On {
-		g := topology.GroupNamed(topology.GroupAliases)
-		specs = append(specs, stream(n.In(topology.References), g.PartitionedBy), table(n.In(g.Table()), g.PartitionedBy))
-	}
-	if c.Topics.Products != "" {
-		products := table(c.Topics.Products, "")
-		products.IsTheirs = true
-		specs = append(specs, products)
-	}
-	if c.Access.On() {
-		specs = append(specs, c.TokensTopic(), c.AuditTopic())
-	}
-	for _, t := range n.Own() {
-		meets := n.PartitionedBy(t.Name)
-		spec := stream(t.Name, meets)
-		if t.Kind == topology.Table {
-			spec = table(t.Name, meets)
-		}
-		specs = append(specs, spec)
-	}
-	return specs, nil
-}
-
-// forwards reports whether the installation has, or must have, the topic of forwarded events. Keys with a schema need
-// it because they are in another partition than the order's row.
-func (c *Config) forwards() bool { return c.Forwards || len(c.SchemaRegistry.URLs)+len(c.Rekeyed) > 0 }
-
-// ForwardedTopic is the topic that brings events to the partition of their order.
-func (c *Config) ForwardedTopic() client.TopicSpec {
-	spec := client.TopicSpec{Name: c.Names().In(topology.Forwarded), Partitions: int32(c.Topics.Partitions),
-		Replication: int16(c.Topics.Replication), Cleanup: client.Delete, Retention: c.Topics.Retention}
-	if !c.Forwards { // once it exists, it is no source to compare: it grows last when sources have grown
-		spec.CoPartition = "order_id"
-	}
-	return spec
-}
-
-// TokensTopic is the topic with API tokens.
-func (c *Config) TokensTopic() client.TopicSpec {
-	return client.TopicSpec{Name: c.Names().In(topology.Tokens), Partitions: 1, Replication: int16(c.Topics.Replication), Cleanup: client.Compact}
-}
-
-// ErasuresTopic is the topic with customers who are being erased.
-func (c *Config) ErasuresTopic() client.TopicSpec {
-	return client.TopicSpec{Name: c.Names().In(topology.Erasures), Partitions: 1, Replication: int16(c.Topics.Replication), Cleanup: client.Compact}
-}
-
-// AuditTopic is the topic with who saw or did what. One partition keeps the order.
-func (c *Config) AuditTopic() client.TopicSpec {
-	return client.TopicSpec{Name: c.Names().In(topology.Audit), Partitions: 1, Replication: int16(c.Topics.Replication), Cleanup: client.Delete,
-		Retention: c.Access.AuditRetention}
 }
 
 // Origins of pages must be scheme://host[:port]; "*" would let any page of the web read the shop's numbers.

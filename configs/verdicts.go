@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"weir/topology"
 	"weir/topology/client"
 	"weir/views/webhook"
 )
@@ -53,9 +52,6 @@ func (w *VerdictWebhook) Receiver() webhook.Receiver {
 	return webhook.Receiver{Name: "verdicts", URL: w.URL, SecretFile: w.SecretFile, HeaderFile: w.HeaderFile,
 		TLS: w.TLS}
 }
-
-// HoldsTopic returns the topic that stores which orders weir has held.
-func (c *Config) HoldsTopic() client.TopicSpec { return c.BookTopic(topology.Holds) }
 
 // validate reports each mistake with the path of its setting.
 func (v *Verdicts) validate(fail func(path string, err error)) {
@@ -115,15 +111,4 @@ func checkShopifyURL(text string) error {
 		return errors.New("is not the address of a store (example: https://example.myshopify.com)")
 	}
 	return checkShopURL(text)
-}
-
-// holds adds the ACLs for electing the view server that pushes verdicts, and for its state.
-func (a *acls) holds() {
-	if !a.Verdicts.On() {
-		return
-	}
-	topic := a.HoldsTopic().Name
-	a.Allow(client.TopicACL, topic, client.OpCreate, client.OpRead, client.OpWrite)
-	a.Allow(client.GroupACL, topic, client.OpRead)
-	a.Allow(client.TxnACL, topic+"-writer", client.OpWrite)
 }

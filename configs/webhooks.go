@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
+	"slices"
 
 	"weir/views/webhook"
 )
@@ -30,4 +31,14 @@ func checkPublicURL(text string) error {
 		return errors.New("is not a valid URL (example: https://weir.example.com)")
 	}
 	return nil
+}
+
+// NotifiesCases reports whether any webhook receiver takes cases.
+func (c *Config) NotifiesCases() bool {
+	return slices.ContainsFunc(c.Webhooks, func(r webhook.Receiver) bool { return r.CasesGroup() != "" })
+}
+
+// NotifiesIncidents reports whether any webhook receiver takes incidents.
+func (c *Config) NotifiesIncidents() bool {
+	return slices.ContainsFunc(c.Webhooks, func(r webhook.Receiver) bool { return r.IncidentsGroup() != "" })
 }

@@ -14,51 +14,16 @@ package topology
 import (
 	"slices"
 	"strings"
+
+	"weir/topology/client"
 )
 
-// Topic names. The source streams can be renamed in the configuration; the others belong to weir.
+// The default names of the source topics, which the configuration can change. topics.go lists weir's own topics.
 const (
 	Orders    = "orders"
 	Payments  = "payments"
 	Shipments = "shipments"
 	Accounts  = "accounts" // only if the configuration names it
-
-	Deltas       = "weir-deltas"         // orders → metrics: table.Cell, key = metric row
-	Observations = "weir-observations"   // orders → entities: bundles of table.Observation (table.BundleKey), a few records a transaction
-	Findings     = "weir-findings"       // orders and entities → alerts: table.Finding, key = the alert's entity, kind:id
-	Commands     = "weir-alert-commands" // views → alerts: table.Decision, key as of findings
-	Alerts       = "alerts"              // alerts → whoever wants them: CloudEvents in JSON, key as of findings
-	Rules        = "weir-rules"          // the rule book, compacted
-	MetricBook   = "weir-metric-book"    // the book of metrics, compacted
-	Tokens       = "weir-tokens"         // access.Token by id, compacted; exists if needed
-	Audit        = "weir-audit"          // access.Deed in JSON: who saw or did what; exists if people sign in
-	Erasures     = "weir-erasures"       // erasure.Request by id, compacted: customers who are being erased; exists if needed
-	DeadLetters  = "weir-dead-letters"   // input that could not be understood, as it came
-	Forwarded    = "weir-forwarded"      // intake, aliases and orders → orders: events from elsewhere than their order; exists if needed
-	References   = "weir-references"     // intake → aliases: table.Reference, key = alias; exists if needed
-
-	Monitors       = "weir-monitors"        // the book of monitors, compacted
-	Panels         = "weir-panels"          // the book of the team's panels, compacted
-	Incidents      = "weir-incidents"       // incidents, decisions and marks by id, compacted
-	IncidentEvents = "weir-incident-events" // view server → whoever wants them: CloudEvents in JSON, key = incident id
-
-	Assessments = "weir-assessments" // assessment.Record in JSON, key = order id and assessment id; exists if needed
-	Lists       = "weir-lists"       // list entries, compacted; exists if needed
-	Holds       = "weir-holds"       // verdicts that were delivered to the shop, by order, compacted; exists if needed
-	Learning    = "weir-learning"    // results of the weekly search for rules and a model, compacted; exists if needed
-
-	Archive = "weir-archive" // orders → view server: expired orders by creation time and id, compacted; exists if needed
-
-	Cases      = "weir-cases"       // what webhook receivers were sent about each case, compacted; exists if needed
-	CaseEvents = "weir-case-events" // view server → webhooks: CloudEvents in JSON, key = case id; exists if needed
-
-	Digests = "weir-digests" // view server → webhooks: CloudEvents in JSON by kind, compacted; exists if needed
-
-	Settings = "weir-settings" // the book of the dashboard's settings, and exchange rates; compacted; exists if needed
-
-	Connections = "weir-connections" // how far each provider has been read, and its books; compacted; exists if needed
-
-	Imports = "weir-imports" // the record of each import, and the requests to undo them; compacted; exists if needed
 )
 
 // MaxPartitions bounds the partitions of each topic.
@@ -152,24 +117,15 @@ func (n Names) IsOwn(topic string) bool {
 }
 
 // Own returns the topics that weir creates in every installation.
-func (n Names) Own() (topics []Topic) {
-	add := func(kind Kind, names ...string) {
-		for _, name := range n.AllIn(names) {
-			if t := (Topic{name, kind}); !slices.Contains(topics, t) {
-				topics = append(topics, t)
-			}
+func (n Names) Own() (own []Topic) {
+	for _, t := range OwnTopics() {
+		if t.Created == Everywhere && t.Cleanup == client.Compact {
+			own = append(own, Topic{n.In(t.Name), Table})
+		} else if t.Created == Everywhere {
+			own = append(own, Topic{n.In(t.Name), Stream})
 		}
 	}
-	for _, g := range StandardGroups() {
-		add(Stream, g.Inputs...)
-		add(Stream, g.Publishes...)
-	}
-	add(Stream, DeadLetters)
-	add(Table, Rules, MetricBook)
-	for _, g := range StandardGroups() {
-		add(Table, g.Table())
-	}
-	return topics
+	return own
 }
 
 // PartitionedBy returns the label of a group's input or table (see Group.PartitionedBy), and "" for other topics.

@@ -87,7 +87,7 @@ type Group struct {
 	RemoteTable bool
 }
 
-// Condition determines which installations run a group.
+// Condition determines which installations run a group, or use a topic.
 type Condition int
 
 // The conditions.
@@ -95,6 +95,14 @@ const (
 	Always      Condition = iota
 	WithRules             // unless fraud rules are off
 	WithAliases           // if some events have no order id; it then runs wherever the orders group does
+
+	// The remaining conditions are for topics.
+
+	WithForwarding   // if the topic Forwarded exists, or a source needs it
+	WithSignIn       // if people sign in
+	WithArchive      // unless facts.retention is 0
+	WithHolds        // if verdicts have a target
+	WithWeeklySearch // if outcomes.learn_weekly is on
 )
 
 // Erasure says what `weir forget` does with a group's table or another topic. The zero value is invalid, so that
@@ -130,44 +138,18 @@ type TopicErasure struct {
 	Erasure Erasure
 }
 
-// otherTopics declares the topics that don't follow from the groups. A test fails for a topic that is in neither list.
-var otherTopics = []TopicErasure{
-	{Rules, AmendRevisions},
-	{MetricBook, AmendRevisions},
-	{Monitors, AmendRevisions},
-	{Panels, AmendRevisions},
-	{Lists, ReplaceValues},
-	{Incidents, ReplaceValues},       // marks are free text
-	{IncidentEvents, AwaitRetention}, // they quote marks
-	{Learning, ReplaceValues},        // rules may quote frequent values of custom fields
-	{Archive, ReplaceValues},         // customer ids and email hashes, with facts.keep_customers
-	{Imports, ReplaceValues},         // a file may be named after a customer
-	{DeadLetters, DropRecords},
-	{Audit, AnonymizeRecords},
-	{Assessments, ReplaceValues}, // after the others, since it may be the only link to a card that they mention
-	{Erasures, DeleteRequests},
-	{Tokens, NoPersonalData},      // staff and programs
-	{Settings, NoPersonalData},    // addresses of staff
-	{Holds, NoPersonalData},       // verdicts, and ids of orders and alerts
-	{Cases, NoPersonalData},       // counts, amounts and ids of alerts
-	{CaseEvents, NoPersonalData},  // the same
-	{Digests, NoPersonalData},     // sums, and titles of incidents
-	{Connections, NoPersonalData}, // positions, sums, and ids of orders
-}
-
-// TopicErasures returns all of weir's own topics, except the intake groups' tables, which have no rows. The steps of
-// `weir forget`, their order, its ACLs and its receipt follow from this list.
+// TopicErasures returns all of OwnTopics, in the order in which `weir forget` erases them.
 func TopicErasures() (all []TopicErasure) {
-	for _, g := range groups {
-		all = append(all, TopicErasure{g.Table(), g.Erasure})
+	for _, t := range OwnTopics() {
+		all = append(all, TopicErasure{t.Name, t.Erasure})
 	}
-	all = append(all, otherTopics...)
-	for _, topic := range InternalStreams() {
-		all = append(all, TopicErasure{topic, TrimConsumed})
+	phase := func(t TopicErasure) int {
+		if t.Topic == Assessments { // it may be the only link to a card that other topics mention
+			return 1
+		}
+		return map[Erasure]int{TrimConsumed: 2, TrimOnRequest: 3}[t.Erasure]
 	}
-	for _, topic := range PublishedStreams() {
-		all = append(all, TopicErasure{topic, TrimOnRequest})
-	}
+	slices.SortStableFunc(all, func(a, b TopicErasure) int { return phase(a) - phase(b) })
 	return all
 }
 

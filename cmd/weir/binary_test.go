@@ -403,7 +403,9 @@ func TestTopicsAreCreatedShownAndFed(t *testing.T) {
 	}
 	var described []topicJSON
 	r = weir(t, invocation{args: []string{"topics", "--format", "json"}, env: []string{at}})
-	if err := json.Unmarshal([]byte(r.out), &described); err != nil || len(described) != 26 ||
+	manual, _ := os.ReadFile("../../docs/kafka.md")
+	if err := json.Unmarshal([]byte(r.out), &described); err != nil ||
+		!strings.Contains(string(manual), fmt.Sprintf("weir has %d topics", len(described))) ||
 		described[0].Partitions != 3 || described[0].RecordsUpperBound == 0 {
 		t.Errorf("%v: %s", err, r.out)
 	}

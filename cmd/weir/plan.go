@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/capacity"
+	"weir/cmd/weir/internal/provision"
 	"weir/configs"
 )
 
@@ -38,7 +39,7 @@ func plan(_ context.Context, a *app, _ []string) error {
 		Orders: a.Orders.Retention, Facts: a.Facts.Retention, Streams: a.Topics.Retention, Replicas: a.Topics.Replication,
 		Standby: a.Standby, RecoverAhead: a.RecoverAhead, RemoteTables: a.Serve.Tables == configs.TablesRemote}
 	if l.Replicas == 0 {
-		l.Replicas = declaredReplicas
+		l.Replicas = provision.DeclaredReplicas
 	}
 	p, err := capacity.For(l)
 	if err != nil {

@@ -3,11 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/cmd/weir/internal/provision"
 	"weir/configs"
 	"weir/topology/client"
 	"weir/topology/window"
@@ -32,7 +31,7 @@ same partition count, and tables must be compacted. It never changes an existing
 		a.detectIntake(ctx)
 		specs, err := a.TopicSpecs()
 		if err == nil {
-			a.declareTopics(append(specs, a.OptionalTopics()...))
+			provision.DeclareTopics(a.out, &a.Config, append(specs, a.OptionalTopics()...))
 		}
 		return err
 	})
@@ -56,21 +55,10 @@ func topics(ctx context.Context, a *app, _ []string) error {
 			return a.withACLs(ctx, configs.ACLsOfTopics, err)
 		}
 	}
-	cl, err := a.connect()
+	infos, err := provision.Describe(ctx, &a.Config, specs, a.log)
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
-	names := make([]string, len(specs))
-	for i, s := range specs {
-		names[i] = s.Name
-	}
-	infos, err := client.Describe(ctx, kadm.NewClient(cl), names...)
-	if err != nil {
-		return client.Diagnose(a.Kafka, err)
-	}
-	infos = append(infos, a.optionalTopics(ctx, kadm.NewClient(cl))...)
-	a.warnOfTopics(infos)
 	if a.Output.Format == "json" {
 		return printTopicsJSON(a, infos)
 	}
@@ -98,21 +86,6 @@ func topics(ctx context.Context, a *app, _ []string) error {
 	return nil
 }
 
-// optionalTopics describes the optional topics that exist. With --ensure, it first tries to create them.
-func (a *app) optionalTopics(ctx context.Context, adm *kadm.Client) (infos []client.TopicInfo) {
-	for _, spec := range a.OptionalTopics() {
-		if a.Topics.Ensure {
-			if err := client.EnsureTopic(ctx, adm, spec); err != nil {
-				a.log.Warn("cannot create an optional topic; see `weir topics acls`", "topic", spec.Name, "error", err)
-			}
-		}
-		if found, err := client.Describe(ctx, adm, spec.Name); err == nil && !found[0].Missing {
-			infos = append(infos, found[0])
-		}
-	}
-	return infos
-}
-
 // ensureAll creates the topics of specs, and the one for re-keying where it can. It returns all that exist then.
 func (a *app) ensureAll(ctx context.Context, specs []client.TopicSpec) ([]client.TopicSpec, error) {
 	if err := a.ensure(ctx, specs); err != nil {
@@ -122,23 +95,6 @@ func (a *app) ensureAll(ctx context.Context, specs []client.TopicSpec) ([]client
 		return nil, err
 	}
 	return a.TopicSpecs()
-}
-
-// warnOfTopics logs what of the topics' configuration is unknown or unsafe.
-func (a *app) warnOfTopics(infos []client.TopicInfo) {
-	var unsafe []string
-	for _, t := range infos {
-		if t.Replication >= 3 && t.MinInSync == 1 {
-			unsafe = append(unsafe, t.Name)
-		}
-	}
-	if slices.ContainsFunc(infos, func(t client.TopicInfo) bool { return t.Denied }) {
-		a.log.Warn("this Kafka user cannot read topic settings; grant it DescribeConfigs on the topics")
-	}
-	if len(unsafe) > 0 {
-		a.log.Warn("these topics can lose acknowledged records if one broker fails; set min.insync.replicas to 2",
-			"topics", unsafe)
-	}
 }
 
 func retention(t client.TopicInfo) string {

@@ -1,25 +1,21 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/cmd/weir/internal/provision"
 	"weir/configs"
 	"weir/topology/client"
 )
 
-// aclCommands lists the commands for which weir can print ACLs.
-var aclCommands = []string{configs.ACLsOfTopics, configs.ACLsOfProcess, configs.ACLsOfServe, configs.ACLsOfReplay, configs.ACLsOfForget, configs.ACLsOfSink}
-
 func newACLs(sys system) *cobra.Command {
 	var user string
-	c := below(sys, "topics", "acls [process|serve|topics|replay|forget|sink]...", &cobra.Command{
+	c := below(sys, "topics", "acls [process|serve|topics|replay|forget|sink|backup|repartition]...", &cobra.Command{
 		Short: "Print the minimum Kafka ACLs that weir needs",
 		Long: long(`Prints the minimum ACLs that weir needs with this configuration. By default it covers weir process,
 weir serve and weir topics --ensure; pass command names to choose others. replay also covers weir
@@ -29,8 +25,9 @@ provider Mongey/kafka) and json. If Kafka is reachable, weir checks which source
 intake group; otherwise it relies on the settings.`),
 		Example: `  weir topics acls --config weir.yaml
   weir topics acls process --user fraud --format strimzi`,
-		ValidArgs: aclCommands,
-		Args:      cobra.OnlyValidArgs,
+		ValidArgs: []string{configs.ACLsOfTopics, configs.ACLsOfProcess, configs.ACLsOfServe, configs.ACLsOfReplay,
+			configs.ACLsOfForget, configs.ACLsOfSink, configs.ACLsOfBackup, configs.ACLsOfRepartition},
+		Args: cobra.OnlyValidArgs,
 	}, func(ctx context.Context, a *app, commands []string) error {
 		if len(commands) == 0 {
 			commands = []string{configs.ACLsOfTopics, configs.ACLsOfProcess, configs.ACLsOfServe}
@@ -39,40 +36,27 @@ intake group; otherwise it relies on the settings.`),
 		if a.declares() {
 			a.assumeSignIn()
 		}
-		var users []kafkaUser
-		for _, command := range commands {
-			acls, err := a.ACLs(command)
-			if err != nil {
-				return err
-			}
-			users = append(users, kafkaUser{cmp.Or(user, "weir-"+command), []string{command}, acls})
+		users, err := provision.Users(&a.Config, commands, user)
+		if err != nil {
+			return err
 		}
-		if user != "" {
-			users = []kafkaUser{mergeUsers(users)}
+		if a.Output.Format == "json" {
+			return printJSON(a, users)
 		}
-		return a.printACLs(users)
+		provision.WriteACLs(a.out, &a.Config, users)
+		return nil
 	})
 	c.Flags().StringVar(&user, "user", "",
 		"use one Kafka user for all commands (default: weir-process, weir-serve, weir-topics)")
 	return c
 }
 
-// kafkaUser is a Kafka user with the ACLs that its commands need.
-type kafkaUser struct {
-	Name     string       `json:"user"`
-	Commands []string     `json:"commands"`
-	ACLs     []client.ACL `json:"acls"`
-}
+// declares reports whether the output format is for a tool that creates topics and users: Strimzi or Terraform.
+func (a *app) declares() bool { return a.Output.Format == "strimzi" || a.Output.Format == "terraform" }
 
-func mergeUsers(users []kafkaUser) kafkaUser {
-	all, one := client.ACLs{}, kafkaUser{Name: users[0].Name}
-	for _, u := range users {
-		one.Commands = append(one.Commands, u.Commands...)
-		all.Add(u.ACLs)
-	}
-	one.ACLs = all.List()
-	return one
-}
+// assumeSignIn makes generated files always include the topics and ACLs for sign-in. A container may enable sign-in
+// with an environment variable that this command can't see, and Strimzi and Terraform delete whatever a file omits.
+func (a *app) assumeSignIn() { a.Access.SignIn = true }
 
 // optionalQueryWithin is the timeout for Kafka queries that a command can do without.
 const optionalQueryWithin = 5 * time.Second
@@ -130,16 +114,9 @@ func (a *app) withACLs(ctx context.Context, command string, err error) error {
 
 // missingACLs returns the shell commands that grant any required ACLs that the current Kafka user lacks.
 func (a *app) missingACLs(ctx context.Context, needs []client.ACL) ([]string, error) {
-	cl, err := a.connect()
-	if err != nil {
-		return nil, err
-	}
-	defer cl.Close()
 	ctx, cancel := context.WithTimeout(ctx, optionalQueryWithin)
 	defer cancel()
-	missing, err := client.MissingACLs(ctx, kadm.NewClient(cl), needs)
-	if err != nil {
-		return nil, client.Diagnose(a.Kafka, err)
-	}
-	return aclLines(cmp.Or(a.Kafka.Principal(), "User:weir"), a.Kafka, missing), nil
+	return provision.MissingACLs(ctx, a.Kafka, needs)
 }
+
+var shellWord = provision.ShellWord

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/cmd/weir/internal/provision"
 	"weir/topology/client"
 )
 
@@ -21,7 +22,7 @@ topics: {prefix: shop-, partitions: 2, accounts: accounts, products: products}
 webhooks: [{name: desk, url: "http://127.0.0.1:1/"}, {name: am, url: "http://127.0.0.1:1/", format: alertmanager}]
 `
 
-func printedACLs(t *testing.T, config string, args ...string) (users []kafkaUser) {
+func printedACLs(t *testing.T, config string, args ...string) (users []provision.User) {
 	t.Helper()
 	file := writeFile(t, "weir.yaml", config)
 	r := weir(t, invocation{args: append([]string{"topics", "acls", "--config", file, "--format", "json"}, args...)})
@@ -38,7 +39,7 @@ func granted(acls []client.ACL) (all []kfake.ACL) {
 	}
 	operations := map[client.Operation]kmsg.ACLOperation{
 		client.OpRead: kmsg.ACLOperationRead, client.OpWrite: kmsg.ACLOperationWrite,
-		client.OpCreate:   kmsg.ACLOperationCreate,
+		client.OpCreate: kmsg.ACLOperationCreate, client.OpAlter: kmsg.ACLOperationAlter,
 		client.OpDescribe: kmsg.ACLOperationDescribe, client.OpDescribeConfigs: kmsg.ACLOperationDescribeConfigs,
 	}
 	for _, a := range acls {

@@ -6,11 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/provision"
 	"weir/cmd/weir/internal/rekey"
 	"weir/configs"
-	"weir/processors/orders"
-	"weir/topology"
-	"weir/topology/client"
 	"weir/topology/repartition"
 )
 
@@ -64,18 +62,5 @@ func (a *app) repartition(ctx context.Context, wanted int32, say func(format str
 	if err := a.onCluster(ctx, func(c *rekey.Cluster) error { return c.GrowTables(ctx, a.Rekeyed, say) }); err != nil {
 		return nil, err
 	}
-	inputs, err := a.Inputs()
-	if err != nil {
-		return nil, err
-	}
-	names := a.Names()
-	cfg := repartition.Config{Kafka: a.Kafka, Group: names.In(topology.GroupOrders), Table: names.In(topology.TableOrders), Partitions: wanted,
-		Forwarded: client.TopicSpec{Name: names.In(topology.Forwarded), Replication: int16(a.Topics.Replication), Cleanup: client.Delete, Retention: a.Topics.Retention},
-		Rows:      repartition.Rows{Move: orders.MoveRow}, Say: say}
-	for _, in := range inputs {
-		if !in.Rekeyed { // re-keyed sources go through intake groups, which follow the table's partitions
-			cfg.Sources = append(cfg.Sources, in.Topic)
-		}
-	}
-	return repartition.Run(ctx, cfg)
+	return provision.Repartition(ctx, &a.Config, wanted, say)
 }

@@ -36,6 +36,7 @@ const (
 	OpWrite           Operation = "Write"
 	OpCreate          Operation = "Create"
 	OpDelete          Operation = "Delete"
+	OpAlter           Operation = "Alter"
 	OpDescribe        Operation = "Describe"
 	OpDescribeConfigs Operation = "DescribeConfigs"
 	OpAlterConfigs    Operation = "AlterConfigs"
@@ -43,7 +44,7 @@ const (
 
 var decoded = map[Operation]kadm.ACLOperation{
 	OpRead: kadm.OpRead, OpWrite: kadm.OpWrite, OpCreate: kadm.OpCreate, OpDelete: kadm.OpDelete, OpDescribe: kadm.OpDescribe,
-	OpDescribeConfigs: kadm.OpDescribeConfigs, OpAlterConfigs: kadm.OpAlterConfigs,
+	OpDescribeConfigs: kadm.OpDescribeConfigs, OpAlterConfigs: kadm.OpAlterConfigs, OpAlter: kadm.OpAlter,
 }
 
 // ACL allows operations on one resource or, if Prefixed is set, on all resources whose names start with Name.

@@ -87,7 +87,7 @@ func (c *Config) Installation(ctx context.Context, cl *kgo.Client) []Check {
 	}
 	checks := []Check{clocks(ctx, cl, c.MaxFuture)}
 	checks = append(checks, c.topics(ctx, adm)...)
-	checks = append(checks, c.acls(ctx)...)
+	checks = append(checks, c.acls(ctx, adm)...)
 	if c.Remote != nil {
 		checks = append(checks, c.remoteTables(ctx, adm))
 	}
@@ -100,7 +100,7 @@ func (c *Config) Upgrade(ctx context.Context, adm *kadm.Client) []Check {
 	if err != nil {
 		return []Check{failed("instances", client.Diagnose(c.Kafka, err))}
 	}
-	return slices.Concat([]Check{replaces(lags, c.Version), c.created(ctx, adm)}, c.archive(ctx, adm), c.acls(ctx))
+	return slices.Concat([]Check{replaces(lags, c.Version), c.created(ctx, adm)}, c.archive(ctx, adm), c.acls(ctx, adm))
 }
 
 // failed returns the result of a check that couldn't run. A client.Error supplies its own cause and remedy.

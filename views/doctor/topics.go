@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/topology"
 	"weir/topology/client"
 )
 
@@ -128,9 +129,13 @@ func named(infos []client.TopicInfo, is func(*client.TopicInfo) bool) (names []s
 }
 
 // acls checks whether this Kafka user has the permissions that each command in ACLsOf needs.
-func (c *Config) acls(ctx context.Context) (checks []Check) {
+func (c *Config) acls(ctx context.Context, adm *kadm.Client) (checks []Check) {
 	for _, command := range c.ACLsOf {
 		name := "ACLs of " + command
+		if command == "serve" && !c.mayDecide(ctx, adm) {
+			checks = append(checks, Check{name, OK, "not checked, because weir serve needs another Kafka user", ""})
+			continue
+		}
 		missing, err := c.MissingACLs(ctx, command)
 		switch {
 		case err != nil:
@@ -143,4 +148,12 @@ func (c *Config) acls(ctx context.Context) (checks []Check) {
 		}
 	}
 	return checks
+}
+
+// mayDecide reports whether this Kafka user may write decisions. The ACLs of view servers have always allowed that, and
+// those of processors never have.
+func (c *Config) mayDecide(ctx context.Context, adm *kadm.Client) bool {
+	missing, _ := client.MissingACLs(ctx, adm, []client.ACL{{Type: client.TopicACL, // the full check reports errors
+		Name: c.Names.In(topology.Commands), Operations: []client.Operation{client.OpWrite}}})
+	return len(missing) == 0
 }

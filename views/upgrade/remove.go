@@ -32,10 +32,12 @@ func (p *Pair) Remains(ctx context.Context) (*Remains, error) {
 		return nil, errors.New("the new installation has not taken over; start it without --muted first")
 	}
 	n, out := p.Old.Names, &Remains{Topics: []string{}, Groups: []string{}}
-	names := n.AllIn(append(topology.InternalStreams(), topology.Tokens, topology.Erasures, topology.TableAliases,
-		topology.Incidents, topology.IncidentEvents, topology.Monitors, topology.Panels, topology.Assessments,
-		topology.Lists, topology.Holds, topology.Cases, topology.CaseEvents, topology.Learning, topology.Digests,
-		topology.Settings, topology.Connections, topology.Imports))
+	var names []string
+	for _, t := range topology.OwnTopics() {
+		if t.Upgrade != topology.LeftInPlace && t.Name != topology.Archive {
+			names = append(names, n.In(t.Name))
+		}
+	}
 	if isNeeded, err := p.needsOldArchive(ctx); err != nil && !client.IsDenied(err) {
 		return nil, client.Diagnose(p.Old.Kafka, err)
 	} else if isNeeded || err != nil {
@@ -43,9 +45,6 @@ func (p *Pair) Remains(ctx context.Context) (*Remains, error) {
 			"topic", n.In(topology.Archive))
 	} else {
 		names = append(names, n.In(topology.Archive))
-	}
-	for _, t := range n.Own() {
-		names = append(names, t.Name)
 	}
 	topics, err := p.Admin.ListTopics(ctx)
 	if err != nil {

@@ -7,75 +7,101 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/rulebook"
 	"weir/views/books"
+	"weir/views/caseevents"
+	"weir/views/election"
 	"weir/views/incidents"
 	"weir/views/lists"
 	"weir/views/panels"
 	"weir/views/verdict/push"
 )
 
-// team copies monitors, panels, incidents, marks, lists, holds, settings, the connections' positions and the list of
-// imports to the new installation. ACLs may predate their topics, so a refusal is only a warning.
-func (p *Pair) team(ctx context.Context, out *Handover) error {
-	var errs [8]error
-	out.Monitors, errs[0] = p.entries(ctx, rulebook.Monitors)
-	out.Panels, errs[1] = p.entries(ctx, rulebook.Panels)
-	out.Incidents, out.Marks, errs[2] = incidents.Copy(ctx, p.New.Kafka, p.Old.Incidents, p.New.Incidents)
-	out.ListEntries, errs[3] = lists.Copy(ctx, p.New.Kafka, p.Old.Lists, p.New.Lists, p.Logger)
-	if p.New.Holds != nil {
-		errs[4] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Holds), *p.New.Holds)
-	}
-	errs[5] = p.settings(ctx)
-	positions := p.New.Incidents // of the same shape
-	positions.Name = p.New.Names.In(topology.Connections)
-	errs[6] = push.Copy(ctx, p.New.Kafka, p.Old.Names.In(topology.Connections), positions)
-	if p.CopyImports != nil {
-		errs[7] = p.CopyImports(ctx)
-	}
-	for i, what := range []string{"monitors", "panels", "incidents and marks", "lists", "holds", "settings",
-		"connections", "imports"} {
-		if client.IsDenied(errs[i]) {
-			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", errs[i])
-			errs[i] = nil
-		} else if errs[i] != nil {
-			errs[i] = fmt.Errorf("copy %s: %w", what, errs[i])
+// team copies the topics that are declared as Copied or Merged. ACLs may predate them, so a refusal is only a warning.
+func (p *Pair) team(ctx context.Context, out *Handover) (failed error) {
+	merges := p.merges(ctx, out)
+	for _, t := range topology.OwnTopics() {
+		var err error
+		if t.Upgrade == topology.Copied {
+			_, err = election.Copy(ctx, p.New.Kafka, p.Old.Names.In(t.Name), p.newTopic(t.Name))
+		} else if merge := merges[t.Name]; merge != nil {
+			err = merge()
+		}
+		if what := strings.TrimPrefix(t.Name, "weir-"); client.IsDenied(err) {
+			p.Logger.Warn(what+" not copied; grant access to their topics, and run this again", "error", err)
+		} else if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("copy %s: %w", what, err))
 		}
 	}
-	return errors.Join(errs[:]...)
+	return failed
+}
+
+// newTopic returns a compacted topic of the new installation that has one partition.
+func (p *Pair) newTopic(name string) client.TopicSpec {
+	spec := p.New.Incidents
+	spec.Name = p.New.Names.In(name)
+	return spec
+}
+
+// merges returns the step for each Merged topic, except for tokens and the archive: see Pair.access and Pair.history.
+func (p *Pair) merges(ctx context.Context, out *Handover) map[string]func() error {
+	kafka := p.New.Kafka
+	return map[string]func() error{
+		topology.Monitors: func() (err error) { out.Monitors, err = p.entries(ctx, rulebook.Monitors); return err },
+		topology.Panels:   func() (err error) { out.Panels, err = p.entries(ctx, rulebook.Panels); return err },
+		topology.Settings: func() error { return p.settings(ctx) },
+		topology.Incidents: func() (err error) {
+			out.Incidents, out.Marks, err = incidents.Copy(ctx, kafka, p.Old.Incidents, p.New.Incidents)
+			return err
+		},
+		topology.Lists: func() (err error) {
+			out.ListEntries, err = lists.Copy(ctx, kafka, p.Old.Lists, p.New.Lists, p.Logger)
+			return err
+		},
+		topology.Cases: func() error {
+			return caseevents.Copy(ctx, kafka, p.Old.Names.In(topology.Cases), p.newTopic(topology.Cases))
+		},
+		topology.Holds: func() error {
+			if p.New.Holds == nil {
+				return nil
+			}
+			return push.Copy(ctx, kafka, p.Old.Names.In(topology.Holds), *p.New.Holds)
+		},
+		topology.Imports: func() error {
+			if p.CopyImports == nil {
+				return nil
+			}
+			return p.CopyImports(ctx)
+		},
+	}
 }
 
 // settings copies the dashboard's settings, and those of their attachments that the new installation lacks.
 func (p *Pair) settings(ctx context.Context) error {
-	missing := map[string][]byte{}
-	attachments := func(of *Installation, take func(key string, value []byte)) *compacted.Optional {
-		spec := of.EntryTopics[rulebook.Settings]
-		return &compacted.Optional{Spec: spec, Follower: compacted.Follower{Kafka: of.Kafka, Topic: spec.Name,
-			Of: "settings", Take: func(r *kgo.Record) {
-				if key := string(r.Key); strings.HasPrefix(key, rulebook.AttachmentPrefix) {
-					take(key, r.Value)
-				}
-			}}}
-	}
-	if _, ok := p.Old.EntryTopics[rulebook.Settings]; !ok {
+	from, ok := p.Old.EntryTopics[rulebook.Settings]
+	if !ok {
 		return nil
 	}
-	old := attachments(p.Old, func(key string, value []byte) { missing[key] = value })
-	own := attachments(p.New, func(key string, _ []byte) { delete(missing, key) })
-	if err := errors.Join(old.Load(ctx), own.Load(ctx)); err != nil {
+	to := compacted.NewReplica(p.New.Kafka, p.New.EntryTopics[rulebook.Settings], "settings", nil, nil)
+	old, err := compacted.Read(ctx, p.Old.Kafka, from.Name)
+	if err != nil {
 		return err
 	}
-	for key, value := range missing {
-		if err := own.Write(ctx, key, value); err != nil {
-			return err
+	own, err := compacted.Read(ctx, p.New.Kafka, to.Topic)
+	if err != nil {
+		return err
+	}
+	for key, value := range old {
+		if _, isKnown := own[key]; !isKnown && strings.HasPrefix(key, rulebook.AttachmentPrefix) {
+			if err := to.Write(ctx, key, value); err != nil {
+				return err
+			}
 		}
 	}
-	_, err := p.entries(ctx, rulebook.Settings)
+	_, err = p.entries(ctx, rulebook.Settings)
 	return err
 }
 

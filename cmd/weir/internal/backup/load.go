@@ -24,7 +24,7 @@ import (
 
 // guardTopic exists only while a restore is in progress. It stops the groups from starting on partially restored
 // tables, and allows a later restore to delete the leftovers of an interrupted one.
-const guardTopic = "weir-restore-unfinished"
+const guardTopic = topology.RestoreUnfinished
 
 // CheckRestored returns an error if a restore on the cluster hasn't finished. It returns nil if the Kafka user isn't
 // allowed to see the guard topic.
@@ -83,6 +83,10 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	ctx, cancel := context.WithTimeout(ctx, stallLimit)
 	defer cancel()
 	replication := int16(c.Config.Topics.Replication)
+	compactWithin := map[string]time.Duration{}
+	for _, t := range topology.OwnTopics() {
+		compactWithin[c.Config.Names().In(t.Name)] = t.CompactWithin
+	}
 	var names, groups []string
 	var specs []client.TopicSpec
 	for _, t := range from.Topics {
@@ -92,10 +96,7 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 		names = append(names, t.Name)
 		specs = append(specs, client.TopicSpec{Name: t.Name, Partitions: t.Partitions, Replication: replication,
 			Cleanup: t.Cleanup, Retention: time.Duration(t.RetentionMs) * time.Millisecond,
-			RetentionBytes: t.RetentionBytes})
-		if archive := c.Config.ArchiveTopic(); t.Name == archive.Name {
-			specs[len(specs)-1].CompactWithin = archive.CompactWithin
-		}
+			RetentionBytes: t.RetentionBytes, CompactWithin: compactWithin[t.Name]})
 	}
 	found, err := existing(ctx, c.Admin, names...)
 	if err != nil {

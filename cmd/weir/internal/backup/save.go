@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
@@ -102,46 +101,34 @@ func (c *Cluster) Save(ctx context.Context, to io.Writer) error {
 	})
 }
 
-// topics returns the existing topics that belong to weir. It skips the topics of alerts, digests, and incident
-// and case events, whose consumers would otherwise see them twice after a restore.
+// topics returns the existing topics that a backup includes.
 func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 	cfg := c.Config
 	specs, err := cfg.TopicSpecs()
 	if err != nil {
 		return nil, err
 	}
-	inputs, err := cfg.Inputs()
-	if err != nil {
-		return nil, err
-	}
 	var names []string
-	optional := cfg.OptionalTopics()
-	if cfg.Facts.Retention == 0 { // the archive may have been on before
-		optional = append(optional, cfg.ArchiveTopic())
+	for _, source := range cfg.Rekeyed {
+		names = append(names, cfg.Names().IntakeTable(source))
 	}
-	if !cfg.NotifiesCases() { // a receiver from the dashboard may take them
-		optional = append(optional, cfg.CasesTopic())
-	}
-	optional = append(optional, cfg.BookTopic(topology.Connections))
-	for _, s := range optional {
-		if s == cfg.IncidentEventsTopic() || s == cfg.CaseEventsTopic() || s == cfg.DigestsTopic() {
+	for _, t := range topology.OwnTopics() { // whatever its condition, which may have held before
+		spec := cfg.Topic(t.Name)
+		if t.Backup != topology.Saved || t.Created == topology.ForSources && !slices.Contains(specs, spec) {
 			continue
 		}
-		// Older ACLs may not cover the topic.
-		if _, err := client.Describe(ctx, c.Admin, s.Name); !client.IsDenied(err) {
-			specs = append(specs, s)
-		} else if c.Logger != nil {
-			c.Logger.Warn("not allowed to read a topic; if it exists, the backup lacks it", "topic", s.Name)
+		if t.Created == topology.Optional { // older ACLs may not cover it
+			if _, err := client.Describe(ctx, c.Admin, spec.Name); client.IsDenied(err) {
+				if c.Logger != nil {
+					c.Logger.Warn("not allowed to read a topic; if it exists, the backup lacks it", "topic", spec.Name)
+				}
+				continue
+			}
 		}
-	}
-	for _, s := range append(specs, cfg.TokensTopic(), cfg.AuditTopic(), cfg.ErasuresTopic()) {
-		isSource := slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Topic == s.Name })
-		if cfg.Names().IsOwn(s.Name) && s.Name != cfg.Names().In(topology.Alerts) && !isSource && !s.IsTheirs {
-			names = append(names, s.Name)
-		}
+		names = append(names, spec.Name)
 	}
 	slices.Sort(names)
-	infos, err := client.Describe(ctx, c.Admin, slices.Compact(names)...)
+	infos, err := client.Describe(ctx, c.Admin, names...)
 	if err != nil {
 		return nil, err
 	}
@@ -172,25 +159,16 @@ func (c *Cluster) awaitStop(ctx context.Context, tables []string) (map[tablePart
 		groups = append(groups, group)
 	}
 	for deadline := time.Now().Add(c.Config.SessionTimeout + 5*time.Second); ; {
-		described, err := c.Admin.DescribeGroups(ctx, groups...)
+		instances, err := client.Instances(ctx, c.Admin, groups...)
 		if err != nil {
 			return nil, err
-		}
-		var instances []string
-		for _, g := range described {
-			if g.Err != nil && !errors.Is(g.Err, kerr.GroupIDNotFound) {
-				return nil, fmt.Errorf("describe group %s: %w", g.Group, g.Err)
-			}
-			for i := range g.Members {
-				instances = append(instances, client.InstanceOf(&g.Members[i]))
-			}
 		}
 		if len(instances) == 0 {
 			break
 		}
-		if slices.Sort(instances); time.Now().After(deadline) || !retry.Pause(ctx, pollEvery) {
+		if time.Now().After(deadline) || !retry.Pause(ctx, pollEvery) {
 			return nil, fmt.Errorf("`weir process` is still running (%s); stop all instances first, "+
-				"or pass --data to back up `weir up`", strings.Join(slices.Compact(instances), ", "))
+				"or pass --data to back up `weir up`", strings.Join(instances, ", "))
 		}
 	}
 	return c.ends(ctx, tables)
@@ -211,27 +189,10 @@ func (c *Cluster) ends(ctx context.Context, topics []string) (map[tablePartition
 	return ends, err
 }
 
-// bounds is like client.Bounds, but first waits for open transactions, because they hide any records committed after
-// them.
 func (c *Cluster) bounds(ctx context.Context, topics ...string) (starts, ends kadm.ListedOffsets, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	written, err := c.Admin.ListEndOffsets(ctx, topics...)
-	if err == nil {
-		err = written.Error()
-	}
-	for err == nil {
-		starts, ends, err = client.Bounds(ctx, c.Admin, topics...)
-		open := false
-		ends.Each(func(o kadm.ListedOffset) { open = open || o.Offset < written[o.Topic][o.Partition].Offset })
-		if !open {
-			break
-		}
-		if !retry.Pause(ctx, pollEvery) {
-			err = fmt.Errorf("a transaction is still open on %s: %w", strings.Join(topics, ", "), ctx.Err())
-		}
-	}
-	return starts, ends, err
+	return client.SettledBounds(ctx, c.Admin, topics...)
 }
 
 // saver adds topics to an archive.

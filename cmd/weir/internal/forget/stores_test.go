@@ -67,7 +67,7 @@ func TestEveryTopicDeclaresItsErasure(t *testing.T) {
 		name, topic := constant.Names[0].Name, strings.Trim(types.ExprString(constant.Values[0]), `"`)
 		if ast.IsExported(name) && !strings.HasPrefix(name, "Group") && (topology.Names{}).IsOwn(topic) {
 			if found++; !declared[topic] {
-				t.Errorf("declare how topic %s is erased, in topology/groups.go", topic)
+				t.Errorf("declare how topic %s is erased, in topology/topics.go", topic)
 			}
 		}
 	})

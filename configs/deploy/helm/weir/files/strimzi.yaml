@@ -397,11 +397,68 @@ spec:
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
+  name: "weir-cases"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-cases"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-case-events"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-case-events"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "delete"
+    min.insync.replicas: "2"
+    retention.ms: "604800000"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-digests"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-digests"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
   name: "weir-learning"
   labels:
     strimzi.io/cluster: "kafka"
 spec:
   topicName: "weir-learning"
+  partitions: 1
+  replicas: 3
+  config:
+    cleanup.policy: "compact"
+    min.insync.replicas: "2"
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata:
+  name: "weir-connections"
+  labels:
+    strimzi.io/cluster: "kafka"
+spec:
+  topicName: "weir-connections"
   partitions: 1
   replicas: 3
   config:
@@ -441,9 +498,17 @@ spec:
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-case-events", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-cases", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-connections", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-deltas", patternType: literal}
+        operations: [Create, Describe, DescribeConfigs]
+      - resource: {type: topic, name: "weir-digests", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-entities-table", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
@@ -547,6 +612,8 @@ spec:
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-orders-table", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
+      - resource: {type: topic, name: "weir-restore-unfinished", patternType: literal}
+        operations: [Describe]
       - resource: {type: topic, name: "weir-rules", patternType: literal}
         operations: [Read, Write, DescribeConfigs]
       - resource: {type: topic, name: "weir-settings", patternType: literal}
@@ -594,11 +661,11 @@ spec:
       - resource: {type: topic, name: "weir-alert-commands", patternType: literal}
         operations: [Write]
       - resource: {type: topic, name: "weir-alerts-table", patternType: literal}
-        operations: [Read]
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-aliases-table", patternType: literal}
         operations: [Describe]
       - resource: {type: topic, name: "weir-archive", patternType: literal}
-        operations: [Read]
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-assessments", patternType: literal}
         operations: [Read, Write, Create, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
@@ -616,7 +683,7 @@ spec:
       - resource: {type: topic, name: "weir-digests", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-entities-table", patternType: literal}
-        operations: [Read]
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-findings", patternType: literal}
         operations: [Describe]
       - resource: {type: topic, name: "weir-forwarded", patternType: literal}
@@ -640,13 +707,13 @@ spec:
       - resource: {type: topic, name: "weir-metric-book", patternType: literal}
         operations: [Read, Write]
       - resource: {type: topic, name: "weir-metrics-table", patternType: literal}
-        operations: [Read]
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-monitors", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-observations", patternType: literal}
         operations: [Describe]
       - resource: {type: topic, name: "weir-orders-table", patternType: literal}
-        operations: [Read]
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-panels", patternType: literal}
         operations: [Read, Write, Create]
       - resource: {type: topic, name: "weir-rules", patternType: literal}

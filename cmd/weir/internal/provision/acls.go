@@ -1,42 +1,38 @@
-package main
+package provision
 
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
 
+	"weir/configs"
 	"weir/topology/client"
 )
 
-func (a *app) printACLs(users []kafkaUser) error {
-	switch a.Output.Format {
-	case "json":
-		return printJSON(a, users)
-	case "strimzi":
-		for _, u := range users {
-			fmt.Fprint(a.out, a.strimziUser(u))
-		}
-	case "terraform":
-		for _, u := range users {
-			fmt.Fprint(a.out, terraformACLs(u))
-		}
-	case "text":
-		for i, u := range users {
+// WriteACLs writes the users' ACLs in the configured format: text, strimzi or terraform.
+func WriteACLs(w io.Writer, cfg *configs.Config, users []User) {
+	for i, u := range users {
+		switch cfg.Output.Format {
+		case "strimzi":
+			fmt.Fprint(w, strimziUser(cfg, u))
+		case "terraform":
+			fmt.Fprint(w, terraformACLs(u))
+		case "text":
 			if i > 0 {
-				fmt.Fprintln(a.out)
+				fmt.Fprintln(w)
 			}
-			fmt.Fprintf(a.out, "# %s\n%s\n", title(u), strings.Join(aclLines(principal(u.Name), a.Kafka, u.ACLs), "\n"))
+			fmt.Fprintf(w, "# %s\n%s\n", title(u), strings.Join(aclLines(principal(u.Name), cfg.Kafka, u.ACLs), "\n"))
 		}
 	}
-	return nil
 }
 
-func title(u kafkaUser) string {
+func title(u User) string {
 	commands := slices.Clone(u.Commands)
 	for i, c := range commands {
-		commands[i] = "weir " + c
+		commands[i] = "weir " + strings.Replace(c, configs.ACLsOfRepartition, "topics repartition", 1)
 	}
 	return strings.Join(commands, ", ")
 }
@@ -58,14 +54,14 @@ func aclLines(principal string, kafka client.Config, acls []client.ACL) []string
 	if kafka.SASL.Mechanism == client.AWSMSKIAM {
 		return iamLines(acls)
 	}
-	tool := "kafka-acls.sh --bootstrap-server " + shellWord(kafka.Brokers[0])
+	tool := "kafka-acls.sh --bootstrap-server " + ShellWord(kafka.Brokers[0])
 	if kafka.TLS.Enabled || kafka.SASL.Mechanism != "" { // the file holds an administrator's credentials
 		tool += " --command-config admin.properties"
 	}
 	var lines []string
 	names := map[string]string{} // resource options, keyed by the rest of the command
 	for _, acl := range acls {
-		line := tool + " --add --allow-principal " + shellWord(principal)
+		line := tool + " --add --allow-principal " + ShellWord(principal)
 		for _, o := range acl.Operations {
 			line += " --operation " + string(o)
 		}
@@ -76,7 +72,7 @@ func aclLines(principal string, kafka client.Config, acls []client.ACL) []string
 		if names[key] == "" {
 			lines = append(lines, key)
 		}
-		names[key] += " " + aclOptions[acl.Type] + " " + shellWord(acl.Name)
+		names[key] += " " + aclOptions[acl.Type] + " " + ShellWord(acl.Name)
 	}
 	for i, key := range lines {
 		lines[i] = key[:strings.LastIndexByte(key, ' ')] + names[key]
@@ -86,8 +82,8 @@ func aclLines(principal string, kafka client.Config, acls []client.ACL) []string
 
 var plainWord = regexp.MustCompile(`^[\w.,:=/@+-]+$`)
 
-// shellWord quotes text as a single shell argument, if necessary.
-func shellWord(text string) string {
+// ShellWord quotes text as a single shell argument, if necessary.
+func ShellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
@@ -96,9 +92,9 @@ func shellWord(text string) string {
 
 // strimziUser returns a KafkaUser resource for Strimzi's user operator. Strings are quoted as JSON, which is valid
 // YAML.
-func (a *app) strimziUser(u kafkaUser) string {
+func strimziUser(cfg *configs.Config, u User) string {
 	login := "scram-sha-512"
-	if a.Kafka.SASL.Mechanism == "" && a.Kafka.TLS.CertFile != "" {
+	if cfg.Kafka.SASL.Mechanism == "" && cfg.Kafka.TLS.CertFile != "" {
 		login = "tls"
 	}
 	var b strings.Builder
@@ -116,7 +112,7 @@ spec:
   authorization:
     type: simple
     acls:
-`, title(u), jsonText(strings.TrimPrefix(u.Name, "User:")), jsonText(a.Topics.Cluster), login)
+`, title(u), jsonText(strings.TrimPrefix(u.Name, "User:")), jsonText(cfg.Topics.Cluster), login)
 	for _, acl := range u.ACLs {
 		pattern := "literal"
 		if acl.Prefixed {
@@ -135,7 +131,7 @@ var terraformTypes = map[client.ResourceType]string{
 var notIdentifier = regexp.MustCompile(`[^a-zA-Z0-9_]+`)
 
 // terraformACLs returns the user's ACLs as resources for the Terraform provider Mongey/kafka.
-func terraformACLs(u kafkaUser) string {
+func terraformACLs(u User) string {
 	name := "user_" + notIdentifier.ReplaceAllString(u.Name, "_")
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\nlocals {\n  %s = {\n", title(u), name)

@@ -1,4 +1,4 @@
-package main
+package provision
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ var iamActions = map[client.ResourceType]struct {
 	client.TopicACL: {"topic", "DescribeTopic", map[client.Operation]string{
 		client.OpRead: "ReadData", client.OpWrite: "WriteData", client.OpCreate: "CreateTopic",
 		client.OpDelete: "DeleteTopic", client.OpDescribeConfigs: "DescribeTopicDynamicConfiguration",
-		client.OpAlterConfigs: "AlterTopicDynamicConfiguration"}},
+		client.OpAlter: "AlterTopic", client.OpAlterConfigs: "AlterTopicDynamicConfiguration"}},
 	client.GroupACL: {"group", "DescribeGroup", map[client.Operation]string{
 		client.OpRead: "AlterGroup", client.OpDelete: "DeleteGroup"}},
 	client.TxnACL: {"transactional-id", "DescribeTransactionalId", map[client.Operation]string{

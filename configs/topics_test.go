@@ -1,0 +1,151 @@
+package configs
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/topology"
+	"weir/topology/client"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write the table of topics in docs/kafka.md")
+
+func allows(t *testing.T, c *Config, command, topic string, operation client.Operation) bool {
+	t.Helper()
+	acls, err := c.ACLs(command)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.ContainsFunc(acls, func(a client.ACL) bool {
+		return a.Type == client.TopicACL && a.Name == topic && slices.Contains(a.Operations, operation)
+	})
+}
+
+// withEveryTopic returns a configuration that meets all conditions.
+func withEveryTopic(t *testing.T) *Config {
+	c := &load(t, Sourced{}).Config
+	c.Rekeyed, c.Aliases.On, c.Access.SignIn = []string{topology.Payments}, true, true
+	c.Verdicts.Webhook.URL = "https://shop.example.com/holds"
+	for _, topic := range topology.OwnTopics() {
+		if !c.meets(topic.When) {
+			t.Fatalf("the condition of %s is missing from Config.meets or from this function", topic.Name)
+		}
+	}
+	return c
+}
+
+func TestACLsCoverWhatCommandsDo(t *testing.T) {
+	c := withEveryTopic(t)
+	for why, need := range map[string]struct {
+		command, topic string
+		operation      client.Operation
+	}{
+		"backtests read re-keyed sources": {ACLsOfServe, topology.Payments, client.OpRead},
+		"views check for missed deletes":  {ACLsOfServe, topology.TableOrders, client.OpDescribeConfigs},
+		"so do the facts":                 {ACLsOfServe, topology.Archive, client.OpDescribeConfigs},
+		"groups wait for a restore":       {ACLsOfProcess, topology.RestoreUnfinished, client.OpDescribe},
+		"backups include intake tables":   {ACLsOfBackup, c.Names().IntakeTable(topology.Payments), client.OpRead},
+		"backups are audited":             {ACLsOfBackup, topology.Audit, client.OpWrite},
+		"intake tables grow":              {ACLsOfRepartition, c.Names().IntakeTable(topology.Payments), client.OpAlter},
+	} {
+		if !allows(t, c, need.command, need.topic, need.operation) {
+			t.Errorf("%s, but %s lacks %s on %s", why, need.command, need.operation, need.topic)
+		}
+	}
+}
+
+// Some clusters don't let clients create topics, and the dashboard can switch features on at any time.
+func TestEveryTopicThatAViewServerCreatesIsDeclared(t *testing.T) {
+	for _, c := range []*Config{&load(t, Sourced{}).Config, withEveryTopic(t)} {
+		for _, topic := range topology.OwnTopics() {
+			if allows(t, c, ACLsOfServe, topic.Name, client.OpCreate) &&
+				!slices.Contains(c.OptionalTopics(), c.Topic(topic.Name)) {
+				t.Errorf("`weir topics` omits %s", topic.Name)
+			}
+		}
+	}
+}
+
+func TestTheManualListsTheTopics(t *testing.T) {
+	const page, start, end = "../docs/kafka.md", "<!-- topics: written by make rewrite -->\n", "<!-- end of topics -->"
+	text, err := os.ReadFile(page)
+	before, rest, hasStart := strings.Cut(string(text), start)
+	have, after, hasEnd := strings.Cut(rest, end)
+	if err != nil || !hasStart || !hasEnd {
+		t.Fatalf("%s must have the lines %q and %q (%v)", page, start, end, err)
+	}
+	want := "\n" + topicTotals(t) + "\n" + topicTable(t) + "\n"
+	if words := len(regexp.MustCompile(`\S*\w\S*`).FindAllString(want, -1)); words > 500 {
+		t.Errorf("the table has %d words; shorten some purposes", words)
+	}
+	if *rewrite {
+		if err := os.WriteFile(page, []byte(before+start+want+end+after), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if have != want {
+		t.Errorf("the table of topics in %s is out of date; run `make rewrite`", page)
+	}
+}
+
+func topicTotals(t *testing.T) string {
+	c := load(t, Sourced{})
+	c.Forwards = true // `weir topics --ensure` adds that topic
+	specs, err := c.TopicSpecs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all, compacted struct{ topics, partitions int32 }
+	for _, s := range append(specs, c.OptionalTopics()...) {
+		all.topics, all.partitions = all.topics+1, all.partitions+s.Partitions
+		if s.Cleanup != client.Delete {
+			compacted.topics, compacted.partitions = compacted.topics+1, compacted.partitions+s.Partitions
+		}
+	}
+	return fmt.Sprintf("By default, weir has %d topics with %d partitions, including the sources.\n"+
+		"Of these, %d are compacted, with %d partitions. Receivers also read the topics of notifications.\n",
+		all.topics, all.partitions, compacted.topics, compacted.partitions)
+}
+
+func topicTable(t *testing.T) string {
+	conditions := map[topology.Condition]string{topology.WithAliases: " (with aliases)",
+		topology.WithSignIn: " (with sign-in)", topology.WithHolds: " (with holds)"}
+	erasures := map[topology.Erasure]string{topology.NoPersonalData: "-", topology.PurgeFiles: "expires",
+		topology.AwaitRetention: "expires", topology.TrimConsumed: "trimmed", topology.TrimOnRequest: "`--trim-alerts`",
+		topology.DropRecords: "deleted", topology.DeleteRequests: "deleted"}
+	backups := map[topology.Backup]string{topology.Saved: "saved", topology.NotSaved: "-"}
+	upgrades := map[topology.Upgrade]string{topology.NotCopied: "-", topology.Copied: "copied",
+		topology.Merged: "copied", topology.LeftInPlace: "kept"}
+
+	c := withEveryTopic(t)
+	var names, rows []string // topics that differ only in their names share a row
+	for _, topic := range topology.OwnTopics() {
+		var users []string
+		for _, command := range []string{ACLsOfProcess, ACLsOfServe} {
+			if allows(t, c, command, topic.Name, client.OpWrite) {
+				users = append(users, "**"+command+"**")
+			} else if allows(t, c, command, topic.Name, client.OpRead) {
+				users = append(users, command)
+			}
+		}
+		row := fmt.Sprintf("%s%s | %s | %d | %s | %s | %s | %s", topic.Purpose, conditions[topic.When], topic.Cleanup,
+			c.Topic(topic.Name).Partitions, cmp.Or(strings.Join(users, ", "), "-"),
+			cmp.Or(erasures[topic.Erasure], "rewritten"), backups[topic.Backup], upgrades[topic.Upgrade])
+		if i := slices.Index(rows, row); i >= 0 {
+			names[i] += ", `" + topic.Name + "`"
+		} else {
+			names, rows = append(names, "`"+topic.Name+"`"), append(rows, row)
+		}
+	}
+	table := "| topic | contents | cleanup | partitions | readers and **writers** | erasure | backup | upgrade |\n" +
+		"|---|---|---|---|---|---|---|---|\n"
+	for i := range rows {
+		table += "| " + names[i] + " | " + rows[i] + " |\n"
+	}
+	return table
+}
