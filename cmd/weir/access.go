@@ -3,143 +3,247 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
-	"log/slog"
-	"net"
+	"io"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"weir/cmd/weir/internal/env"
+	"weir/topology/access"
+	"weir/topology/window"
 	"weir/views/api"
 	"weir/views/audit"
 	"weir/views/tokens"
 )
 
-// exposedWarning is shown when anyone on the network can use the view server.
-const exposedWarning = "the view server is reachable from other machines without sign-in, " +
-	"so anyone can read all data and change rules; set access.sign_in, or listen on 127.0.0.1"
+const never = "never"
 
-// followTokens keeps the API tokens up to date and opens the audit log, if sign-in is required.
-func (a *app) followTokens(ctx context.Context, parts *stages) error {
-	if !a.Access.On() {
-		if a.IsExposed() {
-			a.log.Warn(exposedWarning, "listen", a.Serve.Listen)
-			a.warnings = append(a.warnings, exposedWarning)
-		}
-		return nil
+func newTokens(sys system) *cobra.Command {
+	list := below(sys, "tokens", "list", &cobra.Command{
+		Short:   "List all tokens, without their secrets",
+		Example: "  weir tokens list\n  weir tokens list --format json",
+		Args:    cobra.NoArgs,
+	}, listTokens)
+	var flags struct{ role, expires, file string }
+	create := below(sys, "tokens", "create NAME", &cobra.Command{
+		Short: "Create a token and print its secret",
+		Long: long(`Creates a token and prints its secret. weir stores only a hash, so the secret can't be shown again.
+All view servers accept the token within a second.`,
+			`Name it after the program or person that uses it. Changes made with the token are recorded under
+this name.`),
+		Example: `  weir tokens create prometheus --role viewer --expires never --file /etc/prometheus/weir-token
+  curl -H "Authorization: Bearer $TOKEN" http://127.0.0.1:8080/v1/metrics`,
+		Args: oneName("weir tokens create NAME --role viewer"),
+	}, func(ctx context.Context, a *app, args []string) error {
+		return createToken(ctx, a, args[0], flags.role, flags.expires, flags.file)
+	})
+	create.Flags().StringVar(&flags.role, "role", "", "role of the token")
+	create.Flags().StringVar(&flags.expires, "expires", "90d", "lifetime of the token, such as 12h or 90d, or never")
+	create.Flags().StringVar(&flags.file, "file", "",
+		"write the secret to this file instead of printing it; does nothing if the file already has a valid token")
+	offerChoices(create, create.Flags().Lookup("role"), access.TokenRoleNames())
+	revoke := below(sys, "tokens", "revoke ID", &cobra.Command{
+		Short: "Revoke a token",
+		Long: `Revokes a token. All view servers reject it within a second, and close its live connections within
+five seconds.`,
+		Example: "  weir tokens list\n  weir tokens revoke k3vq7xw2pd",
+		Args:    oneName("weir tokens revoke ID"),
+	}, revokeToken)
+	return parent(&cobra.Command{
+		Use:   "tokens",
+		Short: "Create, list and revoke API tokens",
+		Long: long(`Creates, lists and revokes API tokens. Programs use them for the HTTP API, and people can use them
+to sign in to the dashboard.`,
+			`Tokens are stored in Kafka, so these commands need access to the cluster. View servers ask for a
+token only if sign-in is required (access.sign_in).`),
+	}, create, list, revoke)
+}
+
+// openTokens loads the API tokens from Kafka.
+func (a *app) openTokens(ctx context.Context) (*tokens.Book, error) {
+	if err := a.Probe(ctx); err != nil {
+		return nil, err
 	}
-	log, err := audit.Open(a.Kafka, a.AuditTopic(), a.registry, a.log)
+	book := tokens.Open(a.Kafka, a.TokensTopic(), a.Logger)
+	return book, book.Load(ctx)
+}
+
+func createToken(ctx context.Context, a *app, name, roleName, expires, file string) error {
+	role, err := access.ParseRole(roleName)
+	if err != nil {
+		return env.Usage(fmt.Errorf("--role: %w", err))
+	}
+	now, ends := time.Now(), time.Time{}
+	if expires != never {
+		valid, err := window.ParseDuration(expires)
+		if err != nil || valid <= 0 {
+			return env.Usage(fmt.Errorf("--expires: invalid duration %q (examples: 12h, 90d, never)", expires))
+		}
+		ends = now.Add(valid)
+	}
+	t, secret, err := access.NewToken(name, role, a.Author(""), ends, now)
 	if err != nil {
 		return err
 	}
-	a.audit = log
-	parts.start("audit log", log.Run)
-	a.tokens = tokens.Open(a.Kafka, a.TokensTopic(), a.log)
-	if err = a.tokens.Load(ctx); err != nil {
-		a.log.Warn("cannot load API tokens yet; rejecting tokens until they are loaded", "error", err)
+	book, err := a.openTokens(ctx)
+	if err != nil {
+		return err
 	}
-	parts.start("API tokens", a.tokens.Run)
-	if err == nil && a.Access.Issuer == "" && a.Access.TokensFile == "" && len(a.tokens.List()) == 0 {
-		a.invitation = api.NewInvitation(time.Now())
-		a.log.Warn("sign-in is required, but there is no API token yet; open the link for the first admin, " +
-			"or create one with: weir tokens create NAME --role admin")
+	if file != "" {
+		has, err := os.ReadFile(file)
+		if who, refused := book.Identify(strings.TrimSpace(string(has)), now); err == nil && refused == nil {
+			_, err := fmt.Fprintf(a.err, "%s already has a valid token for %s (%s)\n", file, who.Name, who.Role)
+			return err
+		}
+		if err := os.WriteFile(file, []byte(secret+"\n"), 0o640); err != nil { // group-readable for the token's user
+			return err
+		}
 	}
-	return nil
-}
-
-// invite returns the lines with the link for the first admin, or "" if there is none. They are printed, not logged,
-// because logs often have more readers.
-func (a *app) invite(dashboard string) string {
-	if a.invitation == nil {
-		return ""
+	if err := book.Create(ctx, t); err != nil {
+		return err
 	}
-	return "to become the first admin, open this link; it works once, for a day:\n  " +
-		a.invitation.Link(cmp.Or(strings.TrimRight(a.Serve.PublicURL, "/"), dashboard)) + "\n"
-}
-
-// addressOf returns the URL of the view server that listens on ln.
-func (a *app) addressOf(ln net.Listener) string {
-	if a.certificate != nil {
-		return "https://" + ln.Addr().String()
+	a.AuditAlways(ctx, access.Deed{Action: "create-token", About: "token:" + t.ID,
+		Detail: t.Name + ", " + t.Role.String()})
+	if file != "" {
+		_, err := fmt.Fprintf(a.err, "token for %s (%s) written to %s\n", t.Name, t.Role, file)
+		return err
 	}
-	return "http://" + ln.Addr().String()
-}
-
-// openCertificate loads the view server's TLS certificate, if one is configured.
-func (a *app) openCertificate() (err error) {
-	a.certificate, err = openCertificate("serve.tls_cert_file", a.Serve.TLSCertFile, a.Serve.TLSKeyFile, a.log)
+	if a.Output.Format == "json" {
+		return printJSON(a, struct {
+			api.TokenInfo
+			Token string `json:"token"`
+		}{api.DescribeToken(t), secret})
+	}
+	fmt.Fprintf(a.err, "token for %s (%s), valid until %s; it won't be shown again:\n", t.Name, t.Role,
+		untilText(t.Expires))
+	_, err = fmt.Fprintln(a.out, secret)
 	return err
 }
 
-// openCertificate loads a TLS certificate, or returns nil if certFile is empty. Errors start with the setting's name.
-func openCertificate(setting, certFile, keyFile string, log *slog.Logger) (*certificate, error) {
-	if certFile == "" {
-		return nil, nil
+func untilText(at time.Time) string {
+	if at.IsZero() {
+		return "revoked"
 	}
-	c := &certificate{certFile: certFile, keyFile: keyFile, log: log}
-	if err := c.read(); err != nil {
-		return nil, fmt.Errorf("%s: %w", setting, err)
-	}
-	return c, nil
+	return at.Local().Format("2006-01-02 15:04")
 }
 
-// certificate is an HTTP server's TLS certificate. It is reloaded when its files change.
-type certificate struct {
-	certFile, keyFile string
-	log               *slog.Logger
-
-	mu      sync.Mutex
-	current *tls.Certificate
-	version string // filesVersion at the last load
-	checked time.Time
-}
-
-// checkCertificateEvery is the minimum time between checks for changed certificate files.
-const checkCertificateEvery = time.Second
-
-func (c *certificate) config() *tls.Config {
-	// HTTP/2 is off because it allows many requests per connection, which would bypass the connection limit.
-	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"},
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.get(time.Now()), nil }}
-}
-
-// get returns the most recent certificate that loaded successfully.
-func (c *certificate) get(now time.Time) *tls.Certificate {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now.Sub(c.checked) < checkCertificateEvery {
-		return c.current
-	}
-	c.checked = now
-	if version := c.filesVersion(); version != c.version {
-		if err := c.read(); err != nil {
-			c.log.Error("cannot reload the TLS certificate; keeping the previous one", "error", err)
-			return c.current
-		}
-		c.log.Info("TLS certificate reloaded", "file", c.certFile, "expires", c.current.Leaf.NotAfter)
-	}
-	return c.current
-}
-
-func (c *certificate) read() error {
-	c.version = c.filesVersion()
-	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
+func listTokens(ctx context.Context, a *app, _ []string) error {
+	book, err := a.openTokens(ctx)
 	if err != nil {
 		return err
 	}
-	c.current = &pair
-	return nil
+	all := book.List()
+	out := make([]api.TokenInfo, len(all))
+	for i := range all {
+		out[i] = api.DescribeToken(all[i])
+	}
+	return a.show(out, func(w io.Writer) {
+		if len(all) == 0 {
+			fmt.Fprintln(w, "no tokens yet; create one with: weir tokens create NAME --role viewer")
+			return
+		}
+		fmt.Fprintln(w, "ID\tNAME\tROLE\tVALID UNTIL\tCREATED\tBY")
+		for _, t := range all {
+			by, created := changedBy(t.By, &t.Created)
+			until := untilText(t.Expires)
+			if !t.Expires.IsZero() && t.Expires.Before(time.Now()) {
+				until = "expired " + until
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", t.ID, t.Name, t.Role, until, created, by)
+		}
+	})
 }
 
-// filesVersion returns a string that changes when either file does. It follows symlinks, because Kubernetes updates a
-// secret by swapping one.
-func (c *certificate) filesVersion() (version string) {
-	for _, name := range []string{c.certFile, c.keyFile} {
-		if info, err := os.Stat(name); err == nil {
-			version += fmt.Sprint(info.ModTime().UnixNano(), " ", info.Size(), " ")
+func revokeToken(ctx context.Context, a *app, args []string) error {
+	book, err := a.openTokens(ctx)
+	if err != nil {
+		return err
+	}
+	for _, t := range book.List() {
+		if t.ID != args[0] {
+			continue
+		}
+		if err := book.Revoke(ctx, t.ID); err != nil {
+			return err
+		}
+		a.AuditAlways(ctx, access.Deed{Action: "revoke-token", About: "token:" + t.ID, Detail: t.Name})
+		_, err := fmt.Fprintf(a.out, "revoked the token for %s\n", t.Name)
+		return err
+	}
+	return fmt.Errorf("unknown token id %q; see `weir tokens list`", args[0])
+}
+
+const auditRows = 100 // default of --limit
+
+func newAudit(sys system) *cobra.Command {
+	var f access.DeedFilter
+	var since string
+	var limit int
+	c := command(sys, &cobra.Command{
+		Use:   "audit",
+		Short: "Show the audit log: who viewed, exported or changed what",
+		Long: long(`Shows the audit log, newest first. It records sign-ins, denied requests, exports, views of customers
+and orders, and changes to alerts, rules, metrics and tokens.`,
+			`View servers write the audit log when sign-in is required (access.sign_in). This command reads it
+from Kafka.`),
+		Example: `  weir audit --about customer:c-7
+  weir audit --actor ann --since 7d --format json`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error {
+		if since != "" {
+			ago, err := window.ParseDuration(since)
+			if err != nil || ago <= 0 {
+				return env.Usage(fmt.Errorf("--since: invalid duration %q (examples: 30m, 12h, 7d)", since))
+			}
+			f.From = time.Now().Add(-ago)
+		}
+		return a.showAudit(ctx, f, limit)
+	})
+	c.Flags().StringVar(&f.Actor, "actor", "", "filter by user or token")
+	c.Flags().StringVar(&f.Action, "action", "", "filter by action, such as view, export or create-token")
+	c.Flags().StringVar(&f.About, "about", "", "filter by subject, such as customer:c-7")
+	c.Flags().StringVar(&since, "since", "", "show only records newer than this, such as 7d")
+	c.Flags().IntVar(&limit, "limit", auditRows, "maximum number of records")
+	return c
+}
+
+func (a *app) showAudit(ctx context.Context, f access.DeedFilter, limit int) error {
+	if err := a.Probe(ctx); err != nil {
+		return err
+	}
+	log, err := audit.Open(a.Kafka, a.AuditTopic(), nil, a.Logger)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	records := []access.Deed{}
+	for cursor := ""; len(records) < limit; {
+		var more []access.Deed
+		if more, cursor, err = log.Read(ctx, f, cursor, limit-len(records)); err != nil {
+			return err
+		}
+		if records = append(records, more...); cursor == "" {
+			break
 		}
 	}
-	return version
+	out := make([]api.AuditRecord, len(records))
+	for i := range records {
+		out[i] = api.DescribeDeed(&records[i])
+	}
+	return a.show(out, func(w io.Writer) {
+		if len(records) == 0 {
+			fmt.Fprintln(w, "no records")
+			return
+		}
+		fmt.Fprintln(w, "TIME\tACTOR\tROLE\tACTION\tABOUT\tOUTCOME\tORIGIN\tDETAIL")
+		for _, d := range records {
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", d.Time.Local().Format("2006-01-02 15:04:05"),
+				cmp.Or(env.Printable(d.Actor), "-"),
+				cmp.Or(d.Role, "-"), env.Printable(d.Action), cmp.Or(env.Printable(d.About), "-"), d.Outcome,
+				env.Printable(d.Origin), env.Printable(d.Detail))
+		}
+	})
 }

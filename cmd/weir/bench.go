@@ -3,19 +3,11 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
-	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/bench"
-	"weir/configs"
 )
 
 // workloadFlag is bench's --config: the metrics to keep while measuring. It stands in the place of the file's flag, which other
@@ -25,9 +17,7 @@ type workloadFlag string
 func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
-	known := []string{"w", benchRekeyed, "default", bench.Shop, benchHistory, benchFleet, benchQuestions, benchSpeed,
-		benchAll}
-	if !slices.Contains(known, text) {
+	if !bench.IsWorkload(text) {
 		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed or all " +
 			"(see weir bench --help)")
 	}
@@ -68,37 +58,7 @@ figures exclude startup and the first third of the events. Machines vary, so com
   weir bench --brokers 127.0.0.1:9092 --config fleet --orders 20000
   weir bench --brokers 127.0.0.1:9092 --config all --profiles bench`,
 		Args: cobra.NoArgs,
-	}, func(ctx context.Context, a *app, _ []string) error {
-		if a.Bench.Decide {
-			return a.inBenchDir(func(binary, dir string) error { return runBenchDecide(ctx, a, binary, dir) })
-		}
-		if a.Bench.Hot {
-			return &usageError{errors.New("--hot needs --decide")}
-		}
-		if a.Bench.Clients > 0 && workload != benchAll {
-			return a.inBenchDir(func(binary, dir string) error { return runBenchClients(ctx, a, binary, dir) })
-		}
-		if workload == benchQuestions {
-			return a.inBenchDir(func(_, dir string) error { return runBenchQuestions(ctx, a, dir) })
-		}
-		if workload == benchHistory {
-			return a.inBenchDir(func(binary, dir string) error { return runBenchHistory(ctx, a, binary, dir) })
-		}
-		if _, err := a.probe(ctx); err != nil {
-			return err
-		}
-		return a.inBenchDir(func(binary, dir string) error {
-			switch workload {
-			case benchAll:
-				return runBenchGoals(ctx, a, binary, dir)
-			case benchSpeed:
-				return runBenchSpeed(ctx, a, binary, dir)
-			case benchFleet:
-				return runBenchFleet(ctx, a, binary, dir)
-			}
-			return runBench(ctx, a, string(workload), binary, dir)
-		})
-	})
+	}, func(ctx context.Context, a *app, _ []string) error { return bench.Run(ctx, a.Env, string(workload)) })
 	c.AddCommand(newBenchFloor(sys))
 	c.Flags().Var(&workload, configFlag, "workload to measure: w (reference workload with its own metrics and rules), "+
 		"rekeyed (w with sources that need re-keying), default (w's events with the built-in metrics and rules), "+
@@ -128,156 +88,4 @@ func newBenchFloor(sys system) *cobra.Command {
 		}
 		return bench.Floor(ctx, kafka, args[0], events, bench.Duty(duties), a.DataDir)
 	})
-}
-
-// benchOptions are those of a workload. Its processes' files are in dir.
-func (a *app) benchOptions(workload, binary, dir string) (bench.Options, error) {
-	rekeyed := workload == benchRekeyed
-	if rekeyed {
-		workload = "w"
-	}
-	children, err := a.benchChildren(dir, workload)
-	if err != nil {
-		return bench.Options{}, err
-	}
-	o := bench.Options{
-		Kafka: a.Kafka, Binary: binary, Partitions: int32(a.Topics.Partitions), Orders: a.Bench.Orders,
-		Metrics: workload, Rekeyed: rekeyed,
-		Fraud: a.Rules.File != configs.RulesOff, Rate: a.Bench.Rate, Warm: a.Bench.Warm, Measure: a.Bench.Measure,
-		Profiles: a.Bench.Profiles, Dir: dir,
-		Data: func(role, prefix, listen string) string { return benchData(dir, role, prefix, listen) },
-		Up: func(listen, kafka string) []string {
-			return []string{"up", "--listen", listen, "--kafka-listen", kafka, "--generate", "0",
-				"--data", benchData(dir, "up", "", listen), "--log-level", "warn"}
-		},
-		Process: children("process"), Serve: children("serve"), Progress: newBenchProgress(a.err),
-	}
-	o.BrokerPID, _ = strconv.Atoi(os.Getenv("KAFKA_PID")) // 0 if it isn't set
-	if workload == "w" {
-		o.Floor = func(prefix string, events int, upTo bench.Duty) []string {
-			return []string{"bench", "floor", prefix, strconv.Itoa(events), strconv.Itoa(int(upTo)),
-				"--config", filepath.Join(dir, benchConfig), "--data", filepath.Join(dir, prefix+"floor")}
-		}
-		if a.Bench.Peer != "" {
-			o.Peers = append(o.Peers, bench.KafkaStreams(a.Bench.Peer))
-		}
-		if a.Bench.Flink != "" {
-			o.Peers = append(o.Peers, bench.Flink(a.Bench.Flink))
-		}
-	}
-	return o, nil
-}
-
-func runBench(ctx context.Context, a *app, workload, binary, dir string) error {
-	o, err := a.benchOptions(workload, binary, dir)
-	if err != nil {
-		return err
-	}
-	for i := range a.Bench.Runs {
-		t, err := bench.RunThroughput(ctx, o)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(a.out, "BACKLOG run=%d metrics=%s guarantee=%s stock_goka=%v %s\n", i+1, workload, a.Guarantee, a.Process.StockGoka, t)
-	}
-	if a.Bench.Rate == 0 || workload == bench.Shop || workload == benchRekeyed || a.Process.StockGoka {
-		return nil
-	}
-	l, err := bench.RunLatency(ctx, o)
-	if err != nil {
-		return err
-	}
-	fmt.Fprintf(a.out, "PACED metrics=%s guarantee=%s commit_interval=%s %s\n", workload, a.Guarantee, a.CommitInterval, l)
-	return nil
-}
-
-// inBenchDir gives run this program, to start processes of it, and a folder for their tables, which is removed at the end. It is made
-// in the temporary folder, unless a folder was chosen.
-func (a *app) inBenchDir(run func(binary, dir string) error) (err error) {
-	binary, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	parent := ""
-	if a.isGiven("data_dir") {
-		parent = a.DataDir
-		if err := os.MkdirAll(parent, 0o700); err != nil {
-			return fmt.Errorf("cannot create the data folder: %w; choose another with --data", err)
-		}
-	}
-	dir, err := os.MkdirTemp(parent, "weir-bench-")
-	if err != nil {
-		return fmt.Errorf("create a folder for the run: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	return run(binary, dir)
-}
-
-// benchConfig is the configuration that the measured processes run under.
-const benchConfig = "weir.yaml"
-
-// benchChildren writes this command's configuration to a file, for the processes that it measures to run under, and tells their
-// arguments.
-func (a *app) benchChildren(dir, workload string) (func(role string) func(prefix, listen string) []string, error) {
-	file := filepath.Join(dir, benchConfig)
-	var text strings.Builder
-	if err := a.Write(&text); err != nil {
-		return nil, err
-	}
-	given := slices.DeleteFunc(strings.SplitAfter(text.String(), "\n"), func(line string) bool {
-		// An earlier version would refuse the settings that it doesn't know.
-		return strings.HasSuffix(line, "# default\n") || strings.HasPrefix(line, "bench.")
-	})
-	if err := os.WriteFile(file, []byte(strings.Join(given, "")), 0o600); err != nil {
-		return nil, err
-	}
-	metrics := "" // each version's built-in ones
-	if workload == "w" {
-		data, err := configs.EmbeddedMetrics(configs.MetricsReference)
-		metrics = filepath.Join(dir, "metrics.yaml")
-		if err := errors.Join(err, os.WriteFile(metrics, data, 0o600)); err != nil {
-			return nil, err
-		}
-	}
-	rules := a.Rules.File
-	if rules == "" && workload == "w" {
-		rules = configs.RulesReference
-	}
-	return func(role string) func(prefix, listen string) []string {
-		return func(prefix, listen string) []string {
-			args := []string{role, "--config", file, "--metrics", metrics, "--prefix", prefix, "--rules", rules,
-				"--data", benchData(dir, role, prefix, listen), "--listen", listen, "--log-level", "warn"}
-			if role == "process" {
-				args = append(args, "--instance", "bench-"+benchPort(listen))
-			}
-			return args
-		}
-	}, nil
-}
-
-// benchData returns the data folder of a measured process.
-func benchData(dir, role, prefix, listen string) string {
-	return filepath.Join(dir, prefix+role+benchPort(listen))
-}
-
-// benchPort returns the port of a process's HTTP address, which identifies the process within a run.
-func benchPort(listen string) string {
-	_, port, _ := strings.Cut(listen, ":")
-	return port
-}
-
-// newBenchProgress shows long steps on a terminal and keeps silent elsewhere.
-func newBenchProgress(w io.Writer) func(what string, done, of int) {
-	if !isTerminal(w) {
-		return func(string, int, int) {}
-	}
-	var bar *progressbar.ProgressBar
-	current := ""
-	return func(what string, done, of int) {
-		if what != current {
-			current = what
-			bar = progressbar.NewOptions(of, progressbar.OptionSetWriter(w), progressbar.OptionSetDescription(what), progressbar.OptionClearOnFinish(), progressbar.OptionShowCount())
-		}
-		_ = bar.Set(done) // a terminal that is gone
-	}
 }

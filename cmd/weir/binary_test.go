@@ -31,6 +31,7 @@ import (
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/event"
+	"weir/topology/statefile"
 	"weir/topology/table"
 	"weir/topology/testkit/atonce"
 	"weir/topology/testkit/tier"
@@ -585,7 +586,11 @@ func TestTwoProcessesDoNotShareAFolder(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
-	release, err := claimFolder(filepath.Join(dir, "groups"))
+	groups := filepath.Join(dir, "groups")
+	if err := statefile.MakeFolder(groups); err != nil {
+		t.Fatal(err)
+	}
+	release, err := statefile.LockFolder(groups, "weir.lock")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,81 +3,47 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/user"
+	"math"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/pmezard/go-difflib/difflib"
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/pipeline"
-	"weir/topology/access"
-	"weir/topology/rule"
+	"weir/cmd/weir/internal/definitions"
+	"weir/cmd/weir/internal/env"
 	"weir/topology/rulebook"
-	"weir/topology/spelling"
-	"weir/views/books"
+	"weir/views/api"
 )
 
 // bookCommand builds a subcommand of `weir rules`, `weir metrics` or `weir monitors`, with the given usage line.
-func bookCommand(sys system, of rulebook.Subject, use string, c *cobra.Command,
-	run func(ctx context.Context, a *app, args []string) error) *cobra.Command {
+func bookCommand(sys system, of rulebook.Subject, use string, c *cobra.Command, run action) *cobra.Command {
+	if c.Args == nil {
+		c.Args = wanted(of, use)
+	}
 	return below(sys, of.String(), use, c, func(ctx context.Context, a *app, args []string) error {
-		ctx, cancel := context.WithTimeout(ctx, rulesWithin)
+		ctx, cancel := context.WithTimeout(ctx, definitions.Within)
 		defer cancel()
-		return refused(of, run(ctx, a, args))
+		return definitions.Refused(of, run(ctx, a, args))
 	})
 }
 
-// rulesWithin is the timeout of one rules or metrics command. Reading the history and writing a revision are quick.
-const rulesWithin = 2 * time.Minute
+// onLatest is the work of a command that needs the latest revision of the rules, metrics or monitors.
+type onLatest func(ctx context.Context, a *app, book *definitions.Revision, args []string) error
 
-// refusedError reports an invalid rules or metrics file. The command exits with exitRefused.
-type refusedError struct{ error }
-
-func (r *refusedError) Unwrap() error { return r.error }
-
-// refused wraps validation and limit errors in a refusedError, whose message says that nothing was changed.
-func refused(of rulebook.Subject, err error) error {
-	var already *refusedError
-	var problems rule.Problems
-	var limit *rulebook.LimitError
-	switch {
-	case errors.As(err, &already):
-	case errors.As(err, &problems):
-		return &refusedError{fmt.Errorf("nothing was changed; found %s in the %s:\n%w",
-			spelling.Count(len(problems), "error"), of, problems)}
-	case errors.As(err, &limit):
-		return &refusedError{fmt.Errorf("nothing was changed; the %s exceed a limit:\n%w", of, limit)}
-	}
-	return err
-}
-
-// openBook loads the configured file of a book and checks that Kafka is reachable.
-func (a *app) openBook(ctx context.Context, of rulebook.Subject) (*books.Book, error) {
-	if of == rulebook.Metrics {
-		return a.openMetrics(ctx)
-	}
-	if of == rulebook.Monitors {
-		book, err := pipeline.OpenMonitors(&a.Config)
-		if err == nil {
-			_, err = a.probe(ctx)
+// latestCommand is like bookCommand, and reads the latest revision first.
+func latestCommand(sys system, of rulebook.Subject, use string, c *cobra.Command, run onLatest) *cobra.Command {
+	return bookCommand(sys, of, use, c, func(ctx context.Context, a *app, args []string) error {
+		book, err := definitions.Latest(ctx, a.Env, of)
+		if err != nil {
+			return err
 		}
-		return book, err
-	}
-	return a.openRules(ctx)
-}
-
-// readBook opens the rules or metrics like openBook, and also reads their latest revision.
-func (a *app) readBook(ctx context.Context, of rulebook.Subject) (*books.Book, rulebook.Book, error) {
-	book, err := a.openBook(ctx, of)
-	if err != nil {
-		return nil, rulebook.Book{}, err
-	}
-	newest, err := book.Newest(ctx)
-	return book, newest, err
+		return run(ctx, a, book, args)
+	})
 }
 
 // signature holds the --author and --comment of a change.
@@ -88,70 +54,239 @@ func (s *signature) flags(c *cobra.Command, of rulebook.Subject) {
 	c.Flags().StringVar(&s.comment, "comment", "", "reason for the change, shown in the history")
 }
 
-func (s *signature) by(environ []string) string {
-	if s.author != "" {
-		return s.author
-	}
-	for _, name := range []string{"USER=", "LOGNAME="} {
-		for _, e := range environ {
-			if value, ok := strings.CutPrefix(e, name); ok && value != "" {
-				return value
-			}
-		}
-	}
-	if u, err := user.Current(); err == nil {
-		return u.Username
-	}
-	return fmt.Sprint("user ", os.Getuid())
+// publish writes the given document as the next revision, and prints the changes.
+func (a *app) publish(ctx context.Context, latest *definitions.Revision, next rulebook.Document, by signature) error {
+	return a.publishWith(ctx, latest, next, by, printEffects)
 }
 
-// writeBook publishes the given document as a new revision and prints the changes. If nothing changed, it writes
-// nothing.
-func (a *app) writeBook(ctx context.Context, to *books.Book, book rulebook.Book, next rulebook.Document, by signature) error {
-	return a.writeBookWith(ctx, to, book, next, by, printEffects)
-}
-
-// writeBookWith is writeBook with another way to print the changes.
-func (a *app) writeBookWith(ctx context.Context, to *books.Book, book rulebook.Book, next rulebook.Document,
-	by signature, show func(io.Writer, []rulebook.Effect) error) error {
-	effects := rulebook.Compare(&book.Document, &next)
-	if len(effects) == 0 {
-		_, err := fmt.Fprintf(a.out, "nothing to change: revision %d is identical\n", book.Revision)
-		return err
-	}
-	written, err := to.Write(ctx, book, next, by.by(a.environ), by.comment)
+// publishWith is publish with another way to print the changes.
+func (a *app) publishWith(ctx context.Context, latest *definitions.Revision, next rulebook.Document, by signature,
+	show func(io.Writer, []rulebook.Effect) error) error {
+	revision, effects, err := latest.Publish(ctx, next, by.author, by.comment)
 	if err != nil {
 		return err
 	}
-	changed := make([]string, len(effects))
-	for i, e := range effects {
-		changed[i] = e.ID
+	if len(effects) == 0 {
+		_, err = fmt.Fprintf(a.out, "nothing to change: revision %d is identical\n", revision)
+	} else if err = show(a.out, effects); err == nil {
+		_, err = fmt.Fprintf(a.out, "revision %d is now active\n", revision)
 	}
-	a.auditCommand(ctx, false, access.Deed{Actor: by.by(a.environ), Action: "change-" + to.Store.Of.String(),
-		About:  to.Store.Of.String(),
-		Detail: fmt.Sprintf("revision %d: %s", written.Revision, strings.Join(changed, ", "))})
-	if err := show(a.out, effects); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(a.out, "revision %d is now active\n", written.Revision)
 	return err
 }
 
-// wanted returns a validator that requires a minimum number of arguments.
-func wanted(of rulebook.Subject, use string, minimum int) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
-		if len(args) < minimum {
-			return &usageError{fmt.Errorf("missing argument; usage: weir %s %s", of, use)}
+// wanted returns a validator that requires the arguments that a usage line has outside brackets.
+func wanted(of rulebook.Subject, use string) cobra.PositionalArgs {
+	required, _, _ := strings.Cut(use, " [")
+	return expect(strings.Count(required, " "), math.MaxInt, fmt.Sprintf("missing argument; usage: weir %s %s", of, use))
+}
+
+// newApply is the command apply of rules, or of metrics.
+func newApply(sys system, of rulebook.Subject, c *cobra.Command) *cobra.Command {
+	var by signature
+	var prune, dry bool
+	c = bookCommand(sys, of, "apply FILE…", c, func(ctx context.Context, a *app, files []string) error {
+		book, next, err := definitions.Apply(ctx, a.Env, of, files, prune)
+		if err != nil {
+			return err
+		}
+		if !dry {
+			return a.publish(ctx, book, next, by)
+		}
+		if err := printEffects(a.out, rulebook.Compare(&book.Document, &next)); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(a.out, "nothing was changed (--dry-run): revision %d is still active\n", book.Revision)
+		return err
+	})
+	by.flags(c, of)
+	c.Flags().BoolVar(&prune, "prune", false, "remove definitions that aren't in the files")
+	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
+	return c
+}
+
+// newDiff is the command diff of rules, or of metrics.
+func newDiff(sys system, of rulebook.Subject, c *cobra.Command) *cobra.Command {
+	var prune bool
+	c = bookCommand(sys, of, "diff FILE…", c, func(ctx context.Context, a *app, files []string) error {
+		book, next, err := definitions.Apply(ctx, a.Env, of, files, prune)
+		if err != nil {
+			return err
+		}
+		return printDiff(a.out, of, book.Book, &next)
+	})
+	c.Flags().BoolVar(&prune, "prune", false, "also show what apply --prune would remove")
+	return c
+}
+
+// newExport is the command export of rules, or of metrics.
+func newExport(sys system, of rulebook.Subject, c *cobra.Command) *cobra.Command {
+	c.Args = cobra.NoArgs
+	return latestCommand(sys, of, "export", c, func(_ context.Context, a *app, r *definitions.Revision, _ []string) error {
+		_, err := a.out.Write(r.Document.YAML())
+		return err
+	})
+}
+
+// newHistory is the command history of rules, or of metrics.
+func newHistory(sys system, of rulebook.Subject, use string, c *cobra.Command) *cobra.Command {
+	c.Args = cobra.MaximumNArgs(1)
+	return bookCommand(sys, of, use, c, func(ctx context.Context, a *app, args []string) error {
+		_, books, err := definitions.History(ctx, a.Env, of)
+		if err != nil {
+			return err
+		}
+		if len(args) == 1 {
+			return a.printRuleHistory(of, books, args[0])
+		}
+		return a.printHistory(books)
+	})
+}
+
+// newRollback is the command rollback of rules, or of metrics.
+func newRollback(sys system, of rulebook.Subject, c *cobra.Command) *cobra.Command {
+	var by signature
+	const use = "rollback REVISION"
+	c.Args = func(_ *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return env.Usage(fmt.Errorf("expected one revision; usage: weir %s %s", of, use))
+		}
+		if _, err := strconv.ParseUint(args[0], 10, 62); err != nil {
+			return env.Usage(fmt.Errorf("invalid revision %q; see `weir %s history`", args[0], of))
 		}
 		return nil
 	}
+	c = bookCommand(sys, of, use, c, func(ctx context.Context, a *app, args []string) error {
+		latest, books, err := definitions.History(ctx, a.Env, of)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(books, func(b rulebook.Book) bool { return strconv.FormatInt(b.Revision, 10) == args[0] })
+		if i < 0 {
+			return fmt.Errorf("revision %s not found; see `weir %s history` for the stored revisions", args[0], of)
+		}
+		next, err := books[i].Document.Recheck()
+		if err != nil {
+			return err
+		}
+		by.comment = cmp.Or(by.comment, "back to revision "+args[0])
+		return a.publish(ctx, latest, next, by)
+	})
+	by.flags(c, of)
+	return c
 }
 
 // changedBy formats the author and time of a change for display.
-func changedBy(author string, at time.Time) (by, when string) {
+func changedBy(author string, at *time.Time) (by, when string) {
 	when = "-"
-	if !at.IsZero() {
+	if at != nil && !at.IsZero() {
 		when = at.Local().Format("2006-01-02 15:04")
 	}
 	return cmp.Or(author, "-"), when
+}
+
+// printEffects tells in a line each what a change does.
+func printEffects(out io.Writer, effects []rulebook.Effect) error {
+	w := aligned(out)
+	for _, e := range effects {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", e.Change, e.Kind, e.ID, move(e))
+	}
+	return w.Flush()
+}
+
+// move is how a rule's state changes.
+func move(e rulebook.Effect) string {
+	switch {
+	case e.Kind != rulebook.KindRule || e.From == e.To:
+		return ""
+	case e.From == "":
+		return e.To
+	case e.To == "":
+		return "was " + e.From
+	}
+	return e.From + " → " + e.To
+}
+
+// unifiedDiff compares a definition in a revision with another version of it, which has the given label.
+func unifiedDiff(before, after string, revision int64, label string) (string, error) {
+	return difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
+		A: difflib.SplitLines(before), B: difflib.SplitLines(after), Context: 2,
+		FromFile: fmt.Sprintf("revision %d", revision), ToFile: label,
+	})
+}
+
+func printDiff(out io.Writer, of rulebook.Subject, book rulebook.Book, next *rulebook.Document) error {
+	effects := rulebook.Compare(&book.Document, next)
+	touched := map[string]bool{}
+	for _, e := range effects {
+		touched[e.Kind+" "+e.ID] = true
+		line := strings.TrimRight(fmt.Sprintf("%s %s %s %s", e.Change, e.Kind, e.ID, move(e)), " ")
+		if e.Change == rulebook.Changed && e.Before == e.After {
+			line += " (same text, but a feature or default that it uses has changed)"
+		}
+		text, err := unifiedDiff(e.Before, e.After, book.Revision, "applied")
+		if err != nil {
+			return err
+		}
+		if e.Before == "" || e.After == "" || e.Before == e.After {
+			text = "" // all of it is new, or gone
+		}
+		if _, err := fmt.Fprintf(out, "%s\n%s", line, text); err != nil {
+			return err
+		}
+	}
+	same := 0
+	for _, id := range next.IDs() {
+		if !touched[of.One()+" "+id] {
+			same++
+		}
+	}
+	_, err := fmt.Fprintf(out, "%d changes to revision %d; %d %s stay the same\n", len(effects), book.Revision, same, of)
+	return err
+}
+
+func (a *app) printHistory(books []rulebook.Book) error {
+	revisions := api.RevisionsOf(books)
+	return a.show(revisions, func(w io.Writer) {
+		fmt.Fprintln(w, "REVISION\tAT\tAUTHOR\tCHANGES\tCOMMENT")
+		for _, r := range revisions {
+			by, when := changedBy(r.Author, r.At)
+			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", r.Revision, when, by, cmp.Or(shortly(r.Effects), "-"), oneLine(r.Comment))
+		}
+	})
+}
+
+// shownEffects bounds how many changes a line names.
+const shownEffects = 4
+
+func shortly(effects []api.RuleEffect) string {
+	var parts []string
+	for i, e := range effects {
+		if i == shownEffects {
+			parts = append(parts, fmt.Sprintf("and %d more", len(effects)-i))
+			break
+		}
+		text := e.Change + " " + e.ID
+		if e.Change == rulebook.Moved {
+			text = e.ID + " " + e.From + " → " + e.To
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (a *app) printRuleHistory(of rulebook.Subject, books []rulebook.Book, id string) error {
+	history := api.HistoryOf(books, id)
+	if len(history) == 0 {
+		history = api.ModelHistoryOf(books, id)
+	}
+	if len(history) == 0 {
+		return fmt.Errorf("no stored revision has a %s %q; see `weir %s list`", of.One(), id, of)
+	}
+	return a.show(history, func(w io.Writer) {
+		fmt.Fprintln(w, "REVISION\tAT\tAUTHOR\tCHANGE\tSTATE\tVERSION\tCOMMENT")
+		for _, h := range history {
+			by, when := changedBy(h.Author, h.At)
+			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%d\t%s\n", h.Revision, when, by, h.Change, cmp.Or(h.State, "-"), h.Version, oneLine(h.Comment))
+		}
+	})
 }

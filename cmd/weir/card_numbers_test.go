@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/cmd/weir/internal/env"
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/access"
@@ -137,7 +138,7 @@ func TestCardNumbersInWebhooksAreNeverStored(t *testing.T) {
 func TestCardNumbersAreNotLogged(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
 		var out bytes.Buffer
-		newLogger(&out, configs.Log{Format: format}).With("key", "card:"+cardNumber).
+		env.NewLogger(&out, configs.Log{Format: format}).With("key", "card:"+cardNumber).
 			Warn("invalid value "+cardNumber, "error", errors.New(cardNumber), "order", idLikeACard)
 		if got := out.String(); strings.Count(got, "[card number]") != 3 || !strings.Contains(got, idLikeACard) {
 			t.Errorf("logged %s", got)

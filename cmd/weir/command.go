@@ -2,74 +2,34 @@ package main
 
 import (
 	"context"
-	"io"
-	"log/slog"
-	"os"
+	"errors"
+	"slices"
 	"strings"
-	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
-	"weir/cmd/weir/internal/forget"
-	"weir/cmd/weir/internal/metricbook"
-	"weir/cmd/weir/internal/pipeline"
-	"weir/cmd/weir/internal/rules"
-	stored "weir/cmd/weir/internal/settings"
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/node"
 	"weir/configs"
-	"weir/topology/engine"
 	"weir/topology/enrich"
-	"weir/topology/event"
-	"weir/topology/products"
-	"weir/topology/remote"
-	"weir/topology/tracing"
-	"weir/views/api"
-	"weir/views/audit"
-	answers "weir/views/checkout"
-	"weir/views/demo"
-	"weir/views/lists"
-	"weir/views/status"
-	"weir/views/tokens"
 )
 
 const configFlag = "config"
 
-// app is what every command has: the configuration, a log, its process's metrics.
+// app is what every command has: its environment, and the streams that it prints to.
 type app struct {
-	*configs.Loaded
+	*env.Env
 	system
-	log         *slog.Logger
-	registry    *prometheus.Registry
-	rules       *rules.Follower // nil: no fraud rules are in force here
-	metrics     *metricbook.Follower
-	products    *products.Table // nil: the shop says nothing of them
-	lists       *lists.Store
-	settings    *stored.Service  // from the dashboard; nil in commands that don't follow them
-	invitation  *api.Invitation  // nil: there is no link for the first admin
-	tokens      *tokens.Book     // nil: nobody has to sign in
-	audit       *audit.Log       // nil: as tokens
-	erasures    *forget.Requests // of customers; nil: no groups run here
-	certificate *certificate     // of the view server; nil: HTTP without TLS
-	groups      *status.Groups   // nil: none run here
-	advertised  string           // where this process answers remote view servers; "": it doesn't
-	remote      *remote.Client   // nil: the view server reads no remote tables
-	lent        *engine.Lent     // nil: no group of this process lends the view server its table
-	hurry       *engine.Hurry    // nil unless groups and view server share this process
-	warnings    []string         // about the cluster, for /v1/status
-	demo        *demo.Shop       // nil: the data folder has no demo shop
-	upFolder    string           // the data folder of weir up; empty in other commands
-	tracer      *tracing.Tracer  // nil: no traces
-
-	newAliases bool // group aliases has never run
-
-	checkout atomic.Pointer[answers.Service] // for the demo shop; nil until the view server has started
-	server   atomic.Pointer[pipeline.Server] // likewise
 }
 
+// node returns the process for a command that keeps running.
+func (a *app) node() *node.Node { return node.New(a.Env, a.virtual, a.wrapTask) }
+
+// action is the work of a command.
+type action func(ctx context.Context, a *app, args []string) error
+
 // command adds the flags of c's settings to it, and makes it load the configuration before it calls run.
-func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app, args []string) error) *cobra.Command {
+func command(sys system, c *cobra.Command, run action) *cobra.Command {
 	var flags []*keyFlag
 	for _, k := range append(configs.KeysOf(c.Name()), configs.KeysOf(c.Annotations[moreKeys])...) {
 		f := &keyFlag{key: k}
@@ -98,15 +58,16 @@ func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app,
 		if err != nil {
 			return err
 		}
-		a := &app{Loaded: loaded, system: sys, log: newLogger(sys.err, loaded.Log), registry: newRegistry()}
-		if sys.virtual != nil { // see runUp
+		a := &app{system: sys, Env: &env.Env{Loaded: loaded, Version: buildVersion(), Environ: sys.environ,
+			Stdin: sys.in, Stdout: sys.out, Stderr: sys.err, Logger: env.NewLogger(sys.err, loaded.Log)}}
+		if sys.virtual != nil { // see node's startBroker
 			a.Kafka.Dial, a.Kafka.Compression = sys.virtual.DialContext, "snappy"
 		}
 		if err := a.checkFormat(cmd); err != nil {
 			return err
 		}
 		if a.Enrich.HasFiles() {
-			tables := enrich.New(a.Enrich, a.log)
+			tables := enrich.New(a.Enrich, a.Logger)
 			if a.Enricher = tables; a.Enrich.RatesFile != "" {
 				a.Shop.Rate = tables.Rate
 			}
@@ -121,16 +82,8 @@ func command(sys system, c *cobra.Command, run func(ctx context.Context, a *app,
 	return c
 }
 
-// newRegistry returns a registry with the metrics that every process has.
-func newRegistry() *prometheus.Registry {
-	r := prometheus.NewRegistry()
-	r.MustRegister(collectors.NewGoCollector(), buildInfo(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return r
-}
-
 // below is a command that stands below another, and has its keys. use is how it is called there.
-func below(sys system, parent, use string, c *cobra.Command, run func(ctx context.Context, a *app, args []string) error) *cobra.Command {
+func below(sys system, parent, use string, c *cobra.Command, run action) *cobra.Command {
 	c.Use = parent // the name under which the keys' flags are found
 	c = command(sys, c, run)
 	c.Use = use
@@ -143,6 +96,31 @@ func parent(c *cobra.Command, others ...*cobra.Command) *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	c.AddCommand(others...)
 	return c
+}
+
+// expect returns a validator that refuses, with the message, fewer than minimum or more than maximum arguments.
+func expect(minimum, maximum int, message string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) < minimum || len(args) > maximum {
+			return env.Usage(errors.New(message))
+		}
+		return nil
+	}
+}
+
+// expectID is like expect, for one argument that isn't empty.
+func expectID(message string) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if slices.Contains(args, "") {
+			args = nil
+		}
+		return expect(1, 1, message)(c, args)
+	}
+}
+
+// oneName returns a validator that requires exactly one argument.
+func oneName(use string) cobra.PositionalArgs {
+	return expect(1, 1, "missing or extra argument; usage: "+use)
 }
 
 // moreKeys is the annotation with a second name under which a command finds its flags in configs.Key.On.
@@ -165,43 +143,6 @@ func (f *keyFlag) Set(text string) error {
 	}
 	f.text, f.given = text, true
 	return nil
-}
-
-// isGiven tells whether a person chose the value of a key.
-func (a *app) isGiven(path string) bool { return a.Origin(path).Place != configs.Default }
-
-func isTerminal(w any) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
-func newLogger(w io.Writer, c configs.Log) *slog.Logger {
-	options := &slog.HandlerOptions{ReplaceAttr: withoutCardNumbers}
-	levels := map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
-	options.Level = levels[c.Level]
-	if c.Format == "json" {
-		return slog.New(slog.NewJSONHandler(w, options))
-	}
-	if isTerminal(w) {
-		options.ReplaceAttr = func(groups []string, a slog.Attr) slog.Attr {
-			if len(groups) == 0 && a.Key == slog.TimeKey {
-				return slog.String(slog.TimeKey, a.Value.Time().Format("15:04:05.000"))
-			}
-			return withoutCardNumbers(groups, a)
-		}
-	}
-	return slog.New(slog.NewTextHandler(w, options))
-}
-
-// withoutCardNumbers masks the card numbers in a log field. The field's name shows whether the value is an id.
-func withoutCardNumbers(_ []string, a slog.Attr) slog.Attr {
-	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
-		field := a.String()
-		if masked := event.MaskCardNumbers(field); masked != field {
-			return slog.String(a.Key, strings.TrimPrefix(masked, a.Key+"="))
-		}
-	}
-	return a
 }
 
 // long joins the lines of a help text's paragraphs.

@@ -5,16 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"weir/cmd/weir/internal/connect"
+	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/ingest"
+	"weir/cmd/weir/internal/provision"
+	"weir/cmd/weir/internal/replay"
+	"weir/configs"
 	"weir/topology/event"
-	"weir/views/doctor"
+	"weir/topology/event/infer"
+	"weir/topology/metric"
+	"weir/topology/rule"
+	"weir/topology/spelling"
 	"weir/views/imports"
 )
 
@@ -29,9 +35,6 @@ type connection struct {
 	samples    []connect.Samples
 	*connect.Proposal
 }
-
-// maxSamples is the number of records sampled per topic or file, which is enough to infer each field's format.
-const maxSamples = 500
 
 func newConnect(sys system) *cobra.Command {
 	c := &connection{tables: &imports.Proposal{}}
@@ -61,15 +64,15 @@ a mapping.`),
 func (c *connection) run(ctx context.Context, topics, files []string) error {
 	err := c.answers.Check()
 	if err != nil {
-		return &usageError{err}
+		return env.Usage(err)
 	}
 	switch {
 	case len(files) > 0 && len(topics) > 0:
-		return &usageError{errors.New("pass either --topics or files, not both")}
+		return env.Usage(errors.New("pass either --topics or files, not both"))
 	case len(files) > 0:
 		c.files, err = files, c.readFiles(ctx, files)
 	default:
-		err = c.readTopics(ctx, topics)
+		c.samples, c.isEmbedded, err = connect.SampleTopics(ctx, c.Env, topics)
 	}
 	if err != nil {
 		return err
@@ -82,34 +85,13 @@ func (c *connection) run(ctx context.Context, topics, files []string) error {
 	}
 	if c.IsEmpty() && len(c.tables.Used) == 0 {
 		return errors.New("found no records that look like orders, payments or shipments; " +
-			"match the fields by hand on the dashboard's Connect page, " +
+			"match the fields by hand in the dashboard under Settings, Connections, " +
 			"or write a mapping and test it with weir mapping try")
 	}
 	if err := c.try(); err != nil {
 		return err
 	}
 	return c.save()
-}
-
-// readTopics samples the latest records of the named topics. Without names, it samples all of the shop's topics.
-func (c *connection) readTopics(ctx context.Context, names []string) error {
-	if _, err := c.probe(ctx); err != nil {
-		return err
-	}
-	cl, err := c.connect()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	c.isEmbedded = doctor.IsEmbedded(ctx, cl)
-	cluster := connect.Cluster{Config: &c.Config, Admin: kadm.NewClient(cl)}
-	if len(names) == 0 {
-		if names, err = cluster.Topics(ctx); err != nil {
-			return err
-		}
-	}
-	c.samples, err = cluster.Read(ctx, names, maxSamples)
-	return err
 }
 
 // readFiles finds mappings for the tables, and samples the first records of the other files. The mapping proposed for
@@ -121,31 +103,23 @@ func (c *connection) readFiles(ctx context.Context, names []string) (err error) 
 	if names = slices.Concat(c.tables.Events, c.tables.LeftOut); len(names) == 0 {
 		return nil
 	}
-	sources := &eventSources{isSampling: true}
-	files, err := openEventFiles(ctx, sources, c.in, names, func(int) {})
-	if err != nil {
-		return err
-	}
-	defer files.close()
-	for _, f := range files.files {
-		s := connect.Samples{Name: f.name}
-		s.Read(f.records.Next, maxSamples)
-		if !slices.Contains(c.tables.LeftOut, f.name) || s.IsOptionalStream() {
+	samples, err := replay.Sample(ctx, c.in, names)
+	for _, s := range samples {
+		if !slices.Contains(c.tables.LeftOut, s.Name) || s.IsOptionalStream() {
 			c.samples = append(c.samples, s)
-			c.tables.Tables = slices.DeleteFunc(c.tables.Tables, func(t imports.Table) bool { return t.Name == f.name })
+			c.tables.Tables = slices.DeleteFunc(c.tables.Tables, func(t imports.Table) bool { return t.Name == s.Name })
 		}
 	}
-	return ctx.Err()
+	return err
 }
 
 // try applies the proposed mappings to the samples and prints the resulting events.
 func (c *connection) try() error {
 	c.Apply(&c.Config)
-	inputs, err := c.Inputs()
+	sources, err := ingest.LoadSources(&c.Config)
 	if err != nil {
 		return err
 	}
-	sources := ingest.NewSources(&c.Config, inputs)
 	supply := connect.NewSupply()
 	if own, err := sources.OwnFormat(); err == nil && len(c.tables.Records) > 0 {
 		supply.Try(&connect.Look{Samples: connect.Samples{Records: c.tables.Records}}, &own, nil)
@@ -166,7 +140,7 @@ func (c *connection) try() error {
 		})
 		var doubts []string
 		if trial.Grouped > 0 {
-			doubts = []string{mayBeThousands(trial.Grouped)}
+			doubts = []string{replay.MayBeThousands(trial.Grouped)}
 		}
 		if err := report.finish(&trial, doubts); err != nil {
 			return err
@@ -185,7 +159,7 @@ func (c *connection) save() error {
 		fmt.Fprintf(c.out, "Configuration (save it with --write weir.yaml):\n\n%s", text.Bytes())
 		return c.printQuestions()
 	}
-	if err := writeNew(c.write, text.Bytes()); err != nil {
+	if err := connect.WriteNew(c.write, text.Bytes()); err != nil {
 		return err
 	}
 	fmt.Fprintf(c.out, "Saved the configuration to %s.\n", c.write)
@@ -195,18 +169,150 @@ func (c *connection) save() error {
 	return c.printNext()
 }
 
-// writeNew writes a configuration to a file that must not exist yet.
-func writeNew(name string, text []byte) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s already exists; remove it, or pass another file to --write", name)
+// minConfidence is the confidence below which a matched field is marked with a question mark.
+const minConfidence = 0.75
+
+// printSources prints what was found in each file or topic, or why it was skipped.
+func (c *connection) printSources() error {
+	if err := c.tables.Print(c.out); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = f.Write(text)
-		err = errors.Join(err, f.Close())
+	if r := c.tables.Preview; r != nil {
+		fmt.Fprintln(c.out, r.Text())
 	}
-	if err != nil {
-		return fmt.Errorf("write the configuration: %w", err)
+	for _, look := range c.Looks {
+		switch {
+		case errors.Is(look.Omitted, connect.ErrSameKind):
+			fmt.Fprintf(c.err,
+				"%s has the same kind of events as an earlier file; run weir connect separately for each\n",
+				env.Printable(look.Name))
+		case look.Omitted != nil:
+			fmt.Fprintf(c.err, "%s was skipped: %s\n", env.Printable(look.Name), strings.TrimSpace(look.Omitted.Error()))
+		case look.Provider != "":
+			fmt.Fprintf(c.out, "%s contains webhooks that match the preset %s\n\n", env.Printable(look.Name), look.Provider)
+		default:
+			c.printShape(look.Name, look.Shape)
+		}
 	}
 	return nil
+}
+
+// printShape prints the source of each event field, and the assumptions behind the mapping.
+func (c *connection) printShape(name string, shape *infer.Shape) {
+	w := aligned(c.out)
+	if shape.Preset != "" {
+		fmt.Fprintf(w, "%s contains events that match the preset %s\n", env.Printable(name), shape.Preset)
+	} else {
+		fmt.Fprintf(w, "%s contains %s\n", env.Printable(name), strings.Join(shape.Streams(), ", "))
+		for _, m := range shape.Matches {
+			doubt := ""
+			if m.Sure < minConfidence {
+				doubt = "  ?"
+			}
+			fmt.Fprintf(w, "  %s\t%s%s\n", m.Field, env.Printable(m.Source), doubt)
+		}
+	}
+	for _, assumed := range shape.Assumed {
+		fmt.Fprintf(w, "assumed\t%s\n", env.Printable(assumed))
+	}
+	if len(shape.Unknown) > 0 {
+		printRow(w, "ignored types", listed(shape.Unknown))
+	}
+	fmt.Fprintln(w)
+	w.Flush() // write errors are reported later, by save
+}
+
+// printUnusable lists the metrics and rules that need event types or fields that are missing from the samples.
+func (c *connection) printUnusable(supply *connect.Supply) error {
+	name, data, err := c.MetricsFile()
+	if err != nil {
+		return err
+	}
+	metrics, err := metric.Parse(name, data)
+	if err != nil {
+		return err
+	}
+	err = c.printMissing("metrics need events or fields that the samples don't have", "metric",
+		supply.BlindMetrics(metrics), len(metrics.Metrics))
+	if err != nil || c.Rules.File == configs.RulesOff {
+		return err
+	}
+	if name, data, err = c.RulesFile(); err != nil {
+		return err
+	}
+	rules, err := rule.Parse(name, data)
+	if err != nil {
+		return err
+	}
+	set, err := rule.Compile(rules)
+	if err != nil {
+		return err
+	}
+	return c.printMissing("fraud rules need events or fields that the samples don't have", "rule",
+		supply.BlindRules(set), len(set.Rules()))
+}
+
+func (c *connection) printMissing(problem, noun string, blind map[string][]string, total int) error {
+	if len(blind) == 0 {
+		return nil
+	}
+	missing := map[string]int{}
+	for _, names := range blind {
+		for _, name := range names {
+			missing[name]++
+		}
+	}
+	w := aligned(c.out)
+	fmt.Fprintf(w, "%d of %d %s:\n", len(blind), total, problem)
+	var list []string
+	for _, name := range sortedNames(missing) {
+		list = append(list, name+" ("+spelling.Count(missing[name], noun)+")")
+	}
+	printRow(w, "missing", strings.SplitAfter(strings.Join(list, ", "), ", "))
+	fmt.Fprintln(w)
+	return w.Flush()
+}
+
+// printQuestions prints the guesses that the user must confirm, each with the setting to change if it is wrong.
+func (c *connection) printQuestions() (err error) {
+	for _, q := range c.Questions {
+		_, err = fmt.Fprintf(c.out, `
+Check this: weir reads %[2]s in %[1]s as %[3]s.
+If it is %[4]s, change "%[5]s: %[6]s" to "%[5]s: %[7]s".
+`, env.Printable(q.Topic), q.Written, q.Read, q.Other, q.Key, q.Value, q.Correct)
+	}
+	return err
+}
+
+// printNext prints the commands to run with the new configuration file.
+func (c *connection) printNext() error {
+	config := ""
+	if c.write != "weir.yaml" {
+		config = " --config " + provision.ShellWord(c.write)
+	}
+	next := fmt.Sprintf(`To start reading the topics, run:
+  weir topics --ensure%[1]s
+  weir process%[1]s
+  weir serve%[1]s
+`, config)
+	switch {
+	case len(c.files) > 0:
+		var read []string
+		for _, name := range c.files {
+			isRead := func(l connect.Look) bool { return l.Name == name && l.Omitted == nil && !l.IsTable() }
+			if slices.Contains(c.tables.Used, name) || slices.ContainsFunc(c.Looks, isRead) {
+				read = append(read, provision.ShellWord(name))
+			}
+		}
+		next = fmt.Sprintf(`To load the records as history, run:
+  weir import%[1]s %[2]s
+To send them as live events instead, run:
+  weir up%[1]s
+  weir replay%[1]s %[2]s
+`, config, strings.Join(read, " "))
+	case c.isEmbedded:
+		next = fmt.Sprintf("Restart weir up to read the topics:\n  weir up%s\n", config)
+	}
+	_, err := fmt.Fprintf(c.out, "\n%s", next)
+	return err
 }

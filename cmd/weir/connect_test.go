@@ -161,16 +161,3 @@ func TestConnectPrintsNextSteps(t *testing.T) {
 		t.Errorf("%d: %s%s", code, out, errs)
 	}
 }
-
-// weir up warns when it ignores kafka.brokers. It shouldn't if the setting points to its own broker, as it does after
-// weir connect has sampled that broker.
-func TestUpRecognizesItsOwnBroker(t *testing.T) {
-	for brokers, want := range map[string]bool{
-		"127.0.0.1:9092": true, "localhost:9092": true, "[::1]:9092": true,
-		"127.0.0.1:19092": false, "kafka:9092": false, "localhost:9092,kafka:9092": false,
-	} {
-		if areLocal(strings.Split(brokers, ","), "127.0.0.1:9092") != want {
-			t.Errorf("%s: want %v", brokers, want)
-		}
-	}
-}

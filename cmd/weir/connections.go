@@ -1,10 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/inspect"
+	"weir/topology/alert"
+	"weir/topology/retry"
 	"weir/views/api"
 )
 
@@ -39,12 +44,7 @@ if books differ, a key is refused, or a provider can't be read.`,
 			Example: "  weir connections remove shop.example.com", Args: oneConnection}, removeConnection))
 }
 
-func oneConnection(_ *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return &usageError{errors.New("expected one connection's id; `weir connections list` shows them")}
-	}
-	return nil
-}
+var oneConnection = expect(1, 1, "expected one connection's id; `weir connections list` shows them")
 
 // askConnections sends a request to a path below /v1/settings/connections, and returns the list after it.
 func (a *app) askConnections(ctx context.Context, method, path string, body any) (api.ConnectionList, error) {
@@ -52,23 +52,10 @@ func (a *app) askConnections(ctx context.Context, method, path string, body any)
 }
 
 // askSettings sends a request to a path below /v1/settings, and decodes the response.
-func askSettings[T any](ctx context.Context, a *app, method, path string, body any) (answer T, err error) {
-	var content []byte
-	if body != nil {
-		if content, err = json.Marshal(body); err != nil {
-			return answer, err
-		}
-	}
+func askSettings[T any](ctx context.Context, a *app, method, path string, body any) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectionsWithin)
 	defer cancel()
-	got, err := a.sendToServer(ctx, method, "/v1/settings"+path, content, "or pass its address with --server")
-	if err != nil {
-		return answer, err
-	}
-	if err := json.Unmarshal(got, &answer); err != nil {
-		return answer, fmt.Errorf("invalid response: %w; check that the server runs the same version of weir", err)
-	}
-	return answer, nil
+	return inspect.Send[T](ctx, a.Env, method, "/v1/settings"+path, body)
 }
 
 func findConnection(list api.ConnectionList, id string) *api.ProviderConnection {
@@ -134,10 +121,8 @@ func (a *app) awaitBooks(ctx context.Context, id string, list api.ConnectionList
 	isFinal := func() bool { return c != nil && slices.Contains(final, c.State) }
 	progress := progressNotes{w: a.err}
 	for end := time.Now().Add(wait); !isFinal() && time.Now().Before(end); {
-		select {
-		case <-ctx.Done():
-			return errInterrupted
-		case <-time.After(connectionsPoll):
+		if !retry.Pause(ctx, connectionsPoll) {
+			return env.ErrInterrupted
 		}
 		// weir up restarts its parts for a first payment provider, and lists the connection only after that.
 		if list, err := a.askConnections(ctx, http.MethodGet, "", nil); err != nil {
@@ -168,4 +153,105 @@ func (a *app) printAwaited(id string, c *api.ProviderConnection) error {
 		return printJSON(a, c)
 	}
 	return printConnection(a.out, c)
+}
+
+// factLines collects names and values. The values may come from a provider.
+type factLines [][2]string
+
+func (l *factLines) add(name, value string) {
+	if value != "" {
+		*l = append(*l, [2]string{name, plainLine(value)})
+	}
+}
+
+func (l factLines) write(out io.Writer, heading string) error {
+	w := aligned(out)
+	fmt.Fprintln(w, plainLine(heading))
+	for _, line := range l {
+		fmt.Fprintf(w, "  %s\t%s\n", line[0], line[1])
+	}
+	return w.Flush()
+}
+
+func printAccount(out io.Writer, a *api.ConnectionAccount) error {
+	var lines factLines
+	lines.add("name", a.Title)
+	lines.add("time zone", cmp.Or(a.TimeZone, "unknown"))
+	lines.add("currency", cmp.Or(a.Currency, "unknown"))
+	for _, limit := range a.Limits {
+		lines.add("limit", limit)
+	}
+	return lines.write(out, "The key works for "+a.ID)
+}
+
+func printConnections(out io.Writer, list *api.ConnectionList) error {
+	if len(list.Connections) == 0 {
+		fmt.Fprintln(out, "no connections; add one with `weir connections add`")
+	}
+	for i := range list.Connections {
+		if err := printConnection(out, &list.Connections[i]); err != nil {
+			return err
+		}
+	}
+	if len(list.Received) == 0 {
+		return nil
+	}
+	var lines factLines
+	for _, r := range list.Received {
+		lines.add(r.Provider, fmt.Sprintf("%s: %d accepted, %d ignored", r.Type, r.Accepted, r.Ignored))
+		lines.add("", r.Advice)
+	}
+	return lines.write(out, "Webhooks since "+list.Since.Local().Format(time.DateTime))
+}
+
+func printConnection(out io.Writer, c *api.ProviderConnection) error {
+	var lines factLines
+	lines.add("problem", c.Problem)
+	lines.add("configured by", c.Locked)
+	if c.Locked == "" {
+		lines.add("history", historyText(c.History))
+	}
+	if c.Polled != nil {
+		lines.add("last poll", c.Polled.Local().Format(time.DateTime))
+	}
+	if h := c.Webhooks; h.Managed || h.Active+h.Disabled > 0 {
+		lines.add("webhooks", fmt.Sprintf("%d active, %d disabled", h.Active, h.Disabled))
+	}
+	lines.add("webhooks", c.Webhooks.Problem)
+	for _, d := range c.Books.Differences {
+		lines.add("differs", fmt.Sprintf("%s: the %s on %s is %s there, and %s in weir", d.Name, d.Kind, d.Day,
+			amountText(d.Provider), amountText(d.Weir)))
+	}
+	if c.Books.More > 0 {
+		lines.add("differs", fmt.Sprintf("and %d more", c.Books.More))
+	}
+	for _, d := range c.Books.Unrefunded {
+		lines.add("not refunded", fmt.Sprintf("%s: paid %s on %s, and cancelled", d.Name, amountText(d.Weir), d.Day))
+	}
+	return lines.write(out, c.ID+": "+c.Summary)
+}
+
+func amountText(m *alert.Money) string {
+	if m == nil {
+		return "missing"
+	}
+	return m.Text()
+}
+
+func historyText(h api.ConnectionHistory) string {
+	switch {
+	case h.Done:
+		return fmt.Sprintf("%d loaded", h.Loaded)
+	case h.Total > 0 && h.Total >= h.Loaded:
+		return fmt.Sprintf("%d of %d", h.Loaded, h.Total)
+	}
+	return fmt.Sprintf("%d so far", h.Loaded)
+}
+
+func (p *progressNotes) showConnection(c *api.ProviderConnection) {
+	if c.State == "loading" {
+		p.show(c.Summary, historyText(c.History))
+	} else {
+		p.show(c.Summary, c.Problem)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"weir/cmd/weir/internal/env"
 	"weir/topology/client"
 	"weir/views/api"
 )
@@ -65,11 +66,11 @@ Stripe's restricted key. It comes from --secret-file, from standard input, or fr
 func providerAndAddress(_ *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0 || !slices.Contains(keyedProviders, args[0]):
-		return &usageError{errors.New("expected woocommerce, shopify or stripe")}
+		return env.Usage(errors.New("expected woocommerce, shopify or stripe"))
 	case len(args) > 2:
-		return &usageError{errors.New("too many arguments; pass the key with --key, and the secret with --secret-file")}
+		return env.Usage(errors.New("too many arguments; pass the key with --key, and the secret with --secret-file"))
 	case len(args) == 1 && args[0] != "stripe":
-		return &usageError{errors.New("missing address of the store (example: https://shop.example.com)")}
+		return env.Usage(errors.New("missing address of the store (example: https://shop.example.com)"))
 	}
 	return nil
 }
@@ -79,7 +80,7 @@ func (c *addConnectionCommand) run(ctx context.Context) (err error) {
 		return err
 	}
 	if c.change.Secret = strings.TrimSpace(c.change.Secret); c.change.Secret == "" || len(c.change.Secret) > maxSecret {
-		return &usageError{errors.New("missing or invalid secret; pass it with --secret-file, or on standard input")}
+		return env.Usage(errors.New("missing or invalid secret; pass it with --secret-file, or on standard input"))
 	}
 	found, err := askSettings[api.ConnectionAccount](ctx, c.app, http.MethodPost, "/connections/check",
 		c.change.ConnectionLogin)
@@ -110,7 +111,7 @@ func (c *addConnectionCommand) run(ctx context.Context) (err error) {
 
 func (c *addConnectionCommand) noteOther(what, ours, theirs string) {
 	if ours != "" && theirs != "" && ours != theirs {
-		fmt.Fprintf(c.err, "note: the shop's %s stays %s, but this account's is %s\n", what, ours, printable(theirs))
+		fmt.Fprintf(c.err, "note: the shop's %s stays %s, but this account's is %s\n", what, ours, env.Printable(theirs))
 	}
 }
 
@@ -120,7 +121,7 @@ func (c *addConnectionCommand) readSecret(ctx context.Context) (string, error) {
 		return client.ReadSecret("--secret-file", c.secretFile)
 	}
 	read := func() ([]byte, error) { return io.ReadAll(io.LimitReader(c.in, 2*maxSecret)) }
-	if isTerminal(c.in) {
+	if env.IsTerminal(c.in) {
 		fd := int(c.in.(*os.File).Fd())
 		state, err := term.GetState(fd)
 		if err != nil {
@@ -142,7 +143,7 @@ func (c *addConnectionCommand) readSecret(ctx context.Context) (string, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return "", errInterrupted
+		return "", env.ErrInterrupted
 	case err := <-done:
 		return string(secret), err
 	}

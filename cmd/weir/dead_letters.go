@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/pipeline"
 	"weir/topology/access"
 	"weir/topology/event"
@@ -37,16 +38,13 @@ func deadLettersCommand(sys system, use string, c *cobra.Command, run func(ctx c
 	return below(sys, "dead-letters", use, c, func(ctx context.Context, a *app, args []string) error {
 		ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
 		defer cancel()
-		if _, err := a.probe(ctx); err != nil {
-			return err
-		}
-		cl, err := a.connect()
+		adm, err := a.Admin(ctx)
 		if err != nil {
 			return err
 		}
-		defer cl.Close()
-		a.followIntake(ctx)
-		letters, err := pipeline.DeadLetters(&a.Config, kadm.NewClient(cl), a.log)
+		defer adm.Close()
+		a.FollowIntake(ctx)
+		letters, err := pipeline.DeadLetters(&a.Config, adm, a.Logger)
 		if err != nil {
 			return err
 		}
@@ -73,11 +71,11 @@ func (f *letterFilter) filter(most int) (*deadletter.Filter, error) {
 	known := append(event.Reasons(), event.ReasonWebhook)
 	for _, r := range f.reasons {
 		if !slices.Contains(known, event.Reason(r)) {
-			return nil, &usageError{fmt.Errorf("unknown reason %q; valid reasons are %s", r, joined(known))}
+			return nil, env.Usage(fmt.Errorf("unknown reason %q; valid reasons are %s", r, joined(known)))
 		}
 	}
 	if f.limit < 1 || f.limit > most {
-		return nil, &usageError{fmt.Errorf("--limit must be between 1 and %d", most)}
+		return nil, env.Usage(fmt.Errorf("--limit must be between 1 and %d", most))
 	}
 	out := &deadletter.Filter{Reasons: f.reasons, Topics: f.topics}
 	if f.since > 0 {
@@ -135,40 +133,33 @@ func newDeadLettersList(sys system) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		a.auditCommand(ctx, false, access.Deed{Action: access.ActionView, About: "dead-letter"})
-		if a.Output.Format == "json" {
-			return printJSON(a, l.Letters)
-		}
-		return printLetters(a, l)
+		a.Audit(ctx, access.Deed{Action: access.ActionView, About: "dead-letter"})
+		return a.show(l.Letters, func(w io.Writer) { printLetters(w, l) })
 	})
 	f.flags(c, listedLetters)
 	c.Flags().BoolVar(&all, "all", false, "include dead letters that were already replayed")
 	return c
 }
 
-func printLetters(a *app, l *deadletter.Listing) error {
+func printLetters(w io.Writer, l *deadletter.Listing) {
 	if l.Total == 0 {
-		_, err := fmt.Fprintln(a.out, "no pending dead letters")
-		return err
+		fmt.Fprintln(w, "no pending dead letters")
+		return
 	}
-	w := aligned(a.out)
 	fmt.Fprintln(w, "ID\tAT\tREASON\tWHERE\tREPLAY\tDETAIL")
 	for _, m := range l.Letters {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, m.At.Local().Format("2006-01-02 15:04:05"), m.Reason, m.Place, replayWord(m), printable(oneLine(m.Detail)))
-	}
-	if err := w.Flush(); err != nil {
-		return err
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, m.At.Local().Format("2006-01-02 15:04:05"), m.Reason, m.Place,
+			replayWord(m), env.Printable(oneLine(m.Detail)))
 	}
 	var counts []string
 	for r, c := range l.Reasons {
 		counts = append(counts, fmt.Sprintf("%s %d", r, c.Count))
 	}
 	slices.Sort(counts)
-	fmt.Fprintf(a.out, "%d of %d; by reason: %s\n", len(l.Letters), l.Total, strings.Join(counts, ", "))
+	fmt.Fprintf(w, "%d of %d; by reason: %s\n", len(l.Letters), l.Total, strings.Join(counts, ", "))
 	if l.LeftOut > 0 {
-		fmt.Fprintf(a.out, "about %d older dead letters were not read\n", l.LeftOut)
+		fmt.Fprintf(w, "about %d older dead letters were not read\n", l.LeftOut)
 	}
-	return nil
 }
 
 func replayWord(m *deadletter.Letter) string {
@@ -192,21 +183,22 @@ func newDeadLettersShow(sys system) *cobra.Command {
 	}, func(ctx context.Context, a *app, letters *deadletter.Reader, args []string) error {
 		id, err := deadletter.ParseID(args[0])
 		if err != nil {
-			return &usageError{err}
+			return env.Usage(err)
 		}
 		l, err := letters.Get(ctx, id)
 		if err != nil {
 			return fmt.Errorf("%s: %w", id, err)
 		}
-		a.auditCommand(ctx, false, access.Deed{Action: access.ActionView, About: "dead-letter:" + id.String()})
+		a.Audit(ctx, access.Deed{Action: access.ActionView, About: "dead-letter:" + id.String()})
 		if a.Output.Format == "json" {
 			return printJSON(a, l)
 		}
 		w := aligned(a.out)
-		fmt.Fprintf(w, "letter\t%s\nrefused\t%s\nreason\t%s\ndetail\t%s\nwhere\t%s\nkey\t%s\n", l.ID, l.At.Local().Format(time.RFC3339), l.Reason, printable(l.Detail),
-			l.Place, cmp.Or(printable(l.Key.Text), l.Key.Base64, "-"))
+		fmt.Fprintf(w, "letter\t%s\nrefused\t%s\nreason\t%s\ndetail\t%s\nwhere\t%s\nkey\t%s\n", l.ID,
+			l.At.Local().Format(time.RFC3339), l.Reason, env.Printable(l.Detail),
+			l.Place, cmp.Or(env.Printable(l.Key.Text), l.Key.Base64, "-"))
 		for _, h := range l.Headers {
-			fmt.Fprintf(w, "%s\t%s\n", printable(h.Name), cmp.Or(printable(h.Value.Text), h.Value.Base64))
+			fmt.Fprintf(w, "%s\t%s\n", env.Printable(h.Name), cmp.Or(env.Printable(h.Value.Text), h.Value.Base64))
 		}
 		if l.ReplayOf != "" {
 			fmt.Fprintf(w, "replayed before\t%d times, as %s\n", l.Replays, l.ReplayOf)
@@ -215,7 +207,7 @@ func newDeadLettersShow(sys system) *cobra.Command {
 			fmt.Fprintf(w, "replayed\tby %s at %s, written to %s\n", l.Replayed.Author,
 				l.Replayed.At.Local().Format(time.RFC3339), l.Replayed.Place)
 		} else {
-			fmt.Fprintf(w, "replay\t%s\n", strings.TrimSuffix(replayWord(l)+": "+printable(l.Replay.Why), ": "))
+			fmt.Fprintf(w, "replay\t%s\n", strings.TrimSuffix(replayWord(l)+": "+env.Printable(l.Replay.Why), ": "))
 		}
 		fmt.Fprintf(w, "what to do\t%s\n", l.WhatToDo)
 		if err := w.Flush(); err != nil {
@@ -227,11 +219,86 @@ func newDeadLettersShow(sys system) *cobra.Command {
 }
 
 func letterIDs(use string, least, most int) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
-		if len(args) < least || len(args) > most {
-			return &usageError{errors.New("expected a dead-letter id (PARTITION@OFFSET, " +
-				"see `weir dead-letters list`); usage: weir dead-letters " + use)}
+	return expect(least, most, "expected a dead-letter id (PARTITION@OFFSET, see `weir dead-letters list`); "+
+		"usage: weir dead-letters "+use)
+}
+
+func newDeadLettersReplay(sys system) *cobra.Command {
+	var f letterFilter
+	var by signature
+	var force bool
+	c := deadLettersCommand(sys, "replay [ID…]", &cobra.Command{
+		Short: "Send dead letters back to their source topic",
+		Long: long(`Writes dead letters back to their original topic and partition, with the same key, value and
+headers. Pass their ids, or use --reason to select ones that haven't been replayed yet, oldest
+first.`,
+			`An alert that a webhook receiver didn't accept (--reason webhook) is instead resent to that receiver
+only.`,
+			`Records that would be refused again are reported and skipped, unless you pass --force.`),
+		Example: `  weir dead-letters replay 3@17 3@18
+  weir dead-letters replay --reason future
+  weir dead-letters replay --reason bad_value --topic payments --limit 100`,
+		Args: letterIDs("replay ID…", 0, deadletter.MaxReplay),
+	}, func(ctx context.Context, a *app, letters *deadletter.Reader, args []string) error {
+		chosen, err := f.filter(deadletter.MaxReplay)
+		if err != nil {
+			return err
 		}
-		return nil
+		o := &deadletter.Order{Filter: *chosen, Limit: f.limit, Author: a.Author(by.author), Force: force}
+		for _, text := range args {
+			id, err := deadletter.ParseID(text)
+			if err != nil {
+				return env.Usage(err)
+			}
+			o.IDs = append(o.IDs, id)
+		}
+		switch {
+		case len(args) > 0 && len(f.reasons)+len(f.topics) > 0:
+			return env.Usage(errors.New("pass either dead-letter ids or --reason, not both"))
+		case len(args) == 0 && len(f.reasons) == 0:
+			return env.Usage(errors.New("missing dead-letter ids or reason; usage: " +
+				"weir dead-letters replay --reason REASON"))
+		}
+		if _, err := complete(ctx, letters, chosen, 1); err != nil {
+			return err
+		}
+		report, err := letters.Replay(ctx, o)
+		if err != nil {
+			return err
+		}
+		a.Audit(ctx, access.Deed{Actor: o.Author, Action: "replay-dead-letters", About: "dead-letter",
+			Detail: fmt.Sprintf("%d replayed", report.Counts[deadletter.StatusReplayed])})
+		if a.Output.Format == "json" {
+			return printJSON(a, report.Outcomes)
+		}
+		return printReplay(a, report)
+	})
+	f.flags(c, deadletter.MaxReplay)
+	c.Flags().StringVar(&by.author, "author", "", "author of the replay (default: $USER)")
+	c.Flags().BoolVar(&force, "force", false,
+		"also replay records that would be refused again or were already replayed")
+	return c
+}
+
+func printReplay(a *app, report *deadletter.Report) error {
+	w := aligned(a.out)
+	for _, o := range report.Outcomes {
+		what := env.Printable(o.Why)
+		if o.Status == deadletter.StatusReplayed {
+			what = "written to " + o.Place.String()
+		} else if o.Force {
+			what += "; use --force to replay it anyway"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\n", o.ID, o.Status, what)
 	}
+	done := report.Counts[deadletter.StatusReplayed]
+	fmt.Fprintf(w, "%d replayed, %d not replayed", done, len(report.Outcomes)-done)
+	if report.Left > 0 {
+		fmt.Fprintf(w, "; %d more remain because of --limit", report.Left)
+	}
+	fmt.Fprintln(w)
+	if err := w.Flush(); err != nil || done > 0 || len(report.Outcomes) == 0 {
+		return err
+	}
+	return errors.New("nothing was replayed")
 }

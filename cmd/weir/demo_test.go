@@ -2,62 +2,19 @@ package main
 
 import (
 	"fmt"
-	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"weir/configs"
 	"weir/topology/event"
 	"weir/topology/testkit/tier"
 	"weir/views/demo"
 	"weir/views/incidents"
 	reports "weir/views/ledger"
 )
-
-// openDemoIn opens the demo shop of a folder as weir up does, with the given configuration file.
-func openDemoIn(t *testing.T, dir, config string) (*app, error) {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "weir.yaml")
-	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	loaded, err := configs.Load(configs.Sourced{File: file})
-	if err != nil {
-		t.Fatal(err)
-	}
-	a := &app{Loaded: loaded, log: slog.New(slog.DiscardHandler)}
-	a.DataDir = dir
-	return a, a.openDemo(time.Now())
-}
-
-func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
-	const own = "sources: [{topic: shop-orders}]"
-	dir := t.TempDir()
-	if a, err := openDemoIn(t, dir, own); err != nil || a.demo != nil {
-		t.Fatalf("a real shop got a demo: %v", err)
-	}
-	if a, err := openDemoIn(t, dir, "{}"); err != nil || !a.runsDemo() {
-		t.Fatalf("a new folder got no demo: %v", err)
-	}
-	if _, err := openDemoIn(t, dir, own); err == nil || !strings.Contains(err.Error(), "--data my-shop") {
-		t.Errorf("own sources in the demo's folder: got %v", err)
-	}
-	if a, err := openDemoIn(t, dir, "up: {generate: 0}"); err != nil || a.runsDemo() || a.demo == nil {
-		t.Errorf("a stopped demo lost its label: %v", err)
-	}
-	legacy := []byte(`{"opened":"2026-05-06T09:30:00Z","sent":0}`)
-	if err := os.WriteFile(filepath.Join(dir, "demo.json"), legacy, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if a, err := openDemoIn(t, dir, own); err != nil || a.runsDemo() || a.demo == nil {
-		t.Errorf("an earlier version's folder must start, with the label: %v", err)
-	}
-}
 
 func TestDemoShowsEveryFeatureAndLoadsOnlyOnce(t *testing.T) {
 	tier.Slow(t)

@@ -3,20 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
+	"io"
 
 	"github.com/spf13/cobra"
 
-	"weir/configs"
-	"weir/topology/client"
-	"weir/topology/engine"
-	"weir/topology/remote"
-	"weir/topology/rule"
+	"weir/cmd/weir/internal/checkup"
+	"weir/cmd/weir/internal/inspect"
 	"weir/views/doctor"
 )
-
-// doctorWithin is the timeout for all checks together.
-const doctorWithin = time.Minute
 
 func newDoctor(sys system) *cobra.Command {
 	return command(sys, &cobra.Command{
@@ -30,96 +24,21 @@ a problem.`),
 		Example: `  weir doctor --brokers kafka:9092
   weir doctor --config weir.yaml --format json`,
 		Args: cobra.NoArgs,
-	}, runDoctor)
-}
-
-func runDoctor(ctx context.Context, a *app, _ []string) error {
-	ctx, cancel := context.WithTimeout(ctx, doctorWithin)
-	defer cancel()
-	checks := []doctor.Check{doctor.DataFolder(a.GroupsDir())}
-	info, err := client.Probe(ctx, a.Kafka)
-	if err == nil {
-		err = a.chooseIntake(ctx)
-	}
-	c, wrong := a.doctorConfig()
-	if wrong != nil {
-		return wrong
-	}
-	if err != nil {
-		return a.printChecks(append(checks, c.Cluster(info, err)...))
-	}
-	cl, err := a.connect()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	c.Embedded = doctor.IsEmbedded(ctx, cl)
-	checks = append(checks, c.Cluster(info, nil)...)
-	return a.printChecks(append(checks, c.Installation(ctx, cl)...))
-}
-
-func (a *app) doctorConfig() (*doctor.Config, error) {
-	specs, err := a.TopicSpecs()
-	if err != nil {
-		return nil, err
-	}
-	graph, err := a.graph()
-	if err != nil {
-		return nil, err
-	}
-	c := &doctor.Config{Kafka: a.Kafka, Specs: specs, Version: buildVersion(), MaxFuture: a.MaxFuture,
-		ExactlyOnce: a.Guarantee == string(engine.ExactlyOnce),
-		ACLsOf:      []string{configs.ACLsOfProcess, configs.ACLsOfServe}}
-	c.Archive, c.ArchiveOff = a.ArchiveTopic(), a.Facts.Retention == 0
-	if c.Names = a.Names(); a.Rules.File != configs.RulesOff {
-		c.Rules = a.newestRules
-	}
-	for _, g := range graph.Groups {
-		c.Groups = append(c.Groups, g.Name)
-	}
-	if a.RemoteTables.Listen != "" || a.Serve.Tables == configs.TablesRemote {
-		config, err := a.remoteTLS()
-		if err != nil {
-			return nil, err
-		}
-		c.Remote = remote.NewClient(config)
-	}
-	c.MissingACLs = func(ctx context.Context, command string) ([]string, error) {
-		needs, err := a.ACLs(command)
-		if err != nil {
-			return nil, err
-		}
-		return a.missingACLs(ctx, needs)
-	}
-	return c, nil
-}
-
-func (a *app) newestRules(ctx context.Context) (*rule.Set, error) {
-	book, err := a.openRules(ctx)
-	if err != nil {
-		return nil, err
-	}
-	newest, err := book.Newest(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return newest.Compile()
+	}, func(ctx context.Context, a *app, _ []string) error { return a.printChecks(checkup.Doctor(ctx, a.Env)) })
 }
 
 // printChecks prints the results, and returns an error if any check found a problem.
-func (a *app) printChecks(checks []doctor.Check) error {
+func (a *app) printChecks(checks []doctor.Check, err error) error {
+	if err != nil {
+		return err
+	}
 	problems := 0
 	for _, c := range checks {
 		if c.Level == doctor.Problem {
 			problems++
 		}
 	}
-	if a.Output.Format == "json" {
-		if err := printJSON(a, checks); err != nil {
-			return err
-		}
-	} else {
-		w := aligned(a.out)
+	err = a.show(checks, func(w io.Writer) {
 		for _, c := range checks {
 			line := oneLine(c.Finding)
 			if c.Remedy != "" {
@@ -127,12 +46,21 @@ func (a *app) printChecks(checks []doctor.Check) error {
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\n", c.Level, c.Name, line)
 		}
-		if err := w.Flush(); err != nil {
-			return err
-		}
-	}
-	if problems > 0 {
+	})
+	if err == nil && problems > 0 {
 		return fmt.Errorf("problems found: %d", problems)
 	}
-	return nil
+	return err
+}
+
+func newHealth(sys system) *cobra.Command {
+	return command(sys, &cobra.Command{
+		Use:   "health",
+		Short: "Check that a weir process is alive (for container health checks)",
+		Long: `Checks that a weir process on this machine is alive, and fails if it isn't. Use it as the health
+check of a container that has no other tools. Kubernetes can probe /healthz and /readyz directly.`,
+		Example: `  weir health
+  weir health --server http://127.0.0.1:9100`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error { return inspect.Health(ctx, a.Env) })
 }

@@ -3,28 +3,27 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"hash/fnv"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
-	"weir/cmd/weir/internal/metricbook"
-	"weir/configs"
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/export"
+	"weir/cmd/weir/internal/node"
+	"weir/cmd/weir/internal/past"
 	"weir/topology/access"
-	"weir/topology/client"
-	"weir/topology/event"
-	"weir/topology/window"
-	"weir/views/books"
-	"weir/views/query"
+	"weir/topology/metric"
 	rows "weir/views/sink"
 	"weir/views/sink/files"
+	"weir/views/sink/postgres"
 )
-
-// export holds the options of one run of `weir export`.
-type export struct{ configs.Export }
 
 func newTableExport(sys system) *cobra.Command {
 	var tables []string
@@ -50,167 +49,125 @@ CLI, for example from AWS_ACCESS_KEY_ID. Set AWS_ENDPOINT_URL to use another S3-
 		ValidArgs: tables,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || rows.Named(args[0]) == nil {
-				return &usageError{errors.New("expected one of these tables: " + strings.Join(tables, ", "))}
+				return env.Usage(errors.New("expected one of these tables: " + strings.Join(tables, ", ")))
 			}
 			return nil
 		},
 	}, func(ctx context.Context, a *app, args []string) error {
-		return (&export{a.Export}).run(ctx, a, rows.Named(args[0]))
+		return export.Run(ctx, a.Env, rows.Named(args[0]))
 	})
 }
 
-func (e *export) run(ctx context.Context, a *app, t *rows.Table) error {
-	inRange, err := e.rangeFilter(t)
-	if err != nil {
-		return err
-	}
-	if err := e.complete(t); err != nil {
-		return &usageError{err}
-	}
-	if e.Output == "-" && e.Format == files.Parquet && isTerminal(a.out) {
-		return &usageError{errors.New("parquet files are binary; write to a file with --output")}
-	}
-	var store files.Store
-	if e.Partition != "" {
-		if store, err = a.openStore(e.Output); err != nil {
-			return &usageError{err}
-		}
-	}
-	if _, err := a.probe(ctx); err != nil {
-		return err
-	}
-	metrics, err := metricbook.Follow(ctx, &a.Config, books.Process{Logger: a.log, Registry: a.registry})
-	if err != nil {
-		return err
-	}
-	cl, err := a.connect()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	a.auditCommand(ctx, false, access.Deed{Action: access.ActionExport, About: t.Name, Detail: e.detail()})
-	s := &rows.Scanner{Kafka: a.Kafka, Admin: kadm.NewClient(cl), Names: a.Names(),
-		Metrics: rows.NewMetricRows(metrics.Current().Load()),
-		Damaged: func(key string, err error) {
-			a.log.Error("cannot decode row; skipping it", "key", key, "error", err)
-		}}
-	scan := func(write func(rows.Row) error) error {
-		var writing error
-		err := s.Scan(ctx, t, func(row rows.Row) error {
-			if inRange(row) {
-				writing = write(row)
+func newFeatures(sys system) *cobra.Command {
+	return parent(&cobra.Command{
+		Use:   "features",
+		Short: "Export training data for your own fraud models",
+		Long: long(`Exports each order with its outcome and the features that rules would have seen at its payment.
+A model that you train on this data can be loaded with weir model import.`),
+		Example: "  weir features export --output features.csv",
+	}, newFeaturesExport(sys))
+}
+
+func newFeaturesExport(sys system) *cobra.Command {
+	data, output := learningData{Training: past.Training{SkipsCaught: true}}, "-"
+	c := below(sys, "rules", "export", &cobra.Command{
+		Short: "Write each order's features, as of its payment, as CSV",
+		Long: long(`Writes one row for each order: order_id, at, period (train, test or empty), fraud (1, 0, or empty
+while pending) and known_at, followed by the features. An empty feature is unknown. No feature
+depends on anything that happened after the order's payment.`,
+			learningSources,
+			`Train LightGBM or XGBoost on the feature columns, keep their names, and load the result with
+weir model import.`),
+		Example: `  weir features export --output features.csv
+  weir features export --events past.ndjson.zst --truth chargebacks.csv --output features.csv`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error {
+		var d *past.Data
+		write := func(out io.Writer) (err error) {
+			if d, err = data.load(ctx, a); err != nil {
+				return err
 			}
-			return writing
-		})
-		if writing != nil {
-			return writing
+			if len(data.Events) == 0 {
+				a.Audit(ctx, access.Deed{Action: access.ActionExport, About: "features",
+					Detail: "output " + output})
+			}
+			return d.Table.WriteCSV(out, d.Split)
 		}
-		return client.Diagnose(a.Kafka, err)
-	}
-	if store != nil {
-		return e.writePartitions(t, store, scan)
-	}
-	write := func(out io.Writer) error {
-		w, err := files.New(e.Format, t, out)
+		if err := export.ToFile(a.Env, output, write); err != nil { // it fails at once if the file can't be created
+			return err
+		}
+		_, err := fmt.Fprint(a.err, d.Table.Summary(d.Split))
+		return err
+	})
+	data.addFlags(c)
+	c.Flags().StringVar(&output, "output", output, "file to write, or - for standard output")
+	return c
+}
+
+func newSink(sys system) *cobra.Command {
+	database := below(sys, "sink", "postgres", &cobra.Command{
+		Short: "Sync orders, metrics, alerts, decisions and assessments to PostgreSQL",
+		Long: long(`Writes weir's tables to a PostgreSQL database, and keeps them up to date. It
+creates the schema and its tables. Each change is stored exactly once, even if this command or the
+database crashes.`,
+			`For failover, start a second instance on another machine. It takes over when the first one stops.`),
+		Example: `  weir sink postgres --brokers kafka:9092 --url postgres://weir@db.example.com/shop --password-file /etc/weir/db
+  weir sink postgres --url postgres://weir@127.0.0.1/shop --listen 127.0.0.1:9101`,
+		Args: cobra.NoArgs,
+	}, sinkPostgres)
+	var partition string
+	var every time.Duration
+	lake := below(sys, "sink", "parquet TARGET", &cobra.Command{
+		Short: "Sync orders, metrics, alerts, decisions and assessments to Parquet",
+		Long: long(`Writes Parquet files to a folder or S3, one per completed hour or day, and replaces a file if its
+rows change later. Nothing is lost or duplicated if the command is killed. Run one instance per
+target.`,
+			`S3 credentials are read as in the AWS CLI, for example from AWS_ACCESS_KEY_ID. Set AWS_ENDPOINT_URL
+to use another S3-compatible server.`),
+		Example: `  weir sink parquet --brokers kafka:9092 /data/lake
+  weir sink parquet --partition day s3://lake/weir`,
+		Args: oneName("weir sink parquet TARGET"),
+	}, func(ctx context.Context, a *app, args []string) error {
+		store, err := export.OpenStore(a.Env, args[0])
 		if err != nil {
-			return err
+			return env.Usage(err)
 		}
-		if err := scan(w.Write); err != nil {
-			return err
-		}
-		return w.Close()
-	}
-	if e.Output == "-" {
-		return write(a.out)
-	}
-	return files.Whole(e.Output, write)
-}
-
-// detail formats the time range and the output for the audit log.
-func (e *export) detail() string {
-	var parts []string
-	for _, p := range [][2]string{{"from", e.From}, {"to", e.To}, {"output", e.Output}} {
-		if p[1] != "" {
-			parts = append(parts, p[0]+" "+p[1])
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
-// complete validates the flags, and picks a format if none was given.
-func (e *export) complete(t *rows.Table) error {
-	if e.Format == "" {
-		e.Format = files.CSV
-		if ending := strings.TrimPrefix(filepath.Ext(e.Output), "."); e.Partition != "" {
-			e.Format = files.Parquet
-		} else if ending != "" {
-			e.Format = ending
+		h := fnv.New64a()
+		_, _ = io.WriteString(h, args[0]+"\x00"+a.Topics.Prefix) // writing to a hash never fails
+		scratch := filepath.Join(os.TempDir(), fmt.Sprintf("weir-sink-%x", h.Sum64()))
+		return a.node().RunSink(ctx, args[0], func(metrics *metric.Current, r *prometheus.Registry) (node.Copier, error) {
+			l, err := files.NewLake(files.LakeConfig{Kafka: a.Kafka, Names: a.Names(), Metrics: metrics, Store: store,
+				Scratch: scratch, Partition: partition, Every: every, Logger: a.Logger, Registry: r})
+			if err != nil {
+				return nil, env.Usage(err)
+			}
+			return l, nil
+		})
+	})
+	lake.Flags().StringVar(&partition, "partition", "hour", "time span of each file: hour, day")
+	lake.Flags().DurationVar(&every, "every", time.Hour, "interval between file updates")
+	for _, name := range []string{"url", "password-file", "schema"} {
+		if err := lake.Flags().MarkHidden(name); err != nil {
+			panic(err) // weir sink defines these flags
 		}
 	}
-	if e.Partition != "" && e.Output == "-" {
-		return errors.New("--partition needs a folder; pass one with --output")
-	}
-	_, err := files.New(e.Format, t, io.Discard)
-	return err
+	return parent(&cobra.Command{
+		Use:   "sink",
+		Short: "Continuously copy data to PostgreSQL or Parquet files",
+		Long:  `Copies orders, metrics, alerts, decisions and assessments to other systems.`,
+	}, database, lake)
 }
 
-// openStore opens a local folder, or an S3 folder if target starts with s3://.
-func (a *app) openStore(target string) (files.Store, error) {
-	if strings.HasPrefix(target, "s3://") {
-		return files.OpenS3(target, a.getenv)
+func sinkPostgres(ctx context.Context, a *app, _ []string) error {
+	if a.Sink.Postgres.URL == "" {
+		return env.Usage(errors.New("missing database; use --url postgres://USER@HOST/DATABASE"))
 	}
-	return files.Folder(target), nil
-}
-
-// getenv returns the value of an environment variable, or "" if it isn't set.
-func (s system) getenv(name string) string {
-	for _, v := range s.environ {
-		if value, is := strings.CutPrefix(v, name+"="); is {
-			return value
-		}
-	}
-	return ""
-}
-
-func (e *export) writePartitions(t *rows.Table, store files.Store, scan func(func(rows.Row) error) error) (err error) {
-	p, err := files.NewPartitions(e.Format, e.Partition, t, store)
+	target, err := postgres.Target(a.Sink.Postgres)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, p.Close()) }()
-	if err := scan(p.Write); err != nil {
-		return err
-	}
-	return p.Store()
-}
-
-// rangeFilter parses --from and --to, and returns a function that reports whether a row is in that range.
-func (e *export) rangeFilter(t *rows.Table) (func(rows.Row) bool, error) {
-	now, column := time.Now(), t.Index(t.Time)
-	var bounds [2]event.UnixMilli
-	for i, text := range []string{e.From, e.To} {
-		b, err := query.ParseBound([]string{"--from", "--to"}[i], text)
-		if err != nil {
-			return nil, &usageError{err}
-		}
-		bounds[i] = b.At(0, now)
-	}
-	from, to := bounds[0], bounds[1]
-	if length := files.Lengths[e.Partition]; length > 0 { // a file covers a whole hour or day, so widen the range
-		from = window.Floor(from, length)
-		if whole := window.Floor(to, length); whole < to {
-			to = whole.Add(length)
-		}
-	}
-	if from != 0 && to != 0 && from >= to {
-		return nil, &usageError{errors.New("--from must be before --to")}
-	}
-	return func(row rows.Row) bool {
-		at, known := row[column].(time.Time)
-		if !known { // an order whose order.created event hasn't arrived
-			return from == 0 && to == 0
-		}
-		ms := event.UnixMilli(at.UnixMilli())
-		return (from == 0 || ms >= from) && (to == 0 || ms < to)
-	}, nil
+	return a.node().RunSink(ctx, target, func(metrics *metric.Current, r *prometheus.Registry) (node.Copier, error) {
+		return postgres.New(postgres.Config{Kafka: a.Kafka, Names: a.Names(), Database: a.Sink.Postgres,
+			Metrics: metrics, Logger: a.Logger, Registry: r})
+	})
 }

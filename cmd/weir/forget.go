@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -46,16 +47,16 @@ func forgetCommand(sys system, use string, byEmail bool, c *cobra.Command) *cobr
 	options := forget.Options{ByEmail: byEmail}
 	c.Args = oneName("weir forget " + use)
 	c = below(sys, "forget", use, c, func(ctx context.Context, a *app, args []string) error {
-		if _, err := a.probe(ctx); err != nil {
+		if err := a.Probe(ctx); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
-		options.By = by.by(a.environ)
-		receipt, err := forget.Run(ctx, &a.Config, args[0], options, a.log)
+		options.By = a.Author(by.author)
+		receipt, err := forget.Run(ctx, &a.Config, args[0], options, a.Logger)
 		if receipt != nil {
 			kind, _, _ := strings.Cut(use, " ")
-			a.auditCommand(context.WithoutCancel(ctx), false, access.Deed{Actor: receipt.By, Action: "forget-customer",
+			a.Audit(context.WithoutCancel(ctx), access.Deed{Actor: receipt.By, Action: "forget-customer",
 				About: kind + ":" + receipt.Stand, Detail: receipt.Unfinished})
 			if printed := a.printReceipt(receipt); err == nil {
 				err = printed
@@ -75,43 +76,40 @@ func forgetCommand(sys system, use string, byEmail bool, c *cobra.Command) *cobr
 }
 
 func (a *app) printReceipt(r *forget.Receipt) error {
-	if a.Output.Format == "json" {
-		return printJSON(a, r)
-	}
-	erased := "erased"
-	if r.Unfinished != "" {
-		erased = "only partly erased"
-	}
-	fmt.Fprintf(a.out, "customer %s on %s by %s; their orders now belong to %s\n", erased,
-		r.Erased.Format(time.RFC3339), r.By,
-		r.Stand)
-	if r.Unfinished != "" {
-		fmt.Fprintln(a.out, "not finished:", r.Unfinished)
-	}
-	fmt.Fprintln(a.out, "\nchanged")
-	w := aligned(a.out)
-	for _, c := range r.Changed {
-		fmt.Fprintf(w, "  %s\t%d %s\n", c.Topic, c.Records, c.What)
-	}
-	if len(r.Changed) == 0 {
-		fmt.Fprintln(w, "  nothing: customer not found")
-	}
-	for _, part := range []struct {
-		title string
-		list  []forget.Left
-	}{{"expires automatically", r.Left}, {"your own topics, which may still contain the customer", r.Shop},
-		{"elsewhere", r.Elsewhere}} {
-		fmt.Fprintf(w, "\n%s\n", part.title)
-		for _, l := range part.list {
-			until := ""
-			if l.Until != nil {
-				until = ", until " + l.Until.Format(time.RFC3339)
-			}
-			fmt.Fprintf(w, "  %s\t%s%s\n", l.Where, l.Why, until)
-			if l.How != "" {
-				fmt.Fprintf(w, "  \tto remove it: %s\n", l.How)
+	return a.show(r, func(w io.Writer) {
+		erased := "erased"
+		if r.Unfinished != "" {
+			erased = "only partly erased"
+		}
+		fmt.Fprintf(w, "customer %s on %s by %s; their orders now belong to %s\n", erased,
+			r.Erased.Format(time.RFC3339), r.By,
+			r.Stand)
+		if r.Unfinished != "" {
+			fmt.Fprintln(w, "not finished:", r.Unfinished)
+		}
+		fmt.Fprintln(w, "\nchanged")
+		for _, c := range r.Changed {
+			fmt.Fprintf(w, "  %s\t%d %s\n", c.Topic, c.Records, c.What)
+		}
+		if len(r.Changed) == 0 {
+			fmt.Fprintln(w, "  nothing: customer not found")
+		}
+		for _, part := range []struct {
+			title string
+			list  []forget.Left
+		}{{"expires automatically", r.Left}, {"your own topics, which may still contain the customer", r.Shop},
+			{"elsewhere", r.Elsewhere}} {
+			fmt.Fprintf(w, "\n%s\n", part.title)
+			for _, l := range part.list {
+				until := ""
+				if l.Until != nil {
+					until = ", until " + l.Until.Format(time.RFC3339)
+				}
+				fmt.Fprintf(w, "  %s\t%s%s\n", l.Where, l.Why, until)
+				if l.How != "" {
+					fmt.Fprintf(w, "  \tto remove it: %s\n", l.How)
+				}
 			}
 		}
-	}
-	return w.Flush()
+	})
 }

@@ -196,7 +196,7 @@ func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
 	if changed[topology.TableOrders] != 2 || changed[topology.DeadLetters] != 1 || len(receipt.Shop) < 3 {
 		t.Errorf("receipt: %+v", receipt)
 	}
-	if !strings.Contains(fmt.Sprint(receipt.Elsewhere), "uploads on the Connect page") {
+	if !strings.Contains(fmt.Sprint(receipt.Elsewhere), "uploads under Settings, Connections") {
 		t.Errorf("the receipt doesn't mention uploads: %+v", receipt.Elsewhere)
 	}
 	if after := totals(); after != before {

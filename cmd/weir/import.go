@@ -2,18 +2,15 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/sync/errgroup"
 
-	"weir/cmd/weir/internal/ingest"
-	"weir/configs"
-	"weir/topology/client"
+	"weir/cmd/weir/internal/connect"
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/importing"
+	"weir/cmd/weir/internal/provision"
 	"weir/views/imports"
 )
 
@@ -41,17 +38,18 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
   weir import --server https://weir.example.com --token-file token orders.csv`,
 	}), func(ctx context.Context, a *app, paths []string) error {
 		if err := run.Check(); err != nil {
-			return &usageError{err}
+			return env.Usage(err)
 		}
 		if write != "" {
-			run.Save = func(mapping string) error { return writeNew(write, []byte(mapping)) }
+			run.Save = func(mapping string) error { return connect.WriteNew(write, []byte(mapping)) }
 		}
-		return a.importFiles(ctx, &run, paths, again)
+		run.UndoFlags = a.serverFlags
+		return a.local().Import(ctx, &run, paths, again)
 	})
 	c.PreRun = func(c *cobra.Command, _ []string) {
 		for _, name := range []string{configFlag, "preset", "data", "listen", "kafka-listen"} {
 			if f := c.Flag(name); f.Changed {
-				again += " --" + name + " " + shellWord(f.Value.String())
+				again += " --" + name + " " + provision.ShellWord(f.Value.String())
 			}
 		}
 		run.Line = lineWithoutAnswers(c)
@@ -80,11 +78,11 @@ func lineWithoutAnswers(c *cobra.Command) string {
 			switch {
 			case slices.Contains(answers, f.Name):
 			case f.NoOptDefVal == "":
-				line += " --" + f.Name + " " + shellWord(value)
+				line += " --" + f.Name + " " + provision.ShellWord(value)
 			case f.NoOptDefVal == value:
 				line += " --" + f.Name
 			default:
-				line += " --" + f.Name + "=" + shellWord(value)
+				line += " --" + f.Name + "=" + provision.ShellWord(value)
 			}
 		}
 	})
@@ -102,117 +100,15 @@ func addAnswerFlags(c *cobra.Command, to *imports.Answers, currencyHelp string) 
 	f.Func("column", "read a field from this column of a table, as `field=column`; field= reads none", to.SetColumn)
 }
 
-func (a *app) importFiles(ctx context.Context, run *imports.Command, paths []string, again string) error {
-	if err := a.assumeIntake(a.Aliases.Use == string(configs.IntakeAlways)); err != nil {
-		return err
+// serverFlags returns the flags with which another command reaches the same weir.
+func (a *app) serverFlags(to *imports.Remote) (flags string) {
+	if to.URL != a.Inspect.Server || a.IsGiven("inspect.server") {
+		flags = " --server " + provision.ShellWord(to.URL)
 	}
-	inputs, err := a.Inputs()
-	if err != nil {
-		return err
-	}
-	to := new(imports.Remote)
 	if file := a.Inspect.TokenFile; file != "" {
-		if to.Token, err = client.ReadSecret("inspect.token_file", file); err != nil {
-			return err
-		}
+		flags += " --token-file " + provision.ShellWord(file)
 	}
-	if isTerminal(a.in) && isTerminal(a.err) {
-		run.In = a.in
-	}
-	run.Out, run.Meter, run.IsJSON = a.out, imports.NewMeter(a.err, isTerminal(a.err)), a.Output.Format == "json"
-	run.Tables, run.Parser = a.Tables, new(ingest.NewSources(&a.Config, inputs))
-	shop := a.Shop.Settings()
-	run.ShopZone = shop.Location().String() // a weir that has run before may have stored another
-	if !run.IsDryRun {
-		if to.URL, err = a.importServer(ctx); err != nil {
-			return err
-		}
-		_, err := os.Stat(a.BrokerDir())
-		run.IsNew = to.URL == "" && err != nil
-	}
-	run.Running = func(ctx context.Context) *imports.Remote {
-		if a.Origin("data_dir").Place == configs.Flag {
-			return nil // the files are for another weir
-		}
-		if to.URL = a.runningServer(ctx); to.URL == "" {
-			return nil
-		}
-		return to
-	}
-	run.UndoFlags = func(to *imports.Remote) (flags string) {
-		if to.URL != a.Inspect.Server || a.isGiven("inspect.server") {
-			flags = " --server " + shellWord(to.URL)
-		}
-		if file := a.Inspect.TokenFile; file != "" {
-			flags += " --token-file " + shellWord(file)
-		}
-		return flags
-	}
-	run.Connect = func(ctx context.Context, send func(context.Context, *imports.Remote) error) error {
-		if to.URL != "" {
-			return send(ctx, to)
-		}
-		if run.IsNew { // otherwise it would get a demo shop; a folder in use is marked when it receives events
-			if err := imports.PrepareFolder(a.DataDir); err != nil {
-				return err
-			}
-		}
-		return a.upFor(ctx, again, func(ctx context.Context, url string) error { to.URL = url; return send(ctx, to) })
-	}
-	if err = run.Run(ctx, paths); ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		return errInterrupted
-	}
-	return err
+	return flags
 }
 
-// runningServer returns the URL of the given weir or of the one on this machine, or "" if there is none.
-func (a *app) runningServer(ctx context.Context) string {
-	if a.isGiven("inspect.server") {
-		return a.Inspect.Server
-	}
-	return imports.RunningAt(ctx, a.Serve.Listen, a.Serve.TLSCertFile != "")
-}
-
-// importServer returns the URL of the weir to import into, or "" if a new one must be started.
-func (a *app) importServer(ctx context.Context) (string, error) {
-	url := a.runningServer(ctx)
-	switch {
-	case url == "":
-		return "", imports.Advise(a.DataDir, imports.CheckFolder(a.DataDir))
-	case a.Origin("data_dir").Place == configs.Flag:
-		return "", fmt.Errorf("--data is for a new weir; omit it to import into %s, or stop that one first", url)
-	}
-	return url, nil
-}
-
-// upFor runs weir up without its generator, and calls send with its URL. At a terminal, it then keeps serving. The
-// argument again is the command that starts it later.
-func (a *app) upFor(ctx context.Context, again string, send func(ctx context.Context, url string) error) error {
-	if a.Up.Generate = 0; !a.isGiven("log.level") {
-		a.log = newLogger(a.err, configs.Log{Level: "warn", Format: a.Log.Format})
-	}
-	serving, stop := context.WithCancel(ctx)
-	defer stop()
-	var sending errgroup.Group
-	hasStarted := false
-	err := runUp(serving, a, func(dashboard, _ string) {
-		hasStarted = true
-		sending.Go(func() error {
-			err := send(serving, dashboard)
-			switch {
-			case err != nil && !errors.Is(err, imports.ErrInexact):
-				stop()
-			case isTerminal(a.out):
-				fmt.Fprintf(a.err, "Stop weir with Ctrl-C. To start it again, run: %s\n", again)
-			default:
-				fmt.Fprintf(a.err, "To open the dashboard, run: %s\n", again)
-				stop()
-			}
-			return err
-		})
-	})
-	if stop(); !hasStarted {
-		return firstOf(err, ctx.Err())
-	}
-	return firstOf(err, sending.Wait())
-}
+func (a *app) local() importing.Local { return importing.Local{Env: a.Env, NewNode: a.node} }

@@ -3,16 +3,18 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"weir/topology/client"
+	"weir/cmd/weir/internal/env"
+	"weir/topology/event"
 	"weir/topology/retry"
+	"weir/topology/spelling"
 	"weir/views/api"
 	"weir/views/imports"
 )
@@ -28,12 +30,12 @@ func newImports(sys system) *cobra.Command {
 			`These commands ask the weir on this machine, or the one at --server. If none is running, they start
 one on --data for as long as they need it.`),
 		Example: "  weir imports\n  weir imports undo k3xw7a2m", Args: cobra.NoArgs,
-	}, func(ctx context.Context, a *app, _ []string) error { return a.withRegister(ctx, a.listImports) })
+	}, func(ctx context.Context, a *app, _ []string) error { return a.local().WithRegister(ctx, a.listImports) })
 	show := below(sys, importKeys, "show ID", &cobra.Command{Short: "Show how an import read its files",
 		Long:    "Shows an import's files, sums, answers and mapping, and what an undo can't take back.",
 		Example: "  weir imports show k3xw7a2m", Args: oneImport,
 	}, func(ctx context.Context, a *app, args []string) error {
-		return a.withRegister(ctx, func(ctx context.Context, from imports.Register) error {
+		return a.local().WithRegister(ctx, func(ctx context.Context, from imports.Register) error {
 			return a.showImport(ctx, from, args[0])
 		})
 	})
@@ -45,7 +47,7 @@ also reported stays. With sign-in, it needs an admin's token.`,
 keep what the import said.`),
 		Example: "  weir imports undo k3xw7a2m", Args: oneImport,
 	}, func(ctx context.Context, a *app, args []string) error {
-		return a.withRegister(ctx, func(ctx context.Context, from imports.Register) error {
+		return a.local().WithRegister(ctx, func(ctx context.Context, from imports.Register) error {
 			return a.undoImport(ctx, from, args[0], wait)
 		})
 	})
@@ -54,58 +56,14 @@ keep what the import said.`),
 	return c
 }
 
-func oneImport(_ *cobra.Command, args []string) error {
-	if len(args) != 1 || args[0] == "" {
-		return &usageError{errors.New("expected one import's id; `weir imports` lists them")}
-	}
-	return nil
-}
-
-// errAnswered stops the weir that withRegister has started. After a success, upFor would keep serving the dashboard.
-var errAnswered = errors.New("answered")
-
-// withRegister calls use with the running weir, or with one that it starts on an existing data folder.
-func (a *app) withRegister(ctx context.Context, use func(context.Context, imports.Register) error) (err error) {
-	to := new(imports.Remote)
-	if file := a.Inspect.TokenFile; file != "" {
-		if to.Token, err = client.ReadSecret("inspect.token_file", file); err != nil {
-			return err
-		}
-	}
-	to.URL, err = a.importServer(ctx)
-	switch {
-	case to.URL != "":
-		err = use(ctx, to)
-	case err != nil && !errors.Is(err, imports.ErrDemo) && !errors.Is(err, imports.ErrGenerated):
-	case !imports.IsPrepared(a.DataDir):
-		err = fmt.Errorf("no weir is running at %s, and nothing was imported into %s; pass a data folder with --data, "+
-			"or a server's address with --server", a.Serve.Listen, a.DataDir)
-	default:
-		var used error
-		err = a.upFor(ctx, "", func(ctx context.Context, url string) error {
-			to.URL = url
-			used = use(ctx, to)
-			return errAnswered
-		})
-		if errors.Is(err, errAnswered) {
-			err = used
-		}
-	}
-	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		return errInterrupted
-	}
-	return err
-}
+var oneImport = expectID("expected one import's id; `weir imports` lists them")
 
 func (a *app) listImports(ctx context.Context, from imports.Register) error {
 	records, err := from.Imports(ctx)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case a.Output.Format == "json":
-		return printJSON(a, api.ImportList{Imports: records})
 	}
-	return printImports(a.out, records)
+	return a.show(api.ImportList{Imports: records}, func(w io.Writer) { printImports(w, records) })
 }
 
 func (a *app) showImport(ctx context.Context, from imports.Register, id string) error {
@@ -158,4 +116,108 @@ func (a *app) undoImport(ctx context.Context, from imports.Register, id string, 
 		return fmt.Errorf("import %s wasn't taken back exactly", id)
 	}
 	return nil
+}
+
+const importTime = "2006-01-02 15:04"
+
+func printImports(w io.Writer, records []imports.Record) {
+	if len(records) == 0 {
+		fmt.Fprintln(w, "no imports; those of earlier versions of weir aren't listed")
+		return
+	}
+	fmt.Fprintln(w, "ID\tSTATE\tBY\tAT (UTC)\tFILES\tORDERS\tSUMS")
+	for _, r := range records {
+		var files string
+		if len(r.Files) > 0 {
+			files = r.Files[0].Name
+		}
+		if more := len(r.Files) - 1; more > 0 {
+			files += fmt.Sprintf(" and %d more", more)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%d\t%s\n", r.ID, r.State, plainLine(cmp.Or(r.By, "-")),
+			r.At.UTC().Format(importTime), plainLine(files), r.Orders, sumsText(r.Money))
+	}
+}
+
+func sumsText(money []imports.Sum) string {
+	var sums []string
+	for _, s := range money {
+		sums = append(sums, s.Kind+" "+event.FormatMoney(s.InFiles, s.Currency))
+	}
+	return plainLine(strings.Join(sums, ", "))
+}
+
+// importText describes what an import has sent, and what an undo leaves of it.
+func importText(r *imports.Record) string {
+	var b strings.Builder
+	w := aligned(&b)
+	line := func(name, text string) {
+		if text != "" {
+			fmt.Fprintf(w, "%s\t%s\n", name, plainLine(text))
+		}
+	}
+	line("import", r.ID)
+	line("at", r.At.UTC().Format(importTime)+" UTC")
+	line("by", r.By)
+	for _, f := range r.Files {
+		line("file", fmt.Sprintf("%s (%s)", f.Name, spelling.Count(f.Bytes, "byte")))
+	}
+	line("orders", fmt.Sprint(r.Orders))
+	if !r.First.IsZero() {
+		line("events", fmt.Sprintf("%d, from %s to %s", r.Events, r.First.UTC().Format(time.DateOnly),
+			r.Last.UTC().Format(time.DateOnly)))
+	}
+	line("sums", sumsText(r.Money))
+	for _, limit := range r.Limits {
+		line("limit", limit)
+	}
+	w.Flush() // a strings.Builder doesn't fail
+	return b.String()
+}
+
+// readingText describes an import's state, and how it read its files.
+func readingText(r *imports.Record) string {
+	text := "\n" + undoText(r)
+	if flags := r.Answers.Flags(); len(flags) > 0 {
+		text += "\nanswers: " + plainLine(strings.Join(flags, " ")) + "\n"
+	}
+	if r.Mapping != "" {
+		text += "\n"
+	}
+	for line := range strings.Lines(r.Mapping) { // printable trims and shortens
+		text += line[:len(line)-len(strings.TrimLeft(line, " "))] + env.Printable(line) + "\n"
+	}
+	return text
+}
+
+// undoText says whether an import can be undone, or with what result it was.
+func undoText(r *imports.Record) string {
+	u := r.Undo
+	switch until := r.UndoUntil.UTC().Format(importTime); {
+	case u == nil && time.Now().After(r.UndoUntil):
+		return fmt.Sprintf("%s; it could be undone until %s UTC\n", r.State, until)
+	case u == nil:
+		return fmt.Sprintf("%s; it can be undone until %s UTC\n", r.State, until)
+	case r.State != imports.StateUndone:
+		return strings.TrimSuffix("undoing: "+plainLine(u.Problem), ": ") + "\n"
+	}
+	text := "undone at " + u.At.UTC().Format(importTime) + " UTC"
+	if u.By != "" {
+		text += " by " + plainLine(u.By)
+	}
+	if u.ReplacedBy != "" {
+		text += ", and replaced by import " + u.ReplacedBy
+	}
+	text += ": " + spelling.Count(u.Removed, "order") + " removed\n"
+	note := func(n int64, noun, what string) {
+		if n > 0 {
+			text += fmt.Sprintf("%s %s\n", spelling.Count(n, noun), what)
+		}
+	}
+	note(u.Remaining-u.Inexact, "order", "kept, with only what other imports or live events reported")
+	note(u.Inexact, "order", "kept with what this import said, which could no longer be told from the rest")
+	note(r.Orders-u.Removed-u.Remaining, "order", "not found: never sent, or no longer in the orders table, "+
+		"in which case metrics and facts still count them")
+	note(u.Labels, "label", "removed with the orders")
+	return text
 }

@@ -1,49 +1,13 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
-
-	"weir/topology"
-	"weir/topology/client"
 )
-
-func TestRetentionMismatchIsReportedWithAFix(t *testing.T) {
-	_, broker := cluster(t)
-	cl, err := kgo.NewClient(kgo.SeedBrokers(broker))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cl.Close()
-	specs := func(retention time.Duration) []client.TopicSpec {
-		spec := client.TopicSpec{Partitions: 1, Cleanup: client.Delete, Retention: retention}
-		shops, ours := spec, spec
-		shops.Name, ours.Name = "orders", "alerts"
-		return []client.TopicSpec{shops, ours}
-	}
-	adm := kadm.NewClient(cl)
-	if err := client.EnsureTopics(t.Context(), adm, specs(24*time.Hour)); err != nil {
-		t.Fatal(err)
-	}
-	own := []topology.Topic{{Name: "alerts", Kind: topology.Stream}}
-	for retention, want := range map[time.Duration][]string{
-		24 * time.Hour: nil,
-		48 * time.Hour: {"kafka-configs.sh --alter --topic alerts --add-config retention.ms=172800000"},
-	} {
-		got, err := otherRetentions(t.Context(), adm, own, specs(retention))
-		if err != nil || !slices.Equal(got, want) {
-			t.Errorf("%v: %q, %v", retention, got, err)
-		}
-	}
-}
 
 // Without an early check, the generator would only fail on its second event, which may be due much later.
 func TestProducersWithoutWritePermissionFailImmediately(t *testing.T) {

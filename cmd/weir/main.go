@@ -1,27 +1,23 @@
 // Command weir turns a shop's Kafka streams of orders, payments and shipments into live metrics.
 //
-// It is the outermost layer: it reads the configuration, opens what a subcommand needs, starts the parts in the order of an
-// event's journey and stops them in the opposite one. What the parts do is in the packages below.
-// internal/pipeline starts the groups and lists the features. The other folders in internal have the features that need
-// the whole configuration, such as connections, forget and backup.
+// This package declares the commands and their flags, and prints their results. The packages under internal do the
+// work. They take an env.Env, and know nothing of flags. internal/node starts and stops the parts of a process, and
+// internal/pipeline builds the groups and lists the features. The other folders have the features that need the whole
+// configuration, such as connections, forget and backup.
 //
-//	main.go       the tree of commands, exit codes
-//	command.go    flags from the table of keys, the configuration, logs
-//	help.go       help and shell completions: what each command offers
-//	stages.go     starting and stopping parts
-//	pipeline.go   the processor groups and the view server, wired
-//	kafka.go      connections and topics
-//	http.go       limits of HTTP connections
-//	remote_tables.go  how view servers and instances connect for remote tables
-//	traces.go     OpenTelemetry traces
-//	access.go     API tokens and the certificate of the view server
-//	up.go, connect*.go, process.go, serve.go, generate.go, replay.go, mapping*.go, topics.go, topology.go, doctor.go,
-//	upgrade.go, inspect.go, rules*.go, tokens.go, audit.go, forget.go, webhooks.go, dead_letters.go, sink.go, export.go,
-//	import.go, backup.go, health.go, plan.go, config.go, version.go, bench.go, verdicts.go, labels.go, query*.go
+//	main.go     the tree of commands, exit codes
+//	command.go  flags from the table of keys, and loading the configuration
+//	help.go     help and shell completions: what each command offers
+//	output.go   JSON, columns and progress
+//	run.go      weir up, process and serve
+//	events.go   weir replay and generate
+//	access.go   weir tokens and audit
+//	books.go    the subcommands that weir rules, metrics and monitors share
+//
+// The other files are named after their main command.
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +30,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/definitions"
+	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/supervisor"
 	"weir/topology/broker"
 )
@@ -59,8 +57,6 @@ type system struct {
 	wrapTask supervisor.Wrapper // set by tests that inject faults
 }
 
-func (s system) network() broker.Network { return cmp.Or(s.virtual, broker.Sockets) }
-
 func run(args []string, sys system) int {
 	ctx, stop := signals(sys.err)
 	defer stop()
@@ -70,7 +66,7 @@ func run(args []string, sys system) int {
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errInterrupted):
+	case errors.Is(err, env.ErrInterrupted):
 		return exitInterrupted
 	}
 	for i, line := range strings.Split(err.Error(), "\n") {
@@ -81,25 +77,15 @@ func run(args []string, sys system) int {
 		}
 		fmt.Fprintln(sys.err, line)
 	}
-	var usage *usageError
-	if errors.As(err, &usage) || isUnknownCommand(err) {
+	if _, isUsage := errors.AsType[*env.UsageError](err); isUsage || isUnknownCommand(err) {
 		fmt.Fprintf(sys.err, "      run `%s --help` for usage\n", cmd.CommandPath())
 		return exitUsage
 	}
-	var mistakes *refusedError
-	if errors.As(err, &mistakes) {
+	if _, isRefused := errors.AsType[*definitions.RefusedError](err); isRefused {
 		return exitRefused
 	}
 	return exitFailed
 }
-
-// errInterrupted ends a command that a signal ended before its work was done.
-var errInterrupted = errors.New("interrupted")
-
-// usageError is a command line that cannot be understood.
-type usageError struct{ error }
-
-func (u *usageError) Unwrap() error { return u.error }
 
 func isUnknownCommand(err error) bool { return strings.HasPrefix(err.Error(), "unknown command") }
 
@@ -159,7 +145,7 @@ all settings.`),
 	root.SetOut(sys.out)
 	root.SetErr(sys.err)
 	root.CompletionOptions.HiddenDefaultCmd = false
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return env.Usage(err) })
 	root.PersistentFlags().String(configFlag, "",
 		"configuration file (default: $WEIR_CONFIG, or weir.yaml if it exists)")
 	if err := root.MarkPersistentFlagFilename(configFlag, "yaml", "yml"); err != nil {

@@ -1,19 +1,27 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/definitions"
 	"weir/cmd/weir/internal/metricbook"
+	"weir/topology/metric"
 	"weir/topology/rulebook"
-	"weir/views/books"
+	"weir/topology/spelling"
+	"weir/topology/window"
+	"weir/views/api"
 )
 
-// newMetrics builds weir metrics. It shares most of its code with weir rules, in books.go and rules_*.go.
+// newMetrics builds weir metrics. It shares most of its code with weir rules, in books.go.
 func newMetrics(sys system) *cobra.Command {
-	c := parent(&cobra.Command{
+	return parent(&cobra.Command{
 		Use:   "metrics",
 		Short: "View and change metrics while weir is running",
 		Long: long(`Views and changes metric definitions while weir is running. They are stored in a Kafka topic with
@@ -21,67 +29,131 @@ their history. A change reaches every instance within two seconds, without a res
 also counts the orders that weir has already stored.`,
 			`Until the first change, weir uses metrics.file or the built-in metrics. A file with errors is
 rejected as a whole: all errors are listed, and the exit code is 2.`),
-	})
-	for _, sub := range []func(system) *cobra.Command{
-		newMetricsApply, newMetricsDiff, newMetricsList, newMetricsExport, newMetricsHistory, newMetricsRollback, newMetricsCheck,
-	} {
-		c.AddCommand(sub(sys))
-	}
-	return c
-}
-
-func newMetricsApply(sys system) *cobra.Command {
-	return newApply(sys, rulebook.Metrics, &cobra.Command{
-		Short: "Add or update metrics from files",
-		Long: `Adds the metrics in the files, and replaces existing ones with the same name. Other metrics are
+	},
+		newApply(sys, rulebook.Metrics, &cobra.Command{
+			Short: "Add or update metrics from files",
+			Long: `Adds the metrics in the files, and replaces existing ones with the same name. Other metrics are
 kept, unless you pass --prune. A file's defaults apply only to its own metrics.`,
-		Example: `  weir metrics apply books.yaml --comment "for the monthly report"
+			Example: `  weir metrics apply books.yaml --comment "for the monthly report"
   weir metrics apply metrics/*.yaml --prune --dry-run
   weir metrics apply - < metrics.yaml`,
-	})
-}
-
-func newMetricsDiff(sys system) *cobra.Command {
-	return newDiff(sys, rulebook.Metrics, &cobra.Command{
-		Short: "Show what applying the files would change",
-		Long: `Shows what weir metrics apply would add, change (line by line) and remove, and how many metrics
+		}),
+		newDiff(sys, rulebook.Metrics, &cobra.Command{
+			Short: "Show what applying the files would change",
+			Long: `Shows what weir metrics apply would add, change (line by line) and remove, and how many metrics
 would stay the same.`,
-		Example: "  weir metrics diff metrics.yaml",
+			Example: "  weir metrics diff metrics.yaml",
+		}),
+		newMetricsList(sys),
+		newExport(sys, rulebook.Metrics, &cobra.Command{
+			Short:   "Print all metrics as one file",
+			Long:    `Prints all current metrics as one file that weir metrics apply accepts.`,
+			Example: "  weir metrics export > metrics.yaml",
+		}),
+		newHistory(sys, rulebook.Metrics, "history [NAME]", &cobra.Command{
+			Short: "Show who changed the metrics, when and why",
+			Long: fmt.Sprintf("Shows who changed the metrics, when and why, newest first. "+
+				"Pass a name to see only that metric.\nThe last %d revisions are kept, in addition to the current one.",
+				rulebook.Kept),
+			Example: "  weir metrics history\n  weir metrics history revenue",
+		}),
+		newRollback(sys, rulebook.Metrics, &cobra.Command{
+			Short:   "Roll back to an earlier revision",
+			Long:    `Publishes the metrics of an earlier revision as a new revision. Revision 0 is the configured file.`,
+			Example: "  weir metrics history\n  weir metrics rollback 3 --comment \"counted too much\"",
+		}),
+		newMetricsCheck(sys))
+}
+
+func newMetricsList(sys system) *cobra.Command {
+	return latestCommand(sys, rulebook.Metrics, "list", &cobra.Command{
+		Short:   "List all metrics",
+		Example: "  weir metrics list\n  weir metrics list --format json",
+		Args:    cobra.NoArgs,
+	}, func(_ context.Context, a *app, book *definitions.Revision, _ []string) error {
+		list := a.describeMetrics(book.Book)
+		return a.show(list, func(w io.Writer) {
+			fmt.Fprintln(w, "METRIC\tVERSION\tKIND\tCOUNTS\tLABELS\tWINDOWS\tAUTHOR\tCHANGED")
+			for _, m := range list.Metrics {
+				by, when := changedBy(m.Author, m.ChangedAt)
+				fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Name, m.Version, m.Kind, cmp.Or(m.On, "-"), cmp.Or(strings.Join(m.Labels, " "), "-"),
+					strings.Join(m.Windows, " "), by, when)
+			}
+			fmt.Fprintf(w, "revision %d, %d metrics\n", list.Revision, len(list.Metrics))
+		})
 	})
 }
 
-func newMetricsExport(sys system) *cobra.Command {
-	return newExport(sys, rulebook.Metrics, &cobra.Command{
-		Short:   "Print all metrics as one file",
-		Long:    `Prints all current metrics as one file that weir metrics apply accepts.`,
-		Example: "  weir metrics export > metrics.yaml",
-	})
-}
-
-func newMetricsHistory(sys system) *cobra.Command {
-	return newHistory(sys, rulebook.Metrics, "history [NAME]", &cobra.Command{
-		Short: "Show who changed the metrics, when and why",
-		Long: fmt.Sprintf("Shows who changed the metrics, when and why, newest first. "+
-			"Pass a name to see only that metric.\nThe last %d revisions are kept, in addition to the current one.",
-			rulebook.Kept),
-		Example: "  weir metrics history\n  weir metrics history revenue",
-	})
-}
-
-func newMetricsRollback(sys system) *cobra.Command {
-	return newRollback(sys, rulebook.Metrics, &cobra.Command{
-		Short:   "Roll back to an earlier revision",
-		Long:    `Publishes the metrics of an earlier revision as a new revision. Revision 0 is the configured file.`,
-		Example: "  weir metrics history\n  weir metrics rollback 3 --comment \"counted too much\"",
-	})
-}
-
-// openMetrics loads the configured metrics file and checks that Kafka is reachable.
-func (a *app) openMetrics(ctx context.Context) (*books.Book, error) {
-	book, err := metricbook.Open(&a.Config, a.log)
+// describeMetrics lists the metrics of a revision, sorted by name. If this version can't compile them, it returns only
+// the stored details.
+func (a *app) describeMetrics(book rulebook.Book) api.Definitions {
+	set, err := book.CompileMetrics()
+	problem := ""
 	if err != nil {
-		return nil, fmt.Errorf("%s: metrics.file: %w", a.Origin("metrics.file"), err)
+		problem = err.Error()
+		a.Logger.Warn("these metrics do not compile with this version of weir", "revision", book.Revision, "problems", err)
+		set = new(metric.Set)
 	}
-	_, err = a.probe(ctx)
-	return book, err
+	list := api.DescribeDefinitions(book, set, problem)
+	slices.SortFunc(list.Metrics, func(x, y api.Definition) int { return cmp.Compare(x.Name, y.Name) })
+	return list
+}
+
+func newMetricsCheck(sys system) *cobra.Command {
+	return bookCommand(sys, rulebook.Metrics, "check FILE…", &cobra.Command{
+		Short: "Validate metrics files, without Kafka",
+		Long: `Validates the files together with the configured metrics, and shows each metric with the number of
+windows that it stores. Errors are shown with file, line and column, and the exit code is then 2.`,
+		Example: "  weir metrics check metrics.yaml",
+	}, func(_ context.Context, a *app, files []string) error {
+		d, err := definitions.ParseMetrics(a.Env, files)
+		if err != nil {
+			return definitions.Mistakes(rulebook.Metrics, err)
+		}
+		book, err := metricbook.Open(&a.Config, a.Logger)
+		if err != nil {
+			return err
+		}
+		file := rulebook.Book{Document: book.File}
+		next, err := file.OverMetrics(d, false)
+		if err != nil {
+			return definitions.Mistakes(rulebook.Metrics, err)
+		}
+		set, err := (&rulebook.Book{Document: next}).CompileMetrics()
+		if err != nil {
+			return err
+		}
+		return printMetricSummary(a.out, d, set)
+	})
+}
+
+// printMetricSummary prints a table of the document's metrics, with the number of rows that each stores per series.
+func printMetricSummary(out io.Writer, d *metric.Document, set *metric.Set) error {
+	names := map[string]bool{}
+	w := aligned(out)
+	fmt.Fprintln(w, "METRIC\tKIND\tCOUNTS\tLABELS\tWINDOWS\tROWS PER SERIES")
+	for _, one := range d.Metrics {
+		m := set.Lookup(one.Name)
+		names[m.Name] = true
+		if m.Kind == metric.Ratio {
+			fmt.Fprintf(w, "%s\t%s\t-\t%s\t-\t0\n", m.Name, m.Kind, strings.Join(m.Labels, " "))
+			continue
+		}
+		var windows []string
+		rows := 0
+		for _, k := range m.Windows {
+			windows = append(windows, k.Name+" for "+window.FormatSpan(k.Retention))
+			if k.Fixed() {
+				rows += int((k.Retention + k.Size) / k.Advance)
+			} else {
+				rows++
+			}
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%d\n", m.Name, m.Kind, m.On, strings.Join(m.Labels, " "), strings.Join(windows, ", "), rows)
+	}
+	own := set.Only(func(m *metric.Metric) bool { return names[m.Name] })
+	fmt.Fprintf(w, "%s in %s. An event updates each group of metrics that counts it. "+
+		"A series is one combination of label values.\n",
+		spelling.Count(len(d.Metrics), "metric"), spelling.Count(own.Groups(), "group"))
+	return w.Flush()
 }

@@ -5,14 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/definitions"
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/inspect"
+	"weir/cmd/weir/internal/past"
+	"weir/topology/rulebook"
 	"weir/topology/spelling"
 	"weir/views/api"
+	"weir/views/labels"
 	"weir/views/learning"
+	"weir/views/suggest"
 	"weir/views/train"
 	"weir/views/train/foreign"
 )
@@ -44,24 +52,14 @@ says why.`, learningSources),
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
 		if err := cmp.Or(train.CheckName(o.Name), to.check(&data)); err != nil {
-			return &usageError{err}
+			return env.Usage(err)
 		}
-		if data.weekly {
-			return to.deliverWeekly(ctx, a, learning.Train)
-		}
-		d, err := data.load(ctx, a)
-		if err != nil {
-			return err
-		}
-		steps := &stepProgress{w: a.err, shown: time.Now()}
-		o.Current, o.Progress = d.current, steps.show
-		r, err := train.Run(ctx, d.table, d.split, o)
-		if steps.finish(); ctx.Err() != nil {
-			return errInterrupted
-		} else if err != nil {
-			return err
-		}
-		return to.deliver(ctx, a, r, r.Warnings, r.YAML, d.current)
+		return to.learn(ctx, a, &data, learning.Train,
+			func(d *past.Data, progress func(string, int64, int64)) (w learning.Work, err error) {
+				o.Current, o.Progress = d.Current, progress
+				w.Training, err = train.Run(ctx, d.Table, d.Split, o)
+				return w, err
+			})
 	})
 	c.Flags().StringVar(&o.Name, "name", "", modelNameHelp)
 	c.Flags().BoolVar(&o.Force, "force", false, "keep a model that holds, but doesn't beat the rules in force")
@@ -84,22 +82,22 @@ features and one rule in shadow.`,
 		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, a *app, args []string) error {
 		if !(o.Threshold > 0 && o.Threshold <= 1) {
-			return &usageError{errors.New("--threshold must be above 0 and at most 1; write 80% as 0.8")}
+			return env.Usage(errors.New("--threshold must be above 0 and at most 1; write 80% as 0.8"))
 		}
 		if err := cmp.Or(train.CheckName(o.Name), to.check(&data)); err != nil {
-			return &usageError{err}
+			return env.Usage(err)
 		}
-		file, err := readUpTo(a.in, args[0], foreign.MaxFileBytes+1)
+		file, err := a.ReadUpTo(args[0], foreign.MaxFileBytes+1)
 		if err != nil {
 			return err
 		}
-		data.events = args // so that Kafka is needed only for --against current
-		if o.Current, err = data.rulesInForce(ctx, a); err != nil {
+		data.Events = args // so that Kafka is needed only for --against current
+		if o.Current, err = data.RulesInForce(ctx, a.Env); err != nil {
 			return err
 		}
 		r, err := train.Import(file, o)
 		if err != nil {
-			return &refusedError{fmt.Errorf("%s: %w", args[0], err)}
+			return &definitions.RefusedError{Err: fmt.Errorf("%s: %w", args[0], err)}
 		}
 		return to.deliver(ctx, a, r, r.Warnings, r.YAML, o.Current)
 	})
@@ -107,32 +105,98 @@ features and one rule in shadow.`,
 	f.StringVar(&o.Name, "name", "", modelNameHelp)
 	f.Float64Var(&o.Threshold, "threshold", 0.5, "score from which the rule matches")
 	f.StringSliceVar(&o.Columns, "columns", nil, "names of the training columns, in order, if the model has none")
-	f.StringVar(&data.against, "against", "", "rules whose names to avoid: current, or a file (default: those of --rules)")
+	f.StringVar(&data.Against, "against", "", "rules whose names to avoid: current, or a file (default: those of --rules)")
 	to.addFlags(c)
 	return c
 }
 
 func newModelList(sys system) *cobra.Command {
-	return rulesCommand(sys, "list", &cobra.Command{
+	return latestCommand(sys, rulebook.Rules, "list", &cobra.Command{
 		Short:   "List the models in force",
 		Example: "  weir model list\n  weir model list --format json",
 		Args:    cobra.NoArgs,
+	}, func(_ context.Context, a *app, book *definitions.Revision, _ []string) error {
+		list := a.describeRules(book.Book)
+		asJSON := map[string]any{"revision": list.Revision, "models": append([]api.Model{}, list.Models...)}
+		return a.show(asJSON, func(w io.Writer) {
+			fmt.Fprintln(w, "MODEL\tVERSION\tTREES\tINPUTS\tAVERAGE PRECISION\tRULES\tAUTHOR\tCHANGED")
+			for _, m := range list.Models {
+				by, when := changedBy(m.Author, m.ChangedAt)
+				fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", m.Name, m.Version, m.Trees, len(m.Inputs),
+					cmp.Or(m.Trained["average_precision"], "-"), cmp.Or(strings.Join(m.Rules, ", "), "-"), by, when)
+			}
+			fmt.Fprintf(w, "revision %d, %s\n", list.Revision, spelling.Count(len(list.Models), "model"))
+		})
+	})
+}
+
+func newRulesSuggest(sys system) *cobra.Command {
+	var data learningData
+	var to learnedOutput
+	c := below(sys, "rules", "suggest", &cobra.Command{
+		Short: "Suggest rules from past orders and their outcomes",
+		Long: long(`Searches the training period for up to five short rules, and measures them on the later test period.
+Rules that don't hold there are dropped and named. The thresholds of the others are fitted again on
+all labels. The result is a rules file with tests, whose rules are in shadow. With too few labels,
+or if nothing holds, nothing is written or applied, and the report says why.`, learningSources),
+		Example: `  weir rules suggest
+  weir rules suggest --apply --comment 'learned from the chargebacks of March'
+  weir rules suggest --events past.ndjson.zst --truth chargebacks.csv --output suggested.yaml`,
+		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
-		_, list, err := a.listRules(ctx)
-		if err != nil {
+		if err := to.check(&data); err != nil {
 			return err
 		}
-		if a.Output.Format == "json" {
-			return printJSON(a, map[string]any{"revision": list.Revision, "models": append([]api.Model{}, list.Models...)})
-		}
-		w := aligned(a.out)
-		fmt.Fprintln(w, "MODEL\tVERSION\tTREES\tINPUTS\tAVERAGE PRECISION\tRULES\tAUTHOR\tCHANGED")
-		for _, m := range list.Models {
-			by, when := changedBy(m.Author, timeOf(m.ChangedAt))
-			fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", m.Name, m.Version, m.Trees, len(m.Inputs),
-				cmp.Or(m.Trained["average_precision"], "-"), cmp.Or(strings.Join(m.Rules, ", "), "-"), by, when)
-		}
-		fmt.Fprintf(w, "revision %d, %s\n", list.Revision, spelling.Count(len(list.Models), "model"))
-		return w.Flush()
+		return to.learn(ctx, a, &data, learning.Suggest,
+			func(d *past.Data, progress func(string, int64, int64)) (w learning.Work, err error) {
+				o := suggest.Options{Current: d.Current, Progress: progress}
+				w.Suggestions, err = suggest.Run(ctx, d.Table, d.Split, o)
+				return w, err
+			})
 	})
+	data.addFittingFlags(c)
+	to.addFlags(c)
+	return c
+}
+
+func newLabels(sys system) *cobra.Command {
+	var mode labels.Mode
+	upload := below(sys, "labels", "upload FILE", &cobra.Command{
+		Short: "Label orders as fraud or good from a file",
+		Long: `Sends a CSV, NDJSON or Excel file to a running weir. It has the columns order_id, fraud and optionally
+known_at. A file without a fraud column lists fraudulent orders, or disputes, of which only those
+about fraud count. Uploading a file again changes nothing, and a later file corrects an earlier one.
+With sign-in, this needs an analyst's token.`,
+		Example: "  weir labels upload chargebacks.csv --dry-run\n  weir labels upload - < labels.csv",
+		Args:    cobra.ExactArgs(1),
+	}, func(ctx context.Context, a *app, args []string) error { return a.uploadLabels(ctx, args[0], mode) })
+	upload.Flags().BoolVar(&mode.DryRun, "dry-run", false, "report what would change, without changing anything")
+	upload.Flags().BoolVar(&mode.Withdraw, "withdraw", false, "withdraw the labels that uploads gave the file's orders")
+	return parent(&cobra.Command{Use: "labels", Short: "Tell weir which orders were fraud"}, upload)
+}
+
+func (a *app) uploadLabels(ctx context.Context, path string, mode labels.Mode) (err error) {
+	var file []byte
+	if path == "-" {
+		file, err = io.ReadAll(a.in)
+	} else {
+		file, err = os.ReadFile(path)
+	}
+	to, badToken := inspect.Remote(a.Env)
+	if err = cmp.Or(err, badToken); err != nil {
+		return err
+	}
+	var report labels.LabelReport
+	if err := to.UploadLabels(ctx, file, mode.DryRun, mode.Withdraw, &report); err != nil {
+		return err
+	}
+	if a.Output.Format == "json" {
+		err = printJSON(a, report)
+	} else {
+		_, err = fmt.Fprint(a.out, &report)
+	}
+	if err == nil && report.Orders > 0 && report.UnknownOrders == report.Orders {
+		return errors.New("weir has none of these orders; write their ids exactly as in the events, leading zeros included")
+	}
+	return err
 }

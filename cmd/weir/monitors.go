@@ -4,19 +4,20 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/definitions"
 	"weir/cmd/weir/internal/metricbook"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"
 	"weir/views/api"
-	"weir/views/monitors"
 	"weir/views/query"
 )
 
-// newMonitors builds weir monitors. It shares most of its code with weir rules, in books.go and rules_*.go.
+// newMonitors builds weir monitors. It shares most of its code with weir rules, in books.go.
 func newMonitors(sys system) *cobra.Command {
 	const of = rulebook.Monitors
 	c := parent(&cobra.Command{Use: "monitors", Short: "View and change monitors while weir is running",
@@ -28,7 +29,7 @@ uses monitors.file. A file with errors is rejected as a whole, and the exit code
 			Example: `  weir monitors apply monitors.yaml --comment "for the sale"`}),
 		newDiff(sys, of, &cobra.Command{Short: "Show what applying the files would change",
 			Example: "  weir monitors diff monitors.yaml"}),
-		bookCommand(sys, of, "list", &cobra.Command{Short: "List all monitors", Args: cobra.NoArgs,
+		latestCommand(sys, of, "list", &cobra.Command{Short: "List all monitors", Args: cobra.NoArgs,
 			Example: "  weir monitors list --format json"}, listMonitors),
 		newExport(sys, of, &cobra.Command{Short: "Print all monitors as one file",
 			Example: "  weir monitors export > monitors.yaml"}),
@@ -37,39 +38,25 @@ uses monitors.file. A file with errors is rejected as a whole, and the exit code
 		newRollback(sys, of, &cobra.Command{Short: "Roll back to an earlier revision",
 			Example: "  weir monitors rollback 3"}),
 		bookCommand(sys, of, "check FILE…", &cobra.Command{Short: "Validate monitors files, without Kafka",
-			Args: wanted(of, "check FILE…", 1), Example: "  weir monitors check monitors.yaml"}, checkMonitors))
+			Example: "  weir monitors check monitors.yaml"}, checkMonitors))
 	return c
 }
 
 func checkMonitors(_ context.Context, a *app, files []string) error {
-	metrics, err := metricbook.Open(&a.Config, a.log)
+	metrics, err := metricbook.Open(&a.Config, a.Logger)
 	if err != nil {
 		return err
 	}
-	d, err := a.parseMonitors(rulebook.Book{Document: metrics.File}, files)
+	d, err := definitions.ParseMonitors(a.Env, rulebook.Book{Document: metrics.File}, files)
 	if err != nil {
-		return mistakes(rulebook.Monitors, err)
+		return definitions.Mistakes(rulebook.Monitors, err)
 	}
 	_, err = fmt.Fprintf(a.out, "%s, no errors\n", spelling.Count(len(d.Entries), "monitor"))
 	return err
 }
 
-// parseMonitors merges monitors files into one document, and checks it against a revision of the metrics.
-func (a *app) parseMonitors(metrics rulebook.Book, files []string) (rulebook.Document, error) {
-	set, err := metrics.CompileMetrics()
-	if err != nil {
-		return rulebook.Document{}, err
-	}
-	return monitors.ParseFiles(query.NewCatalogue(set), files,
-		func(name string) ([]byte, error) { return readRuleFile(a.in, name) })
-}
-
-func listMonitors(ctx context.Context, a *app, _ []string) error {
-	_, book, err := a.readBook(ctx, rulebook.Monitors)
-	if err != nil {
-		return err
-	}
-	_, metrics, err := a.readBook(ctx, rulebook.Metrics)
+func listMonitors(ctx context.Context, a *app, book *definitions.Revision, _ []string) error {
+	metrics, err := definitions.Latest(ctx, a.Env, rulebook.Metrics)
 	if err != nil {
 		return err
 	}
@@ -77,16 +64,14 @@ func listMonitors(ctx context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
-	list := api.DescribeMonitors(book, query.NewCatalogue(set))
-	if list.Notifies = a.NotifiesIncidents(); a.Output.Format == "json" {
-		return printJSON(a, list)
-	}
-	w := aligned(a.out)
-	fmt.Fprintln(w, "MONITOR\tVERSION\tMETRIC\tWHERE\tWHEN\tFOR\tAUTHOR\tCHANGED\tPROBLEM")
-	for _, m := range list.Monitors {
-		by, when := changedBy(m.Author, timeOf(m.ChangedAt))
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s %s\t%s\t%s\t%s\t%s\n", m.ID, m.Version, m.Metric,
-			cmp.Or(oneLine(strings.Join(m.Where, " ")), "-"), m.When, m.Limit, m.For, by, when, oneLine(m.Problem))
-	}
-	return w.Flush()
+	list := api.DescribeMonitors(book.Book, query.NewCatalogue(set))
+	list.Notifies = a.NotifiesIncidents()
+	return a.show(list, func(w io.Writer) {
+		fmt.Fprintln(w, "MONITOR\tVERSION\tMETRIC\tWHERE\tWHEN\tFOR\tAUTHOR\tCHANGED\tPROBLEM")
+		for _, m := range list.Monitors {
+			by, when := changedBy(m.Author, m.ChangedAt)
+			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s %s\t%s\t%s\t%s\t%s\n", m.ID, m.Version, m.Metric,
+				cmp.Or(oneLine(strings.Join(m.Where, " ")), "-"), m.When, m.Limit, m.For, by, when, oneLine(m.Problem))
+		}
+	})
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/capacity"
+	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/provision"
 	"weir/configs"
 )
@@ -30,7 +32,7 @@ on your own machines, run weir bench --config all.`),
 func plan(_ context.Context, a *app, _ []string) error {
 	price := a.Plan.CoreHour
 	if a.Plan.OrdersPerDay == 0 {
-		return &usageError{errors.New("missing number of orders; example: weir plan --orders-per-day 100000")}
+		return env.Usage(errors.New("missing number of orders; example: weir plan --orders-per-day 100000"))
 	}
 	if price < 0 {
 		return fmt.Errorf("%s: plan.core_hour must not be negative", a.Origin("plan.core_hour"))
@@ -45,59 +47,54 @@ func plan(_ context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
-	if a.Output.Format == "json" {
-		out := struct {
-			capacity.Plan
-			Cost float64 `json:"cost_per_million_orders,omitempty"`
-		}{p, p.PerMillionOrders(l, price)}
-		return printJSON(a, out)
-	}
-	fmt.Fprintf(a.out, "%.0f events per second on average, %.0f at the peak\n\n", p.EventsPerSecond, p.PeakPerSecond)
-	w := aligned(a.out)
-	fmt.Fprintln(w, "\tINSTANCES\tCORES EACH\tMEMORY EACH\tDISK EACH")
-	for _, row := range []struct {
-		name string
-		of   capacity.Instances
-	}{{"weir process", p.Process}, {"weir serve", p.Serve}} {
-		fmt.Fprintf(w, "%s\t%d\t%.1f\t%s\t%s\n",
-			row.name, row.of.Count, row.of.Cores, size(row.of.MemoryMB/1000), size(row.of.DiskGB))
-	}
-	if err := w.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintf(a.out, "\nKafka: %d partitions per topic, %s on disk, %.1f MB/s written at the peak (%d replicas)\n",
-		p.Partitions, size(p.Kafka.DiskGB), max(p.Kafka.WriteMBPerSecond, 0.1), l.Replicas)
-	fmt.Fprintf(a.out, "The instances' transactions take at least %.1f cores on the brokers.\n", p.Kafka.TransactionCores)
-	if price > 0 {
-		fmt.Fprintf(a.out, "CPU cost per million orders: %.2f\n", p.PerMillionOrders(l, price))
-	}
-	return printPlanNotes(a, l, p)
-}
-
-// printPlanNotes prints the disk for the facts, the settings that would make large disks smaller, and a warning if the
-// load is above what was measured.
-func printPlanNotes(a *app, l capacity.Load, p capacity.Plan) error {
-	const largeDiskGB = 20
-	fmt.Fprintf(a.out, "\nIn each weir serve, %s of the disk is for reports, lists of orders and search.\n",
-		size(p.FactsGB))
+	cost := p.PerMillionOrders(l, price)
 	l.RemoteTables, l.Standby, l.RecoverAhead = true, false, false
 	least, err := capacity.For(l)
 	if err != nil {
 		return err
 	}
+	out := struct {
+		capacity.Plan
+		Cost float64 `json:"cost_per_million_orders,omitempty"`
+	}{p, cost}
+	return a.show(out, func(w io.Writer) {
+		fmt.Fprintf(w, "%.0f events per second on average, %.0f at the peak\n\n", p.EventsPerSecond, p.PeakPerSecond)
+		fmt.Fprintln(w, "\tINSTANCES\tCORES EACH\tMEMORY EACH\tDISK EACH")
+		for _, row := range []struct {
+			name string
+			of   capacity.Instances
+		}{{"weir process", p.Process}, {"weir serve", p.Serve}} {
+			fmt.Fprintf(w, "%s\t%d\t%.1f\t%s\t%s\n",
+				row.name, row.of.Count, row.of.Cores, size(row.of.MemoryMB/1000), size(row.of.DiskGB))
+		}
+		fmt.Fprintf(w, "\nKafka: %d partitions per topic, %s on disk, %.1f MB/s written at the peak (%d replicas)\n",
+			p.Partitions, size(p.Kafka.DiskGB), max(p.Kafka.WriteMBPerSecond, 0.1), l.Replicas)
+		fmt.Fprintf(w, "The instances' transactions take at least %.1f cores on the brokers.\n", p.Kafka.TransactionCores)
+		if price > 0 {
+			fmt.Fprintf(w, "CPU cost per million orders: %.2f\n", cost)
+		}
+		printPlanNotes(w, p, least)
+	})
+}
+
+// printPlanNotes prints the disk for the facts, the settings that would make large disks smaller, and a warning if the
+// load is above what was measured. The plan least has those settings.
+func printPlanNotes(w io.Writer, p, least capacity.Plan) {
+	const largeDiskGB = 20
+	fmt.Fprintf(w, "\nIn each weir serve, %s of the disk is for reports, lists of orders and search.\n",
+		size(p.FactsGB))
 	if p.Serve.DiskGB > max(least.Serve.DiskGB, largeDiskGB) {
-		fmt.Fprintf(a.out, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
+		fmt.Fprintf(w, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
 	}
 	if p.Process.DiskGB > max(least.Process.DiskGB, largeDiskGB) {
-		fmt.Fprintf(a.out, "If standby and recover_ahead are both off, each weir process needs %s of disk while all run.\n",
+		fmt.Fprintf(w, "If standby and recover_ahead are both off, each weir process needs %s of disk while all run.\n",
 			size(least.Process.DiskGB))
 	}
 	if p.PeakPerSecond > capacity.MeasuredRate {
-		fmt.Fprintf(a.out, "\nweir was measured up to %d events per second. Every weir serve follows all events, so more\n"+
+		fmt.Fprintf(w, "\nweir was measured up to %d events per second. Every weir serve follows all events, so more\n"+
 			"of them don't share that work. Check that one keeps up: weir bench --rate %.0f\n",
 			capacity.MeasuredRate, p.PeakPerSecond)
 	}
-	return nil
 }
 
 // size formats a number of gigabytes for display.

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"weir/configs"
 	"weir/topology"
 	"weir/topology/testkit/kafkatest"
 	"weir/views/api"
@@ -291,46 +289,5 @@ func TestRemoteViewServerStartsWithoutTheFraudGroups(t *testing.T) {
 	r.ready()
 	if status, body := r.get("/v1/orders/no-such-order", nil); status != http.StatusNotFound {
 		t.Errorf("got %d %s, want 404", status, body)
-	}
-}
-
-func TestSecretMayBeSavedOnWindows(t *testing.T) {
-	secret := strings.Repeat("a", 32)
-	var keys []any
-	for _, text := range []string{secret, "\xef\xbb\xbf" + secret + "\r\n", "\xff\xfe" + strings.Repeat("a\x00", 32)} {
-		a := &app{Loaded: new(configs.Loaded)}
-		a.RemoteTables.SecretFile = filepath.Join(t.TempDir(), "secret")
-		if err := os.WriteFile(a.RemoteTables.SecretFile, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		config, err := a.remoteTLS()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if keys = append(keys, config.Certificates[0].PrivateKey); !reflect.DeepEqual(keys[0], keys[len(keys)-1]) {
-			t.Errorf("%q gives another key", text)
-		}
-	}
-}
-
-func TestAdvertisedAddress(t *testing.T) {
-	host, err := os.Hostname()
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, one := &net.TCPAddr{IP: net.IPv6zero, Port: 9200}, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: 9200}
-	for _, c := range []struct {
-		setting  string
-		listener *net.TCPAddr
-		want     string // "": an error
-	}{
-		{"", all, host + ":9200"}, {"", one, "127.0.0.2:9200"}, {":19200", one, "127.0.0.2:19200"},
-		{"weir-0.weir", all, "weir-0.weir:9200"}, {"weir-0:1", one, "weir-0:1"},
-		{"fd00::7", all, "[fd00::7]:9200"}, {"[fd00::7]", all, "[fd00::7]:9200"}, {"[fd00::7]:1", all, "[fd00::7]:1"},
-		{"https://weir-0:9200", all, ""}, {"https://weir-0", all, ""}, {"weir-0:70000", all, ""},
-	} {
-		if got, err := advertisedAddress(c.setting, c.listener); got != c.want || (err == nil) != (c.want != "") {
-			t.Errorf("%q on %s: got %q, %v; want %q", c.setting, c.listener, got, err, c.want)
-		}
 	}
 }

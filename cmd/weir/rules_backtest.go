@@ -1,44 +1,30 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
-	"weir/cmd/weir/internal/ingest"
-	"weir/cmd/weir/internal/rules"
-	"weir/configs"
-	"weir/topology/client"
-	"weir/topology/event"
+	"weir/cmd/weir/internal/definitions"
+	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/past"
 	"weir/topology/outcome"
-	"weir/topology/rule"
 	"weir/topology/rulebook"
-	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/accuracy"
 	"weir/views/backtest"
-	rows "weir/views/sink"
 )
 
-// backtesting is what weir rules backtest is asked for.
-type backtesting struct {
-	from, to string
-	against  string
-	events   []string
-	truth    string
-	delay    string
-	limit    int64
-	alerts   int
-	live     bool
-}
-
 func newRulesBacktest(sys system) *cobra.Command {
-	var b backtesting
+	var b past.Backtest
 	const use = "backtest FILE…"
 	c := below(sys, "rules", use, &cobra.Command{
 		Short: "Test rules against past events",
@@ -63,215 +49,311 @@ of fraudulent orders, such as chargebacks. Without a known_at field, a label bec
   weir generate --orders 50000 --seed 7 --output events.ndjson --truth truth.ndjson
   weir rules backtest rules.yaml --events events.ndjson --truth truth.ndjson
   weir rules backtest new.yaml --live --events monday.ndjson.zst --format json`,
-		Args: wanted(rulebook.Rules, use, 1),
+		Args: wanted(rulebook.Rules, use),
 	}, func(ctx context.Context, a *app, files []string) error {
-		return mistakes(rulebook.Rules, b.run(ctx, a, files))
+		report, err := b.Run(ctx, a.Env, files)
+		if report != nil {
+			err = cmp.Or(a.show(report, func(w io.Writer) { reportPrinter{w}.print(report) }), err)
+		}
+		return definitions.Mistakes(rulebook.Rules, err)
 	})
 	f := c.Flags()
-	f.StringVar(&b.from, "from", "",
+	f.StringVar(&b.From, "from", "",
 		"report only alerts and orders from this time on: a date, a time (2026-03-01T12:00:00Z) or an age (36h)")
-	f.StringVar(&b.to, "to", "", "end of the period; later events only decide the outcomes of earlier orders")
-	f.StringVar(&b.against, "against", "", "rules to compare with: current, or a file")
-	f.StringSliceVar(&b.events, "events", nil, "event files to read instead of the source topics, merged by time")
-	f.StringVar(&b.truth, "truth", "",
+	f.StringVar(&b.To, "to", "", "end of the period; later events only decide the outcomes of earlier orders")
+	f.StringVar(&b.Against, "against", "", "rules to compare with: current, or a file")
+	f.StringSliceVar(&b.Events, "events", nil, "event files to read instead of the source topics, merged by time")
+	f.StringVar(&b.Truth, "truth", "",
 		"file of labelled orders (order_id and fraud), or one written by weir generate --truth")
-	b.addDelayFlag(c)
-	f.Int64Var(&b.limit, "limit-events", 0, "stop after this many events, counted from --from (0: no limit)")
-	f.IntVar(&b.alerts, "alerts", 1000, "maximum number of alerts listed with --format json")
-	f.BoolVar(&b.live, "live", false, "treat draft and shadow rules as live")
+	addDelayFlag(c, &b.LabelDelay)
+	f.Int64Var(&b.MaxEvents, "limit-events", 0, "stop after this many events, counted from --from (0: no limit)")
+	f.IntVar(&b.MaxAlerts, "alerts", 1000, "maximum number of alerts listed with --format json")
+	f.BoolVar(&b.IsLive, "live", false, "treat draft and shadow rules as live")
 	return c
 }
 
-func (b *backtesting) addDelayFlag(c *cobra.Command) {
-	c.Flags().StringVar(&b.delay, "label-delay", window.FormatSpan(outcome.DefaultDelay),
+func addDelayFlag(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, "label-delay", window.FormatSpan(outcome.DefaultDelay),
 		"how long after an order's payment a label without a time becomes known")
 }
 
-func (b *backtesting) run(ctx context.Context, a *app, files []string) error {
-	if len(b.events) > 0 { // they may find their order by a payment, as in a new installation
-		if err := a.assumeIntake(a.Aliases.Use != string(configs.IntakeNever)); err != nil {
-			return err
-		}
-	}
-	o, err := b.options(ctx, a, files)
+func newRulesWarm(sys system) *cobra.Command {
+	var everything bool
+	var since string
+	const use = "warm FEATURE…|--all"
+	c := below(sys, "rules", use, &cobra.Command{
+		Short: "Backfill new features from past events",
+		Long: long(`A feature that is added while weir is running has no history, so rules treat it as unknown until a
+full window has passed. This command rereads the source topics to backfill the given features, or
+the features of the given rules. It raises no alerts for past events; use weir rules backtest to see
+those.`,
+			`If the source topics don't reach back far enough, it reads the orders table instead. It always does
+that for features that count order.labelled_fraud.`,
+			`It is safe to run at any time and more than once, because existing data is kept. It reads as far
+back as the longest window needs, or from --since.`),
+		Example: "  weir rules warm orders_of_device\n  weir rules warm --all --since 2026-01-01",
+		Args: func(_ *cobra.Command, args []string) error {
+			if (len(args) > 0) == everything {
+				return env.Usage(errors.New("pass either the features or rules to backfill, or --all"))
+			}
+			return nil
+		},
+	}, func(ctx context.Context, a *app, names []string) error {
+		return definitions.Mistakes(rulebook.Rules, a.warmRules(ctx, names, since))
+	})
+	c.Flags().BoolVar(&everything, "all", false, "backfill all features")
+	c.Flags().StringVar(&since, "since", "", "read events from this time on: a date, a time or an age (36h)")
+	return c
+}
+
+func (a *app) warmRules(ctx context.Context, names []string, since string) error {
+	done, err := past.Warm(ctx, a.Env, names, since)
 	if err != nil {
 		return err
 	}
-	var bar progress
-	var sources *eventSources // of files
-	var unlabelled error
-	if len(b.events) > 0 {
-		total, err := sizeOf(b.events)
-		if err != nil {
-			return err
-		}
-		inputs, err := a.Inputs()
-		if err != nil {
-			return err
-		}
-		bar = newProgress(a.err, total)
-		sources = &eventSources{Sources: ingest.NewSources(&a.Config, inputs), mappings: a.Tables}
-		events, err := openEventFiles(ctx, sources, a.in, b.events, bar.add)
-		if err != nil {
-			return err
-		}
-		defer events.close()
-		o.Events, o.Aliases = events.records(), rules.AliasesOf(&a.Config)
-	} else {
-		if _, err := a.probe(ctx); err != nil {
-			return err
-		}
-		a.followIntake(ctx)
-		stored, err := a.storedLists(ctx)
-		if err != nil {
-			return err
-		}
-		o.Set.UseLists(stored)
-		o.Against.UseLists(stored)
-		o.StoredLabels, unlabelled = storedLabels(ctx, a)
-		h, err := rules.OpenHistory(ctx, &a.Config, &o)
-		if err != nil {
-			return err
-		}
-		defer h.Close()
-		bar = newProgress(a.err, h.Total()) // in records
-		total := int64(0)
-		o.Progress = func(done int64) { bar.add(int(done - total)); total = done; bar.events(done) }
+	complete := "history complete"
+	if !done.Complete.IsZero() {
+		complete = "complete since " + done.Complete.Format(time.RFC3339)
 	}
-	if o.Progress == nil {
-		o.Progress = bar.events
-	}
-	report, err := backtest.Run(ctx, o)
-	bar.finish()
-	if err != nil {
-		return err
-	}
-	if sources != nil {
-		report.Warnings = append(sources.warnings(), report.Warnings...)
-	}
-	if unlabelled != nil {
-		report.Warnings = append(report.Warnings, rules.LabelsMissing(unlabelled))
-	}
-	if err := b.print(a, report); err != nil {
-		return err
-	}
-	switch {
-	case report.Partial == backtest.Cancelled:
-		return errInterrupted
-	case sources != nil:
-		return sources.mostlyRefused()
+	fmt.Fprintf(a.out, "filled %d series from %d events: %d observations in %d records, %s\n", done.Series, done.Events, done.Observations,
+		done.Records, complete)
+	if done.Waiting > 0 {
+		fmt.Fprintf(a.out, "%d events were skipped because their orders started earlier\n", done.Waiting)
 	}
 	return nil
 }
 
-// storedLabels reads the labels in the orders table, because the source topics have only those that the shop sent.
-func storedLabels(ctx context.Context, a *app) (func(id string) []*table.Entry, error) {
-	cl, err := a.connect()
-	if err != nil {
-		return nil, err
+func (p reportPrinter) print(r *backtest.Report) {
+	p.head(r)
+	p.rules(r)
+	if r.All.Outcomes != nil {
+		p.outcomes(r)
 	}
-	defer cl.Close()
-	labels := map[string][]*table.Entry{}
-	s := rows.Scanner{Kafka: a.Kafka, Admin: kadm.NewClient(cl), Names: a.Names(), Damaged: func(string, error) {}}
-	err = s.Orders(ctx, func(id string, row *table.Order) {
-		for _, l := range row.Labels {
-			labels[id] = append(labels[id], &table.Entry{Type: l.Type, AtMs: l.AtMs, EventId: l.EventId})
-		}
-	})
-	return func(id string) []*table.Entry { return labels[id] }, client.Diagnose(a.Kafka, err)
-}
-
-// options reads everything but the events.
-func (b *backtesting) options(ctx context.Context, a *app, files []string) (o backtest.Options, err error) {
-	if o, err = rules.BacktestOptions(&a.Config); err != nil {
-		return o, err
+	if r.All.Labels != nil {
+		p.labels(r)
 	}
-	o.MaxEvents, o.MaxAlerts = b.limit, b.alerts
-	now := time.Now()
-	if o.From, err = moment("--from", b.from, now); err == nil {
-		o.To, err = moment("--to", b.to, now)
+	if r.Against != nil {
+		p.against(r)
 	}
-	if err != nil {
-		return o, err
-	}
-	if err := b.readLabels(a, &o); err != nil {
-		return o, err
-	}
-	d, err := parseRules(a.in, files)
-	if err != nil {
-		return o, err
-	}
-	if b.against != "" {
-		var other *rule.Document
-		if other, err = b.other(ctx, a); err != nil {
-			return o, err
-		}
-		if b.against == currentRules {
-			d = other.Merge(d.WithStates(stateIn(other)))
-		}
-		if o.Against, err = rule.Compile(other); err != nil {
-			return o, err
-		}
-	}
-	o.Set, err = rule.Compile(rules.Tried(d, b.live))
-	return o, err
-}
-
-// currentRules names the rules in force.
-const currentRules = "current"
-
-// other are the rules to compare with.
-func (b *backtesting) other(ctx context.Context, a *app) (*rule.Document, error) {
-	if b.against != currentRules {
-		return parseRules(a.in, []string{b.against})
-	}
-	ctx, cancel := context.WithTimeout(ctx, rulesWithin)
-	defer cancel()
-	_, book, err := a.readRules(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return book.Parse()
-}
-
-// stateIn is the state that a rule has in a document; "": none.
-func stateIn(d *rule.Document) func(id string) rule.State {
-	return func(id string) rule.State {
-		if i := slices.IndexFunc(d.Rules, func(r rule.Definition) bool { return r.ID == id }); i >= 0 {
-			return d.Rules[i].State
-		}
-		return ""
+	p.samples(r)
+	for _, warning := range r.Warnings {
+		p.line("warning: %s", warning)
 	}
 }
 
-// moment reads a date, a time, or a duration before now. "" is the zero time.
-func moment(flag, text string, now time.Time) (time.Time, error) {
-	if text == "" {
-		return time.Time{}, nil
+// reportPrinter writes a report for people.
+type reportPrinter struct{ w io.Writer }
+
+func (p reportPrinter) line(format string, args ...any) { fmt.Fprintf(p.w, format+"\n", args...) }
+
+func (p reportPrinter) head(r *backtest.Report) {
+	if r.Partial != "" {
+		p.line("PARTIAL: stopped before the last event (%s)", r.Partial)
 	}
-	if at, ok := event.ParseTime(text, event.Zone{Location: time.UTC}); ok {
-		return at.Time(), nil
-	}
-	if ago, err := window.ParseDuration(text); err == nil && ago > 0 {
-		return now.Add(-ago), nil
-	}
-	return time.Time{}, &usageError{fmt.Errorf(
-		"%s: invalid time %q (examples: 2026-03-01, 2026-03-01T12:00:00Z, or an age such as 36h or 7d)", flag, text)}
+	p.line("%d events, alerts from %s to %s (%.1f days), %.1f s, %.1f µs per event", r.Events, minute(r.From),
+		minute(r.To), r.Days, r.Seconds, r.Micros)
+	p.line("%d alerts from live rules, %.1f per day, covering %d entities and %d orders worth %s", r.All.Alerts,
+		r.All.AlertsPerDay,
+		r.All.Entities, r.All.Orders, moneyText(r.All.AtRisk))
+	p.line("")
 }
 
-// readLabels applies --truth and --label-delay.
-func (b *backtesting) readLabels(a *app, o *backtest.Options) (err error) {
-	if o.LabelDelay, err = window.ParseDuration(b.delay); err != nil || o.LabelDelay < time.Second {
-		return &usageError{fmt.Errorf("--label-delay: invalid duration %q; it must be at least 1s (examples: 12h, 30d)",
-			b.delay)}
+func (p reportPrinter) rules(r *backtest.Report) {
+	labels := ""
+	if hasEpisodes(r) {
+		labels = "\tPRECISION\tCAUGHT"
 	}
-	if b.truth == "" {
-		return nil
+	p.line("RULE\tSTATE\tHITS\tALERTS\tPER DAY\tENTITIES\tORDERS\tOVERLAP\tHELD\tWITHDRAWN%s\tAT RISK", labels)
+	for _, x := range byAlerts(r.Rules) {
+		labels := ""
+		if l := x.Labels; l == nil && hasEpisodes(r) {
+			labels = "\t-\t-"
+		} else if hasEpisodes(r) {
+			labels = fmt.Sprintf("\t%s\t%d", share(l.Precision, l.Alerts), l.Caught)
+		}
+		p.line("%s\t%s\t%d\t%d\t%.1f\t%d\t%d\t%d\t%d\t%d%s\t%s", x.ID, x.State, x.Hits, x.Alerts, x.AlertsPerDay, x.Entities, x.Orders, x.Shared.Orders,
+			x.Held, x.Withdrawn, labels, moneyText(x.AtRisk))
 	}
-	f, err := os.Open(b.truth)
-	if err != nil {
-		return fmt.Errorf("cannot read the --truth file: %w", err)
+	p.line("")
+}
+
+func byAlerts(rules []backtest.RuleReport) []backtest.RuleReport {
+	sorted := slices.Clone(rules)
+	slices.SortStableFunc(sorted, func(a, b backtest.RuleReport) int { return int(b.Alerts - a.Alerts) })
+	return sorted
+}
+
+// hasEpisodes reports whether the truth has patterns. If it has only single orders, the figures by order say it all.
+func hasEpisodes(r *backtest.Report) bool {
+	return r.All.Labels != nil && slices.ContainsFunc(r.All.Labels.Patterns,
+		func(p backtest.Pattern) bool { return p.Pattern != backtest.LabelledPattern })
+}
+
+// outcomes prints the figures by order. Rules without a match have none worth a row.
+func (p reportPrinter) outcomes(r *backtest.Report) {
+	all, name := r.All.Outcomes, "live rules"
+	isLive := func(x backtest.RuleReport) bool { return x.State == "live" }
+	if r.WithShadow != nil && !slices.ContainsFunc(r.Rules, isLive) {
+		all, name = r.WithShadow, "shadow rules"
 	}
-	o.Truth, err = backtest.ReadTruthIn(f, a.Shop.Settings().Location())
-	return errors.Join(err, f.Close())
+	p.line("%s together, by order; 95%% intervals in brackets\n%s", name, all.Summary())
+	if pending := all.PendingHit.Orders; pending > 0 {
+		p.line("precision if the pending are good\t%s",
+			accuracy.NewProportion(all.Caught.Orders, all.Precision.Of+pending))
+	}
+	p.line("%s\n", r.Maturity)
+	p.line("BY ORDER\t%s", accuracy.Columns)
+	for _, x := range byAlerts(r.Rules) {
+		if x.Outcomes != nil && (x.Hits > 0 || x.Outcomes.Precision.Of > 0) {
+			p.line("%s\t%s", x.ID, x.Outcomes.Row())
+		}
+	}
+	p.line("(%s)\t%s", name, all.Row())
+	if r.WithShadow != nil && r.WithShadow != all {
+		p.line("(live and shadow rules)\t%s", r.WithShadow.Row())
+	}
+	if r.Against != nil && r.Against.All.Outcomes != nil {
+		p.line("(the others)\t%s", r.Against.All.Outcomes.Row())
+	}
+	p.line("")
+}
+
+func (p reportPrinter) labels(r *backtest.Report) {
+	l := r.All.Labels
+	if !hasEpisodes(r) {
+		p.curve(l)
+		p.line("")
+		return
+	}
+	p.line("%d of %d known fraud episodes caught (%s), %d of %d alerts match one (%s)", l.Caught, l.Episodes,
+		share(l.Recall, l.Episodes), l.Touching, l.Alerts, share(l.Precision, l.Alerts))
+	if l.Unjudged > 0 {
+		p.line("not counted: %d alerts from operational rules, which aren't about fraud", l.Unjudged)
+	}
+	p.line("\nPATTERN\tEPISODES\tCAUGHT\tRECALL\tDELAY\tVALUE CAUGHT\tTOTAL VALUE")
+	for _, x := range l.Patterns {
+		after := "-"
+		if x.Caught > 0 {
+			after = (time.Duration(x.DelaySeconds) * time.Second).String()
+		}
+		p.line("%s\t%d\t%d\t%s\t%s\t%s\t%s", x.Pattern, x.Episodes, x.Caught, share(x.Recall, x.Episodes), after,
+			moneyText(x.ValueCaught), moneyText(x.Value))
+	}
+	p.line("")
+	p.curve(l)
+	p.line("\nFALSE POSITIVES LOOK LIKE\tALERTS\tRULES")
+	for _, x := range l.FalsePositives {
+		name := x.Lookalike
+		if name == "" {
+			name = "(unknown)"
+		}
+		p.line("%s\t%d\t%s", name, x.Alerts, mostOf(x.Rules))
+	}
+	p.line("")
+}
+
+func (p reportPrinter) curve(l *backtest.Labels) {
+	p.line("MIN SCORE\tALERTS\tALERT PRECISION\tRECALL\tVALUE CAUGHT")
+	for i, x := range l.Curve {
+		if i > 0 && x.Alerts == l.Curve[i-1].Alerts && x.Recall == l.Curve[i-1].Recall {
+			continue
+		}
+		p.line("%d\t%d\t%s\t%s\t%s", x.Score, x.Alerts, share(x.Precision, x.Alerts), share(x.Recall, l.Episodes),
+			moneyText(x.ValueCaught))
+	}
+}
+
+// mostOf is "rule 12, other 3", the most first.
+func mostOf(counts map[string]int64) string {
+	names := sortedNames(counts)
+	slices.SortStableFunc(names, func(a, b string) int { return int(counts[b] - counts[a]) })
+	const shown = 4
+	var all []string
+	for _, name := range names[:min(shown, len(names))] {
+		all = append(all, name+" "+strconv.FormatInt(counts[name], 10))
+	}
+	if len(names) > shown {
+		all = append(all, fmt.Sprintf("%d more rules", len(names)-shown))
+	}
+	return strings.Join(all, ", ")
+}
+
+func (p reportPrinter) against(r *backtest.Report) {
+	x := r.Against
+	p.line("COMPARED WITH\tALERTS\tPER DAY\tENTITIES\tORDERS\tµS PER EVENT")
+	p.line("these rules\t%d\t%.1f\t%d\t%d\t%.1f", r.All.Alerts, r.All.AlertsPerDay, r.All.Entities, r.All.Orders, r.Micros)
+	p.line("the others\t%d\t%.1f\t%d\t%d\t%.1f", x.All.Alerts, x.All.AlertsPerDay, x.All.Entities, x.All.Orders, x.Micros)
+	p.line("both\t\t\t%d\t%d", x.Both.Entities, x.Both.Orders)
+	p.line("only these\t\t\t%d\t%d", x.OnlyNow.Entities, x.OnlyNow.Orders)
+	p.line("only the others\t\t\t%d\t%d", x.OnlyThen.Entities, x.OnlyThen.Orders)
+	if x.All.Labels != nil {
+		p.line("caught\t%d by these\t%d by the others", r.All.Labels.Caught, x.All.Labels.Caught)
+	}
+	p.line("\nRULE\tALERTS\tWITH THE OTHERS")
+	then := map[string]int64{}
+	for _, t := range x.Rules {
+		then[t.ID] = t.Alerts
+	}
+	for _, t := range r.Rules {
+		before, had := then[t.ID]
+		delete(then, t.ID)
+		switch {
+		case !had:
+			p.line("%s\t%d\t(new)", t.ID, t.Alerts)
+		case before != t.Alerts:
+			p.line("%s\t%d\t%d", t.ID, t.Alerts, before)
+		}
+	}
+	for _, id := range sortedNames(then) {
+		p.line("%s\t(removed)\t%d", id, then[id])
+	}
+	p.line("")
+}
+
+// Examples for people; JSON has more.
+const (
+	maxExamples   = 10
+	maxPredicates = 6
+)
+
+// samples show one alert of the rules that have the most.
+func (p reportPrinter) samples(r *backtest.Report) {
+	shown := 0
+	for _, x := range byAlerts(r.Rules) {
+		if len(x.Samples) == 0 || shown == maxExamples {
+			continue
+		}
+		shown++
+		s := &x.Samples[0]
+		p.line("example for %s: %s, %d hits from %s", x.ID, s.Entity, s.Hits, s.Started)
+		for i, e := range s.Explanation {
+			if i == maxPredicates {
+				p.line("    and %d more", len(s.Explanation)-i)
+				break
+			}
+			text := fmt.Sprintf("    %s: %s", e.Text, e.Observed)
+			if e.EventsTotal > 0 {
+				text += fmt.Sprintf(" of %d events", e.EventsTotal)
+			}
+			p.line("%s", text)
+		}
+	}
+	p.line("")
+}
+
+func minute(at time.Time) string { return at.UTC().Format("2006-01-02 15:04") }
+
+func share(part float64, of int64) string {
+	if of == 0 {
+		return "-"
+	}
+	return strconv.FormatFloat(100*part, 'f', 1, 64) + "%"
+}
+
+func moneyText(all []backtest.Money) string {
+	var sums []accuracy.MoneyTotal
+	for _, m := range all {
+		sums = append(sums, accuracy.MoneyTotal(m))
+	}
+	return accuracy.MoneyText(sums)
 }

@@ -2,52 +2,35 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"io"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/definitions"
 	"weir/cmd/weir/internal/rules"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"
+	"weir/topology/window"
+	"weir/views/backtest"
 )
 
 func newRulesCheck(sys system) *cobra.Command {
-	const use = "check FILE…"
-	return rulesCommand(sys, use, &cobra.Command{
+	return bookCommand(sys, rulebook.Rules, "check FILE…", &cobra.Command{
 		Short: "Validate rule files, without Kafka",
 		Long: `Validates and compiles the files as one document, and prints a summary. Errors are shown with file,
 line and column, and the exit code is then 2.`,
 		Example: "  weir rules check rules.yaml\n  weir rules check rules/*.yaml && weir rules test rules/*.yaml",
-		Args:    wanted(rulebook.Rules, use, 1),
 	}, func(_ context.Context, a *app, files []string) error {
-		d, set, err := compileRules(a, files)
+		d, set, err := definitions.CompileRules(a.Env, files)
 		if err != nil {
 			return err
 		}
 		return printSummary(a, d, set)
 	})
-}
-
-// compileRules reads files as one document.
-func compileRules(a *app, files []string) (*rule.Document, *rule.Set, error) {
-	d, err := parseRules(a.in, files)
-	if err != nil {
-		return nil, nil, mistakes(rulebook.Rules, err)
-	}
-	set, err := rule.Compile(d)
-	return d, set, mistakes(rulebook.Rules, err)
-}
-
-// mistakes is for commands that change nothing anyway.
-func mistakes(of rulebook.Subject, err error) error {
-	var problems rule.Problems
-	if !errors.As(err, &problems) {
-		return err
-	}
-	return &refusedError{fmt.Errorf("found %s in the %s:\n%s", spelling.Count(len(problems), "error"), of, problems)}
 }
 
 func printSummary(a *app, d *rule.Document, set *rule.Set) error {
@@ -93,11 +76,148 @@ func printLateRules(a *app, set *rule.Set) {
 	}
 }
 
-// counted is "3 live, 1 shadow".
-func counted(counts map[string]int) string {
-	var all []string
-	for _, name := range sortedNames(counts) {
-		all = append(all, fmt.Sprintf("%d %s", counts[name], name))
+func newRulesTest(sys system) *cobra.Command {
+	return bookCommand(sys, rulebook.Rules, "test FILE…", &cobra.Command{
+		Short: "Run the tests defined in rule files",
+		Long: long(`Runs the rules' tests in the simulator. Each test feeds in its events, with all features and lists
+in the files, and compares its rule's alerts with the expected ones. The rule is treated as live.`,
+			`Event time follows the newest event. To let a deadline pass, add a line "advance TIME" to the
+events.`,
+			`The exit code is 1 if a test fails.`),
+		Example: "  weir rules test rules.yaml\n  weir rules test rules/*.yaml --format json",
+	}, func(_ context.Context, a *app, files []string) error {
+		d, _, err := definitions.CompileRules(a.Env, files)
+		if err != nil {
+			return err
+		}
+		results, err := backtest.RunTests(d)
+		if err != nil {
+			return definitions.Mistakes(rulebook.Rules, err)
+		}
+		return printTests(a, results)
+	})
+}
+
+func printTests(a *app, results []backtest.TestResult) error {
+	failed := 0
+	for _, r := range results {
+		if !r.OK {
+			failed++
+		}
 	}
-	return strings.Join(all, ", ")
+	if a.Output.Format == "json" {
+		if err := printJSON(a, results); err != nil {
+			return err
+		}
+	} else {
+		for _, r := range results {
+			printTest(a, r)
+		}
+		fmt.Fprintf(a.out, "%d of %d tests ok\n", len(results)-failed, len(results))
+	}
+	if failed > 0 {
+		return fmt.Errorf("%d of %d tests failed", failed, len(results))
+	}
+	return nil
+}
+
+func printTest(a *app, r backtest.TestResult) {
+	if r.OK {
+		fmt.Fprintf(a.out, "ok      %s: %s\n", r.Rule, r.Name)
+		return
+	}
+	fmt.Fprintf(a.out, "FAILED  %s: %s\n", r.Rule, r.Name)
+	if r.Mistake != "" {
+		fmt.Fprintf(a.out, "        %s\n", r.Mistake)
+		return
+	}
+	for _, line := range r.Missing {
+		fmt.Fprintf(a.out, "      - %s (expected, but missing)\n", line)
+	}
+	for _, line := range r.Extra {
+		fmt.Fprintf(a.out, "      + %s (raised, but not expected)\n", line)
+	}
+	fmt.Fprintf(a.out, "        event time ended at %s; add a line \"advance TIME\" to move it forward\n",
+		r.Reached.Format(time.RFC3339))
+}
+
+func newRulesCost(sys system) *cobra.Command {
+	var size costSize
+	c := bookCommand(sys, rulebook.Rules, "cost FILE…", &cobra.Command{
+		Short: "Estimate the storage and CPU cost of rules",
+		Long: `Estimates the cost of the rules and features in the files: the series that each kind of entity
+stores, their entries and bytes, the total for many entities, and the CPU time per event. MAX BYTES
+is an upper bound. EXPECTED sizes and all times are estimates; use weir rules backtest to measure
+the time.`,
+		Example: "  weir rules cost rules.yaml\n  weir rules cost rules.yaml --entities 5000000 --events 12",
+	}, func(_ context.Context, a *app, files []string) error {
+		_, set, err := definitions.CompileRules(a.Env, files)
+		if err != nil {
+			return err
+		}
+		cost := set.Cost()
+		return a.show(&cost, func(w io.Writer) { printCost(w, &cost, size) })
+	})
+	c.Flags().Int64Var(&size.entities, "entities", 1_000_000, "number of active entities of each kind")
+	c.Flags().Int64Var(&size.events, "events", 5, "average number of events that features retain per entity")
+	return c
+}
+
+// costSize is what the state is estimated for.
+type costSize struct{ entities, events int64 }
+
+func printCost(w io.Writer, c *rule.Cost, size costSize) {
+	fmt.Fprintf(w, "ENTITY\tSERIES\tREADINGS\tRETENTION\tENTRIES\tMAX BYTES\tEXPECTED FOR %d WITH %d EVENTS EACH\n",
+		size.entities, size.events)
+	for _, k := range c.Kinds {
+		each := min(k.EventB*size.events, k.MostB)
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%d\t%s\t%s\n", k.Kind, k.Series, k.Readings, span(k.Horizon), k.Entries, bytesText(k.MostB),
+			bytesText(each*size.entities))
+	}
+	fmt.Fprintln(w, "\nSERIES\tRETENTION\tENTRIES\tBUCKETS\tMAX BYTES\tFEATURES\tRULES")
+	for _, s := range c.Series {
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%s\t%s\t%s\n", s.Text, span(s.Horizon), s.Entries, s.Buckets, bytesText(s.MostB),
+			namesText(s.Features), namesText(s.Rules))
+	}
+	fmt.Fprintln(w, "\nRULE\tSTATE\tENTITIES\tREADINGS\tSERIES\tMAX BYTES\tUNSHARED\tµS PER EVENT")
+	for _, r := range c.Rules {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%.3f\n", r.ID, r.State, namesText(r.Kinds), r.Readings, r.Series,
+			bytesText(r.MostB), bytesText(r.AloneB), r.Micros)
+	}
+	fmt.Fprintln(w, "\nEVENT\tCLAUSES\tENTITIES\tVALUES\tGATES\tµS")
+	for _, e := range c.Events {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%.1f\n", e.Type, e.Clauses, e.Entities, e.Values, e.Gates, e.Micros)
+	}
+	fmt.Fprintf(w,
+		"\n%.1f µs per event for a typical mix of events, most of it for events that no rule applies to\n", c.Micros)
+}
+
+func span(d time.Duration) string {
+	if d == 0 {
+		return "all"
+	}
+	return window.FormatSpan(d)
+}
+
+func namesText(names []string) string {
+	if len(names) == 0 {
+		return "-"
+	}
+	const shown = 4
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], " "), len(names)-shown)
+	}
+	return strings.Join(names, " ")
+}
+
+func bytesText(n int64) string {
+	switch {
+	case n >= 10<<30:
+		return fmt.Sprintf("%d GiB", n>>30)
+	case n >= 10<<20:
+		return fmt.Sprintf("%d MiB", n>>20)
+	case n >= 10<<10:
+		return fmt.Sprintf("%d KiB", n>>10)
+	}
+	return fmt.Sprintf("%d B", n)
 }

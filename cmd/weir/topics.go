@@ -28,7 +28,7 @@ same partition count, and tables must be compacted. It never changes an existing
 			return topics(ctx, a, args)
 		}
 		a.assumeSignIn()
-		a.detectIntake(ctx)
+		a.DetectIntake(ctx)
 		specs, err := a.TopicSpecs()
 		if err == nil {
 			provision.DeclareTopics(a.out, &a.Config, append(specs, a.OptionalTopics()...))
@@ -40,11 +40,11 @@ same partition count, and tables must be compacted. It never changes an existing
 }
 
 func topics(ctx context.Context, a *app, _ []string) error {
-	if _, err := a.probe(ctx); err != nil {
+	if err := a.Probe(ctx); err != nil {
 		return err
 	}
-	if err := a.chooseIntake(ctx); err != nil {
-		return a.withACLs(ctx, configs.ACLsOfTopics, err)
+	if err := a.ChooseIntake(ctx); err != nil {
+		return a.WithACLs(ctx, configs.ACLsOfTopics, err)
 	}
 	specs, err := a.TopicSpecs()
 	if err != nil {
@@ -52,10 +52,10 @@ func topics(ctx context.Context, a *app, _ []string) error {
 	}
 	if a.Topics.Ensure {
 		if specs, err = a.ensureAll(ctx, specs); err != nil {
-			return a.withACLs(ctx, configs.ACLsOfTopics, err)
+			return a.WithACLs(ctx, configs.ACLsOfTopics, err)
 		}
 	}
-	infos, err := provision.Describe(ctx, &a.Config, specs, a.log)
+	infos, err := provision.Describe(ctx, &a.Config, specs, a.Logger)
 	if err != nil {
 		return err
 	}
@@ -88,10 +88,10 @@ func topics(ctx context.Context, a *app, _ []string) error {
 
 // ensureAll creates the topics of specs, and the one for re-keying where it can. It returns all that exist then.
 func (a *app) ensureAll(ctx context.Context, specs []client.TopicSpec) ([]client.TopicSpec, error) {
-	if err := a.ensure(ctx, specs); err != nil {
+	if err := a.Ensure(ctx, specs); err != nil {
 		return nil, err
 	}
-	if err := a.addForwarding(ctx, a.ForwardedTopic()); err != nil {
+	if err := a.AddForwarding(ctx, a.ForwardedTopic()); err != nil {
 		return nil, err
 	}
 	return a.TopicSpecs()

@@ -2,15 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/provision"
 	"weir/configs"
-	"weir/topology/client"
 )
 
 func newACLs(sys system) *cobra.Command {
@@ -32,7 +28,7 @@ intake group; otherwise it relies on the settings.`),
 		if len(commands) == 0 {
 			commands = []string{configs.ACLsOfTopics, configs.ACLsOfProcess, configs.ACLsOfServe}
 		}
-		a.detectIntake(ctx)
+		a.DetectIntake(ctx)
 		if a.declares() {
 			a.assumeSignIn()
 		}
@@ -57,66 +53,3 @@ func (a *app) declares() bool { return a.Output.Format == "strimzi" || a.Output.
 // assumeSignIn makes generated files always include the topics and ACLs for sign-in. A container may enable sign-in
 // with an environment variable that this command can't see, and Strimzi and Terraform delete whatever a file omits.
 func (a *app) assumeSignIn() { a.Access.SignIn = true }
-
-// optionalQueryWithin is the timeout for Kafka queries that a command can do without.
-const optionalQueryWithin = 5 * time.Second
-
-// detectIntake determines which sources have an intake group. If Kafka is unreachable or denies access, it falls back
-// to the settings.
-func (a *app) detectIntake(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, optionalQueryWithin)
-	defer cancel()
-	defer func() { a.Forwards = true }() // always include weir-forwarded, so that it can be added
-	_, err := a.probe(ctx)
-	if err == nil {
-		err = a.chooseIntake(ctx)
-	}
-	if err == nil {
-		return
-	}
-	a.log.Warn("cannot check which source topics need an intake group; relying on the settings", "error", err)
-	_ = a.assumeIntake(a.Aliases.Use == string(configs.IntakeAlways)) // a.ACLs reports invalid sources later
-}
-
-// reportACLs checks in the background which ACLs the command is missing, and logs the shell commands that add them.
-// Startup continues either way.
-func (a *app) reportACLs(parts *stages, command string) error {
-	needs, err := a.ACLs(command)
-	if err != nil {
-		return err
-	}
-	parts.start("ACL check", func(ctx context.Context) error {
-		missing, err := a.missingACLs(ctx, needs)
-		if err != nil && ctx.Err() == nil {
-			a.log.Warn("cannot check this user's ACLs", "error", err)
-		}
-		for _, line := range missing {
-			a.log.Error("missing Kafka ACL; parts of weir won't work until you add it", "command", line)
-		}
-		return nil
-	})
-	return nil
-}
-
-// withACLs extends a startup error with the shell commands that add the missing ACLs, if there are any.
-func (a *app) withACLs(ctx context.Context, command string, err error) error {
-	needs, wrong := a.ACLs(command)
-	if wrong != nil {
-		return err
-	}
-	missing, wrong := a.missingACLs(ctx, needs)
-	if wrong != nil || len(missing) == 0 {
-		return err
-	}
-	return errors.Join(err, errors.New("this Kafka user is missing ACLs; an administrator can add them:\n  "+
-		strings.Join(missing, "\n  ")))
-}
-
-// missingACLs returns the shell commands that grant any required ACLs that the current Kafka user lacks.
-func (a *app) missingACLs(ctx context.Context, needs []client.ACL) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, optionalQueryWithin)
-	defer cancel()
-	return provision.MissingACLs(ctx, a.Kafka, needs)
-}
-
-var shellWord = provision.ShellWord

@@ -29,7 +29,7 @@ interrupted, run it again to continue. At the end, it verifies all rows against 
 }
 
 func runRepartition(ctx context.Context, a *app, _ []string) error {
-	if _, err := a.probe(ctx); err != nil {
+	if err := a.Probe(ctx); err != nil {
 		return err
 	}
 	wanted := int32(0)
@@ -56,10 +56,10 @@ func runRepartition(ctx context.Context, a *app, _ []string) error {
 
 // repartition resizes the orders table to the given partition count or, if that is 0, to match the source topics.
 func (a *app) repartition(ctx context.Context, wanted int32, say func(format string, args ...any)) (*repartition.Result, error) {
-	if err := a.chooseIntake(ctx); err != nil {
+	if err := a.ChooseIntake(ctx); err != nil {
 		return nil, err
 	}
-	if err := a.onCluster(ctx, func(c *rekey.Cluster) error { return c.GrowTables(ctx, a.Rekeyed, say) }); err != nil {
+	if err := a.OnCluster(ctx, func(c *rekey.Cluster) error { return c.GrowTables(ctx, a.Rekeyed, say) }); err != nil {
 		return nil, err
 	}
 	return provision.Repartition(ctx, &a.Config, wanted, say)

@@ -2,11 +2,12 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"runtime/debug"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
 )
 
 // version is set when a release is built: -ldflags "-X main.version=1.2.3".
@@ -36,15 +37,6 @@ func buildVersion() string {
 	return "devel-" + revision + dirty
 }
 
-// buildInfo is always 1: the version is its label, so that Prometheus can tell which ones run.
-func buildInfo() prometheus.Collector {
-	info := prometheus.NewGauge(prometheus.GaugeOpts{Name: "weir_build_info",
-		Help:        "Always 1. The version label has weir's version.",
-		ConstLabels: prometheus.Labels{"version": buildVersion()}})
-	info.Set(1)
-	return info
-}
-
 func newVersion(sys system) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
@@ -54,6 +46,25 @@ func newVersion(sys system) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			_, err := fmt.Fprintf(sys.out, "weir %s (%s, %s/%s)\n", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
+		},
+	}
+}
+
+// newMan builds the hidden command that make install uses to generate the man pages.
+func newMan(system) *cobra.Command {
+	return &cobra.Command{
+		Use:     "man FOLDER",
+		Short:   "Write a manual page for each command",
+		Example: "  weir man share/man/man1",
+		Args:    cobra.ExactArgs(1),
+		Hidden:  true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := os.MkdirAll(args[0], 0o755); err != nil {
+				return err
+			}
+			root := cmd.Root()
+			root.DisableAutoGenTag = true
+			return doc.GenManTree(root, &doc.GenManHeader{Source: "weir " + buildVersion(), Manual: "weir manual"}, args[0])
 		},
 	}
 }

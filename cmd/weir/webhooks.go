@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/pipeline"
 	"weir/views/webhook"
 )
@@ -25,12 +27,7 @@ func newWebhooks(sys system) *cobra.Command {
 		Long: `Sends one sample alert to a receiver, ignoring its filters, and prints the response. The command
 fails if the receiver doesn't accept the alert.`,
 		Example: "  weir webhooks test fraud-desk",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return &usageError{errors.New("expected one receiver name; usage: weir webhooks test NAME")}
-			}
-			return nil
-		},
+		Args:    expect(1, 1, "expected one receiver name; usage: weir webhooks test NAME"),
 	}, testWebhook)
 	return parent(&cobra.Command{
 		Use:   "webhooks",
@@ -47,28 +44,25 @@ func listWebhooks(_ context.Context, a *app, _ []string) error {
 	for i, r := range a.Webhooks {
 		receivers[i] = r.Filled()
 	}
-	if a.Output.Format == "json" {
-		return printJSON(a, receivers)
-	}
-	if len(receivers) == 0 {
-		_, err := fmt.Fprintln(a.out,
-			"no webhook receivers configured; add them under webhooks in the configuration file")
-		return err
-	}
-	w := aligned(a.out)
-	fmt.Fprintln(w, "NAME\tFORMAT\tEVENTS\tMIN SEVERITY\tRULES\tSIGNED\tADDRESS")
-	for _, r := range receivers {
-		rules, signed := "all", "no"
-		if len(r.Rules) > 0 {
-			rules = strings.Join(r.Rules, ",")
+	return a.show(receivers, func(w io.Writer) {
+		if len(receivers) == 0 {
+			fmt.Fprintln(w,
+				"no webhook receivers configured; add them under webhooks in the configuration file")
+			return
 		}
-		if r.SecretFile != "" || len(r.Secret) > 0 {
-			signed = "yes"
+		fmt.Fprintln(w, "NAME\tFORMAT\tEVENTS\tMIN SEVERITY\tRULES\tSIGNED\tADDRESS")
+		for _, r := range receivers {
+			rules, signed := "all", "no"
+			if len(r.Rules) > 0 {
+				rules = strings.Join(r.Rules, ",")
+			}
+			if r.SecretFile != "" || len(r.Secret) > 0 {
+				signed = "yes"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, r.Format, strings.Join(r.Events, ","), r.MinSeverity, rules,
+				signed, strings.Join(r.ShownAll(), " "))
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, r.Format, strings.Join(r.Events, ","), r.MinSeverity, rules,
-			signed, strings.Join(r.ShownAll(), " "))
-	}
-	return w.Flush()
+	})
 }
 
 func testWebhook(ctx context.Context, a *app, args []string) error {
@@ -84,7 +78,7 @@ func testWebhook(ctx context.Context, a *app, args []string) error {
 		return fmt.Errorf("unknown receiver %s; configured receivers: %s", args[0], strings.Join(names, ", "))
 	}
 	if text := a.Webhooks[i].Warning(); text != "" {
-		a.log.Warn(text, "receiver", args[0])
+		a.Logger.Warn(text, "receiver", args[0])
 	}
 	answers, err := webhook.Try(ctx, a.Webhooks[i], a.Serve.PublicURL)
 	if err != nil {
@@ -96,7 +90,7 @@ func testWebhook(ctx context.Context, a *app, args []string) error {
 			fmt.Fprintf(a.out, "%s: ", a.Webhooks[i].ShownAll()[n])
 		}
 		fmt.Fprintf(a.out, "%s after %s\n", answer, answer.Took.Round(time.Millisecond))
-		if body := printable(answer.Body); body != "" {
+		if body := env.Printable(answer.Body); body != "" {
 			fmt.Fprintln(a.out, body)
 		}
 		failed = failed || !answer.Accepted()
@@ -107,18 +101,38 @@ func testWebhook(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// startWebhooks starts the deliveries where they run, and what takes webhooks of providers out of topics.
-func (a *app) startWebhooks(parts *stages) error {
-	if a.Muted {
-		a.log.Info("muted; no alert notifications are sent until weir is restarted without --muted")
-		return nil
+func newVerdicts(sys system) *cobra.Command {
+	return parent(&cobra.Command{
+		Use:   "verdicts",
+		Short: "Test the systems in which weir holds orders",
+		Long: `View servers can hold and release orders by webhook, in Shopify and in WooCommerce. Configure
+these targets under verdicts in the configuration file.`,
+	}, below(sys, "verdicts", "test", &cobra.Command{
+		Short:   "Check each target's address and credentials, without changing an order",
+		Example: "  weir verdicts test",
+		Args:    cobra.NoArgs,
+	}, testVerdicts))
+}
+
+func testVerdicts(ctx context.Context, a *app, _ []string) error {
+	targets, err := pipeline.HoldTargets(&a.Config, pipeline.Deps{Logger: a.Logger})
+	if err != nil {
+		return err
 	}
-	if relay := pipeline.Relay(&a.Config, a.deps()); relay != nil {
-		parts.start("webhook topics", relay)
+	if len(targets) == 0 {
+		return errors.New("no targets configured; add one under verdicts in the configuration file")
 	}
-	run, err := pipeline.Webhooks(&a.Config, a.deps())
-	if err == nil && run != nil {
-		parts.start("webhooks", run)
+	if a.Decide.Observing() {
+		a.Logger.Warn("decide.mode is observe, so no orders are held")
 	}
-	return err
+	var errs []error
+	for _, t := range targets {
+		if found, err := t.Test(ctx); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", t.Name(), err))
+		} else {
+			fmt.Fprintf(a.out, "%s: %s\n", t.Name(), found)
+		}
+		t.Close()
+	}
+	return errors.Join(errs...)
 }

@@ -57,8 +57,8 @@ func (a *Answers) clone() Answers {
 	return c
 }
 
-// flags returns the answers as a shell would take them, each flag with its value.
-func (a *Answers) flags() (all []string) {
+// Flags returns the answers as a shell would take them, each flag with its value.
+func (a *Answers) Flags() (all []string) {
 	add := func(flag, value string) {
 		if value != "" {
 			all = append(all, flag+" "+shellWord(value))

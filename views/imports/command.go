@@ -109,7 +109,7 @@ func (c *Command) prepare(ctx context.Context, paths []string, files []File, to 
 	err = u.obstacle(func(o Option) string {
 		answers := c.Answers.clone()
 		_ = answers.set(o.Flag, o.Answer) // an option is valid
-		words := append([]string{cmp.Or(c.Line, "weir import")}, answers.flags()...)
+		words := append([]string{cmp.Or(c.Line, "weir import")}, answers.Flags()...)
 		for _, path := range paths {
 			words = append(words, shellWord(path))
 		}

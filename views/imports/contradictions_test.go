@@ -41,7 +41,7 @@ func playInterview(t *testing.T, text string) {
 			got := outcomeOf(understandWith(t, files, answers))
 			for part := range strings.SplitSeq(rest, " … ") {
 				if !strings.HasPrefix(got, mark) || !strings.Contains(got, part) || strings.Contains(got, "\n? ") {
-					t.Fatalf("with %q, want %s %s\ngot %s", answers.flags(), mark, part, got)
+					t.Fatalf("with %q, want %s %s\ngot %s", answers.Flags(), mark, part, got)
 				}
 			}
 		default:

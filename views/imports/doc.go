@@ -1,5 +1,5 @@
 // Package imports loads a shop's history from its exports, and checks that weir counted what the files say. It backs
-// both `weir import` and the uploads on the Connect page.
+// both `weir import` and the uploads in the dashboard.
 //
 // Understand reads the files and sends nothing. If it leaves no question open, Run sends the events to a Destination,
 // waits until they are counted, and compares every order with its stored row.
@@ -29,6 +29,6 @@
 //	terminal.go       asks the questions, has guesses confirmed, and shows progress
 //	destination.go    what an import needs from weir
 //	remote.go         a destination over HTTP
-//	uploads.go        keeps the files of the Connect page, and imports them in the background
+//	uploads.go        keeps the files from the dashboard, and imports them in the background
 //	folder.go         finds a running weir, and keeps imported and invented events in separate data folders
 package imports

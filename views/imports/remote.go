@@ -105,7 +105,7 @@ func (r *Remote) call(ctx context.Context, path string, body []byte, into any) (
 func (r *Remote) callWith(ctx context.Context, method, path string, body []byte, into any) (status int, err error) {
 	giveUp := time.Now().Add(busyFor)
 	for {
-		status, err = r.callOnce(ctx, method, path, body, into)
+		status, err = r.decode(ctx, method, path, body, into)
 		isBusy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
 		if !isBusy || r.isHasty || time.Now().After(giveUp) || !retry.Pause(ctx, pollEvery) {
 			return status, err
@@ -113,12 +113,25 @@ func (r *Remote) callWith(ctx context.Context, method, path string, body []byte,
 	}
 }
 
-func (r *Remote) callOnce(ctx context.Context, method, path string, body []byte, into any) (int, error) {
+// decode sends one request, and decodes the response.
+func (r *Remote) decode(ctx context.Context, method, path string, body []byte, into any) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.within, requestWithin))
 	defer cancel()
+	status, data, err := r.Request(ctx, method, path, body)
+	if status == http.StatusOK && json.Unmarshal(data, into) != nil {
+		err = r.problem(status, data)
+	} else if status == http.StatusUnprocessableEntity {
+		_ = json.Unmarshal(data, into) // it may list refused events; otherwise the error says enough
+	}
+	return status, err
+}
+
+// Request sends one request with an optional JSON body, and returns the response. Any status but 200 is also an error.
+// The status is 0 if there was no complete response.
+func (r *Remote) Request(ctx context.Context, method, path string, body []byte) (int, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(r.URL, "/")+path, bytes.NewReader(body))
 	if err != nil {
-		return 0, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)
+		return 0, nil, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)
 	}
 	req.Header.Set("Content-Type", "application/json")
 	if r.Token != "" {
@@ -126,26 +139,28 @@ func (r *Remote) callOnce(ctx context.Context, method, path string, body []byte,
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return 0, fmt.Errorf("cannot reach weir: %w; start it, or pass its address with --server", err)
+		return 0, nil, fmt.Errorf("cannot reach weir: %w; start it, or pass its address with --server", err)
 	}
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {
-		return 0, fmt.Errorf("reading the response of %s: %w", r.URL, err)
+		return 0, nil, fmt.Errorf("reading the response of %s: %w", r.URL, err)
 	}
-	var problem struct{ Title, Detail string }
-	switch {
-	case resp.StatusCode == http.StatusOK && json.Unmarshal(data, into) == nil:
-	case resp.StatusCode == http.StatusUnauthorized:
-		err = fmt.Errorf("%s requires a valid token; create one with `weir tokens create import --role %s`, "+
+	if resp.StatusCode != http.StatusOK {
+		err = r.problem(resp.StatusCode, data)
+	}
+	return resp.StatusCode, data, err
+}
+
+// problem returns the error for an unexpected response.
+func (r *Remote) problem(status int, data []byte) error {
+	if status == http.StatusUnauthorized {
+		return fmt.Errorf("%s requires a valid token; create one with `weir tokens create import --role %s`, "+
 			"and pass its file with --token-file", r.URL, cmp.Or(r.role, "admin"))
-	case json.Unmarshal(data, &problem) == nil && cmp.Or(problem.Detail, problem.Title) != "":
-		err = errors.New(cmp.Or(problem.Detail, problem.Title))
-		if resp.StatusCode == http.StatusUnprocessableEntity {
-			_ = json.Unmarshal(data, into) // it may list refused events; otherwise the error says enough
-		}
-	default:
-		err = fmt.Errorf("%s returned status %d; is it a weir server?", r.URL, resp.StatusCode)
 	}
-	return resp.StatusCode, err
+	var p struct{ Title, Detail string }
+	if json.Unmarshal(data, &p) == nil && cmp.Or(p.Detail, p.Title) != "" {
+		return errors.New(cmp.Or(p.Detail, p.Title))
+	}
+	return fmt.Errorf("%s returned status %d; is it a weir server?", r.URL, status)
 }

@@ -109,7 +109,7 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 	if len(from) > 0 {
 		past.recallAccepted(&answers, u.files)
 	}
-	if !slices.Equal(answers.flags(), given.flags()) {
+	if !slices.Equal(answers.Flags(), given.Flags()) {
 		o.Answers = answers
 		if s, err = newSurvey(ctx, files, *o, false); err != nil {
 			return nil, err
@@ -121,7 +121,7 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 	}
 	u.Questions, u.answers, u.guesses = s.questions, o.Answers, map[int]Guess{}
 	answers.Columns = given.Columns // the table shows them
-	recalled := slices.DeleteFunc(answers.flags(), func(f string) bool { return slices.Contains(given.flags(), f) })
+	recalled := slices.DeleteFunc(answers.Flags(), func(f string) bool { return slices.Contains(given.Flags(), f) })
 	for i, r := range s.readings {
 		t := &u.Tables[i]
 		if len(r.Mappings) == 0 {

@@ -19,7 +19,7 @@ import (
 	"weir/views/panics"
 )
 
-// Limits on uploads. The Connect page repeats the first two, so that it can refuse files before sending them.
+// Limits on uploads. The dashboard repeats the first two, so that it can refuse files before sending them.
 const (
 	maxUploadFiles = 20
 	maxUploadBytes = 1 << 30 // for all files of an upload together

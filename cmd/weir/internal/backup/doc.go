@@ -2,6 +2,7 @@
 // `weir up` contains the embedded broker's files, and a backup of a cluster contains the records of weir's own topics.
 // Local tables are left out, because weir rebuilds them from Kafka.
 //
+//	command.go  chooses between the data folder and the cluster
 //	archive.go  the file format: a tar archive in one zstd frame, whose checksum detects corruption
 //	folder.go   backs up and restores the data folder of weir up
 //	socket.go   fetches an archive from a running weir up

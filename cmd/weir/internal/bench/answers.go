@@ -1,12 +1,11 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -139,16 +138,9 @@ func queryFacts(ctx context.Context, in *installation) error {
 
 // trainModel starts a training, and waits for its end.
 func trainModel(ctx context.Context, in *installation) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+in.server.listen+"/v1/models/train", nil)
+	res, err := in.server.request(ctx, http.MethodPost, "/v1/models/train", http.StatusAccepted, io.Discard)
 	if err != nil {
 		return err
-	}
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	if err := res.Body.Close(); err != nil || res.StatusCode != http.StatusAccepted {
-		return errors.Join(refusal(req.URL.Path, res), err)
 	}
 	job := struct{ State, Problem string }{State: "running"}
 	for job.State == "running" {
@@ -167,17 +159,14 @@ const exportName = "export.csv"
 
 // writeExport writes the orders for importOrders, one for each minute before the given time.
 func writeExport(dir string, until time.Time) error {
-	f, err := os.Create(filepath.Join(dir, exportName))
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriter(f) // Flush returns any error
-	fmt.Fprintln(w, "order_id,created_at,customer_id,total,currency")
-	for i := range importedOrders {
-		at := until.Add(time.Duration(i-importedOrders) * time.Minute).UTC().Format(time.RFC3339)
-		fmt.Fprintf(w, "X%d,%s,buyer-%d,%d.90,EUR\n", i, at, i*7919%(importedOrders/3), 10+i%191)
-	}
-	return errors.Join(w.Flush(), f.Close())
+	return WriteFile(filepath.Join(dir, exportName), func(w io.Writer) error {
+		fmt.Fprintln(w, "order_id,created_at,customer_id,total,currency")
+		for i := range importedOrders {
+			at := until.Add(time.Duration(i-importedOrders) * time.Minute).UTC().Format(time.RFC3339)
+			fmt.Fprintf(w, "X%d,%s,buyer-%d,%d.90,EUR\n", i, at, i*7919%(importedOrders/3), 10+i%191)
+		}
+		return nil
+	})
 }
 
 func importOrders(ctx context.Context, in *installation) error {

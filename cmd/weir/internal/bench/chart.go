@@ -3,26 +3,34 @@ package bench
 import (
 	"fmt"
 	"html"
+	"io"
 	"math"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// chart is a line chart whose axes start at 0.
-type chart struct {
-	title, axis string
-	limit       float64 // drawn as a dashed line; 0 means no limit
-	lines       []line
+// Column is a column of charts in a plot.
+type Column struct {
+	Title  string
+	Charts []Chart
 }
 
-type line struct {
-	colour string
-	points []point2
-	dots   bool // mark each point with a dot
+// Chart is a line chart whose axes start at 0.
+type Chart struct {
+	Title, Axis string
+	Limit       float64 // drawn as a dashed line; 0 means no limit
+	Lines       []Line  // in the order of the plot's legend
 }
 
-type point2 struct{ x, y float64 }
+// Line is one line of a Chart.
+type Line struct {
+	Points []Point
+	Dots   bool // mark each point with a dot
+}
+
+// Point is a point of a Line.
+type Point struct{ X, Y float64 }
 
 const (
 	plotWidth, plotHeight = 300, 130
@@ -36,6 +44,21 @@ const (
 var lineColours = []string{"#0b6bcb", "#d97706", "#0f8a5f", "#8b5cf6"}
 
 func colourOf(i int) string { return lineColours[i%len(lineColours)] }
+
+// Plot writes an SVG with columns of charts, and a legend that names their lines.
+func Plot(w io.Writer, legend []string, columns []Column) error {
+	var b strings.Builder
+	startPlot(&b, len(columns), len(columns[0].Charts), legend...)
+	for i, column := range columns {
+		fmt.Fprintf(&b, `<text x="%d" y="46" font-size="14" font-weight="600">%s</text>`+"\n",
+			plotLeft+i*(plotWidth+gapX), html.EscapeString(column.Title))
+		for row, c := range column.Charts {
+			c.draw(&b, i, row)
+		}
+	}
+	_, err := io.WriteString(w, b.String()+"</svg>\n")
+	return err
+}
 
 // startPlot writes the header of an SVG that is sized for a grid of charts, and a legend for the named lines.
 func startPlot(b *strings.Builder, columns, rows int, names ...string) {
@@ -55,24 +78,18 @@ func startPlot(b *strings.Builder, columns, rows int, names ...string) {
 	}
 }
 
-// columnTitle writes the heading above a column of charts.
-func columnTitle(b *strings.Builder, column int, title string) {
-	fmt.Fprintf(b, `<text x="%d" y="46" font-size="14" font-weight="600">%s</text>`+"\n",
-		plotLeft+column*(plotWidth+gapX), html.EscapeString(title))
-}
-
 // draw writes the chart at the given position in the grid.
-func (c chart) draw(b *strings.Builder, column, row int) {
+func (c Chart) draw(b *strings.Builder, column, row int) {
 	left, top := plotLeft+column*(plotWidth+gapX), plotTop+row*(plotHeight+gapY)
-	greatest, length := max(1.1*c.limit, 1e-3), 1e-3
-	for _, l := range c.lines {
-		for _, p := range l.points {
-			greatest, length = max(greatest, 1.05*p.y), max(length, p.x)
+	greatest, length := max(1.1*c.Limit, 1e-3), 1e-3
+	for _, l := range c.Lines {
+		for _, p := range l.Points {
+			greatest, length = max(greatest, 1.05*p.Y), max(length, p.X)
 		}
 	}
 	px := func(v float64) float64 { return float64(left) + v/length*plotWidth }
 	py := func(v float64) float64 { return float64(top) + plotHeight*(1-v/greatest) }
-	fmt.Fprintf(b, `<text x="%d" y="%d" font-weight="600">%s</text>`+"\n", left, top-8, c.title)
+	fmt.Fprintf(b, `<text x="%d" y="%d" font-weight="600">%s</text>`+"\n", left, top-8, c.Title)
 	for v, step := 0.0, tickStep(greatest, 4); v <= greatest; v += step {
 		fmt.Fprintf(b, `<path d="M%d %.1fh%d" stroke="#e3e3e3"/><text x="%d" y="%.1f" text-anchor="end">%.4g</text>`+"\n",
 			left, py(v), plotWidth, left-6, py(v)+4, v)
@@ -81,19 +98,19 @@ func (c chart) draw(b *strings.Builder, column, row int) {
 		fmt.Fprintf(b, `<text x="%.1f" y="%d" text-anchor="middle">%.5g</text>`+"\n", px(v), top+plotHeight+14, v)
 	}
 	fmt.Fprintf(b, `<text x="%d" y="%d" text-anchor="end" fill="#666">%s</text>`+"\n",
-		left+plotWidth, top+plotHeight+27, c.axis)
-	if c.limit > 0 {
-		fmt.Fprintf(b, `<path d="M%d %.1fh%d" stroke="%s"%s/>`+"\n", left, py(c.limit), plotWidth, limitColour, limitDash)
+		left+plotWidth, top+plotHeight+27, c.Axis)
+	if c.Limit > 0 {
+		fmt.Fprintf(b, `<path d="M%d %.1fh%d" stroke="%s"%s/>`+"\n", left, py(c.Limit), plotWidth, limitColour, limitDash)
 	}
-	for _, l := range c.lines {
-		fmt.Fprintf(b, `<polyline fill="none" stroke-width="1.6" stroke="%s" points="`, l.colour)
-		for _, p := range l.points {
-			fmt.Fprintf(b, "%.1f,%.1f ", px(p.x), py(p.y))
+	for i, l := range c.Lines {
+		fmt.Fprintf(b, `<polyline fill="none" stroke-width="1.6" stroke="%s" points="`, colourOf(i))
+		for _, p := range l.Points {
+			fmt.Fprintf(b, "%.1f,%.1f ", px(p.X), py(p.Y))
 		}
 		b.WriteString(`"/>` + "\n")
-		for _, p := range l.points {
-			if l.dots {
-				fmt.Fprintf(b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`+"\n", px(p.x), py(p.y), l.colour)
+		for _, p := range l.Points {
+			if l.Dots {
+				fmt.Fprintf(b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`+"\n", px(p.X), py(p.Y), colourOf(i))
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -130,7 +129,8 @@ const stoppedWithin = 2 * time.Minute
 // terminate asks the child to stop.
 func (c *child) terminate() {
 	c.terminated.Do(func() {
-		c.peak = peakOf(c.cmd.Process.Pid)
+		kib, _ := c.procNumber("status", "VmHWM") // rusage would also count the process that started it
+		c.peak = kib << 10
 		_ = c.cmd.Process.Signal(syscall.SIGTERM)
 	})
 }
@@ -216,15 +216,9 @@ func awaitReadyWithin(ctx context.Context, c *child, limit time.Duration) error 
 		if err := c.check(); err != nil {
 			return err
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.listen+"/readyz", nil)
-		if err != nil {
-			return err
-		}
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusNoContent {
-				return nil
-			}
+		res, err := fetch(ctx, http.DefaultClient, http.MethodGet, "http://"+c.listen+"/readyz", io.Discard)
+		if err == nil && (res.StatusCode == http.StatusOK || res.StatusCode == http.StatusNoContent) {
+			return nil
 		}
 		if err := wait(ctx, sampleEvery); err != nil {
 			return fmt.Errorf("weir %s did not become ready (%w); last output:\n%s", c.name, err, c.log)
@@ -259,34 +253,23 @@ func cpuIn(dir string) time.Duration {
 	return time.Duration(user+system) * clockTick
 }
 
-// peakOf is the most memory that a process has had in RAM, in bytes; 0 where /proc is missing. What rusage tells also
-// counts the process that started it.
-func peakOf(pid int) int64 {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+// procNumber returns the number that follows a label in one of the child's files in /proc.
+func (c *child) procNumber(file, label string) (n int64, err error) {
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", c.cmd.Process.Pid, file))
+	if err == nil {
+		_, rest, _ := strings.Cut(string(b), "\n"+label+":")
+		_, err = fmt.Sscan(rest, &n)
+	}
 	if err != nil {
-		return 0
+		return 0, fmt.Errorf("measuring memory and disk writes requires /proc: %s: %w", label, err)
 	}
-	_, rest, _ := strings.Cut(string(b), "VmHWM:")
-	f := strings.Fields(rest)
-	if len(f) == 0 {
-		return 0
-	}
-	kib, _ := strconv.ParseInt(f[0], 10, 64)
-	return kib << 10
+	return n, nil
 }
 
 // resident is the memory of the child that is in RAM, in bytes.
 func (c *child) resident() (int64, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", c.cmd.Process.Pid))
-	if err != nil {
-		return 0, fmt.Errorf("measuring memory requires /proc: %w", err)
-	}
-	f := strings.Fields(string(b))
-	if len(f) < 2 {
-		return 0, fmt.Errorf("cannot parse /proc/%d/statm: %q", c.cmd.Process.Pid, b)
-	}
-	pages, err := strconv.ParseInt(f[1], 10, 64)
-	return pages * int64(os.Getpagesize()), err
+	kib, err := c.procNumber("status", "VmRSS")
+	return kib << 10, err
 }
 
 // inUse is the heap and the stacks that the child uses, in bytes; 0 where it does not tell.
@@ -331,16 +314,12 @@ func (c *child) counters(ctx context.Context) (map[string]float64, error) {
 
 // scrape reads the child's /metrics line by line.
 func (c *child) scrape(ctx context.Context, line func(string)) error {
-	body, err := c.get(ctx, "/metrics")
-	if err != nil {
-		return err
+	var body strings.Builder
+	err := c.get(ctx, "/metrics", &body)
+	for text := range strings.SplitSeq(body.String(), "\n") {
+		line(text)
 	}
-	defer body.Close()
-	sc := bufio.NewScanner(io.LimitReader(body, 8<<20))
-	for sc.Scan() {
-		line(sc.Text())
-	}
-	return sc.Err()
+	return err
 }
 
 // freeAddress finds a loopback address that is free now.
@@ -353,42 +332,36 @@ func freeAddress() (string, error) {
 	return l.Addr().String(), nil
 }
 
-// get asks the child's HTTP endpoint.
-func (c *child) get(ctx context.Context, path string) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.listen+path, nil)
-	if err != nil {
-		return nil, err
+// get copies the response to a GET request to w.
+func (c *child) get(ctx context.Context, path string, w io.Writer) error {
+	_, err := c.request(ctx, http.MethodGet, path, http.StatusOK, w)
+	return err
+}
+
+// request is like get, for any method. It fails unless the response has the wanted status.
+func (c *child) request(ctx context.Context, method, path string, wanted int, w io.Writer) (*http.Response, error) {
+	res, err := fetch(ctx, http.DefaultClient, method, "http://"+c.listen+path, w)
+	switch {
+	case err != nil || res.StatusCode == wanted:
+	case res.StatusCode == http.StatusNotFound:
+		err = fmt.Errorf("%s returned %w", path, errNoRoute)
+	default:
+		err = fmt.Errorf("%s returned %s", path, res.Status)
 	}
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if res.StatusCode != http.StatusOK {
-		return nil, errors.Join(refusal(path, res), res.Body.Close())
-	}
-	return res.Body, nil
+	return res, err
 }
 
 var errNoRoute = errors.New("404 Not Found")
-
-// refusal returns the error for an unexpected status.
-func refusal(path string, res *http.Response) error {
-	if res.StatusCode == http.StatusNotFound {
-		return fmt.Errorf("%s returned %w", path, errNoRoute)
-	}
-	return fmt.Errorf("%s returned %s", path, res.Status)
-}
 
 // getJSON decodes the response to a GET request into v.
 func (c *child) getJSON(ctx context.Context, path string, v any) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	body, err := c.get(ctx, path)
-	if err != nil {
+	var body bytes.Buffer
+	if err := c.get(ctx, path, &body); err != nil {
 		return err
 	}
-	defer body.Close()
-	return json.NewDecoder(body).Decode(v)
+	return json.Unmarshal(body.Bytes(), v)
 }
 
 // folderBytes returns the total size of the files under dir. Files that are deleted during the walk are skipped.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -14,24 +15,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"weir/configs"
 	"weir/topology/retry"
 )
 
 // ClientOptions say how a view server is loaded with websockets.
 type ClientOptions struct {
-	Clients  int
-	Subs     int           // of each client
-	Stuck    float64       // share of the clients that never read
-	Interval time.Duration // that they subscribe with
-	Queries  int           // a second over HTTP meanwhile; 0: none
-	Warm     time.Duration
-	Measure  time.Duration
-	Binary   string
-	Profiles string // folder for a CPU profile; "": none
-	// Up and Serve give the arguments of the children: a whole weir with a shop on a broker of its own, and the view server on that
-	// broker that is measured.
-	Up, Serve func(listen, kafka string) []string
-	Progress  func(what string, done, of int)
+	configs.Bench
+	Binary, Dir string
+	Progress    func(what string, done, of int)
 }
 
 // Clients is what the clients that read saw, and what they cost the server.
@@ -86,7 +78,7 @@ const dialers = 16
 
 // RunClients loads a view server with websockets while a shop goes on, and measures how late frames come and what connections cost.
 func RunClients(ctx context.Context, o ClientOptions) (c Clients, err error) {
-	c.Options, c.Stuck = o, int(float64(o.Clients)*o.Stuck)
+	c.Options, c.Stuck = o, int(float64(o.Clients)*float64(o.Stuck))
 	server, stop, err := startLoaded(ctx, o)
 	if err != nil {
 		return c, err
@@ -161,19 +153,17 @@ func RunClients(ctx context.Context, o ClientOptions) (c Clients, err error) {
 
 // startLoaded starts a shop on a broker of its own, and the view server that is measured.
 func startLoaded(ctx context.Context, o ClientOptions) (server *child, stop func() error, err error) {
-	var addresses [3]string
-	for i := range addresses {
-		if addresses[i], err = freeAddress(); err != nil {
-			return nil, nil, err
-		}
+	at, err := freeAddresses(3)
+	if err != nil {
+		return nil, nil, err
 	}
 	limits := []string{fmt.Sprintf("WEIR_SERVE_CONNECTIONS=%d", o.Clients+100), fmt.Sprintf("WEIR_SERVE_CONNECTIONS_PER_ADDRESS=%d", o.Clients+100)}
 	var both children
-	for _, role := range []struct {
-		name, listen string
-		args         []string
-	}{{"up", addresses[0], o.Up(addresses[0], addresses[2])}, {"serve", addresses[1], o.Serve(addresses[1], addresses[2])}} {
-		server, err = startProcess(role.name, o.Binary, limits, role.listen, role.args...)
+	for i, args := range [][]string{
+		upArgs(at[0], at[2], filepath.Join(o.Dir, "up"), shopRate),
+		{"serve", "--listen", at[1], "--brokers", at[2], "--data", filepath.Join(o.Dir, "serve"), "--log-level", "warn"},
+	} {
+		server, err = startProcess(args[0], o.Binary, limits, at[i], args...)
 		if err == nil {
 			both = append(both, server)
 			err = awaitReady(ctx, server)

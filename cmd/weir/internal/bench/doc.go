@@ -1,6 +1,7 @@
 // Package bench measures weir from outside. It produces a workload, starts the weir binary in child processes, and
 // reads their CPU time, memory, files and results. No group or view server runs in the measuring process.
 //
+//	command.go, options.go               `weir bench`: chooses a measurement, and derives its options
 //	workload.go, shop.go, checkouts.go   the events: reference workload W, a realistic shop, and its checkouts
 //	child.go, instances.go, profile.go   starting, watching and stopping child processes
 //	status.go                            waiting until a child has counted all events
@@ -15,10 +16,9 @@
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
 //	clients.go, client.go, queries.go    many websockets and queries
 //	decide.go                            answers to checkouts
-//	soak.go, soak_report.go,
-//	soak_plot.go                         `weir up` over a long time
 //	answers.go                           the same in a shop with history, and beside other work
 //	installation.go, usage.go            a running weir for a live stream, and what it uses
+//	up.go                                a `weir up` for the soak test to watch
 //	speed.go, speed_report.go,
 //	peer_live.go                         scaling and delay in rounds, beside another version and Kafka Streams
 //	goals.go                             the suite that measures every goal in one run

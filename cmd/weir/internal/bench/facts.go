@@ -78,52 +78,46 @@ func hashOf(lines []string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// countAlerts tells how many alerts each rule raised. Withdrawn ones depend on timing, and are left out.
-func countAlerts(ctx context.Context, o Options, names topology.Names) (string, error) {
+// standingAlerts returns the alerts of a run. Withdrawn ones depend on timing, and are left out.
+func standingAlerts(ctx context.Context, o Options, names topology.Names) (all []*table.Alert, err error) {
 	cases, err := readTable(ctx, o.Kafka, names.In(topology.TableAlerts))
-	if err != nil {
-		return "", err
-	}
-	count, hits := map[string]int{}, map[string]int64{}
 	for key, row := range cases {
 		var c table.Case
 		if err := c.UnmarshalVT(row); err != nil {
-			return "", fmt.Errorf("case %q: %w", key, err)
+			return nil, fmt.Errorf("case %q: %w", key, err)
 		}
-		for _, a := range c.Alerts {
-			if a.Hits > 0 {
-				count[a.Rule]++
-				hits[a.Rule] += a.Hits
-			}
-		}
+		all = append(all, slices.DeleteFunc(c.Alerts, func(a *table.Alert) bool { return a.Hits <= 0 })...)
+	}
+	return all, err
+}
+
+// countAlerts tells how many alerts each rule raised.
+func countAlerts(ctx context.Context, o Options, names topology.Names) (string, error) {
+	alerts, err := standingAlerts(ctx, o, names)
+	count, hits := map[string]int{}, map[string]int64{}
+	for _, a := range alerts {
+		count[a.Rule]++
+		hits[a.Rule] += a.Hits
 	}
 	text := "FACTS"
 	for _, rule := range slices.Sorted(maps.Keys(count)) {
 		text += fmt.Sprintf(" %s=%d(%d hits)", rule, count[rule], hits[rule])
 	}
-	return text, nil
+	return text, err
 }
 
 // readAlerts compares the alerts with the known ones.
 func (t *Throughput) readAlerts(ctx context.Context, o Options, names topology.Names) error {
-	cases, err := readTable(ctx, o.Kafka, names.In(topology.TableAlerts))
+	alerts, err := standingAlerts(ctx, o, names)
 	if err != nil {
 		return err
 	}
 	kinds := map[string]string{"velocity_count": "VELOCITY_COUNT", "velocity_sum": "VELOCITY_SUM", "payment_mismatch": "PAYMENT_MISMATCH"}
 	count := map[string]int{}
 	var lines []string
-	for key, row := range cases {
-		var c table.Case
-		if err := c.UnmarshalVT(row); err != nil {
-			return fmt.Errorf("case %q: %w", key, err)
-		}
-		for _, a := range c.Alerts {
-			if a.Hits > 0 {
-				count[a.Rule]++
-				lines = append(lines, kinds[a.Rule]+","+strings.TrimPrefix(a.Entity, "order:")+"\n")
-			}
-		}
+	for _, a := range alerts {
+		count[a.Rule]++
+		lines = append(lines, kinds[a.Rule]+","+strings.TrimPrefix(a.Entity, "order:")+"\n")
 	}
 	hash := hashOf(lines)
 	t.alertsHash = hash

@@ -287,7 +287,7 @@ func (r *fleetRun) compareServers(ctx context.Context) (err error) {
 		if c == copying {
 			cost = &r.Copying
 		}
-		dir := r.o.Data("serve", r.prefix, c.listen)
+		dir := r.o.dataDir("serve", r.prefix, c.listen)
 		facts := folderBytes(filepath.Join(dir, "views", "facts"))
 		cost.Bytes, cost.FactBytes = max(cost.Bytes, folderBytes(dir)-facts), max(cost.FactBytes, facts)
 		cost.PeakBytes = max(cost.PeakBytes, peak)
@@ -306,19 +306,15 @@ func (r *fleetRun) awaitOrders(ctx context.Context, c *child) error {
 }
 
 func (r *fleetRun) startInstance(listen string) (*child, error) {
-	return r.start("process", listen, r.o.Process,
+	return r.o.startRole("process", r.prefix, listen,
 		r.secret, "WEIR_REMOTE_TABLES_LISTEN=127.0.0.1:0", "WEIR_STANDBY=true",
 		"WEIR_COMMIT_INTERVAL="+fleetCommitInterval)
 }
 
 func (r *fleetRun) startRemote(listen string) (*child, error) {
-	return r.start("serve", listen, r.o.Serve, r.secret, "WEIR_SERVE_TABLES=remote")
+	return r.o.startRole("serve", r.prefix, listen, r.secret, "WEIR_SERVE_TABLES=remote")
 }
 
 func (r *fleetRun) startCopying(listen string) (*child, error) {
-	return r.start("serve", listen, r.o.Serve, "WEIR_SERVE_TABLES=copy")
-}
-
-func (r *fleetRun) start(role, listen string, args func(prefix, listen string) []string, env ...string) (*child, error) {
-	return startChild(role, r.o.Binary, sourcesOf(r.prefix, r.o), env, listen, args(r.prefix, listen)...)
+	return r.o.startRole("serve", r.prefix, listen, "WEIR_SERVE_TABLES=copy")
 }

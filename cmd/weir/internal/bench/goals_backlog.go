@@ -24,18 +24,18 @@ const (
 	smallShare = 5 // the small backlog has a fifth of W's orders
 )
 
-func (s *Suite) throughput(ctx context.Context, name string, o Options) (Throughput, error) {
+func (r *runner) throughput(ctx context.Context, name string, o Options) (Throughput, error) {
 	t, err := RunThroughput(ctx, o)
 	if err != nil {
 		return t, fmt.Errorf("%s: %w", name, err)
 	}
-	s.Done(name + ": " + t.String())
+	r.report(name + ": " + t.String())
 	return t, nil
 }
 
-func (g *Goals) backlog(ctx context.Context, s Suite, w Options) error {
+func (g *Goals) backlog(ctx context.Context, r *runner, w Options) error {
 	w.Profiles, w.Duties = "", true // profiling has its own run
-	t, err := s.throughput(ctx, "backlog", w)
+	t, err := r.throughput(ctx, "backlog", w)
 	if err != nil {
 		return err
 	}
@@ -68,19 +68,19 @@ func (g *Goals) addBacklog(t Throughput) {
 }
 
 // profile writes a CPU profile of W. It uses a separate run, because profiling adds about 10% of CPU.
-func (s *Suite) profile(ctx context.Context, w Options) error {
+func (r *runner) profile(ctx context.Context, w Options) error {
 	if w.Profiles == "" {
 		return nil
 	}
-	w.Floor, w.Peers = nil, nil
-	_, err := s.throughput(ctx, "W with profiling", w)
+	w.Floor, w.Peers = false, nil
+	_, err := r.throughput(ctx, "W with profiling", w)
 	return err
 }
 
 // small measures a backlog with a fraction of W's orders.
-func (g *Goals) small(ctx context.Context, s Suite, w Options) error {
+func (g *Goals) small(ctx context.Context, r *runner, w Options) error {
 	w.Orders, w.Profiles, w.Peers = max(w.Orders/smallShare, 1), "", nil
-	t, err := s.throughput(ctx, "small backlog", w)
+	t, err := r.throughput(ctx, "small backlog", w)
 	if err == nil {
 		g.sizes = append(g.sizes, cost{float64(t.Events), t.perEvent(t.CPU), t.perEvent(t.FloorCPU)})
 	}
@@ -88,19 +88,19 @@ func (g *Goals) small(ctx context.Context, s Suite, w Options) error {
 }
 
 // large measures a backlog with Growth times W's orders, if Growth is above 1.
-func (g *Goals) large(ctx context.Context, s Suite, w Options) error {
-	if s.Growth <= 1 {
+func (g *Goals) large(ctx context.Context, r *runner, w Options) error {
+	if r.Bench.Growth <= 1 {
 		return nil
 	}
-	w.Orders, w.Profiles, w.Peers = w.Orders*s.Growth, "", nil
-	t, err := s.throughput(ctx, "large backlog", w)
+	w.Orders, w.Profiles, w.Peers = w.Orders*r.Bench.Growth, "", nil
+	t, err := r.throughput(ctx, "large backlog", w)
 	if err != nil {
 		return err
 	}
 	cpu := t.perEvent(t.CPU)
 	g.relative = append(g.relative, func(one float64) {
 		ratio := cpu / one
-		g.add(rowOther, fmt.Sprintf("%d × the events", s.Growth),
+		g.add(rowOther, fmt.Sprintf("%d × the events", r.Bench.Growth),
 			fmt.Sprintf("%.1f µs per event, %.2f × W; %d MB", cpu, ratio, t.PeakBytes>>20),
 			fmt.Sprintf("%g × W", goalGrowth), ratio <= goalGrowth)
 	})
@@ -111,25 +111,25 @@ func (g *Goals) large(ctx context.Context, s Suite, w Options) error {
 // compareWithW measures o and then remeasures workload W, because a shared machine's speed can change within minutes.
 // At the end of the suite, the callback receives the result for o, and the CPU per event of the fastest W run.
 func (g *Goals) compareWithW(
-	ctx context.Context, s Suite, name string, o, w Options, add func(t Throughput, w float64),
+	ctx context.Context, r *runner, name string, o, w Options, add func(t Throughput, w float64),
 ) error {
-	o.Floor, o.Peers, o.Profiles = nil, nil, ""
-	w.Floor, w.Peers, w.Profiles = nil, nil, ""
-	t, err := s.throughput(ctx, name, o)
+	o.Floor, o.Peers, o.Profiles = false, nil, ""
+	w.Floor, w.Peers, w.Profiles = false, nil, ""
+	t, err := r.throughput(ctx, name, o)
 	if err != nil {
 		return err
 	}
 	g.relative = append(g.relative, func(w float64) { add(t, w) })
-	again, err := s.throughput(ctx, "W again", w)
+	again, err := r.throughput(ctx, "W again", w)
 	if err == nil {
 		g.fastestW = min(g.fastestW, again.perEvent(again.CPU))
 	}
 	return err
 }
 
-func (g *Goals) shop(ctx context.Context, s Suite, o, w Options) error {
+func (g *Goals) shop(ctx context.Context, r *runner, o, w Options) error {
 	o.Orders = max(o.Orders/shopShare, 1)
-	return g.compareWithW(ctx, s, Shop, o, w, func(t Throughput, one float64) {
+	return g.compareWithW(ctx, r, Shop, o, w, func(t Throughput, one float64) {
 		g.addStored(o.Orders, t)
 		cpu := t.perEvent(t.CPU)
 		ratio := cpu / one
@@ -141,10 +141,10 @@ func (g *Goals) shop(ctx context.Context, s Suite, o, w Options) error {
 }
 
 // rekeyed measures the extra cost of sources whose events must be re-keyed by order id.
-func (g *Goals) rekeyed(ctx context.Context, s Suite, w Options) error {
+func (g *Goals) rekeyed(ctx context.Context, r *runner, w Options) error {
 	o := w
 	o.Rekeyed = true
-	return g.compareWithW(ctx, s, "re-keyed sources", o, w, func(t Throughput, one float64) {
+	return g.compareWithW(ctx, r, "re-keyed sources", o, w, func(t Throughput, one float64) {
 		more := t.perEvent(t.CPU) - one
 		g.add(rowOther, "re-keyed sources (intake groups)", fmt.Sprintf("%.1f µs per event on top of W", more),
 			fmt.Sprintf("%g µs", goalRekeyed), more <= goalRekeyed)
@@ -152,10 +152,10 @@ func (g *Goals) rekeyed(ctx context.Context, s Suite, w Options) error {
 }
 
 // instances estimates the throughput of two instances from their CPU per event, assuming that each has its own machine.
-func (g *Goals) instances(ctx context.Context, s Suite, w Options) error {
+func (g *Goals) instances(ctx context.Context, r *runner, w Options) error {
 	o := w
 	o.Instances = 2
-	return g.compareWithW(ctx, s, "two instances", o, w, func(t Throughput, one float64) {
+	return g.compareWithW(ctx, r, "two instances", o, w, func(t Throughput, one float64) {
 		ratio := 2 * one / t.perEvent(t.CPU)
 		g.add(rowInstances, "two instances, with twice the CPU",
 			fmt.Sprintf("%.2f × the throughput of one", ratio),

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -21,7 +22,7 @@ const (
 )
 
 // live measures a live stream at three rates. The two lower ones have goals, and the highest is only for the plot.
-func (g *Goals) live(ctx context.Context, s Suite, w Options) error {
+func (g *Goals) live(ctx context.Context, r *runner, w Options) error {
 	if w.Rate < rateStep {
 		return nil
 	}
@@ -36,13 +37,13 @@ func (g *Goals) live(ctx context.Context, s Suite, w Options) error {
 		what := fmt.Sprintf("live at %d events/s", o.Rate)
 		l, err := RunLatency(ctx, o)
 		if err != nil && stream.goal == 0 && ctx.Err() == nil {
-			s.Done(fmt.Sprintf("%s: omitted from the plot: %v", what, err))
+			r.report(fmt.Sprintf("%s: omitted from the plot: %v", what, err))
 			continue
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
-		s.Done(fmt.Sprintf("%s: %s", what, l))
+		r.report(fmt.Sprintf("%s: %s", what, l))
 		if l.keptUp() {
 			g.rates = append(g.rates, cost{at: float64(o.Rate), weir: l.perEvent()})
 		}
@@ -79,17 +80,19 @@ func (l Latency) perEvent() float64 { return perEvent(l.ProcessCPU+l.ServeCPU, f
 // rate, and the CPU time covers fewer events than were sent.
 func (l Latency) keptUp() bool { return 3*l.Seen >= l.Sent*9/10 }
 
-func (g *Goals) reads(ctx context.Context, s Suite) error {
-	c, err := RunClients(ctx, s.Clients)
+func (g *Goals) reads(ctx context.Context, r *runner) error {
+	o := r.clientOptions()
+	o.Clients, o.Queries = cmp.Or(o.Clients, benchReaders), cmp.Or(o.Queries, benchQueries)
+	c, err := RunClients(ctx, o)
 	if err != nil {
 		err = fmt.Errorf("reads: %w", err)
 	}
 	if c.Frames == 0 {
 		return err
 	}
-	s.Done("reads: " + c.String())
-	cores := c.CPU.Seconds() / s.Clients.Measure.Seconds()
-	g.add(rowOther, fmt.Sprintf("%d websockets and %d queries/s", s.Clients.Clients, s.Clients.Queries),
+	r.report("reads: " + c.String())
+	cores := c.CPU.Seconds() / o.Measure.Seconds()
+	g.add(rowOther, fmt.Sprintf("%d websockets and %d queries/s", o.Clients, o.Queries),
 		fmt.Sprintf("%.2f cores; p99 %d ms to a websocket, %d ms per query",
 			cores, c.Delay.P99.Milliseconds(), c.Asked.P99.Milliseconds()),
 		fmt.Sprintf("%g core, %d ms", goalCores, goalRead.Milliseconds()),

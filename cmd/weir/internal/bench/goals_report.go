@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"text/tabwriter"
 )
 
@@ -91,9 +90,8 @@ func (g *Goals) Print(w io.Writer) error {
 
 // Plot writes an SVG of the CPU per event, by backlog size and by live event rate.
 func (g *Goals) Plot(w io.Writer) error {
-	var b strings.Builder
-	startPlot(&b, 2, 1, "weir", "floor")
-	for column, c := range []struct {
+	var columns []Column
+	for _, c := range []struct {
 		title, axis string
 		limit, unit float64
 		costs       []cost
@@ -101,17 +99,14 @@ func (g *Goals) Plot(w io.Writer) error {
 		{"Backlog", "million events", 0, 1e6, g.sizes},
 		{"Live", "thousand events/s", goalLive * g.fastestW, 1e3, g.rates},
 	} {
-		columnTitle(&b, column, c.title)
-		weir, floor := line{colour: colourOf(0), dots: true}, line{colour: colourOf(1), dots: true}
+		weir, floor := Line{Dots: true}, Line{Dots: true}
 		for _, at := range c.costs {
-			weir.points = append(weir.points, point2{at.at / c.unit, at.weir})
+			weir.Points = append(weir.Points, Point{at.at / c.unit, at.weir})
 			if at.floor > 0 {
-				floor.points = append(floor.points, point2{at.at / c.unit, at.floor})
+				floor.Points = append(floor.Points, Point{at.at / c.unit, at.floor})
 			}
 		}
-		chart{"CPU per event (µs)", c.axis, c.limit, []line{weir, floor}}.draw(&b, column, 0)
+		columns = append(columns, Column{c.title, []Chart{{"CPU per event (µs)", c.axis, c.limit, []Line{weir, floor}}}})
 	}
-	b.WriteString("</svg>\n")
-	_, err := io.WriteString(w, b.String())
-	return err
+	return Plot(w, []string{"weir", "floor"}, columns)
 }

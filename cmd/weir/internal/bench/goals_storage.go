@@ -21,13 +21,13 @@ const (
 	storedShare  = 25  // disk use is measured with 1/25 of W's orders: by default 20,000
 )
 
-func (g *Goals) history(ctx context.Context, s Suite, o Options) error {
+func (g *Goals) history(ctx context.Context, r *runner, o Options) error {
 	o.Orders = max(int(float64(o.Orders)*historyShare), 1)
 	h, err := RunHistory(ctx, o)
 	if err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
-	s.Done("history: " + h.String())
+	r.report("history: " + h.String())
 	g.relative = append(g.relative, func(w float64) {
 		const what = "a year of history into weir up"
 		cpu, mb := perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20
@@ -42,9 +42,9 @@ func (g *Goals) history(ctx context.Context, s Suite, o Options) error {
 
 // stored measures the disk per order of a small shop, where LevelDB's journals weigh most. The shop's backlog adds the
 // same row for a larger one.
-func (g *Goals) stored(ctx context.Context, s Suite, o Options) error {
+func (g *Goals) stored(ctx context.Context, r *runner, o Options) error {
 	o.Orders, o.Profiles = max(o.Orders/storedShare, 1), ""
-	t, err := s.throughput(ctx, "small shop", o)
+	t, err := r.throughput(ctx, "small shop", o)
 	if err == nil {
 		g.addStored(o.Orders, t)
 	}
@@ -58,13 +58,13 @@ func (g *Goals) addStored(orders int, t Throughput) {
 	g.constants = append(g.constants, constant{what, "%.0f bytes", capacity.StoredBytes, float64(bytes)})
 }
 
-func (g *Goals) fleet(ctx context.Context, s Suite, o Options) error {
+func (g *Goals) fleet(ctx context.Context, r *runner, o Options) error {
 	o.Orders = max(o.Orders/storedShare, 1)
 	f, err := RunFleet(ctx, o)
 	if err != nil {
 		return fmt.Errorf("fleet: %w", err)
 	}
-	s.Done("fleet: " + f.String())
+	r.report("fleet: " + f.String())
 	g.addFleet(f)
 	return nil
 }

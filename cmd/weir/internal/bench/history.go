@@ -1,11 +1,10 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"path/filepath"
 	"time"
 
@@ -52,35 +51,32 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 	if err != nil {
 		return h, err
 	}
-	all, kafka, err := startEmbedded(ctx, o)
-	if err == nil {
-		err = h.replay(ctx, o, all[0], kafka.Brokers[0], file)
-	}
-	if err == nil {
-		err = all[0].checkOrders(ctx, start, h.Orders)
-	}
-	if err := errors.Join(err, all.stop()); err != nil {
+	up, kafka, err := startEmbedded(ctx, o)
+	if up == nil {
 		return h, err
 	}
-	h.CPU, h.PeakBytes = all[0].used()
-	return h, nil
+	if err == nil {
+		err = h.replay(ctx, o, up, kafka.Brokers[0], file)
+	}
+	if err == nil {
+		err = up.checkOrders(ctx, start, h.Orders)
+	}
+	var stopErr error
+	h.CPU, h.PeakBytes, stopErr = up.stop()
+	return h, errors.Join(err, stopErr)
 }
 
 // write saves a shop's events up to a time as `weir generate` would, and counts them.
 func (h *Backfill) write(ctx context.Context, file string, s *shop.Shop, until time.Time) error {
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriter(f)
-	for r, ok := s.Next(); ok && r.Due.Time().Before(until) && ctx.Err() == nil; r, ok = s.Next() {
-		_, _ = w.Write(r.Value) // Flush returns any error
-		_ = w.WriteByte('\n')
-		if h.Events++; createsOrder(r) {
-			h.Orders++
+	return WriteFile(file, func(w io.Writer) error {
+		for r, ok := s.Next(); ok && r.Due.Time().Before(until) && ctx.Err() == nil; r, ok = s.Next() {
+			fmt.Fprintf(w, "%s\n", r.Value)
+			if h.Events++; createsOrder(r) {
+				h.Orders++
+			}
 		}
-	}
-	return errors.Join(w.Flush(), f.Close(), ctx.Err())
+		return ctx.Err()
+	})
 }
 
 // replay sends the file, and waits until up has counted it.

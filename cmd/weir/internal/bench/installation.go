@@ -22,11 +22,7 @@ type installation struct {
 func install(ctx context.Context, o Options) (in *installation, err error) {
 	in = &installation{options: o}
 	if o.Embedded {
-		var up children
-		if up, in.options.Kafka, err = startEmbedded(ctx, o); len(up) > 0 {
-			in.server = up[0]
-		}
-		if err != nil {
+		if in.server, in.options.Kafka, err = startEmbedded(ctx, o); err != nil {
 			return in, err
 		}
 	} else {
@@ -55,8 +51,7 @@ func (in *installation) startOnKafka(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	in.server, err = startChild("serve", o.Binary, sourcesOf(in.prefix, *o), []string{o.partitionsSetting()}, listen,
-		o.Serve(in.prefix, listen)...)
+	in.server, err = o.startRole("serve", in.prefix, listen, o.partitionsSetting())
 	if err == nil {
 		err = awaitReady(ctx, in.server)
 	}

@@ -20,8 +20,10 @@ const (
 )
 
 // listens returns a free HTTP address for each instance.
-func (o *Options) listens() (all []string, err error) {
-	for range max(o.Instances, 1) {
+func (o *Options) listens() ([]string, error) { return freeAddresses(max(o.Instances, 1)) }
+
+func freeAddresses(n int) (all []string, err error) {
+	for range n {
 		listen, err := freeAddress()
 		if err != nil {
 			return nil, err
@@ -49,7 +51,7 @@ func (o *Options) start(prefix string, listens []string) (all children, err erro
 		env = append(env, "WEIR_WATERMARK_IDLE="+idleAfter.String())
 	}
 	for _, listen := range listens {
-		c, err := startChild("process", o.Binary, sourcesOf(prefix, *o), env, listen, o.Process(prefix, listen)...)
+		c, err := o.startRole("process", prefix, listen, env...)
 		if err != nil {
 			return all, err
 		}
@@ -95,17 +97,16 @@ func (c children) balanced(ctx context.Context, partitions int) bool {
 	return true
 }
 
-// startEmbedded starts `weir up`, and returns the settings for its broker.
-func startEmbedded(ctx context.Context, o Options) (all children, kafka client.Config, err error) {
-	var addresses [2]string
-	for i := range addresses {
-		if addresses[i], err = freeAddress(); err != nil {
-			return nil, kafka, err
-		}
+// startEmbedded starts `weir up` without a shop, and returns the settings for its broker. The caller must stop the
+// process unless it is nil, even after an error.
+func startEmbedded(ctx context.Context, o Options) (up *child, kafka client.Config, err error) {
+	at, err := freeAddresses(2)
+	if err == nil {
+		args := upArgs(at[0], at[1], o.dataDir("up", "", at[0]), 0)
+		up, err = startChild("up", o.Binary, sourcesOf("", o), nil, at[0], args...)
 	}
-	up, err := startChild("up", o.Binary, sourcesOf("", o), nil, addresses[0], o.Up(addresses[0], addresses[1])...)
 	if err != nil {
 		return nil, kafka, err
 	}
-	return children{up}, client.Config{Brokers: addresses[1:]}, awaitReady(ctx, up)
+	return up, client.Config{Brokers: at[1:]}, awaitReady(ctx, up)
 }

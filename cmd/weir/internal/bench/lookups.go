@@ -58,7 +58,8 @@ func newLookupClient() *lookupClient {
 func (c *lookupClient) get(ctx context.Context, listen, id string, due time.Time) {
 	var body bytes.Buffer
 	address := "http://" + listen + "/v1/orders/" + id
-	status, err := query(ctx, c.client, address, &body)
+	res, err := fetch(ctx, c.client, http.MethodGet, address, &body)
+	status := res.StatusCode
 	c.latency.add(time.Since(due))
 	found := status == http.StatusOK && bytes.Contains(body.Bytes(), []byte(`"order_id":"`+id+`"`)) &&
 		bytes.Contains(body.Bytes(), []byte(`"facts":{`))

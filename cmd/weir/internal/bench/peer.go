@@ -50,15 +50,6 @@ func (p Peer) topics(prefix string) (all []string) {
 	return all
 }
 
-func (p Peer) createTopics(ctx context.Context, adm *kadm.Client, o Options, prefix string) error {
-	for _, topic := range p.topics(prefix) {
-		if _, err := adm.CreateTopic(ctx, o.Partitions, 1, nil, topic); err != nil {
-			return fmt.Errorf("create topic %s: %w", topic, err)
-		}
-	}
-	return nil
-}
-
 func (o *Options) peerGroups(prefix string) (all []string) {
 	for _, p := range o.Peers {
 		all = append(all, prefix+p.name)
@@ -70,7 +61,7 @@ func (o *Options) peerGroups(prefix string) (all []string) {
 func (t *Throughput) runPeer(ctx context.Context, adm *kadm.Client, o Options, prefix string, p Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, peerLimit)
 	defer cancel()
-	if err := p.createTopics(ctx, adm, o, prefix); err != nil {
+	if err := createTopics(ctx, adm, o.Partitions, p.topics(prefix)...); err != nil {
 		return err
 	}
 	c, err := startProcess("bench "+p.name, p.program, nil, "",

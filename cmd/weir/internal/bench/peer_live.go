@@ -37,7 +37,7 @@ func (p Peer) runLive(ctx context.Context, o Options) (l Latency, err error) {
 	adm, prefix := kadm.NewClient(cl), newPrefix()
 	defer o.removeTopics(adm, prefix)
 	to := &sender{cl: cl, topics: topicsOf(prefix)}
-	if err := errors.Join(to.topics.create(ctx, adm, o.Partitions), p.createTopics(ctx, adm, o, prefix)); err != nil {
+	if err := createTopics(ctx, adm, o.Partitions, append(p.topics(prefix), to.topics[:]...)...); err != nil {
 		return l, err
 	}
 	all, err := p.startLive(ctx, adm, o, prefix)

@@ -2,10 +2,8 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"time"
 )
@@ -34,21 +32,10 @@ func (c *child) profile(ctx context.Context, dir, part string) <-chan error {
 	return done
 }
 
-func (c *child) writeProfile(ctx context.Context, path string) (err error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
+func (c *child) writeProfile(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*profileFor)
 	defer cancel()
-	body, err := c.get(ctx, fmt.Sprintf("/debug/pprof/profile?seconds=%.0f", profileFor.Seconds()))
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, body)
-	return errors.Join(err, f.Close())
+	return WriteFile(path, func(w io.Writer) error {
+		return c.get(ctx, fmt.Sprintf("/debug/pprof/profile?seconds=%.0f", profileFor.Seconds()), w)
+	})
 }

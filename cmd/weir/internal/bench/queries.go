@@ -29,12 +29,12 @@ func (l *loaded) sendQueries(ctx context.Context, listen string, rate int) {
 	defer client.CloseIdleConnections()
 	atRate(ctx, rate, func(n int, due time.Time) {
 		address := "http://" + listen + queries[n%len(queries)]
-		status, err := query(ctx, client, address, io.Discard)
+		res, err := fetch(ctx, client, http.MethodGet, address, io.Discard)
 		if ctx.Err() != nil {
 			return
 		}
-		if err == nil && status != http.StatusOK {
-			err = fmt.Errorf("%s returned status %d", address, status)
+		if err == nil && res.StatusCode != http.StatusOK {
+			err = fmt.Errorf("%s returned status %d", address, res.StatusCode)
 		}
 		l.note(err)
 		if l.measuring.Load() {
@@ -71,19 +71,19 @@ func atRate(ctx context.Context, rate int, send func(n int, due time.Time)) {
 	}
 }
 
-// query sends a GET request, and copies the response to body.
-func query(ctx context.Context, client *http.Client, address string, body io.Writer) (status int, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+// fetch sends a request without a body, and copies the response's body to w. After an error, the response is empty.
+func fetch(ctx context.Context, client *http.Client, method, address string, w io.Writer) (*http.Response, error) {
+	r, err := http.NewRequestWithContext(ctx, method, address, nil)
 	if err != nil {
-		return 0, err
+		return new(http.Response), err
 	}
-	resp, err := client.Do(r)
+	res, err := client.Do(r)
 	if err != nil {
-		return 0, err
+		return new(http.Response), err
 	}
-	defer resp.Body.Close()
-	if _, err := io.Copy(body, resp.Body); err != nil {
-		return 0, fmt.Errorf("reading the response from %s: %w", address, err)
+	defer res.Body.Close()
+	if _, err := io.Copy(w, res.Body); err != nil {
+		return new(http.Response), fmt.Errorf("reading the response from %s: %w", address, err)
 	}
-	return resp.StatusCode, nil
+	return res, nil
 }

@@ -8,15 +8,6 @@ import (
 	"time"
 )
 
-// Speed configures the measurements of scaling and delay, with the built-in metrics and rules. Single runs vary by more
-// than most gaps, so it repeats them in rounds, and reports medians.
-type Speed struct {
-	Of     func(workload string) (Options, error)
-	Rounds int
-	Beside string            // another version of weir, which runs in turn with this one; may be empty
-	Done   func(text string) // called with the result of each measurement
-}
-
 const (
 	scaledRate     = 500 // events per second
 	smallShopRate  = 30  // events per second: ten orders
@@ -49,17 +40,18 @@ type trial struct {
 	run     func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error)
 }
 
-// RunSpeed runs all rounds, and returns the table of those that it completed.
-func RunSpeed(ctx context.Context, s Speed) (*Goals, error) {
-	trials, err := s.trials()
+// measureSpeed measures scaling and delay, with the built-in metrics and rules. Single runs vary by more than most
+// gaps, so it repeats them in rounds, and returns a table of the medians of those that it completed.
+func measureSpeed(ctx context.Context, r *runner) (*Goals, error) {
+	trials, err := r.trials()
 	ours, theirs := figures{}, figures{}
-	for round := 0; round < s.Rounds && err == nil; round++ {
+	for round := 0; round < r.Bench.Runs && err == nil; round++ {
 		for _, t := range trials {
 			other := t
-			other.options.Binary = s.Beside
-			turns := []func() error{func() error { return s.try(ctx, t, "", ours) }}
-			if s.Beside != "" && t.options.Metrics != "w" { // W is for the comparison with Kafka Streams
-				turns = append(turns, func() error { return s.try(ctx, other, ", other version", theirs) })
+			other.options.Binary = r.Bench.Beside
+			turns := []func() error{func() error { return r.try(ctx, t, "", ours) }}
+			if r.Bench.Beside != "" && t.options.Metrics != "w" { // W is for the comparison with Kafka Streams
+				turns = append(turns, func() error { return r.try(ctx, other, ", other version", theirs) })
 			}
 			if round%2 == 1 {
 				slices.Reverse(turns)
@@ -74,23 +66,23 @@ func RunSpeed(ctx context.Context, s Speed) (*Goals, error) {
 	return speedGoals(ours, theirs), err
 }
 
-func (s *Speed) try(ctx context.Context, t trial, version string, f figures) error {
+func (r *runner) try(ctx context.Context, t trial, version string, f figures) error {
 	result, err := t.run(ctx, t.options, t.name, f)
 	if errors.Is(err, errPeerBehind) { // several JVMs can overload a small machine
-		s.Done(fmt.Sprintf("%s: left out: %v", t.name, err))
+		r.report(fmt.Sprintf("%s: left out: %v", t.name, err))
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("%s%s: %w", t.name, version, err)
 	}
-	s.Done(fmt.Sprintf("%s%s: %s", t.name, version, result))
+	r.report(fmt.Sprintf("%s%s: %s", t.name, version, result))
 	return nil
 }
 
-func (s *Speed) trials() (all []trial, err error) {
-	builtIn, err1 := s.Of("default")
-	w, err2 := s.Of("w")
-	shop, err3 := s.Of(Shop)
+func (r *runner) trials() (all []trial, err error) {
+	builtIn, err1 := r.options("default")
+	w, err2 := r.options("w")
+	shop, err3 := r.options(Shop)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// The goals of RunSpeed. Those that end in Beside are multiples of the other version's result.
+// The goals of measureSpeed. Those that end in Beside are multiples of the other version's result.
 const (
 	goalIdleCommits   = 4.0 // per second
 	goalChore         = 3.0 // multiple of the p99 without other work

@@ -15,7 +15,6 @@ import (
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/client"
-	"weir/topology/retry"
 )
 
 // Options say what to measure.
@@ -35,19 +34,14 @@ type Options struct {
 	Warm       time.Duration
 	Measure    time.Duration
 	Profiles   string // folder for CPU profiles of the children; "": none
-	// Process and Serve give the arguments of the children for a run with this prefix and HTTP address.
-	Process, Serve func(prefix, listen string) []string
-	// Floor gives the arguments of a child that runs Floor on the topics of this prefix; nil: leave it out.
-	Floor  func(prefix string, events int, upTo Duty) []string
-	Duties bool   // also measure the floor with each Duty
-	Peers  []Peer // other programs that process W's backlog
-	// Up returns the arguments of a `weir up` without a shop.
-	Up func(listen, kafka string) []string
-	// Data returns the data folder of the child with this role and HTTP address.
-	Data     func(role, prefix, listen string) string
-	Dir      string // for the run's other files
-	Binary   string
-	Progress func(what string, done, of int)
+	Floor      bool   // also run Floor on the same events
+	Duties     bool   // also measure the floor with each Duty
+	Peers      []Peer // other programs that process W's backlog
+	// Rules and MetricsFile are the files of the children. If they are empty, each version uses its built-in ones.
+	Rules, MetricsFile string
+	Dir                string // for the run's other files
+	Binary             string
+	Progress           func(what string, done, of int)
 }
 
 // Shop as Options.Metrics means the shipped metrics and rules over the events of a shop instead of W's.
@@ -150,7 +144,7 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	for _, c := range all {
 		cpu, peak := c.used()
 		t.CPU, t.PeakBytes = t.CPU+cpu, t.PeakBytes+peak
-		t.StoredBytes += storedBytes(o.Data("process", prefix, c.listen), prefix)
+		t.StoredBytes += storedBytes(o.dataDir("process", prefix, c.listen), prefix)
 	}
 	if err := errors.Join(runErr, stopErr); err != nil {
 		return t, fmt.Errorf("%w; last output of weir process:\n%s", err, all[0].log)
@@ -161,7 +155,7 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	if err := t.readFacts(ctx, o, prefix); err != nil {
 		return t, err
 	}
-	if o.Floor != nil {
+	if o.Floor {
 		if err := t.runFloor(ctx, o, prefix); err != nil {
 			return t, err
 		}
@@ -212,8 +206,8 @@ func (t *Throughput) follow(ctx context.Context, adm *kadm.Client, all children,
 		if err := all.check(); err != nil {
 			return err
 		}
-		read, unread, err1 := progressOf(ctx, adm, readers)
-		_, behind, err2 := progressOf(ctx, adm, others)
+		read, unread, err1 := Progress(ctx, adm, readers...)
+		_, behind, err2 := Progress(ctx, adm, others...)
 		if err1 == nil && err2 == nil {
 			if read > 0 && first.IsZero() {
 				first = time.Now()
@@ -237,8 +231,8 @@ func (t *Throughput) follow(ctx context.Context, adm *kadm.Client, all children,
 				quiet = 0
 			}
 		}
-		if !retry.Pause(ctx, sampleEvery) {
-			return ctx.Err()
+		if err := wait(ctx, sampleEvery); err != nil {
+			return err
 		}
 	}
 }
@@ -260,28 +254,19 @@ func (o *Options) groupsIntake(prefix string) (groups []string) {
 	return groups
 }
 
-// progressOf adds up Progress of several groups.
-func progressOf(ctx context.Context, adm *kadm.Client, groups []string) (done, left int64, err error) {
+// Progress returns how many input records the groups have committed, and how many are left.
+func Progress(ctx context.Context, adm *kadm.Client, groups ...string) (done, left int64, err error) {
 	for _, g := range groups {
-		read, unread, err := Progress(ctx, adm, g)
+		committed, ends, err := offsetsOf(ctx, adm, g)
 		if err != nil {
 			return 0, 0, err
 		}
+		read, unread := progressTo(committed, ends)
+		if len(ends) == 0 { // it hasn't committed yet
+			unread = 1
+		}
 		done, left = done+read, left+unread
 	}
-	return done, left, nil
-}
-
-// Progress is how many input records a group has committed and how many are left.
-func Progress(ctx context.Context, adm *kadm.Client, group string) (done, left int64, err error) {
-	committed, ends, err := offsetsOf(ctx, adm, group)
-	if err != nil {
-		return 0, 0, err
-	}
-	if len(ends) == 0 {
-		return 0, 1, nil
-	}
-	done, left = progressTo(committed, ends)
 	return done, left, nil
 }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand"
@@ -109,15 +110,16 @@ func topicsOf(prefix string) topics {
 	return topics{prefix + "orders", prefix + "payments", prefix + "shipments"}
 }
 
-func (t topics) create(ctx context.Context, adm *kadm.Client, partitions int32) error {
-	responses, err := adm.CreateTopics(ctx, partitions, 1, nil, t[:]...)
-	if err == nil {
-		err = responses.Error()
-	}
-	if err != nil {
+func createTopics(ctx context.Context, adm *kadm.Client, partitions int32, names ...string) error {
+	responses, err := adm.CreateTopics(ctx, partitions, 1, nil, names...)
+	if err = cmp.Or(err, responses.Error()); err != nil {
 		return fmt.Errorf("creating the topics of the workload: %w", err)
 	}
 	return nil
+}
+
+func (t topics) create(ctx context.Context, adm *kadm.Client, partitions int32) error {
+	return createTopics(ctx, adm, partitions, t[:]...)
 }
 
 // sender produces events to a run's topics, and remembers the first failure.

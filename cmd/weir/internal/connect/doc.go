@@ -10,5 +10,6 @@
 //	blind.go    finds rules and metrics whose fields are missing
 //	topics.go   samples a cluster's topics
 //	past.go     runs the mappings on a topic's recent history
+//	command.go  what `weir connect` reads from a cluster and writes to a file
 //	serve.go    implements api.Connector for the view server
 package connect

@@ -42,13 +42,15 @@ var stores = []store{
 		cmd/weir/internal/register`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go views/imports/events.go views/backtest/rows.go`,
-		memory: `cmd/weir.kafkaSink topology/event/jsonfile.Reader topology/repartition.batch topology/tracing
+		memory: `cmd/weir/internal/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
+		topology/tracing
 		views.feeds views.LinkFeed views/internal/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/internal/questions.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
-		files: `topology/statefile cmd/weir/connect.go cmd/weir/tokens.go
+		files: `topology/statefile cmd/weir/internal/connect/command.go cmd/weir/access.go
 		cmd/weir/internal/pipeline/signin.go views/doctor/folder.go views/imports/folder.go`,
-		memory: `cmd/weir.app cmd/weir.certificate cmd/weir/internal/rules.stats topology/access topology/broker
+		memory: `cmd/weir/internal/node.Node cmd/weir/internal/httpserver.Certificate
+		cmd/weir/internal/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
 		views/internal/questions.overviewCache
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
@@ -59,8 +61,7 @@ var stores = []store{
 		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
 		topology/statefile cmd/weir/internal/rebuild.Tracker cmd/weir/internal/supervisor`},
 	{fate: impersonal, // generated shops
-		files: `cmd/weir/bench.go cmd/weir/bench_goals.go cmd/weir/generate.go cmd/weir/internal/bench
-		cmd/weir/internal/soak views/demo`,
+		files:  `cmd/weir/internal/generate cmd/weir/internal/bench views/demo`,
 		memory: `cmd/weir/internal/bench views/demo`},
 
 	{fate: expires, memory: `views/jobs.Pool`,
@@ -81,7 +82,7 @@ var stores = []store{
 	{fate: external, files: `views/sink/files`, lasts: erasure.MarksLast,
 		receipt: Left{Where: "`weir sink parquet`", Why: "erases its files if it runs before the hashes expire"}},
 	{fate: external, files: `views/imports/uploads.go`, memory: `views/imports.Uploads`,
-		receipt: Left{Where: "uploads on the Connect page",
+		receipt: Left{Where: "uploads under Settings, Connections",
 			Why: "not changed; deleted after 30 minutes without use, but importing one brings the customer back",
 			How: "cancel the upload or restart the view server; after an import, run this command again"}},
 	{fate: external, files: `views/sink/files/whole.go`,

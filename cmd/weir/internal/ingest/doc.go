@@ -12,5 +12,6 @@
 //	expand.go   splits webhooks and multi-event records into single events
 //	write.go    writes to Kafka and waits for the acknowledgements
 //	queue.go    writes a checkout's events without waiting
+//	producer.go writes the events of `weir replay`, `weir generate` and the demo shop
 //	fix.go      advice for rejected events
 package ingest

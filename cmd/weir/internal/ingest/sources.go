@@ -268,3 +268,12 @@ func errorRank(err error) int {
 	}
 	return rankKnownType
 }
+
+// LoadSources returns the sources that the configuration names.
+func LoadSources(cfg *configs.Config) (Sources, error) {
+	inputs, err := cfg.Inputs()
+	if err != nil {
+		return Sources{}, err
+	}
+	return NewSources(cfg, inputs), nil
+}

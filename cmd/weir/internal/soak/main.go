@@ -18,7 +18,7 @@ import (
 )
 
 func main() {
-	o := bench.SoakOptions{Log: func(s string) { fmt.Fprintln(os.Stderr, s) }}
+	o := options{Log: func(s string) { fmt.Fprintln(os.Stderr, s) }}
 	flag.DurationVar(&o.For, "for", time.Hour, "duration of the live scenario")
 	flag.Float64Var(&o.Rate, "rate", 10, "orders per second in the live scenario")
 	flag.IntVar(&o.Month, "month", 50_000, "number of orders in the month scenario (0: skip it)")
@@ -41,33 +41,25 @@ func main() {
 	}
 }
 
-func soak(ctx context.Context, o bench.SoakOptions, out string) (err error) {
-	if err := os.MkdirAll(out, 0o755); err != nil {
+func soak(ctx context.Context, o options, out string) (err error) {
+	if err := os.MkdirAll(out, 0o755); err != nil { // fail now, not in an hour
 		return err
 	}
 	if o.Dir, err = os.MkdirTemp("", "weir-soak-"); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
-	runs, err := bench.RunSoak(ctx, o)
+	runs, err := runSoak(ctx, o)
 	if len(runs) == 0 {
 		return err
 	}
 	csv, plot := filepath.Join(out, "samples.csv"), filepath.Join(out, "soak.svg")
-	err = errors.Join(err, bench.PrintSoak(os.Stdout, runs),
-		write(csv, func(w io.Writer) error { return bench.WriteSoakCSV(w, runs) }),
-		write(plot, func(w io.Writer) error { return bench.PlotSoak(w, runs) }))
+	err = errors.Join(err, printSoak(os.Stdout, runs),
+		bench.WriteFile(csv, func(w io.Writer) error { return writeCSV(w, runs) }),
+		bench.WriteFile(plot, func(w io.Writer) error { return plotSoak(w, runs, o.Binaries) }))
 	fmt.Println("samples:", csv, " plot:", plot)
-	for _, e := range bench.Exceeded(runs) {
+	for _, e := range Exceeded(runs) {
 		err = errors.Join(err, errors.New(e))
 	}
 	return err
-}
-
-func write(name string, content func(io.Writer) error) error {
-	f, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(content(f), f.Close())
 }

@@ -1,0 +1,8 @@
+// Package env gives every command what it needs of its surroundings: the configuration, a log, the standard streams and
+// the Kafka cluster. The packages that do a command's work take an Env, and know nothing of flags.
+//
+//	env.go      Env, and the errors that decide the exit code
+//	output.go   logs and terminals
+//	kafka.go    reaching the cluster despite outages, checking topics and ACLs, and writing the audit log
+//	intake.go   finds out how the installation reads its source topics
+package env

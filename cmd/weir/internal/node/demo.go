@@ -1,0 +1,164 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"weir/cmd/weir/internal/ingest"
+	"weir/cmd/weir/internal/pipeline"
+	"weir/configs"
+	"weir/topology"
+	"weir/topology/assessment"
+	"weir/topology/retry"
+	answers "weir/views/checkout"
+	"weir/views/demo"
+	"weir/views/imports"
+)
+
+// demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
+const demoIdle = 3 * time.Second
+
+// openDemo opens the data folder's demo shop, if it has one. A new folder gets one unless a setting disables it.
+func (n *Node) openDemo(now time.Time) (err error) {
+	if n.demo, err = demo.Open(n.DataDir); err != nil {
+		return err
+	}
+	source, other := n.givenSetting(isOwnSource), n.givenSetting(disablesDemo)
+	if n.demo == nil {
+		if _, err := os.Stat(n.BrokerDir()); !errors.Is(err, fs.ErrNotExist) {
+			return err // an existing folder without a demo shop
+		}
+		if source != "" || other != "" || imports.IsPrepared(n.DataDir) {
+			return nil
+		}
+		if n.demo, err = demo.Create(n.DataDir, now); err != nil {
+			return err
+		}
+	}
+	// Earlier versions advised users to connect their shop in the demo's folder, so those folders still start.
+	if source != "" && !n.demo.IsLegacy() {
+		return fmt.Errorf("%s: %s: %s has the demo shop's data, which must not mix with yours; "+
+			"use a new folder, such as weir up --data my-shop", n.Origin(source), source, n.DataDir)
+	}
+	if n.demo.Stopped = source != "" || other != ""; n.demo.Stopped {
+		n.Logger.Warn("data folder has demo data; use a new --data folder for your own shop", "data", n.DataDir)
+	} else if n.demo.HasAccounts() && n.Topics.Accounts == "" {
+		n.Topics.Accounts = topology.Accounts
+	}
+	if n.demo.IsLegacy() {
+		return nil
+	}
+	isBusy := n.demo.OrdersSince() != 0
+	if n.runsDemo() && !isBusy && !n.IsGiven("watermark.idle") {
+		n.Watermark.Idle = demoIdle
+	}
+	if n.runsDemo() && isBusy && !n.IsGiven("orders.retention") {
+		n.Orders.Retention = demo.Retention
+	}
+	if n.runsDemo() && isBusy && !n.IsGiven("facts.retention") {
+		n.Facts.Retention = demo.Retention
+	}
+	if n.Shop.Rate == nil && (n.Shop.Currency == "" || n.Shop.Currency == demo.BaseCurrency) {
+		n.Shop.Currency, n.Shop.Rate = demo.BaseCurrency, demo.Rate
+	}
+	return nil
+}
+
+func (n *Node) runsDemo() bool { return n.demo != nil && !n.demo.Stopped }
+
+// givenSetting returns the first matching setting that the user has set, or "".
+func (n *Node) givenSetting(matches func(path string) bool) string {
+	for _, k := range configs.Keys() {
+		if matches(k.Path) && n.IsGiven(k.Path) {
+			return k.Path
+		}
+	}
+	return ""
+}
+
+// isOwnSource reports whether a setting configures a real shop's events.
+func isOwnSource(path string) bool {
+	return path == "preset" || path == "sources" || strings.HasPrefix(path, "providers.")
+}
+
+// disablesDemo reports whether a setting configures the generator or alert receivers. Receivers count because demo
+// alerts must not page anyone.
+func disablesDemo(path string) bool {
+	return path == "up.generate" || path == "webhooks" || strings.HasPrefix(path, "generate.")
+}
+
+// Soft limits of the heap while the demo loads its history, and afterwards. With the lower one, loading would take half
+// as long again.
+const demoLoadMemory, demoMemory = 320 << 20, 190 << 20
+
+// runDemo runs the demo shop until ctx is cancelled.
+func (n *Node) runDemo(ctx context.Context) error {
+	limitHeap := func(limit int64) {
+		if os.Getenv("GOMEMLIMIT") == "" {
+			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), limit))
+		}
+	}
+	if n.demo.IsLegacy() || n.demo.OrdersSince() != 0 { // earlier shops have little to load
+		limitHeap(demoMemory)
+	}
+	limitHeap(demoLoadMemory)
+	for n.server.Load() == nil {
+		if !retry.Pause(ctx, 10*time.Millisecond) {
+			return nil
+		}
+	}
+	server := n.server.Load()
+	sink, err := ingest.NewProducer(ctx, n.Env)
+	if err != nil {
+		return err
+	}
+	sink.IsHistory = true // after a break, the demo sends what it has missed
+	out := demo.Output{Event: sink.Send, Flush: sink.Flush, Metrics: n.shared.Metrics.Load(),
+		Zone: n.OrderSettings().Zone, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
+		DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
+			server.AwaitEvents(ctx, reached)
+			limitHeap(demoMemory)
+		}}
+	disconnect, err := out.ConnectRows(ctx, n.Kafka, n.Names())
+	if err != nil {
+		return cmp.Or(err, sink.Close())
+	}
+	defer disconnect()
+	return cmp.Or(n.demo.Run(ctx, out), sink.Close())
+}
+
+// holdChecker returns a function that reports whether one of the demo shop's orders is held. After a start, it waits up
+// to a minute for the tables, or the orders that were held before would ship. Without a verdict, the shop ships.
+func holdChecker(server *pipeline.Server) func(context.Context, string) bool {
+	waitUntil := time.Now().Add(time.Minute)
+	return func(ctx context.Context, id string) bool {
+		for {
+			if isHeld, err := server.IsHeld(id); err == nil {
+				return isHeld
+			}
+			if time.Now().After(waitUntil) || !retry.Pause(ctx, 100*time.Millisecond) {
+				return false
+			}
+		}
+	}
+}
+
+// isBlocked asks about one of the demo shop's payments. Without an answer, the shop takes the payment.
+func (n *Node) isBlocked(ctx context.Context, key string, body []byte) bool {
+	service := n.checkout()
+	if service == nil {
+		return false
+	}
+	answer, err := service.Ask(ctx, answers.Request{Body: body, By: "demo-shop", Key: key})
+	if err != nil && ctx.Err() == nil {
+		n.Logger.Warn("demo checkout got no answer; taking the payment", "error", err)
+	}
+	return err == nil && answer.Action == assessment.Block
+}

@@ -1,0 +1,14 @@
+// Package node runs the commands that keep running: weir up, process, serve and sink. It opens what they need, starts
+// the parts in the order of an event's journey, and stops them in the opposite order. Package pipeline builds the two
+// main parts, the processor groups and the view server.
+//
+//	node.go           Node, and the steps of weir process, serve and sink
+//	up.go             the steps of weir up, and its embedded broker
+//	demo.go           the demo shop of weir up
+//	n.parts.go          the parts that these commands share
+//	settings.go       the settings from the dashboard
+//	access.go         API tokens, the audit log, and the link for the first admin
+//	remote_tables.go  how view servers and instances connect for remote tables
+//	datafolder.go     locks and watches data folders
+//	stages.go         starting and stopping parts
+package node

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"weir/cmd/weir/internal/pipeline"
+	stored "weir/cmd/weir/internal/settings"
+	"weir/configs"
+	"weir/views/books"
+)
+
+// followSettings reads the settings from the dashboard, and keeps them current. Only a process that serves the
+// dashboard gets the key to their secrets.
+func (n *Node) followSettings(ctx context.Context) (err error) {
+	var key func() (string, error)
+	if n.serves {
+		key = func() (string, error) { return pipeline.OwnSecret(&n.Config, n.Logger) }
+	}
+	in := books.Process{Logger: n.Logger, Registry: n.shared.Registry}
+	n.shared.Settings, err = stored.Follow(ctx, n.Loaded, in, key)
+	if err == nil {
+		n.Providers.Stored = n.shared.Settings
+		n.parts.start("settings", n.shared.Settings.Run)
+	}
+	return err
+}
+
+// errNeedsAliases ends a run of weir up, so that the next one starts with the aliases group.
+var errNeedsAliases = errors.New("a payment provider was connected")
+
+// useAliasesIfNeeded turns the aliases group on if a provider from the dashboard needs it. That is safe in weir up,
+// where no other instance reads the sources.
+func (n *Node) useAliasesIfNeeded(context.Context) error {
+	if n.shared.Settings.RestartsForAliases = true; n.shared.Settings.NeedsAliases() {
+		n.Aliases.Use = string(configs.IntakeAlways)
+	}
+	return nil
+}
+
+// waitInUp is parts.wait for weir up. It also ends, with errNeedsAliases, once a provider is connected that needs that
+// group: it can only be added while no group runs.
+func (n *Node) waitInUp(ctx context.Context) error {
+	running, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() {
+		if n.shared.Settings.Await(running, n.shared.Settings.NeedsAliases) {
+			n.Logger.Info("starting over, so that the new provider's disputes find their orders")
+			stop(errNeedsAliases)
+		}
+	}()
+	err := n.parts.wait(running)
+	if err == nil && ctx.Err() == nil {
+		return context.Cause(running)
+	}
+	return err
+}

@@ -1,0 +1,58 @@
+package tuning
+
+import (
+	"testing"
+	"time"
+)
+
+func TestLightlyLoadedProcessRunsOnOneCore(t *testing.T) {
+	now := time.Now()
+	c := calmness{busyAt: now}
+	use := func(cores float64, span time.Duration) (oneCore bool) {
+		for end := now.Add(span); now.Before(end); now = now.Add(lookEvery) {
+			oneCore = c.after(cores, now)
+		}
+		return oneCore
+	}
+	if use(1.6, 20*time.Second) {
+		t.Error("switched to one core during a backlog")
+	}
+	if !use(0.15, 20*time.Second) {
+		t.Error("didn't switch to one core after 20 seconds of light load")
+	}
+	if !use(0.6, lookEvery) || !use(0.15, time.Second) {
+		t.Error("a brief garbage collection switched back to all cores")
+	}
+	if use(1, lookEvery) {
+		t.Error("stayed on one core although that core is saturated")
+	}
+	if use(0.15, time.Second) {
+		t.Error("switched to one core right after a burst")
+	}
+}
+
+func TestOnlyCheckoutsBesideOtherWorkCrowdAProcess(t *testing.T) {
+	now := time.Now()
+	var c crowding
+	for _, step := range []struct {
+		what           string
+		span           time.Duration
+		used, requests float64
+		isCrowded      bool
+	}{
+		{"a backlog without checkouts", time.Minute, 1.8, 0, false},
+		{"many checkouts alone", time.Minute, 1.3, 1000, false},
+		{"an import begins between two checkouts", lookSooner, 1, 0, true},
+		{"a pause in the import", time.Second, 0.1, 50, true},
+		{"after the import", calmFor, 0.1, 50, false},
+		{"an import at night", asksFor + calmFor, 1.8, 0, false},
+	} {
+		var isCrowded bool
+		for end := now.Add(step.span); now.Before(end); now = now.Add(lookSooner) {
+			isCrowded = c.after(step.used, step.requests, now)
+		}
+		if isCrowded != step.isCrowded {
+			t.Errorf("%s: crowded = %v", step.what, isCrowded)
+		}
+	}
+}

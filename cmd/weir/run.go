@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+)
+
+func newUp(sys system) *cobra.Command {
+	return command(sys, &cobra.Command{
+		Use:   "up",
+		Short: "Run everything in one process, with an embedded Kafka broker",
+		Long: long(`Runs everything in one process: a Kafka broker, the processor groups, the dashboard and HTTP API,
+and an event generator. Any Kafka client can send events to it.`,
+			`A new data folder gets a demo shop with ten weeks of orders, disputes and decided cases, which keeps
+selling. There is no demo shop if you pass --generate, or configure the generator, sources or
+webhooks. For your own shop, use a new data folder.`,
+			`It is meant for trials, development and small shops. Data survives restarts and crashes.`),
+		Example: `  weir up                                    # then open http://127.0.0.1:8080
+  weir up --generate 0                       # no generated events; send your own
+  weir up --generate 200 --data /tmp/weir    # a busy shop
+  weir up --listen :8081 --kafka-listen 127.0.0.1:9093`,
+		Args: cobra.NoArgs,
+	}, up)
+}
+
+func up(ctx context.Context, a *app, _ []string) error {
+	n := a.node()
+	return n.RunUp(ctx, func(dashboard, kafka string) {
+		fmt.Fprintf(a.out, "weir is up\n  dashboard  %s\n  kafka      %s\n  data       %s\n  generator  %s\n"+
+			"%sstop it with Ctrl-C\n", dashboard, kafka, a.DataDir, n.DescribeShop(), n.Invite(dashboard))
+	})
+}
+
+func newProcess(sys system) *cobra.Command {
+	return command(sys, &cobra.Command{
+		Use:   "process",
+		Short: "Run the processor groups against a Kafka cluster",
+		Long: long(`Runs the processor groups against a Kafka cluster. They join each order's events, update the metrics
+and evaluate the rules. Start as many instances as you need; they share the partitions. Missing
+topics are created, and existing ones are checked.`,
+			`Each instance needs its own name and data folder. Keep both across restarts: an instance that
+returns within session_timeout gets its partitions back without pausing the others, and reuses its
+tables on disk.`),
+		Example: `  weir process --brokers kafka:9092
+  weir process --brokers kafka:9092 --instance a --data /var/lib/weir-a
+  weir process --config weir.yaml --groups metrics --listen :9100`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error { return a.node().RunProcess(ctx) })
+}
+
+func newServe(sys system) *cobra.Command {
+	return command(sys, &cobra.Command{
+		Use:   "serve",
+		Short: "Run the dashboard and the HTTP API against a Kafka cluster",
+		Long: long(`Runs the view server, which serves the dashboard and the HTTP API. It keeps a local copy of the
+tables that weir process writes to Kafka. Start as many instances as you need. With serve.tables: remote, it asks
+weir process for orders and entities instead of copying them.`,
+			`Sign-in is off by default. Pass --sign-in or set access.issuer before you expose the server to other
+machines.`),
+		Example: `  weir serve --brokers kafka:9092 --listen :8080
+  curl 'http://127.0.0.1:8080/v1/metrics/revenue?window=1h&by=region,currency'`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error {
+		n := a.node()
+		return n.RunServe(ctx, func(dashboard string) { fmt.Fprint(a.out, n.Invite(dashboard)) })
+	})
+}
