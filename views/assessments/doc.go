@@ -18,4 +18,5 @@
 //	compare.go  compares answers with what the stream found later
 //	erase.go    removes a customer from a record
 //	stats.go    Prometheus metrics
+//	routes.go   the feature and its routes
 package assessments

@@ -6,4 +6,5 @@
 //	warnings.go what in a request weakens the answer
 //	assess.go   the time limit, the limit on concurrent requests, and the fallback
 //	stats.go    Prometheus metrics
+//	routes.go   the feature and its routes
 package checkout

@@ -13,4 +13,5 @@
 //	fixes.go    how to get an event or field from each provider
 //	monitor.go  runs the passes, caches the result and exports it to Prometheus
 //	print.go    the result as text
+//	routes.go   the feature and its routes
 package coverage

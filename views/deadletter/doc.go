@@ -14,4 +14,5 @@
 //	older.go    finding letters to replay that the index has left out (Kafka)
 //	copied.go   keeping notes beside letters that were copied to other offsets (pure)
 //	spans.go    which offsets of the topic are committed (Kafka)
+//	routes.go   the feature and its routes
 package deadletter

@@ -18,4 +18,5 @@
 //	busy.go      a shop with an order every few seconds
 //	rows.go      sends its breaks as metric rows; kafka.go commits them
 //	legacy.go    the shop before that
+//	routes.go    the feature and its routes
 package demo

@@ -3,5 +3,10 @@
 //	find.go   turns what somebody typed into lookups, and ranks the results
 //	names.go  the sorted ids of the customers and cards that have orders
 //
+// These files serve it in the API:
+//
+//	routes.go         the feature and its routes
+//	routes_lookup.go  reads the tables for one search
+//
 // Search does no I/O. views.Views looks up ids in the tables, and the routes describe the results.
 package find

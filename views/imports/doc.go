@@ -31,4 +31,10 @@
 //	remote.go         a destination over HTTP
 //	uploads.go        keeps the files from the dashboard, and imports them in the background
 //	folder.go         finds a running weir, and keeps imported and invented events in separate data folders
+//
+// These files serve it in the API:
+//
+//	routes.go           the feature and its routes
+//	routes_register.go  lists, saves and undoes imports
+//	routes_totals.go    the totals that an import compares with
 package imports

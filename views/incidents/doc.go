@@ -21,4 +21,5 @@
 //	service.go    what the API reads and writes
 //	copy.go       carries them over to another installation (Kafka)
 //	stats.go      Prometheus
+//	routes.go     the feature and its routes
 package incidents

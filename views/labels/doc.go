@@ -7,4 +7,5 @@
 //	decisions.go keeps the orders' labels in agreement with the decisions on their alerts
 //	marks.go     the same for decisions on cases and on single orders
 //	kafka.go     writes labels to the topic of forwarded events
+//	routes.go    the feature and its routes
 package labels

@@ -5,4 +5,5 @@
 //	weekly.go  searches once a week, on one elected server
 //	result.go  the topic with that search's results
 //	add.go     adds a learned rules file to the rule book
+//	routes.go  the feature and its routes
 package learning

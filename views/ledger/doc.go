@@ -17,4 +17,5 @@
 //	jump.go      whether a rule's share of matches has jumped
 //	watch.go     checks for jumps periodically, and reports them
 //	print.go     the ledger as text
+//	routes.go    the feature and its routes
 package ledger

@@ -6,4 +6,5 @@
 //	fill.go   the changes that rules make, and the deletion of expired entries
 //	erase.go  the changes that erase a customer
 //	copy.go   copies the entries to another installation, for upgrades
+//	routes.go the feature and its routes
 package lists

@@ -1,5 +1,5 @@
 // Package panels parses and checks the team's dashboard panels. A panel is a title and a metric query. Panels are
-// stored in a book of package rulebook, and served by package api.
+// stored in a book of package rulebook.
 package panels
 
 import (

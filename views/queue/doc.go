@@ -19,4 +19,10 @@
 //	total.go    adds up the money of many cases
 //	stats.go    the Prometheus gauge
 //	announce.go lists all cases for webhooks
+//
+// These files serve it in the API:
+//
+//	routes.go         the feature and its routes
+//	routes_types.go   the bodies of requests and responses
+//	routes_bodies.go  converts cases to those bodies
 package queue

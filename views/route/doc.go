@@ -1,13 +1,19 @@
 // Package route turns a list of features into the view server's HTTP handler. A [Feature] declares its routes, roles,
 // masks and tasks in its own package, and this package does what all routes have in common:
 //
-//	gate.go      checks the route's minimum role, after the request is routed
-//	audit.go     records changes, exports and views of personal data
-//	limiter.go   queues each client's queries
-//	mask.go      masks personal data in responses; privacy.go reveals the masks in requests
-//	answer.go    adds ETags and freshness; table.go writes lists as CSV or NDJSON
-//	problem.go   reports errors as RFC 9457 problems
-//	describe.go  completes the OpenAPI document
+//	feature.go      Feature, and Add, which declares a route
+//	server.go       Server, which has what routes share and assembles them
+//	gate.go         checks the route's minimum role, after the request is routed
+//	sender.go       checks who may send events
+//	audit.go        records changes, exports and views of personal data
+//	limiter.go      queues each client's queries
+//	idempotency.go  repeats a write's response instead of the write
+//	input.go        gives a handler the raw request; page.go has cursors
+//	mask.go         masks personal data in responses; privacy.go reveals the masks in requests
+//	answer.go       adds ETags and freshness
+//	table.go        writes lists as CSV or NDJSON; cells.go formats their values
+//	problem.go      reports errors as RFC 9457 problems
+//	describe.go     completes the OpenAPI document
 //
 // docs/contributing.md has the steps for adding a route.
 package route

@@ -13,4 +13,12 @@
 //	undoable.go    whether erasures and later decisions stand in the way of an undo
 //	result.go      what a decision did, as counts and as a sentence
 //	transaction.go the Kafka transaction, which also keeps view servers from deciding at the same time
+//
+// These files serve it in the API:
+//
+//	routes.go         the feature and its routes
+//	routes_types.go   the bodies of requests and responses
+//	routes_cases.go   decisions on cases
+//	routes_orders.go  decisions on single orders
+//	routes_undo.go    undoes decisions on alerts
 package triage

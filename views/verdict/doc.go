@@ -12,4 +12,5 @@
 //	related.go   later orders that hold earlier ones; Judge.Affected
 //	unjudged.go  orders that rules have skipped
 //	compare.go   Judge.Compare: an answer before payment against the stream's hits
+//	routes.go    the feature and its routes
 package verdict

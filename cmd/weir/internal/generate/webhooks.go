@@ -12,7 +12,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/sim/shop"
 	shophooks "weir/topology/sim/webhooks"
-	"weir/views/api"
+	"weir/views/route"
 )
 
 // generateWebhooks runs `weir generate --as`.
@@ -74,7 +74,7 @@ func webhookOutput(ctx context.Context, e *env.Env, senders []string) (
 	}
 	secrets := map[string]string{}
 	for _, name := range senders {
-		all, err := api.SecretFile(e.Providers.SecretFile(name)).Secrets()
+		all, err := route.SecretFile(e.Providers.SecretFile(name)).Secrets()
 		if err != nil {
 			return nil, nil, fmt.Errorf("providers.%s_secret_file: %w", name, err)
 		}

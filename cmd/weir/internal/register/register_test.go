@@ -16,13 +16,12 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/table"
-	"weir/views/api"
 	"weir/views/imports"
 )
 
 const retention = 180 * 24 * time.Hour
 
-var admin = api.Importer{Name: "ann", ID: "ann", IsAdmin: true}
+var admin = imports.Importer{Name: "ann", ID: "ann", IsAdmin: true}
 
 // world is a view server whose test plays the orders group, and calls advance in place of the task.
 type world struct {

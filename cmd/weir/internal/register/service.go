@@ -15,7 +15,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/table"
-	"weir/views/api"
 	"weir/views/imports"
 )
 
@@ -43,7 +42,7 @@ type Orders interface {
 	UndosChanged() <-chan struct{}
 }
 
-// Service implements api.ImportRegister. It needs two tasks: Follow and RunUndos.
+// Service implements imports.ImportRegister. It needs two tasks: Follow and RunUndos.
 type Service struct {
 	Config
 	store *store
@@ -62,7 +61,7 @@ func (s *Service) Follow(ctx context.Context) error {
 	return s.store.Run(ctx)
 }
 
-// Imports implements api.ImportRegister.
+// Imports implements imports.ImportRegister.
 func (s *Service) Imports(ctx context.Context) ([]imports.Record, error) {
 	if err := explain(s.store.AwaitLoad(ctx)); err != nil {
 		return nil, err
@@ -103,7 +102,7 @@ func (s *Service) record(id string) (imports.Record, error) {
 }
 
 func refuse(status int, format string, args ...any) error {
-	return &api.RegisterError{Status: status, Detail: fmt.Sprintf(format, args...)}
+	return &imports.RegisterError{Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
 var (
@@ -111,8 +110,8 @@ var (
 	sumKinds = []string{"ordered", "captured", "refunded"}
 )
 
-// Save implements api.ImportRegister.
-func (s *Service) Save(ctx context.Context, by api.Importer, r imports.Record) (imports.Record, error) {
+// Save implements imports.ImportRegister.
+func (s *Service) Save(ctx context.Context, by imports.Importer, r imports.Record) (imports.Record, error) {
 	switch {
 	case !validID.MatchString(r.ID):
 		return r, refuse(http.StatusUnprocessableEntity, "an import's id has 8 characters from a-z and 2-7")
@@ -129,7 +128,7 @@ func (s *Service) Save(ctx context.Context, by api.Importer, r imports.Record) (
 	return s.record(r.ID)
 }
 
-func (s *Service) planSave(by api.Importer, r imports.Record) ([]*kgo.Record, error) {
+func (s *Service) planSave(by imports.Importer, r imports.Record) ([]*kgo.Record, error) {
 	now := s.Now().UTC().Truncate(time.Millisecond)
 	next := saved{r, by.ID}
 	next.By, next.At, next.UndoUntil, next.Undo = by.Name, now, now.Add(s.Retention), nil
@@ -166,8 +165,8 @@ func (s *Service) planSave(by api.Importer, r imports.Record) ([]*kgo.Record, er
 	return append(records, record), nil
 }
 
-// Undo implements api.ImportRegister. It only stores the request, which wakes RunUndos on every server.
-func (s *Service) Undo(ctx context.Context, by api.Importer, id, replacedBy string,
+// Undo implements imports.ImportRegister. It only stores the request, which wakes RunUndos on every server.
+func (s *Service) Undo(ctx context.Context, by imports.Importer, id, replacedBy string,
 ) (r imports.Record, isNew bool, err error) {
 	if e, _ := s.store.get(id); e.undo == nil { // clients repeat the call while they wait, which changes nothing
 		if !by.IsAdmin && replacedBy == "" {
