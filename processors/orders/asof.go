@@ -3,7 +3,6 @@ package orders
 import (
 	"slices"
 
-	"weir/topology/event"
 	"weir/topology/table"
 )
 
@@ -56,25 +55,6 @@ func factBits(o *table.Order) (bits uint32) {
 		}
 	}
 	return bits
-}
-
-// takeAndMarkFacts is like takeFacts, but also notes in an update's entry which facts it was the first to give. The
-// entry may be nil.
-func takeAndMarkFacts(row *table.Order, ev *event.Event, created bool, entry *table.Entry) {
-	if !created && entry != nil {
-		before := factBits(row)
-		takeFacts(row, ev, false)
-		entry.Supplied = factBits(row) &^ before
-		return
-	}
-	takeFacts(row, ev, created)
-	for _, e := range row.Entries {
-		if created && e.Supplied != 0 { // the update has overtaken order.created
-			own := new(table.Order)
-			takeFacts(own, ev, true)
-			e.Supplied &^= factBits(own)
-		}
-	}
 }
 
 // Rewind turns an order back to what rules could know of it after its first n events. Rules wait for order.created, so

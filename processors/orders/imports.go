@@ -3,7 +3,6 @@ package orders
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -171,46 +170,4 @@ func addDays(spans []int64, from, to int64) []int64 {
 		}
 	}
 	return slices.Delete(spans, closest, closest+2)
-}
-
-// whyNotImported returns why an imported event may have been counted in a deleted order, or "" if it can't have been.
-func whyNotImported(s *Settings, in *Input) string {
-	at := in.Event.At
-	switch day, untracked := int64(at)/dayMs, event.UnixMilli(in.imports.GetUntrackedMs()); {
-	case at <= untracked:
-		return fmt.Sprintf("it may have been counted before: orders up to %s were deleted without a record of which "+
-			"(orders.retention); import it into a new installation", untracked.Time().Format(time.DateOnly))
-	case coversDays(in.imports.GetDeletedDays(), day, day):
-		return fmt.Sprintf("it may have been counted before: weir had orders around %s, and has deleted them "+
-			"(orders.retention, now %v)", at.Time().Format(time.DateOnly), s.Retention)
-	}
-	return ""
-}
-
-// mayRepeatDeleted reports whether an imported summary without its order may include money of a deleted order. A
-// summary covers all that came before it, so its own day says little.
-func mayRepeatDeleted(e *table.Entry, in *Input) bool {
-	days := in.imports.GetDeletedDays()
-	return e.Imported && e.Summary && (in.imports.GetUntrackedMs() > 0 || len(days) > 0 && days[0] <= e.AtMs/dayMs)
-}
-
-// isQuiet reports whether rules must not be asked about an event, because it is history.
-func (in *Input) isQuiet(e *table.Entry) bool { return e.GetImported() && !in.judgesImports }
-
-// isQuietStep reports whether the current event is history, which must not raise anything on other events either.
-func (in *Input) isQuietStep() bool {
-	return in.Event != nil && in.Event.ImportedAt != 0 && !in.judgesImports
-}
-
-// citesImported reports whether a hit of an order rule rests on an imported event.
-func citesImported(row *table.Order, h *rule.Hit) bool {
-	for _, p := range h.Predicates {
-		for _, cited := range p.Events {
-			isCited := func(e *table.Entry) bool { return e.Imported && e.EventId == cited.Id && e.AtMs == cited.AtMs }
-			if slices.ContainsFunc(row.Entries, isCited) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -8,8 +8,111 @@ import (
 	"weir/topology/table"
 )
 
-// What an event counts for can change with every later event of its order. A step first retracts the events that are
-// about to change, then changes the row, and finally counts and observes all events that aren't counted.
+// retractOutdated is the third phase. What an event counts for can change with every later event of its order. So it
+// works that out again from all entries, retracts those that change, and updates the order's sums and milestones.
+//
+// Attempts are only marked if they may have changed, so that a late refund doesn't make rules judge the payment of a
+// row from before Entry.Attempt.
+func retractOutdated(o *table.Order, c *change, out *Output) {
+	if slices.ContainsFunc(o.Entries, involvesUndoing) {
+		upgradeCaptures(o, out)
+		applyUndoing(o, out)
+	}
+	if c.movesAttempts {
+		markAttempts(o, out)
+	}
+	dropPayers(o)
+	recompute(o)
+}
+
+// dropPayers removes the customer and email of payments once the order has its own, which then take precedence.
+func dropPayers(row *table.Order) {
+	for _, e := range row.Entries {
+		if e.CustomerId != "" && row.CustomerId != "" {
+			e.CustomerId = ""
+		}
+		if e.EmailHash != "" && row.EmailHash != "" {
+			e.EmailHash, e.EmailDomain = "", ""
+		}
+	}
+}
+
+// recompute derives from the entries what an order's events add up to. Entries are sorted by time, so the first of a kind is the
+// earliest, and the order's total is what its latest event in the order's currency says.
+func recompute(row *table.Order) {
+	var captured, refunded, total, dispatched, delivered, cancelled int64
+	var pricedBy *table.Entry
+	currency := row.Currency
+	for _, e := range row.Entries {
+		if e.Undone {
+			continue
+		}
+		ours := e.Currency == currency && currency != ""
+		switch event.Type(e.Type) {
+		case event.OrderCreated, event.OrderUpdated:
+			if ours && row.Created && !precedesUpdate(e, pricedBy) {
+				total, pricedBy = e.AmountMinor, e
+			}
+		case event.OrderCancelled:
+			first(&cancelled, e)
+		case event.PaymentCaptured:
+			if ours {
+				captured += e.AmountMinor
+			}
+		case event.PaymentRefunded:
+			if ours {
+				refunded += e.AmountMinor
+			}
+		case event.ShipmentDispatched:
+			first(&dispatched, e)
+		case event.ShipmentDelivered:
+			first(&delivered, e)
+		}
+	}
+	row.CapturedMinor, row.RefundedMinor, row.TotalMinor = captured, refunded, total
+	row.DispatchedAtMs, row.DeliveredAtMs, row.CancelledAtMs = dispatched, delivered, cancelled
+	row.PaidAtMs = 0
+	if pricedBy != nil && captured >= total {
+		row.PaidAtMs = paidAt(row)
+	}
+}
+
+// precedesUpdate reports whether e is the order's creation, and the update only sorts before it because its time was
+// cut to whole seconds.
+func precedesUpdate(e, update *table.Entry) bool {
+	return update != nil && event.Type(e.Type) == event.OrderCreated && update.AtMs == e.AtMs-e.AtMs%1000
+}
+
+func first(at *int64, e *table.Entry) {
+	if *at == 0 {
+		*at = e.AtMs
+	}
+}
+
+// paidAt is the time of the capture that reached the total, which the sum of all captures does. An order that costs nothing is paid
+// as it is created. But shop systems also lower the total to 0 when they refund or cancel an order. That neither moves
+// the time of payment nor pays the order.
+func paidAt(row *table.Order) int64 {
+	wasWithdrawn := row.CreatedTotalMinor != 0 && (row.CapturedMinor != 0 || row.CancelledAtMs != 0)
+	if row.TotalMinor == 0 && !wasWithdrawn {
+		return row.CreatedAtMs
+	}
+	var sum int64
+	for _, e := range row.Entries {
+		if isCapture(row, e) {
+			if sum += e.AmountMinor; sum >= row.TotalMinor {
+				return e.AtMs
+			}
+		}
+	}
+	return 0
+}
+
+// isCapture reports whether the entry is money captured in the order's currency. Money in another currency is kept, and counted in
+// that currency's metrics, but pays nothing here.
+func isCapture(row *table.Order, e *table.Entry) bool {
+	return event.Type(e.Type) == event.PaymentCaptured && !e.Undone && e.Currency == row.Currency && row.Currency != ""
+}
 
 // takenBack is a retracted event, and the state in which it had been counted or observed.
 type takenBack struct {
@@ -80,43 +183,4 @@ func (o *Output) snapshot(row *table.Order) *table.Order {
 	}
 	o.snapshots = append(o.snapshots, snapshot{row, was})
 	return was
-}
-
-// earlierState returns how e was retracted in this step, or nil if it wasn't.
-func (o *Output) earlierState(e *table.Entry) *takenBack {
-	if i := slices.IndexFunc(o.takenBack, func(t takenBack) bool { return t.entry == e }); i >= 0 {
-		return &o.takenBack[i]
-	}
-	return nil
-}
-
-// replacedBy returns the retracted event that stood in for e until now: an outcome for its attempt, or a provisional or
-// presumed event for the real one. It returns nil unless e is the current event.
-func (o *Output) replacedBy(e *table.Entry) *takenBack {
-	if e != o.fresh {
-		return nil
-	}
-	for i, t := range o.takenBack {
-		lostAttempt := t.then.Attempt && !t.entry.Attempt && (e.Attempt || isAttempt(e))
-		gaveWay := e.Type == t.then.Type && (t.then.IsProvisional() || t.then.Presumed) && !t.then.Undone && t.entry.Undone
-		if lostAttempt || gaveWay {
-			return &o.takenBack[i]
-		}
-	}
-	return nil
-}
-
-// was returns the order and entry as which metrics have already counted e or its stand-in, or nil if they haven't.
-// Quantiles and top lists still have that value, and must not get it twice.
-func (o *Output) was(e *table.Entry) (*table.Order, *table.Entry) {
-	t := o.earlierState(e)
-	if t == nil {
-		if t = o.replacedBy(e); t != nil && !t.entry.Undone {
-			return nil, nil // implied attempts count only in rules
-		}
-	}
-	if t == nil || t.moved || !t.then.Counted || t.then.Undone || t.then.Type != e.Type {
-		return nil, nil
-	}
-	return t.was, t.then
 }

@@ -1,9 +1,7 @@
 package orders
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"weir/topology/event"
@@ -19,7 +17,7 @@ type Outcome uint8
 // The outcomes.
 const (
 	Applied   Outcome = iota + 1 // it is in the row, and in Contributions where it counts
-	Duplicate                    // its id was applied before: it counts once, but a copy may correct it (see copies.go)
+	Duplicate                    // its id was applied before: it counts once, but a copy may correct it
 	Waiting                      // it is in the row and will count once its order is there
 	Expired                      // older than the retention and without a row: whether it was counted before cannot be told
 	Refused                      // the row is full
@@ -120,6 +118,7 @@ type Output struct {
 	deleted   []*table.Order // earlier orders with this id that the row has dropped
 	takenBack []takenBack
 	snapshots []snapshot
+	stood     []stood
 	facts     rule.Facts
 	then      rule.Facts    // of an event that counts anew
 	earlier   rule.Observed // what that event had shown
@@ -130,7 +129,9 @@ func (o *Output) Reset() {
 	o.Outcome, o.Detail, o.Waiting, o.Reused = 0, "", 0, false
 	clear(o.takenBack)
 	clear(o.snapshots)
+	clear(o.stood)
 	o.fresh, o.deleted, o.takenBack, o.snapshots = nil, nil, o.takenBack[:0], o.snapshots[:0]
+	o.stood = o.stood[:0]
 	o.Contributions = o.Contributions[:0]
 	o.Observed = o.Observed[:0]
 	clear(o.Findings)
@@ -143,7 +144,7 @@ func (o *Output) refusal() error {
 }
 
 // Step folds one event into its order's row, which is empty for an order that was never seen. It keeps no state, reads no clock and
-// does not block.
+// does not block. The phases are in stepEvent.
 func Step(s *Settings, row *table.Order, in *Input, out *Output) {
 	if row.Provenance != nil || importOf(in.Event) != "" {
 		stepTracked(s, row, in, out)
@@ -169,283 +170,38 @@ func stepUntracked(s *Settings, row *table.Order, in *Input, out *Output) {
 	}
 }
 
-// stepEvent applies any event but a label.
+// stepEvent applies any event but a label, in four phases. The files of each phase are named after it.
 func stepEvent(s *Settings, row *table.Order, in *Input, out *Output) {
-	ev := in.Event
-	if ev.Summary {
-		readSummary(ev)
-	}
-	if in.wasErased {
-		eraseOnArrival(row, ev)
-	}
-	id := idOf(ev)
-	row.ImportedAtMs = max(row.ImportedAtMs, int64(ev.ImportedAt))
-	if twin := twinOf(row, ev); twin != nil || known(row, ev, id) {
-		row.Duplicates++
-		out.Outcome = Duplicate
-		if twin != nil {
-			stepCopy(row, twin, twin.Creation(), in, id, out)
-		} else if of, stored := copyOf(row, ev, id); stored != nil {
-			stepCopy(row, of, stored, in, id, out)
-		}
+	// Identify: which order is the event for, does that order have it already, and may the row take it?
+	c, ok := identify(s, row, in, out)
+	if !ok {
 		return
 	}
-	if len(row.Earlier) > 0 || ev.Type == event.OrderCreated && row.Created && isAnother(row, ev) {
-		stepReused(s, row, in, id, out)
+	// Merge: store the event and the facts that it has.
+	if !merge(row, &c, in, out) {
 		return
 	}
-	if !admit(s, row, in, out) {
-		return
+	changed := []*table.Order{c.order}
+	if c.isShared {
+		changed = ordersOf(row)
 	}
-	keepErased(row, ev)
-	before, waiting := told(row, ev.OrderID, in), Uncounted(row)
-	entry := addEntry(row, in, id, out)
-	row.LastAtMs = max(row.LastAtMs, int64(ev.At))
-	created := ev.Type == event.OrderCreated && !row.Created
-	learn(row, ev, created, out)
-	if out.Outcome, out.Waiting = Applied, int(Uncounted(row)-waiting); !row.Created {
-		out.Outcome = Waiting
+	for _, o := range changed {
+		// Retract: take back what no longer counts as it did.
+		retractOutdated(o, &c, out)
+		// Count: pass what is new or was retracted to metrics and rules.
+		count(o, &c, in, out)
 	}
-	if mayHaveStrays(row) {
-		finishReused(row, entry, in, map[*table.Order][]*table.Finding{row: before}, out)
-		return
-	}
-	finishStep(row, entry, in, before, out)
+	row.NextDueMs = nextDue(row)
 }
 
-// finishStep derives the order's state after an entry was added or changed. It then counts and judges what is new or
-// was retracted.
-func finishStep(row *table.Order, entry *table.Entry, in *Input, before []*table.Finding, out *Output) {
-	ev := in.Event
-	derive(row, isAttempt(entry) || isOutcome(entry), out)
-	if !row.Created {
-		for _, t := range out.takenBack {
-			if t.then.Counted {
-				contribute(row, t.entry, ev.OrderID, in, out)
-			}
-		}
-		observeDeclines(row, ev.OrderID, in, out)
-		row.NextDueMs = unplacedDue(row, in)
-		return
-	}
-	for _, e := range row.Entries {
-		if !e.Counted {
-			contribute(row, e, ev.OrderID, in, out)
-		}
-	}
-	countStages(row, out)
-	rejudge(row, ev.OrderID, in, before, out)
-}
+// change is what each phase of a step finds out for the following ones.
+type change struct {
+	id    uint64       // the hash of the event's id
+	order *table.Order // which of the row's orders takes the event; nil until merge has added a new one
+	entry *table.Entry // the event in that order; nil until merge has stored a new one
 
-// addEntry stores the current event in an order.
-func addEntry(row *table.Order, in *Input, id uint64, out *Output) *table.Entry {
-	ev := in.Event
-	e := insert(row, sortKey{int64(ev.At), kind(row, ev.Type), identityOf(row, ev, id)})
-	out.fresh = e
-	fill(e, in, row)
-	retractFollowers(row, e, out)
-	takeAttributes(row, e, in, out)
-	return e
-}
-
-// admit turns away what a row cannot take. A row is never older than its retention allows, see expiry, so an event at or before
-// watermark − retention may have been counted in a row that is gone, unless this row knows its order: what was in an earlier one then
-// never counted, for that one did not know it. The same holds for events that were so old under an earlier, shorter retention.
-// For imported events, see imports.go.
-func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
-	ev := in.Event
-	if ev.ImportedAt != 0 && (!row.Created || row.Creation().GetImported()) {
-		if out.Detail = whyNotImported(s, in); out.Detail != "" {
-			out.Outcome = Expired
-			return false
-		}
-	}
-	switch n := len(row.Entries); {
-	case !row.Created && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
-		out.Outcome = Expired
-		out.Detail = fmt.Sprintf("order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
-			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339))
-		return false
-	case n >= s.MaxEntries:
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the order already has the maximum of %d events", n)
-		return false
-	case n >= s.MaxWaiting && !row.Created && ev.Type != event.OrderCreated:
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the maximum of %d events are already waiting for order.created", n)
-		return false
-	case overflows(row, in):
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes)
-		return false
-	}
-	return true
-}
-
-// expiredTo is the time up to which events may be of orders that have expired; 0 if none have.
-func expiredTo(s *Settings, in *Input) event.UnixMilli {
-	if in.Watermark == 0 {
-		return in.Expired
-	}
-	return max(in.Expired, in.Watermark.Add(-s.Retention))
-}
-
-// kind is the type under which an event is kept: an order is created once, what creates it again is an update. Another order with the same id
-// is not: see reused.go. A summary is kept as a capture.
-func kind(row *table.Order, t event.Type) uint32 {
-	switch {
-	case t == event.OrderCreated && row.Created:
-		t = event.OrderUpdated
-	case t == event.PaymentSummary:
-		t = event.PaymentCaptured
-	}
-	return uint32(t)
-}
-
-// sortKey is the order of a row's entries.
-type sortKey struct {
-	at   int64
-	kind uint32
-	id   uint64
-}
-
-func (k sortKey) before(e *table.Entry) bool {
-	if k.at != e.AtMs {
-		return k.at < e.AtMs
-	}
-	if k.kind != e.Type {
-		return k.kind < e.Type
-	}
-	return k.id < e.IdHash
-}
-
-func sortEntries(entries []*table.Entry) {
-	slices.SortFunc(entries, func(a, b *table.Entry) int {
-		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Type, b.Type), cmp.Compare(a.IdHash, b.IdHash))
-	})
-}
-
-// insert makes room for an entry at its place. Rows from a pool have empty entries beyond their length: one of them is taken.
-func insert(row *table.Order, k sortKey) *table.Entry {
-	n := len(row.Entries)
-	var e *table.Entry
-	if n < cap(row.Entries) {
-		row.Entries = row.Entries[:n+1]
-		e = row.Entries[n]
-	} else {
-		row.Entries = append(row.Entries, nil)
-	}
-	if e == nil {
-		e = table.EntryFromVTPool()
-	}
-	i := n
-	for i > 0 && k.before(row.Entries[i-1]) {
-		row.Entries[i] = row.Entries[i-1]
-		i--
-	}
-	row.Entries[i] = e
-	e.AtMs, e.Type, e.IdHash = k.at, k.kind, k.id
-	return e
-}
-
-// fill sets an entry, which is empty but for its sort key.
-func fill(e *table.Entry, in *Input, row *table.Order) {
-	ev := in.Event
-	e.AmountMinor, e.Currency = ev.AmountMinor, ev.Currency
-	if !ev.HasAmount && !ev.Type.IsPayment() { // an order's entry has a currency if and only if it has a total
-		e.Currency = ""
-	}
-	switch {
-	case ev.Type.IsPayment():
-		e.Source, e.Reference, e.Country, e.Reason = ev.Method, ev.PaymentID, ev.Card.Country, ev.DeclineCode
-		fillPayment(e, ev)
-	case ev.Type.IsShipment():
-		e.Source, e.Reference, e.Country = ev.Carrier, ev.ShipmentID, ev.Country
-		e.ExpectedAtMs = int64(ev.ExpectedAt)
-	default:
-		e.Reason = ev.CancelReason
-	}
-	if b := &ev.Breakdown; *b != (event.Breakdown{}) {
-		e.Breakdown = &table.Breakdown{TaxMinor: b.Tax.Minor, HasTax: b.Tax.Known, ShippingMinor: b.Shipping.Minor,
-			HasShipping: b.Shipping.Known, DiscountMinor: b.Discount.Minor, HasDiscount: b.Discount.Known}
-	}
-	e.NoAmount = ev.Type.IsPayment() && !ev.HasAmount
-	e.EventId, e.Omitted, e.SnapshotAtMs = ev.ID, omitted(ev), int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))
-	e.Imported, e.TimeAssumed, e.Store = ev.ImportedAt != 0, ev.TimeAssumed, ev.Store
-	if ev.Summary || ev.Type == event.PaymentSummary {
-		e.Summary, e.StatedMinor = true, ev.AmountMinor
-	}
-	e.Topic, e.Offset, e.ArrivedAtMs, e.Counted = in.Record.Topic, in.Record.Offset, int64(in.Record.ArrivedAt), false
-	if e.Elsewhere = in.Record.Elsewhere; e.Elsewhere == in.Record.Partition+1 {
-		e.Elsewhere = 0
-	}
-	if ev.Type.IsShipment() && e.ExpectedAtMs == 0 {
-		e.ExpectedAtMs = firstExpected(row, e)
-	}
-}
-
-// fillPayment keeps what rules ask of a payment, which may have to wait for its order.
-func fillPayment(e *table.Entry, ev *event.Event) {
-	if c := &ev.Card; *c != (event.Card{Expiry: c.Expiry}) { // the expiry isn't stored
-		e.Card = &table.Card{Fingerprint: c.Fingerprint, Bin: c.BIN, Last4: c.Last4, Country: c.Country, Funding: c.Funding,
-			Brand: c.Brand}
-	}
-	e.Client = client(&ev.Client)
-	e.CustomerId, e.EmailHash, e.EmailDomain = ev.CustomerID, ev.EmailHash, ev.EmailDomain // see dropPayers
-	e.PartId, e.DeclineReason = partID(ev), ev.DeclineReason
-	e.DisputeReason, e.DisputeOutcome = ev.Dispute.Reason, ev.Dispute.Outcome
-	e.Presumed = ev.CapturePresumed && ev.Type == event.PaymentCaptured
-	if r := &ev.Risk; *r != (event.Risk{}) {
-		e.Risk = &table.Risk{Score: r.Score, HasScore: r.HasScore, Level: r.Level}
-	}
-	if c := &ev.Checks; *c != (event.Checks{}) {
-		e.Checks = &table.Checks{Address: c.Address, PostalCode: c.PostalCode, Cvc: c.CVC, ThreeDSecure: c.ThreeDSecure}
-	}
-}
-
-// partID returns the id of the capture, refund or dispute that an event is about, or "".
-func partID(ev *event.Event) string {
-	switch ev.Type {
-	case event.PaymentCaptured, event.PaymentCaptureFailed:
-		return ev.CaptureID
-	case event.PaymentRefunded, event.PaymentRefundFailed:
-		return ev.RefundID
-	case event.PaymentDisputed, event.PaymentDisputeClosed:
-		return ev.Dispute.ID
-	}
-	return ""
-}
-
-// client is nil where the event tells nothing of it.
-func client(c *event.Client) *table.Client {
-	if *c == (event.Client{}) {
-		return nil
-	}
-	return &table.Client{Ip: c.IP, DeviceId: c.DeviceID, SessionId: c.SessionID, UserAgent: c.UserAgent}
-}
-
-// firstExpected is the first date that the shipment's own topic told before e. Other topics do not count, so that interleaving does
-// not matter.
-func firstExpected(row *table.Order, e *table.Entry) int64 {
-	var first *table.Entry
-	for _, other := range row.Entries {
-		if other != e && event.Type(other.Type).IsShipment() && other.ExpectedAtMs != 0 && other.Reference == e.Reference &&
-			other.Topic == e.Topic && (first == nil || other.Offset < first.Offset) {
-			first = other
-		}
-	}
-	if first == nil {
-		return 0
-	}
-	return first.ExpectedAtMs
-}
-
-// Uncounted is how many events of the row wait for their order.
-func Uncounted(row *table.Order) (n int64) {
-	for i := 0; !row.Created && i < len(row.Entries); i++ {
-		if !event.Type(row.Entries[i].Type).IsAboutDeletion() { // its order may never come
-			n++
-		}
-	}
-	return n
+	isCopy        bool // the order already has the event
+	creates       bool // the event creates the order
+	isShared      bool // events may move between the orders that share the row
+	movesAttempts bool // other entries may imply a payment attempt than before
 }

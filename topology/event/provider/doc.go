@@ -30,6 +30,7 @@
 //	match.go                which order a provider's payment belongs to
 //	objects.go              the objects that a provider's API returns, as found in files
 //	exports.go              the rules that the presets for exported files share with the webhooks
+//	traits.go               what an event's id means to the orders group, in terms that name no provider
 //
 // # Event ids
 //

@@ -9,41 +9,14 @@ import (
 )
 
 // A webhook is a snapshot of an order or payment, so several webhooks yield copies of one event. They differ: a later
-// order.created has the edited total, a refund without a date takes the snapshot's, and only one of Stripe's webhooks
-// has the card. Whichever arrives first, the earliest snapshot's values count, and the others fill in what it lacks.
+// order.created has the edited total, a refund without a date takes the snapshot's, and only one webhook may have
+// the card. Whichever arrives first, the earliest snapshot's values count, and the others fill in what it lacks.
 //
 // An export is a snapshot too. Its copy gives way to a live one, and to that of a later import.
 
-// copyOf returns the stored event that a duplicate is a copy of, and its order, or nil if the two can't differ. Among
-// orders that share an id, only a store says which one that is.
-func copyOf(row *table.Order, ev *event.Event, id uint64) (*table.Order, *table.Entry) {
-	if len(row.Earlier) > 0 && row.Store == "" {
-		return nil, nil
-	}
-	for _, e := range row.Entries {
-		mayDiffer := ev.SnapshotAt != 0 && e.SnapshotAtMs != 0 || ev.ImportedAt != 0 || ev.TimeAssumed || e.Imported ||
-			e.TimeAssumed
-		hasID := e.IdHash == id || e.IdHash == typed(id, ev.Type)
-		if mayDiffer && hasID && e.EventType() == ev.Type && isRedelivery(row, e, ev) {
-			return row, e
-		}
-	}
-	for _, o := range row.Earlier {
-		if _, e := copyOf(o, ev, id); e != nil {
-			return o, e
-		}
-	}
-	return nil, nil
-}
-
-// stepCopy merges the current event into another copy of it, which one of the row's orders has stored.
-func stepCopy(row, of *table.Order, stored *table.Entry, in *Input, id uint64, out *Output) {
-	ev := in.Event
-	if overflows(row, in) {
-		return
-	}
-	in.reused = len(row.Earlier) > 0
-	keepErased(of, ev)
+// mergeDuplicate merges the current event into its stored copy, and reports whether anything must be counted again.
+func mergeDuplicate(row *table.Order, c *change, in *Input, out *Output) bool {
+	ev, of, stored := in.Event, c.order, c.entry
 	arrived := &table.Entry{AtMs: int64(ev.At), Type: stored.Type, Attributes: attributesOf(ev)}
 	fill(arrived, in, of)
 	wins := compareCopies(arrived, stored) < 0
@@ -56,16 +29,16 @@ func stepCopy(row, of *table.Order, stored *table.Entry, in *Input, id uint64, o
 	merged := stored.CloneVT()
 	mergeCopy(merged, arrived, wins)
 	if merged.AtMs != stored.AtMs || merged.EventId != stored.EventId {
-		merged.IdHash = identityOf(of, ev, id)
+		merged.IdHash = identityOf(of, ev, c.id)
 	}
 	replacesFacts := wins && ev.Type == event.OrderCreated
 	changesFacts := replacesFacts && !(arrived.Imported && hasFacts(of, ev)) || completesOrder(of, ev)
 	mayRestore := noteActive(of, ev) && of.DeletedAtMs() != 0
 	if merged.EqualVT(stored) && !changesFacts && !mayRestore {
-		return
+		return false
 	}
 
-	before := told(of, ev.OrderID, in)
+	out.noteFindings(of, in)
 	if in.Attributes && !slices.EqualFunc(merged.Attributes, stored.Attributes, (*table.Attribute).EqualVT) {
 		takeBackAll(of, out)
 	}
@@ -77,12 +50,7 @@ func stepCopy(row, of *table.Order, stored *table.Entry, in *Input, id uint64, o
 	stored.IdHash = merged.IdHash
 	sortEntries(of.Entries)
 	row.LastAtMs = max(row.LastAtMs, stored.AtMs)
-	if len(row.Earlier) > 0 && row.Store != "" || mayHaveStrays(of) {
-		finishReused(row, nil, in, map[*table.Order][]*table.Finding{of: before}, out)
-		return
-	}
-	finishStep(of, stored, in, before, out)
-	row.NextDueMs = nextDue(row)
+	return true
 }
 
 // hasFacts reports whether the order already has the facts of an order.created, as when a file is imported again.
@@ -98,7 +66,7 @@ func compareCopies(a, b *table.Entry) int {
 	x, y := statedAmount(a), statedAmount(b)
 	bySnapshot := cmp.Compare(a.SnapshotAtMs, b.SnapshotAtMs)
 	switch {
-	case isWooCommerceRefund(a) && a.EventId == b.EventId && bySnapshot != 0:
+	case isUndatedRefund(a) && a.EventId == b.EventId && bySnapshot != 0:
 		return bySnapshot
 	case rank(a) != rank(b):
 		return cmp.Compare(rank(a), rank(b))
@@ -114,11 +82,10 @@ func compareCopies(a, b *table.Entry) int {
 	return cmp.Or(bySnapshot, cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(x, y))
 }
 
-func statedAmount(e *table.Entry) int64 {
-	if e.Summary {
-		return e.StatedMinor
-	}
-	return e.AmountMinor
+// isCaptureOfHistory reports whether an imported capture was read from a payment provider's API, which shows in a
+// snapshot of the capture's own time. An export has the authorization's time and amount instead.
+func isCaptureOfHistory(e *table.Entry) bool {
+	return e.Imported && event.Type(e.Type) == event.PaymentCaptured && isFromProcessor(e) && e.SnapshotAtMs <= e.AtMs
 }
 
 // mergeCopy fills in what e lacks from another copy. If that one wins, its values replace those of e.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"weir/topology/event"
+	"weir/topology/event/provider"
 	"weir/topology/table"
 )
 
@@ -24,6 +25,17 @@ func learn(row *table.Order, ev *event.Event, created bool, out *Output) {
 		row.Created, row.CreatedAtMs = true, int64(ev.At)
 	}
 	takeAndMarkFacts(row, ev, created, out.fresh)
+}
+
+// noteActive records when a shop system without a history last showed the order. It reports whether that is later than
+// was known. An export's snapshot has the time of its import, which says nothing.
+func noteActive(o *table.Order, ev *event.Event) bool {
+	if ev.Type != event.OrderCreated || int64(ev.SnapshotAt) <= o.ActiveAtMs || ev.SnapshotAt == ev.ImportedAt ||
+		provider.TraitsOf(ev.ID, ev.PaymentID)&provider.FromState == 0 {
+		return false
+	}
+	o.ActiveAtMs = int64(ev.SnapshotAt)
+	return true
 }
 
 // completesOrder reports whether an event that doesn't create the order has facts for it.
@@ -68,6 +80,25 @@ func addsFacts(row *table.Order, ev *event.Event) bool {
 // addsTotal reports whether the event has the order's first nonzero total.
 func addsTotal(row *table.Order, ev *event.Event) bool {
 	return row.CreatedTotalMinor == 0 && ev.AmountMinor != 0 && (row.Currency == "" || row.Currency == ev.Currency)
+}
+
+// takeAndMarkFacts is like takeFacts, but also notes in an update's entry which facts it was the first to give. The
+// entry may be nil.
+func takeAndMarkFacts(row *table.Order, ev *event.Event, created bool, entry *table.Entry) {
+	if !created && entry != nil {
+		before := factBits(row)
+		takeFacts(row, ev, false)
+		entry.Supplied = factBits(row) &^ before
+		return
+	}
+	takeFacts(row, ev, created)
+	for _, e := range row.Entries {
+		if created && e.Supplied != 0 { // the update has overtaken order.created
+			own := new(table.Order)
+			takeFacts(own, ev, true)
+			e.Supplied &^= factBits(own)
+		}
+	}
 }
 
 // takeFacts copies the facts that the row lacks from the event. Facts label everything counted for the order, so they
@@ -147,16 +178,4 @@ func termsWith(row *table.Order, ev *event.Event, created bool) event.Terms {
 	}
 	return event.Terms{Payment: cmp.Or(a.Payment, b.Payment), Shipping: cmp.Or(a.Shipping, b.Shipping),
 		ShipBy: cmp.Or(a.ShipBy, b.ShipBy), Origin: cmp.Or(a.Origin, b.Origin), Buyer: cmp.Or(a.Buyer, b.Buyer)}
-}
-
-// dropPayers removes the customer and email of payments once the order has its own, which then take precedence.
-func dropPayers(row *table.Order) {
-	for _, e := range row.Entries {
-		if e.CustomerId != "" && row.CustomerId != "" {
-			e.CustomerId = ""
-		}
-		if e.EmailHash != "" && row.EmailHash != "" {
-			e.EmailHash, e.EmailDomain = "", ""
-		}
-	}
 }

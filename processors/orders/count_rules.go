@@ -296,6 +296,27 @@ func (in *Input) judgesAs(r *table.Raised) bool {
 	return now != nil && now.Hash == r.RuleHash && now.State.Evaluated()
 }
 
+// isQuiet reports whether rules must not be asked about an event, because it is history.
+func (in *Input) isQuiet(e *table.Entry) bool { return e.GetImported() && !in.judgesImports }
+
+// isQuietStep reports whether the current event is history, which must not raise anything on other events either.
+func (in *Input) isQuietStep() bool {
+	return in.Event != nil && in.Event.ImportedAt != 0 && !in.judgesImports
+}
+
+// citesImported reports whether a hit of an order rule rests on an imported event.
+func citesImported(row *table.Order, h *rule.Hit) bool {
+	for _, p := range h.Predicates {
+		for _, cited := range p.Events {
+			isCited := func(e *table.Entry) bool { return e.Imported && e.EventId == cited.Id && e.AtMs == cited.AtMs }
+			if slices.ContainsFunc(row.Entries, isCited) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Timer is called when the watermark has passed the row's deadline: its rules are judged again, or it expires. Hits that hold then
 // stay with the alerts. in has no event.
 func Timer(s *Settings, row *table.Order, orderID string, in *Input, out *Output) (expired bool) {

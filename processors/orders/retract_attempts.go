@@ -2,7 +2,6 @@ package orders
 
 import (
 	"slices"
-	"strings"
 
 	"weir/topology/event"
 	"weir/topology/table"
@@ -121,21 +120,6 @@ func (s *sentAttempts) search() {
 			s.unpaired[card] = true
 		}
 	}
-}
-
-func isAttempt(e *table.Entry) bool { return event.Type(e.Type) == event.PaymentAttempted }
-
-// isOutcome reports whether e is the result of an attempt, even if it was undone later.
-func isOutcome(e *table.Entry) bool {
-	t := e.EventType()
-	return t == event.PaymentAuthorized || t == event.PaymentFailed || t == event.PaymentCaptured ||
-		t == event.PaymentSummary && (e.Attempt || isExportedCardPayment(e))
-}
-
-// isExportedCardPayment reports whether a summary comes from an export's row with a card. Unlike a live summary, it is
-// the payment's only event. A backtest doesn't mark its tables as imported, so this also checks the event id.
-func isExportedCardPayment(e *table.Entry) bool {
-	return e.Card.GetFingerprint() != "" && (e.Imported || strings.HasPrefix(e.EventId, "import:"))
 }
 
 // explainsSummary reports whether e is a better report of the payment that a summary stands for.

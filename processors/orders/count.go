@@ -1,0 +1,245 @@
+package orders
+
+import (
+	"slices"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/metric"
+	"weir/topology/table"
+)
+
+// count is the last phase. It passes an order's new and retracted events to metrics and rules, and judges the order.
+// Without order.created, new events wait: see unplacedAfter.
+func count(o *table.Order, c *change, in *Input, out *Output) {
+	orderID := in.Event.OrderID
+	if !o.Created && !c.isShared {
+		for _, t := range out.takenBack {
+			if t.then.Counted {
+				contribute(o, t.entry, orderID, in, out)
+			}
+		}
+		observeDeclines(o, orderID, in, out)
+		o.NextDueMs = unplacedDue(o, in)
+		return
+	}
+	for _, e := range o.Entries {
+		if !e.Counted {
+			contribute(o, e, orderID, in, out)
+		}
+	}
+	countStages(o, out)
+	var before []*table.Finding
+	if i := slices.IndexFunc(out.stood, func(s stood) bool { return s.order == o }); i >= 0 {
+		before = out.stood[i].findings
+	}
+	rejudge(o, orderID, in, before, out)
+}
+
+// contribute counts an event, unless it is undone. Once the order is known, only what tells entities apart stays of the
+// event's client.
+func contribute(row *table.Order, e *table.Entry, orderID string, in *Input, out *Output) {
+	e.Counted, e.NoTotal = true, event.Type(e.Type).Stream() == "orders" && !row.HasCreatedTotal()
+	if row.Counts(e) {
+		was, wasEntry := out.was(e)
+		out.Contributions = append(out.Contributions, Contribution{Sign: 1, Facts: metric.Facts{Type: event.Type(e.Type),
+			At: event.UnixMilli(e.AtMs), Order: row, Entry: e, Was: was, WasEntry: wasEntry, NoTotal: e.NoTotal}})
+	}
+	countAnswer(row, e, out)
+	if in.Rules != nil && !e.Observed {
+		observe(row, e, orderID, in, out)
+	}
+	e.Observed = false
+	judgedAgain := in.Attributes || in.Rules != nil && in.Rules.ReadsSessions()
+	if c := e.Client; c != nil && row.Created && !judgedAgain {
+		if c.SessionId, c.UserAgent = "", ""; c.Ip == "" && c.DeviceId == "" {
+			e.Client = nil
+		}
+	}
+}
+
+// was returns the order and entry as which metrics have already counted e or its stand-in, or nil if they haven't.
+// Quantiles and top lists still have that value, and must not get it twice.
+func (o *Output) was(e *table.Entry) (*table.Order, *table.Entry) {
+	t := o.earlierState(e)
+	if t == nil {
+		if t = o.replacedBy(e); t != nil && !t.entry.Undone {
+			return nil, nil // implied attempts count only in rules
+		}
+	}
+	if t == nil || t.moved || !t.then.Counted || t.then.Undone || t.then.Type != e.Type {
+		return nil, nil
+	}
+	return t.was, t.then
+}
+
+// earlierState returns how e was retracted in this step, or nil if it wasn't.
+func (o *Output) earlierState(e *table.Entry) *takenBack {
+	if i := slices.IndexFunc(o.takenBack, func(t takenBack) bool { return t.entry == e }); i >= 0 {
+		return &o.takenBack[i]
+	}
+	return nil
+}
+
+// replacedBy returns the retracted event that stood in for e until now: an outcome for its attempt, or a provisional or
+// presumed event for the real one. It returns nil unless e is the current event.
+func (o *Output) replacedBy(e *table.Entry) *takenBack {
+	if e != o.fresh {
+		return nil
+	}
+	for i, t := range o.takenBack {
+		lostAttempt := t.then.Attempt && !t.entry.Attempt && (e.Attempt || isAttempt(e))
+		gaveWay := e.Type == t.then.Type && (t.then.IsProvisional() || t.then.Presumed) && !t.then.Undone && t.entry.Undone
+		if lostAttempt || gaveWay {
+			return &o.takenBack[i]
+		}
+	}
+	return nil
+}
+
+// countAnswer counts a payment attempt as unanswered, in the attempt's window, until another event for the same payment
+// arrives. This makes an outage at the payment provider visible, while answered attempts net to zero. It doesn't
+// compare timestamps, because the shop and the provider have different clocks.
+func countAnswer(row *table.Order, e *table.Entry, out *Output) {
+	switch t := event.Type(e.Type); {
+	case t == event.PaymentAttempted && e.TimeAssumed: // it only carries the card of an export that has no results
+	case t == event.PaymentAttempted:
+		for _, other := range row.Entries {
+			if answers(other, e) {
+				return
+			}
+		}
+		setUnanswered(row, e, true, out)
+	case t.IsPayment():
+		for _, other := range row.Entries {
+			if other.Unanswered && answers(e, other) {
+				setUnanswered(row, other, false, out)
+			}
+		}
+	}
+}
+
+func answers(e, attempt *table.Entry) bool {
+	t := event.Type(e.Type)
+	return t.IsPayment() && t != event.PaymentAttempted && e.Reference == attempt.Reference
+}
+
+func setUnanswered(row *table.Order, attempt *table.Entry, unanswered bool, out *Output) {
+	attempt.Unanswered = unanswered
+	sign := int64(-1)
+	if unanswered {
+		sign = 1
+	}
+	out.Contributions = append(out.Contributions, Contribution{Sign: sign, Facts: metric.Facts{
+		Type: event.PaymentAttempted, At: event.UnixMilli(attempt.AtMs), Order: row, Entry: attempt, Unanswered: true}})
+}
+
+// Funnel stages of Order.stages. Values are stored: never renumber.
+const (
+	StageCreated uint32 = 1 << iota
+	StagePaid
+	StageDispatched
+	StageDelivered
+)
+
+var stageNames = [...]string{
+	StageCreated: "created", StagePaid: "paid", StageDispatched: "dispatched", StageDelivered: "delivered",
+}
+
+// countStages counts the funnel stages that the order has reached since the last event, and takes back those that it has left.
+func countStages(row *table.Order, out *Output) { changeStages(row, stages(row), out) }
+
+// changeStages counts in the window of the order's creation.
+func changeStages(row *table.Order, now uint32, out *Output) {
+	changed := now ^ row.Stages
+	for stage := StageCreated; stage <= StageDelivered && changed != 0; stage <<= 1 {
+		if changed&stage == 0 {
+			continue
+		}
+		sign := int64(1)
+		if now&stage == 0 {
+			sign = -1
+		}
+		out.Contributions = append(out.Contributions, Contribution{Sign: sign,
+			Facts: metric.Facts{At: event.UnixMilli(row.CreatedAtMs), Order: row, Stage: stageNames[stage]}})
+	}
+	row.Stages = now
+}
+
+// stages are the funnel stages that the row has reached.
+func stages(row *table.Order) (set uint32) {
+	if !row.IsPlaced() {
+		return 0
+	}
+	set = StageCreated
+	if row.PaidAtMs != 0 {
+		set |= StagePaid
+	}
+	if row.DispatchedAtMs != 0 {
+		set |= StageDispatched
+	}
+	if row.DeliveredAtMs != 0 && metric.AllDelivered(row, nil) {
+		set |= StageDelivered
+	}
+	return set
+}
+
+// unplacedAfter is how long a payment or shipment event waits for its order, in event time. By then all sources have
+// been read past the order's time, so there is no order yet. Many checkouts create one only after payment, and an order
+// may predate weir. The event is then counted without the order's facts, and recounted with them if the order arrives.
+const unplacedAfter = time.Minute
+
+// unplacedDue returns the time at which the next event waiting for an unknown order should be counted, or 0 if there is
+// none.
+func unplacedDue(row *table.Order, in *Input) int64 {
+	for _, e := range row.Entries {
+		if !e.Counted && standsAlone(e, in) {
+			return e.AtMs + unplacedAfter.Milliseconds()
+		}
+	}
+	return 0
+}
+
+func standsAlone(e *table.Entry, in *Input) bool {
+	t := event.Type(e.Type)
+	return (t.IsPayment() || t.IsShipment()) && !mayRepeatDeleted(e, in)
+}
+
+// mayRepeatDeleted reports whether an imported summary without its order may include money of a deleted order. A
+// summary covers all that came before it, so its own day says little.
+func mayRepeatDeleted(e *table.Entry, in *Input) bool {
+	days := in.imports.GetDeletedDays()
+	return e.Imported && e.Summary && (in.imports.GetUntrackedMs() > 0 || len(days) > 0 && days[0] <= e.AtMs/dayMs)
+}
+
+// observeDeclines shows rules the declined payments of an unknown order at once. Card testers never get as far as an
+// order, and try hundreds of cards in unplacedAfter. Metrics still wait for the order's labels.
+func observeDeclines(row *table.Order, orderID string, in *Input, out *Output) {
+	for _, e := range row.Entries {
+		if in.Rules != nil && event.Type(e.Type) == event.PaymentFailed && !e.Counted && !e.Observed {
+			e.Observed = true
+			observe(row, e, orderID, in, out)
+		}
+	}
+}
+
+// countUnplaced counts the events that have waited unplacedAfter for their order.
+func countUnplaced(row *table.Order, orderID string, in *Input, out *Output) {
+	for _, e := range row.Entries {
+		if !e.Counted && standsAlone(e, in) && event.UnixMilli(e.AtMs).Add(unplacedAfter) <= in.Watermark {
+			contribute(row, e, orderID, in, out)
+		}
+	}
+	row.NextDueMs = unplacedDue(row, in)
+}
+
+// nextDue returns the earliest time at which any of the row's orders must be checked against the rules again, or 0.
+func nextDue(row *table.Order) int64 {
+	due := row.NextDueMs
+	for _, o := range row.Earlier {
+		if o.NextDueMs > 0 && (due == 0 || o.NextDueMs < due) {
+			due = o.NextDueMs
+		}
+	}
+	return due
+}

@@ -1,0 +1,145 @@
+package orders
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// admit turns away what a row cannot take. A row is never older than its retention allows, see expiry, so an event at or before
+// watermark − retention may have been counted in a row that is gone, unless this row knows its order: what was in an earlier one then
+// never counted, for that one did not know it. The same holds for events that were so old under an earlier, shorter retention.
+// For imported events, see imports.go.
+func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
+	ev := in.Event
+	if ev.ImportedAt != 0 && (!row.Created || row.Creation().GetImported()) {
+		if out.Detail = whyNotImported(s, in); out.Detail != "" {
+			out.Outcome = Expired
+			return false
+		}
+	}
+	switch n := len(row.Entries); {
+	case !row.Created && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
+		out.Outcome = Expired
+		out.Detail = fmt.Sprintf("order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
+			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339))
+		return false
+	case n >= s.MaxEntries:
+		out.Outcome = Refused
+		out.Detail = fmt.Sprintf("the order already has the maximum of %d events", n)
+		return false
+	case n >= s.MaxWaiting && !row.Created && ev.Type != event.OrderCreated:
+		out.Outcome = Refused
+		out.Detail = fmt.Sprintf("the maximum of %d events are already waiting for order.created", n)
+		return false
+	case overflows(row, in):
+		out.Outcome = Refused
+		out.Detail = fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes)
+		return false
+	}
+	return true
+}
+
+// expiredTo is the time up to which events may be of orders that have expired; 0 if none have.
+func expiredTo(s *Settings, in *Input) event.UnixMilli {
+	if in.Watermark == 0 {
+		return in.Expired
+	}
+	return max(in.Expired, in.Watermark.Add(-s.Retention))
+}
+
+// whyNotImported returns why an imported event may have been counted in a deleted order, or "" if it can't have been.
+func whyNotImported(s *Settings, in *Input) string {
+	at := in.Event.At
+	switch day, untracked := int64(at)/dayMs, event.UnixMilli(in.imports.GetUntrackedMs()); {
+	case at <= untracked:
+		return fmt.Sprintf("it may have been counted before: orders up to %s were deleted without a record of which "+
+			"(orders.retention); import it into a new installation", untracked.Time().Format(time.DateOnly))
+	case coversDays(in.imports.GetDeletedDays(), day, day):
+		return fmt.Sprintf("it may have been counted before: weir had orders around %s, and has deleted them "+
+			"(orders.retention, now %v)", at.Time().Format(time.DateOnly), s.Retention)
+	}
+	return ""
+}
+
+// maxRowBytes bounds a row: it is one Kafka record, and must fit wherever the records that made it did. Brokers take 1,048,588 bytes
+// unless told otherwise, the client sends 1,000,012.
+const maxRowBytes = 640 << 10
+
+// What a row can hold without being measured, which costs as much as encoding it: an entry has at most 16 texts of
+// 1 KiB and 5 KiB of attributes, an item four texts. With maxRaisedBytes both they and maxRowBytes stay below what the
+// client sends.
+const (
+	unmeasuredEntries = 30
+	unmeasuredItems   = 16
+)
+
+// overflows reports whether the row would become too large for one record.
+func overflows(row *table.Order, in *Input) bool {
+	ev := in.Event
+	if len(row.Entries) < unmeasuredEntries && len(row.Items)+len(ev.Items) <= unmeasuredItems {
+		return false
+	}
+	const entry, item = 256, 32 // what numbers, tags and fixed words take beside the texts
+	card, client := &ev.Card, &ev.Client
+	grows := entry + len(in.Record.Topic) + len(ev.ID) + len(ev.Method) + len(ev.PaymentID) + len(ev.DeclineCode) + len(ev.Carrier) + len(ev.ShipmentID) +
+		len(ev.CancelReason) + len(card.Fingerprint) + len(card.BIN) + len(card.Last4) + len(card.Funding) +
+		len(client.IP) + len(client.DeviceID) + len(client.SessionID) + len(client.UserAgent) +
+		len(partID(ev)) + len(ev.CustomerID) + len(ev.EmailHash) + len(ev.EmailDomain) + len(card.Brand) +
+		len(ev.Store) + len(ev.Number)
+	for _, a := range ev.Attributes {
+		grows += item + len(a.Name) + len(a.Value)
+	}
+	for i := range ev.Items {
+		grows += item + len(ev.Items[i].ProductID) + len(ev.Items[i].Category) + len(ev.Items[i].SellerID) +
+			len(ev.Items[i].Name)
+	}
+	return row.SizeVT()+grows > maxRowBytes
+}
+
+// forget drops the earlier orders whose retention has expired.
+func forget(s *Settings, row *table.Order, watermark event.UnixMilli, out *Output) {
+	row.Earlier = slices.DeleteFunc(row.Earlier, func(o *table.Order) bool {
+		last := max(o.CreatedAtMs, row.ImportedAtMs)
+		for _, e := range o.Entries {
+			last = max(last, e.AtMs)
+		}
+		isOver := watermark > 0 && expiry(s, last) <= watermark
+		if isOver {
+			out.deleted = append(out.deleted, o)
+		}
+		return isOver
+	})
+}
+
+// admitReused reports whether to accept an event for a reused id. It rejects events that might be redeliveries for an
+// order that is no longer stored, and drops the oldest orders if the row is too large.
+func admitReused(s *Settings, row *table.Order, in *Input, out *Output, another bool) bool {
+	ev, oldest := in.Event, placedOrders(row)[0]
+	if another && ev.ImportedAt != 0 {
+		if out.Detail = whyNotImported(s, in); out.Detail != "" {
+			out.Outcome = Expired
+			return false
+		}
+	}
+	switch {
+	case another && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
+		out.Outcome = Expired
+		out.Detail = fmt.Sprintf("newer orders have this id, and orders up to %s have expired (orders.retention, now %v)",
+			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention)
+		return false
+	case len(row.Earlier) >= maxEarlier && int64(ev.At) < oldest.CreatedAtMs-aheadOfOrder.Milliseconds():
+		out.Outcome = Refused
+		out.Detail = fmt.Sprintf("this event's order is no longer stored; %d later orders have the same id",
+			len(row.Earlier)+1)
+		return false
+	}
+	for len(row.Earlier) > 0 && (len(row.Earlier) > maxEarlier || row.SizeVT() > maxRowBytes/2) {
+		out.deleted = append(out.deleted, row.Earlier[0])
+		row.Earlier = slices.Delete(row.Earlier, 0, 1)
+	}
+	return another || admit(s, row, in, out)
+}

@@ -1,0 +1,137 @@
+package orders
+
+import (
+	"slices"
+
+	"weir/topology/event"
+	"weir/topology/table"
+)
+
+// mayHaveStrays is the quick check for isStray that nearly all orders fail.
+func mayHaveStrays(o *table.Order) bool {
+	return o.Created && o.Store != "" && slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
+		return differ(o.Store, e.Store) && isFromProcessor(e)
+	})
+}
+
+// reassign moves each event to the order it belongs to, which may have been unknown when the event arrived. Moved
+// events are retracted so that they can be recounted. That is exact for counts and sums, while distinct counts and
+// quantiles keep the old value.
+//
+// Creations and updates stay with their order. The exceptions are a newly arrived update, because an order.updated
+// doesn't say which order it is for, and one of another store.
+func reassign(row *table.Order, fresh *table.Entry, update bool, out *Output) {
+	orders, placed := ordersOf(row), placedOrders(row)
+	var all []*table.Entry
+	for _, o := range orders {
+		all = append(all, o.Entries...)
+	}
+	homes := map[*table.Entry]*table.Order{}
+	moved := map[*table.Order][]*table.Entry{}
+	for _, o := range orders {
+		for _, e := range o.Entries {
+			row.LastAtMs = max(row.LastAtMs, e.AtMs)
+			if t := event.Type(e.Type); t == event.OrderCreated ||
+				t == event.OrderUpdated && !(update && e == fresh) && !differ(o.Store, e.Store) {
+				continue
+			}
+			own := ofStore(placed, storeOf(all, e))
+			home := own[homeOf(own, startOf(all, e))]
+			if isStray(home, all, e) {
+				home = straysOf(row)
+			}
+			if home == o {
+				continue
+			}
+			if retract(o, e, out) {
+				out.takenBack[len(out.takenBack)-1].moved = true
+			}
+			homes[e], moved[home] = home, append(moved[home], e)
+		}
+	}
+	for _, o := range orders {
+		for _, e := range o.Entries {
+			if home := homes[e]; home != nil {
+				retractFollowers(o, e, out)
+				retractFollowers(home, e, out)
+				if event.Type(e.Type).IsAboutDeletion() {
+					takeBackAll(o, out)
+					takeBackAll(home, out)
+				}
+			}
+		}
+	}
+	for _, o := range orders {
+		o.Entries = slices.DeleteFunc(o.Entries, func(e *table.Entry) bool { return homes[e] != nil })
+	}
+	for o, entries := range moved {
+		if IsErased(o) {
+			for _, e := range entries {
+				e.CustomerId, e.EmailHash = "", ""
+				stripEntry(e)
+			}
+		}
+		o.Entries = append(o.Entries, entries...)
+		sortEntries(o.Entries)
+	}
+	row.Earlier = slices.DeleteFunc(row.Earlier, func(o *table.Order) bool { return len(o.Entries) == 0 })
+}
+
+// storeOf returns an event's store, or else that of another event of its payment or parcel.
+func storeOf(all []*table.Entry, e *table.Entry) string {
+	for i := 0; e.Store == "" && e.Reference != "" && i < len(all); i++ {
+		if all[i].Store != "" && all[i].Reference == e.Reference {
+			return all[i].Store
+		}
+	}
+	return e.Store
+}
+
+// startOf returns the time at which an event's payment or shipment started. This keeps a refund with the order that was
+// paid for, however late it arrives. Payment ids may be reused too, so it follows the closest earlier event with the
+// same id.
+func startOf(all []*table.Entry, e *table.Entry) int64 {
+	for e.Reference != "" {
+		var before *table.Entry
+		for _, other := range all {
+			if other.Reference == e.Reference && event.Type(other.Type).Stream() == event.Type(e.Type).Stream() && other.Type < e.Type &&
+				other.AtMs <= e.AtMs && (before == nil || other.AtMs > before.AtMs) {
+				before = other
+			}
+		}
+		if before == nil {
+			break
+		}
+		e = before
+	}
+	return e.AtMs
+}
+
+// isStray reports whether an event of a payment provider is for a store that weir has no such order of. Several stores
+// can share the provider's account. A payment of the order's total is taken to be from before or after a move.
+func isStray(o *table.Order, all []*table.Entry, e *table.Entry) bool {
+	if !isFromProcessor(e) || !differ(o.Store, storeOf(all, e)) {
+		return false
+	}
+	return !slices.ContainsFunc(all, func(paid *table.Entry) bool {
+		return paid.Reference == e.Reference && isOutcome(paid) && hasHadTotal(o, paid) &&
+			max(paid.AtMs-o.CreatedAtMs, o.CreatedAtMs-paid.AtMs) < reusedAfter.Milliseconds()
+	})
+}
+
+func hasHadTotal(o *table.Order, payment *table.Entry) bool {
+	return slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
+		t := event.Type(e.Type)
+		return (t == event.OrderCreated || t == event.OrderUpdated) && e.AmountMinor == payment.AmountMinor &&
+			e.Currency == payment.Currency
+	})
+}
+
+// straysOf returns the order that keeps a row's stray events, and adds it if there is none. It is the first of the
+// earlier orders and is never created, so its events count like any others without an order.
+func straysOf(row *table.Order) *table.Order {
+	if len(row.Earlier) == 0 || row.Earlier[0].Created {
+		row.Earlier = slices.Insert(row.Earlier, 0, new(table.Order))
+	}
+	return row.Earlier[0]
+}

@@ -1,0 +1,200 @@
+package orders
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"weir/topology/event"
+	"weir/topology/event/provider"
+	"weir/topology/table"
+)
+
+// An export and the live feed report the same facts under different ids, and the export knows less. So an event that is
+// imported, has an assumed time or is a summary is provisional: it counts until the order has a better report of it.
+
+// sameMoment is how far apart two sources may date one fact. An export may have only its day, in another time zone.
+const sameMoment = 36 * time.Hour
+
+// undoReplaced undoes the provisional events that have a better report. Each report replaces at most one event of each
+// rank, so two equal refunds in an export need two in the live feed. Matches by id go first. Summaries of money are
+// left to allocateSummaries.
+func undoReplaced(entries []*table.Entry, effects []effect) {
+	var provisional []int
+	for i, e := range entries {
+		t := event.Type(e.Type)
+		if e.IsProvisional() && !isMoneySummary(e) && t != event.OrderCreated && t != event.OrderUpdated {
+			provisional = append(provisional, i)
+		}
+	}
+	slices.SortStableFunc(provisional, func(a, b int) int { return cmp.Compare(rank(entries[a]), rank(entries[b])) })
+	for len(provisional) > 0 {
+		r, n := rank(entries[provisional[0]]), 1
+		for n < len(provisional) && rank(entries[provisional[n]]) == r {
+			n++
+		}
+		taken := make([]bool, len(entries))
+		for _, needsID := range []bool{true, false} {
+			for _, i := range provisional[:n] {
+				e := entries[i]
+				for k := 0; k < len(entries) && !effects[i].superseded; k++ {
+					other := entries[k]
+					if other.Type != e.Type || effects[k].superseded || isMoneySummary(other) ||
+						cmp.Or(cmp.Compare(rank(other), r), cmp.Compare(k, i)) >= 0 {
+						continue
+					}
+					if isOfWholeOrder(e) || !taken[k] && (!needsID || sharesID(e, other)) && isSameFact(e, other) {
+						effects[i].undone, effects[i].superseded, taken[k] = true, true, true
+					}
+				}
+			}
+		}
+		provisional = provisional[n:]
+	}
+}
+
+// isOfWholeOrder reports whether e says what state the order is in, so that any event of its type says the same.
+func isOfWholeOrder(e *table.Entry) bool {
+	return e.Summary || event.Type(e.Type) == event.OrderCancelled
+}
+
+func sharesID(a, b *table.Entry) bool {
+	return a.PartId != "" && a.PartId == b.PartId || a.Reference != "" && a.Reference == b.Reference
+}
+
+// isSameFact reports whether a provisional event and another one of its type, which isn't worse, are about the same
+// capture, refund, parcel and so on. An export's ids may be of another system than the live feed's, so different ids
+// only distinguish events if both are imported or both are live.
+func isSameFact(e, other *table.Entry) bool {
+	t := event.Type(e.Type)
+	switch {
+	case e.PartId != "" && e.PartId == other.PartId:
+		return true
+	case isOtherFact(e, other):
+		return false
+	case e.Imported && other.Imported && !other.Summary && e.SnapshotAtMs == other.SnapshotAtMs: // one import
+		return false
+	case e.Imported == other.Imported && (differ(e.PartId, other.PartId) || differ(e.Reference, other.Reference)):
+		return false
+	case t.IsPayment() && !e.NoAmount && !other.NoAmount &&
+		(e.AmountMinor != other.AmountMinor || e.Currency != other.Currency):
+		return false
+	}
+	isRepeatable := t == event.PaymentRefunded || t == event.PaymentFailed || t == event.PaymentAttempted ||
+		t == event.ShipmentInTransit || t == event.ShipmentFailed
+	hasSameID := !isRepeatable && sharesID(e, other)
+	if rank(e) == rank(other) {
+		return hasSameID && e.SnapshotAtMs != other.SnapshotAtMs // two exports
+	}
+	isNear := max(e.AtMs-other.AtMs, other.AtMs-e.AtMs) <= sameMoment.Milliseconds()
+	return hasSameID || (isNear || e.TimeAssumed || other.Summary) && other.AtMs <= horizon(e)
+}
+
+// isOtherFact reports whether an event from a provider's history differs from another of its events. Both have the
+// provider's own ids, except that an export may lack the time in that of a decline.
+func isOtherFact(e, other *table.Entry) bool {
+	name := provider.NameOf(e.EventId)
+	return !e.Summary && !e.TimeAssumed && name != "" && name == provider.NameOf(other.EventId) &&
+		!strings.HasPrefix(other.EventId, e.EventId+":") &&
+		(e.AtMs != other.AtMs || differ(e.PartId, other.PartId) || differ(e.Reference, other.Reference))
+}
+
+func isMoneySummary(e *table.Entry) bool { return e.Summary && event.Type(e.Type).IsPayment() }
+
+// horizon returns the time after which nothing can be what a provisional event reports: a refund or dispute that is
+// newer than an export isn't in it. Captures and parcels have no such limit, because shops call an order paid or
+// shipped before the provider or carrier does.
+func horizon(e *table.Entry) int64 {
+	if t := event.Type(e.Type); e.SnapshotAtMs != 0 && (t == event.PaymentRefunded || t == event.PaymentDisputed) {
+		return max(e.SnapshotAtMs, e.AtMs)
+	}
+	return math.MaxInt64
+}
+
+// allocateSummaries distributes the money that only summaries report, for each type and currency.
+func allocateSummaries(entries []*table.Entry, effects []effect) {
+	var done []*table.Entry
+	for _, e := range entries {
+		if isMoneySummary(e) && !slices.ContainsFunc(done, func(d *table.Entry) bool { return isSameMoney(d, e) }) {
+			allocate(entries, effects, e)
+			done = append(done, e)
+		}
+	}
+}
+
+func isSameMoney(a, b *table.Entry) bool { return a.Type == b.Type && a.Currency == b.Currency }
+
+// allocate distributes the money of one type and currency. That is the highest stated amount less the events that it
+// may include. Undone events are subtracted too, or a summary would fill in a failed capture again. By rank and then in
+// time order, each summary gets as much of this gap as it proves had moved by its time.
+func allocate(entries []*table.Entry, effects []effect, like *table.Entry) {
+	var summaries []int
+	sums := make([]int64, len(entries)+1) // running total of the events that aren't summaries
+	for i, e := range entries {
+		sums[i+1] = sums[i]
+		switch {
+		case !isSameMoney(e, like):
+		case e.Summary:
+			summaries = append(summaries, i)
+		case !effects[i].superseded:
+			sums[i+1] += e.AmountMinor
+		}
+	}
+	convertedAt, most := firstConverted(entries, like), mostCaptured(entries, like)
+	uncoveredAt := func(summary *table.Entry, at int64) int64 {
+		stated := summary.StatedMinor
+		if summary.Imported && convertedAt != 0 && convertedAt <= horizon(summary) {
+			return 0
+		} else if summary.Imported {
+			stated = min(stated, most)
+		}
+		return stated - sums[sort.Search(len(entries), func(i int) bool { return entries[i].AtMs > at })]
+	}
+	var gap, allocated int64
+	for _, i := range summaries {
+		gap = max(gap, uncoveredAt(entries[i], horizon(entries[i])))
+	}
+	slices.SortStableFunc(summaries, func(a, b int) int { return cmp.Compare(rank(entries[a]), rank(entries[b])) })
+	for _, i := range summaries {
+		share := max(0, min(gap, uncoveredAt(entries[i], entries[i].AtMs))-allocated)
+		effects[i] = effect{undone: share == 0, amountMinor: share}
+		allocated += share
+	}
+}
+
+// firstConverted returns the time of the first live event of a summary's type, if all of them are in other currencies,
+// and otherwise 0. An export is in the shop's currency, while webhooks report the same money in the customer's.
+func firstConverted(entries []*table.Entry, summary *table.Entry) (at int64) {
+	for _, e := range entries {
+		switch {
+		case e.Type != summary.Type || e.Imported || e.Currency == "":
+		case e.Currency == summary.Currency:
+			return 0
+		default:
+			first(&at, e)
+		}
+	}
+	return at
+}
+
+// mostCaptured returns the most that an imported summary can count for. An export calls an order paid, and its total
+// may include an item that was removed before the capture. A live update has the right total, less any refunds.
+func mostCaptured(entries []*table.Entry, summary *table.Entry) int64 {
+	var total, refunded int64
+	for _, e := range entries {
+		switch t := event.Type(e.Type); {
+		case e.Currency != summary.Currency:
+		case t == event.OrderUpdated && !e.Imported:
+			total = e.AmountMinor
+		case t == event.PaymentRefunded:
+			refunded += statedAmount(e)
+		}
+	}
+	if total == 0 || !summary.IsCaptureSummary() {
+		return math.MaxInt64
+	}
+	return total + refunded
+}

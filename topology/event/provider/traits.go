@@ -1,0 +1,96 @@
+package provider
+
+import "strings"
+
+// Readers keep no state, and stored orders outlive weir's versions. So some of what an event means shows only in its
+// id, as the readers write or once wrote it. This file translates ids into terms that name no provider. What it says
+// about an id must never change, or stored orders would be counted differently.
+
+// Traits is a set of properties that an event has because of where it comes from.
+type Traits uint8
+
+// The traits.
+const (
+	// FromProcessor means that the event comes from a payment provider, which knows what money has moved.
+	FromProcessor Traits = 1 << iota
+	// FromState means that the event was inferred from an order's current state, because its system keeps no history.
+	// Each edit of a cancelled order then yields another cancellation, a refund has the time of the order's last
+	// change, and an order that was restored may simply be there again.
+	FromState
+	// MayLackTime means that earlier versions wrote the id of a declined payment without the time at its end.
+	MayLackTime
+	// MayBeRetimed means that two reports of one refund can be a few seconds apart, and then have different refund ids.
+	MayBeRetimed
+	// StatesTotal marks the capture that earlier versions made of a paid order's total.
+	StatesTotal
+	// PresumesCapture marks the capture that is inferred from an authorization. Earlier versions didn't flag it.
+	PresumesCapture
+	// MarksTest marks the only event that is kept of a test order, because the disputes of such orders look real.
+	MarksTest
+)
+
+// TraitsOf returns the traits of the event with the given id and payment id. It doesn't allocate.
+func TraitsOf(id, paymentID string) (t Traits) {
+	name, rest, hasRest := strings.Cut(id, ":")
+	if name == "stripe" || name == "adyen" {
+		t = FromProcessor
+	}
+	ofPayment := func(suffix string) bool {
+		payment, ok := strings.CutSuffix(rest, suffix)
+		return ok && payment == paymentID
+	}
+	switch {
+	case !hasRest:
+	case name == "woocommerce":
+		t |= FromState | MayLackTime
+	case name == "stripe":
+		t |= MayBeRetimed
+	case name == "adyen" && ofPayment(":captured"):
+		t |= PresumesCapture
+	case name == "shopify" && ofPayment(":paid"):
+		t |= StatesTotal
+	case name == "shopify" && strings.HasSuffix(id, ":test"):
+		t |= MarksTest
+	}
+	return t
+}
+
+// NameOf returns the provider whose reader wrote an event's id, or "".
+func NameOf(id string) string {
+	switch name, _, _ := strings.Cut(id, ":"); name {
+	case "woocommerce", "shopify", "stripe", "adyen":
+		return name
+	}
+	return ""
+}
+
+// ProcessorOf returns the payment provider that a shop system's payment method names, or "".
+func ProcessorOf(method string) string {
+	method = strings.ToLower(method)
+	for _, name := range []string{"stripe", "adyen"} {
+		if strings.Contains(method, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// RefundsListed returns the ids of the refunds that an order had at the time of an event, separated by commas, or "*"
+// for all. It returns false if the event's id doesn't list them.
+func RefundsListed(id string) (ids string, ok bool) {
+	if !strings.HasPrefix(id, "woocommerce:") {
+		return "", false
+	}
+	_, ids, ok = strings.Cut(id, ":refunds:")
+	return ids, ok
+}
+
+// DeletedPrefix is for a deletion that names its order by an internal id, which may equal another order's number. It
+// returns how the ids of the deleted order's events start, such as "woocommerce:32:". The id of its order.created
+// continues with "created". For any other event it returns "".
+func DeletedPrefix(id string) string {
+	if i := strings.LastIndex(id, ":deleted"); i >= 0 && strings.HasPrefix(id, "woocommerce:") {
+		return id[:i+1]
+	}
+	return ""
+}
