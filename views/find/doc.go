@@ -1,7 +1,7 @@
 // Package find searches for orders, customers, cards and the like by the start of their id.
 //
 //	find.go   turns what somebody typed into lookups, and ranks the results
-//	names.go  the sorted ids of the customers and cards that have orders
+//	names.go  the ids of the customers and cards that have orders, for views without a store of facts
 //
 // These files serve it in the API:
 //

@@ -48,8 +48,8 @@ func TestNamesOfExpiredOrdersDoNotPileUp(t *testing.T) {
 		index.Put(fmt.Sprint(i%kept), row)
 		names.Add(row, &index)
 	}
-	if size, live := len(slices.Concat(names.customers.chunks...)), kept*len("c-0000000\n"); size > 3*live {
-		t.Errorf("%d bytes are stored for %d bytes of ids", size, live)
+	if size := len(names.entities); size > 3*kept {
+		t.Errorf("%d ids are stored, but only %d have orders", size, kept)
 	}
 }
 

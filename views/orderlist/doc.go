@@ -1,7 +1,7 @@
 // Package orderlist finds orders by time, state, label and metric, and sorts them.
 //
 // A server scans the store of facts, to which Columns adds what filters need. Index answers the same filters from
-// memory, with less than 100 bytes for a typical order; tests use it as the oracle.
+// a plain map of rows; tests use it as the oracle.
 //
 //	filter.go   what to look for, and whether a row matches
 //	risk.go     risk statuses and outcomes
@@ -9,10 +9,7 @@
 //	stored.go   runs a filter over those columns
 //	ranking.go  sorts the matches, and adds up their totals
 //	list.go     checks the results against the rows, and makes pages of them
-//	index.go    stores orders in memory
-//	pool.go     stores shared combinations
-//	ids.go      finds an order's slot by its id
-//	scan.go     runs a filter over the index
+//	index.go    runs a filter over rows in memory
 //
 // The package does no I/O. views.OrderList connects it to the store.
 package orderlist

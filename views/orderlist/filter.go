@@ -28,7 +28,7 @@ type Query struct {
 	Where    map[string][]string
 	States   []string
 	// An order's id or number must contain PartOfID, or its customer must be Customer. Empty ones match nothing, unless
-	// both are. An Index has no numbers.
+	// both are.
 	PartOfID, Customer string
 	// An order must have one of RiskStatuses and one of Outcomes, unless they are empty.
 	RiskStatuses, Outcomes []string
@@ -245,7 +245,7 @@ func (f *Filter) field(name string, scope metric.Scope) *metric.Field {
 	return nil
 }
 
-// matches reports whether an order passes the filter. It decides from the row what a scan decides from hashes.
+// matches reports whether an order passes the filter.
 func (f *Filter) matches(id string, o *table.Order) bool {
 	isFound := f.partOfID != "" && strings.Contains(id, f.partOfID) || f.customer != "" && o.CustomerId == f.customer ||
 		f.partOfNumber() != "" && strings.Contains(o.Number, f.partOfNumber())

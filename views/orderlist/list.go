@@ -3,10 +3,9 @@ package orderlist
 import (
 	"cmp"
 	"context"
-	"math"
+	"strings"
 
 	"weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/links"
 )
 
@@ -15,40 +14,28 @@ type Rows interface {
 	Get(id string) (row *table.Order, partition int32, err error)
 }
 
+// Key is an order's place in a list.
+type Key struct {
+	Created  int64 // Unix milliseconds
+	ID       string
+	Position uint8 // among the orders with this id
+
+	// These are set only in a list that is sorted by total. Group is empty if Total is in the base currency. Otherwise it
+	// is the currency that has no exchange rate, or noTotal.
+	Group string
+	Total int64
+}
+
+// compare sorts the newest first.
+func (k Key) compare(o Key) int {
+	return cmp.Or(cmp.Compare(o.Created, k.Created), strings.Compare(o.ID, k.ID), cmp.Compare(o.Position, k.Position))
+}
+
 // Result describes one page of a list.
 type Result struct {
 	Total   int  // matches on all pages
 	Next    *Key // where the next page starts; nil on the last page
 	Partial bool // the index is being built, so orders may be missing
-}
-
-// List passes up to limit matching orders to the callback, starting after the key if there is one. They come newest
-// first, unless the filter has a ranking. It reads each order from the table and checks it again, so it never shows an
-// erased or outdated row.
-func (x *Index) List(ctx context.Context, f *Filter, after *Key, limit int, rows Rows,
-	each func(id string, o *table.Order),
-) (Result, error) {
-	if f.ranking == nil {
-		keys, total := x.scan(f, after, limit+1)
-		return f.readPage(ctx, keys, total, limit, rows, each)
-	}
-	all, _ := x.scan(f, nil, math.MaxInt/2) // the index has no totals, so every row must be read
-	f.ranking.Start(after, limit+1)
-	for _, k := range all {
-		o, err := f.read(ctx, k, rows)
-		if err != nil {
-			return Result{}, err
-		}
-		if o == nil {
-			continue
-		}
-		minor := int64(facts.Missing)
-		if o.IsPlaced() && o.HasTotal(false) {
-			minor = o.TotalMinor
-		}
-		f.ranking.Add([]byte(k.ID), k.Position, k.Created, minor, []byte(o.Currency))
-	}
-	return f.readPage(ctx, f.ranking.Keys(), f.ranking.orders, limit, rows, each)
 }
 
 // readPage passes the orders of the first keys to the callback, unless they no longer match.

@@ -223,8 +223,7 @@ func TestTheIndexAgreesWithTheRowsThroughChanges(t *testing.T) {
 	for id := range stored {
 		x.Put(id, nil)
 	}
-	if n := x.count + len(x.profiles.numbers) + len(x.events.numbers) + len(x.items.numbers) +
-		len(x.stories.numbers); n != 0 {
+	if n := len(x.orders); n != 0 {
 		t.Errorf("%d entries are left after all orders have expired", n)
 	}
 }

@@ -28,7 +28,7 @@ func statusBit(s outcome.Status) uint32 {
 }
 
 // riskOf returns an order's bits, and the Unix second from which it ages into a good order, or 0 if it doesn't. The
-// index can't store the outcome itself, because that changes with time and with the shop's maturity.
+// store can't store the outcome itself, because that changes with time and with the shop's maturity.
 func riskOf(o *table.Order) (bits, agesFrom uint32) {
 	s := outcome.Summarize(o)
 	bits = statusBit(outcome.StatusOf(o))
