@@ -12,7 +12,7 @@ import (
 
 func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 	s, dir, b := createShop(t)
-	must(t, s.Stage(Attack, false, noon))
+	must(t, s.Stage(Outage, false, noon)) // for its rush; the first start stages an attack too
 	asked, blocked := map[string]bool{}, map[string]bool{}
 	b.isBlocked = func(_ context.Context, key string, body []byte) bool {
 		var parts struct{ Order, Payment json.RawMessage }
@@ -28,7 +28,7 @@ func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 	end := noon.Add(3 * time.Minute)
 	b.run(t, dir, noon, end, -1)
 	b.isBlocked = nil
-	b.run(t, dir, end, end.Add(busyLifetime), -1)
+	b.run(t, dir, end.Add(2*day), end.Add(2*day), -1)
 
 	attempts, paid := 0, map[string]bool{}
 	for _, e := range b.events {

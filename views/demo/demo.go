@@ -15,10 +15,6 @@ import (
 // maxStaged limits the scenarios within an hour.
 const maxStaged = 100
 
-// Retention is how long the busy shop of earlier versions keeps its orders by default. It limits the size of the data
-// folder.
-const Retention = 7 * day
-
 // Errors of Stage.
 var (
 	ErrCannotStage = errors.New("this demo shop is stopped, or from an earlier version; " +
@@ -32,24 +28,18 @@ type state struct {
 	Sent   event.UnixMilli `json:"sent"` // Kafka has all events due before this time
 	// Accounts enables account events. Some earlier versions had none.
 	Accounts bool `json:"accounts,omitempty"`
-	// Created is when the data folder was made. The shops of earlier versions don't have it.
+	// Created is when the data folder was made, or when the shop of an earlier version stopped.
 	Created time.Time `json:"created,omitzero"`
+	// Inherited means the latter. The present shop then has no orders before Created.
+	Inherited bool `json:"inherited,omitempty"`
 	// Attacked and Decided are set once the first attack is staged, and once the past cases are decided.
 	Attacked bool `json:"attacked,omitempty"`
 	Decided  bool `json:"decided,omitempty"`
-	// Rows is the latest period whose orders are sent as metric rows. Only the busy shop has it.
+	// Only folders that began with the busy shop have Rows.
 	Rows   *period    `json:"rows,omitempty"`
 	Staged []Scenario `json:"staged,omitempty"`
 	// Blocked has the times from which payments, parcels and orders have no more events, by their ids.
 	Blocked map[string]event.UnixMilli `json:"blocked,omitempty"`
-}
-
-// lifetime limits the time from an order's first event to its last.
-func (st *state) lifetime() time.Duration {
-	if st.Created.IsZero() {
-		return busyLifetime
-	}
-	return lifetime
 }
 
 // Shop is the demo shop of a data folder. After a restart it continues where it stopped, so no order is left open.
@@ -79,6 +69,9 @@ func Open(dir string) (*Shop, error) {
 	} else if !known {
 		return nil, nil
 	}
+	if s.state.Created.IsZero() {
+		s.state.inherit()
+	}
 	return s, nil
 }
 
@@ -94,29 +87,14 @@ func Create(dir string, now time.Time) (*Shop, error) {
 // Opened returns the start of the shop's history.
 func (s *Shop) Opened() time.Time { return s.snapshot().Opened }
 
-// OrdersSince returns the time from which all orders are sent as events. Earlier ones may exist only in metrics.
-// It is 0 except in the busy shop.
-func (s *Shop) OrdersSince() event.UnixMilli {
-	if rows := s.snapshot().Rows; rows != nil {
-		return event.UnixMilli(rows.To.UnixMilli())
-	}
-	return 0
-}
-
-// IsLegacy reports whether the shop is from the first versions, which had no scenarios and asked weir nothing.
-func (s *Shop) IsLegacy() bool {
-	st := s.snapshot()
-	return st.Rows == nil && st.Created.IsZero()
-}
-
 // HasAccounts reports whether the shop sends account events.
 func (s *Shop) HasAccounts() bool { return s.snapshot().Accounts }
 
-// PastIncident returns a period of the history in which weir should check for incidents. It is empty in the shops of
-// earlier versions.
+// PastIncident returns a period of the history in which weir should check for incidents. It is empty in the folders
+// of earlier versions.
 func (s *Shop) PastIncident() (from, to time.Time) {
-	if created := s.snapshot().Created; !created.IsZero() {
-		from = time.Unix(newTrade(created).pastOutage(), 0).UTC()
+	if st := s.snapshot(); !st.Inherited {
+		from = time.Unix(newTrade(st.Created).pastOutage(), 0).UTC()
 		to = from.Add(3 * pastOutageLasts)
 	}
 	return from, to
@@ -124,13 +102,12 @@ func (s *Shop) PastIncident() (from, to time.Time) {
 
 // Status returns the progress of the history and the recent scenarios.
 func (s *Shop) Status(now time.Time) Demo {
-	d := Demo{Running: !s.Stopped, CanStage: !s.Stopped && !s.IsLegacy(), Staged: []Scenario{}}
+	d := Demo{Running: !s.Stopped, CanStage: !s.Stopped, Staged: []Scenario{}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d.Progress = s.progress
 	for _, staged := range s.state.Staged {
-		if staged.Scenario != welcome && staged.Scenario != takeover && !staged.From.After(now.Add(time.Second)) &&
-			staged.isRecent(now) {
+		if staged.Scenario != welcome && !staged.From.After(now.Add(time.Second)) && staged.isRecent(now) {
 			d.Staged = append(d.Staged, s.state.describe(staged))
 		}
 	}
@@ -139,7 +116,7 @@ func (s *Shop) Status(now time.Time) Demo {
 
 // Stage starts a scenario with the next second, unless it is already running. If end is true, it ends it instead.
 func (s *Shop) Stage(name string, end bool, now time.Time) error {
-	if s.Stopped || s.IsLegacy() {
+	if s.Stopped {
 		return ErrCannotStage
 	}
 	next := newScenario(name, now.Add(time.Second))
@@ -173,16 +150,12 @@ func (s *Shop) update(change func(*state)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next := s.state
-	if next.Rows != nil {
-		rows := *next.Rows
-		next.Rows = &rows
-	}
 	next.Staged = slices.DeleteFunc(slices.Clone(next.Staged), func(old Scenario) bool {
-		return old.Until.Add(next.lifetime()).Before(next.Sent.Time()) // all its events are sent
+		return old.Until.Add(lifetime).Before(next.Sent.Time()) // all its events are sent
 	})
 	next.Blocked = map[string]event.UnixMilli{}
 	for id, at := range s.state.Blocked {
-		if at.Add(next.lifetime()) >= next.Sent {
+		if at.Add(lifetime) >= next.Sent {
 			next.Blocked[id] = at
 		}
 	}

@@ -6,17 +6,12 @@
 //	demo.go      the shop's saved state, and its status
 //	trade.go     when orders arrive, and from whom
 //	catalogue.go products and carriers
-//	purchase.go  the events of one order; order.go: what it shares with the busy shop
+//	purchase.go  the events of one order; order.go: markets, and single events
 //	fraud.go     who cheats the shop, and what its analysts decided in the past
 //	scenario.go  what visitors can stage
 //	checkout.go  asks weir before each payment, and stops blocked ones
 //	warehouse.go asks weir before each parcel, and cancels held orders
 //	run.go       loads the history, and sends events when they are due
-//
-// Data folders of earlier versions keep their shops:
-//
-//	busy.go      a shop with an order every few seconds
-//	rows.go      sends its breaks as metric rows; kafka.go commits them
-//	legacy.go    the shop before that
+//	earlier.go   goes on where the shop of an earlier version stopped
 //	routes.go    the feature and its routes
 package demo

@@ -13,16 +13,16 @@ import (
 const BaseCurrency = "EUR"
 
 type market struct {
-	region, country, currency, carrier string
-	share, cards                       float64 // of all orders; of this market's orders
-	rate                               float64 // the price of one euro
+	region, country, currency string
+	share, cards              float64 // of all orders; of this market's orders
+	rate                      float64 // the price of one euro
 }
 
 var markets = []market{
-	{"eu-west", "FR", "EUR", "dpd", 0.38, 0.8, 1},
-	{"eu-central", "DE", "EUR", "dhl", 0.27, 0.4, 1},
-	{"us-east", "US", "USD", "ups", 0.2, 0.7, 1.08},
-	{"eu-west", "GB", "GBP", "dpd", 0.15, 0.65, 0.85},
+	{"eu-west", "FR", "EUR", 0.38, 0.8, 1},
+	{"eu-central", "DE", "EUR", 0.27, 0.4, 1},
+	{"us-east", "US", "USD", 0.2, 0.7, 1.08},
+	{"eu-west", "GB", "GBP", 0.15, 0.65, 0.85},
 }
 
 // Rate returns the demo's invented exchange rate for a currency. It is the same on every day.

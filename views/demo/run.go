@@ -27,21 +27,17 @@ type Output struct {
 	// it has made them all.
 	DecideCases func(ctx context.Context, decide func(Case) (Decision, bool)) bool
 
-	// Only the busy shop of earlier versions uses the remaining fields.
-	Row     func(key string, value []byte) error // a delta for the metrics group
+	// Deprecated: no shop sends metric rows, so these are ignored.
+	Row     func(key string, value []byte) error
 	Metrics *metric.Set
-	Zone    *time.Location // the shop's; nil means UTC
-
-	// ConnectRows sets these. Without them, a crash can repeat a day's rows.
-	commit    func(ctx context.Context, until time.Time) error
-	committed time.Time // how far earlier runs have committed rows
+	Zone    *time.Location
 }
 
 const (
 	// These limit the event time between two saves. After a crash, weir deduplicates what is sent again. It remembers
 	// account events for only a day.
-	resentAtMost, tradeResentAtMost = 30 * time.Minute, 20 * time.Hour
-	saveEvery                       = time.Minute
+	resentAtMost = 20 * time.Hour
+	saveEvery    = time.Minute
 	// The progress when the history is sent, and when weir has processed it. The rest is for deciding past cases.
 	sentShare, processedShare = 0.3, 0.9
 	// firstWelcome is for how long a new shop gets extra orders. Later starts may be in a quiet hour, and get only one.
@@ -60,12 +56,6 @@ func (s *Shop) Run(ctx context.Context, out Output) error {
 }
 
 func (s *Shop) run(ctx context.Context, out Output, c clock) error {
-	switch {
-	case s.IsLegacy():
-		return s.runLegacy(ctx, out, c)
-	case s.snapshot().Rows != nil:
-		return s.runBusy(ctx, out, c)
-	}
 	t, w := newTrade(s.snapshot().Created), s.newSender(out, c.now())
 	second, err := w.catchUp(ctx, t, c)
 	if err != nil || ctx.Err() != nil {
@@ -93,15 +83,18 @@ func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 
 // catchUp sends the events up to now, and waits until weir has processed them. It returns the next second.
 func (w *sender) catchUp(ctx context.Context, t *trade, c clock) (int64, error) {
-	staged, now := w.shop.snapshot().Staged, c.now()
+	st, now := w.shop.snapshot(), c.now()
 	second := max(t.opened, w.stopped.Add(-lifetime).Time().Unix()) // orders from before a restart are still open
+	if st.Inherited {
+		second = max(second, t.created)
+	}
 	for ; second < now.Unix(); second++ {
 		if second%hours == 0 {
 			if w.shop.report(0, sentShare, w.stopped.Time(), time.Unix(second, 0), now); ctx.Err() != nil {
 				break
 			}
 		}
-		if err := w.step(ctx, t.eventsOf(second, staged), second, c); err != nil {
+		if err := w.step(ctx, t.eventsOf(second, st.Staged), second, c); err != nil {
 			return second, err
 		}
 	}
@@ -135,7 +128,10 @@ func (s *Shop) decidePast(ctx context.Context, out Output) {
 
 // sender sends the events of planned orders.
 type sender struct {
-	position
+	shop    *Shop
+	out     Output
+	sent    event.UnixMilli // as last saved
+	savedAt time.Time
 	stopped event.UnixMilli     // earlier runs have sent all events before this time
 	seen    event.UnixMilli     // visitors may have held the orders before this time
 	due     map[int64][]planned // by second
@@ -144,17 +140,16 @@ type sender struct {
 
 func (s *Shop) newSender(out Output, now time.Time) *sender {
 	st := s.snapshot()
-	w := &sender{position: position{shop: s, out: out, sent: st.Sent, savedAt: now}, stopped: st.Sent,
-		seen: st.Sent.Add(saveEvery), due: map[int64][]planned{}}
-	if !st.Created.IsZero() {
-		w.resent = tradeResentAtMost
-	}
-	return w
+	return &sender{shop: s, out: out, sent: st.Sent, savedAt: now, stopped: st.Sent, seen: st.Sent.Add(saveEvery),
+		due: map[int64][]planned{}}
 }
 
 // step plans the orders that are placed in a second, and sends the events that are due in it.
 func (w *sender) step(ctx context.Context, placed []event.Event, second int64, c clock) error {
 	if len(placed) > 0 {
+		if !w.shop.HasAccounts() { // the folder has no topic for them
+			placed = slices.DeleteFunc(placed, func(e event.Event) bool { return !e.Type.HasOrder() })
+		}
 		w.plan(placed)
 	}
 	if w.due[second] == nil {
@@ -195,23 +190,14 @@ func (w *sender) finish(second int64, c clock) error {
 	return w.advance(max(w.stopped, event.UnixMilli(second*1000)), c.now(), true)
 }
 
-// position saves how far the events have been sent.
-type position struct {
-	shop    *Shop
-	out     Output
-	sent    event.UnixMilli
-	savedAt time.Time
-	resent  time.Duration // the event time between two saves; resentAtMost if 0
-}
-
 // advance notes that all events before the given time have been sent. It saves that now and then, or if force is true.
-func (p *position) advance(to event.UnixMilli, now time.Time, force bool) error {
-	if !force && to < p.sent.Add(cmp.Or(p.resent, resentAtMost)) && now.Sub(p.savedAt) < saveEvery {
+func (w *sender) advance(to event.UnixMilli, now time.Time, force bool) error {
+	if !force && to < w.sent.Add(resentAtMost) && now.Sub(w.savedAt) < saveEvery {
 		return nil
 	}
-	if err := p.out.Flush(); err != nil {
+	if err := w.out.Flush(); err != nil {
 		return err
 	}
-	p.sent, p.savedAt = to, now
-	return p.shop.update(func(st *state) { st.Sent = to })
+	w.sent, w.savedAt = to, now
+	return w.shop.update(func(st *state) { st.Sent = to })
 }

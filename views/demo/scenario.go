@@ -1,9 +1,6 @@
 package demo
 
-import (
-	"strconv"
-	"time"
-)
+import "time"
 
 // The scenarios that a shop can stage.
 const (
@@ -12,11 +9,8 @@ const (
 	Ring   = "ring"   // new accounts share a device, an address and a coupon
 )
 
-// The scenarios that visitors can't stage.
-const (
-	welcome  = "welcome"  // a few orders after a start, so that nobody has to wait for one
-	takeover = "takeover" // in the state of a busy shop, which has sent it long ago
-)
+// welcome is a few orders after a start, so that nobody has to wait for one. Visitors can't stage it.
+const welcome = "welcome"
 
 // fraudPace is the number of seconds between the orders of a staged attack or ring.
 const fraudPace = 2
@@ -59,19 +53,13 @@ func (s Scenario) isRecent(now time.Time) bool { return now.Sub(s.Until) < time.
 
 // describe adds a scenario's summary and first order.
 func (st *state) describe(s Scenario) Scenario {
-	isBusy, first := st.Created.IsZero(), s.From.Unix()
-	switch {
-	case s.Scenario == Outage && isBusy:
-		s.Summary = "Card payments in France are failing."
-	case s.Scenario == Outage:
+	switch first := s.From.Unix(); s.Scenario {
+	case Outage:
 		s.Summary = "Card payments are failing, just as a newsletter brings a rush of customers."
-	case s.Scenario == Attack:
+	case Attack:
 		s.Summary, s.Order = "Someone is testing stolen cards.", newTrade(st.Created).orderID(first, byTester)
 	default:
 		s.Summary, s.Order = "New accounts share one device.", newTrade(st.Created).orderID(first, byRing)
-	}
-	if isBusy && s.Order != "" {
-		s.Order = "o-" + strconv.FormatInt(first, 36) + s.Scenario[:1]
 	}
 	return s
 }

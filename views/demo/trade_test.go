@@ -45,9 +45,8 @@ func TestOverlappingScenariosNeverRepeatAnEventID(t *testing.T) {
 }
 
 func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
-	dir, b, held := t.TempDir(), &broker{events: map[string]event.Event{}}, map[string]bool{}
-	s, err := Create(dir, noon)
-	must(t, err)
+	s, dir, b := createShop(t)
+	held := map[string]bool{}
 	must(t, s.Stage(Ring, false, noon.Add(time.Minute)))
 	cards := 0
 	b.isBlocked = func(_ context.Context, _ string, body []byte) bool {
@@ -69,7 +68,7 @@ func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
 	b.run(t, dir, end, end, 300)
 	b.run(t, dir, end, end, -1)
 
-	s, err = Open(dir)
+	s, err := Open(dir)
 	must(t, err)
 	want := 0
 	for _, e := range eventsBetween(s.state, s.Opened(), end) {

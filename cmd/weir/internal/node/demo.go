@@ -52,18 +52,11 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	} else if n.demo.HasAccounts() && n.Topics.Accounts == "" {
 		n.Topics.Accounts = topology.Accounts
 	}
-	if n.demo.IsLegacy() {
-		return nil
-	}
-	isBusy := n.demo.OrdersSince() != 0
-	if n.runsDemo() && !isBusy && !n.IsGiven("watermark.idle") {
+	if n.runsDemo() && !n.IsGiven("watermark.idle") {
 		n.Watermark.Idle = demoIdle
 	}
-	if n.runsDemo() && isBusy && !n.IsGiven("orders.retention") {
-		n.Orders.Retention = demo.Retention
-	}
-	if n.runsDemo() && isBusy && !n.IsGiven("facts.retention") {
-		n.Facts.Retention = demo.Retention
+	if n.demo.IsLegacy() { // its metrics have no base currency
+		return nil
 	}
 	if n.Shop.Rate == nil && (n.Shop.Currency == "" || n.Shop.Currency == demo.BaseCurrency) {
 		n.Shop.Currency, n.Shop.Rate = demo.BaseCurrency, demo.Rate
@@ -105,9 +98,6 @@ func (n *Node) runDemo(ctx context.Context) error {
 			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), limit))
 		}
 	}
-	if n.demo.IsLegacy() || n.demo.OrdersSince() != 0 { // earlier shops have little to load
-		limitHeap(demoMemory)
-	}
 	limitHeap(demoLoadMemory)
 	for n.server.Load() == nil {
 		if !retry.Pause(ctx, 10*time.Millisecond) {
@@ -120,17 +110,11 @@ func (n *Node) runDemo(ctx context.Context) error {
 		return err
 	}
 	sink.IsHistory = true // after a break, the demo sends what it has missed
-	out := demo.Output{Event: sink.Send, Flush: sink.Flush, Metrics: n.shared.Metrics.Load(),
-		Zone: n.OrderSettings().Zone, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
+	out := demo.Output{Event: sink.Send, Flush: sink.Flush, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
 		DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
 			server.AwaitEvents(ctx, reached)
 			limitHeap(demoMemory)
 		}}
-	disconnect, err := out.ConnectRows(ctx, n.Kafka, n.Names())
-	if err != nil {
-		return cmp.Or(err, sink.Close())
-	}
-	defer disconnect()
 	return cmp.Or(n.demo.Run(ctx, out), sink.Close())
 }
 

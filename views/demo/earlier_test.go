@@ -1,0 +1,67 @@
+package demo
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"weir/topology/event"
+)
+
+// openShop opens a folder in which an earlier version has saved its shop.
+func openShop(t *testing.T, saved string) (*Shop, string, *broker) {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "demo.json"), []byte(saved), 0o600))
+	s, err := Open(dir)
+	must(t, err)
+	return s, dir, &broker{events: map[string]event.Event{}}
+}
+
+func TestFoldersOfEarlierVersionsGoOnWithThePresentShop(t *testing.T) {
+	opened, seven, nine := noon.Add(-day), noon.Add(-330*time.Minute), noon.Add(-210*time.Minute)
+	const rows = `"rows":{"from":"2026-05-19T12:30:00Z","sent":"2026-05-20T07:00:00Z","to":"2026-05-20T09:00:00Z"}`
+	for name, c := range map[string]struct {
+		saved              string
+		stopped            time.Time
+		isLegacy, accounts bool
+	}{
+		"slow":            {`"sent":1779260400000,"accounts":true`, seven, true, true},
+		"slow, never run": {`"sent":0`, opened, true, false},
+		"busy, loading": {`"sent":1779260400000,"accounts":true,"first_attack":"2026-05-20T12:30:20Z",` + rows,
+			nine, false, true},
+		"busy, staged": {`"sent":1779280200000,"blocked":{"o-tfc2k0":1779280100000},"staged":[
+			{"scenario":"takeover","from":"2026-05-20T12:29:00Z","until":"2026-05-20T12:29:01Z"},
+			{"scenario":"outage","from":"2026-05-20T12:29:00Z","until":"2026-05-20T12:44:00Z"}],` + rows, noon, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, dir, b := openShop(t, `{"opened":"2026-05-19T12:30:00Z",`+c.saved+`}`)
+			if status := s.Status(noon); !status.CanStage || len(status.Staged) > 0 {
+				t.Errorf("got the status %+v", status)
+			}
+			end := noon.Add(3 * day)
+			b.run(t, dir, noon.Add(day), noon.Add(day), 500)
+			b.run(t, dir, end, end, -1)
+
+			s, err := Open(dir)
+			must(t, err)
+			if from, _ := s.PastIncident(); !s.Opened().Equal(opened) || s.IsLegacy() != c.isLegacy || !from.IsZero() ||
+				s.HasAccounts() != c.accounts || s.OrdersSince().Time().Equal(nine) == c.isLegacy {
+				t.Errorf("the folder's past has changed: %+v", s.state)
+			}
+			want := 0
+			for _, e := range eventsBetween(state{Created: c.stopped}, c.stopped, end) {
+				if !e.At.Time().Before(end) || !e.Type.HasOrder() && !c.accounts {
+					continue
+				}
+				if want++; b.events[e.ID].At != e.At {
+					t.Fatalf("event %s is missing", e.ID)
+				}
+			}
+			if len(b.events) != want || want < 3000 {
+				t.Errorf("got %d events, want the %d of the orders since %v", len(b.events), want, c.stopped)
+			}
+		})
+	}
+}
