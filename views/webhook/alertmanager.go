@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/url"
 	"strings"
 	"time"
@@ -37,11 +36,6 @@ type prometheusAlert struct {
 	StartsAt     time.Time         `json:"startsAt"`
 	EndsAt       time.Time         `json:"endsAt"`
 	GeneratorURL string            `json:"generatorURL,omitempty"`
-}
-
-// sampleBody is one alert that fires, of an event.
-func sampleBody(e *alert.Event, link string, now time.Time) ([]byte, error) {
-	return json.Marshal([]prometheusAlert{prometheusOf(e.Data.Alert, link).at(now)})
 }
 
 // prometheusOf is an alert that fires: it has no end yet.

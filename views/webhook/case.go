@@ -1,9 +1,6 @@
 package webhook
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -23,38 +20,10 @@ const (
 // receiver doesn't get cases.
 func (r Receiver) CasesGroup() string { return r.groupFor(casesSuffix, eventCases) }
 
-func isCase(e *alert.Event) bool { return strings.HasPrefix(e.Type, caseevents.TypePrefix) }
-
-// parseCase decodes a record of the topic of case events.
-func parseCase(value []byte) (*caseevents.Event, error) {
-	e := new(caseevents.Event)
-	if err := json.Unmarshal(value, e); err != nil {
-		return nil, fmt.Errorf("invalid case event: %w", err)
-	}
-	if !isHeaderValue(e.ID) || e.Data == nil {
-		return nil, errors.New("invalid case event: id or data is missing or invalid")
-	}
-	return e, nil
-}
-
-// caseEnvelope returns the fields of a case event that scheduling needs, in the form of an alert's.
-func caseEnvelope(value []byte) (*alert.Event, error) {
-	e, err := parseCase(value)
-	if err != nil {
-		return nil, err
-	}
-	return &alert.Event{ID: e.ID, Type: e.Type, Time: e.Time.Format(time.RFC3339),
-		Data: &alert.Data{Alert: &alert.Alert{ID: e.Data.ID, Severity: e.Data.Severity}}}, nil
-}
-
-// takes reports whether the receiver is sent a record, which `e` was parsed from. Unlike Wants, it handles cases, whose
-// rules don't fit an alert's envelope.
-func (r Receiver) takes(e *alert.Event, value []byte, written time.Time) bool {
-	if !isCase(e) {
-		return r.Wants(e, written)
-	}
-	c, err := parseCase(value)
-	if err != nil || r.CasesGroup() == "" || r.isPast(e, written) || !r.isAfterSubscribing(eventCases, written) {
+// caseIsFor reports whether a receiver gets a case event. It does if the case has just come within its filters.
+func caseIsFor(c *cloudEvent[caseevents.Data], r Receiver, written time.Time) bool {
+	if r.CasesGroup() == "" || r.isPast(c.Time.Truncate(time.Second), written) ||
+		!r.isAfterSubscribing(eventCases, written) {
 		return false
 	}
 	covers := func(s *caseevents.Scope) bool {
@@ -78,13 +47,9 @@ var caseHeadings = map[string]string{
 }
 
 // caseNotice returns the notice for a case event.
-func caseNotice(raw []byte, link string) (notice, error) {
-	e, err := parseCase(raw)
-	if err != nil {
-		return notice{}, err
-	}
+func caseNotice(e *cloudEvent[caseevents.Data], publicURL string) notice {
 	c := e.Data
-	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID, Link: link}
+	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID, Link: linkToCase(publicURL, c.ID)}
 	switch e.Type {
 	case caseevents.TypeDecided:
 		n.Title = caseHeadings[c.Status] + c.Sentence
@@ -99,5 +64,5 @@ func caseNotice(raw []byte, link string) (notice, error) {
 		{stoppable, moneyText(c.Stoppable)}, {"Already held", moneyText(c.Held)}, {"Orders", countText(c.Orders)},
 		{"Alerts", countText(c.Alerts)}, {"Rules", strings.Join(c.Rules, ", ")},
 		{"Now includes", strings.Join(c.Merged, ", ")}}})
-	return n, nil
+	return n
 }

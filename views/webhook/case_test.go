@@ -100,7 +100,7 @@ func TestACaseInSlack(t *testing.T) {
 	raw, _ := json.Marshal(caseevents.Event{ID: "k-1/1", Type: caseevents.TypeMerged, Data: &caseevents.Data{
 		Merged: []string{"k-2"}, Case: caseevents.Case{ID: "k-1", Sentence: "A ring",
 			Scope: caseevents.Scope{Rules: []string{"<!channel>"}}, AtRisk: alert.AtRisk(207500, "EUR", false, 2)}}})
-	body, err := inSlack(caseNotice(raw, linkToCase("https://weir.example.com/", "k-1")))
+	body, err := inSlack(raw, "https://weir.example.com/")
 	for _, want := range []string{`"Merged: A ring"`, "at least 2075.00 EUR (orders not counted: 2)", "k-2",
 		`\u0026lt;!channel`, "https://weir.example.com/cases/k-1|"} {
 		if !strings.Contains(string(body), want) {

@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/topology"
-	"weir/topology/alert"
 	"weir/topology/client"
 )
 
@@ -130,9 +129,9 @@ func (w *Webhooks) add(cfg Config, r Receiver, s subscription, turns *turnstile,
 	}
 	c := &consumer{cfg: cfg, group: group, topic: cfg.Names.In(topic), courier: newCourier(r, all.of(name), log),
 		turns: turns, close: p.client.CloseIdleConnections}
-	c.courier.post = func(ctx context.Context, e *alert.Event, raw []byte) Answer {
+	c.courier.post = func(ctx context.Context, e *envelope) Answer {
 		c.turns.wait(ctx)
-		a := p.post(ctx, e, raw, 0)
+		a := p.post(ctx, e, 0)
 		if r.Answered != nil && ctx.Err() == nil {
 			r.Answered(a)
 		}

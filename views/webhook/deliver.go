@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"sync"
 	"time"
-
-	"weir/topology/alert"
 )
 
 // letter is an event that its receiver does not get, on its way to the dead letters.
@@ -20,7 +18,7 @@ type letter struct {
 // courier carries out what the schedule of one receiver says.
 type courier struct {
 	receiver Receiver
-	post     func(ctx context.Context, e *alert.Event, raw []byte) Answer
+	post     func(ctx context.Context, e *envelope) Answer
 	bury     func(ctx context.Context, l letter) error // returns an error only when ctx has ended
 	stats    *receiverStats
 	log      *slog.Logger
@@ -65,7 +63,7 @@ func (c *courier) accept(ctx context.Context, records []record) {
 			if d := c.schedule.addRefused(r); d != nil {
 				c.work.Go(func() { c.putAway(ctx, d, letter{record: r, why: err.Error()}) })
 			}
-		case c.receiver.takes(e, r.value, r.at):
+		case e.isFor(c.receiver, r.at):
 			c.schedule.add(r, e)
 		default:
 			c.schedule.pass(r.partition, r.offset)
@@ -115,7 +113,7 @@ func (c *courier) attempt(ctx context.Context, d *delivery) {
 	if d.requests > 1 {
 		c.stats.retries.Inc()
 	}
-	a := c.post(ctx, d.event, d.value)
+	a := c.post(ctx, d.event)
 	c.mu.Lock()
 	defer notify(c.wake)
 	if ctx.Err() != nil && a.Status == 0 {

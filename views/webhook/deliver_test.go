@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/topology/alert"
 	"weir/topology/testkit/tier"
 )
 
@@ -26,18 +25,18 @@ type desk struct {
 }
 
 // open runs a courier whose receiver answers as told: n counts the requests for one event.
-func open(t *testing.T, r Receiver, answer func(ctx context.Context, e *alert.Event, n int) Answer) *desk {
+func open(t *testing.T, r Receiver, answer func(ctx context.Context, e *envelope, n int) Answer) *desk {
 	r.Name = "desk"
 	d := &desk{courier: newCourier(r.Filled(), newStats(nil).of("desk"), slog.New(slog.DiscardHandler))}
 	d.schedule.random = func() float64 { return 0.5 }
 	d.schedule.begin(0, 0, true)
 	started := time.Now()
 	requests := map[string]int{}
-	d.post = func(ctx context.Context, e *alert.Event, _ []byte) Answer {
+	d.post = func(ctx context.Context, e *envelope) Answer {
 		d.mu.Lock()
-		requests[e.ID]++
-		n := requests[e.ID]
-		d.got, d.at = append(d.got, e.ID), append(d.at, time.Since(started))
+		requests[e.id]++
+		n := requests[e.id]
+		d.got, d.at = append(d.got, e.id), append(d.at, time.Since(started))
 		d.mu.Unlock()
 		return answer(ctx, e, n)
 	}
@@ -93,7 +92,7 @@ func (d *desk) positionOf() position {
 
 func TestAnEventIsTriedAgainWithGrowingPauses(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(_ context.Context, _ *alert.Event, n int) Answer {
+		d := open(t, Receiver{}, func(_ context.Context, _ *envelope, n int) Answer {
 			if n < 4 {
 				return down
 			}
@@ -115,8 +114,8 @@ func TestAnEventIsTriedAgainWithGrowingPauses(t *testing.T) {
 
 func TestARefusedEventIsADeadLetterAtOnce(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(_ context.Context, e *alert.Event, _ int) Answer {
-			if e.ID == idOf(0) {
+		d := open(t, Receiver{}, func(_ context.Context, e *envelope, _ int) Answer {
+			if e.id == idOf(0) {
 				return invalid
 			}
 			return accepted
@@ -137,7 +136,7 @@ func TestARefusedEventIsADeadLetterAtOnce(t *testing.T) {
 func TestAReceiverMayBeAwayForDays(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		back := time.Now().Add(70 * time.Hour)
-		d := open(t, Receiver{MaxAttempts: 12}, func(context.Context, *alert.Event, int) Answer {
+		d := open(t, Receiver{MaxAttempts: 12}, func(context.Context, *envelope, int) Answer {
 			if time.Now().Before(back) {
 				return Answer{Err: errors.New("connection refused")}
 			}
@@ -160,7 +159,7 @@ func TestAReceiverMayBeAwayForDays(t *testing.T) {
 // three days old, while the topic still has it.
 func TestAlertsAreGivenUpByAge(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(context.Context, *alert.Event, int) Answer {
+		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			return Answer{Err: errors.New("connection refused")}
 		})
 		defer d.stop()
@@ -194,8 +193,8 @@ func TestAlertsAreGivenUpByAge(t *testing.T) {
 // entity's next.
 func TestAnAlertThatAlwaysFailsHoldsUpNoOther(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(_ context.Context, e *alert.Event, _ int) Answer {
-			if e.ID == idOf(0) {
+		d := open(t, Receiver{}, func(_ context.Context, e *envelope, _ int) Answer {
+			if e.id == idOf(0) {
 				time.Sleep(time.Millisecond) // the others are taken first
 				return Answer{Status: 500}
 			}
@@ -229,8 +228,8 @@ func TestAnAlertThatAlwaysFailsHoldsUpNoOther(t *testing.T) {
 
 func TestMaxAttemptsCountsWhatFailsWhileOthersAreTaken(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{MaxAttempts: 3}, func(_ context.Context, e *alert.Event, _ int) Answer {
-			if e.ID == idOf(0) {
+		d := open(t, Receiver{MaxAttempts: 3}, func(_ context.Context, e *envelope, _ int) Answer {
+			if e.id == idOf(0) {
 				return Answer{Status: 500}
 			}
 			return accepted
@@ -250,7 +249,7 @@ func TestMaxAttemptsCountsWhatFailsWhileOthersAreTaken(t *testing.T) {
 
 func TestWhatIsNoAlertIsADeadLetter(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(context.Context, *alert.Event, int) Answer { return accepted })
+		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer { return accepted })
 		defer d.stop()
 		d.tell(t, record{key: "card:a", value: []byte("{"), offset: 0}, record{key: "card:a", value: []byte{}, offset: 1},
 			record{key: "card:a", value: []byte(`{"id":"a b","type":"weir.alert.opened","data":{}}`), offset: 2},
@@ -267,7 +266,7 @@ func TestWhatIsNoAlertIsADeadLetter(t *testing.T) {
 
 func TestASlowReceiverHoldsNoOtherBack(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		slow := open(t, Receiver{}, func(context.Context, *alert.Event, int) Answer {
+		slow := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			time.Sleep(9 * time.Second)
 			return accepted
 		})
@@ -275,7 +274,7 @@ func TestASlowReceiverHoldsNoOtherBack(t *testing.T) {
 		slow.courier.mu.Lock()
 		slow.schedule.pace.maxConcurrent = maxInFlight // it has taken some before
 		slow.courier.mu.Unlock()
-		quick := open(t, Receiver{}, func(context.Context, *alert.Event, int) Answer { return accepted })
+		quick := open(t, Receiver{}, func(context.Context, *envelope, int) Answer { return accepted })
 		defer quick.stop()
 		for i := range int64(100) {
 			slow.tell(t, recordOf(t, i, fmt.Sprint("card:", i%10)))
@@ -298,8 +297,8 @@ func TestASlowReceiverHoldsNoOtherBack(t *testing.T) {
 
 func TestAStopBreaksOffWhatLastsAndCommitsNothingOfIt(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{MaxAttempts: 1}, func(ctx context.Context, e *alert.Event, _ int) Answer {
-			if e.ID == idOf(0) {
+		d := open(t, Receiver{MaxAttempts: 1}, func(ctx context.Context, e *envelope, _ int) Answer {
+			if e.id == idOf(0) {
 				return accepted
 			}
 			<-ctx.Done()
@@ -316,7 +315,7 @@ func TestAStopBreaksOffWhatLastsAndCommitsNothingOfIt(t *testing.T) {
 
 func TestPartitionsAreGivenAwayWhenNothingIsUnderWay(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
-		d := open(t, Receiver{}, func(context.Context, *alert.Event, int) Answer {
+		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			time.Sleep(time.Second)
 			return accepted
 		})

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"weir/topology/alert"
 )
 
 // record is a record of the topic alerts.
@@ -20,7 +18,7 @@ type record struct {
 // delivery is one event on its way to the receiver.
 type delivery struct {
 	record
-	event    *alert.Event
+	event    *envelope
 	requests int
 	attempts int       // requests that failed, without those that the receiver put off (429)
 	blamed   int       // of them, those between which the receiver took other events: the cause is this event

@@ -1,13 +1,11 @@
 package webhook
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
-	"weir/topology/alert"
 	"weir/topology/spelling"
 	"weir/views/internal/digest"
 )
@@ -39,35 +37,16 @@ func Digests(receivers []Receiver) (kinds []string) {
 	return kinds
 }
 
-func isDigest(e *alert.Event) bool { return strings.HasPrefix(e.Type, digest.TypePrefix) }
-
-func parseDigest(value []byte) (*digest.Event, error) {
-	e := new(digest.Event)
-	if err := json.Unmarshal(value, e); err != nil {
-		return nil, fmt.Errorf("invalid digest: %w", err)
-	}
-	if !isHeaderValue(e.ID) || e.Data == nil {
-		return nil, errors.New("invalid digest: id or data is missing or invalid")
-	}
-	return e, nil
+func digestIsFor(e *cloudEvent[digest.Digest], r Receiver, written time.Time) bool {
+	return r.wantsDigest(e.Type, written)
 }
 
-// digestEnvelope returns the fields of a digest that scheduling needs, in the form of an alert's.
-func digestEnvelope(value []byte) (*alert.Event, error) {
-	e, err := parseDigest(value)
-	if err != nil {
-		return nil, err
-	}
-	return &alert.Event{ID: e.ID, Type: e.Type, Time: e.Time.Format(time.RFC3339),
-		Data: &alert.Data{Alert: &alert.Alert{ID: e.ID}}}, nil
+func (r Receiver) wantsDigest(eventType string, written time.Time) bool {
+	return slices.Contains(r.Events, digestEvents[eventType]) && r.isAfterSubscribing(digestEvents[eventType], written)
 }
 
 // digestNotice returns the notice for a digest. It links to the sales report of the same period.
-func digestNotice(raw []byte, publicURL string) (notice, error) {
-	e, err := parseDigest(raw)
-	if err != nil {
-		return notice{}, err
-	}
+func digestNotice(e *cloudEvent[digest.Digest], publicURL string) notice {
 	d := e.Data
 	n := notice{Title: d.From.Format("Monday, 2 January 2006"), Foot: e.Subject + " digest; times in " + d.TimeZone}
 	if e.Subject == digest.Weekly {
@@ -95,7 +74,7 @@ func digestNotice(raw []byte, publicURL string) (notice, error) {
 	if len(d.Warnings) > 0 {
 		n.add(part{Heading: "Notes"}, part{Items: d.Warnings})
 	}
-	return n, nil
+	return n
 }
 
 func incidentsPart(all *digest.Incidents) (p part) {

@@ -20,7 +20,7 @@
 // scheme of standardwebhooks.com, whose libraries do it.
 //
 //	receiver.go      what a receiver is and which alerts it wants
-//	alert.go         the CloudEvent, as far as it is looked into
+//	envelope.go      reads an event of any kind into the one form that delivery knows
 //	incident.go      incidents, which a receiver can get beside alerts: their events and bodies
 //	case.go          the same for cases
 //	digest.go        the same for digests

@@ -28,10 +28,10 @@ import (
 
 // mailServer is an SMTP server for the user "ann@shop.example". It has no mailbox "gone", and "full" is over its quota.
 type mailServer struct {
-	received chan envelope
+	received chan receivedMail
 }
 
-type envelope struct {
+type receivedMail struct {
 	to          []string
 	data        []byte
 	isEncrypted bool
@@ -39,7 +39,7 @@ type envelope struct {
 
 type mailSession struct {
 	*mailServer
-	envelope
+	receivedMail
 	conn       *smtp.Conn
 	isLoggedIn bool
 }
@@ -76,7 +76,7 @@ func (s *mailSession) Data(r io.Reader) (err error) {
 	if s.data, err = io.ReadAll(r); bytes.Contains(s.data, []byte("lottery")) {
 		return &smtp.SMTPError{Code: 554, Message: "spam"}
 	}
-	s.received <- s.envelope
+	s.received <- s.receivedMail
 	return err
 }
 
@@ -85,7 +85,7 @@ func (s *mailSession) Logout() error { return nil }
 
 // startMailServer returns a server for a URL scheme, and a receiver that it accepts.
 func startMailServer(t *testing.T, scheme string) (*mailServer, Receiver) {
-	m := &mailServer{make(chan envelope, 10)}
+	m := &mailServer{make(chan receivedMail, 10)}
 	server := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		return &mailSession{mailServer: m, conn: c}, nil
 	}))
@@ -119,7 +119,7 @@ func mailed(t *testing.T, r Receiver, event any) Answer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return posterOf(t, r).post(t.Context(), e, raw, 0)
+	return posterOf(t, r).post(t.Context(), e, 0)
 }
 
 func incidentOf(title string) incidents.Event {
@@ -128,7 +128,7 @@ func incidentOf(title string) incidents.Event {
 }
 
 // open returns an email's header, and its text and HTML.
-func (e envelope) open(t *testing.T) (header mail.Header, text, html string) {
+func (e receivedMail) open(t *testing.T) (header mail.Header, text, html string) {
 	t.Helper()
 	m, err := mail.ReadMessage(bytes.NewReader(e.data))
 	if err != nil {

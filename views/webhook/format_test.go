@@ -21,7 +21,7 @@ func formatted(t *testing.T, f Format, address string, e *alert.Event) (message,
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := format(f, u, e, nil, linkTo("https://weir.example.com", e.Data.Alert), noon)
+	m, err := format(f, u, alertEnvelope(e, nil), "https://weir.example.com", noon)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,11 +36,12 @@ func formatted(t *testing.T, f Format, address string, e *alert.Event) (message,
 	return m, string(text)
 }
 
-func inSlack(n notice, err error) ([]byte, error) {
+func inSlack(raw []byte, publicURL string) ([]byte, error) {
+	e, err := parse(raw)
 	if err != nil {
 		return nil, err
 	}
-	return slackBody(n)
+	return slackBody(e.notice(publicURL))
 }
 
 func TestASlackMessageTellsWhatAndWhy(t *testing.T) {

@@ -83,16 +83,16 @@ func (r Receiver) dialer() *net.Dialer {
 
 // post sends an event once, within the receiver's timeout. Of the answer's body, that many bytes are kept; the rest, up to
 // maxAnswerBytes, is read so that the connection can be used again.
-func (p *poster) post(ctx context.Context, e *alert.Event, raw []byte, keep int64) Answer {
+func (p *poster) post(ctx context.Context, e *envelope, keep int64) Answer {
 	ctx, cancel := context.WithTimeout(ctx, p.receiver.Timeout)
 	defer cancel()
 	started := time.Now()
 	if p.receiver.Format == Email {
-		a := p.mail(ctx, e, raw)
+		a := p.mail(ctx, e)
 		a.Took = time.Since(started)
 		return a
 	}
-	req, err := p.request(ctx, e, raw, started)
+	req, err := p.request(ctx, e, started)
 	if err != nil {
 		return Answer{Err: err}
 	}
@@ -140,16 +140,16 @@ func (p *poster) exchange(req *http.Request, started time.Time, keep int64) (Ans
 	return Answer{Status: resp.StatusCode, RetryAfter: wait, Took: time.Since(started), Body: string(kept)}, resp.Header
 }
 
-func (p *poster) request(ctx context.Context, e *alert.Event, raw []byte, now time.Time) (*http.Request, error) {
+func (p *poster) request(ctx context.Context, e *envelope, now time.Time) (*http.Request, error) {
 	u, err := p.receiver.target()
 	if err != nil {
 		return nil, err
 	}
-	m, err := format(p.receiver.Format, u, e, raw, linkOf(p.publicURL, e), now)
+	m, err := format(p.receiver.Format, u, e, p.publicURL, now)
 	if err != nil {
 		return nil, err
 	}
-	return p.requestOf(ctx, m, e.ID, now)
+	return p.requestOf(ctx, m, e.id, now)
 }
 
 // requestOf is a request with a message, signed.
@@ -207,17 +207,17 @@ func try(ctx context.Context, r Receiver, publicURL string) (Answer, error) {
 		return Answer{}, err
 	}
 	defer p.client.CloseIdleConnections()
-	e, raw, err := sample(time.Now().UTC().Truncate(time.Second))
+	e, err := sample(time.Now().UTC().Truncate(time.Second))
 	if err != nil {
 		return Answer{}, err
 	}
-	return p.post(ctx, e, raw, maxAnswerBytes), nil
+	return p.post(ctx, e, maxAnswerBytes), nil
 }
 
 const sampleRule = "weir_test"
 
 // sample is an alert that says it is none.
-func sample(now time.Time) (*alert.Event, []byte, error) {
+func sample(now time.Time) (*envelope, error) {
 	text := now.Format(time.RFC3339)
 	a := &alert.Alert{
 		ID: "test-" + strings.ToLower(rand.Text()), Rule: sampleRule, Version: 1,
@@ -231,5 +231,5 @@ func sample(now time.Time) (*alert.Event, []byte, error) {
 	}
 	e := alert.NewEvent(topology.Names{}, alert.TypeOpened, event.UnixMilli(now.UnixMilli()), a, nil)
 	raw, err := e.JSON()
-	return e, raw, err
+	return alertEnvelope(e, raw), err
 }

@@ -156,7 +156,7 @@ func TestTheLibraryOfStandardWebhooksAcceptsARequest(t *testing.T) {
 	server, seen := listening(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 	r := Receiver{URL: server.URL, SecretFile: secretFile(t, secret+"\n")}
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	posterOf(t, r).post(t.Context(), e, raw, 0)
+	posterOf(t, r).post(t.Context(), alertEnvelope(e, raw), 0)
 	got := <-seen
 	if err := library.Verify([]byte(got.body), got.header); err != nil {
 		t.Error(err)
@@ -174,7 +174,7 @@ func TestARequestIsTheCloudEventAndSigned(t *testing.T) {
 	file := secretFile(t, "the-old-secret-of-desk\n")
 	p := posterOf(t, Receiver{URL: server.URL + "/alerts", SecretFile: file})
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	if a := p.post(t.Context(), e, raw, 0); a.Status != 204 || a.Err != nil {
+	if a := p.post(t.Context(), alertEnvelope(e, raw), 0); a.Status != 204 || a.Err != nil {
 		t.Fatalf("answer %v", a)
 	}
 	r := <-seen
@@ -196,7 +196,7 @@ func TestARequestIsTheCloudEventAndSigned(t *testing.T) {
 	if err := os.WriteFile(file, []byte("the-new-secret-of-desk\nthe-old-secret-of-desk\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.post(t.Context(), e, raw, 0)
+	p.post(t.Context(), alertEnvelope(e, raw), 0)
 	if r := <-seen; !signed(r, []byte("the-old-secret-of-desk")) || !signed(r, []byte("the-new-secret-of-desk")) {
 		t.Errorf("signature %q", r.header.Get("webhook-signature"))
 	}
@@ -205,7 +205,7 @@ func TestARequestIsTheCloudEventAndSigned(t *testing.T) {
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	if a := p.post(t.Context(), e, raw, 0); a.Err == nil || a.meaning() != again || len(seen) > 0 {
+	if a := p.post(t.Context(), alertEnvelope(e, raw), 0); a.Err == nil || a.meaning() != again || len(seen) > 0 {
 		t.Errorf("answer %v", a)
 	}
 }
@@ -216,7 +216,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		http.Redirect(w, r, other.URL, http.StatusTemporaryRedirect)
 	})
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), e, raw, 0)
+	a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), alertEnvelope(e, raw), 0)
 	if a.Status != 307 || a.meaning() != again || len(otherSeen) != 0 {
 		t.Errorf("answer %v, %d requests elsewhere", a, len(otherSeen))
 	}
@@ -234,7 +234,7 @@ func TestOfAnAnswerALimitedPartIsRead(t *testing.T) {
 		wrote <- n
 	})
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	if a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), e, raw, maxAnswerBytes); a.Status != 200 || len(a.Body) != maxAnswerBytes {
+	if a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), alertEnvelope(e, raw), maxAnswerBytes); a.Status != 200 || len(a.Body) != maxAnswerBytes {
 		t.Errorf("status %d, %d bytes", a.Status, len(a.Body))
 	}
 	if n := <-wrote; n == 1<<16 {
@@ -248,7 +248,7 @@ func TestAnUnknownCertificateIsRefused(t *testing.T) {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	if a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), e, raw, 0); a.Err == nil || !strings.Contains(a.Err.Error(), "certificate") {
+	if a := posterOf(t, Receiver{URL: server.URL}).post(t.Context(), alertEnvelope(e, raw), 0); a.Err == nil || !strings.Contains(a.Err.Error(), "certificate") {
 		t.Errorf("answer %v", a)
 	}
 }
@@ -259,12 +259,12 @@ func TestAReceiverThatIsSilentIsGivenUpAndItsAddressNotTold(t *testing.T) {
 	t.Cleanup(func() { close(gone) }) // before the server is closed
 	p := posterOf(t, Receiver{URL: server.URL + "/services/hush", Format: Slack, Timeout: 100 * time.Millisecond})
 	e, raw := told(t, "opened", "ip:203.0.113.7", 1)
-	if a := p.post(t.Context(), e, raw, 0); a.Err == nil || a.String() != "no response within 100ms" {
+	if a := p.post(t.Context(), alertEnvelope(e, raw), 0); a.Err == nil || a.String() != "no response within 100ms" {
 		t.Errorf("answer %v", a)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if a := p.post(ctx, e, raw, 0); a.Err == nil || strings.Contains(a.String(), "hush") {
+	if a := p.post(ctx, alertEnvelope(e, raw), 0); a.Err == nil || strings.Contains(a.String(), "hush") {
 		t.Errorf("answer %v", a)
 	}
 }
@@ -278,11 +278,12 @@ func TestASampleAlertIsOneLikeOthers(t *testing.T) {
 
 	}
 	r := <-seen
-	if e, err := parse([]byte(r.body)); err != nil || kind(e) != "opened" || !signed(r, []byte("the-secret-of-the-desk")) {
+	if err := Check([]byte(r.body)); err != nil || !signed(r, []byte("the-secret-of-the-desk")) {
 		t.Errorf("%v\n%s", err, r.body)
 	}
 	var any map[string]any
-	if err := json.Unmarshal([]byte(r.body), &any); err != nil || any["specversion"] != "1.0" {
+	if err := json.Unmarshal([]byte(r.body), &any); err != nil || any["specversion"] != "1.0" ||
+		any["type"] != alert.TypeOpened {
 		t.Errorf("%v: %s", err, r.body)
 	}
 }

@@ -55,7 +55,7 @@ func TestClientCertificateAndAuthorizationHeader(t *testing.T) {
 		if err := os.WriteFile(r.HeaderFile, []byte("Authorization: "+token+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if a := p.post(t.Context(), e, raw, 0); a.Status != http.StatusOK {
+		if a := p.post(t.Context(), alertEnvelope(e, raw), 0); a.Status != http.StatusOK {
 			t.Fatalf("answer %v", a)
 		}
 		if got := <-callers; got != (caller{string(block.Bytes), token}) {
@@ -69,7 +69,7 @@ func TestClientCertificateAndAuthorizationHeader(t *testing.T) {
 	} {
 		other := r
 		change(&other)
-		if a := posterOf(t, other).post(t.Context(), e, raw, 0); a.Err == nil || len(callers) > 0 ||
+		if a := posterOf(t, other).post(t.Context(), alertEnvelope(e, raw), 0); a.Err == nil || len(callers) > 0 ||
 			!strings.Contains(a.Err.Error(), "certificate") {
 			t.Errorf("%s: answer %v", what, a)
 		}

@@ -2,8 +2,6 @@ package webhook
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -11,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"weir/topology/alert"
 	"weir/topology/spelling"
 	"weir/views/incidents"
 )
@@ -29,24 +26,13 @@ const (
 // "" if the receiver doesn't get incidents.
 func (r Receiver) IncidentsGroup() string { return r.groupFor(incidentsSuffix, eventIncidents) }
 
-func isIncident(e *alert.Event) bool { return strings.HasPrefix(e.Type, incidentPrefix) }
-
-// parseIncident decodes a record of the topic of incident events.
-func parseIncident(value []byte) (*incidents.Event, error) {
-	e := new(incidents.Event)
-	if err := json.Unmarshal(value, e); err != nil {
-		return nil, fmt.Errorf("invalid incident event: %w", err)
-	}
-	if !isHeaderValue(e.ID) || e.Data == nil {
-		return nil, errors.New("invalid incident event: id or data is missing or invalid")
-	}
-	return e, nil
+func incidentIsFor(e *cloudEvent[incidents.Incident], r Receiver, written time.Time) bool {
+	return r.wantsIncident(e.Data.Severity, written)
 }
 
-// envelopeOf returns the fields of an incident event that filtering and scheduling need, in the form of an alert's.
-func envelopeOf(e *incidents.Event) *alert.Event {
-	return &alert.Event{ID: e.ID, Type: e.Type, Time: e.Time.Format(time.RFC3339),
-		Data: &alert.Data{Alert: &alert.Alert{ID: e.Data.ID, Severity: e.Data.Severity}}}
+// wantsIncident filters only by severity, so that a receiver that gets an opening also gets its resolution.
+func (r Receiver) wantsIncident(severity string, written time.Time) bool {
+	return r.IncidentsGroup() != "" && r.isSevere(severity) && r.isAfterSubscribing(eventIncidents, written)
 }
 
 // linkToIncident returns the incident's address on the dashboard, or "" if the dashboard has no public URL.
@@ -58,11 +44,7 @@ func linkToIncident(publicURL, id string) string {
 }
 
 // incidentNotice returns the notice for an incident event.
-func incidentNotice(raw []byte, link string) (notice, error) {
-	e, err := parseIncident(raw)
-	if err != nil {
-		return notice{}, err
-	}
+func incidentNotice(e *cloudEvent[incidents.Incident], publicURL string) notice {
 	in, title := e.Data, e.Data.Title
 	switch {
 	case in.Decision != nil:
@@ -83,9 +65,9 @@ func incidentNotice(raw []byte, link string) (notice, error) {
 	if in.Decision != nil {
 		add("Dismissed by", cmp.Or(in.Decision.Author, "unknown")+" ("+in.Decision.Reason+")")
 	}
-	n := notice{Title: title, Foot: "incident " + in.ID, Link: link}
+	n := notice{Title: title, Foot: "incident " + in.ID, Link: linkToIncident(publicURL, in.ID)}
 	n.add(part{Text: in.Summary}, part{Fields: fields})
-	return n, nil
+	return n
 }
 
 // lossText formats what an incident has cost, or returns "" if that is unknown.

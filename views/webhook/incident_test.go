@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -85,7 +86,8 @@ func TestIncidentsOpenAndResolveAtEveryKindOfReceiver(t *testing.T) {
 	const past = "Card payments in France were failing"
 	for i, want := range []struct{ kind, title, slack string }{{incidents.TypeOpened, title, title},
 		{incidents.TypeResolved, past, "Resolved: " + past}} {
-		if e, err := parseIncident([]byte(got("desk")[i])); err != nil || e.Type != want.kind ||
+		raw, e := []byte(got("desk")[i]), new(incidents.Event)
+		if err := errors.Join(Check(raw), json.Unmarshal(raw, e)); err != nil || e.Type != want.kind ||
 			e.Data.Title != want.title {
 			t.Errorf("got %s (%v), want %s", got("desk")[i], err, want.kind)
 		}
@@ -118,7 +120,7 @@ func TestAnIncidentsTextStaysTextInSlack(t *testing.T) {
 	raw, _ := json.Marshal(incidents.Event{ID: "i-1/1", Type: incidents.TypeResolved, Data: &incidents.Incident{
 		Title: "Title", Summary: text, Marks: []incidents.Mark{{Text: text}},
 		Errors: []incidents.IncidentError{{DeclineCode: text}}, Decision: &incidents.IncidentDecision{Author: text}}})
-	body, err := inSlack(incidentNotice(raw, ""))
+	body, err := inSlack(raw, "")
 	if err != nil || strings.Contains(string(body), `\u003c`) || strings.Count(string(body), "!channel") != 4 {
 		t.Errorf("got %s (%v), want the text escaped four times", body, err)
 	}

@@ -186,14 +186,14 @@ func (in *installation) dead(t *testing.T) map[int64]map[string]string {
 		fetches.EachRecord(func(r *kgo.Record) {
 			left--
 			e, err := parse(r.Value)
-			if err != nil || string(r.Key) != e.Data.Entity {
+			if err != nil || string(r.Key) != e.alert.Entity {
 				t.Fatalf("%v: %s %s", err, r.Key, r.Value)
 			}
 			headers := map[string]string{}
 			for _, h := range r.Headers {
 				headers[h.Key] = string(h.Value)
 			}
-			letters[e.Data.Revision] = headers
+			letters[e.alert.Revision] = headers
 		})
 	}
 	return letters

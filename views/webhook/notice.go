@@ -30,19 +30,6 @@ type field struct{ Name, Value string }
 
 const shownPredicates = 5
 
-// noticeOf returns the notice for an event of any kind. raw is its record.
-func noticeOf(e *alert.Event, raw []byte, link string) (notice, error) {
-	switch {
-	case isIncident(e):
-		return incidentNotice(raw, link)
-	case isCase(e):
-		return caseNotice(raw, link)
-	case isDigest(e):
-		return digestNotice(raw, link)
-	}
-	return alertNotice(e, link), nil
-}
-
 // add appends the parts that have any content.
 func (n *notice) add(parts ...part) {
 	for _, p := range parts {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"weir/topology/alert"
 )
 
 // limitedReceiver simulates a typical rate limit: one request per second, plus a short burst.
@@ -113,7 +111,7 @@ func TestRetriesContinueThroughAnOutage(t *testing.T) {
 		s := newSchedule(12)
 		s.begin(0, 0, true)
 		for i := range int64(alerts) {
-			s.add(record{key: fmt.Sprint(i), value: []byte("x"), offset: i}, &alert.Event{})
+			s.add(record{key: fmt.Sprint(i), value: []byte("x"), offset: i}, &envelope{})
 		}
 		now, requests := noon, 0
 		for lost := 0; lost < alerts; {

@@ -18,6 +18,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/client"
+	"weir/views/internal/digest"
 )
 
 // Format is how a receiver is told.
@@ -130,13 +131,14 @@ func (r Receiver) groupFor(suffix string, events ...string) string {
 // Wants reports whether the receiver is told about the event, which was written at a time. A severity that is not known
 // counts as the highest.
 func (r Receiver) Wants(e *alert.Event, written time.Time) bool {
-	if isDigest(e) {
-		return slices.Contains(r.Events, digestEvents[e.Type]) && r.isAfterSubscribing(digestEvents[e.Type], written)
+	switch {
+	case strings.HasPrefix(e.Type, digest.TypePrefix):
+		return r.wantsDigest(e.Type, written)
+	case strings.HasPrefix(e.Type, incidentPrefix):
+		return r.wantsIncident(e.Data.Severity, written)
 	}
-	if isIncident(e) { // only the severity filters, so that a receiver that gets an opening also gets its resolution
-		return r.IncidentsGroup() != "" && r.isSevere(e.Data.Severity) && r.isAfterSubscribing(eventIncidents, written)
-	}
-	return slices.Contains(r.Events, kind(e)) && r.covers(e.Data.Severity, e.Data.Rule) && !r.isPast(e, written)
+	return slices.Contains(r.Events, kind(e)) && r.covers(e.Data.Severity, e.Data.Rule) &&
+		!r.isPast(timeOf(e.Time), written)
 }
 
 // isAfterSubscribing reports whether one of Events was written when the receiver already wanted it.
@@ -144,9 +146,8 @@ func (r Receiver) isAfterSubscribing(event string, written time.Time) bool {
 	return written.IsZero() || !written.Before(r.Since[event].Truncate(time.Millisecond))
 }
 
-// isPast reports whether the event comes from history that was loaded later. One without a time is taken for new.
-func (r Receiver) isPast(e *alert.Event, written time.Time) bool {
-	at := timeOf(e.Time)
+// isPast reports whether an event comes from history that was loaded later. One without a time is taken for new.
+func (r Receiver) isPast(at, written time.Time) bool {
 	return r.SkipOlder != 0 && !written.IsZero() && !at.IsZero() && written.Sub(at) > r.SkipOlder
 }
 

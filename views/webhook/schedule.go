@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"weir/topology/alert"
 )
 
 // Limits of one receiver.
@@ -88,7 +86,7 @@ func (s *schedule) pass(partition int32, offset int64) bool {
 }
 
 // add puts an event into its entity's line.
-func (s *schedule) add(r record, e *alert.Event) {
+func (s *schedule) add(r record, e *envelope) {
 	if d := s.open(r, e); d != nil {
 		key := d.line()
 		s.lines[key] = append(s.lines[key], d)
@@ -108,7 +106,7 @@ func (s *schedule) addRefused(r record) *delivery {
 	return d
 }
 
-func (s *schedule) open(r record, e *alert.Event) *delivery {
+func (s *schedule) open(r record, e *envelope) *delivery {
 	if !s.pass(r.partition, r.offset) {
 		return nil
 	}

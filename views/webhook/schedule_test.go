@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
-
-	"weir/topology/alert"
 )
 
 var noon = time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
@@ -27,7 +25,7 @@ func halves(maxAttempts int) *schedule {
 }
 
 func (s *schedule) put(offset int64, entity string) {
-	s.add(record{key: entity, value: []byte("{}"), offset: offset}, &alert.Event{ID: fmt.Sprint(offset)})
+	s.add(record{key: entity, value: []byte("{}"), offset: offset}, &envelope{id: fmt.Sprint(offset)})
 }
 
 // sent takes a delivery that must be there.
@@ -197,7 +195,7 @@ func TestThereIsRoomForALimitedNumberOfEvents(t *testing.T) {
 		t.Errorf("room for %d after the partition has gone", s.room())
 	}
 	s.begin(0, 0, true)
-	s.add(record{key: "card:a", value: make([]byte, maxWaitingBytes)}, new(alert.Event))
+	s.add(record{key: "card:a", value: make([]byte, maxWaitingBytes)}, new(envelope))
 	if s.room() != 0 {
 		t.Errorf("room for %d beside %d bytes", s.room(), maxWaitingBytes)
 	}

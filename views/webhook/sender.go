@@ -58,7 +58,7 @@ func (s *Sender) Send(ctx context.Context, receiver string, value []byte) error 
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
 		defer p.client.CloseIdleConnections()
-		return s.send(ctx, r, func() Answer { return p.post(ctx, e, value, 0) })
+		return s.send(ctx, r, func() Answer { return p.post(ctx, e, 0) })
 	}
 	return fmt.Errorf("receiver %s is not configured", receiver)
 }

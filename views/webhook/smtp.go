@@ -14,7 +14,6 @@ import (
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 
-	"weir/topology/alert"
 	"weir/topology/spelling"
 )
 
@@ -49,15 +48,12 @@ func (r Receiver) password() (string, error) {
 }
 
 // mail sends an event as one email, on a connection of its own that closes when ctx ends.
-func (p *poster) mail(ctx context.Context, e *alert.Event, raw []byte) Answer {
-	n, err := noticeOf(e, raw, linkOf(p.publicURL, e))
-	if err != nil {
-		return Answer{Err: err}
+func (p *poster) mail(ctx context.Context, e *envelope) Answer {
+	n := e.notice(p.publicURL)
+	if e.alert != nil && e.alert.Rule == sampleRule { // people shouldn't take a test for fraud
+		n = notice{Title: n.Title, Parts: []part{{Text: e.alert.Reason}}}
 	}
-	if e.Data != nil && e.Data.Alert != nil && e.Data.Rule == sampleRule { // people shouldn't take a test for fraud
-		n = notice{Title: n.Title, Parts: []part{{Text: e.Data.Reason}}}
-	}
-	m, err := p.receiver.emailOf(e.ID, n)
+	m, err := p.receiver.emailOf(e.id, n)
 	if err != nil {
 		return Answer{Err: err}
 	}
