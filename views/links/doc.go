@@ -5,7 +5,6 @@
 //	entities.go  which entities an order has
 //	facts.go     placeholders, orders from tills, and parcels that haven't left
 //	index.go     stores orders and finds them
-//	postings.go  the sorted set behind the index
 //	backed.go    an index whose data is kept elsewhere
 //	around.go    an entity's people, and what else they use
 //

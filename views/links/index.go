@@ -2,20 +2,20 @@ package links
 
 import (
 	"cmp"
-	"encoding/binary"
-	"math"
+	"slices"
+	"sort"
 	"strings"
 	"sync"
 
 	"weir/topology/table"
 )
 
-// Index finds orders by their entities. The zero value is empty and safe for concurrent use.
+// Index finds orders by their entities. The zero value is empty, keeps its data in memory, and is safe for concurrent
+// use. A server uses Backed instead.
 type Index struct {
-	mu       sync.RWMutex
-	postings postings // sorted by key, then as Use.Compare sorts; an order is also listed under its own id
-	records  []record // by the order's number
-	free     []uint32 // unused numbers
+	mu     sync.RWMutex
+	uses   map[Key][]Use     // of each entity, as Use.Compare sorts them
+	orders map[string]record // by id
 
 	backend Backend // if set, it replaces the fields above
 	err     error
@@ -32,100 +32,45 @@ func (u Use) Compare(o Use) int {
 	return cmp.Or(cmp.Compare(o.AtMs, u.AtMs), strings.Compare(o.Order, u.Order))
 }
 
-// record is an order in one allocation: its time, the number of its keys, the keys, and its id.
-type record string
-
-const keyBytes, headBytes = 8, 10
-
-func newRecord(id string, row *table.Order) record {
-	entities := Entities(row)
-	entities = entities[:min(len(entities), math.MaxUint16)]
-	b := make([]byte, 0, headBytes+keyBytes*len(entities)+len(id))
-	b = binary.LittleEndian.AppendUint64(b, uint64(TimeOf(row)))
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(entities)))
-	for _, entity := range entities {
-		b = binary.LittleEndian.AppendUint64(b, uint64(KeyOf(entity)))
-	}
-	return record(append(b, id...))
-}
-
-func (r record) word(at int) uint64 { return binary.LittleEndian.Uint64([]byte(r[at : at+keyBytes])) }
-
-func (r record) idStart() int { return headBytes + keyBytes*(int(r[8])|int(r[9])<<8) }
-
-func (r record) use() Use { return Use{string(r[r.idStart():]), int64(r.word(0))} }
-
-func (r record) keys() (keys []Key) {
-	for at := headBytes; at < r.idStart(); at += keyBytes {
-		keys = append(keys, Key(r.word(at)))
-	}
-	return keys
+// record is how an order is listed, and under which entities.
+type record struct {
+	use  Use
+	keys []Key
 }
 
 // Put stores an order in place of the one that had its id. A nil row removes it. Put returns the keys of the order's
 // entities, both old and new, possibly with repeats.
 func (x *Index) Put(id string, row *table.Order) (touched []Key) {
-	var r record
-	if row != nil {
-		r = newRecord(id, row)
-	}
-	own := KeyOf("order:" + id)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, run := range x.find(own, Span{}) { // at most one posting
-		number := run[0].order
-		old := x.records[number]
-		if touched = old.keys(); old == r {
-			return touched
+	if x.orders == nil {
+		x.uses, x.orders = map[Key][]Use{}, map[string]record{}
+	}
+	old := x.orders[id]
+	delete(x.orders, id)
+	for _, k := range old.keys {
+		i, _ := slices.BinarySearchFunc(x.uses[k], old.use, Use.Compare)
+		if x.uses[k] = slices.Delete(x.uses[k], i, i+1); len(x.uses[k]) == 0 {
+			delete(x.uses, k)
 		}
-		for _, k := range append(touched, own) {
-			x.postings.delete(x.seek(k, old.use()))
-		}
-		x.records[number], x.free = "", append(x.free, number)
 	}
 	if row == nil {
-		return touched
+		return old.keys
 	}
-	number, keys := x.store(r), r.keys()
-	for _, k := range append(keys, own) {
-		x.postings.insert(x.seek(k, r.use()), newPosting(k, number))
+	r := record{use: Use{strings.Clone(id), TimeOf(row)}}
+	for _, entity := range Entities(row) {
+		k := KeyOf(entity)
+		i, _ := slices.BinarySearchFunc(x.uses[k], r.use, Use.Compare)
+		x.uses[k], r.keys = slices.Insert(x.uses[k], i, r.use), append(r.keys, k)
 	}
-	return append(touched, keys...)
-}
-
-func (x *Index) store(r record) (number uint32) {
-	if last := len(x.free) - 1; last >= 0 {
-		number, x.free = x.free[last], x.free[:last]
-		x.records[number] = r
-		return number
-	}
-	x.records = append(x.records, r)
-	return uint32(len(x.records) - 1)
-}
-
-// seek returns the place where an entity's order is, or would be.
-func (x *Index) seek(k Key, u Use) place {
-	return x.search(k, func(o Use) bool { return o.Compare(u) >= 0 })
-}
-
-// search returns the place of an entity's first order that passes the test, or else the place after its orders.
-func (x *Index) search(k Key, test func(Use) bool) place {
-	return x.postings.search(func(p posting) bool {
-		return p.key() > k || p.key() == k && test(x.records[p.order].use())
-	})
+	x.orders[r.use.Order] = r
+	return append(old.keys, r.keys...)
 }
 
 // Span selects some of an entity's orders. The zero value selects all.
 type Span struct {
 	FromMs, ToMs int64 // both inclusive; 0 means no limit
 	After        *Use  // only the orders that follow this one, for paging
-}
-
-func (x *Index) find(k Key, s Span) [][]posting {
-	from := x.search(k, func(u Use) bool {
-		return (s.ToMs == 0 || u.AtMs <= s.ToMs) && (s.After == nil || u.Compare(*s.After) > 0)
-	})
-	return x.postings.between(from, x.search(k, func(u Use) bool { return s.FromMs != 0 && u.AtMs < s.FromMs }))
 }
 
 // Orders returns up to limit orders of an entity, newest first, and how many the span has in all. It stays fast for
@@ -136,11 +81,15 @@ func (x *Index) Orders(entity string, s Span, limit int) (uses []Use, total int)
 	}
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	for _, run := range x.find(KeyOf(entity), s) {
-		total += len(run)
-		for _, p := range run[:max(0, min(len(run), limit-len(uses)))] {
-			uses = append(uses, x.records[p.order].use())
+	all := x.uses[KeyOf(entity)]
+	if id, ok := strings.CutPrefix(entity, "order:"); ok {
+		if r, ok := x.orders[id]; ok {
+			all = []Use{r.use}
 		}
 	}
-	return uses, total
+	all = all[sort.Search(len(all), func(i int) bool {
+		return (s.ToMs == 0 || all[i].AtMs <= s.ToMs) && (s.After == nil || all[i].Compare(*s.After) > 0)
+	}):]
+	total = sort.Search(len(all), func(i int) bool { return s.FromMs != 0 && all[i].AtMs < s.FromMs })
+	return append(uses, all[:max(0, min(total, limit))]...), total
 }

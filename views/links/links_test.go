@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"weir/topology/event"
 	"weir/topology/table"
@@ -83,8 +81,8 @@ func TestIndexAgreesWithAScan(t *testing.T) {
 	for id := range maps.Keys(s.rows) {
 		s.Put(id, nil)
 	}
-	if len(s.postings) != 0 || len(s.free) != len(s.records) {
-		t.Errorf("an empty index keeps %d chunks and %d records", len(s.postings), len(s.records)-len(s.free))
+	if len(s.uses) != 0 || len(s.orders) != 0 {
+		t.Errorf("an empty index keeps %d entities and %d orders", len(s.uses), len(s.orders))
 	}
 }
 
@@ -149,31 +147,4 @@ func TestAroundLimitsWhatItReadsOfALocker(t *testing.T) {
 	if len(ann.People) != maxShared+1 || !ann.Truncated || !strings.Contains(describe(ann.People), "customer:bob") {
 		t.Errorf("truncated: %v, people: %s", ann.Truncated, describe(ann.People))
 	}
-}
-
-// BenchmarkMillionOrders reports the memory per order, and times a page from the middle of an entity with half of them.
-func BenchmarkMillionOrders(b *testing.B) {
-	const million = 1_000_000
-	heap := func() float64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&m)
-		return float64(m.HeapAlloc)
-	}
-	var x Index
-	before, began := heap(), time.Now()
-	for _, n := range rand.New(rand.NewPCG(5, 6)).Perm(million) {
-		id := fmt.Sprint(n % 400_000)
-		x.Put(fmt.Sprint("o-", million+n), &table.Order{Created: true, CreatedAtMs: int64(n), CustomerId: id,
-			EmailHash: id, ShippingAddressHash: id, Entries: []*table.Entry{payment(id)},
-			Client: &table.Client{Ip: "2." + id, DeviceId: []string{id, "unknown"}[n%2]}})
-	}
-	took, perOrder := time.Since(began), (heap()-before)/million
-	for b.Loop() {
-		if uses, _ := x.Orders("device:unknown", Span{ToMs: million / 2}, 50); len(uses) != 50 {
-			b.Fatal(uses)
-		}
-	}
-	b.ReportMetric(perOrder, "B/order")
-	b.ReportMetric(took.Seconds(), "build-s")
 }
