@@ -28,7 +28,7 @@ func count(o *table.Order, c *change, in *Input, out *Output) {
 			contribute(o, e, orderID, in, out)
 		}
 	}
-	countStages(o, out)
+	changeStages(o, stages(o), out)
 	var before []*table.Finding
 	if i := slices.IndexFunc(out.stood, func(s stood) bool { return s.order == o }); i >= 0 {
 		before = out.stood[i].findings
@@ -146,10 +146,8 @@ var stageNames = [...]string{
 	StageCreated: "created", StagePaid: "paid", StageDispatched: "dispatched", StageDelivered: "delivered",
 }
 
-// countStages counts the funnel stages that the order has reached since the last event, and takes back those that it has left.
-func countStages(row *table.Order, out *Output) { changeStages(row, stages(row), out) }
-
-// changeStages counts in the window of the order's creation.
+// changeStages counts the funnel stages that the order has reached since the last event, and takes back those that it
+// has left. Both count in the window of the order's creation.
 func changeStages(row *table.Order, now uint32, out *Output) {
 	changed := now ^ row.Stages
 	for stage := StageCreated; stage <= StageDelivered && changed != 0; stage <<= 1 {

@@ -49,7 +49,6 @@
 //	history.go     marks events that are late on purpose
 //	imports.go     the days on which deleted orders had events, and how far imports reach
 //	unjudged.go    records refused events for verdicts
-//	omitted.go     counts the details of events that could not be read
 //	deadline.go    when a row needs its timer
 //	archive.go     writes deleted orders to weir-archive, and notes which are missing there
 //	archived.go    the records of that topic; pure

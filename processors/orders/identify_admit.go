@@ -16,31 +16,29 @@ import (
 func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 	ev := in.Event
 	if ev.ImportedAt != 0 && (!row.Created || row.Creation().GetImported()) {
-		if out.Detail = whyNotImported(s, in); out.Detail != "" {
-			out.Outcome = Expired
-			return false
+		if why := whyNotImported(s, in); why != "" {
+			return out.reject(Expired, why)
 		}
 	}
 	switch n := len(row.Entries); {
 	case !row.Created && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
-		out.Outcome = Expired
-		out.Detail = fmt.Sprintf("order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
-			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339))
-		return false
+		return out.reject(Expired, fmt.Sprintf(
+			"order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
+			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339)))
 	case n >= s.MaxEntries:
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the order already has the maximum of %d events", n)
-		return false
+		return out.reject(Refused, fmt.Sprintf("the order already has the maximum of %d events", n))
 	case n >= s.MaxWaiting && !row.Created && ev.Type != event.OrderCreated:
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the maximum of %d events are already waiting for order.created", n)
-		return false
+		return out.reject(Refused, fmt.Sprintf("the maximum of %d events are already waiting for order.created", n))
 	case overflows(row, in):
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes)
-		return false
+		return out.reject(Refused, fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes))
 	}
 	return true
+}
+
+// reject says why an event isn't admitted, and returns false.
+func (o *Output) reject(outcome Outcome, why string) bool {
+	o.Outcome, o.Detail = outcome, why
+	return false
 }
 
 // expiredTo is the time up to which events may be of orders that have expired; 0 if none have.
@@ -120,22 +118,18 @@ func forget(s *Settings, row *table.Order, watermark event.UnixMilli, out *Outpu
 func admitReused(s *Settings, row *table.Order, in *Input, out *Output, another bool) bool {
 	ev, oldest := in.Event, placedOrders(row)[0]
 	if another && ev.ImportedAt != 0 {
-		if out.Detail = whyNotImported(s, in); out.Detail != "" {
-			out.Outcome = Expired
-			return false
+		if why := whyNotImported(s, in); why != "" {
+			return out.reject(Expired, why)
 		}
 	}
 	switch {
 	case another && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
-		out.Outcome = Expired
-		out.Detail = fmt.Sprintf("newer orders have this id, and orders up to %s have expired (orders.retention, now %v)",
-			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention)
-		return false
+		return out.reject(Expired, fmt.Sprintf(
+			"newer orders have this id, and orders up to %s have expired (orders.retention, now %v)",
+			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention))
 	case len(row.Earlier) >= maxEarlier && int64(ev.At) < oldest.CreatedAtMs-aheadOfOrder.Milliseconds():
-		out.Outcome = Refused
-		out.Detail = fmt.Sprintf("this event's order is no longer stored; %d later orders have the same id",
-			len(row.Earlier)+1)
-		return false
+		return out.reject(Refused, fmt.Sprintf("this event's order is no longer stored; %d later orders have the same id",
+			len(row.Earlier)+1))
 	}
 	for len(row.Earlier) > 0 && (len(row.Earlier) > maxEarlier || row.SizeVT() > maxRowBytes/2) {
 		out.deleted = append(out.deleted, row.Earlier[0])

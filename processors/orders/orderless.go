@@ -39,8 +39,7 @@ func stepOrderless(seen *table.SeenEvents, in *Input, out *Output) {
 		return
 	}
 	if ev.ImportedAt != 0 && ev.At < in.Watermark.Add(-24*time.Hour) {
-		out.Outcome = Expired
-		out.Detail = "it may have been counted before: events without an order are remembered for only a day"
+		out.reject(Expired, "it may have been counted before: events without an order are remembered for only a day")
 		return
 	}
 	out.Outcome = Applied
