@@ -1,6 +1,11 @@
 package demo
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"weir/topology/event"
+)
 
 type product struct {
 	id, name, category string
@@ -44,6 +49,36 @@ var (
 	camera     = product{"action-camera", "Action camera", "electronics", 279, 0.05}
 	resaleable = []product{headphones, watch, camera}
 )
+
+// BaseCurrency is the currency that Rate refers to.
+const BaseCurrency = "EUR"
+
+type market struct {
+	region, country, currency string
+	share, cards              float64 // of all orders; of this market's orders
+	rate                      float64 // the price of one euro
+}
+
+var markets = []market{
+	{"eu-west", "FR", "EUR", 0.38, 0.8, 1},
+	{"eu-central", "DE", "EUR", 0.27, 0.4, 1},
+	{"us-east", "US", "USD", 0.2, 0.7, 1.08},
+	{"eu-west", "GB", "GBP", 0.15, 0.65, 0.85},
+}
+
+// Rate returns the demo's invented exchange rate for a currency. It is the same on every day.
+func Rate(currency string, _ event.UnixMilli) (rate event.Rate, ok bool) {
+	rate, ok = rates[currency]
+	return rate, ok
+}
+
+var rates = func() map[string]event.Rate {
+	all := map[string]event.Rate{}
+	for _, m := range markets {
+		all[m.currency], _ = event.ParseRate(fmt.Sprint(m.rate))
+	}
+	return all
+}()
 
 type carrier struct {
 	name    string

@@ -35,8 +35,10 @@ type state struct {
 	// Attacked and Decided are set once the first attack is staged, and once the past cases are decided.
 	Attacked bool `json:"attacked,omitempty"`
 	Decided  bool `json:"decided,omitempty"`
-	// Only folders that began with the busy shop have Rows.
-	Rows   *period    `json:"rows,omitempty"`
+	// Rows says up to when the busy shop of earlier versions sent its orders as metric rows.
+	Rows *struct {
+		To time.Time `json:"to"`
+	} `json:"rows,omitempty"`
 	Staged []Scenario `json:"staged,omitempty"`
 	// Blocked has the times from which payments, parcels and orders have no more events, by their ids.
 	Blocked map[string]event.UnixMilli `json:"blocked,omitempty"`

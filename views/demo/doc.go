@@ -5,8 +5,8 @@
 //
 //	demo.go      the shop's saved state, and its status
 //	trade.go     when orders arrive, and from whom
-//	catalogue.go products and carriers
-//	purchase.go  the events of one order; order.go: markets, and single events
+//	catalogue.go products, markets and carriers
+//	purchase.go  the events of one order
 //	fraud.go     who cheats the shop, and what its analysts decided in the past
 //	scenario.go  what visitors can stage
 //	checkout.go  asks weir before each payment, and stops blocked ones

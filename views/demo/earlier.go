@@ -18,11 +18,6 @@ import (
 // Deprecated: every demo shop uses the usual retention.
 const Retention = 7 * day
 
-// period is the latest one whose orders the busy shop sent as metric rows.
-type period struct {
-	To time.Time `json:"to"`
-}
-
 // inherit starts the present shop where an earlier one stopped. The folder has a past already, so it gets no other.
 // The earlier shop's open orders get no more events.
 func (st *state) inherit() {

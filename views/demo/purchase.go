@@ -66,7 +66,14 @@ func foreignCountry(r *rand.Rand) string {
 
 // purchase collects the events of one order.
 type purchase struct {
-	order
+	*market
+	rand    *rand.Rand
+	created event.Event
+	method  string
+	card    event.Card
+	stolen  bool            // each attempt uses another card
+	at      event.UnixMilli // of the latest event
+	events  []event.Event
 	second  int64
 	isNew   bool // it is the buyer's first order
 	attempt int  // the number of the latest payment attempt
@@ -74,9 +81,9 @@ type purchase struct {
 
 func (t *trade) newPurchase(second int64, by buyer, who person) *purchase {
 	r := t.random("order"+strconv.Itoa(int(by)), second)
-	p := &purchase{second: second, isNew: second-who.since < hours/2, order: order{market: who.market, rand: r,
+	p := &purchase{second: second, isNew: second-who.since < hours/2, market: who.market, rand: r,
 		method: who.method, card: who.card, at: event.UnixMilli(second*1000 + r.Int64N(1000)),
-		events: make([]event.Event, 0, 8)}}
+		events: make([]event.Event, 0, 8)}
 	p.created = event.Event{Type: event.OrderCreated, OrderID: t.orderID(second, by), CustomerID: who.id,
 		HasAmount: true, Currency: who.currency, Region: who.region, Country: who.country, BillingCountry: who.country,
 		ShippingCountry: who.country, Channel: who.channel, PromisedAt: p.at.Add(5 * day), Client: who.client,
@@ -85,6 +92,39 @@ func (t *trade) newPurchase(second int64, by buyer, who person) *purchase {
 		p.created.CustomerCreatedAt, p.created.Terms.Buyer = event.UnixMilli(who.since*1000), event.BuyerAccount
 	}
 	return p
+}
+
+func (p *purchase) pick(values ...string) string { return values[p.rand.IntN(len(values))] }
+
+func (p *purchase) chance(share float64) bool { return p.rand.Float64() < share }
+
+// add appends an event that follows the previous one by a random time between low and high.
+func (p *purchase) add(low, high time.Duration, e event.Event) {
+	p.at = p.at.Add(low + time.Duration(p.rand.Float64()*float64(high-low)))
+	e.At, e.OrderID = p.at, p.created.OrderID
+	e.ID = e.OrderID + "-" + strconv.Itoa(len(p.events)+1)
+	p.events = append(p.events, e)
+}
+
+func (p *purchase) payment(t event.Type, attempt int) event.Event {
+	e := event.Event{Type: t, CustomerID: p.created.CustomerID, HasAmount: true, AmountMinor: p.created.AmountMinor,
+		Currency: p.currency, Method: p.method, PaymentID: p.created.OrderID + "-p" + strconv.Itoa(attempt),
+		Client: p.created.Client}
+	if p.method == "card" {
+		e.Card = p.card
+	}
+	if p.stolen {
+		e.Card.Fingerprint = "card-" + e.PaymentID
+	}
+	return e
+}
+
+// addToAccount appends an event of the customer's account.
+func (p *purchase) addToAccount(t event.Type, low, high time.Duration) {
+	c := &p.created
+	p.add(low, high, event.Event{Type: t, CustomerID: c.CustomerID, Region: c.Region, Country: c.Country,
+		Channel: c.Channel, Client: c.Client})
+	p.events[len(p.events)-1].OrderID = ""
 }
 
 // browse signs an honest customer in, and places an order of their choice.

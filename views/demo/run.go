@@ -152,24 +152,19 @@ func (w *sender) step(ctx context.Context, placed []event.Event, second int64, c
 		}
 		w.plan(placed)
 	}
-	if w.due[second] == nil {
-		return nil
-	}
-	if second < w.stopped.Time().Unix() {
-		delete(w.due, second)
-		return nil
-	}
-	now := c.now()
-	if err := w.advance(event.UnixMilli(second*1000), now, false); err != nil {
-		return err
-	}
-	return w.send(ctx, second, now)
-}
-
-// send sends the events that are due in a second.
-func (w *sender) send(ctx context.Context, second int64, now time.Time) error {
 	events := w.due[second]
-	delete(w.due, second)
+	if events == nil {
+		return nil
+	}
+	if delete(w.due, second); second < w.stopped.Time().Unix() {
+		return nil
+	}
+	at, now := event.UnixMilli(second*1000), c.now()
+	if at >= w.sent.Add(resentAtMost) || now.Sub(w.savedAt) >= saveEvery {
+		if err := w.save(at, now); err != nil {
+			return err
+		}
+	}
 	slices.SortStableFunc(events, func(a, b planned) int { return cmp.Compare(a.At, b.At) })
 	for i := range events {
 		occurred, err := w.shop.occur(ctx, w.out, &events[i], w.seen, now)
@@ -187,14 +182,11 @@ func (w *sender) send(ctx context.Context, second int64, now time.Time) error {
 
 // finish saves that all events before a second have been sent.
 func (w *sender) finish(second int64, c clock) error {
-	return w.advance(max(w.stopped, event.UnixMilli(second*1000)), c.now(), true)
+	return w.save(max(w.stopped, event.UnixMilli(second*1000)), c.now())
 }
 
-// advance notes that all events before the given time have been sent. It saves that now and then, or if force is true.
-func (w *sender) advance(to event.UnixMilli, now time.Time, force bool) error {
-	if !force && to < w.sent.Add(resentAtMost) && now.Sub(w.savedAt) < saveEvery {
-		return nil
-	}
+// save records that all events before the given time have been sent.
+func (w *sender) save(to event.UnixMilli, now time.Time) error {
 	if err := w.out.Flush(); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ var weeks = [...]float64{80, 95, 115, 140, 170, 205, 250, 300, 340, 340}
 var weekdays = [...]float64{1.12, 1.06, 1, 0.98, 0.98, 0.92, 0.94}
 
 const (
+	day      = 24 * time.Hour
 	pastDays = 7 * int64(len(weeks))
 	// lifetime limits the time from an order's first event to its last.
 	lifetime = 45 * day
