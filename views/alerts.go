@@ -13,6 +13,7 @@ import (
 	"weir/topology/retry"
 	rows "weir/topology/table"
 	"weir/views/internal/derived"
+	"weir/views/internal/tasks"
 	"weir/views/panics"
 	"weir/views/query"
 	"weir/views/search"
@@ -262,7 +263,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 	defer a.watchMu.Unlock()
 	for _, chans := range a.watchers {
 		for ch := range chans {
-			poke(ch)
+			tasks.Wake(ch)
 		}
 	}
 	return nil
@@ -277,7 +278,7 @@ func (a *Alerts) tell(entities []string, hub bool) {
 	if len(a.watchers) > 0 {
 		for _, e := range entities {
 			for ch := range a.watchers[e] {
-				poke(ch)
+				tasks.Wake(ch)
 			}
 		}
 	}
@@ -285,13 +286,6 @@ func (a *Alerts) tell(entities []string, hub bool) {
 	a.watchMu.Unlock()
 	if hub && changed != nil {
 		changed()
-	}
-}
-
-func poke(ch chan struct{}) {
-	select {
-	case ch <- struct{}{}:
-	default:
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	rows "weir/topology/table"
+	"weir/views/internal/tasks"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/queue"
@@ -69,7 +70,7 @@ func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.
 			asked = visible
 		} else if limit.allows(time.Now()) {
 			asked = visible
-			signal(t.list.stored.facts.hurry)
+			tasks.Wake(t.list.stored.facts.hurry)
 		}
 		c := take()
 		if isFilled { // the queue takes AllOrders to mean that the links are complete

@@ -72,13 +72,6 @@ func (f *Facts) report(p factsProgress) {
 	close(f.progress.Swap(&p).outdated)
 }
 
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // Run opens the store in Deps.FactsDir, and feeds it until ctx ends.
 func (f *Facts) Run(ctx context.Context) (err error) {
 	if f.orders.deps.FactsDir == "" {
@@ -141,7 +134,7 @@ func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64,
 		if isComplete && p.tableRuns >= runs && p.behind(offsets) == 0 && p.store.Damage() == nil {
 			return true
 		}
-		if signal(f.hurry); p.lag > maxLag {
+		if tasks.Wake(f.hurry); p.lag > maxLag {
 			return false
 		}
 		select {

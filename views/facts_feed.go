@@ -18,6 +18,7 @@ import (
 	"weir/topology/retry"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/store"
+	"weir/views/internal/tasks"
 	"weir/views/sink"
 )
 
@@ -266,7 +267,7 @@ func (f *factsFeed) drain(ctx context.Context) error {
 		if left := f.at.lag(); left < lag {
 			lag, movedAt = left, time.Now()
 		} else if time.Since(movedAt) >= factsPollWait {
-			signal(f.hurry)
+			tasks.Wake(f.hurry)
 			return f.skipEmptyEnds(ctx)
 		}
 		poll, cancel := context.WithTimeout(ctx, factsPollWait)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/views/internal/facts/store"
+	"weir/views/internal/tasks"
 )
 
 // A purge rewrites much of the store. Unless `weir forget` waits for it, one purge therefore covers many erasures.
@@ -34,7 +35,7 @@ func newFactsPurger() factsPurger {
 // whether the purge with this id has finished.
 func (f *Facts) Purge(id string) (done bool) {
 	if was := f.purgeWanted.Swap(&id); was == nil || *was != id {
-		signal(f.hurry)
+		tasks.Wake(f.hurry)
 	}
 	return f.progress.Load().purged == id
 }
@@ -82,7 +83,7 @@ func (f *factsFeed) runPurges(ctx context.Context) error {
 				return err
 			}
 			f.purger.done <- p
-			signal(f.hurry)
+			tasks.Wake(f.hurry)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/logic"
+	"weir/topology/retry"
 	"weir/views/query"
 )
 
@@ -45,25 +46,22 @@ var errTopicGone = errors.New("the table's topic was deleted, or may no longer b
 // keeps those of its start. It is also so if the topic is missing twice in a row, because the Kafka client doesn't
 // always report that to the consumer.
 func (v *view) watchCount(ctx context.Context, n int, reopen chan<- error) {
-	t := time.NewTicker(countEvery)
-	defer t.Stop()
-	for wasMissing := false; n > 0; {
-		select {
-		case <-ctx.Done():
+	if n <= 0 {
+		return
+	}
+	wasMissing := false
+	for range retry.Ticks(ctx, countEvery) {
+		now, err := v.count(ctx)
+		missing := now == 0 && (err == nil || errors.Is(err, errMissing))
+		switch {
+		case err == nil && now > n:
+			reopen <- errGrown
 			return
-		case <-t.C:
-			now, err := v.count(ctx)
-			missing := now == 0 && (err == nil || errors.Is(err, errMissing))
-			switch {
-			case err == nil && now > n:
-				reopen <- errGrown
-				return
-			case missing && wasMissing:
-				reopen <- errTopicGone
-				return
-			}
-			wasMissing = missing
+		case missing && wasMissing:
+			reopen <- errTopicGone
+			return
 		}
+		wasMissing = missing
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/logic"
+	"weir/topology/retry"
 	"weir/topology/table"
 )
 
@@ -250,26 +251,19 @@ func (g *generation) watchForwards(ctx context.Context) {
 		return
 	}
 	adm, topic := kadm.NewClient(g.s.client()), g.rt.spec.Forwarded
-	t := time.NewTicker(time.Second)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-t.C:
-			if g.rt.forwards.empty() {
-				continue
-			}
-			ask, cancel := context.WithTimeout(ctx, adminTimeout)
-			offsets, err := adm.FetchOffsetsForTopics(ask, g.rt.name, topic)
-			cancel()
-			if err != nil {
-				continue // fetches report the error too, and maxForwardWait limits the wait
-			}
-			g.rt.forwards.arrived(func(p int32) int64 {
-				o, _ := offsets.Lookup(topic, p)
-				return o.At
-			}, now)
+	for now := range retry.Ticks(ctx, time.Second) {
+		if g.rt.forwards.empty() {
+			continue
 		}
+		ask, cancel := context.WithTimeout(ctx, adminTimeout)
+		offsets, err := adm.FetchOffsetsForTopics(ask, g.rt.name, topic)
+		cancel()
+		if err != nil {
+			continue // fetches report the error too, and maxForwardWait limits the wait
+		}
+		g.rt.forwards.arrived(func(p int32) int64 {
+			o, _ := offsets.Lookup(topic, p)
+			return o.At
+		}, now)
 	}
 }

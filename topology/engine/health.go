@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"weir/topology/retry"
 )
 
 // Health describes whether a group is working on this instance: it has joined, its tables are restored, its commits
@@ -53,15 +55,8 @@ type guardedVitals struct {
 // watch restarts the processor if it hangs, and logs once a minute while the group isn't working. It runs until ctx
 // ends.
 func (rt *Runtime) watch(ctx context.Context) {
-	t := time.NewTicker(silentAfter / 3)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-t.C:
-			rt.checkHealth(now)
-		}
+	for now := range retry.Ticks(ctx, silentAfter/3) {
+		rt.checkHealth(now)
 	}
 }
 

@@ -91,21 +91,14 @@ func (rt *Runtime) awaitLayout(ctx context.Context) error {
 
 // watchLayout checks for added partitions until ctx ends. The Kafka client alone can take five minutes to notice them.
 func (g *generation) watchLayout(ctx context.Context) {
-	t := time.NewTicker(layoutEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
+	for range retry.Ticks(ctx, layoutEvery) {
+		err := g.checkLayout(ctx)
+		if err == nil {
+			err = g.checkMarkTopics(ctx)
+		}
+		if err != nil {
+			g.outgrown.Store(&err)
 			return
-		case <-t.C:
-			err := g.checkLayout(ctx)
-			if err == nil {
-				err = g.checkMarkTopics(ctx)
-			}
-			if err != nil {
-				g.outgrown.Store(&err)
-				return
-			}
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"weir/topology/retry"
 )
 
 // An open transaction holds the readers of its partitions back. Its producer ends it, or Kafka does after the transaction timeout.
@@ -28,21 +30,14 @@ type ends struct {
 
 // watchEnds asks once a minute, until ctx ends. What fails then fails for fetches too, which say so.
 func (g *generation) watchEnds(ctx context.Context) {
-	t := time.NewTicker(stuckFor)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-t.C:
-			adm := kadm.NewClient(g.s.client())
-			at, err := adm.ListEndOffsets(ctx, g.topics...)
-			if err != nil {
-				continue
-			}
-			if starts, err := adm.ListStartOffsets(ctx, g.topics...); err == nil {
-				g.ends.Store(&ends{now, at, starts})
-			}
+	for now := range retry.Ticks(ctx, stuckFor) {
+		adm := kadm.NewClient(g.s.client())
+		at, err := adm.ListEndOffsets(ctx, g.topics...)
+		if err != nil {
+			continue
+		}
+		if starts, err := adm.ListStartOffsets(ctx, g.topics...); err == nil {
+			g.ends.Store(&ends{now, at, starts})
 		}
 	}
 }

@@ -1,8 +1,10 @@
-// Package retry provides a sleep that a context can cancel, exponential backoff, and a loop that restarts work.
+// Package retry provides a sleep and a ticker that a context can cancel, exponential backoff, and a loop that restarts
+// work.
 package retry
 
 import (
 	"context"
+	"iter"
 	"time"
 )
 
@@ -15,6 +17,24 @@ func Pause(ctx context.Context, d time.Duration) bool {
 		return false
 	case <-t.C:
 		return true
+	}
+}
+
+// Ticks yields the time once in each interval, until ctx ends. Like a time.Ticker, it drops ticks if the loop is slow.
+func Ticks(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		t := time.NewTicker(interval)
+		defer t.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case now := <-t.C:
+				if !yield(now) {
+					return
+				}
+			}
+		}
 	}
 }
 

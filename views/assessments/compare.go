@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/views/internal/tasks"
 	"weir/views/panics"
 )
 
@@ -52,10 +53,7 @@ func (w *waiting) add(places []string) (dropped int) {
 		clear(queue[:excess])
 		w.queues[i], room, dropped = queue[excess:], room-(len(queue)-excess), dropped+excess
 	}
-	select {
-	case w.added <- struct{}{}:
-	default:
-	}
+	tasks.Wake(w.added)
 	return dropped
 }
 

@@ -10,11 +10,12 @@ import (
 	"weir/topology/outcome"
 	"weir/topology/sim"
 	"weir/topology/table"
+	"weir/views/internal/heaps"
 )
 
 // feed passes labels that aren't among the events to the rules, each at the time when it became known.
 type feed struct {
-	due     []dueOrder // a heap
+	due     heaps.Of[dueOrder]
 	waiting map[string]bool
 }
 
@@ -24,15 +25,7 @@ type dueOrder struct {
 	at event.UnixMilli
 }
 
-func (f *feed) Len() int           { return len(f.due) }
-func (f *feed) Less(i, j int) bool { return f.due[i].at < f.due[j].at }
-func (f *feed) Swap(i, j int)      { f.due[i], f.due[j] = f.due[j], f.due[i] }
-func (f *feed) Push(x any)         { f.due = append(f.due, x.(dueOrder)) }
-func (f *feed) Pop() any {
-	last := f.due[len(f.due)-1]
-	f.due = f.due[:len(f.due)-1]
-	return last
-}
+func (d dueOrder) Before(o dueOrder) bool { return d.at < o.at }
 
 // expectLabels schedules an order's labels at one of its events. Most orders are labelled as good, which matters to
 // rules only if it corrects a report of fraud.
@@ -44,14 +37,14 @@ func (r *run) expectLabels(id string, t event.Type, at event.UnixMilli) {
 	if inTruth || r.StoredLabels != nil && t == event.OrderCreated && len(r.StoredLabels(id)) > 0 {
 		id = strings.Clone(id)
 		r.feed.waiting[id] = true
-		heap.Push(&r.feed, dueOrder{id, at + 1})
+		heap.Push(&r.feed.due, dueOrder{id, at + 1})
 	}
 }
 
 // feedLabels plays the labels that have become known by the given time.
 func (r *run) feedLabels(now event.UnixMilli) error {
-	for r.feed.Len() > 0 && r.feed.due[0].at <= now {
-		id := heap.Pop(&r.feed).(dueOrder).id
+	for len(r.feed.due) > 0 && r.feed.due[0].at <= now {
+		id := heap.Pop(&r.feed.due).(dueOrder).id
 		if err := r.flush(); err != nil { // the row must have all events so far
 			return err
 		}
@@ -72,7 +65,7 @@ func (r *run) feedLabels(now event.UnixMilli) error {
 		if next == outcome.Ever {
 			delete(r.feed.waiting, id)
 		} else {
-			heap.Push(&r.feed, dueOrder{id, next})
+			heap.Push(&r.feed.due, dueOrder{id, next})
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"bytes"
+	"cmp"
 	"container/heap"
 	"context"
 	"errors"
@@ -22,6 +23,7 @@ import (
 	"weir/topology/schema/frame"
 	"weir/topology/sim"
 	"weir/topology/table"
+	"weir/views/internal/heaps"
 )
 
 // History is what the source topics hold, up to the moment when it was opened.
@@ -33,8 +35,8 @@ type History struct {
 	kafka   client.Config
 	cl      *kgo.Client
 	cursors map[string]map[int32]*cursor
-	heads   heads
-	waiting int // cursors that are not at their end and have nothing to give
+	heads   heaps.Of[*cursor] // those that have something to give
+	waiting int               // cursors that are not at their end and have nothing to give
 	total   int64
 	cut     bool    // something of the past is not read
 	counts  []int32 // partitions of each topic
@@ -323,27 +325,9 @@ func (h *History) Complete(since time.Time) (at event.UnixMilli) {
 	return at
 }
 
-// heads are the cursors that have something to give, the earliest first.
-type heads []*cursor
-
-func (h heads) Len() int { return len(h) }
-func (h heads) Less(i, j int) bool {
-	a, b := h[i], h[j]
-	switch {
-	case a.at != b.at:
-		return a.at < b.at
-	case a.number != b.number:
-		return a.number < b.number
-	}
-	return a.partition < b.partition
-}
-func (h heads) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h *heads) Push(x any)   { *h = append(*h, x.(*cursor)) }
-func (h *heads) Pop() any {
-	last := len(*h) - 1
-	c := (*h)[last]
-	*h = (*h)[:last]
-	return c
+// Before reports whether c has an earlier record than another cursor.
+func (c *cursor) Before(o *cursor) bool {
+	return cmp.Or(cmp.Compare(c.at, o.at), cmp.Compare(c.number, o.number), cmp.Compare(c.partition, o.partition)) < 0
 }
 
 // life is how long before its last event an order may have begun, for nearly all orders.

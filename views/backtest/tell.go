@@ -80,21 +80,20 @@ func (c *collection) rule(rl *rule.Rule, other *collection) RuleReport {
 	out := RuleReport{ID: rl.ID, Title: rl.Title, State: string(rl.State), Kind: rl.Kind, Severity: string(rl.Severity), Tally: c.tell(t),
 		Asked: stats.Asked.Load(), Passed: stats.Passed.Load(), Broken: stats.Broken.Load(), Samples: t.sample.take()}
 	out.Shared = Overlap{Entities: c.shared[rl.ID], Orders: c.sharedOrders(t)}
-	if other == nil {
-		return out
-	}
-	out.Against = &Overlap{}
-	for id := range t.orders {
-		if _, known := other.orders[id]; known {
-			out.Against.Orders++
-		}
-	}
-	for id := range t.names {
-		if _, known := other.entities[id]; known {
-			out.Against.Entities++
-		}
+	if other != nil {
+		out.Against = &Overlap{Entities: inBoth(t.names, other.entities), Orders: inBoth(t.orders, other.orders)}
 	}
 	return out
+}
+
+// inBoth counts the keys that two maps share.
+func inBoth[K comparable, A, B any](a map[K]A, b map[K]B) (n int64) {
+	for key := range a {
+		if _, ok := b[key]; ok {
+			n++
+		}
+	}
+	return n
 }
 
 // compare sets the two sides against each other.
@@ -103,16 +102,7 @@ func (r *run) compare(c, other *collection) *Against {
 	for _, rl := range r.against.set.Rules() {
 		out.Rules = append(out.Rules, RuleTally{rl.ID, string(rl.State), other.tell(other.rules[rl.ID])})
 	}
-	for id := range c.entities {
-		if _, both := other.entities[id]; both {
-			out.Both.Entities++
-		}
-	}
-	for id := range c.orders {
-		if _, both := other.orders[id]; both {
-			out.Both.Orders++
-		}
-	}
+	out.Both = Overlap{Entities: inBoth(c.entities, other.entities), Orders: inBoth(c.orders, other.orders)}
 	out.OnlyNow = Overlap{int64(len(c.entities)) - out.Both.Entities, int64(len(c.orders)) - out.Both.Orders}
 	out.OnlyThen = Overlap{int64(len(other.entities)) - out.Both.Entities, int64(len(other.orders)) - out.Both.Orders}
 	return out

@@ -13,6 +13,7 @@ import (
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 
@@ -175,10 +176,7 @@ func (m *Monitor) Findings(ctx context.Context) (*Findings, error) {
 		m.mu.Unlock()
 		return last.findings, nil
 	}
-	select {
-	case m.wanted <- struct{}{}:
-	default:
-	}
+	tasks.Wake(m.wanted)
 	m.mu.Unlock()
 	select {
 	case <-ended:

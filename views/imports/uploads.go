@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/topology/retry"
 	"weir/topology/sheet/join"
 	"weir/views/panics"
 )
@@ -105,18 +106,12 @@ func NewUploads(dir string, log *slog.Logger) *Uploads {
 // Run deletes what a crash left behind, and then abandoned uploads. When ctx ends, it cancels and deletes all uploads.
 func (s *Uploads) Run(ctx context.Context) error {
 	s.deleteLeftovers()
-	tick := time.NewTicker(time.Minute)
-	defer tick.Stop()
-	for {
-		select {
-		case now := <-tick.C:
-			s.deleteIf(func(u *upload) bool { return !u.busy && now.Sub(u.used) >= uploadIdle })
-		case <-ctx.Done():
-			s.deleteIf(func(*upload) bool { return true })
-			s.work.Wait()
-			return nil
-		}
+	for now := range retry.Ticks(ctx, time.Minute) {
+		s.deleteIf(func(u *upload) bool { return !u.busy && now.Sub(u.used) >= uploadIdle })
 	}
+	s.deleteIf(func(*upload) bool { return true })
+	s.work.Wait()
+	return nil
 }
 
 func (s *Uploads) deleteLeftovers() {

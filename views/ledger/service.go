@@ -14,6 +14,7 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/views/internal/derived"
+	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 
@@ -140,10 +141,7 @@ func (s *Service) current(ctx context.Context) (*snapshot, error) {
 		}
 		wait = renewWait
 	}
-	select {
-	case s.wanted <- struct{}{}:
-	default:
-	}
+	tasks.Wake(s.wanted)
 	s.mu.Unlock()
 	select {
 	case <-ended:

@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/table"
@@ -50,12 +51,7 @@ const (
 // Run checks for jumps until ctx ends.
 func (w *Watcher) Run(ctx context.Context) error {
 	failing := false
-	for pause := checkEvery; ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(pause):
-		}
+	for pause := checkEvery; retry.Pause(ctx, pause); {
 		started := time.Now()
 		err := w.check(started)
 		if errors.As(err, new(*query.NotReadyError)) {
@@ -66,6 +62,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		}
 		pause, failing = checkEvery+w.Budget.Spend(time.Since(started)), err != nil
 	}
+	return nil
 }
 
 // Jumps returns the current jumps by rule. The caller must not modify them.

@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/retry"
 	"weir/topology/tracing"
+	"weir/views/internal/tasks"
 )
 
 // cohort is one computation for equal subscriptions, up to Limits.CohortMembers.
@@ -66,12 +67,7 @@ func (c *cohort) members() int {
 	return len(c.subs)
 }
 
-func (c *cohort) nudge() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
+func (c *cohort) nudge() { tasks.Wake(c.wake) }
 
 // run refreshes the cohort and tells its subscribers: at once (after coalesce) when it was quiet for an interval, else when the
 // interval has passed. A Telling cohort looks at each change at once, and tells as the others do.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"weir/topology/tracing"
+	"weir/views/internal/tasks"
 )
 
 // pendingBound is how many distinct (table row group) keys may wait between two turns of the hub. Beyond it single changes are
@@ -174,12 +175,7 @@ func (p *pending) ordersMoved(all bool) {
 	p.signal()
 }
 
-func (p *pending) signal() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *pending) signal() { tasks.Wake(p.wake) }
 
 func (p *pending) take() Changed {
 	p.mu.Lock()

@@ -19,21 +19,15 @@ const (
 )
 
 func (h *Hub) ticking(ctx context.Context) error {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case now := <-tick.C:
-			h.pending.secondPassed()
-			if h.watched != nil && slices.ContainsFunc(h.allCohorts(), func(c *cohort) bool { return c.members() > 0 }) {
-				h.watched()
-			}
-			panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
-			h.dropCohorts(now)
+	for now := range retry.Ticks(ctx, time.Second) {
+		h.pending.secondPassed()
+		if h.watched != nil && slices.ContainsFunc(h.allCohorts(), func(c *cohort) bool { return c.members() > 0 }) {
+			h.watched()
 		}
+		panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
+		h.dropCohorts(now)
 	}
+	return nil
 }
 
 // tick sends a heartbeat to every client, and closes connections that have been behind for too long.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/topology"
+	"weir/topology/retry"
 	"weir/views/flow"
 )
 
@@ -15,20 +16,14 @@ const caughtUpEvery = 2 * time.Second
 // Follow keeps the views' end offsets and lag up to date until ctx is cancelled. From its table alone, a view can't
 // distinguish a quiet shop from one whose events aren't being processed.
 func (s *Source) Follow(ctx context.Context) error {
-	tick := time.NewTicker(caughtUpEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-			status, err := s.Status(ctx) // on error, the views keep reporting their last caught-up time
-			if err == nil {
-				s.recordLag(&status, time.Now())
-			}
-			s.noteReached(ctx, err)
+	for range retry.Ticks(ctx, caughtUpEvery) {
+		status, err := s.Status(ctx) // on error, the views keep reporting their last caught-up time
+		if err == nil {
+			s.recordLag(&status, time.Now())
 		}
+		s.noteReached(ctx, err)
 	}
+	return nil
 }
 
 // updateViews gives each view its table's end offsets, the number of records waiting upstream, and the time up to which

@@ -32,14 +32,6 @@ func caseIsFor(c *cloudEvent[caseevents.Data], r Receiver, written time.Time) bo
 	return covers(&c.Data.Scope) && !covers(c.Data.Before)
 }
 
-// linkToCase returns the case's page on the dashboard, or "" if the dashboard has no public URL.
-func linkToCase(publicURL, id string) string {
-	if publicURL == "" {
-		return ""
-	}
-	return strings.TrimRight(publicURL, "/") + "/cases/" + url.PathEscape(id)
-}
-
 // caseHeadings has the start of a notice by event type, and for a decision by status.
 var caseHeadings = map[string]string{
 	caseevents.TypeReopened: "Reopened: ", caseevents.TypeMerged: "Merged: ", caseevents.TypeWithdrawn: "Withdrawn: ",
@@ -49,7 +41,8 @@ var caseHeadings = map[string]string{
 // caseNotice returns the notice for a case event.
 func caseNotice(e *cloudEvent[caseevents.Data], publicURL string) notice {
 	c := e.Data
-	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID, Link: linkToCase(publicURL, c.ID)}
+	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID,
+		Link: pageAt(publicURL, "/cases/"+url.PathEscape(c.ID))}
 	switch e.Type {
 	case caseevents.TypeDecided:
 		n.Title = caseHeadings[c.Status] + c.Sentence

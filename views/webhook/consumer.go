@@ -20,6 +20,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/client"
+	"weir/views/internal/tasks"
 )
 
 // errLeftOut is why the ends of a partition aren't known where the brokers named no error.
@@ -325,8 +326,8 @@ func (c *consumer) lost(_ context.Context, _ *kgo.Client, gone map[string][]int3
 	for _, p := range gone[c.topic] {
 		c.schedule.forget(p)
 	}
-	notify(c.wake)
-	notify(c.roomy)
+	tasks.Wake(c.wake)
+	tasks.Wake(c.roomy)
 }
 
 // read polls as much as there is room for.

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"weir/views/internal/tasks"
 )
 
 // letter is an event that its receiver does not get, on its way to the dead letters.
@@ -39,14 +41,6 @@ func newCourier(r Receiver, stats *receiverStats, log *slog.Logger) *courier {
 	return c
 }
 
-// notify wakes who waits on a channel of capacity one.
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // accept takes records in the order of their partitions. Those of partitions not held are dropped: they are read again by whoever holds
 // them.
 func (c *courier) accept(ctx context.Context, records []record) {
@@ -69,7 +63,7 @@ func (c *courier) accept(ctx context.Context, records []record) {
 			c.schedule.pass(r.partition, r.offset)
 		}
 	}
-	notify(c.wake)
+	tasks.Wake(c.wake)
 }
 
 // room is how many records may be accepted now.
@@ -115,7 +109,7 @@ func (c *courier) attempt(ctx context.Context, d *delivery) {
 	}
 	a := c.post(ctx, d.event)
 	c.mu.Lock()
-	defer notify(c.wake)
+	defer tasks.Wake(c.wake)
 	if ctx.Err() != nil && a.Status == 0 {
 		c.schedule.giveBack(d)
 		c.mu.Unlock()
@@ -144,7 +138,7 @@ func (c *courier) attempt(ctx context.Context, d *delivery) {
 			c.log.Warn("email not sent to all recipients", "receiver", c.receiver.Name, "answer", a.String())
 		}
 		c.stats.delivered.Inc()
-		notify(c.roomy)
+		tasks.Wake(c.roomy)
 	case buried:
 		c.putAway(ctx, d, l)
 	}
@@ -166,8 +160,8 @@ func (c *courier) putAway(ctx context.Context, d *delivery, l letter) {
 	c.mu.Lock()
 	c.schedule.finish(d)
 	c.mu.Unlock()
-	notify(c.wake)
-	notify(c.roomy)
+	tasks.Wake(c.wake)
+	tasks.Wake(c.roomy)
 }
 
 // settle takes nothing more of the partitions and waits until nothing of them is under way, but not for longer than most.

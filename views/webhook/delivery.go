@@ -33,6 +33,11 @@ type delivery struct {
 	dropped  bool // its partition was given away
 }
 
+// Before reports whether d is due before another delivery.
+func (d *delivery) Before(o *delivery) bool {
+	return cmp.Or(d.dueAt.Compare(o.dueAt), cmp.Compare(d.seq, o.seq)) < 0
+}
+
 // lineKey names the events that wait for each other: those of one entity, or one that the others have stopped waiting
 // for.
 type lineKey struct {

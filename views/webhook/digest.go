@@ -3,7 +3,6 @@ package webhook
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/topology/spelling"
@@ -52,10 +51,8 @@ func digestNotice(e *cloudEvent[digest.Digest], publicURL string) notice {
 	if e.Subject == digest.Weekly {
 		n.Title = d.From.Format("Week of 2 January 2006")
 	}
-	if publicURL != "" {
-		n.Link = fmt.Sprintf("%s/reports?from=%s&to=%s", strings.TrimRight(publicURL, "/"),
-			d.From.UTC().Format(time.RFC3339), d.To.UTC().Format(time.RFC3339)) // the page reads dates in UTC
-	}
+	n.Link = pageAt(publicURL, fmt.Sprintf("/reports?from=%s&to=%s", // the page reads dates in UTC
+		d.From.UTC().Format(time.RFC3339), d.To.UTC().Format(time.RFC3339)))
 	if s := d.Sales; s != nil {
 		name := map[string]string{digest.TotalSales: "Total sales", digest.GMV: "Ordered"}[s.Figure]
 		n.Subject = fmt.Sprintf("%s: %s, %s", n.Title, spelling.Count(s.Orders, "order"), moneyText(&s.Amount))

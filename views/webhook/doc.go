@@ -32,7 +32,7 @@
 //	mirror.go        keeps them at that (Kafka, HTTP)
 //	sign.go          secrets and signatures
 //	answer.go        what an answer means: done, again, never
-//	schedule.go      what is sent next, and what may be committed; pure (heads.go: its heap, delivery.go: its parts)
+//	schedule.go      what is sent next, and what may be committed; pure (delivery.go: its parts)
 //	pace.go          how fast; pure
 //	turnstile.go     one pace for all subscriptions of a receiver
 //	position.go      what is committed; pure

@@ -33,8 +33,16 @@ func format(f Format, u *url.URL, e *envelope, publicURL string, now time.Time) 
 
 // linkTo is the alert's page on the dashboard that people reach at publicURL.
 func linkTo(publicURL string, a *alert.Alert) string {
-	if publicURL == "" || a.ID == "" {
+	if a.ID == "" {
 		return ""
 	}
-	return strings.TrimRight(publicURL, "/") + "/fraud/" + url.PathEscape(a.ID)
+	return pageAt(publicURL, "/fraud/"+url.PathEscape(a.ID))
+}
+
+// pageAt returns the address of a page on the dashboard, or "" if the dashboard has no public URL.
+func pageAt(publicURL, path string) string {
+	if publicURL == "" {
+		return ""
+	}
+	return strings.TrimRight(publicURL, "/") + path
 }

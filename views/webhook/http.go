@@ -96,7 +96,8 @@ func (p *poster) post(ctx context.Context, e *envelope, keep int64) Answer {
 	if err != nil {
 		return Answer{Err: err}
 	}
-	return p.do(req, started, keep)
+	a, _ := p.exchange(req, started, keep)
+	return a
 }
 
 // postAlerts posts alerts to an Alertmanager once.
@@ -116,15 +117,11 @@ func (p *poster) postAlerts(ctx context.Context, alerts []prometheusAlert) Answe
 	if err != nil {
 		return Answer{Err: err}
 	}
-	return p.do(req, started, 0)
-}
-
-func (p *poster) do(req *http.Request, started time.Time, keep int64) Answer {
-	a, _ := p.exchange(req, started, keep)
+	a, _ := p.exchange(req, started, 0)
 	return a
 }
 
-// exchange is like do, but also returns the response's header.
+// exchange sends a request, and returns the answer and its header.
 func (p *poster) exchange(req *http.Request, started time.Time, keep int64) (Answer, http.Header) {
 	resp, err := p.client.Do(req)
 	if err != nil {

@@ -37,10 +37,7 @@ func (r Receiver) wantsIncident(severity string, written time.Time) bool {
 
 // linkToIncident returns the incident's address on the dashboard, or "" if the dashboard has no public URL.
 func linkToIncident(publicURL, id string) string {
-	if publicURL == "" {
-		return ""
-	}
-	return strings.TrimRight(publicURL, "/") + "/?incident=" + url.QueryEscape(id)
+	return pageAt(publicURL, "/?incident="+url.QueryEscape(id))
 }
 
 // incidentNotice returns the notice for an incident event.

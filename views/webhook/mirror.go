@@ -18,6 +18,7 @@ import (
 	"weir/topology/logic"
 	"weir/topology/retry"
 	"weir/topology/table"
+	"weir/views/internal/tasks"
 )
 
 // Intervals and limits for sending to Alertmanager.
@@ -170,7 +171,7 @@ func (m *mirror) take(fetches kgo.Fetches) {
 	}
 	if m.firing.changes > changes {
 		for _, p := range m.pushers {
-			notify(p.wake)
+			tasks.Wake(p.wake)
 		}
 	}
 }
@@ -253,14 +254,7 @@ func (m *mirror) acceptedByAll() int64 {
 // only show how far behind the receiver is. It also commits offsets for the alerts topic, so that an older version of
 // weir, which reads that topic, resumes in the right place.
 func (m *mirror) commitLoop(ctx context.Context) {
-	tick := time.NewTicker(commitEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range retry.Ticks(ctx, commitEvery) {
 		m.mu.Lock()
 		behind, positions := m.firing.changes-m.acceptedByAll(), m.firing.positions()
 		m.mu.Unlock()

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"weir/views/internal/heaps"
 )
 
 // Limits of one receiver.
@@ -32,7 +34,7 @@ type schedule struct {
 
 	partitions map[int32]*progress
 	lines      map[lineKey][]*delivery
-	heads      heads
+	heads      heaps.Of[*delivery]
 	waiting    int
 	bytes      int
 	flying     int

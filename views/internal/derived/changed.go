@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"weir/views/internal/tasks"
 )
 
 const defaultLimit = 65_536
@@ -57,7 +59,7 @@ func (c *Changed[K]) NoteAll() {
 }
 
 // Signal wakes the worker.
-func (c *Changed[K]) Signal() { poke(c.channel()) }
+func (c *Changed[K]) Signal() { tasks.Wake(c.channel()) }
 
 // Wake returns the channel that the worker waits on.
 func (c *Changed[K]) Wake() <-chan struct{} { return c.channel() }
@@ -93,11 +95,4 @@ func (c *Changed[K]) TakeSome() (keys []K, more bool) {
 	c.keys, c.all = nil, false
 	c.mu.Unlock()
 	return slices.Collect(maps.Keys(noted)), more
-}
-
-func poke(ch chan struct{}) {
-	select {
-	case ch <- struct{}{}:
-	default:
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/topology/retry"
+	"weir/views/internal/tasks"
 	"weir/views/panics"
 	"weir/views/query"
 )
@@ -98,7 +99,7 @@ func (h *Handle[R, V]) want() error {
 			return s.failure()
 		}
 		s.wanted = true
-		poke(h.reader.asked)
+		tasks.Wake(h.reader.asked)
 	}
 	return nil
 }
@@ -121,7 +122,7 @@ func (h *Handle[R, V]) await(ctx context.Context, isDone func() bool) error {
 	}
 	s.waiters++
 	defer func() { s.waiters-- }()
-	poke(r.asked)
+	tasks.Wake(r.asked)
 	for next := r.begun + 1; ctx.Err() == nil; {
 		if !s.wanted {
 			return s.failure()
@@ -177,7 +178,7 @@ func (h *Handle[R, V]) Rebuild() {
 	h.reader.mu.Lock()
 	defer h.reader.mu.Unlock()
 	h.slot.stale = true
-	poke(h.reader.asked)
+	tasks.Wake(h.reader.asked)
 }
 
 // Each passes every row to the callback at least once, without resting. It shares the scan with the views that are

@@ -19,6 +19,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/sink"
 )
@@ -137,10 +138,8 @@ func Until(t testing.TB, what string, condition func(context.Context) bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	for !condition(ctx) {
-		select {
-		case <-ctx.Done():
+		if !retry.Pause(ctx, 20*time.Millisecond) {
 			t.Fatal("timed out after two minutes waiting until " + what)
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
