@@ -12,7 +12,7 @@ import (
 
 // involvesUndoing reports whether an order with this entry needs applyUndoing. Most orders don't.
 func involvesUndoing(e *table.Entry) bool {
-	if e.IsProvisional() || isMove(e) || processorOf(e) != "" {
+	if e.Undone || e.IsProvisional() {
 		return true
 	}
 	switch event.Type(e.Type) {
@@ -21,13 +21,13 @@ func involvesUndoing(e *table.Entry) bool {
 		event.OrderRestored:
 		return true
 	case event.PaymentRefunded:
-		return e.Undone || isUndatedRefund(e)
+		return isUndatedRefund(e) || processorOf(e) != ""
 	case event.OrderCancelled:
-		return e.Undone || onlyReportsCancelled(e)
+		return onlyReportsCancelled(e)
 	case event.PaymentCaptured:
-		return e.Undone || e.Presumed || has(e, provider.StatesTotal|provider.PresumesCapture)
+		return e.Presumed || has(e, provider.StatesTotal|provider.PresumesCapture) || processorOf(e) != ""
 	}
-	return e.Undone
+	return false
 }
 
 // upgradeCaptures flags the captures that earlier versions inferred, so that a real capture replaces them instead of
