@@ -16,6 +16,7 @@ SOAK        ?= 1h
 EVENTS      ?= 1000000
 PKGS        ?= ./... ./.ci/testlog
 RUN         :=
+PARTS       ?= tests,race,exact,crash,life
 PREFIX      ?= /usr/local
 # `make install` and `make dist` take this program instead of building one.
 BINARY      ?=
@@ -24,12 +25,13 @@ VERSION     ?= $(or $(shell git describe --tags --match 'v[0-9]*' 2> /dev/null |
 UNTAGGED     = $(shell TZ=UTC git show -s --date=format-local:%Y%m%d%H%M%S --abbrev=12 --format=0.0.0-%cd-%h)
 # What the tiers of tests do with few events or requests, and `make exact` with all of them.
 SAMPLED     := GeneratedWebhooksAddUp|RealEvents|BadInput|EventsOfExpiredOrders|TheAPIIsAsDescribed|PresetsReachTheDashboard
+SAMPLED     := $(SAMPLED)|WebhooksInTopicsAddUp
 # All scenario files; a number greater than 0 plays each under so many more schedules of crashes.
 SCENARIOS   := WEIR_TEST_SEEDS=$${WEIR_TEST_SEEDS:-0}
 
 .PHONY: help
 help: ## list these targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 	@echo
 	@echo "  PKGS=./topology/...    test only these packages"
 	@echo "  RUN=TestName           run only this test"
@@ -41,7 +43,8 @@ export CGO_ENABLED ?= 0
 
 # These targets share one set of compiled packages. With cmd/weir/default.pgo, they would compile everything twice, and
 # without -trimpath once more for each clone. Debug information takes a sixth of the compile time.
-SHARING := build test slow race browser integration quality check fuzz exact crash life scenarios rewrite
+SHARING := build test slow race browser integration quality check fuzz exact crash life scenarios rewrite \
+	release-tests release-race
 $(SHARING): export GOFLAGS += -pgo=off -trimpath -gcflags=all=-dwarf=false
 
 # With fewer garbage collections, the compiler and the linker take a tenth less CPU.
@@ -107,11 +110,11 @@ test: ## test every feature, and the binary on its embedded broker; needs only G
 	@$(RUN_TIER)
 
 .PHONY: slow
-slow: ## run the long simulations and statistical tests; needs only Go
+slow: ## run most tests of the binary, long simulations and statistical tests; needs only Go
 	@$(RUN_TIER)
 
 .PHONY: race
-race: ## test concurrent code under the race detector
+race: ## test the packages in .ci/race-packages under the race detector
 	@$(RUN_TIER)
 
 .PHONY: browser
@@ -133,6 +136,24 @@ quality: export WEIR_HOT_EVENTS ?= 100000
 quality: export WEIR_TEST_SEEDS ?= 11,12
 quality: ## on a quiet machine, check limits on time, hot keys, and detection on public data (WEIR_FRAUD_DATA)
 	@WEIR_MODEL_PUBLIC=1 WEIR_SUGGEST_PUBLIC=1 WEIR_MEASURE=1 WEIR_EXACT_EVENTS=1 $(RUN_TIER)
+
+# A failure doesn't stop the later parts, so one run shows all failures.
+.PHONY: release-check
+release-check: ## run what is too long for CI; PARTS names some of tests,race,exact,crash,life
+	@targets=; for part in $$(tr , ' ' <<< '$(PARTS)'); do case $$part in \
+		tests | race) targets+=" release-$$part" ;; \
+		exact | crash | life) targets+=" $$part" ;; \
+		*) echo "unknown part $$part; the parts are tests, race, exact, crash and life" >&2; exit 1 ;; \
+	esac; done; \
+	$(MAKE) --keep-going $${targets:?PARTS is empty}
+
+.PHONY: release-tests
+release-tests: $(NODE_MODULES) ## run the tests that are marked with tier.Release
+	@$(RUN_TIER)
+
+.PHONY: release-race
+release-race: ## test the binary and every package that starts a goroutine under the race detector
+	@$(RUN_TIER)
 
 .PHONY: check
 check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the Helm chart and Prometheus rules; run vet and staticcheck

@@ -35,7 +35,7 @@ type event struct {
 const stillRunning = ": still running after "
 
 // leftTo matches the message with which package tier skips a test.
-var leftTo = regexp.MustCompile("left to `make (\\w+)`")
+var leftTo = regexp.MustCompile("left to `make ([\\w-]+)`")
 
 const (
 	maxLine  = 16 << 20

@@ -18,6 +18,7 @@ func exampleCallers(t *testing.T) callers {
 			func connect(t T) DB { return open(t) }
 			func TestDatabase(t T) { t.Run("real", func(t T) { connect(t).Ping() }) }
 			func TestLong(t T) { tier.Slow(t) }
+			func TestVeryLong(t T) { tier.Release(t) }
 			func TestPlain(t T) { server.Start(t); file.open() }`)},
 	})
 	if err != nil {
@@ -27,7 +28,9 @@ func exampleCallers(t *testing.T) callers {
 }
 
 func TestMarksAreFoundThroughHelpers(t *testing.T) {
-	for tier, want := range map[string]string{"integration": "TestDatabase", "slow": "TestLong"} {
+	for tier, want := range map[string]string{
+		"integration": "TestDatabase", "slow": "TestLong", "release-tests": "TestVeryLong",
+	} {
 		if got := exampleCallers(t).testsOf(tier); !slices.Equal(got, []symbol{{"weir/p", want}}) {
 			t.Errorf("%s has %v, want %s", tier, got, want)
 		}
@@ -41,6 +44,7 @@ func TestSummary(t *testing.T) {
 		status                     int
 	}{
 		{"TestDatabase/real", left, "skip", "1  left to `make integration`", 0},
+		{"TestPlain", "    tier.go:1: left to `make release-tests`\n", "skip", "`make release-tests` doesn't find", 1},
 		{"TestPlain", left, "skip", "`make integration` doesn't find this test", 1},
 		{"TestPlain/a", "got 1\n", "fail", "got 1\nrepeat with: make test PKGS=./p RUN=TestPlain\n", 1},
 	} {

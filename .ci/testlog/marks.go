@@ -95,8 +95,8 @@ func (c callers) addMentions(caller symbol, body ast.Node, imports map[string]st
 
 // testsOf returns the tests that reach a tier's mark.
 func (c callers) testsOf(tier string) (tests []symbol) {
-	seen := map[symbol]bool{}
-	for queue := []symbol{{tierPackage, strings.ToUpper(tier[:1]) + tier[1:]}}; len(queue) > 0; queue = queue[1:] {
+	mark, seen := strings.ToUpper(tier[:1])+strings.TrimSuffix(tier[1:], "-tests"), map[symbol]bool{}
+	for queue := []symbol{{tierPackage, mark}}; len(queue) > 0; queue = queue[1:] {
 		if s := queue[0]; !seen[s] {
 			seen[s] = true
 			queue = append(queue, c[s]...)
