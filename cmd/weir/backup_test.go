@@ -120,6 +120,7 @@ func checkSameDefinitions(t *testing.T, original, restored *kgo.Client) {
 const signIn = "access: {sign_in: true}\n"
 
 func TestBackupOfUpUnderLoadResumesExactly(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), strings.Repeat("longer-than-a-socket-allows-", 4))

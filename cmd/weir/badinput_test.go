@@ -19,6 +19,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/sim/shop"
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 )
 
 // spoiler makes records that are no events, of many kinds, from good ones. The same seed makes the same records.
@@ -197,6 +198,7 @@ const keyedOnly = "sources: [{topic: orders, intake: never}, {topic: payments, i
 
 // TestBadInputEndsInTheDeadLettersAndGoodInputIsCounted mixes records that are no events among those of a shop.
 func TestBadInputEndsInTheDeadLettersAndGoodInputIsCounted(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	bad := min(exact.Events(t, 12_000), 100_000)
 	good := goodEvents(t, int64(bad/50))
@@ -314,6 +316,7 @@ func deadLetters(t *testing.T, kafka string, n int) []*kgo.Record {
 // TestRecordsAtTheLimitOfKafkaStopNothing sends what a broker just takes. Whatever weir makes of it has more bytes than came: a dead
 // letter has headers, and an order's row is one record of the changelog however many events went into it.
 func TestRecordsAtTheLimitOfKafkaStopNothing(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, still)

@@ -3,6 +3,8 @@ package main
 import (
 	"regexp"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 // benchPrints runs a small benchmark. The tests check its results, but not its timings, which need an idle machine.
@@ -16,6 +18,7 @@ func benchPrints(t *testing.T, want string, args ...string) {
 
 // The benchmark itself fails unless weir up has counted every event and order.
 func TestBenchLoadsAYearOfHistory(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	benchPrints(t, `^HISTORY orders=\d{3} events=\d{3,4} seconds=\d`, "--config", "history", "--orders", "200")

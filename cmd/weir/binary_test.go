@@ -43,11 +43,8 @@ var binaryDir string // empty until a test needs the binary
 
 // binary builds weir once for all tests of this package; under the race detector, with it: a process that races says so and ends.
 var binary = sync.OnceValues(func() (string, error) {
-	if err := tier.WatchSources("../.."); err != nil {
-		return "", err
-	}
 	if name := os.Getenv("WEIR_TEST_BINARY"); name != "" { // .ci/test has just built it
-		return name, nil
+		return name, tier.Watch(name)
 	}
 	dir, err := os.MkdirTemp("", "weir-test-")
 	if err != nil {
@@ -68,7 +65,7 @@ var binary = sync.OnceValues(func() (string, error) {
 
 // Parallel tests wait for their processes most of the time, but for processes that are built with the race detector.
 func TestMain(m *testing.M) {
-	atonce.Run(map[bool]int{false: 4, true: 2}[raced])
+	atonce.Run(map[bool]int{false: 6, true: 2}[raced])
 	http.DefaultClient.Timeout = patience
 	code := m.Run()
 	if binaryDir != "" {
@@ -99,6 +96,12 @@ type result struct {
 	code     int
 }
 
+// measuringMemory has the tests whose processes must tune their garbage collection as in production.
+var measuringMemory sync.Map
+
+// measuresMemory keeps the GOGC of .ci/test, which trades memory for CPU, from the processes of a test.
+func measuresMemory(t testing.TB) { measuringMemory.Store(t, true) }
+
 func prepare(ctx context.Context, t testing.TB, in invocation) *exec.Cmd {
 	t.Helper()
 	name, err := binary()
@@ -110,6 +113,9 @@ func prepare(ctx context.Context, t testing.TB, in invocation) *exec.Cmd {
 	// By default, the race detector makes every command sleep for a second before it exits.
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir,
 		"GORACE=halt_on_error=1 atexit_sleep_ms=0", "GOCOVERDIR=" + os.Getenv("GOCOVERDIR")}, in.env...)
+	if _, measures := measuringMemory.Load(t); !measures {
+		cmd.Env = append(cmd.Env, "GOGC="+os.Getenv("GOGC"))
+	}
 	cmd.Stdin = strings.NewReader(in.stdin)
 	return cmd
 }
@@ -276,7 +282,8 @@ func TestHelpIsAsItWasWritten(t *testing.T) {
 		{"dead-letters"}, {"dead-letters", "list"}, {"dead-letters", "replay"}, {"config"}, {"version"}}
 	var got strings.Builder
 	for _, c := range commands {
-		r := weir(t, invocation{args: append(slices.Clone(c), "--help")})
+		var r result
+		r.code, r.out, r.err = inProcess(t, append(slices.Clone(c), "--help")...)
 		if r.code != 0 || r.err != "" {
 			t.Fatalf("weir %v --help: %d %s", c, r.code, r.err)
 		}

@@ -14,11 +14,13 @@ import (
 	"weir/configs"
 	"weir/topology"
 	"weir/topology/access"
+	"weir/topology/testkit/tier"
 )
 
 const cardNumber, idLikeACard = "4111111111111111", "5555555555554444"
 
 func TestCardNumbersAreNeverStored(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, settings := range map[string]string{"forwarded": "", "through intake": "aliases: {use: always}\n"} {
 		t.Run(name, func(t *testing.T) {
@@ -85,6 +87,7 @@ func TestCardNumbersAreNeverStored(t *testing.T) {
 }
 
 func TestCardNumbersInWebhooksAreNeverStored(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const secret, grouped = "a secret of the shop", "4111 1111 1111 1111"
 	up := startUp(t, "preset: stripe\nproviders: {woocommerce_secret_file: "+writeFile(t, "secret", secret)+"}\n")

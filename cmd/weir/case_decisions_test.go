@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -71,6 +72,7 @@ func (r *running) totalOf(path string) int {
 }
 
 func TestACaseIsBlockedHeldAndUndone(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	pushed := make(chan string, 100)
@@ -186,6 +188,7 @@ func TestACaseIsBlockedHeldAndUndone(t *testing.T) {
 // TestCaseDecisionsSurviveKills kills a view server while it writes a decision on all cases. In every other round, the
 // processors are killed too.
 func TestCaseDecisionsSurviveKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	var addr, prefix string

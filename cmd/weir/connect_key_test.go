@@ -170,6 +170,7 @@ func TestAHistoryLoadsInLittleMemoryAndGoesOnAfterAKill(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
+	measuresMemory(t)
 	orders, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_TEST_HISTORY_ORDERS"), "1000"))
 	if err != nil {
 		t.Fatal(err)
@@ -309,6 +310,7 @@ func topicsOf(t *testing.T, kafka string) map[string]string {
 }
 
 func TestNeitherAPrivateAddressNorTheDemoGetsAConnection(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	store := newWooStore(t, 1, 1, 1)
@@ -336,6 +338,7 @@ func TestNeitherAPrivateAddressNorTheDemoGetsAConnection(t *testing.T) {
 }
 
 func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	a, b := newWooStore(t, 1, 60, 2), newWooStore(t, 2, 40, 2)
@@ -387,6 +390,7 @@ func TestStoresWithTheSameOrderIDsKeepTheirOwnBooks(t *testing.T) {
 }
 
 func TestOneViewServerPollsUntilAnotherTakesOver(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	store := newWooStore(t, 1, 150, 2)

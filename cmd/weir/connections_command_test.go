@@ -13,6 +13,7 @@ import (
 
 	"weir/cmd/weir/internal/testkit/providertest"
 	"weir/topology/access"
+	"weir/topology/testkit/tier"
 )
 
 // twoFacedStore is a store whose books can show another total than the order itself has.
@@ -41,6 +42,7 @@ func (s *twoFacedStore) sell(id int, total, status string) {
 }
 
 func TestConnectionsOnTheCommandLine(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	store := &twoFacedStore{WooCommerce: providertest.NewWooCommerce(time.UTC)}

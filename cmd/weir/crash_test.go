@@ -34,6 +34,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/metric/sketch"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 )
 
 // disturbance is how a crash test treats its processes.
@@ -84,6 +85,7 @@ const (
 // TestRowsSurviveKills is the small run that every test run affords, on the embedded broker. `make crash` disturbs it for longer, and
 // has the large runs on Kafka.
 func TestRowsSurviveKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	orders := int64(1000)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	simhooks "weir/topology/sim/webhooks"
+	"weir/topology/testkit/tier"
 )
 
 func (r *running) wantStatus(status int, token, method, path, body string, header ...string) string {
@@ -30,6 +31,7 @@ func (r *running) sendStripe(status int, secret, kind, object string) {
 }
 
 func TestStripeConnectedInTheDashboardFindsTheOrdersOfItsDisputes(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	data := t.TempDir()
@@ -67,6 +69,7 @@ func TestStripeConnectedInTheDashboardFindsTheOrdersOfItsDisputes(t *testing.T) 
 }
 
 func TestSettingsReachEveryProcess(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	box := newMailbox(t)

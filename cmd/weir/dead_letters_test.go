@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/deadletter"
 )
@@ -46,6 +47,7 @@ func (r *running) replay(want int, body api.ReplayBody) (result api.ReplayResult
 }
 
 func TestDeadLettersAreShownReplayedAndCountedOnce(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	up := startUp(t, "", "--data", dir, "--partitions", "3")

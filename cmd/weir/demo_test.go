@@ -20,6 +20,7 @@ func TestDemoShowsEveryFeatureAndLoadsOnlyOnce(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
+	measuresMemory(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	first := launchUp(t, "", "--data", dir)
 	var shop demo.Demo

@@ -8,9 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 func TestFeaturesFromTheOrdersTableAreThoseFromFiles(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	events := filepath.Join(t.TempDir(), "events.ndjson")
 	succeed := func(args ...string) result {

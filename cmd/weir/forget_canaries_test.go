@@ -20,6 +20,7 @@ import (
 
 	"weir/cmd/weir/internal/forget"
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -95,6 +96,7 @@ func fieldsFoundIn(found map[string][]string, text string) (fields []string) {
 }
 
 func TestNoCanarySurvivesAnErasure(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	settings, folder := canarySettings(t), filepath.Join(t.TempDir(), "shop")
 	// An erasure rewrites every partition of every table, so more partitions only multiply the work.

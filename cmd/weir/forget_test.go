@@ -139,6 +139,7 @@ func (r *running) awaitTotals() {
 }
 
 func TestErasureRemovesTheCustomerButKeepsTotals(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "shop")
 	up := startUp(t, "", "--data", folder)

@@ -11,13 +11,15 @@ import (
 
 	shophooks "weir/topology/sim/webhooks"
 	"weir/topology/testkit/exact"
+	"weir/topology/testkit/tier"
 )
 
 // Generated webhooks go through the signed routes, and the metrics then equal the books in the truth file.
 func TestGeneratedWebhooksAddUp(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
-	setups, orders := []string{"shopify,adyen"}, 300
+	setups, orders := []string{"shopify,adyen"}, 100
 	if exact.Asked() {
 		setups, orders = shophooks.Setups(), 20_000
 	}

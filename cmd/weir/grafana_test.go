@@ -25,6 +25,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 	"weir/views/audit"
 	"weir/views/query"
 	rows "weir/views/sink"
@@ -233,6 +234,7 @@ func (s served) check(t *testing.T, e expression) {
 // TestDashboardsAskForWhatThereIs runs weir with a month of a shop, and checks every query of the dashboards and of the rules for the
 // engineer on call against what it serves.
 func TestDashboardsAskForWhatThereIs(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	desk := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/topology/testkit/tier"
 	"weir/views/backtest"
 )
 
@@ -15,6 +16,7 @@ const holdoutRules = `rules:
 `
 
 func TestAHeldOutOrderPassesAndItsLabelReachesBacktests(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	rules := secretFile(t, holdoutRules)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 // postFor posts a body, and checks that the response has a text.
@@ -28,6 +30,7 @@ func (r *running) forgetFully(id string) {
 }
 
 func TestPlainAddressesMatchListsAndAreNeverStored(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "shop")
@@ -70,6 +73,7 @@ func TestPlainAddressesMatchListsAndAreNeverStored(t *testing.T) {
 }
 
 func TestSavingCardsIsAnAttemptButNoOrder(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "shop")

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 // disputedSales is a month of card payments without a status. A few devices, and a few cards without a device, pay
@@ -33,6 +35,7 @@ func disputedSales() string {
 }
 
 func TestRulesAreSuggestedRightAfterAnImport(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, "", "--partitions", "2")
 	defer up.stop()

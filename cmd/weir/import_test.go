@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"weir/topology/testkit/tier"
 	"weir/views/imports"
 )
 
@@ -66,6 +67,7 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 }
 
 func TestImportStartsAWeirThatStaysFreeOfGeneratedEvents(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	data, file := filepath.Join(t.TempDir(), "shop"), writeFile(t, "sales.csv", lineExport)
 	wantOutput(t, weir(t, invocation{args: []string{"import", "--data", data, "--listen", "127.0.0.1:0",
@@ -80,6 +82,7 @@ func TestImportStartsAWeirThatStaysFreeOfGeneratedEvents(t *testing.T) {
 }
 
 func TestImportIntoARunningWeirEndsItsGenerator(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	data, file := filepath.Join(t.TempDir(), "shop"), writeFile(t, "sales.csv", lineExport)
 	up := launchUp(t, "", "--data", data, "--generate", "0")
@@ -96,6 +99,7 @@ func TestImportIntoARunningWeirEndsItsGenerator(t *testing.T) {
 }
 
 func TestImportRefusesGeneratedEvents(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	data, file := filepath.Join(t.TempDir(), "shop"), writeFile(t, "sales.csv", lineExport)
 	up := launchUp(t, "", "--data", data, "--generate", "1")
@@ -111,6 +115,7 @@ func TestImportRefusesGeneratedEvents(t *testing.T) {
 }
 
 func TestImportRefusesAServerWithoutItsOwnFormat(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, "preset: order-events\n", "--partitions", "1")
 	defer up.stop()
@@ -175,6 +180,7 @@ func TestPipedExportIsRefused(t *testing.T) {
 }
 
 func TestImportIsExactAfterTheServerWasKilled(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const orders = 1500 // two batches
 	export := []byte("Order ID,Created at,Paid at,Currency,Total\n")
@@ -201,6 +207,7 @@ func TestImportIsExactAfterTheServerWasKilled(t *testing.T) {
 }
 
 func TestImportLooksBeforeItSendsAndReplacesAnEarlierReading(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const header = "Order Number,Order Date,Customer,Total,Status\n"
 	first := writeFile(t, "a.csv", header+"1001,2024-03-14 00:30,ann,$10.50,paid\n1002,2024-03-15 12:00,bob,$20.50,paid\n")

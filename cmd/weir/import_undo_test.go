@@ -179,7 +179,7 @@ func (s *importingShop) figures() map[string]string {
 
 // WEIR_TEST_SEED draws other steps.
 func TestAfterUndosAndKillsWeirEqualsOneThatNeverSawTheImports(t *testing.T) {
-	tier.Slow(t)
+	tier.Release(t)
 	longForm(t)
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("WEIR_TEST_SEED"), "1"), 10, 64)

@@ -48,6 +48,7 @@ func (r *running) importOrders(token, id, file string, orders ...string) {
 const importedOrders = "/v1/metrics/orders?from=2024-03-13T00:00:00Z&to=2024-03-14T00:00:00Z&window=1d"
 
 func TestImportsRespectRolesMasksAuditAndErasure(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	admin, analyst, viewer := tokenOfRole(access.Admin), tokenOfRole(access.Analyst), tokenOfRole(access.Viewer)
 	up := startUp(t, "access: {sign_in: true, personal_data: analyst, tokens_file: "+

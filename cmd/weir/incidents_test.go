@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/incidents"
 )
 
@@ -33,6 +34,7 @@ func salesBetween(t *testing.T, from, to time.Time, every time.Duration, failAft
 }
 
 func TestKillingThePublisherDuringAnIncident(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	var mu sync.Mutex

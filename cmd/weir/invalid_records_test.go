@@ -11,12 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
 // An invalid record that another program writes to one of weir's own topics affects only that record or row. It never
 // stops a group.
 func TestInvalidRecordsInOwnTopicsDontStopProcessing(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	longForm(t)
 	data := filepath.Join(t.TempDir(), "data")

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
+	"weir/topology/testkit/tier"
 )
 
 // sendWithAnyKeys sends events the way a mix of producers would. Each event gets a random kind of key, and most land in
@@ -56,6 +57,7 @@ func countedOnce(t *testing.T, r *running, partitions int, lines [][]byte) {
 }
 
 func TestUpAcceptsAnyKeyFromTheFirstEvent(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, still, "--partitions", "1")
 	lines, _ := orderEvents(t, 21)
@@ -66,6 +68,7 @@ func TestUpAcceptsAnyKeyFromTheFirstEvent(t *testing.T) {
 
 // The topics are empty on the first start, so weir can't detect how records will be keyed.
 func TestClusterAcceptsAnyKeyAcrossKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	kafka := embeddedBroker(t)
@@ -95,6 +98,7 @@ func TestClusterAcceptsAnyKeyAcrossKills(t *testing.T) {
 // slower partition must not be treated as expired. Partitions wait for each other only once a record has been
 // forwarded, so the first order, order-3, belongs to partition 1.
 func TestOrdersDontExpireWhileOtherPartitionsHaveTheirEvents(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, still, "--partitions", "2")

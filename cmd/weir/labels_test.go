@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 const labelRules = `
@@ -17,6 +19,7 @@ rules:
 `
 
 func TestLabelsFromAFileToRulesAndFromAnAnalystToOrders(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	for _, partitions := range []string{"1", "3"} {

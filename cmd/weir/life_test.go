@@ -39,7 +39,12 @@ func TestTheBooksAgreeSoonAfterAnOutage(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	for _, setup := range []string{"woocommerce", "stripe", "shopify"} {
-		t.Run(setup, func(t *testing.T) { lifetest.Play(t, "testdata/life/outage", setup, runInLife) })
+		t.Run(setup, func(t *testing.T) {
+			if setup != "shopify" { // the scenario keys has outages of the other two
+				tier.Release(t)
+			}
+			lifetest.Play(t, "testdata/life/outage", setup, runInLife)
+		})
 	}
 }
 
@@ -58,6 +63,7 @@ func TestAConnectionBringsNoErasedCustomerBack(t *testing.T) {
 }
 
 func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	lifetest.Play(t, "testdata/life/panics", lifetest.OwnEvents, runInLife)

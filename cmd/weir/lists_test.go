@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"weir/topology"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -21,6 +22,7 @@ rules:
 `
 
 func TestListsFromTheAPIToRulesAndBack(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	settings, folder := fmt.Sprintf("rules: {file: %s}", secretFile(t, listRules)), filepath.Join(t.TempDir(), "shop")

@@ -9,11 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"weir/topology/testkit/tier"
 )
 
 // Azure Event Hubs supports only gzip compression, and only old versions of the most common requests. A single producer
 // that ignored the configured codec would break weir there.
 func TestEveryProducerUsesTheConfiguredCodec(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	versions := kversion.V2_5_0()

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/cmd/weir/internal/testkit/manualtest"
 	"weir/topology/testkit/tier"
 )
 
@@ -73,7 +74,7 @@ func TestTheManualRuns(t *testing.T) {
 	// that earlier ones create.
 	order := sortedKeys(pages)
 	slices.SortStableFunc(order, func(a, b string) int {
-		return cmp.Compare(placeInContents(pages, a), placeInContents(pages, b))
+		return cmp.Compare(manualtest.PlaceInContents(pages, a), manualtest.PlaceInContents(pages, b))
 	})
 	for _, page := range order {
 		for _, block := range codeBlock.FindAllStringSubmatch(pages[page], -1) {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestAModelIsTrainedBacktestedReplacedAndRolledBack(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, "")

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
 func TestAnOrderIsHeldMarkedReleasedAndUndone(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	settings := fmt.Sprintf("rules: {file: %q}", writeFile(t, "rules.yaml", caseRules))

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
 func TestArchivedOrdersAreListedButNoLongerLinked(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	flags := []string{"--partitions", "1", "--data", filepath.Join(t.TempDir(), "data")}
 	up := startUp(t, shortRetention+keepsCustomers, flags...)

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"weir/topology/testkit/tier"
 )
 
 func TestPackagesHaveWhatAnInstallationNeeds(t *testing.T) {
@@ -16,6 +18,9 @@ func TestPackagesHaveWhatAnInstallationNeeds(t *testing.T) {
 	t.Parallel()
 	built, err := binary()
 	if err != nil {
+		t.Fatal(err)
+	}
+	if err := tier.Watch("../../Makefile", "../../LICENSE", "../../configs/package"); err != nil { // make reads them
 		t.Fatal(err)
 	}
 	dir := t.TempDir()

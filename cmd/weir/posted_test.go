@@ -103,6 +103,7 @@ func TestPostedEventsReachKafka(t *testing.T) {
 // weir up is killed while it receives events. The sender retries each request until it gets a receipt. No event may be
 // lost or counted twice.
 func TestPostedEventsSurviveKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	orders, kills := int64(1000), 2

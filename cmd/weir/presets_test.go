@@ -12,11 +12,13 @@ import (
 	"weir/topology/event"
 	"weir/topology/testkit/exact"
 	"weir/topology/testkit/sales"
+	"weir/topology/testkit/tier"
 )
 
 // TestPresetsReachTheDashboard sends keyless records from each system that has a preset, lets weir connect write the
 // configuration, and checks the resulting totals.
 func TestPresetsReachTheDashboard(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	presets := sales.Presets()
 	if !exact.Asked() {

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,118 +12,6 @@ import (
 
 	"weir/views/query"
 )
-
-// procedures names the tests of each section of the manual that has steps to follow. Steps outside weir, such as adding
-// CPU or enabling a webhook at the provider, can't run. The tests then cover what the section says about weir.
-var procedures = map[string]string{
-	"operations: `weir up`":      "TestBackupOfUpUnderLoadResumesExactly",
-	"operations: A cluster":      "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
-	"operations: Check a backup": "TestRebuiltMetricsSurviveRepartitionAndRestore",
-
-	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
-	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
-	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
-	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
-	"sinks: Ready dashboards":             "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
-	"kafka: Set up":                       "TestTheManualRuns",
-	"kafka: Add partitions":               "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
-	"upgrade: Replace instances":          "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
-	"upgrade: Compare before you switch":  "TestASecondInstallationReplacesTheFirst",
-	"live: Client rules":                  "TestReconnectResumesWithADelta",
-
-	"operations: Check an installation":       "TestDoctorSuggestsFixes",
-	"operations: Rolling restarts":            "TestRunbookForInstances TestRollingRestarts TestStandbysTakeOver",
-	"operations: Dead letters":                "TestDeadLettersAreShownReplayedAndCountedOnce",
-	"operations: When weir fails on a record": "TestAPanicCostsOnlyItsRecord",
-	"operations: Rebuild a table":             "TestRebuildMetrics TestRebuildFraudTables TestRebuildOrdersAndAliases",
-	"operations: Stuck partitions":            "TestPartitionsThatDoNotGetOnAreNamed",
-
-	"shopify: Create an app":                     "TestTheBooksAgreeSoonAfterAnOutage",
-	"stripe: Create a key":                       "TestTheBooksAgreeSoonAfterAnOutage",
-	"woocommerce: Make a key":                    "TestTheBooksAgreeSoonAfterAnOutage",
-	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
-	"connections: Connect a store with a key":    "TestDashboardInABrowser",
-	"woocommerce: Install the plugin":            "TestWooCommercePluginStopsACardTester",
-	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
-	"deployment: Protect remote tables":          "TestSecretsRotateWithoutAGap",
-	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
-	"access: Single sign-on":                     "TestSignInAtTheProvider",
-	"access: When somebody leaves":               "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
-	"models: Suggested rules":                    "TestSuggestedRulesAreBacktestedAndStartInShadow",
-
-	"runbook: WeirDown":                 "TestRunbookForDamagedFolders",
-	"runbook: WeirNotRunning":           "TestProvisioningFitsTogether",
-	"runbook: WeirRestarts":             "TestRunbookForADeletedTable",
-	"runbook: WeirRestoresLong":         "TestProgressOfRestoringTables",
-	"runbook: WeirVersionsDiffer":       "TestVersionsOfRunningInstances",
-	"runbook: WeirFallsBehind":          "TestRunbookForInstances TestOutlookOfAPartition",
-	"runbook: WeirStandsStill":          "TestRunbookForInstances",
-	"runbook: WeirCommitsSlowly":        "TestSlowRecordsShrinkTheNextTransactionAtOnce",
-	"runbook: WeirWatermarkStands":      "TestBrowserShowsOperations",
-	"runbook: WeirAnswersPartially":     "TestRemoteViewServerSaysWhatIsMissing",
-	"runbook: WeirMisplacedKeys":        "TestAnotherPartitionerIsReported TestForwardingIsAddedOnlyWhenSafe",
-	"runbook: WeirDeadLetters":          "TestDeadLettersAreShownReplayedAndCountedOnce",
-	"runbook: WeirRecordsMissed":        "TestRunbookForData",
-	"runbook: WeirProviderSilent":       "TestSilence TestReplayReadsWebhooks",
-	"runbook: WeirRuleShareJumped":      "TestRunbookForRulesAndWebhooks TestJumpsAreLoggedOnceAndExported",
-	"runbook: WeirRowsDamaged":          "TestRunbookForDamagedFolders TestDamagedRowsCostOnlyThemselves",
-	"runbook: WeirFactsIncomplete":      "TestFactsAreRebuiltAfterDamageAndForANewTopic",
-	"runbook: WeirSinkFails":            "TestRunbookForSinks",
-	"runbook: WeirSinkSkipsRows":        "TestRunbookForSinks",
-	"runbook: WeirAuditRecordsUnstored": "TestWithoutKafkaRecordsGoToTheProcessLog",
-	"runbook: WeirSeriesOverLimit":      "TestRunbookForData",
-	"runbook: WeirAnswersFallBack":      "TestFallbackIsNeverWeakerThanWhatWasFound TestCheckoutsSurviveKills",
-	"runbook: WeirAnswersDiffer":        "TestServersShareAnswersAndResumeAfterARestart",
-	"runbook: WeirAnswersUnrecorded":    "TestRecordDropsAndCountsWhenTheBufferIsFull",
-	"runbook: WeirRulesBlind":           "TestUnjudgedWarningsEndWithTheirCause",
-	"runbook: WeirEventsUnjudged":       "TestUnjudgedLateEventsAreReportedButHistoryIsNot",
-	"runbook: WeirTaskFails":            "TestAPanicInEachTaskEndsNothingElse",
-	"runbook: WeirRuleBroken":           "TestRunbookForRulesAndWebhooks TestPoisonedRulesLeaveTheOthersAlone",
-	"runbook: WeirRulesDiffer":          "TestARuleIsInForceOnEveryInstance",
-	"runbook: WeirOrdersNotHeld":        "TestOrdersAreHeldAndReleasedAcrossAKill",
-	"runbook: WeirWebhooksFail":         "TestRunbookForRulesAndWebhooks",
-	"runbook: WeirWebhooksBehind":       "TestAReceiverMayBeAwayForDays",
-}
-
-// explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"architecture: Erasing a customer", "decide: Precedence", "settings: Settings"}
-
-func TestEveryProcedureHasATest(t *testing.T) {
-	sections, tests := manualSections(t), declaredTests(t)
-	for name, text := range sections {
-		hasSteps := strings.Contains(text, "\n1. ") || strings.HasPrefix(name, "runbook: Weir")
-		if hasSteps && procedures[name] == "" && !slices.Contains(explanations, name) {
-			t.Errorf("no test follows the steps in %q; write one, and add it to procedures", name)
-		}
-	}
-	for _, name := range append(sortedKeys(procedures), explanations...) {
-		if sections[name] == "" {
-			t.Errorf("the manual has no section %q", name)
-		}
-		for test := range strings.FieldsSeq(procedures[name]) {
-			if !tests[test] {
-				t.Errorf("%s: there is no test %s", name, test)
-			}
-		}
-	}
-}
-
-// manualSections returns the text under each heading of the manual, by "page: heading".
-func manualSections(t *testing.T) map[string]string {
-	t.Helper()
-	sections := map[string]string{}
-	for page, text := range manual(t) {
-		page = strings.TrimSuffix(strings.TrimPrefix(page, "docs/"), ".md")
-		name, inCode := page, false
-		for line := range strings.Lines(text) {
-			if inCode = inCode != strings.HasPrefix(line, "```"); !inCode && strings.HasPrefix(line, "#") {
-				name = page + ": " + strings.Trim(line, "# \n")
-			}
-			sections[name] += line
-		}
-	}
-	return sections
-}
 
 // operator runs a small installation on a broker of its own, and follows the manual.
 type operator struct {

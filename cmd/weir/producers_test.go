@@ -180,6 +180,7 @@ func TestOrdersOfJavaAreFound(t *testing.T) {
 // an order's events meet; weir counts and finds them, and says what is wrong. Where one topic is filled otherwise they cannot meet: the
 // payment is an orphan, counted as such and nowhere else.
 func TestAnotherPartitionerIsReported(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	kafka, addr := cluster(t)
@@ -297,6 +298,7 @@ type shape struct {
 
 // TestShapesOfOtherShops runs weir up with a preset and produces what such a shop has on its topics already, keyed by order_id.
 func TestShapesOfOtherShops(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	on := func(topic, key, value string) kgo.Record {

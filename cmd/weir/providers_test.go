@@ -17,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/testkit/exact"
 	"weir/topology/testkit/tier"
 )
 
@@ -151,7 +152,7 @@ func TestWebhooksInTopicsAddUp(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
-	const orders = 10_000
+	orders := min(exact.Events(t, 1000), 10_000)
 	for name, c := range map[string]struct {
 		config string
 		sells  func(s *shopSales, order int, at time.Time, random *rand.Rand)
@@ -167,7 +168,7 @@ func TestWebhooksInTopicsAddUp(t *testing.T) {
 			up := startUp(t, c.config)
 			defer up.stop()
 			sold, random := new(shopSales), rand.New(rand.NewPCG(1, 1))
-			opened := time.Now().Add(-orders * time.Second).Truncate(time.Second)
+			opened := time.Now().Add(-time.Duration(orders) * time.Second).Truncate(time.Second)
 			for i := range orders {
 				c.sells(sold, i+1, opened.Add(time.Duration(i)*time.Second), random)
 			}
@@ -200,6 +201,7 @@ func TestWebhooksInTopicsAddUp(t *testing.T) {
 // Stripe's disputes don't include the order id, and neither do refunds of charges without metadata. The payloads come
 // from Stripe's documentation, with irrelevant fields removed.
 func TestStripeDisputesAndRefundsFindTheirOrder(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, "preset: stripe\n")

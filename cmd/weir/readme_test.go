@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -13,37 +12,24 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/internal/testkit/manualtest"
 	"weir/configs"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/rule"
+	"weir/topology/testkit/tier"
 	"weir/views/monitors"
 	"weir/views/query"
 )
 
-// manual returns the text of README.md and of each page in docs, by path from the top folder.
-func manual(t *testing.T) map[string]string {
-	t.Helper()
-	files, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(files) < 10 {
-		t.Fatal(files, err)
-	}
-	pages := map[string]string{}
-	for _, file := range append(files, "../../README.md") {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages[strings.TrimPrefix(filepath.ToSlash(file), "../../")] = string(text)
-	}
-	return pages
-}
+func manual(t *testing.T) map[string]string { return manualtest.Pages(t, "../../") }
 
-var codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+func manualSections(t *testing.T) map[string]string { return manualtest.Sections(manual(t)) }
+
+var codeBlock = manualtest.CodeBlock
 
 func TestExamplesInTheManualLoad(t *testing.T) {
 	checked := map[string]int{}
@@ -165,162 +151,6 @@ func commandLines(text string) (lines []string) {
 	return lines
 }
 
-// Readers paste whole blocks into a shell: neither a prompt nor output belongs there.
-func TestCommandsInTheManualCanBePasted(t *testing.T) {
-	prompt := regexp.MustCompile(`(?m)^[$%] .*`)
-	call := regexp.MustCompile(`^(weir|make|curl|go run|kcat) `)
-	output := regexp.MustCompile(`(?m)^[{\[].*`)
-	for page, text := range manual(t) {
-		for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
-			if line := prompt.FindString(block[2]); line != "" {
-				t.Errorf("%s: leave out the prompt: %s", page, line)
-			}
-			if line := output.FindString(block[2]); line != "" && call.MatchString(block[2]) {
-				t.Errorf("%s: output belongs in a block of its own: %s", page, line)
-			}
-		}
-	}
-}
-
-func TestLinksInTheManualResolve(t *testing.T) {
-	pages := manual(t)
-	anchors := map[string]map[string]bool{}
-	for page, text := range pages {
-		anchors[page] = anchorsOf(text)
-	}
-	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	for page, text := range pages {
-		for _, m := range link.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
-			if strings.Contains(m[1], "://") {
-				continue
-			}
-			target, anchor, _ := strings.Cut(m[1], "#")
-			file := page
-			if target != "" {
-				file = filepath.ToSlash(filepath.Join(filepath.Dir(page), target))
-			}
-			if _, err := os.Stat(filepath.Join("../..", file)); err != nil {
-				t.Errorf("%s links to %s: %v", page, m[1], err)
-			}
-			if anchor != "" && !anchors[file][anchor] {
-				t.Errorf("%s links to %s, but %s has no such heading", page, m[1], file)
-			}
-		}
-	}
-	for page := range pages {
-		if filepath.Base(page) != "README.md" && placeInContents(pages, page) < 0 {
-			t.Errorf("docs/README.md does not list %s", page)
-		}
-	}
-	if !strings.Contains(pages["README.md"], "](docs/README.md)") {
-		t.Error("README.md does not link to docs/README.md")
-	}
-}
-
-// placeInContents returns the offset of a page's row in docs/README.md, or -1 if it has none.
-func placeInContents(pages map[string]string, page string) int {
-	return strings.LastIndex(pages["docs/README.md"], "]("+filepath.Base(page)+") |")
-}
-
-// anchorsOf returns the anchors that GitHub gives to the headings of a page.
-func anchorsOf(text string) map[string]bool {
-	anchors := map[string]bool{}
-	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
-		plain := regexp.MustCompile(`[^\p{L}\p{N}_ -]`).ReplaceAllString(strings.ToLower(heading[1]), "")
-		anchors[strings.ReplaceAll(plain, " ", "-")] = true
-	}
-	return anchors
-}
-
-// Folders and files in the manual exist, and files have what it names in them: `Step` in `processors/orders/step.go`.
-func TestCodeInTheManualExists(t *testing.T) {
-	place := regexp.MustCompile("`((?:cmd|configs|dashboard|processors|topology|views)/[\\w./-]+)`")
-	named := regexp.MustCompile("((?:`\\w+`(?:,| and)? )+)in " + place.String())
-	// The contributors' guide also names files that the reader is about to create.
-	create := regexp.MustCompile(`[Cc]reate\s+` + place.String())
-	places := 0
-	for page, text := range manual(t) {
-		if page == "docs/contributing.md" {
-			text = create.ReplaceAllString(text, "")
-		}
-		for _, m := range place.FindAllStringSubmatch(text, -1) {
-			places++
-			if _, err := os.Stat("../../" + m[1]); err != nil {
-				t.Errorf("%s: %v", page, err)
-			}
-		}
-		for _, m := range named.FindAllStringSubmatch(text, -1) {
-			source, err := os.ReadFile("../../" + m[2])
-			for _, name := range regexp.MustCompile(`\w+`).FindAllString(strings.ReplaceAll(m[1], " and ", " "), -1) {
-				declared := regexp.MustCompile(`(?m)^(func|export function|export const|function|var) .*\b` + name + `\b`)
-				if err != nil || !declared.Match(source) {
-					t.Errorf("%s: there is no %s in %s", page, name, m[2])
-				}
-			}
-		}
-	}
-	if places < 10 {
-		t.Errorf("found only %d places in the code", places)
-	}
-}
-
-// declaredTests returns the names of all tests in the repository.
-func declaredTests(t *testing.T) map[string]bool {
-	t.Helper()
-	tests := map[string]bool{}
-	declared := regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(`)
-	for _, folder := range []string{"cmd", "configs", "dashboard", "processors", "topology", "views"} {
-		err := filepath.WalkDir("../../"+folder, func(file string, d fs.DirEntry, err error) error {
-			if err == nil && d.Name() == "node_modules" {
-				return filepath.SkipDir
-			}
-			if err != nil || !strings.HasSuffix(file, "_test.go") {
-				return err
-			}
-			source, err := os.ReadFile(file)
-			for _, m := range declared.FindAllSubmatch(source, -1) {
-				tests[string(m[1])] = true
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return tests
-}
-
-// The security checklist in testdata/asvs.md names a test for each claim of docs/security.md.
-func TestTestsInTheManualExist(t *testing.T) {
-	checklist, err := os.ReadFile("testdata/asvs.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pages := manual(t)
-	pages["testdata/asvs.md"] = string(checklist)
-	tests, named := declaredTests(t), 0
-	for page, text := range pages {
-		for _, m := range regexp.MustCompile("`((?:Test|Fuzz)[A-Z]\\w+)`").FindAllStringSubmatch(text, -1) {
-			if named++; !tests[m[1]] {
-				t.Errorf("%s: there is no test %s", page, m[1])
-			}
-		}
-	}
-	if named < 30 {
-		t.Errorf("found only %d tests in the manual", named)
-	}
-}
-
-func TestLinesOfTheManualFitTheScreen(t *testing.T) {
-	for page, text := range manual(t) {
-		for i, line := range strings.Split(text, "\n") {
-			if n := utf8.RuneCountInString(line); n > 120 && !strings.HasPrefix(line, "|") {
-				t.Errorf("%s:%d has %d characters", page, i+1, n)
-			}
-		}
-	}
-}
-
 // Whoever is paged searches the manual for the name of the alert, or for the log message.
 func TestEachAlertHasARunbookAndAUnitTest(t *testing.T) {
 	runbook := manual(t)["docs/runbook.md"]
@@ -344,54 +174,9 @@ func TestEachAlertHasARunbookAndAUnitTest(t *testing.T) {
 	}
 }
 
-func TestOperationsExplainsLogMessages(t *testing.T) {
-	page := manual(t)["docs/operations.md"]
-	_, section, _ := strings.Cut(page, "## Log messages")
-	section, _, _ = strings.Cut(section, "\n## ")
-	messages := regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(section, -1)
-	if len(messages) < 5 {
-		t.Fatalf("found only %d log messages", len(messages))
-	}
-	code := sourcesOf(t, "../../topology/engine") + sourcesOf(t, "../../views/panics")
-	for _, m := range messages {
-		if !strings.Contains(code, m[1]) {
-			t.Errorf("docs/operations.md explains %q, which weir never logs", m[1])
-		}
-	}
-}
-
-func sourcesOf(t *testing.T, folder string) string {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join(folder, "*.go"))
-	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
-	}
-	var all strings.Builder
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		all.Write(text)
-	}
-	return all.String()
-}
-
-func TestMetricsPageListsTheBuiltInMetrics(t *testing.T) {
-	page := manual(t)["docs/metrics.md"]
-	declared, err := os.ReadFile("../../configs/metrics.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range regexp.MustCompile(`(?m)^  - name: (\w+)`).FindAllSubmatch(declared, -1) {
-		if !regexp.MustCompile("(?m)^\\|[^|]*`" + string(m[1]) + "`").MatchString(page) {
-			t.Errorf("docs/metrics.md does not list %s", m[1])
-		}
-	}
-}
-
 // The README's producer raises the alert that the README promises, and running it again changes nothing.
 func TestProducerInTheReadmeRaisesAnAlert(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	var program string

@@ -11,11 +11,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"weir/topology/broker"
+	"weir/topology/testkit/tier"
 )
 
 // TestReadinessOfEachProcessAndCrash checks the health endpoints of an instance and a view server. With WEIR_CRASH set,
 // it also stops and restarts their broker, which takes half a minute.
 func TestReadinessOfEachProcessAndCrash(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	config := broker.Config{Listen: "127.0.0.1:0", DataDir: filepath.Join(t.TempDir(), "kafka"), Partitions: 2}

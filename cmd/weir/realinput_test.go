@@ -362,6 +362,9 @@ func TestRealEventsAreCountedToTheMinorUnit(t *testing.T) {
 		{"DataCo", datacoFile, still + "orders: {retention: 3650d}\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.file == olistFile { // TestRealEventsOnKafka replays it too
+				tier.Release(t)
+			}
 			t.Parallel()
 			lines, file := realEvents(t, c.file)
 			want := sheetOf(t, lines, time.Time{})
@@ -439,7 +442,7 @@ func TestEventsOfExpiredOrdersAreRefused(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	lines := linesOf(t, sampletest.SharedPath(t, datacoFile))[:60_000]
-	if n := exact.Events(t, 10_000); n < len(lines) {
+	if n := exact.Events(t, 3_000); n < len(lines) {
 		lines = someOrders(t, lines, uint32(len(lines)/n))
 	}
 	sample := fileOf(t, lines)

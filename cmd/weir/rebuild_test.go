@@ -105,6 +105,7 @@ func (o *operator) checkOnlyNewOrdersAreJudged(earlierOrder string) {
 }
 
 func TestRebuildMetrics(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	o.orderThroughKafka("ann", 3)
 	for i := 1; i <= 10; i++ {
@@ -143,6 +144,7 @@ func TestRebuildMetrics(t *testing.T) {
 
 // The recount takes several transactions here, and must give every metric the value that it had.
 func TestRecountEqualsTheOriginal(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	mustSucceed(t, "generate", "--brokers", o.kafka, "--orders", "6000", "--rate", "50", "--life-scale", "0.0001",
 		"--start", time.Now().Add(-3*time.Hour).UTC().Format(time.RFC3339))

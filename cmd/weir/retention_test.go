@@ -11,12 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
+	"weir/topology/testkit/tier"
 	"weir/views/query"
 )
 
 // An order expires after one day. The retention is then raised and a producer redelivers the order, which must not be
 // counted again.
 func TestRedeliveryAfterRaisedRetentionCountsOnce(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")

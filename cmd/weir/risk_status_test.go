@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/outcome"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	verdicts "weir/views/verdict"
 )
@@ -69,6 +70,7 @@ func TestRiskStatusReachesEveryRoute(t *testing.T) {
 }
 
 func TestRiskStatusIsRecordedByTheNextViewServer(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	config := installation(embeddedBroker(t), "r-") + remoteSettings(t, "a")

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/testkit/tier"
 	"weir/views/coverage"
 )
 
 func TestRulesCoverageSaysWhatIsMissing(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	secret := secretFile(t, "a secret of the shop")
 	up := startUp(t, still+fmt.Sprintf("providers: {woocommerce_secret_file: %s}\n", secret))

@@ -7,9 +7,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 func TestRulesLedgerCountsLabelledAndBlockedOrders(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	rules := secretFile(t, `rules:
   - {id: large, on: order.created, entity: customer, when: total >= 100, score: 60, state: live}

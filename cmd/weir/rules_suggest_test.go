@@ -89,6 +89,7 @@ func backtestSuggested(t *testing.T, s *suggest.Suggestions, file string, data .
 }
 
 func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	events, file := shopWithChargebacks(t), filepath.Join(t.TempDir(), "suggested.yaml")
@@ -144,6 +145,7 @@ func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
 }
 
 func TestAnotherServersWeeklyResultIsOfferedUntilItIsStarted(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, "")

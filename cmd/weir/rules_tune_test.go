@@ -6,9 +6,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/testkit/tier"
 )
 
 func TestANoisyRuleIsTunedInOneStep(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, still)
 	defer up.stop()

@@ -49,6 +49,7 @@ func TestRunbookForInstances(t *testing.T) {
 }
 
 func TestRunbookForDamagedFolders(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	data := t.TempDir()
@@ -97,6 +98,7 @@ func TestRunbookForADeletedTable(t *testing.T) {
 }
 
 func TestRunbookForData(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	events := ordersBy("ann", 1, 12)
 	sendKeyed(t, o.cl, events[:8])
@@ -142,6 +144,7 @@ func TestRunbookForData(t *testing.T) {
 }
 
 func TestRunbookForRulesAndWebhooks(t *testing.T) {
+	tier.Slow(t)
 	var isFixed, hasAlert atomic.Bool
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isFixed.Load() {
@@ -180,6 +183,7 @@ func TestRunbookForRulesAndWebhooks(t *testing.T) {
 }
 
 func TestRunbookForSinks(t *testing.T) {
+	tier.Slow(t)
 	o := newOperator(t, "")
 	send(t, o.kafka, map[string]any{"id": "e-1", "type": "order.created", "time": time.Now().Add(-3 * time.Hour),
 		"order_id": "o-1", "currency": "EUR", "total": "20.00"})

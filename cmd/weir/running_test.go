@@ -38,6 +38,7 @@ import (
 	"weir/topology/logic"
 	"weir/topology/table"
 	"weir/topology/testkit/kafkatest"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/query"
 )
@@ -574,6 +575,7 @@ func installation(addr, prefix string) string {
 
 // TestMissingTopicsAreNamed is about a cluster on which weir may not create topics, and about a view server that finds none of the tables.
 func TestMissingTopicsAreNamed(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	c, addr := cluster(t, kfake.SeedTopics(4, "orders", "payments"))

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 
@@ -57,6 +58,7 @@ func kcatJSON(r *kgo.Record) string {
 }
 
 func TestSchemaIDsInHeadersAreRead(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

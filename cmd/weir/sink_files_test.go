@@ -15,12 +15,14 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 	rows "weir/views/sink"
 )
 
 // TestFilesAgreeWithExportsAfterKills kills the Parquet sink at each table, then sends late events for hours that were
 // already written. In the end, the sink's files must contain the same rows as an export.
 func TestFilesAgreeWithExportsAfterKills(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	up := startUp(t, "")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"weir/topology/testkit/tier"
 	"weir/views/doctor"
 )
 
@@ -70,6 +71,7 @@ func upgradeChecks(t *testing.T, data, broker string) map[string]doctor.Check {
 }
 
 func TestDataOfReleasedVersionsOpens(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	archives, err := filepath.Glob("testdata/stored/*.tar.zst")
 	if err != nil || len(archives) == 0 {

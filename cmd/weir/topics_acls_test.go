@@ -14,6 +14,7 @@ import (
 
 	"weir/cmd/weir/internal/provision"
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // securedShop enables the features that need extra ACLs, except for sources that need an intake group.
@@ -63,6 +64,7 @@ func loginAs(broker, user string) string {
 // TestWeirRunsWithTheACLsThatItPrints runs weir on a cluster that allows only the printed ACLs. If an ACL is missing,
 // weir must print the command that adds it.
 func TestWeirRunsWithTheACLsThatItPrints(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	options := []kfake.Opt{kfake.EnableSASL(), kfake.EnableACLs()}

@@ -9,10 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/testkit/tier"
 )
 
 // A shop adds partitions with weir topics repartition while weir is running.
 func TestRepartitionWhileRunning(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	longForm(t)
 	up := startUp(t, "", "--partitions", "3")

@@ -17,6 +17,8 @@ import (
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
+
+	"weir/topology/testkit/tier"
 )
 
 // receiver is an OTLP collector that stores the spans that it receives.
@@ -72,6 +74,7 @@ func (r *receiver) paths(trace string) (paths []string) {
 }
 
 func TestAnOrderIsTracedFromItsProducerToTheWebsocket(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	to := openReceiver(t)
 	up := startUp(t, fmt.Sprintf("traces: {endpoint: %q}\nlog: {format: json}\n", to.URL))

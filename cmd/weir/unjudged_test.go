@@ -14,6 +14,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/assessment"
+	"weir/topology/testkit/tier"
 	"weir/views/doctor"
 	verdicts "weir/views/verdict"
 )
@@ -122,6 +123,7 @@ func startBlindShop(t *testing.T, config string) blindShop {
 }
 
 func TestUnjudgedLateEventsAreReportedButHistoryIsNot(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	const config = "aliases: {use: always}\n" // headers must survive the intake groups
@@ -156,6 +158,7 @@ func TestUnjudgedLateEventsAreReportedButHistoryIsNot(t *testing.T) {
 }
 
 func TestUnjudgedDeadLetterHoldsItsOrderUntilItIsResent(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, config := range map[string]string{"forwarded": "", "through intake": "aliases: {use: always}\n"} {
 		t.Run(name, func(t *testing.T) {
@@ -177,6 +180,7 @@ func TestUnjudgedDeadLetterHoldsItsOrderUntilItIsResent(t *testing.T) {
 }
 
 func TestUnjudgedWarningsEndWithTheirCause(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	s := startBlindShop(t, "max_future: 3h\n")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 // orders is how many orders the metrics count; −1 while they cannot be asked.
@@ -41,6 +42,7 @@ func (r *running) orders() int64 {
 }
 
 func TestUpCountsEveryOrderOverARestart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	first := startUp(t, "", "--data", dir, "--partitions", "3", "--generate", "100", "--rhythm=false")
@@ -75,6 +77,7 @@ func TestUpCountsEveryOrderOverARestart(t *testing.T) {
 
 // Without its folder, weir up would go on with files that no restart finds.
 func TestUpStopsWhenItsFolderIsDeleted(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	up := startUp(t, "", "--data", dir)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/topology/testkit/tier"
 	"weir/views/imports"
 )
 
@@ -21,6 +22,7 @@ func formWith(name, content string) string {
 }
 
 func TestUploadIsPrivateAuditedAndImported(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const ann, bob = "the-secret-token-of-ann", "the-secret-token-of-bob"
 	data := filepath.Join(t.TempDir(), "data")
@@ -74,6 +76,7 @@ func TestUploadIsPrivateAuditedAndImported(t *testing.T) {
 }
 
 func TestUploadIsReadWithTheSettingTables(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, "tables: [{file: till*.csv, columns: {order_id: A, created_at: B, total: C}, currency: CHF}]",
 		"--partitions", "1")

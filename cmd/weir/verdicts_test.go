@@ -17,9 +17,11 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/compacted"
+	"weir/topology/testkit/tier"
 )
 
 func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {
+	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
 	var mu sync.Mutex

@@ -23,6 +23,7 @@ import (
 
 	"weir/topology/access"
 	"weir/topology/event/provider"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/live"
 	rows "weir/views/sink"
@@ -32,17 +33,21 @@ import (
 // The walk exercises everything that the built binary serves over HTTP. It reads operations and formats from
 // /openapi.json, and live topics and providers from their packages. Anything new is therefore covered automatically, or
 // fails the test until it has an example.
-func TestWalkThroughTheProduct(t *testing.T) {
+func TestWalkWithoutSignIn(t *testing.T) {
 	longForm(t)
 	t.Parallel()
-	t.Run("without sign-in", func(t *testing.T) {
-		t.Parallel()
-		up := startWalk(t, "", "")
-		up.walk(walker{role: access.Admin})
-		up.exportsEveryTable()
-		up.checkBodyLimits()
-		up.stopAndCheck()
-	})
+	up := startWalk(t, "", "")
+	up.walk(walker{role: access.Admin})
+	up.exportsEveryTable()
+	up.checkBodyLimits()
+	up.stopAndCheck()
+}
+
+// TestWalkThroughTheProduct repeats the walk with sign-in, in every role.
+func TestWalkThroughTheProduct(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
 	for _, unmasked := range []access.Role{access.Analyst, access.Admin} {
 		t.Run("personal data for "+unmasked.String(), func(t *testing.T) {
 			t.Parallel()

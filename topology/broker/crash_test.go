@@ -34,7 +34,7 @@ func startChild(t testing.TB, c childConfig) *child {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), childEnv+"="+string(env))
+	cmd.Env = append(os.Environ(), childEnv+"="+string(env), "GOGC=") // its memory is measured
 	cmd.Stderr = t.Output()
 	out, err := cmd.StdoutPipe()
 	if err == nil {

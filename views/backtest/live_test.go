@@ -31,6 +31,9 @@ func TestABacktestFindsWhatRanLive(t *testing.T) {
 	tier.Slow(t)
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			if seed > 0 {
+				tier.Release(t)
+			}
 			o := shopOf(1200)
 			o.Seed, o.Duplicates = int64(seed), 0.02
 			o.Fraud = map[string]float64{"card_testing_bot": 0.1, "stolen_card_spree": 0.05, "promo_ring": 0.05, "reshipping_cluster": 0.05,

@@ -143,7 +143,7 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 		created := noon.Add(time.Duration(n) * (day + 203*time.Minute))
 		t.Run(created.Format("Mon 15:04"), func(t *testing.T) {
 			if n > 0 {
-				tier.Slow(t)
+				tier.Release(t)
 			}
 			s := &Shop{state: state{Created: created, Opened: time.Unix(newTrade(created).opened, 0)}}
 			past := eventsBetween(s.state, s.Opened(), created)

@@ -200,6 +200,9 @@ func TestPlantedSharesAreKept(t *testing.T) {
 		"changed":     "default,card_testing_bot=0.02,bust_out=0",
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "changed" {
+				tier.Release(t)
+			}
 			o := month(t, 9, 30_000)
 			var err error
 			if o.Fraud, err = ParseMix(mix); err != nil {

@@ -91,7 +91,7 @@ func TestFloorWithDutiesStoresTheSameRowsAsWeir(t *testing.T) {
 }
 
 func TestTheFloorWithDutiesRaisesTheAlertsOfW(t *testing.T) {
-	tier.Slow(t)
+	tier.Release(t)
 	if testing.Short() {
 		t.Skip("slow, and runs in one goroutine, so it has no races to find")
 	}

@@ -14,16 +14,19 @@ import (
 // enough to catch a regression: without adaptive commit intervals and deferred LevelDB writes, weir up used 207 MB of
 // memory and wrote 22 MB a minute in this test.
 func TestUpStaysSmall(t *testing.T) {
+	tier.Slow(t)
 	tier.Sequential(t)
-	if err := tier.WatchSources("../../../.."); err != nil {
-		t.Fatal(err)
-	}
 	name := os.Getenv("WEIR_TEST_BINARY")
 	if name == "" {
+		if err := tier.WatchSources("../../../.."); err != nil {
+			t.Fatal(err)
+		}
 		name = filepath.Join(t.TempDir(), "weir")
 		if out, err := exec.Command("go", "build", "-o", name, "weir/cmd/weir").CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
+	} else if err := tier.Watch(name); err != nil {
+		t.Fatal(err)
 	}
 	t.Setenv("GOGC", "") // weir must tune its garbage collection as in production
 	runs, err := runSoak(t.Context(), options{Binaries: []string{name}, For: 15 * time.Second, Rate: 10,

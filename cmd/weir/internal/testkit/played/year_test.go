@@ -28,7 +28,12 @@ func TestAYearOfPastOrdersLeavesTheSameRows(t *testing.T) {
 		t.Skip("long: counts 25,000 events twice")
 	}
 	for _, instances := range []int{1, 2} {
-		t.Run(strconv.Itoa(instances), func(t *testing.T) { countYear(t, instances) })
+		t.Run(strconv.Itoa(instances), func(t *testing.T) {
+			if instances == 1 {
+				tier.Release(t)
+			}
+			countYear(t, instances)
+		})
 	}
 }
 

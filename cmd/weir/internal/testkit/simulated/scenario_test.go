@@ -15,7 +15,7 @@ import (
 func TestScenarios(t *testing.T) { playScenarios(t, isQuickSchedule) }
 
 func TestScenariosWithMoreSeeds(t *testing.T) {
-	tier.Slow(t)
+	tier.Release(t)
 	playScenarios(t, func(s scenario.Schedule) bool { return !isQuickSchedule(s) })
 }
 
