@@ -1,6 +1,5 @@
-// Package monitors checks monitors against the metric catalogue, evaluates them and previews them. That is pure:
-// results
-// depend only on the metric rows and the time that the caller passes. The package views/incidents runs the evaluation.
+// Package monitors checks monitors against the metric catalogue, evaluates them and previews them. Results depend
+// only on the metric rows and the time that the caller passes. The package views/incidents runs the evaluation.
 //
 //	parse.go     files and books of monitors; checking one
 //	evaluate.go  the test, and when it stops firing
