@@ -38,7 +38,7 @@ help: ## list these targets
 	@echo "  WEIR_KAFKA=host:port   tests, crash and bench use this Kafka instead of starting one"
 	@echo "  CI=true                fail if a test is skipped because a program is missing"
 
-# Without cgo, as in the packages and the container. With it, weir can't set its timer slack: see cmd/weir/internal/tuning.
+# Without cgo, as in the packages and the container. With it, cmd/weir/internal/tuning can't set the timer slack.
 export CGO_ENABLED ?= 0
 
 # These targets share one set of compiled packages. With cmd/weir/default.pgo, they would compile everything twice, and
