@@ -156,9 +156,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	db.Present(8)
 	p.until("no trouble", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.mustFit()
-	for _, e := range p.errors() {
-		t.Errorf("the browser reports: %s", e)
-	}
+	p.noErrors()
 }
 
 func TestBrowserComesBackToARestartedServer(t *testing.T) {
@@ -192,9 +190,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	s.Watermark(now)
 	p.until("the first order", tileOf("Revenue"), "€8.00")
 	p.until("a live shop", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
-	for _, e := range p.errors() {
-		t.Errorf("the browser reports: %s", e)
-	}
+	p.noErrors()
 }
 
 // A shop in which nothing happens is told from one that is not counted: the newest row is as old in both.
@@ -235,9 +231,7 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 		p.eval(`document.querySelector('dialog[open]').close()`)
 		p.mustFit()
 	}
-	for _, e := range p.errors() {
-		t.Errorf("the browser reports: %s", e)
-	}
+	p.noErrors()
 }
 
 // The browser's client of the protocol must hold what the query API answers, under random changes and over a restart.

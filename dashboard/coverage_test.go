@@ -32,7 +32,7 @@ func TestBrowserShowsBlindRulesAndSilentProviders(t *testing.T) {
 	p := startBrowser(t).asAna(1280, 900)
 	p.visit(s.url + "/rules")
 	p.until("the shares", `[...document.querySelectorAll('.sees')].map(e => e.textContent).sort().join()`, "25%,Blind")
-	p.point(`.place-tabs a[href="/coverage"]`, true)
+	p.click(`.place-tabs a[href="/coverage"]`)
 	p.until("the silent provider",
 		`document.querySelector('[role=alert]').textContent.replace(/since .*\. /, 'since then. ')`,
 		"WooCommerce has sent nothing since then. Enable it.")

@@ -18,22 +18,6 @@ const (
 	heading = `document.querySelector('.main h1')?.textContent`
 )
 
-// asAna makes a browser that knows who sits there.
-func (b *browser) asAna(width, height int) *page {
-	p := b.open("about:blank", width, height)
-	p.call(p.session, "Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": `localStorage.setItem('weir-author', 'ana')`})
-	return p
-}
-
-func (p *page) visit(url string) { p.call(p.session, "Page.navigate", map[string]any{"url": url}) }
-
-func (p *page) noErrors() {
-	p.t.Helper()
-	for _, e := range p.errors() {
-		p.t.Errorf("the browser reports: %.600s", e)
-	}
-}
-
 // A notification links to /fraud/ID. The page shows the whole title, the reasons, and the way to the case.
 func TestBrowserShowsAMatch(t *testing.T) {
 	d := openDesk()
@@ -59,7 +43,7 @@ func TestBrowserShowsAMatch(t *testing.T) {
 		p.until("its case", hrefOf(".head .pri"), "/cases/k-crit")
 		p.mustFit()
 		p.mustBeNamed()
-		p.point(".ctx .rel a", true)
+		p.click(".ctx .rel a")
 		p.until("the match that shares its order", heading, "Card testing other")
 		p.until("its rule, since a shadow rule opens no case", hrefOf(".head .pri"), "/rules/card_testing")
 		p.noErrors()
@@ -90,7 +74,7 @@ func TestBrowserDecidesOnOneMatch(t *testing.T) {
 	p.press("e", "Escape") // no key acts under a dialog
 	p.until("it to close", `String(!document.querySelector('dialog'))`, "true")
 
-	p.point(".decide input", true)
+	p.click(".decide input")
 	p.enter("stolen card")
 	p.eval(`document.activeElement.blur()`)
 	p.press("c")
@@ -246,13 +230,13 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p.until("no partition or offset", `String(/\d@\d|partition/i.test(document.body.innerText))`, "false")
 	p.mustFit()
 	p.mustBeNamed()
-	p.point(".lrow.sel .tpo", true)
+	p.click(".lrow.sel .tpo")
 	p.until("the raw event", `JSON.parse(document.querySelector('.raw').textContent).id`, "e-11")
 	p.press("Escape")
-	p.point("[aria-pressed=false]:not(.top *)", true)
+	p.click("[aria-pressed=false]:not(.top *)")
 	p.until("the order of arrival", `document.querySelector('.lh span').textContent + new URLSearchParams(location.search).get('by')`, "Arrivalarrival")
 
-	p.point(".facts a", true)
+	p.click(".facts a")
 	p.until("its customer", heading, "c-1")
 	p.until("the customer's orders", `document.querySelector('[aria-labelledby=p-orders] td a')?.getAttribute('href')`,
 		"/orders/o.1%2Fx")

@@ -21,7 +21,7 @@ func TestNavigationOpensEveryPage(t *testing.T) {
 	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Fraud; Settings")
 	for _, m := range tabs {
 		place, title := m[1], m[2]
-		p.point(`.rail a[title="`+place+`"]`, true)
+		p.click(`.rail a[title="` + place + `"]`)
 		p.until("the place "+place, texts(".rail [aria-current]"), place)
 		if title != place {
 			p.eval(`[...document.querySelectorAll('.place-tabs a')].find(a => a.textContent === '` + title + `').click()`)

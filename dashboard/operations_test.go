@@ -217,17 +217,17 @@ func TestBrowserReplaysDeadLetters(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/operations", 1280, 2000)
 	rows := `[...document.querySelectorAll('.dead tbody tr:not(.sub)')].map(r => r.querySelector('b').textContent + ' ' + r.querySelectorAll('td')[3].textContent).join('; ')`
 	p.until("reasons, newest first", rows, "Invalid amount 2; Timestamp in the future 1; Missing field 1")
-	p.point(`.dead button[aria-label="Replay 1 dead letter with reason future"]`, true)
+	p.click(`.dead button[aria-label="Replay 1 dead letter with reason future"]`)
 	p.until("who asks", `document.querySelector('dialog[open] h2')?.textContent`, "What’s your name?")
 	p.enter("ada")
 	p.press("Enter")
 	p.until("what became of it", `document.querySelector('.toast span')?.textContent`, "1 replayed")
 	p.until("one reason less", rows, "Invalid amount 2; Missing field 1")
 
-	p.point(`.dead tbody tr:first-child button[aria-expanded]`, true)
+	p.click(`.dead tbody tr:first-child button[aria-expanded]`)
 	p.until("its letters", `String(document.querySelectorAll('.dead .sub').length)`, "2")
 	p.until("the reason in the address", `new URLSearchParams(location.search).get('reason')`, "bad_money")
-	p.point(`.dead .sub .link`, true)
+	p.click(`.dead .sub .link`)
 	p.until("one letter whole", `document.querySelector('dialog[open] .raw')?.textContent.includes('"amount": "19.995"') + ''`, "true")
 	p.until("why not", `document.querySelector('dialog[open]').textContent.includes('It would be refused again') + ''`, "true")
 	p.mustBeNamed()
@@ -240,9 +240,7 @@ func TestBrowserReplaysDeadLetters(t *testing.T) {
 	if len(m.ordered) != 2 || m.ordered[0].Author != "ada" || m.ordered[0].Force || !m.ordered[1].Force || len(m.ordered[1].IDs) != 1 {
 		t.Errorf("%+v", m.ordered)
 	}
-	for _, e := range p.errors() {
-		t.Errorf("the browser reports: %s", e)
-	}
+	p.noErrors()
 }
 
 func TestBrowserShowsOperationsOnAPhone(t *testing.T) {

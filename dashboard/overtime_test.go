@@ -26,24 +26,6 @@ func openShop(t *testing.T) (*site, time.Time) {
 	return serve(t, db, "127.0.0.1:0"), head
 }
 
-// drag draws the mouse over an element, from one share of its width to another.
-func (p *page) drag(selector string, from, to float64) {
-	p.t.Helper()
-	p.point(selector, false)
-	for i, kind := range []string{"mouseMoved", "mousePressed", "mouseMoved", "mouseReleased"} {
-		at := from
-		if i > 1 {
-			at = to
-		}
-		var x, y float64
-		where := p.eval(fmt.Sprintf(`(() => { const r = document.querySelector(%q).getBoundingClientRect(); return JSON.stringify([r.x + r.width * %f, r.y + r.height / 2]) })()`, selector, at))
-		if _, err := fmt.Sscanf(where, "[%f,%f]", &x, &y); err != nil {
-			p.t.Fatal(err, where)
-		}
-		p.call(p.session, "Input.dispatchMouseEvent", map[string]any{"type": kind, "x": x, "y": y, "button": "left", "buttons": map[bool]int{true: 1}[i == 2], "clickCount": 1})
-	}
-}
-
 const (
 	inAddress = `new URLSearchParams(location.search).get('%s')`
 	revenue   = `[aria-labelledby=p-revenue] .bars-t`
@@ -58,7 +40,7 @@ func TestBrowserZoomsAllCharts(t *testing.T) {
 	p.until("both charts", `String(document.querySelectorAll('.bars-t .lg-bar[d^=M]').length)`, "2")
 	whole := p.eval(`document.querySelector('.head p').textContent`)
 
-	p.point(revenue, false)
+	p.hover(revenue)
 	p.until("one cross over all charts", `String(document.querySelectorAll('.bars-t .cross-l').length)`, "2")
 	p.until("what a window holds, in each",
 		`String([...document.querySelectorAll('.bars-t .tip')].every(e => /This window.*A week earlier/s.test(e.textContent)))`,
@@ -73,7 +55,7 @@ func TestBrowserZoomsAllCharts(t *testing.T) {
 	}
 	p.press("Escape")
 	p.press("Escape") // the first takes the cross away
-	p.until("the whole range again", address("from"), "<nil>")
+	p.until("the whole range again", address("from"), "null")
 	p.until("its head", `document.querySelector('.head p').textContent`, whole)
 	p.eval(`history.back()`)
 	p.until("the zoom, by the way back of the browser", `String(!!`+address("from")+`)`, "true")
@@ -87,8 +69,8 @@ Object.defineProperty(WebSocket.prototype, 'onmessage', { ...m, set(f) { m.set.c
 func TestBrowserWalksChartsByKeys(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).open("about:blank", 1280, 900)
-	p.call(p.session, "Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": holdable})
-	p.call(p.session, "Page.navigate", map[string]any{"url": s.url + "/overview?range=1h"})
+	p.addScript(holdable)
+	p.visit(s.url + "/overview?range=1h")
 	p.until("the chart and the week before", `String(!!document.querySelector('`+revenue+` .lg-dash[d^=M]'))`, "true")
 	p.press("Tab") // what is focused by a key is what is told
 	p.eval(`document.querySelector('` + revenue + `').focus()`)
@@ -98,7 +80,7 @@ func TestBrowserWalksChartsByKeys(t *testing.T) {
 	p.press("ArrowLeft")
 	p.until("the one before", `String(/^Mar 11, 2025 12:29–12:30: €/.test(`+said+`))`, "true")
 	for range 4 {
-		p.call(p.session, "Input.dispatchKeyEvent", map[string]any{"type": "keyDown", "key": "ArrowLeft", "modifiers": 8})
+		p.press("Shift+ArrowLeft")
 	}
 	p.until("a selection", `String(/; 5 windows selected$/.test(`+said+`))`, "true")
 	p.eval(`window.held = []`)
@@ -122,7 +104,7 @@ func TestBrowserFiltersAllPanels(t *testing.T) {
 	p.until("revenue", `String(/^€\d/.test(`+tileOf("Revenue")+`))`, "true")
 	all := p.eval(tileOf("Revenue"))
 	name := p.eval(`document.querySelector('.bars.wide button .ell').textContent`)
-	p.point(".bars.wide button", true)
+	p.click(".bars.wide button")
 	p.until("a chip", `document.querySelector('.top .chip.on')?.textContent`, "Category: "+name)
 	p.until("the condition in the address", address("where"), "category:"+name)
 	p.until("items instead of orders", `document.getElementById('p-orders').textContent`, "Items")
@@ -195,9 +177,7 @@ func number(t *testing.T, text string) int {
 
 func TestBrowserTellsTimesOfItsOwnZone(t *testing.T) {
 	s, _ := openShop(t)
-	p := startBrowser(t).open("about:blank", 1280, 900)
-	p.call(p.session, "Emulation.setTimezoneOverride", map[string]any{"timezoneId": "Australia/Darwin"})
-	p.visit(s.url + "/overview?range=1h")
+	p := startBrowser(t).inZone("Australia/Darwin").open(s.url+"/overview?range=1h", 1280, 900)
 	p.until("UTC", `document.querySelector('.head p').textContent`, "Mar 11, 2025 11:31–12:30 UTC, compared with a week earlier")
 	p.eval(`document.querySelector('.fresh').click()`)
 	p.eval(`[...document.querySelectorAll('dialog button')].find(b => b.textContent === 'Local').click()`)
@@ -210,9 +190,7 @@ func TestBrowserTellsTimesOfItsOwnZone(t *testing.T) {
 // Days that can't be built in the zone, because their hours are no longer kept, are shown as UTC days and named so.
 func TestBrowserNamesDaysByUTC(t *testing.T) {
 	s, _ := openShop(t)
-	p := startBrowser(t).open("about:blank", 1280, 900)
-	p.call(p.session, "Emulation.setTimezoneOverride", map[string]any{"timezoneId": "America/Los_Angeles"})
-	p.visit(s.url + "/overview?range=365d&tz=local")
+	p := startBrowser(t).inZone("America/Los_Angeles").open(s.url+"/overview?range=365d&tz=local", 1280, 900)
 	p.until("the range", `document.querySelector('.head p').textContent`, "Mar 12, 2024 – Mar 11, 2025 in UTC days")
 	p.until("the chart", `String(!!document.querySelector('`+revenue+` .open-b[d^=M]'))`, "true")
 	p.press("Tab")
@@ -224,9 +202,7 @@ func TestBrowserNamesDaysByUTC(t *testing.T) {
 // An axis keeps round times after the clocks changed: in Berlin on 29 March at 2:00.
 func TestAxesFollowTheClocks(t *testing.T) {
 	s, _ := openShop(t)
-	p := startBrowser(t).open("about:blank", 400, 300)
-	p.call(p.session, "Emulation.setTimezoneOverride", map[string]any{"timezoneId": "Europe/Berlin"})
-	p.visit(s.url + "/overview")
+	p := startBrowser(t).inZone("Europe/Berlin").open(s.url+"/overview", 400, 300)
 	p.eval(`(async () => {
 		const [chart, f] = await Promise.all([import('/chart.js'), import('/format.js')])
 		f.zoneBy(() => true)
@@ -283,7 +259,7 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 	names := `[...document.querySelectorAll('.bars.wide .ell')].map(e => e.textContent).join()`
 	p.until("what sells", `String(document.querySelectorAll('.bars.wide button').length)`, "7")
 	before := p.eval(names)
-	p.point(".bars.wide li:nth-child(2) button", false)
+	p.hover(".bars.wide li:nth-child(2) button")
 	// A list also keeps its order for two seconds after a change. Move the page's clock past those.
 	const skipHold = `(now => { performance.now = () => now() + 2100 })(performance.now.bind(performance))`
 	p.eval(skipHold)
@@ -294,7 +270,7 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 	if got := p.eval(names); got != before {
 		t.Errorf("under the pointer %s became %s", before, got)
 	}
-	p.point("h1", false)
+	p.hover("h1")
 	p.eval(skipHold)
 	s.Add(querytest.Key("item_revenue", "1m", head.Truncate(time.Minute), "Bikes", "EUR"), 1, 1)
 	p.until("the best first", names+`.split(',')[0]`, "Bikes")

@@ -43,7 +43,7 @@ func TestBrowserEditsARule(t *testing.T) {
 		"Velocity v2 Shadow High 3 3; Quiet v1 Live Low 0 0")
 	p.mustFit()
 	p.mustBeNamed()
-	p.point("tbody a", true)
+	p.click("tbody a")
 	p.until("the rule", heading, "Velocity")
 	p.until(
 		"its text",
@@ -114,7 +114,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	}
 
 	p.until("what to do next", `[...document.querySelectorAll('.head .btn.pri')].map(e => e.textContent).join()`, "Make live")
-	p.point(".head .btn.pri", true)
+	p.click(".head .btn.pri")
 	p.until("the question", `document.querySelector('dialog [name=state]:checked')?.value`, "live")
 	p.eval(`document.querySelector('dialog .btn.pri').click()`)
 	p.until("it to be live", `document.querySelector('.head .pill')?.textContent`, "Live")
@@ -203,10 +203,10 @@ func TestBrowserRestoresARemovedRule(t *testing.T) {
 	}
 	s := d.serve(t, "127.0.0.1:0", serving(b))
 	p := startBrowser(t).asAna(1280, 900)
-	p.call(p.session, "Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": `new MutationObserver((_, seen) => {
+	p.addScript(`new MutationObserver((_, seen) => {
 		const restore = document.querySelector('.vers .btn')
 		if (restore) seen.disconnect(), restore.click() // as soon as it is there
-	}).observe(document, { childList: true, subtree: true })`})
+	}).observe(document, { childList: true, subtree: true })`)
 	p.visit(s.url + "/rules/velocity")
 	p.until("that it is gone", `document.querySelector('.strip b')?.textContent`, "This rule was removed.")
 	p.until("it to be valid", `document.querySelector('.verdict')?.textContent.startsWith('Valid')`, "true")

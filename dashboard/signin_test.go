@@ -9,6 +9,7 @@ import (
 
 	"weir/dashboard"
 	"weir/topology/access"
+	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/live"
 	"weir/views/query/querytest"
@@ -142,11 +143,7 @@ func TestBrowserReconnectsWhileItsSessionIsActive(t *testing.T) {
 	// This renews the cookie, as the page's own requests do.
 	p.eval(`fetch('/v1/session').then(r => r.json()).then(s => s.name)`)
 	minutesAhead.Store(30)
-	for end := time.Now().Add(patience); connections.Load() < 2; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the page did not reconnect")
-		}
-	}
+	tier.Until(t, "the page to reconnect", func() bool { return connections.Load() >= 2 })
 	p.until("the live connection to return", chip, "No orders yet")
 	if at := p.eval(`location.pathname`); at != "/" {
 		t.Errorf("the page navigated to %s, want /", at)

@@ -7,19 +7,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"weir/topology/testkit/tier"
 )
 
-const (
-	browserSuite = "../../dashboard/e2e"
-	leastNode    = 20 // playwright-core asks for it
-)
+const browserSuite = "../../dashboard/e2e"
 
 // TestDashboardInABrowser runs dashboard/e2e: the dashboard of the real binary over a seeded replay, in Chromium. `make exact` and
 // WEIR_E2E=full check every page in both themes, and every story; otherwise one theme and some stories must do.
@@ -64,23 +58,11 @@ func TestDashboardInABrowser(t *testing.T) {
 	}
 }
 
-// browserSuiteMissing says what to install first, or nothing.
+// browserSuiteMissing returns what to install before the suite can run, or "".
 func browserSuiteMissing() string {
-	out, err := exec.Command("node", "--version").Output()
+	out, err := exec.Command("node", browserSuite+"/installed.mjs").Output()
 	if err != nil {
-		return "install node: apt-get install nodejs npm"
+		return "install Node 20 or newer: apt-get install nodejs npm"
 	}
-	major, _, _ := strings.Cut(strings.TrimPrefix(string(out), "v"), ".")
-	if n, err := strconv.Atoi(major); err != nil || n < leastNode {
-		return fmt.Sprintf("node %s is too old: install version %d or newer", strings.TrimSpace(string(out)), leastNode)
-	}
-	if _, err := os.Stat("/usr/bin/chromium"); err != nil && os.Getenv("WEIR_CHROMIUM") == "" {
-		return "install chromium: apt-get install chromium, or set WEIR_CHROMIUM to its path"
-	}
-	for _, library := range []string{"playwright-core", "axe-core"} {
-		if _, err := os.Stat(filepath.Join(browserSuite, "node_modules", library)); err != nil {
-			return library + " is missing: cd dashboard/e2e && npm ci"
-		}
-	}
-	return ""
+	return string(out)
 }

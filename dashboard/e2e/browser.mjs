@@ -3,8 +3,8 @@ import { chromium } from 'playwright-core'
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { CHROMIUM } from './installed.mjs'
 
-const EXECUTABLE = process.env.WEIR_CHROMIUM ?? '/usr/bin/chromium'
 const PATIENCE_MS = 90_000 // it only ends a test that would never end
 
 /** WEIR_E2E=quick: axe looks at one theme, and at one story in ten. */
@@ -21,7 +21,7 @@ const DISABLED_FEATURES = [
 ]
 
 export const launch = () => chromium.launch({
-  executablePath: EXECUTABLE, headless: true,
+  executablePath: CHROMIUM, headless: true,
   args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
     '--disable-component-update', '--disable-sync', '--disable-features=' + DISABLED_FEATURES.join()],
 })
@@ -42,7 +42,10 @@ export async function openIn(context, url) {
   const page = await context.newPage()
   page.wrong = []
   page.serverAway = false
-  page.on('console', m => { if (m.type() === 'error' || m.type() === 'warning') wrong(page, `console ${m.type()}: ${m.text()}`) })
+  page.on('console', m => {
+    const path = m.location().url.replace(/^\w+:\/\/[^/]+/, '') // without the port, which could look like a status
+    if (['error', 'warning'].includes(m.type())) wrong(page, `console ${m.type()}: ${m.text()} at ${path}`)
+  })
   page.on('pageerror', e => page.wrong.push('exception: ' + e.stack))
   page.on('requestfailed', r => { if (r.failure()?.errorText !== 'net::ERR_ABORTED') wrong(page, `request: ${r.url()} ${r.failure()?.errorText}`) }) // a page that is left aborts what it asked
   page.on('response', r => { if (r.status() >= 400) wrong(page, `request: ${r.url()} ${r.status()}`) })
