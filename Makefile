@@ -181,8 +181,12 @@ shots: build $(NODE_MODULES) ## save screenshots of every dashboard page in bin/
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent shots -- $(CURDIR)/bin/shots
 
 .PHONY: storybook
-storybook: build $(NODE_MODULES) ## record the data of /storybook again, after a page sends new requests
+storybook: build $(NODE_MODULES) ## record the storybook's data again, after a page sends new requests
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent record
+
+.PHONY: stories
+stories: build ## serve the storybook, which shows every dashboard page in every state
+	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/stories.mjs
 
 .PHONY: bench
 bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE names an older binary to compare

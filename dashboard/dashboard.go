@@ -58,7 +58,6 @@ func Handler(base string) http.Handler {
 	}
 	index := under(base, read("web/index.html"))
 	assets["/index.html"] = sync.OnceValue(func() *asset { return newAsset("index.html", index) })
-	assets["/storybook"] = sync.OnceValue(func() *asset { return newAsset("storybook.html", storybook(index)) })
 	return &handler{assets, policy(index)}
 }
 
@@ -145,11 +144,6 @@ func policy(index []byte) string {
 	}
 	return "default-src 'none'; script-src " + strings.Join(scripts, " ") +
 		"; style-src 'self'; img-src 'self' data:; connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-}
-
-// storybook is the page of web/storybook, which shows every page in every state: the dashboard's own, that begins with another script.
-func storybook(index []byte) []byte {
-	return bytes.Replace(index, []byte(`/all.js"`), []byte(`/storybook/storybook.js"`), 1)
 }
 
 type handler struct {

@@ -17,12 +17,12 @@ type importGraph map[string][]string
 // The pattern is matched against the source, because esbuild drops type imports, which count here too.
 var relativeImport = regexp.MustCompile(`\b(?:from|import)\s*\(?\s*['"](\.\.?/[^'"]+)['"]`)
 
-// readImports returns the import graph of the scripts in the folder web, without the libraries and the storybook.
+// readImports returns the import graph of the scripts in the folder web, without the libraries.
 func readImports(t *testing.T, files fs.FS) importGraph {
 	t.Helper()
 	graph := importGraph{}
 	err := fs.WalkDir(files, "web", func(file string, _ fs.DirEntry, err error) error {
-		if file == "web/vendor" || file == "web/storybook" {
+		if file == "web/vendor" {
 			return fs.SkipDir
 		}
 		module := moduleOf(strings.TrimPrefix(file, "web/"))

@@ -3,6 +3,7 @@ import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, agrees, close, open, shows, text } from './browser.mjs'
 import { drawn, pages } from './pages.mjs'
+import { serveStories } from './stories.mjs'
 
 const FIRST_ROW = '[aria-labelledby=p-latest] tbody tr'
 const texts = selector => `[...document.querySelectorAll('${selector}')].map(e => e.textContent.trim()).join('; ')`
@@ -69,7 +70,8 @@ export function decisions(at) {
   })
 
   test('decisions: observing mode never claims that a payment was blocked', async () => {
-    const { page } = await visit('/storybook?story=decisions/observing')
+    const page = await open(at().browser, await serveStories(at().shop.url) + '?story=decisions/observing')
+    await drawn(page)
     await shows(page, 'the banner', text('.main .strip b'), 'weir is only observing.')
     await shows(page, 'the money', figure(4), /^Would have blocked€/)
     await shows(page, 'the newest answer', text(FIRST_ROW + ' .pill'), 'Would block')

@@ -1,4 +1,4 @@
-// Writes web/storybook/canned.json: a real server's answers to each page, which the storybook replays. Run it when a
+// Writes ../storybook/canned.json: a real server's answers to each page, which the storybook replays. Run it when a
 // page makes a new request. The events are fixed, event time stands still, and every step waits for a condition.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { CHECKOUTS, drawn, pages } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 import { tap } from './tap.mjs'
 
-const MAX_ROWS = 600 // of a subscription: enough to draw from, small enough to be in the binary
+const MAX_ROWS = 600 // of a subscription: enough to draw from, small enough to commit
 const PATIENCE_MS = 300_000
 const SETTINGS = {
   WEIR_WATERMARK_IDLE: '24h', // in an idle shop, event time follows the clock, and pages would ask for other ranges
@@ -106,7 +106,7 @@ await labelled.post(`/v1/learning/${jobs[1].id}/apply`, { author: 'ana' })
 canned.rest['/v1/rules'].models = (await waitFor(labelled, '/v1/rules', a => a.models?.length)).models
 canned.rest['/v1/models/fraud'] = await labelled.get('/v1/models/fraud')
 await labelled.close()
-const file = new URL('../web/storybook/canned.json', import.meta.url)
+const file = new URL('../storybook/canned.json', import.meta.url)
 const lines = o => '{\n' + Object.entries(o).sort().map(([k, v]) => JSON.stringify(k) + ':' + JSON.stringify(v)).join(',\n') + '\n}'
 writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${lines(canned.rest)},\n"frames":${lines(canned.frames)}}\n`)
 
