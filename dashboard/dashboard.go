@@ -56,7 +56,9 @@ func Handler(base string) http.Handler {
 	if err != nil {
 		panic(err) // the files are in the binary
 	}
-	index := under(base, read("web/index.html"))
+	page, styles := joinStyles(read("web/index.html"))
+	index := under(base, page)
+	assets["/all.css"] = sync.OnceValue(func() *asset { return newAsset("all.css", styles) })
 	assets["/index.html"] = sync.OnceValue(func() *asset { return newAsset("index.html", index) })
 	return &handler{assets, policy(index)}
 }

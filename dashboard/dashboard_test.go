@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -98,7 +99,7 @@ func TestContentSecurityPolicy(t *testing.T) {
 // Everything that the page needs is in the binary.
 func TestNothingIsLoadedFromElsewhere(t *testing.T) {
 	elsewhere := regexp.MustCompile(`(?i)(?:src|href|from|import|url|fetch)\s*[=(]?\s*['"(]\s*(?:https?:)?//[a-z]`)
-	err := filepath.WalkDir("web", func(path string, d fs.DirEntry, err error) error {
+	check := func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.Contains(path, "vendor") {
 			return err
 		}
@@ -110,8 +111,8 @@ func TestNothingIsLoadedFromElsewhere(t *testing.T) {
 			t.Errorf("%s loads from elsewhere: %s", path, m)
 		}
 		return nil
-	})
-	if err != nil {
+	}
+	if err := errors.Join(filepath.WalkDir("web", check), filepath.WalkDir("storybook", check)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -194,5 +195,23 @@ func TestThePageLoadsOneScript(t *testing.T) {
 	}
 	if w := get("/all.js", "Accept-Encoding", "gzip"); w.Code != 200 || w.Header().Get("Content-Encoding") != "gzip" {
 		t.Errorf("%d %v", w.Code, w.Header())
+	}
+}
+
+func TestThePageLoadsItsStyleSheetsAsOne(t *testing.T) {
+	source, err := os.ReadFile("web/index.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sheet := regexp.MustCompile(`/[^"]+\.css`)
+	if found := sheet.FindAllString(get("/").Body.String(), -1); !slices.Equal(found, []string{"/all.css"}) {
+		t.Errorf("the page loads %v", found)
+	}
+	want := ""
+	for _, name := range sheet.FindAllString(string(source), -1) {
+		want += get(name).Body.String()
+	}
+	if got := get("/all.css").Body.String(); got != want {
+		t.Errorf("/all.css has %d bytes, which differ from the %d of the style sheets", len(got), len(want))
 	}
 }

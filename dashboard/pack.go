@@ -1,14 +1,14 @@
 package dashboard
 
 import (
-	"encoding/json"
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
@@ -17,11 +17,10 @@ import (
 // it is gone to. That is half as much as the modules would be, and a page waits for no other. They stay modules in the source, and
 // nothing is built beforehand: the server joins and minifies them when it starts.
 
-// bundle is the scripts by name, each with those that it imports at once, and the modules that they were made of.
+// bundle holds the scripts by name, and esbuild's description of their modules and imports, as JSON.
 type bundle struct {
-	scripts map[string][]byte
-	imports map[string][]string
-	modules []string
+	scripts  map[string][]byte
+	metafile string
 }
 
 // entry is the script that the page begins with.
@@ -77,8 +76,6 @@ func mistakes(name string, found ...[]api.Message) error {
 // pack bundles the named module and everything that it imports. Imports are relative paths, or keys of libraries,
 // which maps library names to files.
 func pack(files fs.FS, name string, libraries map[string]string) (bundle, error) {
-	out := bundle{scripts: map[string][]byte{}, imports: map[string][]string{}}
-	var mu sync.Mutex // modules are loaded at once
 	result := api.Build(api.BuildOptions{
 		EntryPointsAdvanced: []api.EntryPoint{{InputPath: "./" + name, OutputPath: strings.TrimSuffix(entry, ".js")}},
 		Bundle:              true, Splitting: true, Outdir: "/", ChunkNames: "part-[hash]", Metafile: true,
@@ -96,9 +93,6 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 				if err != nil {
 					return api.OnLoadResult{}, err
 				}
-				mu.Lock()
-				out.modules = append(out.modules, a.Path)
-				mu.Unlock()
 				text := string(source)
 				if dir := path.Dir(a.Path); dir == "." || dir == "app" {
 					text = flush(text)
@@ -108,27 +102,29 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 		}}},
 	})
 	if err := mistakes(name, result.Errors, result.Warnings); err != nil {
-		return out, err
+		return bundle{}, err
 	}
-	var meta struct {
-		Outputs map[string]struct {
-			Imports []struct{ Path, Kind string }
-		}
-	}
-	if err := json.Unmarshal([]byte(result.Metafile), &meta); err != nil {
-		return out, err
-	}
+	out := bundle{scripts: map[string][]byte{}, metafile: result.Metafile}
 	for _, file := range result.OutputFiles {
 		out.scripts[path.Base(file.Path)] = file.Contents
 	}
-	for file, of := range meta.Outputs {
-		for _, i := range of.Imports {
-			if i.Kind == "import-statement" {
-				out.imports[path.Base(file)] = append(out.imports[path.Base(file)], path.Base(i.Path))
-			}
-		}
-	}
 	return out, nil
+}
+
+var styleLink = regexp.MustCompile(`<link rel="stylesheet" href="(.+)">\n`)
+
+// joinStyles joins a page's style sheets in their order, and returns the page with one link, to /all.css. Loading them
+// one by one would cost the browser a fifth of its CPU time for the page.
+func joinStyles(page []byte) (joined, styles []byte) {
+	links := styleLink.FindAllSubmatch(page, -1)
+	for _, link := range links {
+		styles = append(styles, read("web"+string(link[1]))...)
+	}
+	page = bytes.Replace(page, links[0][1], []byte("/all.css"), 1)
+	for _, link := range links[1:] {
+		page = bytes.Replace(page, link[0], nil, 1)
+	}
+	return page, styles
 }
 
 func resolve(a api.OnResolveArgs, libraries map[string]string) (api.OnResolveResult, error) {

@@ -1,7 +1,9 @@
 package dashboard
 
 import (
+	"encoding/json"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -36,8 +38,8 @@ func TestModulesAndLibrariesBecomeOneScript(t *testing.T) {
 			t.Errorf("%q is in the script:\n%s", not, script)
 		}
 	}
-	if len(got.modules) != 3 {
-		t.Errorf("made of %v, want three modules", got.modules)
+	if modules := got.describe(t).Inputs; len(modules) != 3 {
+		t.Errorf("made of %v, want three modules", modules)
 	}
 }
 
@@ -84,10 +86,10 @@ func TestPagesAreScriptsOfTheirOwn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all := got.with(entry); len(all) != 2 || len(got.scripts) != 3 {
+	if all := got.describe(t).with(entry); len(all) != 2 || len(got.scripts) != 3 {
 		t.Fatalf("%d scripts, of which %v are loaded at once", len(got.scripts), all)
 	}
-	for _, name := range got.with(entry) {
+	for _, name := range got.describe(t).with(entry) {
 		if strings.Contains(string(got.scripts[name]), "the page") {
 			t.Errorf("%s has the page in it", name)
 		}
@@ -97,6 +99,7 @@ func TestPagesAreScriptsOfTheirOwn(t *testing.T) {
 // All script that one page loads, whichever it is, stays small enough to be there before anybody waits.
 func TestScriptsStaySmall(t *testing.T) {
 	all, total := packed(), 0
+	described := all.describe(t)
 	size := func(names []string) (n int) {
 		for _, name := range names {
 			n += len(scripts()["/"+name].gzipped())
@@ -105,8 +108,8 @@ func TestScriptsStaySmall(t *testing.T) {
 	}
 	for name := range all.scripts {
 		total += len(scripts()["/"+name].gzipped())
-		of := all.with(entry)
-		for _, more := range all.with(name) {
+		of := described.with(entry)
+		for _, more := range described.with(name) {
 			if !slices.Contains(of, more) {
 				of = append(of, more)
 			}
@@ -117,7 +120,7 @@ func TestScriptsStaySmall(t *testing.T) {
 			t.Logf("%s: a page with it loads %d bytes of compressed script", name, n)
 		}
 	}
-	t.Logf("%d bytes at first, %d in all", size(all.with(entry)), total)
+	t.Logf("%d bytes at first, %d in all", size(described.with(entry)), total)
 }
 
 func TestWhatCannotBePackedIsRefused(t *testing.T) {
@@ -137,13 +140,30 @@ func TestWhatCannotBePackedIsRefused(t *testing.T) {
 	}
 }
 
-// with is a script and all that it imports at once, itself first.
-func (b bundle) with(name string) []string {
+// description is the part of esbuild's metafile that the tests need.
+type description struct {
+	Inputs  map[string]struct{}
+	Outputs map[string]struct{ Imports []struct{ Path, Kind string } }
+}
+
+func (b bundle) describe(t *testing.T) (d description) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(b.metafile), &d); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// with returns a script and all that it imports at once, itself first.
+func (d description) with(name string) []string {
 	list := []string{name}
 	for i := 0; i < len(list); i++ {
-		for _, next := range b.imports[list[i]] {
-			if !slices.Contains(list, next) {
-				list = append(list, next)
+		for file, output := range d.Outputs {
+			for _, imported := range output.Imports {
+				next := path.Base(imported.Path)
+				if path.Base(file) == list[i] && imported.Kind == "import-statement" && !slices.Contains(list, next) {
+					list = append(list, next)
+				}
 			}
 		}
 	}
