@@ -15,8 +15,8 @@ import (
 
 const browserSuite = "../../dashboard/e2e"
 
-// TestDashboardInABrowser runs dashboard/e2e: the dashboard of the real binary over a seeded replay, in Chromium. `make exact` and
-// WEIR_E2E=full check every page in both themes, and every story; otherwise one theme and some stories must do.
+// TestDashboardInABrowser runs dashboard/e2e: the dashboard of the real binary over a seeded replay, in Chromium.
+// WEIR_E2E=full runs axe on every page in both themes and at both widths, and opens every story.
 func TestDashboardInABrowser(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

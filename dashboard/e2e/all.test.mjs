@@ -1,5 +1,5 @@
-// The dashboard as people use it: one shop, one browser, one thing after the other. cmd/weir's TestDashboardInABrowser runs it.
-import { after, before } from 'node:test'
+// The dashboard as people use it, in one browser. cmd/weir's TestDashboardInABrowser runs it.
+import { after, before, describe } from 'node:test'
 import { launch } from './browser.mjs'
 import { casePage } from './case.mjs'
 import { cases } from './cases.mjs'
@@ -33,34 +33,23 @@ import { work } from './work.mjs'
 
 let browser, shop
 const at = () => ({ browser, shop })
-before(async () => { [shop, browser] = await Promise.all([Shop.open(), launch()]) })
-after(async () => { await browser?.close(); await shop?.close() })
 
-look(at)
-places(at)
-today(at)
-money(at)
-cases(at)
-work(at)
-explore(at)
-guards(at)
-monitors(at)
-links(at)
-lists(at)
-newRule(at)
-orders(at)
-find(at)
-decisions(at)
-live(at)
-casePage(at)
-risk(at)
-demo(at)
-history(at)
-hour(at)
-importing(at)
-setup(at)
-connections(at)
-questions(at)
-reports(at)
-learn(at)
-storybook(at)
+/** Declares tests that run one after the other. */
+const inOrder = (...files) => files.forEach(declare => declare(at))
+
+// The lanes run side by side, because much of a test's time is waiting for event time or a scheduled task.
+describe('the dashboard', { concurrency: true }, () => {
+  before(async () => { browser = await launch() })
+  after(() => browser?.close())
+
+  describe('on the shared shop', { concurrency: 1 }, () => {
+    before(async () => { shop = await Shop.open() })
+    after(() => shop?.close())
+    inOrder(look, places, today, money, cases, work, explore, guards, monitors, links, lists, newRule, orders, find,
+      decisions, live, casePage)
+  })
+  // Each of the other tests starts its own weir.
+  describe('on new shops', { concurrency: 1 }, () => inOrder(setup, connections, reports, storybook))
+  describe('on imported and replayed orders', { concurrency: 1 }, () => inOrder(importing, risk, questions, learn))
+  describe('on the demo and a long history', { concurrency: 1 }, () => inOrder(demo, hour, history))
+})

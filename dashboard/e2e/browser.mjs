@@ -4,10 +4,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { CHROMIUM } from './installed.mjs'
+import { pause } from './pause.mjs'
 
 const PATIENCE_MS = 90_000 // it only ends a test that would never end
 
-/** WEIR_E2E=quick: axe looks at one theme, and at one story in ten. */
+/** WEIR_E2E=quick: axe checks each page in one theme and at one width, and each state in one story. */
 export const QUICK = process.env.WEIR_E2E === 'quick'
 
 const DISABLED_FEATURES = [
@@ -66,23 +67,22 @@ export async function close(page) {
 /** Waits until the expression, evaluated in the page, is what is wanted. */
 export async function shows(page, what, expression, want) {
   let last
-  for (const end = Date.now() + PATIENCE_MS; ;) {
+  for (const began = Date.now(); ; await pause(began)) {
     last = await page.evaluate(expression).catch(e => e.message)
     if (want instanceof RegExp ? want.test(last) : last === want) return last
-    if (Date.now() > end) assert.fail(`${what} is ${JSON.stringify(last)}, not ${want}`)
-    await new Promise(done => setTimeout(done, 30))
+    if (Date.now() > began + PATIENCE_MS) assert.fail(`${what} is ${JSON.stringify(last)}, not ${want}`)
   }
 }
 
 /** Waits until the page shows what the server answers. Both may move: the clock of a shop in which nothing happens goes on, and ranges with it. */
 export async function agrees(page, what, expression, ask) {
   let want, got
-  for (const end = Date.now() + PATIENCE_MS; ;) {
+  for (const began = Date.now(); ; await pause(began)) {
     want = await ask().catch(e => e) // right after the start, not everything is known
     got = await page.evaluate(expression).catch(e => e.message)
     if (got === want) return got
-    if (Date.now() > end) assert.fail(`${what} is ${JSON.stringify(got)}, the server says ${JSON.stringify(want)}`)
-    await new Promise(done => setTimeout(done, 30))
+    if (Date.now() > began + PATIENCE_MS)
+      assert.fail(`${what} is ${JSON.stringify(got)}, the server says ${JSON.stringify(want)}`)
   }
 }
 

@@ -1,8 +1,9 @@
 // Every page opens, shows what the query API tells, fits into a phone, and is accessible in both themes.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, agrees, chip, close, fits, openIn, profile, shows, text, tile } from './browser.mjs'
+import { accessible, agrees, chip, close, fits, open, QUICK, shows, text, tile } from './browser.mjs'
 import { OLD_DATA, drawn, pages } from './pages.mjs'
+import { tap } from './tap.mjs'
 
 /** What format.js of the page makes of a value: numbers are compared, and how they are written is the page's own affair. */
 const written = (page, expression) => page.evaluate(`import('/format.js').then(f => ${expression})`)
@@ -61,13 +62,28 @@ const RIGHT = {
   },
 }
 
+/** Goes to a path without reloading, as the dashboard's links do, and waits until the page has what it asked for. */
+async function follow(page, path) {
+  await page.evaluate(path => {
+    history.pushState(null, '', path)
+    dispatchEvent(new PopStateEvent('popstate'))
+    scrollTo(0, 0)
+  }, path)
+  await page.waitForFunction(() => !window.tapped.pending.size && !document.querySelector('[aria-busy=true], .sk'))
+}
+
 export function look(at) {
   test('every page opens, is right, accessible and fits into a phone', async t => {
-    const { browser, shop } = at(), ana = await profile(browser, { author: 'ana' })
-    await ana.newPage() // it keeps the profile open
-    for (const { name, path } of await pages(shop)) {
+    const { browser, shop } = at(), all = await pages(shop), page = await open(browser, null, { author: 'ana' })
+    // A quick run loads the dashboard once: after each reload, axe takes five times as long.
+    if (QUICK) {
+      await page.addInitScript(tap)
+      await page.goto(shop.url + all[0].path)
+    }
+    for (const { name, path } of all) {
       await t.test(name, async () => {
-        const page = await openIn(ana, shop.url + path)
+        await page.setViewportSize({ width: 1280, height: 860 })
+        await (QUICK ? follow(page, path) : page.goto(shop.url + path))
         await drawn(page)
         await shows(page, 'the freshness chip', chip, OLD_DATA)
         if (!['operations', 'connect'].includes(name))
@@ -77,10 +93,10 @@ export function look(at) {
         await fits(page, name)
         await page.setViewportSize({ width: 360, height: 780 })
         await fits(page, name)
-        assert.deepEqual(await accessible(page, name + ' at 360 px'), [], 'axe')
-        await close(page)
+        if (!QUICK) assert.deepEqual(await accessible(page, name + ' at 360 px'), [], 'axe')
+        assert.deepEqual(page.wrong.splice(0), [], 'errors in the browser')
       })
     }
-    await ana.close()
+    await close(page)
   })
 }

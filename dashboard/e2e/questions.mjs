@@ -3,7 +3,7 @@
 import { after, before, describe, test } from 'node:test'
 import assert from 'node:assert/strict'
 import { BLACK_FRIDAY, bookshop } from './bookshop.mjs'
-import { QUICK, open, shows, text, tile } from './browser.mjs'
+import { open, shows, text, tile } from './browser.mjs'
 import { Shop, until } from './shop.mjs'
 
 const MAX_CLICKS = 5, DAY = 86400e3
@@ -46,8 +46,8 @@ export function questions(at) {
   describe('an operations lead asks', () => {
     let shop, page, clicks
     before(async () => {
-      // By default, event time waits 30 seconds for quiet partitions.
-      shop = await Shop.empty(QUICK ? { WEIR_WATERMARK_IDLE: '3s' } : {})
+      // Event time waits 30 seconds for quiet partitions. With less, it could overtake a replay on a busy machine.
+      shop = await Shop.empty()
       await shop.send(events.map(e => JSON.stringify(e)))
       await until('the orders are stored, and event time has passed them', async () => {
         const { rows, partial } = await shop.get('/v1/facts/events?where=type:shipment.delivered')

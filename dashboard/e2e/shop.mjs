@@ -1,12 +1,13 @@
 // A shop with a past: the real binary in a folder of its own, on free ports, with a seeded replay in it. What comes after NOON is kept back,
 // to be sent while somebody looks.
-import { execFile, execFileSync, spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createServer } from 'node:net'
 import { promisify } from 'node:util'
+import { pause } from './pause.mjs'
 
 const BINARY = process.env.WEIR_BINARY
 if (!BINARY) throw new Error('set WEIR_BINARY to the weir binary to test (make build creates bin/weir)')
@@ -15,14 +16,15 @@ const START = '2026-03-02T00:00:00Z', NOON = '2026-03-03T12:00:00Z', PATIENCE_MS
 const [FIRST_PORT, LAST_PORT] = (process.env.WEIR_E2E_PORTS ?? '20000-31999').split('-').map(Number)
 const env = { PATH: process.env.PATH, HOME: tmpdir(), GOCOVERDIR: process.env.GOCOVERDIR,
   WEIR_TOPICS_ACCOUNTS: 'accounts' }
+const weir = (...args) => promisify(execFile)(BINARY, args, { env })
 
 /** Waits for a fact: asks until it is so, or fails with what it was last. */
 export async function until(what, ask, patience = PATIENCE_MS) {
-  for (const end = Date.now() + patience; ;) {
+  for (const began = Date.now(); ; await pause(began)) {
     const [so, last] = await ask().then(v => Array.isArray(v) ? v : [v, v], e => [false, e.message])
     if (so) return last
-    if (Date.now() > end) throw new Error(`${what}: still ${JSON.stringify(last)} after ${patience / 1000} s`)
-    await new Promise(done => setTimeout(done, 50))
+    if (Date.now() > began + patience)
+      throw new Error(`${what}: still ${JSON.stringify(last)} after ${patience / 1000} s`)
   }
 }
 
@@ -52,7 +54,8 @@ export class Shop {
   static async open(settings) {
     const shop = await Shop.empty(settings)
     const all = join(shop.folder, 'all.ndjson')
-    execFileSync(BINARY, ['generate', '--orders', '1500', '--rate', '0.011', '--life-scale', '0.05', '--seed', '7', '--start', START, '--fraud', 'default', '--output', all, '--log-level', 'error'], { env })
+    await weir('generate', '--orders', '1500', '--rate', '0.011', '--life-scale', '0.05', '--seed', '7',
+      '--start', START, '--fraud', 'default', '--output', all, '--log-level', 'error')
     const events = readFileSync(all, 'utf8').trim().split('\n').map(line => ({ line, time: Date.parse(/"time":"([^"]+)"/.exec(line)[1]) }))
     shop.before = events.filter(e => e.time <= Date.parse(NOON)).map(e => e.line)
     shop.after = events.filter(e => e.time > Date.parse(NOON)).map(e => e.line)
@@ -95,7 +98,7 @@ export class Shop {
   async send(lines, patience) {
     const was = await this.counted(), file = join(this.folder, 'some.ndjson')
     writeFileSync(file, lines.join('\n') + '\n')
-    execFileSync(BINARY, ['replay', file, '--brokers', this.kafka, '--speed', 'max', '--log-level', 'error'], { env, stdio: ['ignore', 'ignore', 'inherit'] })
+    await this.run('replay', file, '--speed', 'max', '--log-level', 'error')
     let since = 0 // lags count that were measured after the events were: the others may be older than they
     await until(`${lines.length} events more than ${was} are counted`, async () => {
       const { groups, measured } = await this.get('/v1/status'), at = Date.parse(measured.at)
@@ -105,7 +108,7 @@ export class Shop {
   }
 
   /** Runs a command of weir against the shop's broker. */
-  run(...args) { return promisify(execFile)(BINARY, [...args, '--brokers', this.kafka], { env }) }
+  run(...args) { return weir(...args, '--brokers', this.kafka) }
 
   /** Takes so many of the lines that were kept back, for send. */
   next(n) { return this.after.splice(0, n) }
