@@ -213,8 +213,9 @@ func (m *Monitor) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value int64, name string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(value), name)
 	}
+	connected := m.connected()
 	for _, name := range provider.Names() {
-		if !slices.Contains(m.connected(), name) {
+		if !slices.Contains(connected, name) {
 			gauge(silentDesc, 0, name)
 		}
 	}
@@ -223,6 +224,9 @@ func (m *Monitor) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 	for _, p := range findings.Providers {
+		if !slices.Contains(connected, p.Name) { // it was removed after the pass
+			continue
+		}
 		if p.LastEventAt != nil {
 			gauge(lastEventDesc, p.LastEventAt.Unix(), p.Name)
 		}

@@ -71,6 +71,17 @@ func silentGauges(t *testing.T, m *Monitor) map[string]float64 {
 	return got
 }
 
+// A series that is exported twice makes all of /metrics fail.
+func TestARemovedProviderIsExportedOnce(t *testing.T) {
+	m := NewMonitor(new(twoProviders), nil, []string{"stripe"})
+	m.last.findings = &Findings{Providers: []ProviderHealth{{Name: "stripe", Status: silent},
+		{Name: "woocommerce", Status: silent}}}
+	want := map[string]float64{"adyen": 0, "shopify": 0, "stripe": 1, "woocommerce": 0}
+	if got := silentGauges(t, m); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestSilenceIsReportedWithoutARequest(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		m := startMonitor(t, &twoProviders{takes: time.Second}, nil, "stripe", "woocommerce")
