@@ -11,7 +11,8 @@ import (
 
 func newACLs(sys system) *cobra.Command {
 	var user string
-	c := below(sys, "topics", "acls [process|serve|topics|replay|forget|sink|backup|repartition]...", &cobra.Command{
+	const usage = "acls [process|serve|topics|replay|forget|sink]... [backup|repartition]..."
+	c := below(sys, "topics", usage, &cobra.Command{
 		Short: "Print the minimum Kafka ACLs that weir needs",
 		Long: long(`Prints the minimum ACLs that weir needs with this configuration. By default it covers weir process,
 weir serve and weir topics --ensure; pass command names to choose others. replay also covers weir
