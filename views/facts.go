@@ -9,17 +9,11 @@ import (
 	"time"
 
 	"weir/topology/event"
-	rows "weir/topology/table"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/store"
+	"weir/views/internal/facts/stored"
 	"weir/views/internal/tasks"
 	"weir/views/query"
-)
-
-// Raise one of these when the same row yields other facts or keys than before. Stores are then rebuilt.
-const (
-	factsVersion = 1
-	keysVersion  = 1
 )
 
 const (
@@ -33,11 +27,8 @@ type Facts struct {
 	orders *Orders
 	log    *slog.Logger
 
-	// These are optional, and set before Run. They apply to rows, not to archived orders.
-	extra   []facts.Column                                 // see store.Config.Extra
-	extraOf func(o *rows.Order, position int) []facts.Cell // position is 0 for the oldest order with the id
-	keysOf  func(id string, row *rows.Order) [][]byte
-	changed func([]store.Change) // called after each commit; nil means that anything may have changed
+	// changed is optional, and set before Run. It is called after each commit; nil means that anything may have changed.
+	changed func([]store.Change)
 
 	progress    atomic.Pointer[factsProgress]
 	hurry       chan struct{} // somebody waits for the feed
@@ -77,9 +68,9 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 	if f.orders.deps.FactsDir == "" {
 		return errors.New("the store of facts has no folder; set Deps.FactsDir")
 	}
-	schema := facts.NewSchema()
-	s, err := store.Open(store.Config{Dir: f.orders.deps.FactsDir, Schema: schema, Extra: f.extra, Logger: f.log,
-		Content: fmt.Sprint(factsVersion, keysVersion)})
+	deriver := stored.NewDeriver()
+	s, err := store.Open(store.Config{Dir: f.orders.deps.FactsDir, Schema: deriver.Schema(), Logger: f.log,
+		Content: fmt.Sprint(stored.Version)})
 	if err != nil {
 		return err
 	}
@@ -87,7 +78,7 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 		f.report(factsProgress{})
 		err = errors.Join(err, s.Close())
 	}()
-	feed := &factsFeed{Facts: f, store: s, schema: schema.Recycling(), purger: newFactsPurger()}
+	feed := &factsFeed{Facts: f, store: s, deriver: deriver, purger: newFactsPurger()}
 	return tasks.Together(ctx, feed.run, feed.runPurges)
 }
 

@@ -3,16 +3,13 @@ package views
 import (
 	"bytes"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
 	rows "weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/internal/facts/store"
-	"weir/views/panics"
 )
 
 const (
@@ -25,8 +22,7 @@ type factsBatch struct {
 	rows         []batchRow
 	index        map[batchKey]int
 	bytes        int
-	cells        []facts.Cell // reused for each order's row with the extra columns
-	needsArchive bool         // orders have left the table
+	needsArchive bool // orders have left the table
 }
 
 type batchKey struct {
@@ -100,46 +96,16 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 	return changes, err
 }
 
-// changeOf decodes a row. A vacated one counts as deleted. So does a corrupt one, or it would hold up the others.
+// changeOf derives what the store keeps of a record.
 func (f *factsFeed) changeOf(r batchRow) store.Change {
-	c := store.Change{ID: r.key, Partition: r.partition}
-	var row *rows.Order
-	var err error
-	if r.isArchived {
-		c.Archive = r.key
-		c.ID, row, err = orders.ParseArchived([]byte(r.key), r.value)
-	} else if r.value != nil {
-		row = rows.OrderFromVTPool()
-		defer row.ReturnToVTPool() // facts share only its strings
-		err = row.UnmarshalVT(r.value)
-	}
-	if err == nil && row != nil && !row.IsVacated() {
-		err = panics.AsError(func() error {
-			f.describe(&c, row)
-			return nil
-		})
-	}
+	content, err := f.deriver.Of(r.key, r.value, r.isArchived)
 	if err != nil {
 		f.orders.NoteDamaged(r.key, err)
-		c.Facts, c.Keys = nil, nil
+	}
+	c := store.Change{ID: content.ID, Partition: r.partition, Facts: content.Facts, Keys: content.Keys,
+		IsWaiting: content.IsWaiting}
+	if r.isArchived {
+		c.Archive = r.key
 	}
 	return c
-}
-
-func (f *factsFeed) describe(c *store.Change, row *rows.Order) {
-	if c.Facts = f.schema.Of(c.ID, row); c.Archive != "" {
-		return
-	}
-	if f.keysOf != nil {
-		c.Keys, c.IsWaiting = f.keysOf(c.ID, row), !row.Created
-	}
-	rest, wide := c.Facts, f.batch.cells[:0]
-	for position, o := range append(slices.Clip(row.Earlier), row) {
-		if f.extraOf != nil && len(rest) > 0 && rest[0].Key == facts.KeyOf(c.ID, o) {
-			cells, from := &rest[0].Rows[facts.Orders][0], len(wide)
-			wide = append(append(wide, *cells...), f.extraOf(o, position)...)
-			*cells, rest = wide[from:], rest[1:]
-		}
-	}
-	f.batch.cells = wide
 }

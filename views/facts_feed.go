@@ -16,8 +16,8 @@ import (
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/retry"
-	"weir/views/internal/facts"
 	"weir/views/internal/facts/store"
+	"weir/views/internal/facts/stored"
 	"weir/views/internal/tasks"
 	"weir/views/sink"
 )
@@ -40,9 +40,9 @@ var errFactsKafka = errors.New("reading from Kafka")
 // factsFeed is the state of the goroutine that feeds the store.
 type factsFeed struct {
 	*Facts
-	store  *store.Store
-	schema *facts.Schema
-	purger factsPurger
+	store   *store.Store
+	deriver *stored.Deriver
+	purger  factsPurger
 
 	admin              *kadm.Client
 	consumer           *kgo.Client

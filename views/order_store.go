@@ -20,11 +20,11 @@ type storedOrders struct {
 	keys    linkkeys.Finder
 }
 
-// newStoredOrders makes the store keep the columns for lists and the keys for links. Call it before the store runs.
+// newStoredOrders subscribes to the changes of the store. Call it before the store runs.
 func newStoredOrders(owner *OrderList, f *Facts) *storedOrders {
 	s := &storedOrders{owner: owner, facts: f, columns: orderlist.NewColumns(facts.NewSchema())}
 	s.keys.Walk = s.walk
-	f.extra, f.extraOf, f.keysOf, f.changed = s.columns.All(), s.columns.Cells, linkkeys.Of, s.changed
+	f.changed = s.changed
 	return s
 }
 

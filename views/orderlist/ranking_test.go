@@ -27,7 +27,8 @@ func TestASumThatOverflowsIsRefused(t *testing.T) {
 func storeWithTotals(t testing.TB, n int) (*Columns, facts.Source) {
 	schema := facts.NewSchema()
 	columns := NewColumns(schema)
-	s, err := store.Open(store.Config{Dir: t.TempDir(), Schema: schema, Extra: columns.All()})
+	schema.Extra = columns.All()
+	s, err := store.Open(store.Config{Dir: t.TempDir(), Schema: schema})
 	must(t, err)
 	var changes []store.Change
 	for i := range n {

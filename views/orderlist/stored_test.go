@@ -72,7 +72,8 @@ func TestTheStoreAgreesWithTheIndexThroughChanges(t *testing.T) {
 	eventtest.Declare(t, event.Attribute{Name: "plan"})
 	set, r, index, schema := metrics(t, declarations), rand.New(rand.NewPCG(5, 6)), New(), facts.NewSchema()
 	columns, survey, withMatches := NewColumns(schema), new(outcome.Survey), 0
-	s, err := store.Open(store.Config{Dir: t.TempDir(), Schema: schema, Extra: columns.All()})
+	schema.Extra = columns.All()
+	s, err := store.Open(store.Config{Dir: t.TempDir(), Schema: schema})
 	must(t, err)
 	defer s.Close()
 	for round := range 10 {

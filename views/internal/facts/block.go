@@ -32,6 +32,9 @@ type Read struct {
 	Columns []string
 	Time    string // the column that Period applies to
 	Period  Period
+	// Where is a hint that a source may ignore, so the caller must still test the rows. The source may leave out an
+	// order if none of its rows passes all conditions. They name stored columns, including extra ones.
+	Where []Condition
 	// Skip, if set, is asked before each block is read, with bounds on the creation times of its orders.
 	Skip func(created Period) bool
 }

@@ -12,7 +12,7 @@ type Builder struct {
 
 // NewBuilder returns an empty builder for the named columns.
 func (s *Schema) NewBuilder(t Table, columns []string) (*Builder, error) {
-	n := len(columns)
+	n, s := len(columns), s.WithExtra()
 	b := &Builder{t, make([]int, n), make([]map[string]int32, n), Block{Vectors: make([]Vector, n)}}
 	for i, name := range columns {
 		if b.indexes[i] = s.Index(t, name); b.indexes[i] < 0 {

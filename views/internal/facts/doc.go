@@ -8,6 +8,6 @@
 //	block.go   columns of many rows, and the Source that provides them
 //	query.go   queries and their results
 //
-// The package is pure. Its subpackages keep the tables on disk (store), run queries (scan), express metrics as queries
-// (figures), list the orders behind them (behind), and explain a change (why).
+// The package is pure. Its subpackages derive the tables from records (stored), keep them on disk (store), run queries
+// (scan), express metrics as queries (figures), list the orders behind them (behind), and explain a change (why).
 package facts

@@ -72,6 +72,7 @@ type Query struct {
 	// RatedOnly, with Convert, leaves rows without an exchange rate out of all values. It is for a count that the money
 	// of another query is divided by.
 	RatedOnly bool
+	Extra     bool // it may name the columns in Schema.Extra; never set for a user's query
 }
 
 // Group is one row of a Result.

@@ -61,10 +61,24 @@ type Column struct {
 // Schema has the stored columns of each table, including the shop's own fields.
 type Schema struct {
 	Columns [len(Tables)][]Column
+	// Extra columns follow the others in the orders table. Scans can read them, but a query must set Query.Extra.
+	Extra []Column
 
 	shared  int                   // the number of leading columns that all tables have
 	readers [len(Tables)][]reader // one for each column; nil where a row repeats its order's value
 	cells   []Cell                // see Recycling
+}
+
+// WithExtra returns a copy of the schema in which the extra columns are ordinary ones.
+func (s *Schema) WithExtra() *Schema {
+	wide := &Schema{Columns: s.Columns, shared: s.shared, readers: s.readers}
+	wide.Columns[Orders] = slices.Concat(s.Columns[Orders], s.Extra)
+	return wide
+}
+
+// IsRepeated reports whether a column of items or events only repeats the order's, which has the same index.
+func (s *Schema) IsRepeated(t Table, column int) bool {
+	return t != Orders && column < len(s.readers[t]) && s.readers[t][column] == nil
 }
 
 // Recycling returns a copy of the schema for one goroutine. Each call of its Of overwrites the cells of the previous

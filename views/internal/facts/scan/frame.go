@@ -35,7 +35,18 @@ type column struct {
 	names   *naming              // for computed text
 }
 
+// widened is a source whose extra columns count as ordinary ones.
+type widened struct {
+	facts.Source
+	schema *facts.Schema
+}
+
+func (w widened) Schema() *facts.Schema { return w.schema }
+
 func newFrame(src facts.Source, q facts.Query, limit int) (*frame, error) {
+	if q.Extra {
+		src = widened{src, src.Schema().WithExtra()}
+	}
 	f := &frame{src: src, zone: cmp.Or(q.Zone, time.UTC), columns: map[string]*column{}, limit: limit,
 		read: facts.Read{Table: q.Table, Time: cmp.Or(q.Time, DefaultTime(q.Table)), Period: q.Period}}
 	var times []string

@@ -48,9 +48,6 @@ type Config struct {
 	Schema  *facts.Schema
 	Content string // whatever else the facts and keys depend on; if it changes, the store is emptied
 	Logger  *slog.Logger
-	// Extra columns follow the schema's in the orders table. Scans can read them, but queries don't know them. A row
-	// may end before them.
-	Extra []facts.Column
 	// OverlayOrders and SegmentOrders replace the default limits, so that tests get merges with few orders.
 	OverlayOrders, SegmentOrders int
 }
@@ -91,8 +88,7 @@ func Open(cfg Config) (s *Store, err error) {
 		overlayOrders: cmp.Or(cfg.OverlayOrders, overlayOrders), segmentOrders: cmp.Or(cfg.SegmentOrders, segmentOrders),
 		format: fmt.Appendln(nil, layout, cfg.Content), current: &state{version: start, rowsVersion: start},
 		snapshots: map[*Snapshot]bool{}, unused: map[string]uint64{}}
-	s.schema = &facts.Schema{Columns: cfg.Schema.Columns}
-	s.schema.Columns[facts.Orders] = slices.Concat(cfg.Schema.Columns[facts.Orders], cfg.Extra)
+	s.schema = cfg.Schema.WithExtra()
 	for t, columns := range s.schema.Columns {
 		for _, c := range columns {
 			s.format = fmt.Appendln(s.format, t, c.Name, c.Kind, c.Decimals)

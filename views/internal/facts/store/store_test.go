@@ -118,7 +118,11 @@ func TestAStoreThatCannotBeUsedStartsEmpty(t *testing.T) {
 		"corrupt index": func(s *Store, _ *Config) error {
 			return os.WriteFile(filesOf(s, "index/db/MANIFEST*")[0], []byte("not a manifest"), 0o600)
 		},
-		"new field":   func(_ *Store, c *Config) error { c.Extra = []facts.Column{{Name: "tier"}}; return nil },
+		"new field": func(_ *Store, c *Config) error {
+			c.Schema = c.Schema.WithExtra()
+			c.Schema.Extra = []facts.Column{{Name: "tier"}}
+			return nil
+		},
 		"new version": func(_ *Store, c *Config) error { c.Content = "2"; return nil },
 	} {
 		t.Run(name, func(t *testing.T) {

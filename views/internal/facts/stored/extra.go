@@ -1,0 +1,41 @@
+package stored
+
+import (
+	"weir/topology/table"
+	"weir/views/internal/facts"
+	"weir/views/orderlist"
+)
+
+// order is one of the orders in a row.
+type order struct {
+	*table.Order
+	id       string
+	position int // 0 for the oldest order with the id
+}
+
+// extra is a group of columns that one feature adds to the orders table. Their names start with an underscore.
+type extra struct {
+	columns     []facts.Column
+	appendCells func(cells []facts.Cell, o order) []facts.Cell // one for each column
+	inArchive   bool                                           // otherwise, its values are unknown for archived orders
+}
+
+// extras lists all groups of extra columns.
+func extras(schema *facts.Schema) []extra {
+	lists := orderlist.NewColumns(schema)
+	return []extra{
+		{columns: lists.All(), appendCells: func(cells []facts.Cell, o order) []facts.Cell {
+			return append(cells, lists.Cells(o.Order, o.position)...)
+		}},
+	}
+}
+
+func (x *extra) appendTo(cells []facts.Cell, o order, isArchived bool) []facts.Cell {
+	if !isArchived || x.inArchive {
+		return x.appendCells(cells, o)
+	}
+	for range x.columns {
+		cells = append(cells, facts.Cell{Number: facts.Missing})
+	}
+	return cells
+}
