@@ -1,7 +1,7 @@
 package assessments
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,8 +9,6 @@ import (
 	"weir/topology/assessment"
 	"weir/topology/event"
 )
-
-var heldOutField = []byte(`"held_out"`)
 
 // isSetup reports whether a request only saved a card, and so is about no order.
 func isSetup(e assessment.Event) bool { return e.Type == event.PaymentSetupAttempted.String() }
@@ -25,27 +23,32 @@ func (s *Service) EachNotable(ctx context.Context, fn func(r *assessment.Record,
 		return time.Time{}, s.denied.Load(), nil
 	}
 	since, complete = time.Now().Add(-st.retention()), s.complete.Load()
-	var failure error
-	err = st.db.Scan(keyRecord+stamp(since), keyRecord+afterAll, false, func(key, value []byte) bool {
-		if flags(value[0])&actionBits == 0 && !bytes.Contains(value, heldOutField) {
-			return true
-		}
+	places, err := st.notableSince(since)
+	for i := 0; i < len(places) && err == nil; i++ {
 		var e *entry
 		var latest []byte
-		if e, failure = decode(value); failure == nil {
-			latest, failure = st.db.Get(keyLatest + e.OrderID)
+		if e, err = st.at(places[i]); e == nil || err != nil { // without an error, it has just expired
+			continue
 		}
-		if failure != nil {
-			return false
+		if latest, err = st.db.Get(keyLatest + e.OrderID); err == nil && !slices.ContainsFunc(e.Asked.Events, isSetup) {
+			fn(&e.Record, len(latest) > 0 && string(latest[1:]) == places[i])
 		}
-		if !slices.ContainsFunc(e.Asked.Events, isSetup) {
-			fn(&e.Record, len(latest) > 0 && bytes.Equal(latest[1:], key[1:]))
-		}
-		failure = ctx.Err()
-		return failure == nil
-	})
-	if err == nil {
-		err = failure
+		err = cmp.Or(err, ctx.Err())
 	}
 	return since, complete, st.note(err)
+}
+
+// notableSince returns the sorted places of the records for EachNotable. It reads only indexes, because nearly every
+// order has a plain approval.
+func (st *store) notableSince(since time.Time) (places []string, err error) {
+	for _, index := range []string{keyNotable, keyHeldOut} {
+		err = cmp.Or(err, st.db.Scan(index+stamp(since), index+afterAll, false, func(key, value []byte) bool {
+			if index == keyHeldOut || flags(value[0])&actionBits != 0 {
+				places = append(places, string(key[1:]))
+			}
+			return true
+		}))
+	}
+	slices.Sort(places)
+	return slices.Compact(places), err
 }
