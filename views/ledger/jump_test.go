@@ -69,9 +69,11 @@ type alertTable struct {
 	watermark event.UnixMilli
 }
 
-func (a *alertTable) Started(_, _ event.UnixMilli, fn func(*search.Alert)) error {
+func (a *alertTable) Started(_, to event.UnixMilli, fn func(*search.Alert)) error {
 	for entity, row := range a.rows {
-		fn(&search.Of(entity, row, monday)[0])
+		if found := &search.Of(entity, row, monday)[0]; found.Started < to {
+			fn(found)
+		}
 	}
 	return nil
 }
@@ -149,4 +151,38 @@ func TestJumpsAreLoggedOnceAndExported(t *testing.T) {
 	metrics.Imported(&table.Imports{ImportedToMs: int64(after(8 * days))})
 	check()
 	expect(t, "after imported history, which has no alerts", w.Jumps()["large"], nil)
+}
+
+func TestMatchesAheadOfTheWatermarksMakeNoJump(t *testing.T) {
+	for name, at := range map[string]struct{ alerts, metrics time.Duration }{
+		"one topic is ahead":     {10 * days, 10 * days},
+		"the metrics are behind": {30 * days, 10 * days},
+	} {
+		s, metrics := newShop(t, testRules), querytest.New()
+		index := &alertTable{map[string]*table.Case{}, after(at.alerts)}
+		metrics.Watermark(monday.Add(at.metrics))
+		var long []time.Duration
+		for hit := 12 * time.Hour; hit < 60*days; hit += days {
+			orders := int64(100)
+			if hit > at.metrics {
+				orders = 1 // the others are still on their way
+			}
+			metrics.Add(querytest.Key("orders", "1h", monday.Add(hit), "eu", "DE", "web", "EUR"), orders, 0)
+			index.add("large", hit)
+			long = append(long, hit)
+		}
+		for range 30 {
+			index.add("large", 30*days-time.Hour)
+		}
+		index.add("huge", long...)
+		w := &Watcher{Alerts: index, Catalogue: querytest.Catalogue(), Metrics: metrics, Progress: metrics.Progress,
+			Rules: s.cfg.Rules, Logger: slog.New(slog.DiscardHandler)}
+		if err := w.check(monday.Add(at.metrics)); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, name+": rules checked", len(w.Jumps()), 4)
+		for id, j := range w.Jumps() {
+			expect(t, name+": "+id, j, nil)
+		}
+	}
 }

@@ -88,7 +88,8 @@ func isWatched(r *rule.Rule) bool { return r.State.Evaluated() && isAboutFraud(r
 
 func (w *Watcher) check(now time.Time) error {
 	book, set := w.Rules()
-	watermark := w.Alerts.Progress().Watermark
+	// In a backlog, either table may be days ahead of the other.
+	watermark := min(w.Alerts.Progress().Watermark, w.Metrics.Progress().Watermark)
 	if watermark == 0 {
 		return nil
 	}
@@ -171,10 +172,13 @@ func (w *Watcher) shareOfNewOrders(h *history, since event.UnixMilli) (float64, 
 	return 1 - old/max(read, 1), nil
 }
 
-// spread distributes matches evenly over a period.
+// spread distributes matches evenly over a period. It leaves out those after the end, as countOrders does: in a
+// backlog, one topic may be months ahead of the watermark.
 func (h *history) spread(matches float64, p period, end event.UnixMilli) {
-	p = period{min(p.from, end-1), min(p.to, end)} // some partitions are ahead of the watermark
-	for i := (end - p.to) / day; i <= min((end-1-p.from)/day, usualDays); i++ {
+	if p.from >= end {
+		return
+	}
+	for i := max(0, end-p.to) / day; i <= min((end-1-p.from)/day, usualDays); i++ {
 		overlap := min(p.to, end-i*day) - max(p.from, end-(i+1)*day)
 		h.days[i].matches += matches * float64(overlap) / float64(p.to-p.from)
 	}
@@ -182,7 +186,7 @@ func (h *history) spread(matches float64, p period, end event.UnixMilli) {
 
 func (w *Watcher) countMatches(histories map[string]*history, end event.UnixMilli) error {
 	long := map[string]string{} // entities by alert id
-	err := w.Alerts.Started(0, never, func(a *search.Alert) {
+	err := w.Alerts.Started(0, end, func(a *search.Alert) {
 		h := histories[a.Rule.Value()]
 		if h == nil || a.Status.Value() == alert.Withdrawn || a.Orders == 0 {
 			return
@@ -192,7 +196,8 @@ func (w *Watcher) countMatches(histories map[string]*history, end event.UnixMill
 			if h.days[0].alerts++; len(h.recent) < maxRowsRead {
 				h.recent[a.ID] = a.Entity
 			}
-			if a.Started < end-day && len(long) < maxRowsRead { // only its row shows how many matches are recent
+			// Only its row shows how many of its matches are in the last day.
+			if (a.Started < end-day || a.Last >= end) && len(long) < maxRowsRead {
 				long[a.ID] = a.Entity
 				return
 			}
