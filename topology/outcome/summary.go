@@ -51,7 +51,11 @@ func (s *Summary) feed() int {
 }
 
 // AddSummary has the same effect as Add with the order's row.
-func (s *Survey) AddSummary(o *Summary) {
+func (s *Survey) AddSummary(o *Summary) { s.AddAlike(o, 1) }
+
+// AddAlike adds n orders of one kind, given their earliest start and their newest times. It counts a report once, even
+// if n is 0.
+func (s *Survey) AddAlike(o *Summary, n int) {
 	c := &s.clock
 	c.newest, c.historyEnd = max(c.newest, o.Newest), max(c.historyEnd, o.NewestImported)
 	if o.Start == 0 {
@@ -60,8 +64,8 @@ func (s *Survey) AddSummary(o *Summary) {
 	if o.Created && !o.Imported && (c.firstLive == 0 || o.Start < c.firstLive) {
 		c.firstLive = o.Start
 	}
-	if s.orders[o.feed()]++; o.Approved != 0 && o.Cancelled == 0 {
-		s.approved[o.feed()]++
+	if s.orders[o.feed()] += n; o.Approved != 0 && o.Cancelled == 0 {
+		s.approved[o.feed()] += n
 	}
 	if o.Reported != 0 {
 		s.addDelay(o.Start, o.Reported)

@@ -35,6 +35,9 @@ type Read struct {
 	// Where is a hint that a source may ignore, so the caller must still test the rows. The source may leave out an
 	// order if none of its rows passes all conditions. They name stored columns, including extra ones.
 	Where []Condition
+	// Words is another hint. The only column has words between spaces, and the caller needs only the set of those. The
+	// source may return each word once, as a row.
+	Words bool
 	// Skip, if set, is asked before each block is read, with bounds on the creation times of its orders.
 	Skip func(created Period) bool
 }

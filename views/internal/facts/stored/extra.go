@@ -10,7 +10,8 @@ import (
 type order struct {
 	*table.Order
 	id       string
-	position int // 0 for the oldest order with the id
+	position int  // 0 for the oldest order with the id
+	isNewest bool // of those with the id
 }
 
 // extra is a group of columns that one feature adds to the orders table. Their names start with an underscore.
@@ -27,6 +28,8 @@ func extras(schema *facts.Schema) []extra {
 		{columns: lists.All(), appendCells: func(cells []facts.Cell, o order) []facts.Cell {
 			return append(cells, lists.Cells(o.Order, o.position)...)
 		}},
+		outcomeColumns(),
+		senderColumns(),
 	}
 }
 

@@ -81,7 +81,7 @@ func (d *Deriver) OfRow(id string, row *table.Order, isArchived bool) Content {
 		cells, from := &rest[0].Rows[facts.Orders][0], len(wide)
 		wide = append(wide, *cells...)
 		for _, x := range d.extras {
-			wide = x.appendTo(wide, order{o, id, position}, isArchived)
+			wide = x.appendTo(wide, order{o, id, position, o == row}, isArchived)
 		}
 		*cells, rest = slices.Clip(wide[from:]), rest[1:]
 	}
