@@ -15,6 +15,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/registry"
 	"weir/topology/sheet/join"
+	"weir/views/sink"
 	"weir/views/sink/postgres"
 	"weir/views/webhook"
 )
@@ -77,7 +78,8 @@ type Config struct {
 	Providers Providers          `yaml:"providers"`
 	Verdicts  Verdicts           `yaml:"verdicts"`
 
-	Sink Sink `yaml:"sink"`
+	Sink       Sink            `yaml:"sink"`
+	ClickHouse sink.ClickHouse `yaml:"clickhouse"`
 
 	RemoteTables RemoteTables `yaml:"remote_tables"`
 

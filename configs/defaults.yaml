@@ -171,6 +171,13 @@ sink:
     password_file: ""
     schema: weir
 
+# With a URL, weir sink clickhouse stores the facts there, and view servers keep none.
+clickhouse:
+  url: ""                       # https://weir@ch.example.com:8443/weir
+  password_file: ""
+  ca_file: ""
+  cluster: ""                   # "": a single server
+
 # For view servers with `serve.tables: remote`, which ask weir process for orders and entities.
 remote_tables:
   listen: ""                    # on weir process, such as :9200

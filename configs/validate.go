@@ -77,6 +77,9 @@ func (l *Loaded) Validate() error {
 	for _, err := range checkTables(l.Tables) {
 		fail("tables", err)
 	}
+	if _, _, _, err := l.ClickHouse.Address(); l.ClickHouse.URL != "" {
+		fail("clickhouse.url", err)
+	}
 	l.Verdicts.validate(fail)
 	if err := webhook.Validate(l.Webhooks); err != nil {
 		fail("webhooks", err)

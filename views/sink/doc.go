@@ -19,6 +19,7 @@
 //	scan.go       reads a whole table, or only its changes
 //	undos.go      reads which imports are undone
 //	health.go     a sink's readiness and Prometheus metrics
+//	clickhouse.go the settings for ClickHouse
 //
-// The subpackages postgres and files write the rows to their destinations.
+// The subpackages postgres, files and clickhouse write the rows to their destinations.
 package sink

@@ -2,6 +2,7 @@
 //
 //	keys.go    the format of the keys
 //	finder.go  lists and counts them
+//	time.go    the time in a key
 package linkkeys
 
 import (
