@@ -38,6 +38,8 @@ type Read struct {
 	// Words is another hint. The only column has words between spaces, and the caller needs only the set of those. The
 	// source may return each word once, as a row.
 	Words bool
+	// Enough, if set, lets a source stop after that many orders that are in the period and pass Where.
+	Enough int
 	// Skip, if set, is asked before each block is read, with bounds on the creation times of its orders.
 	Skip func(created Period) bool
 }
@@ -51,10 +53,11 @@ type Extent struct {
 	Version     uint64 // changes whenever the rows do
 }
 
-// Source is a snapshot of the tables, so several scans see the same rows.
+// Source has the tables. The embedded store's is a snapshot, so several scans see the same rows. ClickHouse's isn't: a
+// scan sees at least what Extent describes, and may see later changes.
 type Source interface {
 	Schema() *Schema
 	Extent() Extent
-	// Scan passes blocks to the callback, roughly newest first. A block is read-only, and valid only during the call.
+	// Scan passes blocks to the callback, in any order. A block is read-only, and valid only during the call.
 	Scan(ctx context.Context, r Read, each func(*Block) error) error
 }

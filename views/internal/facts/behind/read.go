@@ -3,6 +3,7 @@ package behind
 import (
 	"context"
 	"slices"
+	"time"
 
 	"weir/views/internal/facts"
 )
@@ -30,7 +31,7 @@ func keyOf(row Row) facts.Key {
 	return facts.Key{ID: row(facts.OrderID).Text, CreatedAt: row(facts.CreatedAt).Number}
 }
 
-// Read calls each for every wanted order, with its value in the map. It skips the blocks that can't have any. It reads
+// Read calls each for every wanted order, with its value in the map. It asks only for their creation times. It reads
 // all columns, or only the named ones, which must include those of the key.
 func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]T, each func(T, Row),
 	only ...string,
@@ -39,11 +40,20 @@ func Read[T any](ctx context.Context, source facts.Source, wanted map[facts.Key]
 	for key := range wanted {
 		times = append(times, key.CreatedAt)
 	}
+	if len(times) == 0 {
+		return nil
+	}
 	slices.Sort(times)
-	read := facts.Read{Table: facts.Orders, Time: facts.CreatedAt, Skip: func(created facts.Period) bool {
+	placed := is(facts.CreatedAt)
+	for _, at := range times {
+		placed.Values = append(placed.Values, time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
+	}
+	read := facts.Read{Table: facts.Orders, Time: facts.CreatedAt, Where: []facts.Condition{placed},
+		Period: facts.Period{From: times[0], To: times[len(times)-1] + 1}}
+	read.Skip = func(created facts.Period) bool {
 		i, _ := slices.BinarySearch(times, created.From)
 		return i == len(times) || created.To != 0 && times[i] >= created.To
-	}}
+	}
 	columns, indexes := source.Schema().Columns[facts.Orders], map[string]int{}
 	if only != nil {
 		isUnused := func(c facts.Column) bool { return !slices.Contains(only, c.Name) }

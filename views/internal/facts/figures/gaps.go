@@ -28,8 +28,11 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(used, word) })
 	}
 	none := func(flags ...string) bool {
-		found, failure := r.anyOrder(ctx, flags)
-		err = errors.Join(err, failure)
+		found := slices.ContainsFunc(flags, func(name string) bool {
+			found, failure := r.anyOrder(ctx, name)
+			err = errors.Join(err, failure)
+			return found
+		})
 		return !found && r.Source.Extent().Last != 0 && !r.Source.Extent().Partial
 	}
 	paid := func() bool {
@@ -84,7 +87,7 @@ func (r *Reader) PlacedOnly(ctx context.Context, q *facts.Query) error {
 	if q.Table != facts.Orders || slices.Contains(words, "created") || asksForDeleted {
 		return nil
 	}
-	if found, err := r.anyOrder(ctx, []string{"created"}); !found {
+	if found, err := r.anyOrder(ctx, "created"); !found {
 		return err
 	}
 	result, err := r.Scan(ctx, facts.Query{Time: q.Time, Period: q.Period, Zone: q.Zone, Where: notDeleted(q.Where...),
@@ -138,7 +141,8 @@ var errFound = errors.New("found an order")
 
 // anySale reports whether any order was sold for money. Free orders count as sold even without a payment.
 func (r *Reader) anySale(ctx context.Context) (bool, error) {
-	read := facts.Read{Columns: []string{"sold_at", "total"}, Time: facts.CreatedAt}
+	read := facts.Read{Columns: []string{"sold_at", "total"}, Time: facts.CreatedAt, Enough: 1,
+		Where: []facts.Condition{sold, {Field: "total", Operator: facts.IsNot, Values: []string{"0"}}}}
 	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
 		soldAt, total := b.Vectors[0].Numbers, b.Vectors[1].Numbers
 		if slices.ContainsFunc(b.Rows, func(row int32) bool { return soldAt[row] > 0 && total[row] != 0 }) {
@@ -152,13 +156,13 @@ func (r *Reader) anySale(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// anyOrder reports whether any order has one of the flags. Unlike a query, it stops at the first.
-func (r *Reader) anyOrder(ctx context.Context, flags []string) (bool, error) {
-	err := r.Source.Scan(ctx, facts.Read{Columns: flags, Time: facts.CreatedAt}, func(b *facts.Block) error {
-		for _, v := range b.Vectors {
-			if slices.ContainsFunc(b.Rows, func(row int32) bool { return string(v.Entry(v.Codes[row])) == "true" }) {
-				return errFound
-			}
+// anyOrder reports whether any order has the flag. Unlike a query, it stops at the first.
+func (r *Reader) anyOrder(ctx context.Context, name string) (bool, error) {
+	read := facts.Read{Columns: []string{name}, Time: facts.CreatedAt, Where: []facts.Condition{flag(name)}, Enough: 1}
+	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
+		v := &b.Vectors[0]
+		if slices.ContainsFunc(b.Rows, func(row int32) bool { return string(v.Entry(v.Codes[row])) == "true" }) {
+			return errFound
 		}
 		return nil
 	})

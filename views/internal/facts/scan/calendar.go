@@ -13,14 +13,23 @@ import (
 // windows finds the window around a time.
 type windows = func(event.UnixMilli) query.Span
 
+// calendar gives each window a value.
+type calendar struct {
+	around windows
+	value  func(start time.Time) int64
+	// cycle is 0 if the value is the window's start. Otherwise, it normally rises by 1 with each window, modulo cycle.
+	cycle int64
+}
+
 // perWindow binds a column whose value depends only on the window that a time falls in. Calendar arithmetic is slow, so
 // it caches windows by slices of time. A slice is shorter than a window, and so overlaps at most two.
-func (f *frame) perWindow(key string, times *column, around windows, value func(start time.Time) int64) *column {
+func (f *frame) perWindow(key string, times *column, c calendar) *column {
 	type known struct{ from, to, value int64 }
 	var cache [1024][2]known
-	sample := around(0)
+	sample := c.around(0)
 	shift := uint(bits.Len64(uint64(sample.To-sample.From))-1) % 64
-	return f.computed(key+" of "+times.Name, facts.Column{Kind: facts.Time}, func(out []int64) {
+	sql := func(s *statement) string { return s.perWindow(times, c) }
+	return f.computed(key+" of "+times.Name, facts.Column{Kind: facts.Time}, sql, func(out []int64) {
 		in := times.numbers()
 		for _, r := range f.rows {
 			at := in[r]
@@ -32,8 +41,8 @@ func (f *frame) perWindow(key string, times *column, around windows, value func(
 			case at == facts.Missing:
 				out[r] = at
 			default:
-				s := around(event.UnixMilli(at))
-				out[r] = value(s.From.Time().In(f.zone))
+				s := c.around(event.UnixMilli(at))
+				out[r] = c.value(s.From.Time().In(f.zone))
 				pair[0], pair[1] = known{int64(s.From), int64(s.To), out[r]}, pair[0]
 			}
 		}
@@ -41,12 +50,14 @@ func (f *frame) perWindow(key string, times *column, around windows, value func(
 }
 
 // datePart binds a part of a date that stays the same during a calendar unit.
-func (f *frame) datePart(times *column, unit string, part func(time.Time) int) *column {
+func (f *frame) datePart(times *column, unit string, cycle int64, part func(time.Time) int) *column {
 	around, _ := query.Windows(unit, f.zone) // the unit is a constant
-	return f.perWindow(unit, times, around, func(t time.Time) int64 { return int64(part(t)) })
+	return f.perWindow(unit, times, calendar{around, func(t time.Time) int64 { return int64(part(t)) }, cycle})
 }
 
-func (f *frame) months(times *column) *column { return f.datePart(times, "month", monthNumber) }
+func (f *frame) months(times *column) *column {
+	return f.datePart(times, "month", highest, monthNumber)
+}
 
 func monthNumber(t time.Time) int { return t.Year()*12 + int(t.Month()) - 1 }
 

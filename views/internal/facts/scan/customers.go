@@ -36,6 +36,15 @@ func (c *customers) inShare(rows []int32) []int32 { return c.share.keep(rows, c.
 
 func (c *customers) bytes() int { return c.first.capacity*16 + len(c.ties)*tieBytes }
 
+// candidates returns a frame of the orders that can be the first of a customer in the query.
+func (c *customers) candidates() (*frame, error) {
+	q := facts.Query{Where: []facts.Condition{{Field: "created", Operator: facts.Is, Values: []string{"true"}}}}
+	if c.f.read.Time == facts.CreatedAt {
+		q.Period.To = c.f.read.Period.To
+	}
+	return newFrame(c.f.src, q, 0)
+}
+
 // load finds the first orders for as many shards as fit in memory, starting with the given one.
 func (c *customers) load(ctx context.Context, from int) error {
 	for _, set := range c.sets {
@@ -46,17 +55,13 @@ func (c *customers) load(ctx context.Context, from int) error {
 	}
 	*c = customers{f: c.f, hashes: c.hashes, ties: c.ties, sets: c.sets, share: share{from, shards}}
 	clear(c.ties)
-	q := facts.Query{Where: []facts.Condition{{Field: "created", Operator: facts.Is, Values: []string{"true"}}}}
-	if c.f.read.Time == facts.CreatedAt {
-		q.Period.To = c.f.read.Period.To
-	}
-	orders, err := newFrame(c.f.src, q, 0)
+	orders, err := c.candidates()
 	if err != nil {
 		return err
 	}
 	hashes, times := orders.hashes(orders.stored(customerField)), orders.time()
 	orders.filters = append(orders.filters, known(hashes),
-		func(rows []int32) []int32 { return c.share.keep(rows, hashes.numbers()) })
+		filter{keep: func(rows []int32) []int32 { return c.share.keep(rows, hashes.numbers()) }})
 	err = orders.scan(ctx, func() error {
 		c.add(orders.rows, hashes.numbers(), times.numbers())
 		return c.shrink()
@@ -121,7 +126,7 @@ func (c *customers) breakTies(rows []int32, hashes, times []int64, ids *facts.Ve
 // times binds the time of the customer's first order. It is unknown for rows that are older than that order.
 func (c *customers) times() *column {
 	created := c.f.stored(facts.CreatedAt)
-	return c.f.computed("first order", facts.Column{Name: "first order"}, func(out []int64) {
+	return c.f.computed("first order", facts.Column{Name: "first order"}, firstOrderTime(created), func(out []int64) {
 		hashes, placed := c.hashes.numbers(), created.numbers()
 		for rows := range slices.Chunk(c.f.rows, prefetchRows) {
 			c.first.prefetch(rows, hashes)
@@ -139,7 +144,7 @@ func (c *customers) times() *column {
 func (c *customers) isReturning() *column {
 	c.ties = map[int64]string{}
 	firsts, created, orderIDs := c.times(), c.f.stored(facts.CreatedAt), c.f.stored(facts.OrderID)
-	return c.f.computed(customerType, facts.Column{}, func(out []int64) {
+	return c.f.computed(customerType, facts.Column{}, isLaterOrder(firsts, created, orderIDs), func(out []int64) {
 		first, placed, ids, hashes := firsts.numbers(), created.numbers(), orderIDs.text(), c.hashes.numbers()
 		for _, r := range c.f.rows {
 			switch first[r] {

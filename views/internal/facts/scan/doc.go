@@ -1,5 +1,6 @@
 // Package scan runs queries on the tables of facts, one column of one block at a time. If a query's state outgrows its
-// memory, it makes several passes over the table, each for a range of hashes.
+// memory, it makes several passes over the table, each for a range of hashes. For a source that is a Database, the same
+// plan becomes ClickHouse's SQL.
 //
 //	engine.go     Engine, its limits, and the loop over passes
 //	parse.go      the syntax of conditions and values
@@ -17,4 +18,13 @@
 //	hashes.go     a compact table of hashes
 //	ranking.go    sorts and limits the groups
 //	list.go       the orders behind a query
+//
+// The files for a Database:
+//
+//	database.go       Database, and how queries, lists and scans run in it
+//	sql.go            statements, their parameters, and conditions
+//	sql_aggregate.go  the functions, groups and their order
+//	sql_calendar.go   windows and parts of dates
+//	sql_customers.go  each customer's first order
+//	sql_money.go      major units and exchange rates
 package scan

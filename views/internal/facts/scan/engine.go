@@ -38,13 +38,19 @@ type Engine struct {
 // stateLimit returns the memory for groups, sets and results. The rest is for the block being read.
 func (e Engine) stateLimit() int { return cmp.Or(e.Memory, DefaultMemory) / 8 * 5 }
 
-// Run answers a query.
+// Run answers a query. A source that is a Database does the work itself.
 func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (result facts.Result, err error) {
 	p, err := newPlan(src, q, e)
 	if err != nil {
 		return result, err
 	}
 	err = e.admit(ctx, func(ctx context.Context) error {
+		if db, ok := src.(Database); ok {
+			return p.withCalendar(ctx, db, func() error {
+				result, err = p.runIn(ctx, db)
+				return err
+			})
+		}
 		result, err = p.run(ctx)
 		return err
 	})

@@ -55,7 +55,7 @@ func (f *frame) field(param, name string) (*column, error) {
 	for _, def := range Fields(schema, f.read.Table) {
 		if def.Name == name {
 			values, naming := f.compute(name)
-			return &column{Column: def, numbers: values.numbers, names: naming}, nil
+			return &column{Column: def, numbers: values.numbers, names: naming, sql: values.sql}, nil
 		}
 		names = append(names, def.Name)
 	}
@@ -80,9 +80,9 @@ func (f *frame) label(param, name string) (*column, error) {
 func (f *frame) compute(name string) (*column, *naming) {
 	switch name {
 	case hourOfDay:
-		return f.datePart(f.time(), "hour", time.Time.Hour), nil
+		return f.datePart(f.time(), "hour", 24, time.Time.Hour), nil
 	case weekday:
-		return f.datePart(f.time(), "day", func(t time.Time) int { return (int(t.Weekday()) + 6) % 7 }),
+		return f.datePart(f.time(), "day", 7, func(t time.Time) int { return (int(t.Weekday()) + 6) % 7 }),
 			listed("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
 	case month:
 		return f.months(f.time()), monthNames
@@ -92,7 +92,8 @@ func (f *frame) compute(name string) (*column, *naming) {
 		return f.months(f.firstOrders().times()), monthNames
 	}
 	first, placed := f.months(f.firstOrders().times()), f.months(f.stored(facts.CreatedAt))
-	return f.computed(name, facts.Column{}, func(out []int64) {
+	sql := sqlOf("if(%s, %s - %s, %d)", known(first).sql, placed, first, int64(facts.Missing))
+	return f.computed(name, facts.Column{}, sql, func(out []int64) {
 		from, to := first.numbers(), placed.numbers()
 		for _, r := range f.rows {
 			if out[r] = facts.Missing; from[r] != facts.Missing {

@@ -8,8 +8,11 @@ import (
 	"weir/views/internal/facts"
 )
 
-// filter moves the rows that pass to the front, and returns them.
-type filter func(rows []int32) []int32
+// filter is a test of rows, in the form that each engine needs.
+type filter struct {
+	keep func(rows []int32) []int32 // moves the rows that pass to the front, and returns them
+	sql  expression                 // nil in filters that only the embedded engine adds
+}
 
 var errManyConditions = invalid("where", "at most %d conditions are allowed", maxConditions)
 
@@ -48,28 +51,29 @@ func textCondition(param string, c *column, cond facts.Condition) (filter, error
 		if set[v] = true; isNone(v) {
 			set[""] = true
 		} else if c.Kind == facts.Flag && v != "true" && v != "false" {
-			return nil, invalid(param, "invalid value %.64q for %s; use true or false", v, c.Name)
+			return filter{}, invalid(param, "invalid value %.64q for %s; use true or false", v, c.Name)
 		}
 	}
 	if want := cond.Operator == facts.Is; isEquality(cond.Operator) {
-		return matching(c, func(s []byte) bool { return set[string(s)] == want }), nil
+		return matching(c, textIn(c, set, want), func(s []byte) bool { return set[string(s)] == want }), nil
 	}
 	bound := []byte(cond.Values[0])
 	if cond.Operator == facts.Contains {
 		part := bytes.ToLower(bound)
-		return matching(c, func(s []byte) bool { return bytes.Contains(bytes.ToLower(s), part) }), nil
+		contains := func(s []byte) bool { return bytes.Contains(bytes.ToLower(s), part) }
+		return matching(c, textContains(c, string(part)), contains), nil
 	}
 	from, to := rangeOf(cond.Operator, 0, 0)
-	return matching(c, func(s []byte) bool {
+	return matching(c, textRange(c, from, to, cond.Values[0]), func(s []byte) bool {
 		order := int64(bytes.Compare(s, bound))
 		return len(s) > 0 && order >= from && order <= to
 	}), nil
 }
 
 // matching tests each string of a block's dictionary at most once.
-func matching(c *column, test func([]byte) bool) filter {
+func matching(c *column, sql expression, test func([]byte) bool) filter {
 	var verdicts []uint8 // 0 untested, 1 fails, 2 passes
-	return func(rows []int32) []int32 {
+	return filter{sql: sql, keep: func(rows []int32) []int32 {
 		v, n := c.text(), 0
 		verdicts = extend(verdicts[:0], v.Entries())
 		codes, verdicts := v.Codes, verdicts
@@ -82,7 +86,7 @@ func matching(c *column, test func([]byte) bool) filter {
 			n += int(*verdict >> 1)
 		}
 		return rows[:n]
-	}
+	}}
 }
 
 func (f *frame) numberIn(param string, c *column, cond facts.Condition) (filter, error) {
@@ -91,7 +95,7 @@ func (f *frame) numberIn(param string, c *column, cond facts.Condition) (filter,
 		if isNone(v) {
 			set[facts.Missing] = true
 		} else if floor, ceiling, err := c.parse(param, v, f.zone); err != nil {
-			return nil, err
+			return filter{}, err
 		} else if floor == ceiling {
 			set[floor] = true
 		}
@@ -99,15 +103,15 @@ func (f *frame) numberIn(param string, c *column, cond facts.Condition) (filter,
 	if !want && len(set) == 1 && set[facts.Missing] {
 		return known(c), nil
 	}
-	return func(rows []int32) []int32 {
+	return filter{sql: integerIn(c, set, want), keep: func(rows []int32) []int32 {
 		in := c.numbers()
 		return slices.DeleteFunc(rows, func(r int32) bool { return set[in[r]] != want })
-	}, nil
+	}}, nil
 }
 
 func (f *frame) numberRange(param string, c *column, cond facts.Condition) (filter, error) {
 	if cond.Operator == facts.Contains {
-		return nil, invalid(param, "%s can't be searched with ~; compare it with :, !:, <, <=, > or >=", c.Name)
+		return filter{}, invalid(param, "%s can't be searched with ~; compare it with :, !:, <, <=, > or >=", c.Name)
 	}
 	floor, ceiling, err := c.parse(param, cond.Values[0], f.zone)
 	from, to := rangeOf(cond.Operator, floor, ceiling)
@@ -130,20 +134,20 @@ func rangeOf(op facts.Operator, floor, ceiling int64) (from, to int64) {
 
 // between keeps the rows in a range that includes both ends.
 func between(c *column, from, to int64) filter {
-	return func(rows []int32) []int32 {
+	return filter{sql: sqlOf("%s BETWEEN %d AND %d", c, from, to), keep: func(rows []int32) []int32 {
 		in, n := c.numbers(), 0
 		for _, r := range rows {
 			rows[n] = r
 			n += bit(in[r] >= from) & bit(in[r] <= to)
 		}
 		return rows[:n]
-	}
+	}}
 }
 
 // known keeps the rows that have a value.
 func known(c *column) filter {
 	if c.text != nil {
-		return matching(c, func(s []byte) bool { return len(s) > 0 })
+		return matching(c, sqlOf("%s != ''", c), func(s []byte) bool { return len(s) > 0 })
 	}
 	return between(c, lowest, highest)
 }
@@ -152,7 +156,7 @@ func known(c *column) filter {
 func (f *frame) anyOf(alternatives [][]filter) filter {
 	var passed []bool
 	var subset []int32
-	return func(rows []int32) []int32 {
+	return filter{sql: either(alternatives), keep: func(rows []int32) []int32 {
 		passed = extend(passed[:0], f.size)
 		for _, filters := range alternatives {
 			subset = passing(subset, rows, filters)
@@ -161,14 +165,14 @@ func (f *frame) anyOf(alternatives [][]filter) filter {
 			}
 		}
 		return slices.DeleteFunc(rows, func(r int32) bool { return !passed[r] })
-	}
+	}}
 }
 
 // passing returns a copy of the rows that pass all filters, reusing the buffer.
 func passing(buffer, rows []int32, filters []filter) []int32 {
 	buffer = append(buffer[:0], rows...)
-	for _, keep := range filters {
-		buffer = keep(buffer)
+	for _, test := range filters {
+		buffer = test.keep(buffer)
 	}
 	return buffer
 }

@@ -17,9 +17,10 @@ type frame struct {
 	zone      *time.Location
 	columns   map[string]*column
 	filters   []filter
-	tests     int        // conditions so far, including those of aggregates
-	customers *customers // nil unless the query needs first orders
-	limit     int        // bytes of state
+	tests     int          // conditions so far, including those of aggregates
+	customers *customers   // nil unless the query needs first orders
+	limit     int          // bytes of state
+	years     facts.Period // what the calendars in SQL cover
 
 	block  *facts.Block
 	blocks int     // how many were read, which identifies the current one
@@ -33,6 +34,7 @@ type column struct {
 	text    func() *facts.Vector // nil unless it is stored as strings
 	numbers func() []int64       // indexed by row
 	names   *naming              // for computed text
+	sql     expression           // nil in columns that only the embedded engine reads
 }
 
 // widened is a source whose extra columns count as ordinary ones.
@@ -74,7 +76,7 @@ func (f *frame) stored(name string) *column {
 	if f.columns[name] == nil {
 		schema, i := f.src.Schema(), len(f.read.Columns)
 		c := &column{Column: schema.Columns[f.read.Table][schema.Index(f.read.Table, name)]}
-		if c.Kind.IsText() {
+		if c.sql = sqlOf("c%d", i); c.Kind.IsText() {
 			c.text = func() *facts.Vector { return &f.block.Vectors[i] }
 		} else {
 			c.numbers = func() []int64 { return f.block.Vectors[i].Numbers }
@@ -86,11 +88,11 @@ func (f *frame) stored(name string) *column {
 
 // computed binds a column that fill computes for the selected rows, at most once per block. Callers with the same key
 // share it.
-func (f *frame) computed(key string, def facts.Column, fill func(out []int64)) *column {
+func (f *frame) computed(key string, def facts.Column, sql expression, fill func(out []int64)) *column {
 	if f.columns[key] == nil {
 		var out []int64
 		filled := 0
-		f.columns[key] = &column{Column: def, numbers: func() []int64 {
+		f.columns[key] = &column{Column: def, sql: sql, numbers: func() []int64 {
 			if filled != f.blocks {
 				filled, out = f.blocks, resize(out, f.size)
 				fill(out)
@@ -104,7 +106,7 @@ func (f *frame) computed(key string, def facts.Column, fill func(out []int64)) *
 // orderNumbers binds a column with a positive number that is the same for all rows of an order, and only for those.
 func (f *frame) orderNumbers() *column {
 	position, n := f.stored(facts.Position), int64(0)
-	return f.computed("order number", facts.Column{}, func(out []int64) {
+	return f.computed("order number", facts.Column{}, nil, func(out []int64) {
 		for i, p := range position.numbers()[:len(out)] {
 			n += int64(bit(p == 0))
 			out[i] = n
@@ -123,7 +125,7 @@ func (f *frame) scan(ctx context.Context, each func() error) error {
 		if err := c.load(ctx, from); err != nil {
 			return err
 		}
-		if err := f.scanOnce(ctx, append(slices.Clip(f.filters), c.inShare), each); err != nil {
+		if err := f.scanOnce(ctx, append(slices.Clip(f.filters), filter{keep: c.inShare}), each); err != nil {
 			return err
 		}
 	}
@@ -137,8 +139,8 @@ func (f *frame) scanOnce(ctx context.Context, filters []filter, each func() erro
 		}
 		f.blocks++
 		f.block, f.size, f.rows = b, int(b.Rows[len(b.Rows)-1])+1, append(f.rows[:0], b.Rows...)
-		for _, keep := range filters {
-			if f.rows = keep(f.rows); len(f.rows) == 0 {
+		for _, test := range filters {
+			if f.rows = test.keep(f.rows); len(f.rows) == 0 {
 				return nil
 			}
 		}

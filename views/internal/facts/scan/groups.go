@@ -126,13 +126,23 @@ func (g *grouper) find(row int32) int32 {
 
 func appendPart(key []byte, v *facts.Vector, row int32) []byte {
 	if len(v.Codes) > 0 {
-		if text := v.Entry(v.Codes[row]); string(text) != metric.None {
-			return append(binary.AppendUvarint(key, uint64(len(text))), text...)
-		}
-	} else if n := v.Numbers[row]; n != facts.Missing {
-		return binary.BigEndian.AppendUint64(append(key, 8), uint64(n)^1<<63)
+		return appendText(key, v.Entry(v.Codes[row]))
 	}
-	return append(key, 0)
+	return appendNumber(key, v.Numbers[row])
+}
+
+func appendText(key, text []byte) []byte {
+	if string(text) == metric.None {
+		return append(key, 0)
+	}
+	return append(binary.AppendUvarint(key, uint64(len(text))), text...)
+}
+
+func appendNumber(key []byte, n int64) []byte {
+	if n == facts.Missing {
+		return append(key, 0)
+	}
+	return binary.BigEndian.AppendUint64(append(key, 8), uint64(n)^1<<63)
 }
 
 // partOf returns the part of a key for one column.

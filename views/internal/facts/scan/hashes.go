@@ -35,7 +35,7 @@ const spread = 0x9e3779b97f4a7c15
 // hashes binds the 64-bit hashes of a column's known values. They stand in for the values, which would take several
 // times the memory. Among five million values, the chance of any collision is below one in a million.
 func (f *frame) hashes(c *column) *column {
-	return f.computed("hash of "+c.Name, facts.Column{}, func(out []int64) {
+	return f.computed("hash of "+c.Name, facts.Column{}, nil, func(out []int64) {
 		if c.text == nil {
 			in := c.numbers()
 			for _, r := range f.rows {

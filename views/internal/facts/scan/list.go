@@ -30,28 +30,40 @@ func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after
 	if err != nil {
 		return page, err
 	}
-	if q.Table != facts.Orders {
-		orders := f.orderNumbers()
-		f.filters = append(f.filters, func(rows []int32) []int32 {
-			order := orders.numbers()
-			return slices.CompactFunc(rows, func(a, b int32) bool { return order[a] == order[b] })
-		})
-	}
 	if after == (facts.Key{}) {
 		after.CreatedAt = highest
 	}
 	limit := cmp.Or(q.Limit, defaultPage)
-	// Ids take the longest to read, so the first scan finds out which blocks have the page's orders.
 	err = e.admit(ctx, func(ctx context.Context) error {
-		times, total, err := f.newestTimes(ctx, after.CreatedAt, limit+1)
-		if err != nil || total == 0 {
-			return err
+		if db, ok := src.(Database); ok {
+			return f.withCalendar(ctx, db, func() error {
+				page.Keys, page.Total, err = f.listIn(ctx, db, after, limit+1)
+				return err
+			})
 		}
-		keys, err := f.keysAt(ctx, append(times, after.CreatedAt), after, limit+1)
-		page = Page{Keys: keys[:min(len(keys), limit)], Total: total, More: len(keys) > limit}
+		page.Keys, page.Total, err = f.list(ctx, after, limit+1)
 		return err
 	})
+	page.Keys, page.More = page.Keys[:min(len(page.Keys), limit)], len(page.Keys) > limit
 	return page, err
+}
+
+// list returns the first n keys after the cursor, and the number of all matching orders.
+func (f *frame) list(ctx context.Context, after facts.Key, n int) (keys []facts.Key, total int, err error) {
+	if f.read.Table != facts.Orders {
+		orders := f.orderNumbers()
+		f.filters = append(f.filters, filter{keep: func(rows []int32) []int32 {
+			order := orders.numbers()
+			return slices.CompactFunc(rows, func(a, b int32) bool { return order[a] == order[b] })
+		}})
+	}
+	// Ids take the longest to read, so the first scan finds out which blocks have the page's orders.
+	times, total, err := f.newestTimes(ctx, after.CreatedAt, n)
+	if err != nil || total == 0 {
+		return nil, 0, err
+	}
+	keys, err = f.keysAt(ctx, append(times, after.CreatedAt), after, n)
+	return keys, total, err
 }
 
 // keepCounted adds a filter for the rows that any of the values' aggregates uses.

@@ -21,7 +21,7 @@ func (f *frame) major(c *column) *column {
 	def, currency := c.Column, f.stored(facts.Currency)
 	def.Decimals = majorDecimals
 	var scales []struct{ factor, limit int64 }
-	return f.computed("major "+c.Name, def, func(out []int64) {
+	return f.computed("major "+c.Name, def, inMajorUnits(c, currency), func(out []int64) {
 		in, v := c.numbers(), currency.text()
 		scales = extend(scales[:0], v.Entries())
 		for _, r := range f.rows {
@@ -64,7 +64,7 @@ func newConverter(f *frame, exchange query.Exchange) *converter {
 	x := &converter{Exchange: exchange, f: f, rates: []dayRate{{}}, ids: map[currencyDay]int64{}}
 	currency, times := f.stored(facts.Currency), f.time()
 	var recent []struct{ from, to, id int64 } // for each code
-	x.rateIDs = f.computed("rate id", facts.Column{}, func(out []int64) {
+	x.rateIDs = f.computed("rate id", facts.Column{}, (*statement).price, func(out []int64) {
 		v, at := currency.text(), times.numbers()
 		recent = extend(recent[:0], v.Entries())
 		for _, r := range f.rows {
@@ -117,7 +117,7 @@ func (x *converter) overflow(rateID int64) {
 func (x *converter) inBase(c *column) *column {
 	def := c.Column
 	def.Name = "converted " + c.Name
-	return x.f.computed(def.Name, def, func(out []int64) {
+	return x.f.computed(def.Name, def, x.convertedRows(c), func(out []int64) {
 		in, ids := c.numbers(), x.rateIDs.numbers()
 		for _, r := range x.f.rows {
 			switch {
@@ -143,13 +143,17 @@ func (x *converter) leftOut() (n int64) {
 		}
 		if n++; !noted[v.Codes[r]] {
 			noted[v.Codes[r]] = true
-			code := cmp.Or(string(v.Entry(v.Codes[r])), metric.None)
-			if i, found := slices.BinarySearch(x.missing, code); !found {
-				x.missing = slices.Insert(x.missing, i, code)
-			}
+			x.noteMissing(string(v.Entry(v.Codes[r])))
 		}
 	}
 	return n
+}
+
+func (x *converter) noteMissing(currency string) {
+	code := cmp.Or(currency, metric.None)
+	if i, found := slices.BinarySearch(x.missing, code); !found {
+		x.missing = slices.Insert(x.missing, i, code)
+	}
 }
 
 // convertedSum adds up each currency's money by UTC day before converting it, so it rounds exactly as metrics do.

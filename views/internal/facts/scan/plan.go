@@ -27,6 +27,8 @@ type input struct {
 	key     string
 	filters []filter
 	start   func() accumulator
+	of      *column // what the function reads; nil for rows or orders
+	byDay   bool    // it adds up money by currency and day before converting it
 }
 
 // term reads an aggregate from an input's accumulator.
@@ -97,7 +99,7 @@ func (p *plan) bindKeys(window string) (err error) {
 			return err
 		}
 		p.filters = append(p.filters, known(p.time()))
-		p.keys = append(p.keys, p.perWindow("window", p.time(), p.window, time.Time.UnixMilli))
+		p.keys = append(p.keys, p.perWindow("window", p.time(), calendar{p.window, time.Time.UnixMilli, 0}))
 	}
 	for _, name := range p.result.By {
 		c, err := p.label("by", name)
@@ -191,15 +193,16 @@ func (p *plan) bindFunction(in *input, a facts.Aggregate, c *column) error {
 	if x := p.converter; x != nil && p.readsMoney(a) {
 		if x.amounts = append(x.amounts, c); adds {
 			in.start = func() accumulator { return &convertedSum{sum{of: c}, x, map[[2]int32]int64{}} }
+			in.of, in.byDay = c, true
 			return nil
 		}
 		c = x.inBase(c)
 	}
-	if c != nil && a.Function == facts.Distinct {
+	if in.of = c; c != nil && a.Function == facts.Distinct {
 		c = p.hashes(c)
 	}
 	if c != nil && !adds {
-		in.filters = append(in.filters, known(c))
+		in.filters = append(in.filters, filter{known(c).keep, known(in.of).sql})
 	}
 	switch {
 	case adds:

@@ -36,6 +36,9 @@ func (b *best[T]) sorted() []T {
 	return b.items
 }
 
+// groupBytes is the memory that a finished group takes, apart from its keys and values.
+const groupBytes = 64
+
 // ranked is a finished group.
 type ranked struct {
 	key    []byte
@@ -83,6 +86,11 @@ func newRanking(p *plan, q facts.Query) (*ranking, error) {
 	return r, nil
 }
 
+// reset forgets the groups that were added.
+func (r *ranking) reset() {
+	r.best.items, r.best.full, r.total, r.bytes, r.peak = nil, false, 0, 0, 0
+}
+
 // compare puts unknown labels and values last, in either direction.
 func (r *ranking) compare(a, b ranked) (order int) {
 	for _, k := range r.order {
@@ -108,7 +116,7 @@ func (r *ranking) add(g ranked) error {
 	r.best.add(ranked{slices.Clone(g.key), slices.Clone(g.values)})
 	if len(r.best.items) > r.peak {
 		r.peak++
-		r.bytes += 64 + len(g.key) + 8*len(g.values) + 8*len(r.p.keys)
+		r.bytes += groupBytes + len(g.key) + 8*len(g.values) + 8*len(r.p.keys)
 	}
 	if r.bytes > r.p.limit/5 {
 		return invalid("limit", "the result has too many rows to fit in memory; "+
