@@ -1,12 +1,9 @@
 package scan
 
 import (
-	"bufio"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 
 	"weir/views/internal/facts"
@@ -17,15 +14,16 @@ import (
 // statement sees at least the rows that Extent describes, and may see later changes.
 type Database interface {
 	facts.Source
-	// Rows returns a query for a table's current rows, with the read's columns as c0, c1 and so on, and OrderColumn. It
-	// may leave out orders that have no row in the read's period.
-	Rows(facts.Read) string
-	// Select runs a query whose parameters are arrays of strings, and passes its result to read in the format RowBinary.
-	Select(ctx context.Context, sql string, params map[string][]string, read func(io.Reader) error) error
+	// Column returns the SQL for a column of the schema, which may be an extra one.
+	Column(t facts.Table, name string) string
+	// OrderKey returns the SQL for a value that is the same in all rows of an order, and only in those.
+	OrderKey() string
+	// Rows returns what follows FROM and WHERE in a query for the read's columns. The condition may leave out orders that
+	// have no row in the read's period.
+	Rows(facts.Read) (from, where string)
+	// Select runs a query that returns integers and strings.
+	Select(ctx context.Context, sql string, params map[string][]string, each func(row []facts.Cell) error) error
 }
-
-// OrderColumn has the same value in all rows of an order, and only in those.
-const OrderColumn = "order_key"
 
 // The errors of Database.Select after which a query may be repeated in another form.
 var (
@@ -79,20 +77,22 @@ func (p *plan) readGroups(ctx context.Context, a *aggregation) (c conversion, er
 	g := ranked{values: make([]float64, len(p.values))}
 	p.result.Total = 0
 	p.ranking.reset()
-	err = a.eachRow(ctx, sql, func(r *rowReader) error {
+	err = a.db.Select(ctx, sql, a.params, func(row []facts.Cell) error {
 		g.key = g.key[:0]
-		for _, key := range p.keys {
+		for i, key := range p.keys {
 			if key.text != nil {
-				g.key = appendText(g.key, r.bytes())
+				g.key = appendText(g.key, []byte(row[i].Text))
 			} else {
-				g.key = appendNumber(g.key, r.integer())
+				g.key = appendNumber(g.key, row[i].Number)
 			}
 		}
+		row = row[len(p.keys):]
 		for i := range g.values {
-			g.values[i] = math.Float64frombits(uint64(r.integer()))
+			g.values[i] = math.Float64frombits(uint64(row[i].Number))
 		}
-		if p.result.Total = int(r.integer()); a.rates != nil {
-			c = readConversion(r)
+		row = row[len(g.values):]
+		if p.result.Total = int(row[0].Number); a.rates != nil {
+			c = readConversion(row[1:])
 		}
 		return p.ranking.add(g)
 	})
@@ -104,13 +104,13 @@ func (f *frame) listIn(ctx context.Context, db Database, after facts.Key, n int)
 	keys []facts.Key, total int, err error,
 ) {
 	counter := newStatement(f, db)
-	rows, err := counter.selectRows("1")
+	rows, err := counter.selectRows("0")
 	if err != nil {
 		return nil, 0, err
 	}
 	perOrder := ""
 	if f.read.Table != facts.Orders {
-		perOrder = " GROUP BY " + OrderColumn
+		perOrder = " GROUP BY " + db.OrderKey()
 	}
 	count := "SELECT toInt64(count()) FROM (" + rows + perOrder + ")"
 
@@ -124,13 +124,14 @@ func (f *frame) listIn(ctx context.Context, db Database, after facts.Key, n int)
 	if perOrder != "" {
 		rows += fmt.Sprintf("%s, %s, %s", perOrder, at, id)
 	}
-	err = s.eachRow(ctx, fmt.Sprintf("%s ORDER BY %s DESC, %s DESC LIMIT %d", rows, at, id, n), func(r *rowReader) error {
-		keys = append(keys, facts.Key{CreatedAt: r.integer(), ID: r.text()})
+	rows += fmt.Sprintf(" ORDER BY %s DESC, %s DESC LIMIT %d", at, id, n)
+	err = db.Select(ctx, rows, s.params, func(row []facts.Cell) error {
+		keys = append(keys, facts.Key{CreatedAt: row[0].Number, ID: row[1].Text})
 		return nil
 	})
 	if err == nil {
-		err = counter.eachRow(ctx, count, func(r *rowReader) error {
-			total = int(r.integer())
+		err = db.Select(ctx, count, counter.params, func(row []facts.Cell) error {
+			total = int(row[0].Number)
 			return nil
 		})
 	}
@@ -166,20 +167,16 @@ func Stream(ctx context.Context, db Database, read facts.Read, each func(*facts.
 	for i, name := range read.Columns {
 		indexes[i] = f.src.Schema().Index(read.Table, name)
 	}
-	columns, block := f.src.Schema().Columns[read.Table], builder.Block()
-	err = s.eachRow(ctx, sql, func(r *rowReader) error {
-		if position := r.integer(); position == 0 && len(block.Rows) >= streamRows {
+	block := builder.Block()
+	err = db.Select(ctx, sql, s.params, func(row []facts.Cell) error {
+		if position := row[0].Number; position == 0 && len(block.Rows) >= streamRows {
 			if err := each(block); err != nil {
 				return err
 			}
 			builder.Reset()
 		}
-		for _, i := range indexes {
-			if columns[i].Kind.IsText() {
-				cells[i].Text = r.text()
-			} else {
-				cells[i].Number = r.integer()
-			}
+		for i, at := range indexes {
+			cells[at] = row[1+i]
 		}
 		builder.Add(&order)
 		return nil
@@ -192,15 +189,19 @@ func Stream(ctx context.Context, db Database, read facts.Read, each func(*facts.
 
 // stream returns the query for a scan. A row has its position, and then the read's columns.
 func (s *statement) stream(read facts.Read) (string, error) {
-	columns, end := []string{"toInt64(0)"}, ""
+	if read.Words {
+		sql, err := s.selectRows("0", s.format("arrayJoin(splitByChar(' ', %s)) AS word", s.stored(read.Columns[0])))
+		return sql + " GROUP BY word", err
+	}
+	columns, end := []string{"0"}, ""
 	if read.Table != facts.Orders {
 		columns[0] = s.format("%s", s.stored(facts.Position))
-		end = fmt.Sprintf(" ORDER BY %s, %s", OrderColumn, columns[0])
-		matching, err := s.selectRows(OrderColumn)
+		end = fmt.Sprintf(" ORDER BY %s, %s", s.db.OrderKey(), columns[0])
+		matching, err := s.nested(s.frame).selectRows(s.db.OrderKey())
 		if err != nil {
 			return "", err
 		}
-		s.filters, s.aliases = []filter{{sql: sqlOf("%s GLOBAL IN (%s)", OrderColumn, matching)}}, nil
+		s.filters = []filter{{sql: sqlOf("%s GLOBAL IN (%s)", s.db.OrderKey(), matching)}}
 	} else if read.Enough > 0 {
 		end = fmt.Sprint(" LIMIT ", read.Enough)
 	}
@@ -210,54 +211,3 @@ func (s *statement) stream(read facts.Read) (string, error) {
 	sql, err := s.selectRows(columns...)
 	return sql + end, err
 }
-
-// eachRow runs a query, and calls each for every row of the result.
-func (s *statement) eachRow(ctx context.Context, sql string, each func(*rowReader) error) error {
-	return s.db.Select(ctx, sql, s.params, func(body io.Reader) error {
-		for r := (&rowReader{in: bufio.NewReader(body)}); ; {
-			if _, err := r.in.Peek(1); errors.Is(err, io.EOF) {
-				return nil
-			}
-			if err := each(r); r.err != nil {
-				return fmt.Errorf("reading the result: %w", r.err)
-			} else if err != nil {
-				return err
-			}
-		}
-	})
-}
-
-// rowReader reads values in the format RowBinary. It keeps the first error.
-type rowReader struct {
-	in     *bufio.Reader
-	buffer []byte
-	err    error
-}
-
-// maxValueBytes keeps a damaged length from becoming a huge allocation.
-const maxValueBytes = 16 << 20
-
-// next returns n bytes, which are valid until the next call.
-func (r *rowReader) next(n int) []byte {
-	if r.buffer = resize(r.buffer, n); r.err == nil {
-		_, r.err = io.ReadFull(r.in, r.buffer)
-	}
-	return r.buffer
-}
-
-func (r *rowReader) integer() int64 { return int64(binary.LittleEndian.Uint64(r.next(8))) }
-
-func (r *rowReader) length() int {
-	var n uint64
-	if r.err == nil {
-		n, r.err = binary.ReadUvarint(r.in)
-	}
-	if n > maxValueBytes {
-		n, r.err = 0, fmt.Errorf("a value has %d bytes", n)
-	}
-	return int(n)
-}
-
-func (r *rowReader) bytes() []byte { return r.next(r.length()) }
-
-func (r *rowReader) text() string { return string(r.bytes()) }

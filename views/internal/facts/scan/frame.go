@@ -76,7 +76,8 @@ func (f *frame) stored(name string) *column {
 	if f.columns[name] == nil {
 		schema, i := f.src.Schema(), len(f.read.Columns)
 		c := &column{Column: schema.Columns[f.read.Table][schema.Index(f.read.Table, name)]}
-		if c.sql = sqlOf("c%d", i); c.Kind.IsText() {
+		c.sql = func(s *statement) string { return s.db.Column(f.read.Table, name) }
+		if c.Kind.IsText() {
 			c.text = func() *facts.Vector { return &f.block.Vectors[i] }
 		} else {
 			c.numbers = func() []int64 { return f.block.Vectors[i].Numbers }

@@ -24,6 +24,7 @@ type statement struct {
 	aliases []string           // the expression of e0, e1 and so on
 	names   map[*column]string // of the columns that were written
 	rates   *rateTable         // nil unless money is converted
+	key     string             // see rateKey
 }
 
 func newStatement(f *frame, db Database) *statement {
@@ -64,14 +65,31 @@ func (s *statement) alias(sql string) string {
 	return fmt.Sprint("e", slices.Index(s.aliases, sql))
 }
 
-// texts returns a parameter with an array of strings.
+// paramBytes keeps a parameter below ClickHouse's limit of 128 KiB, even if all its bytes are escaped.
+const paramBytes = 30_000
+
+// texts returns an array of strings, which it sends as parameters.
 func (s *statement) texts(values ...string) string {
-	name := fmt.Sprint("t", len(s.params))
-	s.params[name] = values
-	return "{" + name + ":Array(String)}"
+	var parts []string
+	for len(values) > 0 || parts == nil {
+		n := 0
+		for size := 0; n < len(values) && (n == 0 || size+len(values[n]) < paramBytes); n++ {
+			size += len(values[n]) + 1
+		}
+		name := fmt.Sprint("t", len(s.params))
+		s.params[name], values, parts = values[:n], values[n:], append(parts, "{"+name+":Array(String)}")
+	}
+	return "arrayConcat(" + strings.Join(parts, ", ") + ")"
 }
 
-func (s *statement) text(value string) string { return s.texts(value) + "[1]" }
+// text returns a string, which it sends as parameters.
+func (s *statement) text(value string) string {
+	var pieces []string
+	for piece := range slices.Chunk([]byte(value), paramBytes) {
+		pieces = append(pieces, string(piece))
+	}
+	return "arrayStringConcat(" + s.texts(pieces...) + ")"
+}
 
 func integers(all []int64) string {
 	var out []byte
@@ -104,14 +122,14 @@ func (s *statement) all(filters []filter) string {
 // selectRows returns a query for expressions on the rows that pass the filters. Call it last, because it
 // declares the aliases.
 func (s *statement) selectRows(expressions ...string) (string, error) {
-	where := s.all(s.filters)
+	tests := s.all(s.filters)
 	join, err := s.joinFirstOrders()
+	from, where := s.db.Rows(s.read)
 	with := make([]string, len(s.aliases))
 	for i, sql := range s.aliases {
 		with[i] = fmt.Sprintf("%s AS e%d", sql, i)
 	}
-	sql := fmt.Sprintf("SELECT %s\nFROM (%s) AS r%s\nWHERE %s", strings.Join(expressions, ", "), s.db.Rows(s.read), join,
-		where)
+	sql := fmt.Sprintf("SELECT %s\nFROM %s%s\nWHERE %s AND %s", strings.Join(expressions, ", "), from, join, where, tests)
 	if len(with) > 0 {
 		sql = "WITH " + strings.Join(with, ",\n") + "\n" + sql
 	}

@@ -58,7 +58,7 @@ func (a *aggregation) value(in *input, of facts.Aggregate) string {
 	case f == facts.Squares:
 		return a.call("sum", fmt.Sprintf("toFloat64(%s) * toFloat64(%[1]s)", x), where)
 	case f == facts.Distinct && in.of == nil:
-		return "toFloat64(" + a.call("uniqExact", OrderColumn, where) + ")"
+		return "toFloat64(" + a.call("uniqExact", a.db.OrderKey(), where) + ")"
 	case f == facts.Distinct:
 		return "toFloat64(" + a.call("uniqExact", x, where) + ")"
 	case f == facts.Min:
@@ -108,8 +108,8 @@ func (p *plan) uses(f facts.Function) bool {
 	return slices.ContainsFunc(slices.Concat(p.values...), func(t term) bool { return t.Function == f })
 }
 
-// groups returns the query for the plan's first groups. A row has the keys, the values, the number of all groups and,
-// if money is converted, the totals for that.
+// groups returns the query for the plan's first groups. A row has the keys, the bits of the values, the number of all
+// groups and, if money is converted, the totals for that.
 func (a *aggregation) groups(p *plan) (string, error) {
 	a.byOrder = p.read.Table != facts.Orders && p.uses(facts.Squares)
 	var keys, inner, outer []string
@@ -126,7 +126,7 @@ func (a *aggregation) groups(p *plan) (string, error) {
 		if len(terms) > 1 {
 			value = quotient(value, a.term(p, &terms[1]))
 		}
-		outer = append(outer, fmt.Sprintf("%s AS v%d", value, i))
+		outer = append(outer, fmt.Sprintf("reinterpretAsInt64(toFloat64(%s) AS v%d)", value, i))
 	}
 	if outer = append(outer, "toInt64(count() OVER ())"); a.rates != nil {
 		outer = append(outer, a.conversionTotals()...)
@@ -139,7 +139,7 @@ func (a *aggregation) groups(p *plan) (string, error) {
 	sql, err := a.selectRows(inner...)
 	if a.byOrder {
 		sql = fmt.Sprintf("SELECT %s FROM (%s%s)", strings.Join(merged, ", "), sql,
-			clause("GROUP BY", append(slices.Clip(keys), OrderColumn)))
+			clause("GROUP BY", append(slices.Clip(keys), a.db.OrderKey())))
 	}
 	return fmt.Sprintf("SELECT %s\nFROM (%s%s)%s\nLIMIT %d", strings.Join(slices.Concat(keys, outer), ", "), sql,
 		clause("GROUP BY", keys), clause("ORDER BY", p.ranking.orderBy()), p.ranking.mostGroups()), err

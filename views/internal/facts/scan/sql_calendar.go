@@ -22,9 +22,11 @@ func (f *frame) withCalendar(ctx context.Context, db Database, work func() error
 	}
 	for _, read := range []facts.Read{{Table: f.read.Table, Columns: []string{f.read.Time}},
 		{Table: facts.Orders, Columns: []string{facts.CreatedAt}}} {
-		sql := fmt.Sprintf("SELECT min(c0), max(c0) FROM (%s) WHERE c0 >= %d HAVING count() > 0", db.Rows(read), lowest)
-		err := newStatement(f, db).eachRow(ctx, sql, func(r *rowReader) error {
-			f.years = facts.Period{From: min(f.years.From, r.integer()-margin), To: max(f.years.To, r.integer()+margin)}
+		from, where := db.Rows(read)
+		sql := fmt.Sprintf("SELECT min(%s), max(%[1]s) FROM %s WHERE %s AND %[1]s >= %[4]d HAVING count() > 0",
+			db.Column(read.Table, read.Columns[0]), from, where, lowest)
+		err := db.Select(ctx, sql, nil, func(row []facts.Cell) error {
+			f.years = facts.Period{From: min(f.years.From, row[0].Number-margin), To: max(f.years.To, row[1].Number+margin)}
 			return nil
 		})
 		if err != nil {

@@ -3,7 +3,7 @@ package scan
 import "weir/views/internal/facts"
 
 // joinFirstOrders returns the join that gives each row its customer's first order, if the frame needs that. Of the
-// orders with the earliest time, first_id is the one that breakTies picks.
+// orders with the earliest time, first_order_id is the one that breakTies picks.
 func (s *statement) joinFirstOrders() (string, error) {
 	if s.customers == nil {
 		return "", nil
@@ -15,26 +15,26 @@ func (s *statement) joinFirstOrders() (string, error) {
 	customer, at, id := f.stored(customerField), f.time(), f.stored(facts.OrderID)
 	f.filters = append(f.filters, known(customer))
 	if s.read.Period.From != 0 { // so that memory follows the period's customers, and not all that there ever were
-		inPeriod := s.db.Rows(facts.Read{Table: s.read.Table, Time: s.read.Time, Period: s.read.Period,
-			Columns: []string{customerField}})
-		f.filters = append(f.filters, filter{sql: sqlOf("%s GLOBAL IN (SELECT c0 FROM (%s))", customer, inPeriod)})
+		from, where := s.db.Rows(facts.Read{Time: s.read.Time, Period: s.read.Period})
+		f.filters = append(f.filters,
+			filter{sql: sqlOf("%s GLOBAL IN (SELECT %[1]s FROM %s WHERE %s)", customer, from, where)})
 	}
 	orders := s.nested(f)
-	columns := orders.format("%s AS first_customer, min(%s) AS first_at", customer, at)
+	columns := orders.format("%s AS first_customer, min(%s) AS first_order_at", customer, at)
 	if s.customers.ties != nil {
-		columns += orders.format(", min((%s, length(%s), %[2]s)).3 AS first_id"+
-			", max((-%[1]s, length(%s), %[2]s)).3 != first_id AS is_tied", at, id)
+		columns += orders.format(", min((%s, length(%s), %[2]s)).3 AS first_order_id"+
+			", max((-%[1]s, length(%s), %[2]s)).3 != first_order_id AS is_tied", at, id)
 	}
 	sql, err := orders.selectRows(columns)
-	return s.format("\nLEFT JOIN (%s GROUP BY first_customer) AS f ON %s = first_customer", sql, s.stored(customerField)),
+	return s.format("\nGLOBAL LEFT JOIN (%s GROUP BY first_customer) AS f ON %s = first_customer", sql, s.stored(customerField)),
 		err
 }
 
 func firstOrderTime(created *column) expression {
-	return sqlOf("if(first_customer != '' AND first_at <= %s, first_at, %d)", created, int64(facts.Missing))
+	return sqlOf("if(first_customer != '' AND first_order_at <= %s, first_order_at, %d)", created, int64(facts.Missing))
 }
 
 func isLaterOrder(first, created, id *column) expression {
-	return sqlOf("if(%s, toInt64(%s != %s OR is_tied AND first_id != %s), %d)", known(first).sql, first, created, id,
+	return sqlOf("if(%s, toInt64(%s != %s OR is_tied AND first_order_id != %s), %d)", known(first).sql, first, created, id,
 		int64(facts.Missing))
 }

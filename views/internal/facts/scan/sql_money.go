@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"weir/topology/event"
@@ -88,8 +89,11 @@ func (s *statement) day() string {
 
 // rateKey returns a number for the row's currency and day.
 func (s *statement) rateKey() string {
-	return s.alias(s.format("toInt64(indexOf(%s, %s)) * %d + %s", s.texts(s.rates.currencies...), s.stored(facts.Currency),
-		int64(dayKeys), s.day()))
+	if s.key == "" {
+		s.key = s.alias(s.format("toInt64(indexOf(%s, %s)) * %d + %s", s.texts(s.rates.currencies...),
+			s.stored(facts.Currency), int64(dayKeys), s.day()))
+	}
+	return s.key
 }
 
 // price is what stands for the converter's rate ids in SQL.
@@ -154,7 +158,7 @@ func (a *aggregation) conversionTotals() []string {
 		total("sum", a.call("count", "", isNew)),
 		total("min", a.call("min", ifNew(a.day(), dayKeys), "true")),
 		total("max", a.call("max", ifNew(a.day(), -dayKeys), "true")),
-		fmt.Sprintf("groupUniqArrayArray(%s) OVER ()", currencies)}
+		fmt.Sprintf("arrayStringConcat(arrayMap(code -> code || ',', groupUniqArrayArray(%s) OVER ()))", currencies)}
 }
 
 // conversion says how a query's rows were converted.
@@ -164,10 +168,7 @@ type conversion struct {
 	currencies                 []string // of those rows, and of the ones that were left out
 }
 
-func readConversion(r *rowReader) conversion {
-	c := conversion{r.integer(), r.integer(), r.integer(), r.integer(), r.integer(), nil}
-	for n := r.length(); n > 0 && r.err == nil; n-- {
-		c.currencies = append(c.currencies, r.text())
-	}
-	return c
+func readConversion(row []facts.Cell) conversion {
+	codes := strings.Split(row[5].Text, ",") // each ends with a comma, because one may be empty
+	return conversion{row[0].Number, row[1].Number, row[2].Number, row[3].Number, row[4].Number, codes[:len(codes)-1]}
 }
