@@ -1,9 +1,16 @@
 package engine
 
 import (
+	"crypto/rand"
 	"slices"
 	"testing"
 
+	"github.com/lovoo/goka"
+	"github.com/lovoo/goka/codec"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/topology/client"
 	"weir/topology/event"
 )
 
@@ -34,4 +41,91 @@ func TestBacklogPartitionsStayAligned(t *testing.T) {
 			t.Errorf("%s: limit is minute %d, want %d", c.what, got/minute, c.want/minute)
 		}
 	}
+}
+
+// With one partition per topic and small batches, no fetch is large enough to look like a backlog. Unaligned, the
+// sparse source would be read four times as fast in event time as the dense one.
+func TestSourcesOfABacklogDoNotDriftApart(t *testing.T) {
+	const year, live = 365 * day, 400 * day
+	for name, afterLiveEvents := range map[string]bool{"new installation": false, "after live events": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Cleanup(endBulk)
+			c := newCounting(t, cluster(t), 1)
+			dense, sparse, quiet := c.in(), c.mid(), c.prefix+"quiet"
+			cl := newClient(t, c.brokers, kgo.ProducerBatchMaxBytes(32<<10))
+			if _, err := kadm.NewClient(cl).CreateTopic(t.Context(), 1, 1, nil, quiet); err != nil {
+				t.Fatal(err)
+			}
+			var records []*kgo.Record
+			add := func(topic string, at event.UnixMilli) {
+				value := append(bytesOf(uint64(at)), make([]byte, 240)...)
+				_, _ = rand.Read(value[8:]) // doesn't compress, so a fetch brings fewer than 400 records
+				records = append(records, &kgo.Record{Topic: topic, Key: []byte("key"), Value: value})
+			}
+			for topic, n := range map[string]event.UnixMilli{dense: 4 * farBehind, sparse: farBehind, quiet: 1200} {
+				if afterLiveEvents {
+					add(topic, live)
+				}
+				for i := range n {
+					add(topic, (i+1)*year/n)
+				}
+			}
+			if err := cl.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+
+			reached, widest, done := map[string]event.UnixMilli{}, event.UnixMilli(0), make(chan event.UnixMilli, 1)
+			cfg := Config{Kafka: client.Config{Brokers: c.brokers}, Instance: "a", DataDir: t.TempDir(),
+				SessionTimeout: endless, LeaveOnStop: true, Thrifty: true}
+			rt, err := New(cfg, c.first(), func(rt *Runtime) Spec {
+				read := func(ctx goka.Context, msg []byte) {
+					topic, at := string(ctx.Topic()), event.UnixMilli(number(msg))
+					if rt.Partition(0).Observe(topic, at); at == live {
+						return
+					}
+					reached[topic] = at
+					widest = max(widest, reached[sparse]-reached[dense], reached[dense]-reached[sparse])
+					if topic == dense && at == year/4*3 { // the rest is no longer a long backlog
+						done <- widest
+					}
+				}
+				return Spec{Sources: []string{dense, sparse, quiet}, Graph: goka.DefineGroup(goka.Group(c.first()),
+					rt.Input(dense, read), rt.Input(sparse, read), rt.Input(quiet, read),
+					goka.Persist(new(codec.Bytes)))}
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(run(t, rt))
+			if gap := <-done; gap > 60*day { // a fetch of the sparse source covers up to 14 days
+				t.Errorf("the sources were up to %d days apart", gap/day)
+			}
+		})
+	}
+}
+
+func TestRecentEventsIgnoreOutliers(t *testing.T) {
+	var r recentEvents
+	read := func(n int, at event.UnixMilli) {
+		for range n {
+			r.add(at)
+		}
+		r.update(false)
+	}
+	expect := func(what string, at, advance event.UnixMilli) {
+		t.Helper()
+		if r.at/day != at || r.advance/day != advance {
+			t.Errorf("%s: at day %d after %d days, want %d and %d", what, r.at/day, r.advance/day, at, advance)
+		}
+	}
+	read(1, 365*day)
+	expect("one live event", 0, 0)
+	read(1000, 10*day)
+	expect("history begins", 10, 0)
+	read(1000, 15*day)
+	expect("it goes on", 15, 4)
+	read(1000, 12*day)
+	expect("it goes back", 12, 0)
+	r.update(true)
+	expect("caught up", 0, 0)
 }

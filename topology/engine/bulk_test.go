@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 func endBulk() {
@@ -112,6 +113,37 @@ func TestThriftyStoresWriteLargeTransactionsInPieces(t *testing.T) {
 		if row, err := s.db.get(fmt.Sprint("row", i)); len(row) != 8+rowBytes || err != nil {
 			t.Errorf("row %d has %d bytes (%v)", i, len(row), err)
 		}
+	}
+}
+
+// A file that is still arriving must not leave the horizon behind: every commit of a backlog sees its current end.
+func TestHorizonFollowsAGrowingBacklog(t *testing.T) {
+	t.Cleanup(endBulk)
+	c := newCounting(t, cluster(t), 1)
+	rt, cl := scriptedRuntime(t, c, Hooks{})
+	rt.cfg.Thrifty, rt.spec.Sources = true, []string{c.in()}
+	reads := 0
+	rt.spec.EventTime = func(r *kgo.Record) (event.UnixMilli, bool) {
+		reads++
+		return event.UnixMilli(number(r.Value)), true
+	}
+	g := newGeneration(rt, &scripted{cl: cl}, newAssignment(nil))
+	g.live, g.partitions, g.pending = t.Context(), 1, farBehind
+	producer, now := newClient(t, c.brokers), time.Now()
+	for _, at := range []event.UnixMilli{day, 30 * day, 365 * day} {
+		record := &kgo.Record{Topic: c.in(), Value: bytesOf(uint64(at))}
+		if err := producer.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		tier.Until(t, "the horizon to move", func() bool { // a lookup can time out on a busy machine
+			g.lookAhead(now, true)
+			input := g.horizon.input.Load()
+			return input != nil && input.reaches == at
+		})
+	}
+	reads = 0
+	if g.lookAhead(now, true); reads > 0 {
+		t.Errorf("%d records were read again, although the topic hadn't grown", reads)
 	}
 }
 

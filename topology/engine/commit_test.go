@@ -12,24 +12,31 @@ func TestLongBacklogIsCommittedInLargeTransactions(t *testing.T) {
 	g := newGeneration(rt, &scripted{cl: cl}, newAssignment(nil))
 	c := &claim{topicPartition: topicPartition{"orders", 0}, end: farBehind}
 	g.claims[c.topicPartition] = c
-	now := time.Now()
 	steps := []struct {
-		after      time.Duration
+		waited     time.Duration
 		hasFetched bool
+		isPaused   bool
 		unread     int64
 		isLong     bool
 	}{
-		{0, false, farBehind, false}, // nothing fetched yet, so the records may be blocked by something else
-		{0, true, farBehind, true},
-		{fetchGap / 2, false, farBehind, true},
-		{fetchGap, false, farBehind, false},
-		{2 * fetchGap, true, farBehind, true},
-		{2 * fetchGap, true, farBehind - 1, false},
+		{0, false, false, farBehind, false}, // nothing fetched yet, so the records may be blocked by something else
+		{0, true, false, farBehind, true},
+		{alignPatience / 2, false, false, farBehind, true},
+		{time.Hour, false, true, farBehind, true},
+		{alignPatience, false, false, farBehind, false}, // as behind an open transaction
+		{0, true, false, farBehind, true},
+		{0, true, false, farBehind - 1, false},
 	}
 	for i, s := range steps {
+		if clear(g.paused); s.isPaused {
+			g.paused[c.topicPartition] = struct{}{}
+		}
+		if g.noteWait(s.waited); s.hasFetched {
+			c.recordAt, c.silence = time.Now(), 0
+		}
 		c.position = c.end - s.unread
-		if got := g.inLongBacklog(s.hasFetched, now.Add(s.after)); got != s.isLong {
-			t.Errorf("step %d: inLongBacklog = %v, want %v", i+1, got, s.isLong)
+		if got := g.interval() == longBacklogInterval; got != s.isLong || g.backlog() != s.isLong {
+			t.Errorf("step %d: commits every %v, backlog is %v, want %v", i+1, g.interval(), g.backlog(), s.isLong)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,7 +19,7 @@ import (
 // would produce for the next group expire before the backlog ends. The last records of the source topics show how far
 // event time will advance, so those rows don't have to be sent at all.
 const (
-	horizonEvery   = 2 * time.Second // interval between lookups, and the timeout of each
+	horizonEvery   = 2 * time.Second // interval between lookups on a cluster, and the timeout of each
 	horizonRecords = 20              // records to read per partition; the last may be invalid or a marker
 )
 
@@ -29,21 +30,32 @@ type horizon struct {
 }
 
 type inputAhead struct {
-	partitions map[int32]bool // partitions that have input
+	ends       kadm.ListedOffsets // of the topics, when they were read
+	partitions map[int32]bool     // partitions that have input
 	// The reaches field is the event time that every partition will reach. It is the minimum over all partitions,
 	// including those on other instances, because the next group's watermark waits for all of them.
 	reaches event.UnixMilli
 }
 
-// lookAhead refreshes the horizon in the background while the group is far behind, and keeps a thrifty process in
-// bulk mode.
-func (g *generation) lookAhead(now time.Time) {
-	h := &g.horizon
-	if g.rt.spec.EventTime == nil || now.Sub(h.lookedAt) < horizonEvery || g.behind() < farBehind {
+// lookAhead refreshes the horizon during a long backlog, and keeps a thrifty process in bulk mode.
+//
+// The horizon is used at commits. On a cluster, it is refreshed in the background. The embedded broker answers at once,
+// and its backlog is often a file that is still arriving, so there each commit waits for a new horizon.
+func (g *generation) lookAhead(now time.Time, commitIsDue bool) {
+	h, isEmbedded := &g.horizon, g.rt.cfg.Thrifty
+	if g.rt.spec.EventTime == nil {
 		return
 	}
-	if g.rt.cfg.Thrifty {
-		extendBulk(now)
+	isLong := g.inLongBacklog()
+	isDue := isLong && now.Sub(h.lookedAt) >= horizonEvery
+	if isEmbedded {
+		if isLong {
+			extendBulk(now)
+		}
+		isDue = commitIsDue && g.behind()+int64(g.pending) >= farBehind
+	}
+	if !isDue {
+		return
 	}
 	isFirst, looked, live := h.lookedAt.IsZero(), make(chan struct{}), g.live
 	h.lookedAt = now
@@ -58,21 +70,9 @@ func (g *generation) lookAhead(now time.Time) {
 		}
 		h.input.Store(input)
 	}()
-	if isFirst { // no output can be skipped until the first result is in
+	if isFirst || isEmbedded { // no output can be skipped until the first result is in
 		<-looked
 	}
-}
-
-// behind returns the known number of unread records across all claims.
-func (g *generation) behind() (n int64) {
-	for _, c := range g.claims {
-		lag := c.lag()
-		if c.topic == g.rt.spec.Forwarded {
-			lag *= int64(g.bundled)
-		}
-		n += lag
-	}
-	return n
 }
 
 func (g *generation) readHorizon(ctx context.Context) (*inputAhead, error) {
@@ -86,7 +86,10 @@ func (g *generation) readHorizon(ctx context.Context) (*inputAhead, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list end offsets: %w", err)
 	}
-	input := &inputAhead{map[int32]bool{}, noDeadline}
+	if known := g.horizon.input.Load(); known != nil && known.reaches > 0 && reflect.DeepEqual(known.ends, ends) {
+		return known, nil
+	}
+	input := &inputAhead{ends, map[int32]bool{}, noDeadline}
 	if len(g.rt.spec.Distant) > 0 { // their records can be forwarded to any partition
 		for partition := range g.partitions {
 			input.partitions[partition] = true

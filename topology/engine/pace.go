@@ -114,8 +114,8 @@ func (g *generation) keepPace(longest time.Duration) bool {
 		return true
 	}
 	now := time.Now()
-	at := g.slowest(now)
-	if at == noDeadline || g.behind() < farBehind {
+	at := g.slowest()
+	if at == noDeadline || !g.inLongBacklog() {
 		pace.leave(g.rt.name)
 		return true
 	}
@@ -126,12 +126,6 @@ func (g *generation) keepPace(longest time.Duration) bool {
 	}
 	deadline := time.NewTimer(longest)
 	defer deadline.Stop()
-	defer func() { // time spent waiting here must not make a source look idle
-		waited := time.Since(now)
-		for _, c := range g.claims {
-			c.lastAt = c.lastAt.Add(waited)
-		}
-	}()
 	for ahead {
 		select {
 		case <-moved:
@@ -147,27 +141,10 @@ func (g *generation) keepPace(longest time.Duration) bool {
 
 // slowest returns the earliest event time among the source partitions that are still delivering a backlog, or
 // noDeadline if there are none.
-func (g *generation) slowest(now time.Time) event.UnixMilli {
+func (g *generation) slowest() event.UnixMilli {
 	earliest := noDeadline
 	for _, p := range g.owned {
-		earliest = min(earliest, p.slowest(now))
+		earliest = min(earliest, p.slowest().at)
 	}
 	return earliest
-}
-
-// slowest returns the earliest event time among this partition's sources that are still delivering a backlog, or
-// noDeadline if there are none.
-func (p *Partition) slowest(now time.Time) event.UnixMilli {
-	earliest := noDeadline
-	for _, c := range p.claims {
-		if at, isSource := p.clock.At(c.source()); isSource && c.isSlow(now) {
-			earliest = min(earliest, at)
-		}
-	}
-	return earliest
-}
-
-// isSlow reports whether other sources should wait for this claim: it has unread records and delivered some recently.
-func (c *claim) isSlow(now time.Time) bool {
-	return !c.caughtUp() && now.Sub(c.lastAt) <= alignPatience
 }

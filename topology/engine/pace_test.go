@@ -66,7 +66,7 @@ func TestSilentPartitionsDoNotBlockOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &claim{topicPartition: topicPartition{"orders", 0}, position: 5, end: 5 + farBehind, lastAt: now}
+	c := &claim{topicPartition: topicPartition{"orders", 0}, position: 5, end: 5 + farBehind, recordAt: now}
 	p := rt.Partition(0)
 	p.claims = []*claim{c}
 	g := &generation{rt: rt, live: t.Context(), owned: map[int32]*Partition{0: p},
@@ -76,7 +76,7 @@ func TestSilentPartitionsDoNotBlockOthers(t *testing.T) {
 	if g.keepPace(time.Millisecond) {
 		t.Error("orders didn't wait for payments")
 	}
-	c.lastAt = now.Add(-time.Hour)
+	g.noteWait(time.Hour)
 	if !g.keepPace(time.Millisecond) {
 		t.Error("orders waited for payments although it is stalled")
 	}

@@ -69,6 +69,12 @@ func (p *Partition) Observe(topic string, at event.UnixMilli) {
 	if p.clock.Observe(topic, at) {
 		p.dirty = true
 	}
+	for _, c := range p.claims {
+		if c.source() == topic {
+			c.recent.add(at)
+			return
+		}
+	}
 }
 
 // Mark takes a watermark record of a group upstream.

@@ -217,7 +217,7 @@ func (p *Partition) settlePositions() {
 // rewind resets the claims to the last commit after an abort, matching the client, which fetches those records again.
 func (p *Partition) rewind() {
 	for _, c := range p.claims {
-		c.position, c.missed = c.settled, 0
+		c.position, c.missed, c.recent = c.settled, 0, recentEvents{}
 		p.countMissed(c, c.missedBefore)
 	}
 }
