@@ -164,10 +164,12 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 	w.rows = rows.appendSorted(w.rows[:0])
 	w.timers = w.timers[:0]
 	var buf []byte
+	written := 0
 	for _, r := range w.rows {
 		if r.leavesNoTrace() {
 			continue
 		}
+		written += len(r.key) + len(r.value)
 		buf = append(append(buf[:0], rowPrefix), r.key...)
 		if r.value == nil {
 			w.batch.Delete(buf)
@@ -181,6 +183,7 @@ func (s *Store) addRows(w *rowWriter, rows *rows) (event.UnixMilli, error) {
 			return noDeadline, err
 		}
 	}
+	s.rt.stats.localBytes.Add(float64(written))
 	return s.addTimers(w)
 }
 

@@ -17,6 +17,7 @@ import (
 type stats struct {
 	processed, committed, commits, aborts, restarts    prometheus.Counter
 	changelog, emitted, timers, fetchErrors, misplaced prometheus.Counter
+	rowsRead, changelogBytes, localBytes               prometheus.Counter
 	cacheHits, cacheMisses, rebuilt                    prometheus.Counter
 	assigned                                           prometheus.Gauge
 	commitSeconds                                      prometheus.Histogram
@@ -52,6 +53,10 @@ func newStats(reg prometheus.Registerer, group string) *stats {
 		misplaced: counter("misplaced_keys_total",
 			"Input records whose partition doesn't match the murmur2 hash of their key. "+
 				"Their producer uses a different partitioner, which breaks joins."),
+		rowsRead:       counter("rows_read_total", "Existing rows that records and timers have read."),
+		changelogBytes: counter("changelog_bytes_total", "Keys and values written to the changelog, uncompressed."),
+		localBytes: counter("local_bytes_total",
+			"Keys and values written to LevelDB, uncompressed, without deadlines and merges."),
 		cacheHits:   counter("cache_hits_total", "Row reads served from memory."),
 		cacheMisses: counter("cache_misses_total", "Row reads that went to LevelDB."),
 		rebuilt: counter("tables_rebuilt_total",
@@ -163,7 +168,8 @@ func (g *generation) report(now time.Time) {
 		if s := part.store; s != nil {
 			st.cacheHits.Add(float64(s.hits))
 			st.cacheMisses.Add(float64(s.misses))
-			s.hits, s.misses = 0, 0
+			st.rowsRead.Add(float64(s.reads))
+			s.hits, s.misses, s.reads = 0, 0, 0
 			st.recovered.WithLabelValues(g.rt.table, p).Set(float64(s.offset))
 		}
 	}
