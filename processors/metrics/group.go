@@ -28,7 +28,7 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 	p.rebuilds = g.Rebuilds
 	spec := groupspec.Define(rt, g.Names, topology.GroupMetrics,
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Metrics)})
-	// Most sessions end in the transaction that began them.
-	spec.Bulk = engine.Bulk{FiresEarly: engine.Always}
+	// The funnel's days change for weeks. Most sessions end in the transaction that began them.
+	spec.Bulk = engine.Bulk{CacheBytes: 12 << 20, FiresEarly: engine.Always}
 	return spec
 }

@@ -84,11 +84,18 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 	g.sendObserved(tx, observed)
 	from, to := tx.Ahead()
 	expires := func(at event.UnixMilli) bool { return at <= max(g.Until, importedAt) || from < at && at <= to }
+	cells, sent := g.heldCells(), 0
 	for _, t := range targets {
-		send := func(key string, cell *table.Cell) error { return sendDelta(tx, key, cell, t.rebuiltMs) }
+		send := func(key string, cell *table.Cell) error {
+			sent++
+			return sendDelta(tx, key, cell, t.rebuiltMs)
+		}
 		if err := metric.DrainExcept(accs[t], expires, send); err != nil {
 			return err
 		}
+	}
+	if cells > 0 {
+		g.cellWeight = min(1+float64(sent)/float64(cells), maxCellWeight)
 	}
 	if err := g.checkArchive(tx); err != nil {
 		return err
@@ -135,11 +142,25 @@ func (g *processor) sendObserved(tx logic.Transaction, observed []*outbox) {
 	}
 }
 
-// Held implements logic.Collector. Each accumulator cell turns into about three rows, one per window.
-func (g *processor) Held() (n int) {
+// maxCellWeight is how many records an accumulator's cell counts as, if it turns into a row of each window.
+const maxCellWeight = 3
+
+// Held implements logic.Collector. In history, most windows expire and aren't sent, so cells weigh less. Transactions
+// are then larger, and fewer rows are written twice.
+func (g *processor) Held() int {
+	n := int(g.cellWeight * float64(g.heldCells()))
 	for _, s := range g.shards {
 		if s != nil {
-			n += 3*s.counting.held() + s.observed.held()
+			n += s.observed.held()
+		}
+	}
+	return n
+}
+
+func (g *processor) heldCells() (n int) {
+	for _, s := range g.shards {
+		if s != nil {
+			n += s.counting.held()
 		}
 	}
 	return n

@@ -28,7 +28,8 @@ type processor struct {
 
 	forwarded string // the topic on which view servers send labels and changes of status
 
-	transaction int64 // transaction counter
+	transaction int64   // transaction counter
+	cellWeight  float64 // as of the last commit; see Held
 	sorter      sorter
 	sets        sets
 	fills       atomic.Bool  // a metric backfill may be pending
@@ -96,7 +97,7 @@ func newProcessor(g Group, parsers map[string]*event.Parser) *processor {
 	if g.Logger == nil {
 		g.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &processor{Group: g, parsers: parsers, forwarded: g.Names.In(topology.Forwarded)}
+	return &processor{Group: g, parsers: parsers, forwarded: g.Names.In(topology.Forwarded), cellWeight: maxCellWeight}
 }
 
 func (g *processor) shard(partition int32) *shard {

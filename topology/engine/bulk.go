@@ -13,6 +13,7 @@ import (
 // behind its sources, the whole process switches to bulk mode:
 //
 //   - row and block caches grow;
+//   - records are compressed faster, and less;
 //   - transactions shrink (see Fit), to make room for those caches;
 //   - timers fire on rows of the open transaction, so short-lived rows are never stored, and the next group gets the
 //     watermark together with the data.

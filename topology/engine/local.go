@@ -42,15 +42,20 @@ func (l *Local) Get(key string) ([]byte, error) { return getOrNil(l.db, []byte(k
 
 // Write stores all values atomically. A nil value deletes its key.
 func (l *Local) Write(values map[string][]byte) error {
-	var batch leveldb.Batch
+	changed, size := make([]row, 0, len(values)), 0
 	for key, value := range values {
-		if value == nil {
-			batch.Delete([]byte(key))
+		changed, size = append(changed, row{key: key, value: value}), size+len(key)+len(value)+rowOverhead
+	}
+	batch := leveldb.MakeBatch(size)
+	var key []byte
+	for _, r := range appendSorted(nil, changed) { // LevelDB inserts sorted keys faster
+		if key = append(key[:0], r.key...); r.value == nil {
+			batch.Delete(key)
 		} else {
-			batch.Put([]byte(key), value)
+			batch.Put(key, r.value)
 		}
 	}
-	return l.db.Write(&batch, nil)
+	return l.db.Write(batch, nil)
 }
 
 // Scan visits the keys in [from, to) until visit returns false. The slices are valid only during the call.

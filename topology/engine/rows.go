@@ -66,8 +66,9 @@ func (r *rows) isFull(counted *int, limit int) bool {
 }
 
 // appendSorted appends the rows to list in key order.
-func (r *rows) appendSorted(list []row) []row {
-	all := r.Items()
+func (r *rows) appendSorted(list []row) []row { return appendSorted(list, r.Items()) }
+
+func appendSorted(list, all []row) []row {
 	order := make([]sortKey, len(all))
 	for i := range order {
 		order[i].row = i

@@ -46,12 +46,13 @@ var thriftyCompressor = sync.OnceValue(func() kgo.Compressor {
 type compressor struct{ own, others kgo.Compressor }
 
 // Compress implements kgo.Compressor. Alerts and dead letters, which it recognizes by their headers, are still
-// compressed with Snappy for compatibility with external consumers.
+// compressed with Snappy for compatibility with external consumers. So is everything in bulk mode, where zstd would
+// take a twentieth of the CPU to save a tenth of the disk.
 func (c *compressor) Compress(
 	dst *bytes.Buffer, src []byte, flags ...kgo.CompressFlag,
 ) ([]byte, kgo.CompressionCodecType) {
 	var first kmsg.Record
-	if err := first.ReadFrom(src); err != nil || len(first.Headers) > 0 {
+	if err := first.ReadFrom(src); err != nil || len(first.Headers) > 0 || InBulk() {
 		return c.others.Compress(dst, src, flags...)
 	}
 	return c.own.Compress(dst, src, flags...)

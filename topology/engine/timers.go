@@ -212,7 +212,9 @@ func (s *Store) fireRow(now event.UnixMilli, key string, fn func(key string, row
 		return nil
 	}
 	if due > now {
-		s.reschedule(key, due)
+		if !s.dirty.has(key) { // a changed row gets an entry when it is written
+			s.reschedule(key, due)
+		}
 		return nil
 	}
 	if err := fn(key, row); err != nil {

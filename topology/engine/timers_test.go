@@ -188,3 +188,29 @@ func TestManyTimersDoNotBlockLiveStream(t *testing.T) {
 		t.Errorf("%d of %d timers were called", called, rows)
 	}
 }
+
+// A row that changes after it was indexed gets its next entry from its own write, and no second one from its old timer.
+func TestPostponedRowsFireOnce(t *testing.T) {
+	s, p := bulkStore(t), &promised{sent: map[string][]byte{}}
+	write := func() {
+		t.Helper()
+		commitStore(t, s, p)
+		if err := s.flushAll(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	calls := 0
+	fire := func(now event.UnixMilli, want int) {
+		t.Helper()
+		if _, err := s.fire(now, 10, func(string, []byte) error { calls++; return nil }); err != nil || calls != want {
+			t.Fatalf("at %d: %d calls, want %d (%v)", now, calls, want, err)
+		}
+	}
+	set := func(at uint64) { _, _ = s.Set("a", bytesOf(at)), s.Set("b", bytesOf(at)) } // they share an entry
+	set(5)
+	write()
+	set(9)
+	fire(5, 0)
+	write()
+	fire(9, 2)
+}
