@@ -40,11 +40,10 @@ func NewSchema() *Schema {
 	s := &Schema{shared: len(shared)}
 	for _, t := range Tables {
 		for _, d := range shared {
-			s.Columns[t] = append(s.Columns[t], d.Column)
 			if t != Orders && d.Name != Position {
-				d.read = nil
+				d.read, d.Repeated = nil, true
 			}
-			s.readers[t] = append(s.readers[t], d.read)
+			s.Columns[t], s.readers[t] = append(s.Columns[t], d.Column), append(s.readers[t], d.read)
 		}
 		for _, d := range l.ofTable(t) {
 			if i := s.Index(t, d.Name); i >= 0 {

@@ -56,6 +56,7 @@ type Column struct {
 	Decimals   int
 	Personal   bool // identifies a person, so roles with masks have limited use of it
 	Unique     bool // most orders have a value of their own
+	Repeated   bool // see Schema.IsRepeated
 }
 
 // Schema has the stored columns of each table, including the shop's own fields.
@@ -67,6 +68,7 @@ type Schema struct {
 	shared  int                   // the number of leading columns that all tables have
 	readers [len(Tables)][]reader // one for each column; nil where a row repeats its order's value
 	cells   []Cell                // see Recycling
+	row     *row                  // likewise
 }
 
 // WithExtra returns a copy of the schema in which the extra columns are ordinary ones.
@@ -77,25 +79,23 @@ func (s *Schema) WithExtra() *Schema {
 }
 
 // IsRepeated reports whether a column of items or events only repeats the order's, which has the same index.
-func (s *Schema) IsRepeated(t Table, column int) bool {
-	return t != Orders && column < len(s.readers[t]) && s.readers[t][column] == nil
-}
+func (s *Schema) IsRepeated(t Table, column int) bool { return s.Columns[t][column].Repeated }
 
 // Recycling returns a copy of the schema for one goroutine. Each call of its Of overwrites the cells of the previous
 // one, which saves most of the allocations.
 func (s *Schema) Recycling() *Schema {
 	own := *s
-	own.cells = make([]Cell, 0, 2048)
+	own.cells, own.row = make([]Cell, 0, 2048), new(row)
 	return &own
 }
 
+// newCells returns cells with arbitrary contents.
 func (s *Schema) newCells(n int) []Cell {
 	from := len(s.cells)
 	if from+n > cap(s.cells) {
 		return make([]Cell, n)
 	}
 	s.cells = s.cells[:from+n]
-	clear(s.cells[from:])
 	return slices.Clip(s.cells[from:])
 }
 

@@ -21,9 +21,14 @@ type Change struct {
 	Facts     []facts.Fact
 	Keys      [][]byte // for Snapshot.Keys; no other id may have the same key
 	IsWaiting bool     // the row lacks the order itself, so its keys don't count while another partition has that
-	OldKeys   [][]byte // set by Apply to the id's keys before the change
-	NewKeys   [][]byte // and after it
-	Replaced  bool     // set by Apply if the store had other facts or keys from this row or record
+	// Derive, if set, fills in Facts, Keys and IsWaiting. Apply skips that, and the whole change, if Digest is that of
+	// the last change to this row or record. Compaction and restarts repeat many records.
+	Derive func(*Change)
+	Digest uint64
+
+	OldKeys  [][]byte // set by Apply to the id's keys before the change
+	NewKeys  [][]byte // and after it
+	Replaced bool     // set by Apply if the store had other facts or keys from this row or record
 }
 
 // Apply stores changes and a checkpoint atomically. A nil checkpoint keeps the previous one.
@@ -74,12 +79,26 @@ func (e *edit) update(c *Change) (err error) {
 			}
 		}
 	}
-	origins = e.replace(origins, c)
-	after := encodeOrigins(origins)
-	if bytes.Equal(before, after) {
+	next := origin{rank: int64(c.Partition), archive: c.Archive, digest: c.Digest}
+	if c.Archive != "" {
+		next.rank = archived
+	}
+	at := slices.IndexFunc(origins, func(o origin) bool { return o.rank == next.rank && o.archive == next.archive })
+	if at < 0 {
+		at, origins = len(origins), append(origins, origin{})
+	} else if c.Derive != nil && origins[at].digest == c.Digest {
 		return nil
 	}
-	e.batch[key], e.changesRows = after, true
+	if c.Derive != nil {
+		c.Derive(c)
+	}
+	if err := e.replace(origins, at, next, c); err != nil {
+		return err
+	}
+	if e.encoded = appendOrigins(e.encoded[:0], origins); bytes.Equal(before, e.encoded) {
+		return nil
+	}
+	e.batch[key] = append([]byte(nil), e.encoded...) // nil deletes it
 	if isAfter(key, e.lastID) {
 		e.lastID, e.batch[lastIDKey] = key, []byte(key)
 	}
@@ -95,15 +114,10 @@ func (e *edit) update(c *Change) (err error) {
 	return nil
 }
 
-// replace applies a change to the origins of its id.
-func (e *edit) replace(origins []origin, c *Change) []origin {
-	next := origin{rank: int64(c.Partition), archive: c.Archive, keys: c.Keys, isWaiting: c.IsWaiting}
-	if c.Archive != "" {
-		next.rank = archived
-	}
-	at := slices.IndexFunc(origins, func(o origin) bool { return o.rank == next.rank && o.archive == next.archive })
-	if at < 0 {
-		at, origins = len(origins), append(origins, origin{})
+// replace applies a change to one origin of its id. The next origin only needs its name and digest.
+func (e *edit) replace(origins []origin, at int, next origin, c *Change) error {
+	if err := e.loadKeys(c.ID, origins, at, c.Keys); err != nil {
+		return err
 	}
 	old := origins[at]
 	previous := slices.Clone(old.orders)
@@ -113,31 +127,24 @@ func (e *edit) replace(origins []origin, c *Change) []origin {
 	for _, s := range old.orders {
 		e.remove(s.place())
 	}
+	next.isWaiting = c.IsWaiting
+	e.setKeys(c.ID, &next, &old, c.Keys)
 	c.OldKeys = indexedKeys(origins)
 	origins[at] = next
 	c.NewKeys = indexedKeys(origins)
-	c.Replaced = len(previous) > 0 && !slices.Equal(previous, next.orders) ||
-		slices.ContainsFunc(old.keys, func(key []byte) bool { return !hasKey(next.keys, key) })
-	for _, key := range c.OldKeys {
-		if !hasKey(c.NewKeys, key) {
-			e.batch[indexPrefix+string(key)] = nil
-		}
-	}
-	for _, key := range c.NewKeys {
-		if !hasKey(c.OldKeys, key) {
-			e.batch[indexPrefix+string(key)] = []byte{}
-		}
-	}
-	return origins
-}
+	e.index(c.OldKeys, c.NewKeys)
 
-func hasKey(keys [][]byte, key []byte) bool {
-	return slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) })
+	hasOtherOrders := !slices.Equal(previous, next.orders)
+	e.changesRows = e.changesRows || hasOtherOrders
+	c.Replaced = len(previous) > 0 && hasOtherOrders ||
+		slices.ContainsFunc(old.keys, func(key []byte) bool { return !hasKey(next.keys, key) })
+	e.versions.Add(int64(len(c.Facts)))
+	return nil
 }
 
 // put stores an order. If it can keep the place of its previous version, that version is taken out of old.
 func (e *edit) put(f *facts.Fact, old *origin) stored {
-	e.encoded = appendFact(e.encoded[:0], e.schema, f)
+	e.encoded = appendFact(e.encoded[:0], &e.tables, f)
 	s := stored{createdAt: f.CreatedAt, serial: -1, events: int64(len(f.Rows[facts.Events])),
 		lastEvent: f.LastEvent, isLoose: f.IsLoose, hash: xxhash.Sum64(e.encoded)}
 	if i := old.indexOf(f.CreatedAt); i >= 0 {
@@ -196,19 +203,6 @@ func (e *edit) dropOverlayKey(p place) {
 		e.batch[p.key(overlayPrefix)] = nil
 	} else {
 		delete(e.batch, p.key(overlayPrefix))
-	}
-}
-
-func (e *edit) mark(p place, m mark) {
-	i, _ := locate(e.segments, p)
-	if e.segments[i].markOf(p.Serial) == m {
-		return
-	}
-	e.writable(i).setMark(p.Serial, m)
-	if m == visible {
-		e.batch[p.key(markPrefix)] = nil
-	} else {
-		e.batch[p.key(markPrefix)] = []byte{byte(m)}
 	}
 }
 

@@ -16,24 +16,13 @@ type origin struct {
 	rank      int64  // a row's partition, or archived
 	archive   string // an archived record's key
 	orders    []stored
-	keys      [][]byte
-	isWaiting bool // see Change
-}
+	isWaiting bool   // see Change
+	digest    uint64 // likewise
 
-// indexedKeys returns the keys of an id that Snapshot.Keys finds.
-func indexedKeys(origins []origin) (keys [][]byte) {
-	if len(origins) == 1 {
-		return origins[0].keys
-	}
-	hasOrder := slices.ContainsFunc(origins, func(o origin) bool {
-		return o.archive == "" && len(o.orders) > 0 && !o.isWaiting
-	})
-	for _, o := range origins {
-		if !o.isWaiting || !hasOrder {
-			keys = append(keys, o.keys...)
-		}
-	}
-	return keys
+	// The keys have a record of their own, because they are most of the bytes, and rarely change.
+	keyCount int
+	keysHash uint64
+	keys     [][]byte // only after loadKeys
 }
 
 // IsArchived reports whether the store has an archived order with the id. If it can't be read, the answer is false.
@@ -82,8 +71,8 @@ func (o *origin) hides(other *origin, s stored) bool {
 	return o.rank != other.rank && (lead > 0 || lead == 0 && o.rank < other.rank)
 }
 
-// encodeOrigins returns nil if all origins are empty.
-func encodeOrigins(origins []origin) (out []byte) {
+// appendOrigins appends nothing if all origins are empty.
+func appendOrigins(out []byte, origins []origin) []byte {
 	number := func(n int64) { out = binary.AppendVarint(out, n) }
 	flag := func(isSet bool) {
 		if isSet {
@@ -93,14 +82,16 @@ func encodeOrigins(origins []origin) (out []byte) {
 		}
 	}
 	for _, o := range origins {
-		if len(o.orders)+len(o.keys) == 0 {
+		if len(o.orders)+o.keyCount == 0 {
 			continue
 		}
-		out = slices.Grow(out, 32+48*len(o.keys))
 		number(o.rank)
 		number(int64(len(o.archive)))
 		out = append(out, o.archive...)
 		flag(o.isWaiting)
+		number(int64(o.digest))
+		number(int64(o.keyCount))
+		number(int64(o.keysHash))
 		number(int64(len(o.orders)))
 		for _, s := range o.orders {
 			number(s.createdAt)
@@ -109,11 +100,6 @@ func encodeOrigins(origins []origin) (out []byte) {
 			number(s.lastEvent)
 			flag(s.isLoose)
 			number(int64(s.hash))
-		}
-		number(int64(len(o.keys)))
-		for _, key := range o.keys {
-			number(int64(len(key)))
-			out = append(out, key...)
 		}
 	}
 	return out
@@ -128,53 +114,12 @@ func decodeOrigins(data []byte) (origins []origin) {
 		return n
 	}
 	for in.Len() > 0 {
-		o := origin{rank: number(), archive: string(in.Next(int(number()))), isWaiting: number() == 1}
+		o := origin{rank: number(), archive: string(in.Next(int(number()))), isWaiting: number() == 1,
+			digest: uint64(number()), keyCount: int(number()), keysHash: uint64(number())}
 		for range number() {
 			o.orders = append(o.orders, stored{number(), number(), number(), number(), number() == 1, uint64(number())})
-		}
-		o.keys = make([][]byte, number())
-		for i := range o.keys {
-			o.keys[i] = in.Next(int(number()))
 		}
 		origins = append(origins, o)
 	}
 	return origins
-}
-
-const cacheBytes = 2 << 20 // for each of the two generations
-
-// directoryCache spares most searches of LevelDB, because orders mostly change while they are new, and ids mostly rise.
-type directoryCache struct {
-	newer, older map[string][]byte
-	bytes        int    // of newer
-	lastID       string // no key of the directory is after this one
-}
-
-// isAfter compares ids as numbers compare: a longer one is later.
-func isAfter(a, b string) bool { return len(a) > len(b) || len(a) == len(b) && a > b }
-
-func (c *directoryCache) update(batch map[string][]byte, lastID string) {
-	c.lastID = lastID
-	for key, value := range batch {
-		if key[:1] != directoryPrefix {
-			continue
-		}
-		if c.newer == nil || c.bytes > cacheBytes {
-			c.newer, c.older, c.bytes = map[string][]byte{}, c.newer, 0
-		}
-		const entryBytes = 64
-		c.newer[key], c.bytes = value, c.bytes+entryBytes+len(key)+cap(value)
-		delete(c.older, key)
-	}
-}
-
-func (e *edit) committedOrigins(key string) ([]byte, error) {
-	value, ok := e.cache.newer[key]
-	if !ok {
-		value, ok = e.cache.older[key]
-	}
-	if ok || isAfter(key, e.cache.lastID) {
-		return value, nil
-	}
-	return e.db.Get(key)
 }

@@ -11,7 +11,12 @@
 //	store.go      opening, committing, and deleting unused files
 //	apply.go      changes, and which copy of an order counts
 //	directory.go  where the orders with an id are
-//	segment.go    segments and their marks
+//	cache.go      spares most searches of the directory
+//	keys.go       the keys for links
+//	segment.go    segments
+//	marks.go      which of their orders count
+//	table.go      which columns a table stores, and how it gets the others from its orders
+//	dictionary.go the strings of a column
 //	overlay.go    the format of orders that aren't in files yet
 //	parquet.go    the format of the files
 //	merge.go      writing, merging and purging segments

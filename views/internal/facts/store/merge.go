@@ -21,7 +21,12 @@ const (
 	mergeWidth    = 6 // how many segments of similar size are worth merging
 )
 
-var serialColumn = facts.Column{Name: "_serial", Kind: facts.Number}
+// An order changes for some days, until it is delivered, and each change leaves a dead copy behind. Merging its segment
+// before then would write most rows for nothing. But many small segments slow down scans.
+const (
+	youngMs         = 7 * 24 * 60 * 60 * 1000 // before the newest order
+	youngMergeWidth = 16
+)
 
 // trimOverlays writes the largest overlays as files, until all together are within the limit, and each within half.
 func (e *edit) trimOverlays(limit int) error {
@@ -45,9 +50,17 @@ func (e *edit) trimOverlays(limit int) error {
 }
 
 // Merge does one merge if any is due, and reports whether it did. Scans continue meanwhile, but changes wait.
-func (s *Store) Merge() (merged bool, err error) {
+func (s *Store) Merge() (merged bool, err error) { return s.merge(youngMs) }
+
+func (s *Store) merge(youngFor int64) (merged bool, err error) {
 	err = s.edit(func(e *edit) error {
-		from, to := dueMerge(e.segments, s.segmentOrders)
+		var end int64
+		for _, g := range e.segments {
+			if !g.isOverlay() {
+				end = max(end, g.created(e.schema).To)
+			}
+		}
+		from, to := e.dueMerge(end - youngFor)
 		if merged = from < to; !merged {
 			return nil
 		}
@@ -58,28 +71,43 @@ func (s *Store) Merge() (merged bool, err error) {
 
 // dueMerge returns a range of segments that is worth rewriting: several of similar size, or one with many dead orders.
 // The result must be well above the largest part, so that an order is rewritten only a few times.
-func dueMerge(segments []*segment, maxOrders int) (from, to int) {
-	for from, first := range segments {
-		orders, rows, largest, size := 0, 0, 0, int64(0)
-		for n, g := range segments[from:] {
+func (e *edit) dueMerge(youngSince int64) (from, to int) {
+	for from, first := range e.segments {
+		orders, rows, largest, size, isYoung := 0, 0, 0, int64(0), false
+		for n, g := range e.segments[from:] {
 			if g.isOverlay() || g.Span != first.Span {
 				break
 			}
 			orders, largest, size = orders+g.Orders-g.dead, max(largest, g.Orders-g.dead), size+g.bytes()
 			rows += max(g.Files[facts.Items].Rows, g.Files[facts.Events].Rows)
-			if orders > maxOrders || rows > segmentRows || size > segmentBytes {
+			if orders > e.segmentOrders || rows > segmentRows || size > segmentBytes {
 				break
 			}
-			isLarge := orders > maxOrders*2/3 || rows > segmentRows*2/3 || size > segmentBytes*2/3
-			if (n+1 >= mergeWidth || isLarge) && largest*5 <= orders*3 {
+			isLarge := orders > e.segmentOrders*2/3 || rows > segmentRows*2/3 || size > segmentBytes*2/3
+			isWide := n+1 >= mergeWidth
+			isDue := isWide || isLarge
+			if isYoung = isYoung || g.created(e.schema).To > youngSince; isYoung {
+				isDue = isWide && isLarge || n+1 >= youngMergeWidth
+			}
+			if isDue && largest*5 <= orders*3 {
 				to = from + n + 1
 			}
 		}
-		if to > 0 || first.dead*2 > first.Orders {
+		if to > 0 || !first.isOverlay() && e.isWasteful(first, youngSince) {
 			return from, max(to, from+1)
 		}
 	}
 	return 0, 0
+}
+
+// isWasteful reports whether a segment has so many dead orders that it is worth rewriting alone. A small one in a
+// current span isn't, because it will soon be merged.
+func (e *edit) isWasteful(g *segment, youngSince int64) bool {
+	hasMany := g.dead > e.segmentOrders/4
+	if g.created(e.schema).To > youngSince {
+		return g.dead == g.Orders || hasMany && g.dead*4 > g.Orders*3
+	}
+	return g.dead == g.Orders || (hasMany || g.Span < spanOf(youngSince)) && g.dead*2 > g.Orders
 }
 
 func (g *segment) bytes() (n int64) {
@@ -89,12 +117,12 @@ func (g *segment) bytes() (n int64) {
 	return n
 }
 
-// Flush writes all orders to files, does the merges that are due, and drops dead orders. Other programs then find the
-// same rows in the files as a scan does, unless an order has several copies.
+// Flush writes all orders to files, merges them regardless of their age, and drops dead orders. Other programs then
+// find the same rows in the files as a scan does, unless an order has several copies.
 func (s *Store) Flush() error {
 	err := s.edit(func(e *edit) error { return e.trimOverlays(0) })
 	for more := true; more && err == nil; {
-		more, err = s.Merge()
+		more, err = s.merge(0)
 	}
 	if err != nil {
 		return err
@@ -166,6 +194,8 @@ func (e *edit) rewrite(from, to int) error {
 			return err
 		}
 	}
+	e.writtenOrders.Add(int64(g.Orders))
+	e.writtenBytes.Add(g.bytes())
 	described, err := json.Marshal(g)
 	if e.batch[g.key()] = described; err != nil {
 		return err
@@ -176,15 +206,11 @@ func (e *edit) rewrite(from, to int) error {
 // absorb moves a part's count and marks to the segment that replaces it, and deletes the part's records.
 func (e *edit) absorb(g, part *segment) {
 	g.Orders += part.Orders - part.dead
-	for p := (place{part.Span, part.From}); p.Serial < part.To; p.Serial++ {
-		if m := part.markOf(p.Serial); m == dead {
-			e.batch[p.key(markPrefix)] = nil
-		} else if m == hidden {
-			g.setMark(p.Serial, hidden)
-		}
-		if part.isOverlay() && part.overlay[p.Serial-part.From] != nil {
+	e.moveMarks(g, part)
+	for i, data := range part.overlay {
+		if data != nil {
 			g.Orders++
-			e.dropOverlayKey(p)
+			e.dropOverlayKey(place{part.Span, part.From + int64(i)})
 		}
 	}
 	if !part.isOverlay() {
@@ -194,17 +220,21 @@ func (e *edit) absorb(g, part *segment) {
 
 // writeTable copies one table of the parts to a file of g, with one column in memory at a time.
 func (s *Store) writeTable(g *segment, t facts.Table, parts []*segment, m *scratch) (err error) {
-	columns := append(slices.Clip(s.schema.Columns[t]), serialColumn)
+	var columns []facts.Column
+	for _, c := range s.tables[t].columns {
+		columns = append(columns, c.Column)
+	}
+	if t == facts.Orders {
+		columns = append(columns, linkColumns[:]...)
+	}
 	readers, kept, rows := make([]columnReader, len(parts)), make([][]int32, len(parts)), 0
 	for i, part := range parts {
-		if readers[i], err = s.reader(part, t, &m.buffers); err != nil {
+		r := s.reader(part, t, m)
+		defer r.close()
+		if err = r.selectRows(hidden); err != nil {
 			return err
 		}
-		defer readers[i].close()
-		if err = m.selectRows(part, readers[i], len(columns)-1, hidden); err != nil {
-			return err
-		}
-		kept[i], rows = slices.Clone(m.Rows), rows+len(m.Rows)
+		readers[i], kept[i], rows = r.own, slices.Clone(m.Rows), rows+len(m.Rows)
 	}
 	w, err := createFile(s.path(g, t), rows, &m.buffers)
 	if err != nil {
@@ -212,14 +242,14 @@ func (s *Store) writeTable(g *segment, t facts.Table, parts []*segment, m *scrat
 	}
 	defer w.to.Close() // finish syncs, which reports write errors
 	m.Vectors = resized(m.Vectors, 1)
-	var out dictionary
+	out := &m.merged
 	for c, column := range columns {
 		out.start(&m.Vectors[0], column)
 		for i, r := range readers {
 			if parts[i].isOverlay() { // it is written alone, and has no dead orders
 				err = r.read(c, out.into)
 			} else if err = r.read(c, &m.spare); err == nil {
-				m.gather(&out, kept[i])
+				m.gather(out, kept[i])
 			}
 			if err != nil {
 				return err

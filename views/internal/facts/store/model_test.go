@@ -14,8 +14,17 @@ var (
 	testColumns = []facts.Column{{Name: facts.OrderID, Kind: facts.Text, Unique: true},
 		{Name: facts.CreatedAt, Kind: facts.Time}, {Name: facts.Position, Kind: facts.Number},
 		{Name: "customer", Kind: facts.Text}, {Name: "at", Kind: facts.Time}}
-	testSchema = &facts.Schema{Columns: [3][]facts.Column{testColumns, testColumns, testColumns}}
+	testSchema = &facts.Schema{Columns: [3][]facts.Column{testColumns, repeating(0, 1, 4), repeating(0, 1)}}
 )
+
+// repeating returns the columns of a table in which some have the order's values.
+func repeating(indexes ...int) []facts.Column {
+	columns := slices.Clone(testColumns)
+	for _, i := range indexes {
+		columns[i].Repeated = true
+	}
+	return columns
+}
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -32,15 +41,18 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-// order returns a fact with an item and an event for each of the times.
+// order returns a fact with an event for each of the times, and an item for the first two.
 func order(id string, createdAt int64, customer string, times ...int64) facts.Fact {
 	row := func(position int, at int64) []facts.Cell {
 		return []facts.Cell{{Text: id}, {Number: createdAt}, {Number: int64(position)}, {Text: customer}, {Number: at}}
 	}
 	f := facts.Fact{Key: facts.Key{ID: id, CreatedAt: createdAt}}
-	f.Rows[facts.Orders] = [][]facts.Cell{row(0, facts.Missing)}
+	first := append(slices.Clip(times), facts.Missing)[0]
+	f.Rows[facts.Orders] = [][]facts.Cell{row(0, first)}
 	for i, at := range times {
-		f.Rows[facts.Items] = append(f.Rows[facts.Items], row(i, facts.Missing))
+		if i < 2 {
+			f.Rows[facts.Items] = append(f.Rows[facts.Items], row(i, first))
+		}
 		f.Rows[facts.Events] = append(f.Rows[facts.Events], row(i, at))
 	}
 	return f

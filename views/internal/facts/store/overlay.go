@@ -9,27 +9,41 @@ import (
 
 // appendFact encodes an order for an overlay. Each table has its size in bytes, its number of rows, and then its cells
 // column by column. A cell starts with its length, doubled, plus one if all further rows have the same value.
-func appendFact(out []byte, schema *facts.Schema, f *facts.Fact) []byte {
+func appendFact(out []byte, tables *[len(facts.Tables)]table, f *facts.Fact) []byte {
 	for t, rows := range f.Rows {
 		start := len(out)
 		out = binary.AppendUvarint(append(out, 0, 0, 0, 0), uint64(len(rows)))
-		for c := 0; c < len(schema.Columns[t]) && len(rows) > 0; c++ {
-			last, isText := len(rows)-1, schema.Columns[t][c].Kind.IsText()
+		for i := 0; i < len(tables[t].columns) && len(rows) > 0; i++ {
+			column := &tables[t].columns[i]
+			c, last := column.index, len(rows)-1
 			if c >= len(rows[0]) { // an extra column without a value
-				out = appendCell(out, &facts.Cell{Number: facts.Missing}, isText, 1)
+				out = appendCell(out, &facts.Cell{Number: facts.Missing}, column.isText, 1)
 				continue
 			}
-			for last > 0 && rows[last-1][c] == rows[last][c] {
+			for last > 0 && isSame(&rows[last-1][c], &rows[last][c], column.isText) {
 				last--
 			}
 			for _, row := range rows[:last] {
-				out = appendCell(out, &row[c], isText, 0)
+				out = appendCell(out, &row[c], column.isText, 0)
 			}
-			out = appendCell(out, &rows[last][c], isText, 1)
+			out = appendCell(out, &rows[last][c], column.isText, 1)
 		}
 		binary.LittleEndian.PutUint32(out[start:], uint32(len(out)-start))
 	}
 	return out
+}
+
+// cellsOf returns a cursor at the start of one table in an encoded order.
+func cellsOf(data []byte, t facts.Table) cursor {
+	for range t {
+		data = data[binary.LittleEndian.Uint32(data):]
+	}
+	rows, n := binary.Uvarint(data[4:])
+	return cursor{data, 4 + n, int(rows)}
+}
+
+func isSame(a, b *facts.Cell, isText bool) bool {
+	return isText && a.Text == b.Text || !isText && a.Number == b.Number
 }
 
 func appendCell(out []byte, c *facts.Cell, isText bool, isLast byte) []byte {
@@ -48,7 +62,6 @@ func appendCell(out []byte, c *facts.Cell, isText bool, isLast byte) []byte {
 type cursor struct {
 	cells    []byte
 	at, rows int
-	serial   int64
 }
 
 func (c *cursor) next() (cell []byte, isLast bool) {
@@ -62,45 +75,53 @@ func (c *cursor) next() (cell []byte, isLast bool) {
 }
 
 type overlayReader struct {
-	columns       []facts.Column
+	segment       *segment
+	columns       []column
 	orders        []cursor
 	column, total int
 	dictionary    *dictionary
 }
 
-func readOverlay(g *segment, t facts.Table, columns []facts.Column, d *dictionary) *overlayReader {
-	r := &overlayReader{columns: columns, orders: make([]cursor, 0, len(g.overlay)), dictionary: d}
-	for i, data := range g.overlay {
+// readOverlay returns a reader that keeps its cursors in the given memory.
+func readOverlay(g *segment, t *table, cursors *[]cursor, d *dictionary) *overlayReader {
+	r := &overlayReader{segment: g, columns: t.columns, orders: (*cursors)[:0], dictionary: d}
+	for _, data := range g.overlay {
 		if data == nil {
 			continue
 		}
-		for range t {
-			data = data[binary.LittleEndian.Uint32(data):]
-		}
-		if rows, n := binary.Uvarint(data[4:]); rows > 0 {
-			r.orders = append(r.orders, cursor{data, 4 + n, int(rows), g.From + int64(i)})
-			r.total += int(rows)
+		if c := cellsOf(data, t.Table); c.rows > 0 {
+			r.orders, r.total = append(r.orders, c), r.total+c.rows
 		}
 	}
+	*cursors = r.orders
 	return r
 }
 
 func (r *overlayReader) rows() int { return r.total }
-func (r *overlayReader) close()    {}
+func (r *overlayReader) close()    { clear(r.orders) }
+
+// readLinks works out one of the linkColumns.
+func (r *overlayReader) readLinks(t facts.Table, v *facts.Vector) {
+	reset(v)
+	for i, data := range r.segment.overlay {
+		if data != nil && t == facts.Orders {
+			v.Numbers = append(v.Numbers, r.segment.From+int64(i))
+		} else if data != nil {
+			v.Numbers = append(v.Numbers, int64(cellsOf(data, t).rows))
+		}
+	}
+}
 
 func (r *overlayReader) read(column int, v *facts.Vector) error {
-	if column == len(r.columns) {
-		reset(v)
-		for _, o := range r.orders {
-			v.Numbers = repeat(v.Numbers, o.serial, o.rows)
-		}
+	if column >= len(r.columns) {
+		r.readLinks(facts.Table(column-len(r.columns)), v)
 		return nil
 	}
 	if column < r.column {
 		return fmt.Errorf("column %s was requested twice", r.columns[column].Name)
 	}
-	r.dictionary.start(v, r.columns[column])
-	isText := r.columns[column].Kind.IsText()
+	r.dictionary.start(v, r.columns[column].Column)
+	isText := r.columns[column].isText
 	for i := range r.orders {
 		o := &r.orders[i]
 		for skip := column - r.column; skip > 0; {

@@ -155,16 +155,17 @@ func (w *fileWriter) finish() error {
 type fileReader struct {
 	*file
 	*buffers
-	from *os.File
-}
-
-func readFile(path string, f *file, buf *buffers) (columnReader, error) {
-	from, err := os.Open(path)
-	return &fileReader{f, buf, from}, err
+	path string
+	from *os.File // nil until a page is needed
 }
 
 func (r *fileReader) rows() int { return r.Rows }
-func (r *fileReader) close()    { _ = r.from.Close() }
+
+func (r *fileReader) close() {
+	if r.from != nil {
+		_ = r.from.Close()
+	}
+}
 
 func (r *fileReader) read(column int, v *facts.Vector) (err error) {
 	c := &r.Columns[column]
@@ -208,11 +209,16 @@ func (r *fileReader) decodeNumbers(v *facts.Vector) (err error) {
 }
 
 // load checks a page, and decompresses it into r.plain.
-func (r *fileReader) load(p page) error {
+func (r *fileReader) load(p page) (err error) {
+	if r.from == nil {
+		if r.from, err = os.Open(r.path); err != nil {
+			return err
+		}
+	}
 	r.packed = resized(r.packed, int(p.Size))
-	_, err := r.from.ReadAt(r.packed, int64(p.At))
+	_, err = r.from.ReadAt(r.packed, int64(p.At))
 	if errors.Is(err, io.EOF) || err == nil && crc32.ChecksumIEEE(r.packed) != p.CRC {
-		return fmt.Errorf("%w: wrong checksum in %s", ErrDamaged, r.from.Name())
+		return fmt.Errorf("%w: wrong checksum in %s", ErrDamaged, r.path)
 	}
 	if err == nil {
 		r.plain, err = s2.Decode(r.plain[:cap(r.plain)], r.packed)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 
 	"weir/views/internal/facts"
 )
@@ -96,16 +95,6 @@ func (n *Snapshot) Keys(from, to []byte, visit func(key []byte) bool) error {
 	}))
 }
 
-// scratch is the memory of one scan or merge.
-type scratch struct {
-	facts.Block
-	buffers
-	spare   facts.Vector
-	recoded []int32
-}
-
-var scratchPool = sync.Pool{New: func() any { return new(scratch) }}
-
 // Scan implements facts.Source.
 func (n *Snapshot) Scan(ctx context.Context, r facts.Read, each func(*facts.Block) error) error {
 	newestFirst := slices.Clone(n.segments)
@@ -128,7 +117,7 @@ func (n *Snapshot) scan(ctx context.Context, segments []*segment, r facts.Read, 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if !g.mayMatch(n.store.schema, &r) || r.Skip != nil && r.Skip(g.created(n.store.schema)) {
+		if !n.store.mayMatch(g, &r) || r.Skip != nil && r.Skip(g.created(n.store.schema)) {
 			continue
 		}
 		err := n.store.noteDamage(n.store.readBlock(g, r.Table, wanted, m))
@@ -143,12 +132,13 @@ func (n *Snapshot) scan(ctx context.Context, segments []*segment, r facts.Read, 
 }
 
 // mayMatch reports whether a segment may have rows in a read's period.
-func (g *segment) mayMatch(schema *facts.Schema, r *facts.Read) bool {
+func (s *Store) mayMatch(g *segment, r *facts.Read) bool {
 	var has facts.Period
 	if r.Time == facts.CreatedAt {
-		has = g.created(schema)
-	} else if i := schema.Index(r.Table, r.Time); i >= 0 && !g.isOverlay() {
-		c := &g.Files[r.Table].Columns[i]
+		has = g.created(s.schema)
+	} else if i := s.schema.Index(r.Table, r.Time); i >= 0 && !g.isOverlay() {
+		t, at := s.tables[r.Table].find(i)
+		c := &g.Files[t].Columns[at]
 		has = facts.Period{From: c.Min, To: c.Max + 1}
 	}
 	isBefore := func(a, b facts.Period) bool { return a.To != 0 && b.From != 0 && a.To <= b.From }
@@ -158,34 +148,12 @@ func (g *segment) mayMatch(schema *facts.Schema, r *facts.Read) bool {
 type wantedColumn struct{ column, vector int }
 
 func (s *Store) readBlock(g *segment, t facts.Table, wanted []wantedColumn, m *scratch) error {
-	r, err := s.reader(g, t, &m.buffers)
-	if err != nil {
-		return err
-	}
+	r := s.reader(g, t, m)
 	defer r.close()
 	for _, w := range wanted {
 		if err := r.read(w.column, &m.Vectors[w.vector]); err != nil {
 			return err
 		}
 	}
-	return m.selectRows(g, r, len(s.schema.Columns[t]), visible)
-}
-
-// selectRows sets m.Rows to the rows whose mark is at most the given one.
-func (m *scratch) selectRows(g *segment, r columnReader, serials int, upTo mark) error {
-	rows := resized(m.Rows, r.rows())
-	if m.Rows = rows; g.marks == nil {
-		for i := range rows {
-			rows[i] = int32(i)
-		}
-		return nil
-	}
-	rows, err := rows[:0], r.read(serials, &m.spare)
-	for i, serial := range m.spare.Numbers {
-		if g.markOf(serial) <= upTo {
-			rows = append(rows, int32(i))
-		}
-	}
-	m.Rows = rows
-	return err
+	return r.selectRows(visible)
 }

@@ -19,16 +19,17 @@ import (
 )
 
 // layout is the version of the stored formats. A store with another one is emptied.
-const layout = 4
+const layout = 5
 
 // The keys in LevelDB.
 const (
 	checkpointKey   = "c"
 	directoryPrefix = "d" // id → origins
+	keysPrefix      = "e" // id and origin → its Change.Keys
 	formatKey       = "f"
 	indexPrefix     = "k" // one of Change.Keys → nothing
 	lastIDKey       = "l" // see directoryCache
-	markPrefix      = "m" // place → mark
+	markPrefix      = "m" // first place and segment → markPage
 	overlayPrefix   = "o" // place → encoded fact
 	segmentPrefix   = "s" // first place → segment
 )
@@ -56,11 +57,14 @@ type Config struct {
 type Store struct {
 	dir                          string
 	schema, public               *facts.Schema // with and without the extra columns
+	tables                       [len(facts.Tables)]table
 	format                       []byte
 	log                          *slog.Logger
 	overlayOrders, segmentOrders int
 	lastNumber                   atomic.Int64
 	damage                       atomic.Pointer[error]
+
+	versions, writtenOrders, writtenBytes, indexBytes atomic.Int64 // see Stats
 
 	// The locks are taken in this order. Replacing db, current or isClosed also takes editMu.
 	editMu    sync.Mutex
@@ -89,9 +93,10 @@ func Open(cfg Config) (s *Store, err error) {
 		format: fmt.Appendln(nil, layout, cfg.Content), current: &state{version: start, rowsVersion: start},
 		snapshots: map[*Snapshot]bool{}, unused: map[string]uint64{}}
 	s.schema = cfg.Schema.WithExtra()
-	for t, columns := range s.schema.Columns {
-		for _, c := range columns {
-			s.format = fmt.Appendln(s.format, t, c.Name, c.Kind, c.Decimals)
+	for _, t := range facts.Tables {
+		s.tables[t] = newTable(s.schema, t)
+		for _, c := range s.tables[t].columns {
+			s.format = fmt.Appendln(s.format, t, c.index, c.Name, c.Kind, c.Decimals)
 		}
 	}
 	if err := s.reopen(func() error { return nil }); err != nil {
@@ -133,16 +138,16 @@ func (e *edit) load() error {
 	}
 	lastID, idErr := e.db.Get(lastIDKey)
 	e.batch[formatKey], e.lastID, err = e.format, string(lastID), cmp.Or(err, idErr)
-	each := func(prefix string, isValid func(p place, value []byte) bool) {
+	each := func(prefix string, isValid func(key, value []byte) bool) {
 		scanErr := e.db.Scan(prefix, after(prefix), false, func(key, value []byte) bool {
-			if err == nil && !isValid(placeOf(key), value) {
+			if err == nil && !isValid(key, value) {
 				err = fmt.Errorf("%w: a segment is missing or incomplete", ErrDamaged)
 			}
 			return err == nil
 		})
 		err = cmp.Or(err, scanErr)
 	}
-	each(segmentPrefix, func(_ place, value []byte) bool {
+	each(segmentPrefix, func(_, value []byte) bool {
 		g := new(segment)
 		ok := json.Unmarshal(value, g) == nil
 		for _, t := range facts.Tables {
@@ -153,17 +158,11 @@ func (e *edit) load() error {
 		e.lastNumber.Store(max(e.lastNumber.Load(), g.Number))
 		return ok
 	})
-	each(overlayPrefix, func(p place, value []byte) bool {
-		e.setOverlay(p, bytes.Clone(value))
+	each(overlayPrefix, func(key, value []byte) bool {
+		e.setOverlay(placeOf(key), bytes.Clone(value))
 		return true
 	})
-	each(markPrefix, func(p place, value []byte) bool {
-		i, ok := locate(e.segments, p)
-		if ok {
-			e.segments[i].setMark(p.Serial, mark(value[0]))
-		}
-		return ok
-	})
+	each(markPrefix, e.loadMarks)
 	return err
 }
 
@@ -245,6 +244,11 @@ func (s *Store) edit(change func(*edit) error) error {
 	}
 	if err == nil {
 		s.cache.update(e.batch, e.lastID)
+		size := 0
+		for key, value := range e.batch {
+			size += len(key) + len(value)
+		}
+		s.indexBytes.Add(int64(size))
 	}
 	s.mu.Lock()
 	unused := e.written
@@ -302,20 +306,28 @@ func (s *Store) Checkpoint() ([]byte, error) {
 	return checkpoint, s.noteDamage(err)
 }
 
-// Stats is the size of a store.
+// Stats is the size of a store, and its work since it was opened.
 type Stats struct {
 	Orders   int   // including further copies of an order
 	Segments int   // that have files
 	Bytes    int64 // of those files
+
+	Versions      int64 // the facts of all changes, apart from skipped ones
+	WrittenOrders int64 // to files, including by merges
+	WrittenBytes  int64 // likewise
+	IndexBytes    int64 // keys and values written to LevelDB, before its own compression and merges
 }
 
-// Stats returns the current size.
-func (s *Store) Stats() (stats Stats) {
+// Stats returns the current size and counts.
+func (s *Store) Stats() Stats {
+	stats := Stats{Versions: s.versions.Load(), WrittenOrders: s.writtenOrders.Load(),
+		WrittenBytes: s.writtenBytes.Load(), IndexBytes: s.indexBytes.Load()}
 	snap := s.Snapshot()
 	defer snap.Close()
 	for _, g := range snap.segments {
 		if !g.isOverlay() {
-			stats = Stats{stats.Orders + g.Orders - g.dead, stats.Segments + 1, stats.Bytes + g.bytes()}
+			stats.Orders += g.Orders - g.dead
+			stats.Segments, stats.Bytes = stats.Segments+1, stats.Bytes+g.bytes()
 		}
 		for _, data := range g.overlay {
 			if data != nil {

@@ -192,12 +192,16 @@ func TestSegmentsArePlainParquet(t *testing.T) {
 	s := open(t, t.TempDir())
 	must(t, s.Apply([]Change{{ID: "a", Facts: []facts.Fact{order("a", 5, "ann", 7, facts.Missing)}}}, nil))
 	must(t, s.Flush())
-	data, err := os.ReadFile(filesOf(s, "events-*")[0])
-	must(t, err)
-	rows := make([]parquet.Row, 3)
-	n, err := parquet.NewReader(bytes.NewReader(data)).ReadRows(rows)
-	if got := fmt.Sprint(rows[:n]); got != "[[a 5 0 ann 7 0] [a 5 1 ann <null> 0]]" || err != nil && err != io.EOF {
-		t.Errorf("rows %s, error %v", got, err)
+	for table, want := range map[string]string{
+		"orders": "[[a 5 0 ann 7 0 2 2]]", "items": "[[5 0 ann] [5 1 ann]]", "events": "[[5 0 ann 7] [5 1 ann <null>]]",
+	} {
+		data, err := os.ReadFile(filesOf(s, table+"-*")[0])
+		must(t, err)
+		rows := make([]parquet.Row, 3)
+		n, err := parquet.NewReader(bytes.NewReader(data)).ReadRows(rows)
+		if got := fmt.Sprint(rows[:n]); got != want || err != nil && err != io.EOF {
+			t.Errorf("%s: rows %s, error %v", table, got, err)
+		}
 	}
 }
 
