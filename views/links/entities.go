@@ -17,8 +17,11 @@ func Entities(row *table.Order) (entities []string) {
 		if id == "" {
 			return
 		}
-		if entity := entityOf(kind, id); !slices.Contains(entities, entity) {
-			entities = append(entities, entity)
+		isSame := func(entity string) bool { // without building the string, because payments repeat most entities
+			return len(entity) == len(kind)+1+len(id) && strings.HasPrefix(entity, kind) && strings.HasSuffix(entity, id)
+		}
+		if id = rule.EntityID(id); !slices.ContainsFunc(entities, isSame) {
+			entities = append(slices.Grow(entities, max(8-len(entities), 0)), kind+":"+id)
 		}
 	}
 	addClient := func(c *table.Client) {

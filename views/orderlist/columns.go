@@ -18,6 +18,11 @@ import (
 // lists its values for all of the order's items or events. Most orders share these lists, so they compress well.
 type Columns struct {
 	fields []metric.Field // those that the schema doesn't have
+
+	// Cells reuses these.
+	events []metric.Facts
+	list   []byte
+	cells  []facts.Cell
 }
 
 // The columns that aren't fields. They are missing for archived orders.
@@ -46,12 +51,17 @@ func listValue(v string) string {
 	case "false":
 		return "%f"
 	}
-	return escaper.Replace(v)
+	for i := range len(v) {
+		if v[i] == separator[0] || v[i] == '%' {
+			return escaper.Replace(v)
+		}
+	}
+	return v
 }
 
 // NewColumns returns the columns for the custom fields that are declared now.
 func NewColumns(schema *facts.Schema) *Columns {
-	return &Columns{slices.DeleteFunc(metric.Fields(), func(d metric.Field) bool {
+	return &Columns{fields: slices.DeleteFunc(metric.Fields(), func(d metric.Field) bool {
 		i := schema.Index(facts.Orders, d.Name)
 		isRenamed := event.AttributeOf(d.Name) != nil && facts.ColumnOf(d.Name) != d.Name
 		return d.Scope == metric.OfOrder && i >= 0 && schema.Columns[facts.Orders][i].Kind.IsText() && !isRenamed
@@ -78,20 +88,21 @@ func (c *Columns) All() []facts.Column {
 }
 
 // Cells returns an order's values for All. Its position counts from the first of its row's earlier orders.
+// The next call overwrites the result, so only one goroutine may call it.
 func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 	created, age := links.TimeOf(o)/1000, int64(facts.Missing)
 	risk, agesFrom := riskOf(o)
 	if agesFrom != 0 {
 		age = int64(agesFrom) - created
 	}
-	events, list := make([]metric.Facts, 0, len(o.Entries)+4), make([]byte, 0, 1024)
+	events, list := c.events[:0], c.list[:0]
 	orders.Counted(o, func(f *metric.Facts) {
 		if seconds := int64(f.At)/1000 - created; seconds != 0 {
 			list = strconv.AppendInt(list, seconds, 10)
 		}
 		events, list = append(events, *f), append(list, separator...)
 	})
-	cells := append(make([]facts.Cell, 0, 3+len(c.fields)),
+	cells := append(c.cells[:0],
 		facts.Cell{Number: int64(statesOf(o)|risk) | int64(position)<<positionShift},
 		facts.Cell{Number: age}, facts.Cell{Text: string(list)})
 	order := &metric.Facts{Order: o}
@@ -116,5 +127,6 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 	for _, end := range ends {
 		cells, start = append(cells, facts.Cell{Text: all[start:end]}), end
 	}
+	c.events, c.list, c.cells = events, list, cells
 	return cells
 }

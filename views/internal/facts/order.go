@@ -61,7 +61,11 @@ type row struct {
 
 // OfOrder returns the fact of one order, without the earlier orders that had its id.
 func (s *Schema) OfOrder(id string, o *table.Order) Fact {
-	r := summarize(id, o)
+	r := s.row
+	if r == nil {
+		r = new(row)
+	}
+	r.summarize(id, o)
 	sale := r.sale()
 	refunds, rest := refundsOf(o, sale)
 	f := Fact{Key: r.key, IsLoose: !o.Created}
@@ -105,8 +109,8 @@ func (s *Schema) add(f *Fact, t Table, r *row) {
 
 // summarize works out what an order's events and items add up to. The order's method and brand are those of its
 // largest capture or, until there is one, of its latest payment.
-func summarize(id string, o *table.Order) *row {
-	r := &row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: o.SoldAtMs()}
+func (r *row) summarize(id string, o *table.Order) {
+	*r = row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), soldAt: o.SoldAtMs()}
 	if r.isPlaced = o.IsPlaced(); r.isPlaced || !o.Created {
 		r.items = o.Items
 	}
@@ -132,7 +136,6 @@ func summarize(id string, o *table.Order) *row {
 	for _, item := range o.Items {
 		r.units += item.Quantity
 	}
-	return r
 }
 
 // paidBy takes the order's method and brand from a payment. A card that was tried with another method is forgotten.

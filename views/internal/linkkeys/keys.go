@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strings"
 
 	"weir/topology/table"
@@ -27,11 +28,13 @@ var (
 
 // Of returns a key for each of an order's entities, and one for its number unless that is its id.
 func Of(id string, row *table.Order) (keys [][]byte) {
-	for _, entity := range links.Entities(row) {
-		keys = append(keys, keyOf(entity, links.Use{Order: id, AtMs: links.TimeOf(row)}))
-	}
+	entities, use := links.Entities(row), links.Use{Order: id, AtMs: links.TimeOf(row)}
 	if number := row.GetNumber(); number != "" && number != id {
-		keys = append(keys, keyOf(OfNumber(number), links.Use{Order: id, AtMs: links.TimeOf(row)}))
+		entities = append(entities, OfNumber(number))
+	}
+	keys = slices.Grow(keys, len(entities))
+	for _, entity := range entities {
+		keys = append(keys, keyOf(entity, use))
 	}
 	return keys
 }

@@ -29,6 +29,7 @@ type Content struct {
 type Deriver struct {
 	schema *facts.Schema
 	extras []extra
+	row    table.Order
 	cells  []facts.Cell
 }
 
@@ -53,9 +54,9 @@ func (d *Deriver) Of(key string, value []byte, isArchived bool) (c Content, err 
 	if isArchived {
 		id, row, err = orders.ParseArchived([]byte(key), value)
 	} else if value != nil {
-		row = table.OrderFromVTPool()
-		defer row.ReturnToVTPool() // facts share only its strings
-		err = row.UnmarshalVT(value)
+		row = &d.row
+		defer row.ResetVT() // facts share only its strings
+		err = row.UnmarshalVTUnsafe(value)
 	}
 	if c.ID = id; err != nil || row == nil || row.IsVacated() {
 		return c, err
