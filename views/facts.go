@@ -32,6 +32,7 @@ type Facts struct {
 
 	progress    atomic.Pointer[factsProgress]
 	hurry       chan struct{} // somebody waits for the feed
+	isAsked     atomic.Bool   // a person does, which also shortens its wait for history
 	purgeWanted atomic.Pointer[string]
 	rebuilds    atomic.Int64
 	// lacksArchive is set while the store may have deleted expired orders without having their archived copies.
@@ -42,9 +43,10 @@ type Facts struct {
 // factsProgress is what the feed last reported. It is never modified.
 type factsProgress struct {
 	store                 *store.Store // nil until the store is known to match the topics
-	next                  []int64      // by partition of the changelog
+	next                  []int64      // by partition of the changelog: everything before is stored
+	ends                  []int64      // likewise: how far lag counts
 	lag                   int64
-	isComplete            bool
+	isComplete, isLoading bool
 	tableRuns             int64 // the orders view's runs when the topics were last checked
 	keptSince, tableSince event.UnixMilli
 	purged                string
@@ -89,7 +91,7 @@ func (f *Facts) Peek() (*store.Snapshot, error) {
 		return nil, &query.NotReadyError{Table: "the store of facts", Why: "it is starting"}
 	}
 	snap := p.store.Snapshot()
-	snap.Partial = !p.isComplete || !f.progress.Load().isComplete // a rebuild may have started meanwhile
+	snap.Partial = p.isLoading || !p.isComplete || !f.progress.Load().isComplete // a rebuild may have started meanwhile
 	snap.KeptSince = int64(p.keptSince)
 	return snap, nil
 }
@@ -97,6 +99,7 @@ func (f *Facts) Peek() (*store.Snapshot, error) {
 // Snapshot is like Peek, but first waits briefly until the store has everything that the orders table shows. If that
 // takes too long, the snapshot is partial.
 func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
+	f.isAsked.Store(true)
 	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag, true)
 	gaps := f.closedGaps.Load()
 	snap, err := f.Peek()
@@ -125,7 +128,7 @@ func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64,
 		if isComplete && p.tableRuns >= runs && p.behind(offsets) == 0 && p.store.Damage() == nil {
 			return true
 		}
-		if tasks.Wake(f.hurry); p.lag > maxLag {
+		if tasks.Wake(f.hurry); p.lag > maxLag || p.isLoading && f.orders.hasHistoryWaiting() {
 			return false
 		}
 		select {
@@ -137,10 +140,12 @@ func (f *Facts) awaitOffsets(ctx context.Context, offsets []int64, maxLag int64,
 }
 
 // behind returns how many records the store lacks up to the given offsets of the changelog.
-func (p *factsProgress) behind(offsets []int64) (records int64) {
-	for partition, offset := range offsets {
-		if partition < len(p.next) {
-			offset -= p.next[partition]
+func (p *factsProgress) behind(offsets []int64) int64 { return recordsBetween(p.next, offsets) }
+
+func recordsBetween(from, to []int64) (records int64) {
+	for partition, offset := range to {
+		if partition < len(from) {
+			offset -= from[partition]
 		}
 		records += max(0, offset)
 	}
@@ -160,15 +165,22 @@ type FactsStatus struct {
 	Orders       int
 	SegmentBytes int64
 	Rebuilds     int64 // since the server started
+	Loading      bool  // it follows history only now and then, so answers are partial
+
+	// The embedded store's work since the server started: see store.Stats.
+	DerivedOrders, WrittenOrders, WrittenBytes, IndexBytes int64
 }
 
 // Status returns the store's size and progress.
 func (f *Facts) Status() FactsStatus {
 	p := f.progress.Load()
-	s := FactsStatus{Complete: p.isComplete, Rebuilds: f.rebuilds.Load()}
+	s := FactsStatus{Complete: p.isComplete, Rebuilds: f.rebuilds.Load(), Loading: p.isLoading}
 	if p.store != nil {
 		stats := p.store.Stats()
-		s.Orders, s.SegmentBytes, s.LagRecords = stats.Orders, stats.Bytes, max(p.lag, p.behind(f.orders.Visible()))
+		s.Orders, s.SegmentBytes = stats.Orders, stats.Bytes
+		s.LagRecords = p.lag + recordsBetween(p.ends, f.orders.Visible())
+		s.DerivedOrders, s.WrittenOrders = stats.Versions, stats.WrittenOrders
+		s.WrittenBytes, s.IndexBytes = stats.WrittenBytes, stats.IndexBytes
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
@@ -61,7 +62,9 @@ func (f *factsFeed) collect(r *kgo.Record) {
 		return
 	}
 	if r.Key[0] != 0 {
-		if isArchived := r.Topic != f.orders.table; isArchived || !f.replaced.has(r) {
+		// An erased row is stored even if it is replaced, because that is what schedules a purge.
+		isArchived := r.Topic != f.orders.table
+		if isArchived || !f.replaced.has(r) || f.isComplete && isErased(r.Value) {
 			f.batch.add(r, isArchived)
 		}
 	} else if n, ok := orders.ParseArchiveNote(r.Key, r.Value); ok {
@@ -69,6 +72,8 @@ func (f *factsFeed) collect(r *kgo.Record) {
 		f.at.KeptSince, f.at.TableSince = max(f.at.KeptSince, n.KeptSince), max(f.at.TableSince, n.TableSince)
 	}
 }
+
+func isErased(row []byte) bool { return bytes.Contains(row, []byte(rows.StandPrefix)) }
 
 // apply stores and empties the batch, and returns the changes to rows, without their facts. While no order changes, it
 // rarely writes the checkpoint.
@@ -79,14 +84,16 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 	changes = make([]store.Change, 0, len(f.batch.rows))
 	each := func(yield func(*store.Change) bool) {
 		var c store.Change
-		for _, row := range f.batch.rows {
-			if c = f.changeOf(row); !yield(&c) {
+		var row batchRow
+		derive := func(c *store.Change) { f.derive(c, row) }
+		for _, row = range f.batch.rows {
+			if c = changeOf(row, derive); !yield(&c) {
 				return
 			}
-			if c.Replaced && (row.isArchived || bytes.Contains(row.value, []byte(rows.StandPrefix))) {
+			if c.Replaced && (row.isArchived || isErased(row.value)) {
 				f.at.noteErasure(time.Now())
 			}
-			if c.Facts = nil; !row.isArchived {
+			if c.Facts, c.Derive = nil, nil; !row.isArchived {
 				changes = append(changes, c)
 			}
 		}
@@ -96,16 +103,20 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 	return changes, err
 }
 
-// changeOf derives what the store keeps of a record.
-func (f *factsFeed) changeOf(r batchRow) store.Change {
+// changeOf returns the change for a record, which is decoded only if the store doesn't have it yet.
+func changeOf(r batchRow, derive func(*store.Change)) store.Change {
+	c := store.Change{ID: r.key, Partition: r.partition, Digest: xxhash.Sum64(r.value), Derive: derive}
+	if r.isArchived {
+		c.Archive = r.key
+		c.ID, _, _ = orders.ParseArchived([]byte(r.key), nil) // derive reports an invalid key
+	}
+	return c
+}
+
+func (f *factsFeed) derive(c *store.Change, r batchRow) {
 	content, err := f.deriver.Of(r.key, r.value, r.isArchived)
 	if err != nil {
 		f.orders.NoteDamaged(r.key, err)
 	}
-	c := store.Change{ID: content.ID, Partition: r.partition, Facts: content.Facts, Keys: content.Keys,
-		IsWaiting: content.IsWaiting}
-	if r.isArchived {
-		c.Archive = r.key
-	}
-	return c
+	c.Facts, c.Keys, c.IsWaiting = content.Facts, content.Keys, content.IsWaiting
 }

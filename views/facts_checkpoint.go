@@ -46,6 +46,14 @@ func (c *factsCheckpoint) lag() (records int64) {
 	return records
 }
 
+// read returns the sum of the offsets, which grows whenever a position moves.
+func (c *factsCheckpoint) read() (sum int64) {
+	for _, p := range c.Positions {
+		sum += p.Next
+	}
+	return sum
+}
+
 // match updates the positions from the partitions that exist now, and reports whether any are new or gone.
 func (c *factsCheckpoint) match(partitions []sink.Partition, now time.Time) (changed bool, err error) {
 	var matched []*factsPosition

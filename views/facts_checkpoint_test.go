@@ -56,3 +56,25 @@ func TestCasesWakeTheFactsAtOnceOnlyInAQuietShop(t *testing.T) {
 		t.Errorf("woken for %d of 1000 orders when busy, and %d of 50 when quiet", busy, quiet)
 	}
 }
+
+func TestTheWaitForHistoryEnds(t *testing.T) {
+	const day = 24 * time.Hour
+	for _, c := range []struct {
+		historyState
+		waits bool
+	}{
+		{historyState{tombstones: day}, false},
+		{historyState{isWaiting: true, waited: time.Minute, tombstones: day}, true},
+		{historyState{isWaiting: true, waited: historyWait, tombstones: day}, false},
+		{historyState{isWaiting: true, waited: time.Minute, tombstones: 2 * time.Minute}, false},
+		{historyState{isWaiting: true, isAsked: true, waited: time.Second, tombstones: day}, true},
+		{historyState{isWaiting: true, isAsked: true, waited: historyAskedWait, tombstones: day}, false},
+		{historyState{isWaiting: true, waited: time.Minute, quiet: factsRest, tombstones: day}, false},
+		{historyState{isArriving: true, tombstones: day}, true},
+		{historyState{isArriving: true, isAsked: true, tombstones: day}, false},
+	} {
+		if c.mustWait() != c.waits {
+			t.Errorf("%+v", c)
+		}
+	}
+}

@@ -25,13 +25,14 @@ import (
 // The feed works in rounds, and fetches nothing in between, so that it stores an order once for several events. A
 // waiting request ends the rest, and so do a backlog and the end of a burst, such as an import.
 const (
-	factsRest       = 20 * time.Second
-	factsBacklog    = 8192        // records
-	factsBurst      = 256         // records
-	factsCheckEvery = time.Minute // for topics that are new, grown or replaced
-	factsPollWait   = time.Second
-	factsAdminWait  = 30 * time.Second
-	factsFetchBytes = 1 << 20
+	factsRest        = 20 * time.Second
+	factsBacklog     = 8192             // records
+	factsLongBacklog = 8 * factsBacklog // replaces that while the group is behind too, as in an import
+	factsBurst       = 256              // records
+	factsCheckEvery  = time.Minute      // for topics that are new, grown or replaced
+	factsPollWait    = time.Second
+	factsAdminWait   = 30 * time.Second
+	factsFetchBytes  = 1 << 20
 )
 
 // errFactsKafka marks the errors that the feed retries itself, while the store goes on answering.
@@ -48,8 +49,10 @@ type factsFeed struct {
 	consumer           *kgo.Client
 	at                 factsCheckpoint
 	batch              factsBatch
-	replaced           replacedRecords // set only during a fill
+	replaced           replacedRecords // set only during a long round
+	hasGaps            bool            // records were skipped, and those that replace them may not be stored yet
 	isComplete         bool
+	isLoading          bool // it has waited for history, and that isn't over or isn't stored yet
 	tableRuns          int64
 	checkedAt, savedAt time.Time
 	warnedAt, deniedAt time.Time
@@ -64,7 +67,7 @@ func (f *factsFeed) run(ctx context.Context) error {
 			f.log.Warn("rebuilding the store of facts", "reason", err)
 			f.rebuilds.Add(1)
 			f.report(factsProgress{})
-			if f.isComplete, err = false, f.store.Reset(); err != nil {
+			if f.isComplete, f.isLoading, err = false, false, f.store.Reset(); err != nil {
 				return err
 			}
 		case errors.Is(err, errFactsKafka):
@@ -95,10 +98,11 @@ func (f *factsFeed) follow(ctx context.Context) error {
 	}
 	defer cl.Close()
 	defer f.closeConsumer()
-	for f.admin = kadm.NewClient(cl); ctx.Err() == nil; f.rest(ctx) {
+	for f.admin = kadm.NewClient(cl); ctx.Err() == nil; f.awaitHistory(ctx) {
 		if err := f.round(ctx); err != nil {
 			return err
 		}
+		f.rest(ctx)
 	}
 	return f.finish(ctx)
 }
@@ -112,20 +116,21 @@ func (f *factsFeed) finish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), factsPollWait)
 	defer cancel()
 	f.savedAt = time.Time{}
+	f.noteVisible()
 	return f.catchUp(ctx)
 }
 
 func (f *factsFeed) rest(ctx context.Context) {
 	var lull <-chan time.Time
 	var waiting int64 // when the lull began
-	for end := time.After(factsRest); f.tableRuns == f.orders.runs.Load(); {
+	for end := time.After(factsRest); !f.isLoading && f.tableRuns == f.orders.runs.Load(); {
 		select {
 		case <-f.orders.toFacts:
 			behind := f.progress.Load().behind(f.orders.Visible())
 			if behind >= factsBurst && behind > waiting+waiting/100 {
 				lull, waiting = time.After(time.Second), behind
 			}
-			if behind < factsBacklog {
+			if behind < factsBacklog || behind < factsLongBacklog && f.orders.waiting.Load() >= backlogRecords {
 				continue
 			}
 		case <-lull:
@@ -142,14 +147,16 @@ func (f *factsFeed) round(ctx context.Context) error {
 	if err := f.store.Damage(); err != nil {
 		return err
 	}
+	f.isAsked.Store(false)
 	purgeID, isPurgeDue := f.duePurge()
-	if isPurgeDue || f.tableRuns != f.orders.runs.Load() || time.Since(f.checkedAt) > factsCheckEvery {
+	isCheckDue := f.consumer == nil || f.tableRuns != f.orders.runs.Load() || time.Since(f.checkedAt) > factsCheckEvery
+	if isPurgeDue || isCheckDue {
 		if err := f.check(ctx); err != nil {
 			return err
 		}
 	}
-	if !f.isComplete && f.replaced == nil && f.at.lag() > lookAheadLag {
-		f.replaced = f.findReplaced(ctx)
+	if f.noteVisible(); f.replaced == nil && f.at.lag() > lookAheadLag {
+		f.replaced, f.hasGaps = f.findReplaced(ctx), true
 	}
 	err := f.catchUp(ctx)
 	if err == nil && isPurgeDue && f.at.lag() == 0 {
@@ -158,13 +165,17 @@ func (f *factsFeed) round(ctx context.Context) error {
 	return err
 }
 
-// catchUp stores everything that the orders table shows, or that is otherwise known to be in the topics.
-func (f *factsFeed) catchUp(ctx context.Context) error {
+// noteVisible makes the round include everything that the orders table shows.
+func (f *factsFeed) noteVisible() {
 	for partition, offset := range f.orders.Visible() {
 		if p := f.at.position(f.orders.table, int32(partition)); p != nil {
 			p.End = max(p.End, offset)
 		}
 	}
+}
+
+// catchUp stores everything that is known to be in the topics.
+func (f *factsFeed) catchUp(ctx context.Context) error {
 	if err := f.drain(ctx); err != nil {
 		return err
 	}
@@ -197,6 +208,7 @@ func (f *factsFeed) check(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%w: %w", errFactsKafka, err)
 	}
+	read := f.at.read()
 	changed, err := f.at.match(slices.Concat(changelog, archive), now)
 	if err != nil {
 		return err
@@ -205,7 +217,7 @@ func (f *factsFeed) check(ctx context.Context) error {
 		return errMissing
 	}
 	f.batch.needsArchive = false // the archive's ends now cover the deletions that were read
-	if f.checkedAt, f.tableRuns = now, runs; !changed && f.consumer != nil {
+	if f.checkedAt, f.tableRuns = now, runs; !changed && f.consumer != nil && f.at.read() == read {
 		return nil
 	}
 	if changed {
@@ -355,7 +367,8 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	f.lacksArchive.Store(lacksArchive)
 	wasComplete := f.isComplete
 	if isCaughtUp {
-		f.isComplete, f.replaced = true, nil
+		f.isComplete, f.replaced, f.hasGaps = true, nil, false
+		f.isLoading = f.isLoading && f.orders.hasHistoryWaiting()
 	}
 	if f.changed != nil && wasComplete && len(changes) > 0 {
 		f.changed(changes) // first, so that whoever waits for the store finds them in its feed
@@ -373,15 +386,19 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 
 // publish reports the checkpoint as stored, so the batch must be empty.
 func (f *factsFeed) publish() {
-	p := factsProgress{store: f.store, lag: f.at.lag(), isComplete: f.isComplete, tableRuns: f.tableRuns,
+	p := factsProgress{store: f.store, lag: f.at.lag(), isComplete: f.isComplete, isLoading: f.isLoading,
+		tableRuns: f.tableRuns,
 		keptSince: f.at.KeptSince, tableSince: f.at.TableSince, purged: f.at.PurgeID}
 	for _, at := range f.at.Positions {
 		if at.Topic == f.orders.table {
-			p.next = append(p.next, at.Next)
+			p.next, p.ends = append(p.next, at.Next), append(p.ends, max(at.Next, at.End))
 		}
 	}
 	if len(p.next) == len(f.at.Positions) { // without the archive
 		p.keptSince = max(p.keptSince, p.tableSince)
+	}
+	if f.hasGaps {
+		p.next = f.progress.Load().next
 	}
 	f.report(p)
 }

@@ -11,11 +11,12 @@ import (
 
 const (
 	lookAheadLag  = 2 * factsBacklog // fewer records aren't worth reading twice
-	lookAheadKeys = 200_000          // limits the memory; forgetting a key only means that its order is stored twice
+	lookAheadKeys = 400_000          // limits the memory; forgetting a key only means that its order is stored twice
 )
 
 // replacedRecords has a bit for each record of the changelog that a later one replaces. Until Kafka compacts it, the
-// changelog has a row for each event. Storing a row costs far more than reading it, so a fill first finds those to skip.
+// changelog has a row for each event. Storing a row costs far more than reading it, so a long round first finds those
+// to skip.
 type replacedRecords map[offsetGroup]uint64
 
 // offsetGroup identifies 64 adjacent offsets.
@@ -28,7 +29,8 @@ func (s replacedRecords) has(r *kgo.Record) bool {
 	return s[offsetGroup{r.Partition, r.Offset / 64}]>>(r.Offset%64)&1 == 1
 }
 
-// findReplaced reads the keys of the backlog. The store must count as incomplete until it has stored all of that.
+// findReplaced reads the keys of the backlog. The store must not report any offset as reached until it has stored all
+// of that.
 func (f *factsFeed) findReplaced(ctx context.Context) replacedRecords {
 	replaced, last, seed := replacedRecords{}, map[uint64]int64{}, maphash.MakeSeed()
 	note := func(records []*kgo.Record) error {
@@ -40,7 +42,9 @@ func (f *factsFeed) findReplaced(ctx context.Context) replacedRecords {
 			if offset, ok := last[key]; ok && offset < r.Offset {
 				replaced[offsetGroup{r.Partition, offset / 64}] |= 1 << (offset % 64)
 			}
-			last[key] = r.Offset
+			if last[key] = r.Offset; r.Value == nil { // so that only the orders in the table take memory
+				delete(last, key)
+			}
 		}
 		return nil
 	}

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"weir/processors/orders"
 	"weir/topology"
+	"weir/topology/engine"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
@@ -176,4 +178,53 @@ func TestAFillKeepsTheLastRowsAndExpiryHidesNone(t *testing.T) {
 		}
 		return got == want+" z="
 	})
+}
+
+func TestHistoryIsStoredOnceUnlessSomebodyAsks(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	k.create(topology.Archive)
+	marks, _ := (&table.Marks{WatermarkMs: time.Now().AddDate(-1, 0, 0).UnixMilli()}).MarshalVT()
+	k.write(row{topology.TableOrders, engine.MarksKey, 0, marks})
+	v, _, _ := k.open(t.TempDir())
+	until(t, "the store", func() bool { return v.Facts.IsComplete() && v.Orders.Progress().Watermark != 0 })
+	const orders = 6000
+	var first, last, expired []row
+	var want []string
+	for n := range orders {
+		id := fmt.Sprint(1000 + n)
+		first, last, want = append(first, soldTo(id, "ann")), append(last, soldTo(id, "bob")), append(want, id+"=bob")
+		if n%4 > 0 {
+			expired = append(expired, tombstoneOf(id), archivedAs(last[n]))
+		}
+	}
+	startHistory := func(rows []row) {
+		v.Orders.NoteWaiting(1_000_000)
+		k.write(rows...)
+		until(t, "the wait for history", func() bool { return v.Facts.Status().Loading })
+	}
+
+	startHistory(first)
+	k.write(slices.Concat(last, expired)...)
+	until(t, "the lag", func() bool { return v.Facts.Status().LagRecords >= 2*orders+orders*3/4 })
+	if got := v.Facts.Status(); got.Orders != 0 || !got.Complete {
+		t.Errorf("during history: %+v, want no orders, and a server that stays ready", got)
+	}
+	v.Orders.NoteWaiting(0)
+	awaitFacts(t, v, strings.Join(want, " "))
+	if got := v.Facts.Status(); got.DerivedOrders != orders || got.WrittenOrders > orders || got.Loading {
+		t.Errorf("after history: %+v, want %d orders stored once", got, orders)
+	}
+
+	startHistory(first[:300])
+	until(t, "progress for somebody who asks", func() bool {
+		snap, err := v.Facts.Snapshot(t.Context())
+		if err != nil || !snap.Partial || snap.Behind {
+			t.Fatalf("an answer during history doesn't say that orders are loading: %+v, %v", snap, err)
+		}
+		snap.Close()
+		return v.Facts.Status().DerivedOrders == orders+300
+	})
+	until(t, "a purge during history", func() bool { return v.Facts.Purge("request-1") })
 }

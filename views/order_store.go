@@ -80,6 +80,7 @@ func (s *storedOrders) lacks(offsets []int64) bool {
 func (s *storedOrders) list(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
 	source orderlist.Rows, each func(id string, o *rows.Order),
 ) (orderlist.Result, error) {
+	s.facts.isAsked.Store(true)
 	isCurrent := s.reaches(ctx, s.owner.orders.Visible())
 	snap, err := s.facts.Peek()
 	if err != nil { // the store is starting

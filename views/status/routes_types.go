@@ -46,6 +46,12 @@ type FactsStatus struct {
 	Orders       int   `json:"orders" doc:"stored orders, including archived ones"`
 	SegmentBytes int64 `json:"segment_bytes" doc:"the size of its Parquet files"`
 	Rebuilds     int64 `json:"rebuilds" doc:"rebuilds since the server opened the store; its log has the reasons"`
+	Loading      bool  `json:"loading,omitempty" doc:"it waits while history is processed, so answers are partial"`
+
+	DerivedOrders int64 `json:"derived_orders,omitempty" doc:"versions of orders that it has derived since the start"`
+	WrittenOrders int64 `json:"written_orders,omitempty" doc:"orders written to Parquet since the start, also by merges"`
+	WrittenBytes  int64 `json:"written_bytes,omitempty" doc:"bytes written to Parquet since the start"`
+	IndexBytes    int64 `json:"index_bytes,omitempty" doc:"bytes written to its LevelDB since the start"`
 }
 
 // Unjudged is one reason why fraud rules don't judge fresh events.

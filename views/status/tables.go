@@ -42,6 +42,15 @@ var (
 	factsOrders   = prometheus.NewDesc("weir_facts_orders", "Orders in the store of facts.", nil, nil)
 	factsBytes    = prometheus.NewDesc("weir_facts_segment_bytes", "Size of the facts' Parquet files.", nil, nil)
 	factsRebuilds = prometheus.NewDesc("weir_facts_rebuilds_total", "Rebuilds of the store of facts.", nil, nil)
+
+	factsDerived = prometheus.NewDesc("weir_facts_derived_orders_total",
+		"Versions of orders that the store of facts has derived.", nil, nil)
+	factsWrittenOrders = prometheus.NewDesc("weir_facts_written_orders_total",
+		"Orders written to the facts' Parquet files, including by merges.", nil, nil)
+	factsWrittenBytes = prometheus.NewDesc("weir_facts_written_bytes_total",
+		"Bytes written to the facts' Parquet files.", nil, nil)
+	factsIndexBytes = prometheus.NewDesc("weir_facts_index_written_bytes_total",
+		"Bytes of keys and values written to the LevelDB of the store of facts.", nil, nil)
 )
 
 // watched are counters of what should not happen: they are told as 0 before the first time, so that an increase from nothing is seen.
@@ -56,7 +65,8 @@ var watched = map[string][]string{
 // Describe implements prometheus.Collector.
 func (s *Tables) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{exactCount, viewLag, viewWatermark, viewPartitions, viewDamaged,
-		factsComplete, factsLag, factsOrders, factsBytes, factsRebuilds} {
+		factsComplete, factsLag, factsOrders, factsBytes, factsRebuilds,
+		factsDerived, factsWrittenOrders, factsWrittenBytes, factsIndexBytes} {
 		out <- d
 	}
 }
@@ -74,7 +84,11 @@ func (s *Tables) Collect(out chan<- prometheus.Metric) {
 	gauge(factsLag, float64(facts.LagRecords))
 	gauge(factsOrders, float64(facts.Orders))
 	gauge(factsBytes, float64(facts.SegmentBytes))
-	out <- prometheus.MustNewConstMetric(factsRebuilds, prometheus.CounterValue, float64(facts.Rebuilds))
+	for d, n := range map[*prometheus.Desc]int64{factsRebuilds: facts.Rebuilds, factsDerived: facts.DerivedOrders,
+		factsWrittenOrders: facts.WrittenOrders, factsWrittenBytes: facts.WrittenBytes,
+		factsIndexBytes: facts.IndexBytes} {
+		out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n))
+	}
 	for _, g := range groupViews(s.Views) {
 		p := g.view.Progress()
 		for name, n := range exactCounts(g, p) {
