@@ -15,13 +15,20 @@ import (
 )
 
 // CaseTables returns the tables that cases are made from.
-func (v *Views) CaseTables() queue.Tables { return caseTables{v.Alerts, v.List, new(atomic.Bool)} }
+func (v *Views) CaseTables() queue.Tables { return caseTables{v.Alerts, v.List, new(linkPace)} }
 
 // caseTables treats a corrupt row as missing, so that it can't block all cases. The indexes of both tables log it.
 type caseTables struct {
 	alerts *Alerts
 	list   *OrderList
-	behind *atomic.Bool // the store didn't catch up in time for the last changes that were taken
+	pace   *linkPace
+}
+
+// linkPace is how far the queue needs the store's links.
+type linkPace struct {
+	asked  atomic.Pointer[[]int64] // offsets in the changelog
+	wanted atomic.Bool             // see Hurry
+	behind atomic.Bool             // the store didn't catch up in time for the last changes that were taken
 }
 
 func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
@@ -59,32 +66,38 @@ func (l *wakeLimit) allows(now time.Time) bool {
 	return true
 }
 
-// inStep adapts take to the store, which reads the changelog at its own pace. A call may wake the store, and waits only
-// for what earlier calls asked of it. Changed orders also come from the table, so only their links can be late.
+// inStep adapts take to the store, which reads the changelog at its own pace. After Hurry, a call wakes the store. It
+// waits only for what was asked of the store before. Changed orders come from the table, so only links can be late.
 func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.Changes {
-	asked, limit := t.list.orders.Visible(), wakeLimit{}
+	p, limit := t.pace, wakeLimit{}
+	p.asked.Store(new(t.list.orders.Visible()))
 	return func() queue.Changes {
 		_, isFilled := t.list.stored.links()
-		t.behind.Store(!isFilled || !t.list.stored.reaches(context.Background(), asked))
-		if visible := t.list.orders.Visible(); !t.list.stored.lacks(visible) {
-			asked = visible
-		} else if limit.allows(time.Now()) {
-			asked = visible
-			tasks.Wake(t.list.stored.facts.hurry)
+		p.behind.Store(!isFilled || !t.list.stored.reaches(context.Background(), *p.asked.Load()))
+		visible := t.list.orders.Visible()
+		if lacks := t.list.stored.lacks(visible); !lacks || p.wanted.Load() && limit.allows(time.Now()) {
+			p.asked.Store(&visible)
+			if p.wanted.Store(false); lacks {
+				tasks.Wake(t.list.stored.facts.hurry)
+			}
 		}
 		c := take()
-		if isFilled { // the queue takes AllOrders to mean that the links are complete
-			ids, all := table.Take()
-			c.Orders, c.AllOrders = append(c.Orders, ids...), c.AllOrders || all
+		if isFilled { // the queue takes AllRows to mean that the links are complete
+			c.Orders, c.AllRows = table.Take()
 		}
 		return c
 	}
 }
 
-// CatchUp waits briefly for the links of all orders in the table.
+// Hurry makes the next changes that are taken wake the store.
+func (t caseTables) Hurry() { t.pace.wanted.Store(true) }
+
+// CatchUp waits briefly for the links of all orders in the table. The links count as incomplete until they have those.
 func (t caseTables) CatchUp(ctx context.Context) {
 	if t.list.stored != nil {
-		t.list.stored.reaches(ctx, t.list.orders.Visible())
+		visible := t.list.orders.Visible()
+		t.pace.asked.Store(&visible)
+		t.list.stored.reaches(ctx, visible)
 	}
 }
 
@@ -121,7 +134,7 @@ func (t caseTables) Links(ctx context.Context) (*links.Index, bool, error) {
 		return nil, false, t.alerts.incomplete()
 	}
 	index, complete, err := t.list.peekLinks(ctx)
-	complete = complete && !t.behind.Load()
+	complete = complete && !t.pace.behind.Load()
 	if err == nil && !complete { // say so if the index is waiting for an instance
 		err = t.list.orders.reachable()
 	}

@@ -37,7 +37,7 @@ func (l *OrderList) peekLinks(ctx context.Context) (index *links.Index, complete
 // LinkChanges is what has changed in the orders table. The index of links already reflects it.
 type LinkChanges struct {
 	Orders   []string    // rows that were written or deleted
-	Entities []links.Key // the entities that those rows have, or had before
+	Entities []links.Key // the old and new entities of those rows, unless their links stayed the same
 	All      bool        // the index was built or rebuilt, or too much changed to list it
 }
 

@@ -44,21 +44,19 @@ func (s *storedOrders) changed(changes []store.Change) {
 		s.owner.eachFeed(func(f *LinkFeed) { f.orders.NoteAll() })
 		return
 	}
+	relinks := func(c *store.Change) bool { return !slices.EqualFunc(c.OldKeys, c.NewKeys, slices.Equal) }
 	for _, c := range changes {
-		if !slices.EqualFunc(c.OldKeys, c.NewKeys, slices.Equal) {
+		if relinks(&c) {
 			s.keys.Changed(slices.Concat(c.OldKeys, c.NewKeys))
 		}
 	}
 	s.owner.eachFeed(func(f *LinkFeed) {
 		var touched []links.Key
 		for _, c := range changes {
-			keys := c.NewKeys
-			if !slices.EqualFunc(c.OldKeys, keys, slices.Equal) {
-				keys = slices.Concat(c.OldKeys, keys)
-			}
-			touched = touched[:0]
-			for _, key := range keys {
-				touched = append(touched, links.KeyOf(linkkeys.Entity(key)))
+			if touched = touched[:0]; relinks(&c) { // most changes of an order leave its links as they are
+				for _, key := range slices.Concat(c.OldKeys, c.NewKeys) {
+					touched = append(touched, links.KeyOf(linkkeys.Entity(key)))
+				}
 			}
 			f.note(c.ID, touched)
 		}

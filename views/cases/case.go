@@ -42,7 +42,7 @@ type Case struct {
 	Held      Money // the part of Stoppable that is already held or blocked
 }
 
-// Alert is what a case keeps of an alert. Its explanation and history stay in the alerts table.
+// Alert is what a case keeps of an alert. Its explanation stays in the alerts table.
 type Alert struct {
 	ID, Entity                  string
 	Formerly                    []string
@@ -51,6 +51,14 @@ type Alert struct {
 	Status, Assignee            string // see StatusAt for snoozed alerts
 	Score, Hits, Revision       int64
 	Started, Last, SnoozedUntil event.UnixMilli
+	Changes                     []Change // oldest first
+}
+
+// Change is what a person's decision did to an alert.
+type Change struct {
+	Decision               string // its id, which all alerts of the decision share
+	Action, Author, Reason string
+	At                     event.UnixMilli // wall clock
 }
 
 // Reason sums up the alerts that one rule raised in a case.

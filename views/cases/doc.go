@@ -7,7 +7,8 @@
 //	joiner.go     keeps cases up to date, and rebuilds only what a change can affect
 //	memo.go       caches facts, and tracks what each result was computed from
 //	watch.go      finds the results that a change affects
-//	recent.go     reads orders through a bounded cache
+//	recent.go     reads orders and links through caches
+//	shelf.go      drops the alerts of decided cases from memory, and reads them again when they are needed
 //	order.go      what is kept of an order
 //	sharing.go    tells people from shared ids, and personal things from hubs
 //	footprint.go  finds the orders of an alert, and what it may be joined by

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"unique"
 
-	"github.com/cespare/xxhash/v2"
-
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/links"
@@ -29,7 +27,6 @@ type input struct {
 	footprint *footprint // only while its region is built
 	region    *region
 	removed   bool
-	history   uint64 // see hashOfHistory
 }
 
 // evidence is what an alert says about orders.
@@ -54,24 +51,31 @@ func (e *evidence) equal(other *evidence) bool {
 
 func (a *Alert) equal(other *Alert) bool { return reflect.DeepEqual(a, other) }
 
+// inputsOf returns the alerts of a row that belong in cases. The row may be nil.
+func inputsOf(entity string, row *table.Case) (all []*input) {
+	for _, a := range row.GetAlerts() {
+		if Includes(a) {
+			all = append(all, newInput(entity, a))
+		}
+	}
+	return all
+}
+
 func newInput(entity string, a *table.Alert) *input {
 	intern := func(s string) string { return unique.Make(s).Value() }
-	return &input{evidence: evidenceOf(entity, a), history: hashOfHistory(a), Alert: &Alert{
+	in := &input{evidence: evidenceOf(entity, a), Alert: &Alert{
 		ID: a.Id, Entity: entity, Formerly: a.Formerly, Rule: intern(a.Rule), Title: intern(a.Title),
 		Reason: intern(a.Reason), Typology: intern(a.Typology), Severity: intern(a.Severity), Status: intern(a.Status),
 		Assignee: a.Assignee, Score: a.Score, Hits: a.Hits, Revision: a.Revision, Started: event.UnixMilli(a.StartedMs),
 		Last: event.UnixMilli(a.LastMs), SnoozedUntil: event.UnixMilli(a.SnoozedUntilMs),
 	}}
-}
-
-// hashOfHistory detects changes to an alert's decisions. An erasure rewrites them without a new revision.
-func hashOfHistory(a *table.Alert) (sum uint64) {
 	for _, c := range a.History {
-		if c.Decision != "" {
-			sum += xxhash.Sum64String(c.Decision + "\x00" + c.Author + "\x00" + c.Reason)
+		if id, _, _ := strings.Cut(c.Decision, "/"); c.Decision != "" {
+			in.Changes = append(in.Changes,
+				Change{intern(id), intern(c.What), intern(c.Author), intern(c.Reason), event.UnixMilli(c.SeenAtMs)})
 		}
 	}
-	return sum
+	return in
 }
 
 func evidenceOf(entity string, a *table.Alert) (e evidence) {

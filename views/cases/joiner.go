@@ -25,6 +25,8 @@ type Options struct {
 	Exchange query.Exchange
 	// Trusted reports whether an entity, such as ip:192.0.2.1, is listed as shared by honest shoppers. It may be nil.
 	Trusted func(entity string) bool
+	// Alerts returns an entity's current row of the alerts table, or nil if it has none. Only Shelve needs it.
+	Alerts func(entity string) (*table.Case, error)
 }
 
 // Joiner keeps cases up to date. It isn't safe for concurrent use.
@@ -33,16 +35,21 @@ type Options struct {
 //
 //	orders ─► facts about people and things ─► each alert's footprint ─► the cases of each region
 //
-// Between updates, a region keeps only the keys of what it has read and of what it may be joined by. When one of those
-// is touched, the region goes through all steps again.
+// Between updates, a region keeps no orders, only the keys of what it has read and of what it may be joined by. When
+// one of those is touched, the region goes through all steps again.
 type Joiner struct {
 	source  Source
 	options Options
-	alerts  map[string][]*input // by entity
+
+	// By entity. All alerts of an entity are in the same region.
+	alerts     map[string][]*input
+	shelved    map[string]shelvedRow // instead of alerts
+	suspicions map[string]suspicion  // of both kinds; most entities have none
 
 	watches        watches
 	brief, lasting map[links.Key]*memo
 	recent         recent
+	lists          map[links.Key][]string // see ordersOf; emptied after each update
 	current        *reads
 	err            error // the first read that failed in this update
 
@@ -58,6 +65,8 @@ type region struct {
 	watch   *watch
 	alerts  []*input
 	caseIDs []string
+	lists   []orderList // the short lists that it has read
+	shelved []string    // its entities, while it has no alerts and lists in memory
 }
 
 // manyChanges is the number of new alerts and outdated regions from which an update trims the cache as it goes. A
@@ -66,8 +75,8 @@ const manyChanges = 256
 
 // NewJoiner returns a Joiner without alerts.
 func NewJoiner(source Source, options Options) *Joiner {
-	j := &Joiner{source: source, alerts: map[string][]*input{}, recentBytes: recentBytes, manyOrders: manyOrders,
-		manyChanges: manyChanges}
+	j := &Joiner{source: source, alerts: map[string][]*input{}, shelved: map[string]shelvedRow{},
+		suspicions: map[string]suspicion{}, recentBytes: recentBytes, manyOrders: manyOrders, manyChanges: manyChanges}
 	j.Reset(options)
 	return j
 }
@@ -84,28 +93,34 @@ func Build(rows map[string]*table.Case, source Source, options Options) ([]*Case
 
 // SetAlerts replaces the alerts of an entity. A nil row removes them.
 func (j *Joiner) SetAlerts(entity string, row *table.Case) {
-	before := j.alerts[entity]
+	before, after := j.alerts[entity], inputsOf(entity, row)
+	if s := suspicionOf(after); s != j.suspicions[entity] {
+		if j.suspicions[entity] = s; s == (suspicion{}) {
+			delete(j.suspicions, entity)
+		}
+		j.invalidate(itsAlerts.of(entity))
+	}
+	if shelved, ok := j.shelved[entity]; ok {
+		if shelved.sum != checksum(after) {
+			shelved.region.expire(j)
+		}
+		return
+	}
 	gone := make(map[string]*input, len(before))
 	for _, in := range before {
 		gone[in.ID] = in
 	}
-	var after []*input
-	for _, a := range row.GetAlerts() {
-		if !Includes(a) {
-			continue
-		}
-		in := newInput(entity, a)
-		if old := gone[a.Id]; old != nil && old.evidence.equal(&in.evidence) && old.Typology == in.Typology {
-			if !old.Alert.equal(in.Alert) || old.history != in.history {
-				old.Alert, old.history = in.Alert, in.history
+	for i, in := range after {
+		if old := gone[in.ID]; old != nil && old.evidence.equal(&in.evidence) && old.Typology == in.Typology {
+			if !old.Alert.equal(in.Alert) {
+				old.Alert = in.Alert
 				old.region.expire(j)
 			}
-			in = old
-			delete(gone, a.Id)
+			after[i] = old
+			delete(gone, in.ID)
 		} else {
 			j.added = append(j.added, in)
 		}
-		after = append(after, in)
 	}
 	for _, in := range gone {
 		in.removed = true
@@ -114,9 +129,11 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 	if j.alerts[entity] = after; after == nil {
 		delete(j.alerts, entity)
 	}
-	if suspicionOf(before) != suspicionOf(after) {
-		j.invalidate(itsAlerts.of(entity))
-	}
+}
+
+// Entities returns the entities that have alerts in cases, in no particular order.
+func (j *Joiner) Entities() []string {
+	return slices.AppendSeq(slices.Collect(maps.Keys(j.alerts)), maps.Keys(j.shelved))
 }
 
 // Touch reports that an order (order:id) has changed, or that an entity has gained or lost an order.
@@ -126,16 +143,26 @@ func (j *Joiner) Touch(entity string) { j.TouchKey(links.KeyOf(entity)) }
 func (j *Joiner) TouchKey(key links.Key) {
 	j.recent.forget(key)
 	j.invalidate(key)
+	delete(j.lists, key) // last, because regions that expire put their lists there
 }
 
 // Reset replaces the options and makes the next Update read all orders again.
 func (j *Joiner) Reset(options Options) {
-	j.options, j.watches, j.lasting, j.expired = options, watches{}, map[links.Key]*memo{}, nil
+	j.TouchOrders()
+	j.options, j.lists = options, map[links.Key][]string{}
+}
+
+// TouchOrders reports that any order may have changed. Entities that gain or lose one must still be touched.
+func (j *Joiner) TouchOrders() {
+	j.watches, j.lasting, j.expired = watches{}, map[links.Key]*memo{}, nil
 	j.recent = recent{young: map[links.Key]fetched{}}
 	for _, alerts := range j.alerts {
 		for _, in := range alerts {
 			in.region.expire(j)
 		}
+	}
+	for _, row := range j.shelved {
+		row.region.expire(j)
 	}
 }
 
@@ -156,7 +183,7 @@ func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
 		}
 	}
 	j.trim()
-	j.brief, j.expired, j.added = nil, nil, nil
+	j.brief, j.expired, j.added, j.lists = nil, nil, nil, map[links.Key][]string{}
 	if err, j.err = j.err, nil; err != nil {
 		for _, r := range regions {
 			r.caseIDs = nil // the caller never saw them
@@ -180,17 +207,21 @@ func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
 
 // expire queues a region for rebuilding. The region may be nil.
 func (r *region) expire(j *Joiner) {
-	if r != nil && r.watch.isActive() {
-		r.watch.end()
-		j.outdated = append(j.outdated, r)
+	if r == nil || !r.watch.isActive() {
+		return
 	}
+	r.watch.end()
+	for _, l := range r.lists {
+		j.lists[l.entity] = l.ids
+	}
+	j.outdated, r.lists = append(j.outdated, r), nil
 }
 
 // homeless returns the alerts that need a region, oldest first, because alerts of one time tend to share orders.
 func (j *Joiner) homeless() []*input {
 	alerts := slices.Clone(j.added)
 	for _, r := range j.outdated {
-		alerts, r.alerts = append(alerts, r.alerts...), nil
+		alerts, r.alerts = append(append(alerts, r.alerts...), j.unshelve(r)...), nil
 	}
 	alerts = slices.DeleteFunc(alerts, func(in *input) bool { return in.removed })
 	slices.SortFunc(alerts, compareInputs)
@@ -202,10 +233,13 @@ func (j *Joiner) homeless() []*input {
 func (j *Joiner) regroup(trims bool) (regions []*region) {
 	var groups []*group
 	owners, reached := map[links.Key]*group{}, map[*region]*group{}
-	for _, in := range j.homeless() {
+	for i, alerts := 0, j.homeless(); i < len(alerts); i++ { // the list grows by the shelved regions that are reached
+		in := alerts[i]
 		g := &group{alerts: []*input{in}}
 		groups = append(groups, g)
-		j.current = &reads{} // casesOf records the reads
+		if j.current = (&reads{}); i%readAheadAlerts == 0 { // casesOf records the reads
+			j.readAhead(alerts[i:])
+		}
 		for _, key := range j.trace(in).joinKeys() {
 			if owner := owners[key]; owner != nil {
 				merge(owner, g)
@@ -213,7 +247,10 @@ func (j *Joiner) regroup(trims bool) (regions []*region) {
 			}
 			owners[key] = g
 			for found := range j.watches.of(key) {
-				if r, ok := found.(*region); ok {
+				if r, ok := found.(*region); ok && r.shelved != nil {
+					r.expire(j)
+					alerts = append(alerts, j.unshelve(r)...)
+				} else if ok {
 					reached[r] = cmp.Or(reached[r], &group{alerts: r.alerts})
 					merge(reached[r], g)
 				}
@@ -250,6 +287,11 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 	})
 	for _, in := range r.alerts {
 		in.footprint = nil
+	}
+	for _, key := range read.keys {
+		if ids, ok := j.lists[key]; ok {
+			r.lists = append(r.lists, orderList{key, ids})
+		}
 	}
 	r.watch = j.watches.add(r, read.keys)
 	return all

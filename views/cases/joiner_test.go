@@ -31,7 +31,13 @@ type follower struct {
 
 func newFollower() *follower {
 	s := newTables()
-	return &follower{s, NewJoiner(s, inEuros), map[string]*Case{}}
+	return &follower{s, NewJoiner(s, s.options()), map[string]*Case{}}
+}
+
+// options returns the options of a joiner that can shelve.
+func (s *tables) options() Options {
+	return Options{Exchange: inEuros.Exchange,
+		Alerts: func(entity string) (*table.Case, error) { return s.alerts[entity], s.failure }}
 }
 
 func (f *follower) setOrder(id string, row *table.Order) {
@@ -130,7 +136,7 @@ func (f *follower) changeAtRandom(r *rand.Rand, values int) {
 }
 
 func TestUpdatesEqualAFreshBuild(t *testing.T) {
-	failure := errors.New("table is restoring")
+	failure, shelved := errors.New("table is restoring"), 0
 	for seed := range uint64(8) {
 		r, f := rand.New(rand.NewPCG(seed, 0)), newFollower()
 		if j := f.joiner; seed%4 != 3 { // so that this small shop has lasting memos and evictions
@@ -144,7 +150,9 @@ func TestUpdatesEqualAFreshBuild(t *testing.T) {
 			case 0:
 				f.failure = failure
 			case 1:
-				f.joiner.Reset(inEuros)
+				f.joiner.Reset(f.options())
+			case 2:
+				f.joiner.TouchOrders()
 			}
 			_, err := f.update()
 			if f.failure = nil; errors.Is(err, failure) {
@@ -157,8 +165,37 @@ func TestUpdatesEqualAFreshBuild(t *testing.T) {
 				t.Fatalf("seed %d, step %d:\n got %s\nwant %s", seed, step, dump(got), dump(want))
 			}
 			checkEachAlertIsInOneCase(t, f.tables, got)
+			if seed%2 == 0 {
+				f.decide(t, got, r)
+				shelved += len(f.joiner.shelved)
+			}
 		}
 	}
+	if shelved == 0 {
+		t.Error("no region was ever shelved")
+	}
+}
+
+// decide closes some cases, and shelves all that are decided.
+func (f *follower) decide(t *testing.T, all []*Case, r *rand.Rand) {
+	for _, c := range all {
+		if r.IntN(3) > 0 {
+			continue
+		}
+		for _, in := range c.Alerts {
+			row := f.alerts[in.Entity].CloneVT()
+			for _, a := range row.Alerts {
+				if a.Status == alert.Open {
+					a.Status = alert.Closed
+				}
+			}
+			f.setAlerts(in.Entity, row.Alerts...)
+		}
+	}
+	if _, err := f.update(); err != nil {
+		t.Fatal(err)
+	}
+	f.joiner.Shelve(slices.Collect(maps.Keys(f.alerts)))
 }
 
 func checkEachAlertIsInOneCase(t *testing.T, s *tables, all []*Case) {
@@ -263,6 +300,40 @@ func TestCasesAtRestKeepNoOrdersButFollowThem(t *testing.T) {
 		t.Errorf("%d cases changed and %d orders were read (%v), want 1 and 2", n, f.reads, err)
 	}
 	check(t, "cases", dump(f.sorted()), dump(f.build(t)))
+}
+
+func TestDecisionsAndLabelsNeedNoLookups(t *testing.T) {
+	f := newFollower()
+	f.joiner.recentBytes = 10 * orderBytes
+	f.plant(2*manyChanges, "")
+	step := func(name string, wantCases, wantLookups int) {
+		f.lookups = 0
+		if n, err := f.update(); err != nil || n != wantCases || f.lookups != wantLookups {
+			t.Errorf("%s: %d cases changed with %d lookups (%v), want %d and %d", name, n, f.lookups, err, wantCases,
+				wantLookups)
+		}
+	}
+	step("start", 2*manyChanges, 2*manyChanges*5) // a customer, email, address, card and device each
+	confirm := func() {
+		for entity, row := range f.alerts {
+			row.Alerts[0].Status = alert.Confirmed
+			f.joiner.SetAlerts(entity, row)
+		}
+	}
+	confirm()
+	step("decision", 2*manyChanges, 0)
+	f.joiner.Touch("order:o1")
+	step("label", 1, 0)
+	f.joiner.TouchOrders()
+	step("too many labels to list", 2*manyChanges, 0)
+	f.joiner.Touch("card:ko1")
+	step("new order with a card", 1, 1)
+
+	if f.joiner.Shelve(f.joiner.Entities()); len(f.joiner.alerts) > 0 {
+		t.Errorf("%d rows weren't shelved", len(f.joiner.alerts))
+	}
+	confirm()
+	step("the same rows again", 0, 0)
 }
 
 func TestAlertOnACardCoversItsWholeWindow(t *testing.T) {

@@ -56,12 +56,30 @@ func (j *Joiner) fetch(entity string, load func() (fetched, error)) fetched {
 	return f
 }
 
+// orderList is the ids of an entity's orders, newest first.
+type orderList struct {
+	entity links.Key
+	ids    []string
+}
+
 // ordersOf returns the ids of an entity's orders, newest first. It returns at most maxOrders.
+//
+// Looking up links is most of the cost of a case, and most changes leave them as they are. So short lists are noted in
+// j.lists, from which regions take them along to their next build.
 func (j *Joiner) ordersOf(entity string) []string {
-	ids := j.fetch(entity, func() (fetched, error) {
-		ids, err := j.source.OrdersOf(entity, maxOrders)
-		return fetched{ids: ids}, err
-	}).ids
+	key := links.KeyOf(entity)
+	ids, ok := j.lists[key]
+	if ok {
+		j.read(key)
+	} else {
+		ids = j.fetch(entity, func() (fetched, error) {
+			ids, err := j.source.OrdersOf(entity, maxOrders)
+			return fetched{ids: ids}, err
+		}).ids
+		if len(ids) < manyOrders {
+			j.lists[key] = ids
+		}
+	}
 	j.current.busy = j.current.busy || len(ids) >= j.manyOrders
 	return ids
 }
@@ -76,4 +94,16 @@ func (j *Joiner) order(id string) *order {
 		}
 		return fetched{order: newOrder(entity, row)}, err
 	}).order
+}
+
+const readAheadAlerts, readAheadOrders = 256, 4
+
+// readAhead reads some orders of the next alerts. A source whose links are in a remote database can then look up all of
+// their entities in one query.
+func (j *Joiner) readAhead(next []*input) {
+	for _, in := range next[:min(len(next), readAheadAlerts)] {
+		for _, m := range in.mentions[:min(len(in.mentions), readAheadOrders)] {
+			j.order(m.order)
+		}
+	}
 }

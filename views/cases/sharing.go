@@ -2,8 +2,10 @@ package cases
 
 import (
 	"slices"
+	"time"
 
 	"weir/topology/event"
+	"weir/views/internal/marks"
 	"weir/views/links"
 )
 
@@ -15,8 +17,7 @@ const (
 
 	// establishedAge is the age at which an account is established, as in the built-in rules.
 	establishedAge = 30 * day
-	// settleTime is how long an order must stay undisputed to count as good history.
-	settleTime = 14 * day
+	settleTime     = event.UnixMilli(marks.SettleTime / time.Millisecond)
 )
 
 // Why a link is ignored.
@@ -129,7 +130,7 @@ func (j *Joiner) standingOf(person string) standing {
 
 func (j *Joiner) findStanding(person string) standing {
 	j.read(itsAlerts.of(person))
-	if s := suspicionOf(j.alerts[person]); s != (suspicion{}) {
+	if s := j.suspicions[person]; s != (suspicion{}) {
 		return standing{suspicion: s}
 	}
 	orders, _ := j.sample(person)

@@ -23,6 +23,7 @@ type tables struct {
 	orders  map[string]*table.Order
 	index   links.Index
 	reads   int
+	lookups int
 	failure error
 }
 
@@ -36,6 +37,7 @@ func (s *tables) Order(id string) (*table.Order, error) {
 }
 
 func (s *tables) OrdersOf(entity string, limit int) (ids []string, err error) {
+	s.lookups++
 	uses, _ := s.index.Orders(entity, links.Span{}, limit)
 	for _, u := range uses {
 		ids = append(ids, u.Order)

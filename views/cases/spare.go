@@ -75,8 +75,9 @@ func (j *Joiner) hasEstablishedCard(v visit) bool {
 	return !slices.ContainsFunc(v.entities, func(e string) bool { return kindOf(e) == kindCard && !h.knew(e, v.order) })
 }
 
-// isErasedRegulars reports whether an erased order went well, and its person had long been a customer. Nothing tells
-// such an order from an intruder's any more, so it gets the benefit of the doubt unless it is known as fraud.
+// isErasedRegulars reports whether an erased order was probably placed by a regular: a long-time customer, with no
+// dispute or report of fraud. The erasure removed the card and device that could prove otherwise, so the order gets the
+// benefit of the doubt.
 func (j *Joiner) isErasedRegulars(o *order, person string) bool {
 	return o.erased && o.isGood() && !o.fraud && j.habitsOf(person).knew(person, o)
 }

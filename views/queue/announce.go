@@ -3,6 +3,7 @@ package queue
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,17 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 	var last *caseevents.Snapshot
 	var version uint64
 	return func(ctx context.Context) (*caseevents.Snapshot, error) {
-		state, err := s.State(ctx)
+		var all []*Entry
+		var caseOf map[string]string // by alert id
+		state, err := s.peek(ctx, func(x *index) {
+			if last != nil && s.state.Version == version {
+				return
+			}
+			all, caseOf = slices.Clone(x.entries), make(map[string]string, len(x.byAlert))
+			for id, e := range x.byAlert {
+				caseOf[id] = e.key.id
+			}
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -29,35 +40,42 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 		if state.Meta().Partial || p.LagRecords > 0 && delay > maxCopyDelay {
 			return nil, notReady("the tables are being read")
 		}
-		if last == nil || state.Version != version {
-			all, err := s.All(ctx, nil)
-			if err != nil {
-				return nil, err
-			}
-			last, version = snapshotOf(all), state.Version
+		if caseOf != nil {
+			last, version = snapshotOf(all, caseOf, last, version), state.Version
 		}
 		return last, nil
 	}
 }
 
-// snapshotOf resolves ids from the entries themselves, because the index may have changed since they were read.
-func snapshotOf(all []*Entry) *caseevents.Snapshot {
-	caseOf := map[string]string{} // by alert id
-	s := &caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Resolve: func(id string) string {
+// snapshotOf returns the snapshot of all cases, sorted by id. To avoid unpacking them all, it copies those that haven't
+// changed from the last snapshot, which may be nil, and whose State.Version is given.
+func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapshot, version uint64) (
+	s *caseevents.Snapshot) {
+	s = &caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Resolve: func(id string) string {
 		alertID, _ := cases.AlertOf(id)
 		return caseOf[alertID]
 	}, Erased: map[string]string{}}
+	slices.SortFunc(all, compareIDs)
+	hasErased := map[string]bool{}
+	if last != nil {
+		for _, id := range last.Erased {
+			hasErased[id] = true
+		}
+	}
 	for i, e := range all {
+		if last != nil && e.packed != nil && e.packed.since <= version && !hasErased[e.key.id] {
+			at, _ := slices.BinarySearchFunc(last.Cases, e.key.id,
+				func(c caseevents.Case, id string) int { return strings.Compare(c.ID, id) })
+			s.Cases[i] = last.Cases[at]
+			continue
+		}
+		e = e.unpacked()
 		isErased := true
 		for _, a := range e.Alerts {
 			if _, id, _ := strings.Cut(a.Entity, ":"); table.IsStandIn(id) {
 				s.Erased[originOf(a)] = e.ID
 			} else {
 				isErased = false
-			}
-			caseOf[a.ID] = e.ID
-			for _, id := range a.Formerly {
-				caseOf[id] = e.ID
 			}
 		}
 		scope := caseevents.Scope{Severity: e.Severity}

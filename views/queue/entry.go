@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unique"
 
 	"weir/topology/alert"
 	"weir/topology/event"
-	"weir/topology/table"
 	"weir/views/cases"
 	"weir/views/search"
 )
@@ -23,12 +23,21 @@ type Entry struct {
 	Decisions    []Decision      // newest first
 
 	weight float64 // the money at risk in approximate euros, so that a case without an exchange rate is still ranked
-	text   string  // its sentence and its rules' titles, in lowercase
 
 	// A search reads these for every case. Reading them from Case instead would cost several cache misses each time.
-	key                     sortKey
-	atRisk, stoppable, held cases.Money
-	idBits                  uint64 // the bits of its entities' ids; see bitOf
+	key                      sortKey
+	traits                   unique.Handle[traits]
+	started, last, decidedAt event.UnixMilli
+	atRisk, stoppable, held  cases.Money
+	idBits                   uint64 // the bits of its entities' ids; see bitOf
+
+	packed *packed // if set, it replaces Case and Decisions. Such an entry never leaves this package; see unpacked
+}
+
+// traits is what a search needs of a case, and many cases have in common. Lists have one item on each line.
+type traits struct {
+	severity, rules, typologies string
+	text                        string // its sentence and its rules' titles, in lowercase
 }
 
 // Decision is one action of a person, on some or all alerts of a case.
@@ -54,11 +63,10 @@ func newEntry(c *cases.Case, decisions []Decision, now time.Time) *Entry {
 	for _, entity := range c.Entities {
 		e.idBits |= bitOf(idOf(entity))
 	}
-	texts := []string{c.Sentence}
-	for _, r := range c.Reasons {
-		texts = append(texts, r.Alert.Title)
+	e.traits, e.started, e.last = unique.Make(traitsOf(c)), c.Started, c.Last
+	if d := e.Verdict(); d != nil {
+		e.decidedAt = d.At
 	}
-	e.text = strings.ToLower(strings.Join(texts, "\n"))
 	var earlier string // who had the case when it was decided
 	for _, a := range c.Alerts {
 		status := a.StatusAt(now)
@@ -73,6 +81,17 @@ func newEntry(c *cases.Case, decisions []Decision, now time.Time) *Entry {
 	}
 	e.Assignee = cmp.Or(e.Assignee, earlier)
 	return e
+}
+
+func traitsOf(c *cases.Case) traits {
+	var rules, typologies []string
+	texts := []string{c.Sentence}
+	for _, r := range c.Reasons {
+		rules, typologies = append(rules, r.Alert.Rule), append(typologies, r.Alert.Typology)
+		texts = append(texts, r.Alert.Title)
+	}
+	return traits{c.Severity, strings.Join(rules, "\n"), strings.Join(typologies, "\n"),
+		strings.ToLower(strings.Join(texts, "\n"))}
 }
 
 func isDecided(status string) bool {
@@ -94,37 +113,13 @@ func (e *Entry) Verdict() *Decision {
 	return nil
 }
 
-// histories holds the decisions on each alert that has any, by entity.
-type histories map[string][]history
-
-type history struct {
-	alert   string
-	changes []*table.Change
-}
-
-// set replaces the decisions on an entity's alerts. The row may be nil.
-func (h histories) set(entity string, row *table.Case) {
-	var all []history
-	for _, a := range row.GetAlerts() {
-		changes := slices.DeleteFunc(slices.Clone(a.History), func(c *table.Change) bool { return c.Decision == "" })
-		if len(changes) > 0 && cases.Includes(a) {
-			all = append(all, history{a.Id, changes})
-		}
-	}
-	h[entity] = all
-}
-
-// of returns the decisions on a case, newest first. A decision on several alerts is listed once.
-func (h histories) of(c *cases.Case) []Decision {
+// decisionsOn returns the decisions on a case, newest first. A decision on several alerts is listed once.
+func decisionsOn(c *cases.Case) []Decision {
 	var all []Decision
 	position := map[string]int{} // in all, by id
 	for _, a := range c.Alerts {
-		i := slices.IndexFunc(h[a.Entity], func(of history) bool { return of.alert == a.ID })
-		if i < 0 {
-			continue
-		}
 		var counted []string
-		for _, change := range h[a.Entity][i].changes {
+		for _, change := range a.Changes {
 			d := decisionOf(change)
 			if _, known := position[d.ID]; !known {
 				position[d.ID], all = len(all), append(all, d)
@@ -142,11 +137,10 @@ func (h histories) of(c *cases.Case) []Decision {
 	return all
 }
 
-// decisionOf returns the decision that a change belongs to. Its id is the part of the change's id before any slash.
-func decisionOf(c *table.Change) Decision {
-	id, _, _ := strings.Cut(c.Decision, "/")
-	d := Decision{ID: id, Action: c.What, Author: c.Author, Reason: c.Reason, At: event.UnixMilli(c.SeenAtMs)}
-	if strings.HasPrefix(id, undoPrefix) {
+// decisionOf returns the decision that a change belongs to.
+func decisionOf(c cases.Change) Decision {
+	d := Decision{ID: c.Decision, Action: c.Action, Author: c.Author, Reason: c.Reason, At: c.At}
+	if strings.HasPrefix(d.ID, undoPrefix) {
 		d.Action, d.Reason = Undo, ""
 	}
 	return d

@@ -10,14 +10,15 @@ import (
 	"weir/views/query"
 )
 
-// index holds all cases. Service guards it with a lock.
+// index holds all cases, some of them packed. Service guards it with a lock.
 type index struct {
 	entries  []*Entry       // in no order
 	position map[string]int // in entries, by case id
 	byAlert  map[string]*Entry
 	byOrder  entriesBy
 	overlaps map[string]struct{} // the orders that are in several cases
-	snoozed  map[*Entry]struct{}
+	snoozed  set
+	unpacked set // the decided cases that aren't packed yet
 
 	open     int // cases that need a decision
 	exchange query.Exchange
@@ -25,7 +26,7 @@ type index struct {
 
 func newIndex() *index {
 	return &index{position: map[string]int{}, byAlert: map[string]*Entry{}, byOrder: entriesBy{},
-		overlaps: map[string]struct{}{}, snoozed: map[*Entry]struct{}{}}
+		overlaps: map[string]struct{}{}, snoozed: set{}, unpacked: set{}}
 }
 
 // entriesBy maps a key to its cases. Most keys have one.
@@ -49,7 +50,7 @@ func (x *index) apply(changed []*Entry, removed []string) {
 		x.remove(id)
 	}
 	for _, e := range changed { // before any is added, so that alerts can move between cases
-		x.remove(e.ID)
+		x.remove(e.key.id)
 	}
 	for _, e := range changed {
 		x.add(e)
@@ -66,7 +67,7 @@ func (x *index) rebuilt(changed []*Entry, removed []string) *index {
 		next.add(e)
 	}
 	for _, e := range x.entries {
-		if _, replaced := next.position[e.ID]; !replaced && !gone[e.ID] {
+		if _, replaced := next.position[e.key.id]; !replaced && !gone[e.key.id] {
 			next.add(e)
 		}
 	}
@@ -74,8 +75,9 @@ func (x *index) rebuilt(changed []*Entry, removed []string) *index {
 }
 
 func (x *index) add(e *Entry) {
-	x.position[e.ID], x.entries = len(x.entries), append(x.entries, e)
-	for _, a := range e.Alerts {
+	x.position[e.key.id], x.entries = len(x.entries), append(x.entries, e)
+	c := e.unpacked().Case
+	for _, a := range c.Alerts {
 		for _, id := range a.Formerly {
 			if x.byAlert[id] == nil { // a current id wins
 				x.byAlert[id] = e
@@ -83,8 +85,8 @@ func (x *index) add(e *Entry) {
 		}
 		x.byAlert[a.ID] = e
 	}
-	for i := range e.Orders {
-		id := e.Orders[i].ID
+	for i := range c.Orders {
+		id := c.Orders[i].ID
 		if x.byOrder.add(id, e); len(x.byOrder[id]) > 1 {
 			x.overlaps[id] = struct{}{}
 		}
@@ -93,7 +95,10 @@ func (x *index) add(e *Entry) {
 		x.open++
 	}
 	if e.SnoozedUntil != 0 {
-		x.snoozed[e] = struct{}{}
+		x.snoozed.add(e)
+	}
+	if isDecided(e.Status) && e.packed == nil {
+		x.unpacked.add(e)
 	}
 }
 
@@ -103,22 +108,24 @@ func (x *index) remove(id string) {
 		return
 	}
 	e, last := x.entries[at], len(x.entries)-1
-	x.entries[at], x.position[x.entries[last].ID] = x.entries[last], at
+	x.entries[at], x.position[x.entries[last].key.id] = x.entries[last], at
 	x.entries = slices.Delete(x.entries, last, last+1)
 	delete(x.position, id)
 	delete(x.snoozed, e)
+	delete(x.unpacked, e)
 	if needsDecision(e.Status) {
 		x.open--
 	}
-	for _, a := range e.Alerts {
+	c := e.unpacked().Case
+	for _, a := range c.Alerts {
 		for _, id := range append([]string{a.ID}, a.Formerly...) {
 			if x.byAlert[id] == e { // a former id may be another alert's current one
 				delete(x.byAlert, id)
 			}
 		}
 	}
-	for i := range e.Orders {
-		id := e.Orders[i].ID
+	for i := range c.Orders {
+		id := c.Orders[i].ID
 		if x.byOrder.remove(id, e); len(x.byOrder[id]) < 2 {
 			delete(x.overlaps, id)
 		}

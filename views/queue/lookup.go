@@ -14,8 +14,8 @@ func (s *Service) IDs(ctx context.Context, prefix string, limit int) (ids []stri
 			return
 		}
 		for _, e := range x.entries {
-			if strings.HasPrefix(e.ID, prefix) {
-				ids = append(ids, e.ID)
+			if strings.HasPrefix(e.key.id, prefix) {
+				ids = append(ids, e.key.id)
 			}
 		}
 	})
@@ -32,12 +32,10 @@ func (s *Service) Holding(ctx context.Context, alerts, orders []string) (found [
 			}
 		}
 		for _, id := range orders {
-			found = append(found, slices.SortedFunc(slices.Values(x.byOrder[id]), func(a, b *Entry) int {
-				return strings.Compare(a.ID, b.ID)
-			})...)
+			found = append(found, slices.SortedFunc(slices.Values(x.byOrder[id]), compareIDs)...)
 		}
 	})
-	return found, err
+	return unpackAll(found), err
 }
 
 // IsBuilt reports whether the cases are in memory. Unlike the other methods, it doesn't start building them.

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -286,12 +287,16 @@ func TestIncompleteCasesCannotBeDecided(t *testing.T) {
 		func(on bool) { s.OnRead(map[bool]func() error{true: func() error { return errors.New("disk") }}[on]) },
 		func(on bool) { s.OnRead(map[bool]func() error{true: func() error { panic("bug") }}[on]) },
 	} {
+		before, _ := s.service.State(t.Context())
 		failure(true)
 		id := fmt.Sprint("b", i)
 		s.suspect(id, "f"+id, 1, 1)
 		syncErr := s.service.Sync(t.Context())
 		_, allErr := s.service.All(t.Context(), nil)
 		a, state, err := s.service.Search(t.Context(), parse(t, ""))
+		if state.Version == before.Version {
+			t.Errorf("failure %d: live subscribers wouldn't notice it", i)
+		}
 		if syncErr == nil || allErr == nil || err != nil || !state.Meta().Partial || !strings.HasPrefix(ids(a.Cases), want) {
 			t.Errorf("failure %d: Sync returned %v, All %v, Search %v with %+v", i, syncErr, allErr, err, state)
 		}
@@ -324,6 +329,7 @@ func TestServersAgree(t *testing.T) {
 				if r.IntN(5) == 0 {
 					s.Overflow()
 				}
+				s.minutes.Store(int64(step)) // so that earlier decisions are packed
 				s.sync()
 			default:
 				s.PutOrder(order, queuetest.Order(customer, card, r.Int64N(100_00), minute(n)))
@@ -360,5 +366,80 @@ func TestErasedCommentsLeaveTheCase(t *testing.T) {
 		if got := s.find("k-a").Verdict().Reason; got != reason {
 			t.Errorf("the reason is %q, want %q", got, reason)
 		}
+	}
+}
+
+// TestPackedCasesGiveTheSameAnswers compares a server's answers before and after it packs its decided cases.
+func TestPackedCasesGiveTheSameAnswers(t *testing.T) {
+	s := open(t, queue.Config{})
+	confirm := func(a *table.Alert) { s.put(queuetest.Decide(a, "d/0/"+a.Id, alert.Confirm, "Ann Lee", minute(0))) }
+	for i := range 100 { // a large case
+		confirm(s.suspect(fmt.Sprint("r", i), "ring", 10_00, 0))
+	}
+	a := s.suspect("a", "with space", 100_00, 1)
+	a.Formerly = []string{"former"}
+	confirm(a)
+	confirm(s.suspect(table.StandPrefix+"b", "fb", 200_00, 2))
+	dollars := queuetest.Order("c-a", "with space", 500_00, minute(1))
+	dollars.Currency = "USD"
+	s.PutOrder("o-a", dollars)
+	s.suspect("c", "fc", 300_00, 3)
+	snapshots := s.service.Snapshots()
+	answers := func() (all []any) {
+		for _, params := range []string{"", "status=decided&sort=decided", "sort=severity&limit=2", "rule=velocity",
+			"entity=card:with space", "entity=card:ring", "q=fb", "q=card:fb", "q=title of", "order=o-a", "alert=former"} {
+			answer := s.search(params)
+			if all = append(all, answer); answer.Total == 0 {
+				t.Errorf("?%s finds nothing", params)
+			}
+		}
+		entries, _ := s.service.All(t.Context(), nil)
+		holding, _ := s.service.Holding(t.Context(), []string{"a"}, []string{"o-r7"})
+		prefixed, _ := s.service.IDs(t.Context(), "k-", 10)
+		snapshot, err := snapshots(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return append(all, entries, holding, prefixed, s.find("k-former"), snapshot.Cases, snapshot.Erased,
+			snapshot.Resolve("k-r7"))
+	}
+	want, before := answers(), s.find("k-a")
+	s.minutes.Store(11)
+	s.PutOrder("o-c", queuetest.Order("c-c", "fc", 300_00, minute(3))) // the same, but it makes a new snapshot
+	s.sync()
+	s.PutOrder("o-c", queuetest.Order("c-c", "fc", 300_00, minute(3)))
+	if s.find("k-a").Case == before.Case {
+		t.Error("the case wasn't packed")
+	}
+	for i, got := range answers() {
+		if !reflect.DeepEqual(got, want[i]) {
+			t.Errorf("answer %d: got %+v, want %+v", i, got, want[i])
+		}
+	}
+
+	s.put(queuetest.Decide(a, "undo-d/0/a", alert.Reopen, "bob", minute(11)))
+	s.suspect("late", "ring", 1, 11)
+	s.expect("status=open&sort=oldest", "r0 a c")
+}
+
+func TestDecidedCasesReleaseMostOfTheirMemory(t *testing.T) {
+	const n = 3000
+	s := open(t, queue.Config{})
+	heap := func() int {
+		var m runtime.MemStats
+		s.sync()
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	for i := range n {
+		id := fmt.Sprint(i)
+		s.put(queuetest.Decide(s.suspect(id, "f"+id, 1, 0), "d/0/"+id, alert.Confirm, "ann", minute(0)))
+	}
+	before := heap()
+	s.minutes.Store(11)
+	freed := (before - heap()) / n
+	if t.Logf("%d bytes freed for each case", freed); freed < 1000 {
+		t.Error("want at least 1,000")
 	}
 }

@@ -52,18 +52,13 @@ func (c *TabCounts) add(e *Entry) {
 // rankings has the orders in which cases can be sorted. The highest rank comes first.
 var rankings = map[string]func(*Entry) float64{
 	"money":  func(e *Entry) float64 { return e.weight },
-	"newest": func(e *Entry) float64 { return float64(e.Started) },
-	"oldest": func(e *Entry) float64 { return -float64(e.Started) },
-	"recent": func(e *Entry) float64 { return float64(e.Last) },
+	"newest": func(e *Entry) float64 { return float64(e.started) },
+	"oldest": func(e *Entry) float64 { return -float64(e.started) },
+	"recent": func(e *Entry) float64 { return float64(e.last) },
 	"severity": func(e *Entry) float64 { // the fraction sorts by money, and stays below 1
-		return float64(slices.Index(search.Severities, e.Severity)) + e.weight/(e.weight+1000)
+		return float64(slices.Index(search.Severities, e.traits.Value().severity)) + e.weight/(e.weight+1000)
 	},
-	"decided": func(e *Entry) float64 {
-		if d := e.Verdict(); d != nil {
-			return float64(d.At)
-		}
-		return 0
-	},
+	"decided": func(e *Entry) float64 { return float64(e.decidedAt) },
 }
 
 // Rank returns a case's rank in the filter's order. The highest comes first, and ties are sorted by id.
@@ -119,7 +114,7 @@ func (x *index) search(f *Filter) *Answer {
 		a.Next = f.cursorAfter(best[f.limit-1])
 	}
 	for _, r := range best {
-		a.Cases = append(a.Cases, r.entry)
+		a.Cases = append(a.Cases, r.entry.unpacked())
 	}
 	a.AtRisk, a.Stoppable, a.Held = sum.atRisk, sum.stoppable, sum.held
 	return a
@@ -158,36 +153,49 @@ func idOf(entity string) string {
 }
 
 func (e *Entry) involves(entity string) bool {
-	if e.idBits&bitOf(idOf(entity)) == 0 {
+	if id := idOf(entity); !e.mayHave(id, bitOf(id)) {
 		return false
 	}
-	_, found := slices.BinarySearch(e.Entities, entity)
+	_, found := slices.BinarySearch(e.unpacked().Entities, entity)
 	return found
 }
 
 // textMatcher returns a test for the filter q. Parts of ids don't match, because they would let a role that sees masks
 // find an id one character at a time.
 func (x *index) textMatcher(text string) func(*Entry) bool {
-	named, lower, network := set{}, strings.ToLower(text), ""
+	named, lower := set{}, strings.ToLower(text)
 	named.add(x.find(text), x.byAlert[text])
 	named.add(x.byOrder[text]...)
+	var entities []string
+	if strings.Contains(text, ":") {
+		entities = append(entities, text)
+	}
 	if addr, ok := event.ParseAddress(strings.TrimPrefix(lower, "ip:")); ok {
-		network = "ip:" + event.IPEntity(addr.String())
+		entities = append(entities, "ip:"+event.IPEntity(addr.String()))
 	}
 	bit, hasID := bitOf(text), func(entity string) bool { return idOf(entity) == text }
 	return func(e *Entry) bool {
-		return named.has(e) || strings.Contains(e.text, lower) || e.involves(text) || e.involves(network) ||
-			e.idBits&bit != 0 && slices.ContainsFunc(e.Entities, hasID)
+		return named.has(e) || strings.Contains(e.traits.Value().text, lower) ||
+			e.mayHave(text, bit) && slices.ContainsFunc(e.unpacked().Entities, hasID) ||
+			slices.ContainsFunc(entities, e.involves)
 	}
 }
 
 func (f *Filter) matchesAlerts(e *Entry) bool {
-	hasRule := func(r cases.Reason) bool { return slices.Contains(f.rule, r.Alert.Rule) }
-	hasTypology := func(r cases.Reason) bool { return slices.Contains(f.typology, r.Alert.Typology) }
-	return (len(f.severity) == 0 || slices.Contains(f.severity, e.Severity)) &&
-		(len(f.rule) == 0 || slices.ContainsFunc(e.Reasons, hasRule)) &&
-		(len(f.typology) == 0 || slices.ContainsFunc(e.Reasons, hasTypology)) &&
+	t := e.traits.Value()
+	return (len(f.severity) == 0 || slices.Contains(f.severity, t.severity)) &&
+		(len(f.rule) == 0 || hasLine(t.rules, f.rule)) && (len(f.typology) == 0 || hasLine(t.typologies, f.typology)) &&
 		(f.reopened == "" || e.Reopened == (f.reopened == "true"))
+}
+
+// hasLine reports whether one of a text's lines is among those wanted.
+func hasLine(text string, wanted []string) bool {
+	for line := range strings.SplitSeq(text, "\n") {
+		if slices.Contains(wanted, line) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f *Filter) matchesTab(e *Entry) bool {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"weir/topology/lists"
@@ -23,6 +24,8 @@ const (
 	retryAfter = time.Second
 	// firstWait is how long a request waits for the first cases, before it is told to retry.
 	firstWait = 2 * time.Second
+	// watchedFor is how long after a request somebody is taken to be looking at the cases.
+	watchedFor = time.Minute
 	// syncWait limits how long Sync waits.
 	syncWait = 20 * time.Second
 )
@@ -50,6 +53,7 @@ type Service struct {
 	wanted  chan struct{}      // closed by the first request
 	tried   chan struct{}      // closed after the first update, unless that only waited for the index of orders
 	syncs   chan chan struct{} // each is closed after the next update
+	askedAt atomic.Int64       // the time of the last request, in Unix milliseconds
 
 	mu      sync.RWMutex
 	index   *index
@@ -91,8 +95,14 @@ var (
 	errPanicked = errors.New("joining alerts into cases panicked")
 )
 
-// read calls fn with the index locked. The first requests wait briefly for it to be built.
+// read is like peek, for the requests of people and their programs.
 func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
+	s.askedAt.Store(s.cfg.Now().UnixMilli())
+	return s.peek(ctx, fn)
+}
+
+// peek calls fn with the index locked. The first calls wait briefly for it to be built.
+func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 	s.start()
 	select {
 	case <-s.tried:
@@ -120,7 +130,7 @@ func (s *Service) Search(ctx context.Context, f *Filter) (a *Answer, state State
 // Find returns a case by its id or a former one. It returns nil if there is none.
 func (s *Service) Find(ctx context.Context, id string) (e *Entry, state State, err error) {
 	state, err = s.read(ctx, func(x *index) { e = x.find(id) })
-	return e, state, err
+	return e.unpacked(), state, err
 }
 
 // All returns every case that matches a filter, sorted by id. A nil filter matches all cases. It fails if the cases may
@@ -137,8 +147,18 @@ func (s *Service) All(ctx context.Context, f *Filter) (all []*Entry, err error) 
 	if err != nil || state.Partial {
 		return nil, cmp.Or(err, errIndexing)
 	}
-	slices.SortFunc(all, func(a, b *Entry) int { return strings.Compare(a.ID, b.ID) })
-	return all, nil
+	slices.SortFunc(all, compareIDs)
+	return unpackAll(all), nil
+}
+
+func compareIDs(a, b *Entry) int { return strings.Compare(a.key.id, b.key.id) }
+
+// unpackAll unpacks entries in place, and returns them.
+func unpackAll(entries []*Entry) []*Entry {
+	for i, e := range entries {
+		entries[i] = e.unpacked()
+	}
+	return entries
 }
 
 // Sync waits until the cases reflect all changes that the tables have reported. It fails if they may be incomplete.
@@ -204,12 +224,18 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// fail marks the cases as incomplete. It reports whether the error is unexpected.
+// fail marks the cases as incomplete, also for live subscribers. It reports whether the error is unexpected.
 func (s *Service) fail(err error) bool {
 	s.mu.Lock()
 	isNew := s.problem == nil || s.problem.Error() != err.Error()
-	s.problem, s.state.Partial = err, true
+	wasComplete := s.index != nil && !s.state.Partial
+	if s.problem, s.state.Partial = err, true; wasComplete {
+		s.state.Version++
+	}
 	s.mu.Unlock()
+	if wasComplete && s.cfg.OnChange != nil {
+		s.cfg.OnChange()
+	}
 	unexpected := !errors.As(err, new(*query.NotReadyError))
 	if unexpected && isNew {
 		s.cfg.Logger.Warn("cannot update cases; retrying", "error", err)

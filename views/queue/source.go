@@ -30,12 +30,19 @@ type lagging interface {
 	CatchUp(ctx context.Context)
 }
 
+// lazy is implemented by Tables whose links are further behind unless they are needed.
+type lazy interface {
+	// Hurry asks for the links of the orders that have arrived, without waiting for them.
+	Hurry()
+}
+
 // Changes lists the rows that have changed.
 type Changes struct {
 	Alerts    []string // entities
 	Orders    []string
-	Entities  []links.Key // of those orders, before and after the change
+	Entities  []links.Key // that have gained or lost an order; it may list others too
 	AllAlerts bool        // any row of the alerts table may have changed
+	AllRows   bool        // any row of the orders table may have changed, but Entities is complete
 	AllOrders bool        // the index of links has been built or rebuilt
 }
 

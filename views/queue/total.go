@@ -30,8 +30,9 @@ func (t *total) add(e *Entry) {
 		addMoney(&t.held, &e.held)
 		return
 	}
-	for i := range e.Orders {
-		o := &e.Orders[i]
+	orders := e.unpacked().Orders
+	for i := range orders {
+		o := &orders[i]
 		if !o.AtRisk || t.counted[o.ID] {
 			continue
 		}

@@ -14,16 +14,22 @@ import (
 // maxInPlace is how many cases may change while readers wait. For more, a new index is built without the lock.
 const maxInPlace = 5000
 
+const (
+	// shelveAfter is how long a decided case stays as it is, for its labels, risk statuses and a prompt undo.
+	shelveAfter = 10 * time.Minute
+	shelveEvery = 10 * time.Second
+)
+
 // updater holds what only the goroutine of Run uses.
 type updater struct {
 	*Service
 	source    *source
 	joiner    *cases.Joiner
-	histories histories // has a key for each row that the joiner knows
 	trusted   *trusted
 	rates     usedRates
 	base      string // the currency of the joiner's cases
 	indexed   bool   // the index of links has been complete since it last failed
+	shelvedAt time.Time
 
 	// What is left to do, also after a failed update:
 	allAlerts, allOrders bool // read all rows again
@@ -39,7 +45,7 @@ func (u *updater) update(ctx context.Context, take func() Changes) error {
 	}
 	changes := take()
 	index, complete, err := u.cfg.Tables.Links(ctx)
-	if u.indexed = err == nil && (u.indexed || complete || changes.AllOrders); !u.indexed {
+	if u.indexed = err == nil && (u.indexed || complete || changes.AllOrders || changes.AllRows); !u.indexed {
 		u.allAlerts, u.allOrders = true, true
 		return cmp.Or(err, errIndexing)
 	}
@@ -53,7 +59,38 @@ func (u *updater) update(ctx context.Context, take func() Changes) error {
 		return err
 	}
 	u.publish(changed, removed, exchange, State{Partial: !complete, Progress: progress})
+	now := u.cfg.Now()
+	isOpen := func(c *cases.Case) bool { return !isDecided(u.index.find(c.ID).Status) }
+	if tables, ok := u.cfg.Tables.(lazy); ok &&
+		(now.Sub(time.UnixMilli(u.askedAt.Load())) < watchedFor || slices.ContainsFunc(changed, isOpen)) {
+		tables.Hurry()
+	}
+	if now.Sub(u.shelvedAt).Abs() >= shelveEvery {
+		u.shelvedAt = now
+		u.shelve(now)
+	}
 	return nil
+}
+
+// shelve frees most of the memory of the cases that were decided a while ago. Readers see no difference.
+func (u *updater) shelve(now time.Time) {
+	var entries []*Entry
+	var entities []string
+	x, exchange := u.index, u.index.exchange
+	for e := range x.unpacked {
+		if len(e.Decisions) == 0 || now.Sub(e.Decisions[0].At.Time()) >= shelveAfter {
+			entries, entities = append(entries, e.pack(u.state.Version)), append(entities, e.Alerts[0].Entity)
+		}
+	}
+	u.joiner.Shelve(entities)
+	if len(entries) > maxInPlace {
+		x, entries = x.rebuilt(entries, nil), nil
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.index = nil // see show
+	x.apply(entries, nil)
+	x.exchange, u.index = exchange, x
 }
 
 // touchOrders passes the changed orders to the joiner. If a setting has changed, the joiner reads them all again.
@@ -61,13 +98,16 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 	now := u.cfg.Now()
 	if u.trusted.refresh(now) || u.rates.areOutdated(exchange, now) || exchange.Base != u.base || u.joiner == nil ||
 		u.allOrders || c.AllOrders {
-		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has}
+		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts}
 		if u.base, u.allOrders = exchange.Base, false; u.joiner != nil {
 			u.joiner.Reset(options)
 			return
 		}
-		u.joiner, u.histories, u.allAlerts, u.replaceAll = cases.NewJoiner(u.source, options), histories{}, true, true
+		u.joiner, u.allAlerts, u.replaceAll = cases.NewJoiner(u.source, options), true, true
 		return
+	}
+	if c.AllRows {
+		u.joiner.TouchOrders()
 	}
 	for _, id := range c.Orders {
 		u.joiner.Touch("order:" + id)
@@ -86,31 +126,21 @@ func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
 			if err != nil {
 				return err
 			}
-			u.setAlerts(entity, row)
+			u.joiner.SetAlerts(entity, row)
 		}
 		return nil
 	}
-	seen := make(map[string]bool, len(u.histories))
+	seen := map[string]bool{}
 	err = u.cfg.Tables.EachAlerts(ctx, func(entity string, row *table.Case) {
 		seen[entity] = true
-		u.setAlerts(entity, row)
+		u.joiner.SetAlerts(entity, row)
 	})
-	for entity := range u.histories {
+	for _, entity := range u.joiner.Entities() {
 		if err == nil && !seen[entity] {
-			u.setAlerts(entity, nil)
+			u.joiner.SetAlerts(entity, nil)
 		}
 	}
 	return err
-}
-
-func (u *updater) setAlerts(entity string, row *table.Case) {
-	if slices.ContainsFunc(row.GetAlerts(), cases.Includes) {
-		u.histories.set(entity, row)
-		u.joiner.SetAlerts(entity, row)
-	} else if _, known := u.histories[entity]; known {
-		delete(u.histories, entity)
-		u.joiner.SetAlerts(entity, nil)
-	}
 }
 
 // publish shows the changes to readers, all at once.
@@ -121,7 +151,7 @@ func (u *updater) publish(changed []*cases.Case, removed []string, exchange quer
 	}
 	entries := make([]*Entry, len(changed))
 	for i, c := range changed {
-		entries[i] = newEntry(c, u.histories.of(c), now)
+		entries[i] = newEntry(c, decisionsOn(c), now)
 	}
 	if len(entries)+len(removed) > maxInPlace {
 		x, entries, removed = x.rebuilt(entries, removed), nil, nil

@@ -51,9 +51,8 @@ func (r *reader) areStrangers(o, next *order, payer string) bool {
 }
 
 // isRegulars reports whether an order's person had paid with its cards, and optionally on its device, for an order that
-// was placed 14 days earlier. Neither order may be known as fraud.
+// was placed marks.SettleTime earlier. Neither order may be known as fraud.
 func (r *reader) isRegulars(o *order, needsDevice bool) bool {
-	const settleTime = 14 * 24 * time.Hour // as in cases
 	own := o.payers()
 	isCard := func(entity string) bool { return kindOf(entity) == "card" }
 	person := slices.IndexFunc(own, func(entity string) bool { return !isCard(entity) })
@@ -63,7 +62,7 @@ func (r *reader) isRegulars(o *order, needsDevice bool) bool {
 	if needsDevice {
 		own = append(own, o.devices()...)
 	}
-	ids := r.ordersOf(own[person], 0, o.checkoutMs()-settleTime.Milliseconds())
+	ids := r.ordersOf(own[person], 0, o.checkoutMs()-marks.SettleTime.Milliseconds())
 	return slices.ContainsFunc(ids[:min(len(ids), maxLater)], func(id string) bool {
 		old := r.order(id)
 		isNew := func(entity string) bool { return !slices.Contains(old.entities, entity) }

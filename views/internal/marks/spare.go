@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/topology/alert"
 	"weir/topology/event"
@@ -13,6 +14,10 @@ import (
 )
 
 const spareList, sparePrefix = "spared/order", "spared:"
+
+// SettleTime is how long an order must stay undisputed to count as good history, which makes its buyer a regular. Cases
+// and verdicts must agree on it, or a verdict would stop an order that its case spares.
+const SettleTime = 14 * 24 * time.Hour
 
 // Spare is what confirmations spare of an order, from a time on. It has no effect without a confirmation, so an undo
 // needn't remove it, and one that restores a confirmation finds it in place.

@@ -37,6 +37,7 @@ var stores = []store{
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
+		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
 		views.Facts views/internal/facts/store views/verdict/push.Recorder views/internal/linkkeys
 		cmd/weir/internal/register views/verdict/push.Probe`},
@@ -53,7 +54,7 @@ var stores = []store{
 		memory: `cmd/weir/internal/node.Node cmd/weir/internal/httpserver.Certificate
 		cmd/weir/internal/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
-		views/internal/questions.overviewCache
+		views/internal/questions.overviewCache views.linkPace
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
