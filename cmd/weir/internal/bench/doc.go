@@ -13,6 +13,7 @@
 //	latency.go, minutes.go, alert.go     a live stream, from the producer to a websocket
 //	takeover.go                          pauses while partitions move
 //	history.go                           a year of past orders into `weir up`
+//	cases.go                             confirming thousands of cases in `weir up`, and undoing that
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
 //	clients.go, client.go, queries.go    many websockets and queries
 //	decide.go                            answers to checkouts
