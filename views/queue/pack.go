@@ -9,7 +9,7 @@ import (
 	"weak"
 )
 
-// packed is a decided case in a few hundred bytes. Decided cases far outnumber open ones, and few are ever read again.
+// packed is a decided case in compact form. Decided cases far outnumber open ones, and few are ever read again.
 // The format stays in memory, so it simply follows the fields of cases.Case.
 type packed struct {
 	data  string

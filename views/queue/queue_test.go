@@ -422,7 +422,7 @@ func TestPackedCasesGiveTheSameAnswers(t *testing.T) {
 	s.expect("status=open&sort=oldest", "r0 a c")
 }
 
-func TestDecidedCasesReleaseMostOfTheirMemory(t *testing.T) {
+func TestDecidedCasesReleaseMemory(t *testing.T) {
 	const n = 3000
 	s := open(t, queue.Config{})
 	heap := func() int {

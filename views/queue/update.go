@@ -72,7 +72,7 @@ func (u *updater) update(ctx context.Context, take func() Changes) error {
 	return nil
 }
 
-// shelve frees most of the memory of the cases that were decided a while ago. Readers see no difference.
+// shelve packs the cases that were decided a while ago, and lets the joiner drop them.
 func (u *updater) shelve(now time.Time) {
 	var entries []*Entry
 	var entities []string
