@@ -12,7 +12,7 @@ import (
 )
 
 // resultCache keeps small results for as long as the facts don't change. Figures share terms, and reports repeat their
-// queries.
+// queries. A result from ClickHouse may be newer than the extent that it is kept under, but never older.
 type resultCache struct {
 	mu      sync.Mutex
 	basis   resultBasis

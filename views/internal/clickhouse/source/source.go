@@ -27,7 +27,8 @@ type Facts struct {
 	DB     *clickhouse.DB
 	Memory int64 // bytes per query; 0 means DefaultMemory
 
-	latest atomic.Pointer[facts.Extent] // spares requests the search for First and Last while nothing changes
+	latest     atomic.Pointer[facts.Extent] // spares requests the search for First and Last while nothing changes
+	currencies atomic.Pointer[[]string]
 }
 
 // Open returns a source with the given extent, in which it fills in First and Last. Take the extent's Version from the
@@ -55,6 +56,8 @@ type source struct {
 func (s *source) Schema() *facts.Schema { return s.DB.Schema() }
 
 func (s *source) Extent() facts.Extent { return s.extent }
+
+func (s *source) Currencies() *atomic.Pointer[[]string] { return &s.currencies }
 
 func (s *source) Scan(ctx context.Context, r facts.Read, each func(*facts.Block) error) error {
 	return scan.Stream(ctx, s, r, each)
@@ -119,14 +122,16 @@ func (s *source) Rows(r facts.Read) (from, where string) {
 		cmp.Or(r.Period.To, math.MaxInt64))
 }
 
-// settings override what a user's profile may say: a query that hits a limit must fail, and not return part of the rows.
+// settings override what a user's profile may say: a query that hits a limit must fail, not return part of the rows.
 const settings = "\nSETTINGS max_memory_usage = %d, max_bytes_before_external_group_by = %d, " +
 	"max_bytes_before_external_sort = %[2]d, join_use_nulls = 0, use_query_cache = 0, skip_unavailable_shards = 0, " +
 	"timeout_overflow_mode = 'throw', read_overflow_mode = 'throw', result_overflow_mode = 'throw', " +
 	"group_by_overflow_mode = 'throw', sort_overflow_mode = 'throw', set_overflow_mode = 'throw', " +
 	"join_overflow_mode = 'throw'"
 
-func (s *source) Select(ctx context.Context, sql string, texts map[string][]string, each func([]facts.Cell) error) error {
+func (s *source) Select(ctx context.Context, sql string, texts map[string][]string,
+	each func([]facts.Cell) error,
+) error {
 	params, memory := clickhouse.Params{}, cmp.Or(s.Memory, DefaultMemory)
 	for name, values := range texts {
 		params[name] = values

@@ -10,8 +10,9 @@ import (
 	"weir/views/internal/facts"
 )
 
-// Reader runs the queries of one request on one snapshot, and collects the reasons to doubt their results. Results
-// may be shared, so callers must not modify them.
+// Reader runs the queries of one request on one source, and collects the reasons to doubt their results. Results
+// may be shared, so callers must not modify them. In ClickHouse, a later query may see more changes than an earlier
+// one, so callers must not rely on two results having the same groups or totals.
 type Reader struct {
 	Source         facts.Source
 	Scan           func(context.Context, facts.Query) (facts.Result, error)

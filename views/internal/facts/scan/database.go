@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync/atomic"
 
 	"weir/views/internal/facts"
 	"weir/views/query"
@@ -18,9 +19,11 @@ type Database interface {
 	Column(t facts.Table, name string) string
 	// OrderKey returns the SQL for a value that is the same in all rows of an order, and only in those.
 	OrderKey() string
-	// Rows returns what follows FROM and WHERE in a query for the read's columns. The condition may leave out orders that
-	// have no row in the read's period.
+	// Rows returns what follows FROM and WHERE in a query for the read's columns. The condition may leave out orders
+	// that have no row in the read's period.
 	Rows(facts.Read) (from, where string)
+	// Currencies returns a place that outlasts the request, for the foreign currencies that queries have met.
+	Currencies() *atomic.Pointer[[]string]
 	// Select runs a query that returns integers and strings.
 	Select(ctx context.Context, sql string, params map[string][]string, each func(row []facts.Cell) error) error
 }
@@ -41,7 +44,7 @@ const maxTries = 5
 func (p *plan) runIn(ctx context.Context, db Database) (facts.Result, error) {
 	var rates *rateTable
 	if p.converter != nil {
-		rates = &rateTable{converter: p.converter}
+		rates = newRateTable(p.converter, db)
 	}
 	for range maxTries {
 		a := &aggregation{statement: newStatement(p.frame, db), sketches: p.result.Approximate}
@@ -54,6 +57,8 @@ func (p *plan) runIn(ctx context.Context, db Database) (facts.Result, error) {
 			return facts.Result{}, err
 		case c.notLookedUp > 0:
 			rates.extend(c.currencies, c.from, c.to)
+			seen := rates.currencies
+			db.Currencies().Store(&seen)
 		default:
 			if out := p.result.Converted; out != nil {
 				for _, code := range c.currencies {

@@ -48,22 +48,30 @@ func sourceOf(orders ...order) *factstest.Source {
 }
 
 // ask runs a query that is written as the API's parameters.
-func ask(e Engine, src facts.Source, text string) (result facts.Result, err error) {
+func ask(e Engine, src facts.Source, text string) (facts.Result, error) {
+	q, err := queryOf(text)
+	if err != nil {
+		return facts.Result{}, err
+	}
+	return e.Run(context.Background(), src, q)
+}
+
+func queryOf(text string) (q facts.Query, err error) {
 	p := must(url.ParseQuery(text))
-	q := facts.Query{By: p["by"], Sort: p["sort"], Window: p.Get("window"), Time: p.Get("time"),
+	q = facts.Query{By: p["by"], Sort: p["sort"], Window: p.Get("window"), Time: p.Get("time"),
 		Zone: must(time.LoadLocation(p.Get("tz"))), Convert: p.Has("convert"), RatedOnly: p.Has("rated")}
 	q.Limit, _ = strconv.Atoi(p.Get("limit"))
 	if q.Where, err = ParseWhere(p["where"]); err != nil {
-		return result, err
+		return q, err
 	}
 	for _, text := range p["value"] {
 		v, err := ParseValue(text)
 		if err != nil {
-			return result, err
+			return q, err
 		}
 		q.Values = append(q.Values, v)
 	}
-	return e.Run(context.Background(), src, q)
+	return q, nil
 }
 
 func show(r facts.Result) string {

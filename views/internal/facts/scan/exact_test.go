@@ -26,9 +26,11 @@ import (
 	"weir/topology/metric"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
+	"weir/topology/testkit/clickhousetest"
 	"weir/topology/testkit/exact"
 	"weir/topology/testkit/kafkatest"
 	"weir/topology/testkit/tier"
+	"weir/views/internal/clickhouse"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/duckdb"
 	"weir/views/internal/facts/factstest"
@@ -48,6 +50,7 @@ func TestMain(m *testing.M) {
 }
 
 // DuckDB reads CSV files that are written from the final orders, so it shares neither the store nor its blocks.
+// ClickHouse gets the same changes as the store, and a sample of the queries, or all of them in make exact.
 func TestRandomQueriesEqualDuckDB(t *testing.T) {
 	tier.Integration(t)
 	python := os.Getenv("WEIR_TEST_PYTHON")
@@ -58,8 +61,11 @@ func TestRandomQueriesEqualDuckDB(t *testing.T) {
 	if exact.Asked() {
 		queries, generated, public = 1000, 10_000, math.MaxInt
 	}
-	t.Run("generated", func(t *testing.T) { compareWithDuckDB(t, python, 1, generatedShop(generated), queries) })
-	t.Run("DataCo", func(t *testing.T) { compareWithDuckDB(t, python, 2, dataCo(t, public), queries) })
+	server := clickhousetest.Start(t)
+	t.Run("generated", func(t *testing.T) {
+		compareWithDuckDB(t, python, server, 1, generatedShop(generated), queries)
+	})
+	t.Run("DataCo", func(t *testing.T) { compareWithDuckDB(t, python, server, 2, dataCo(t, public), queries) })
 }
 
 func generatedShop(orders int) (events []string) {
@@ -88,9 +94,12 @@ func dataCo(t *testing.T, limit int) (events []string) {
 	return events
 }
 
-func compareWithDuckDB(t *testing.T, python string, seed uint64, events []string, n int) {
+func compareWithDuckDB(t *testing.T, python string, server *clickhousetest.Server, seed uint64, events []string,
+	n int,
+) {
 	h := &history{t: t, dir: t.TempDir(), schema: facts.NewSchema(), random: rand.New(rand.NewPCG(seed, 0)),
-		live: factstest.Rows{}, archive: map[string]*table.Order{}, changed: map[string]bool{}}
+		live: factstest.Rows{}, archive: map[string]*table.Order{}, changed: map[string]bool{},
+		remote: newRemote(t, server, fmt.Sprint("shop", seed))}
 	h.store = openStore(h.dir)
 	defer func() { must(0, h.store.Close()) }()
 	h.play(events)
@@ -105,18 +114,26 @@ func compareWithDuckDB(t *testing.T, python string, seed uint64, events []string
 		statements = append(statements, translation{h.schema, queries[i]}.sql())
 	}
 	answers, withRows := must(duckdb.Run(t.Context(), python, dir, statements...)), 0
-	for i, q := range queries {
-		got, want := answer(t, snapshot, q, i%4 == 0), answers[i+1].Rows
-		withRows += min(len(want), 1)
+	compare := func(i int, engine string, got [][]any) {
+		q, want := queries[i], answers[i+1].Rows
 		for len(got) > 0 && len(want) > 0 && slices.EqualFunc(got[0], want[0], sameCell(q)) {
 			got, want = got[1:], want[1:]
 		}
 		if len(got)+len(want) > 0 {
-			t.Fatalf("query %d: %+v\n%s\nfrom the first difference:\nweir   %v\nDuckDB %v", i, q, statements[i+1],
-				got[:min(3, len(got))], want[:min(3, len(want))])
+			t.Fatalf("query %d in %s: %+v\n%s\nfrom the first difference:\nweir   %v\nDuckDB %v", i, engine, q,
+				statements[i+1], got[:min(3, len(got))], want[:min(3, len(want))])
 		}
 	}
-	t.Logf("%d queries, %d with rows, on %d live and %d archived orders", n, withRows, len(h.live), len(h.archive))
+	db, inBoth := h.remote.source(), 0
+	for i, q := range queries {
+		withRows += min(len(answers[i+1].Rows), 1)
+		if compare(i, "the store", answer(t, snapshot, q, i%4 == 0)); exact.Asked() || i%5 == 0 {
+			compare(i, "ClickHouse", answer(t, db, q, false))
+			inBoth++
+		}
+	}
+	t.Logf("%d queries, %d with rows and %d in ClickHouse too, on %d live and %d archived orders", n, withRows, inBoth,
+		len(h.live), len(h.archive))
 	if withRows < n/2 {
 		t.Error("too many queries matched nothing")
 	}
@@ -157,13 +174,14 @@ func answer(t *testing.T, src facts.Source, q facts.Query, littleMemory bool) (r
 	return rows
 }
 
-// history keeps the orders table and the archive, and passes their changes to a store.
+// history keeps the orders table and the archive, and passes their changes to a store and to ClickHouse.
 type history struct {
 	t       *testing.T
 	dir     string
 	schema  *facts.Schema
 	random  *rand.Rand
 	store   *store.Store
+	remote  *remote
 	live    factstest.Rows
 	archive map[string]*table.Order // by order id
 	changed map[string]bool
@@ -185,16 +203,20 @@ func (h *history) play(events []string) {
 			must(h.store.Merge())
 		}
 	}
+	must(0, h.remote.write())
 	h.add(late[len(late)/3:]...)
 	h.correct()
 	h.expire()
 	h.commit()
+	must(0, h.remote.write())
 	h.erase()
 	h.commit()
 	h.crash()
+	h.remote.crash()
 	h.add(late[:len(late)/3]...) // many of their orders have expired
 	h.correct()
 	h.commit()
+	must(0, h.remote.write())
 }
 
 func (h *history) add(events ...string) {
@@ -211,6 +233,7 @@ func (h *history) add(events ...string) {
 func (h *history) commit() {
 	for _, id := range slices.Sorted(maps.Keys(h.changed)) {
 		h.pending = append(h.pending, store.Change{ID: id, Facts: h.schema.Of(id, h.live[id])})
+		h.remote.set(0, id, h.live[id])
 	}
 	must(0, h.store.Apply(h.pending, []byte("checkpoint")))
 	h.pending, h.changed = nil, map[string]bool{}
@@ -258,8 +281,9 @@ func (h *history) expire() {
 
 func (h *history) setArchived(id string, o *table.Order) {
 	h.archive[id] = o
-	h.pending = append(h.pending,
-		store.Change{ID: id, Archive: fmt.Sprintf("%d/%s", o.CreatedAtMs, id), Facts: h.schema.Of(id, o)})
+	key := fmt.Sprintf("%d/%s", o.CreatedAtMs, id)
+	h.pending = append(h.pending, store.Change{ID: id, Archive: key, Facts: h.schema.Of(id, o)})
+	h.remote.set(clickhouse.ArchiveSource(0), key, o)
 }
 
 // erase forgets ten customers, in the table and in the archive.

@@ -3,6 +3,7 @@ package scan
 import (
 	"bytes"
 	"slices"
+	"unicode/utf8"
 
 	"weir/topology/metric"
 	"weir/views/internal/facts"
@@ -59,8 +60,8 @@ func textCondition(param string, c *column, cond facts.Condition) (filter, error
 	}
 	bound := []byte(cond.Values[0])
 	if cond.Operator == facts.Contains {
-		part := bytes.ToLower(bound)
-		contains := func(s []byte) bool { return bytes.Contains(bytes.ToLower(s), part) }
+		part := fold(bound)
+		contains := func(s []byte) bool { return bytes.Contains(fold(s), part) }
 		return matching(c, textContains(c, string(part)), contains), nil
 	}
 	from, to := rangeOf(cond.Operator, 0, 0)
@@ -68,6 +69,14 @@ func textCondition(param string, c *column, cond facts.Condition) (filter, error
 		order := int64(bytes.Compare(s, bound))
 		return len(s) > 0 && order >= from && order <= to
 	}), nil
+}
+
+// fold returns text in lower case. As in ClickHouse, a run of invalid bytes becomes one replacement character.
+func fold(text []byte) []byte {
+	if !utf8.Valid(text) {
+		text = bytes.ToValidUTF8(text, []byte(string(utf8.RuneError)))
+	}
+	return bytes.ToLower(text)
 }
 
 // matching tests each string of a block's dictionary at most once.

@@ -129,7 +129,8 @@ func (s *statement) selectRows(expressions ...string) (string, error) {
 	for i, sql := range s.aliases {
 		with[i] = fmt.Sprintf("%s AS e%d", sql, i)
 	}
-	sql := fmt.Sprintf("SELECT %s\nFROM %s%s\nWHERE %s AND %s", strings.Join(expressions, ", "), from, join, where, tests)
+	sql := fmt.Sprintf("SELECT %s\nFROM %s%s\nWHERE %s AND %s", strings.Join(expressions, ", "), from, join, where,
+		tests)
 	if len(with) > 0 {
 		sql = "WITH " + strings.Join(with, ",\n") + "\n" + sql
 	}
@@ -195,7 +196,7 @@ func textContains(c *column, part string) expression {
 			}
 			pattern.WriteByte(']')
 		}
-		if strings.ContainsRune(part, utf8.RuneError) { // which Go reads for invalid bytes
+		if strings.ContainsRune(part, utf8.RuneError) { // see fold
 			return s.format("match(toValidUTF8(%s), %s)", c, s.text(pattern.String()))
 		}
 		return s.format("match(%s, %s)", c, s.text(pattern.String()))

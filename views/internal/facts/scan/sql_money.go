@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -40,8 +41,8 @@ const (
 	inBaseCurrency, notLookedUp = 0, -1
 )
 
-// rateTable has the exchange rates that a statement sends along. Nobody knows beforehand which currencies and days
-// the rows have, so a query reports those that the table lacks, and is then repeated.
+// rateTable has the exchange rates that a statement sends along. It can only guess which currencies and days the
+// rows have, so a query reports those that the table lacks, and is then repeated.
 type rateTable struct {
 	*converter
 	currencies []string
@@ -51,6 +52,15 @@ type rateTable struct {
 	keys, prices []int64
 }
 
+// newRateTable returns a table for the currencies that earlier queries met, and the last ten years of orders.
+func newRateTable(x *converter, db Database) *rateTable {
+	t, extent := &rateTable{converter: x}, db.Extent()
+	if seen := db.Currencies().Load(); seen != nil && x.Rate != nil {
+		t.extend(*seen, max(extent.First/dayMillis, extent.Last/dayMillis-3660), extent.Last/dayMillis)
+	}
+	return t
+}
+
 // extend looks up the rates of more currencies and days. It adds a margin for orders that arrive before the next try.
 func (t *rateTable) extend(currencies []string, from, to int64) {
 	const margin = 100
@@ -58,7 +68,9 @@ func (t *rateTable) extend(currencies []string, from, to int64) {
 		t.from, t.to = from, to
 	}
 	t.from, t.to = min(t.from, from-margin), max(t.to, to+margin)
-	t.currencies = slices.Compact(slices.Sorted(slices.Values(append(t.currencies, currencies...))))
+	period := t.f.read.Period
+	t.from, t.to = max(t.from, cmp.Or(period.From, lowest)/dayMillis-1), min(t.to, cmp.Or(period.To, highest)/dayMillis)
+	t.currencies = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.currencies, currencies))))
 	t.keys, t.prices = []int64{lowest}, []int64{notLookedUp}
 	for i, code := range t.currencies {
 		for day := t.from; day <= t.to+1; day++ {
@@ -134,8 +146,8 @@ func (a *aggregation) convertedSum(amount *column, where string) string {
 	if a.rates.currencies == nil {
 		return sum
 	}
-	sums := a.call("sumMap", a.format("[bitShiftLeft(toInt128(%s), 64) + %s], [toInt128(%s)]", price, a.rateKey(), amount),
-		a.format("%s AND %s > 0", where, price))
+	entry := a.format("[bitShiftLeft(toInt128(%s), 64) + %s], [toInt128(%s)]", price, a.rateKey(), amount)
+	sums := a.call("sumMap", entry, a.format("%s AND %s > 0", where, price))
 	return fmt.Sprintf("%s + arraySum(arrayMap((key, minor) -> %s, %s.1, %[3]s.2))", sum,
 		x.exchange("minor", "toInt64(bitShiftRight(key, 64))"), sums)
 }
