@@ -7,9 +7,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"weir/topology/testkit/clickhousetest"
 	"weir/topology/testkit/tier"
 )
 
@@ -20,6 +24,28 @@ const browserSuite = "../../dashboard/e2e"
 func TestDashboardInABrowser(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
+	runInBrowser(t, "all.test.mjs")
+}
+
+// TestQuestionsInABrowserWithClickHouse repeats the questions of dashboard/e2e/questions.mjs on the other engine.
+func TestQuestionsInABrowserWithClickHouse(t *testing.T) {
+	tier.Release(t)
+	t.Parallel()
+	server := clickhousetest.Start(t)
+	var asked atomic.Bool
+	server.Intercept(func(sql string) bool {
+		if strings.Contains(sql, "first_order_at") {
+			asked.Store(true)
+		}
+		return true
+	})
+	runInBrowser(t, "clickhouse.test.mjs", "WEIR_CLICKHOUSE_URL="+server.URL+"/weir")
+	if !asked.Load() {
+		t.Error("ClickHouse wasn't asked for the customers' first orders")
+	}
+}
+
+func runInBrowser(t *testing.T, file string, env ...string) {
 	if testing.Short() {
 		t.Skip("browser tests don't run with -short")
 	}
@@ -41,9 +67,9 @@ func TestDashboardInABrowser(t *testing.T) {
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-time.Minute))
 		defer cancel()
 	}
-	cmd := exec.CommandContext(ctx, "node", "--test", "--test-reporter=spec", "all.test.mjs")
+	cmd := exec.CommandContext(ctx, "node", "--test", "--test-reporter=spec", file)
 	cmd.Dir = browserSuite
-	cmd.Env = append(os.Environ(), "WEIR_BINARY="+name)
+	cmd.Env = slices.Concat(os.Environ(), env, []string{"WEIR_BINARY=" + name})
 	if os.Getenv("WEIR_E2E") == "" && os.Getenv("WEIR_STORY") == "" {
 		cmd.Env = append(cmd.Env, "WEIR_E2E=quick")
 	}

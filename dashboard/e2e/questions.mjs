@@ -47,7 +47,7 @@ export function questions(at) {
     let shop, page, clicks
     before(async () => {
       // Event time waits 30 seconds for quiet partitions. With less, it could overtake a replay on a busy machine.
-      shop = await Shop.empty()
+      shop = await Shop.empty(at().settings)
       await shop.send(events.map(e => JSON.stringify(e)))
       await until('the orders are stored, and event time has passed them', async () => {
         const { rows, partial } = await shop.get('/v1/facts/events?where=type:shipment.delivered')
