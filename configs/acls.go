@@ -90,6 +90,9 @@ func (c *Config) OptionalACLs(command string) ([]client.ACL, error) {
 		for _, in := range inputs {
 			a.Allow(client.TopicACL, n.IntakeTable(in.Topic), client.OpDescribe)
 		}
+	case ACLsOfSink: // only `weir sink clickhouse` needs these
+		a.Allow(client.TopicACL, n.In(topology.Archive), client.OpRead, client.OpDescribeConfigs)
+		a.Allow(client.GroupACL, n.In(topology.GroupClickHouse), client.OpRead)
 	case ACLsOfServe:
 		for _, s := range append(specs, c.OptionalTopics()...) { // the server and the doctor check cleanup.policy
 			a.Allow(client.TopicACL, s.Name, client.OpDescribeConfigs)

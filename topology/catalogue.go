@@ -39,6 +39,8 @@ const (
 
 	// GroupProviderWebhooks is the consumer group that reads webhooks of shop systems and payment providers from topics.
 	GroupProviderWebhooks = "weir-provider-webhooks"
+	// GroupClickHouse is the consumer group of `weir sink clickhouse`.
+	GroupClickHouse = "weir-clickhouse"
 
 	TableOrders   = GroupOrders + tableSuffix
 	TableMetrics  = GroupMetrics + tableSuffix

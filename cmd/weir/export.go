@@ -146,16 +146,34 @@ to use another S3-compatible server.`),
 	})
 	lake.Flags().StringVar(&partition, "partition", "hour", "time span of each file: hour, day")
 	lake.Flags().DurationVar(&every, "every", time.Hour, "interval between file updates")
-	for _, name := range []string{"url", "password-file", "schema"} {
-		if err := lake.Flags().MarkHidden(name); err != nil {
-			panic(err) // weir sink defines these flags
+	facts := below(sys, "sink", "clickhouse", &cobra.Command{
+		Short: "Store the facts in ClickHouse, for view servers to query",
+		Long: long(`Writes the tables of facts to ClickHouse, and keeps them up to date. It creates the database and its
+tables. Give it the same configuration as weir serve. Nothing is lost or counted twice if this
+command or the database crashes.`,
+			`To write faster, start more instances, up to one for each partition.`),
+		Example: `  weir sink clickhouse --config weir.yaml --listen 127.0.0.1:9101
+  weir sink clickhouse --brokers kafka:9092 --clickhouse http://127.0.0.1:8123/weir`,
+		Args: cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error {
+		if a.ClickHouse.URL == "" {
+			return env.Usage(errors.New("missing database; use --clickhouse https://USER@HOST:8443/DATABASE"))
+		}
+		return a.node().RunClickHouseSink(ctx)
+	})
+	for c, others := range map[*cobra.Command][]string{database: {"clickhouse"},
+		lake: {"url", "password-file", "schema", "clickhouse"}, facts: {"url", "password-file", "schema"}} {
+		for _, name := range others {
+			if err := c.Flags().MarkHidden(name); err != nil {
+				panic(err) // weir sink defines these flags
+			}
 		}
 	}
 	return parent(&cobra.Command{
 		Use:   "sink",
-		Short: "Continuously copy data to PostgreSQL or Parquet files",
+		Short: "Continuously copy data to PostgreSQL, Parquet files or ClickHouse",
 		Long:  `Copies orders, metrics, alerts, decisions and assessments to other systems.`,
-	}, database, lake)
+	}, database, lake, facts)
 }
 
 func sinkPostgres(ctx context.Context, a *app, _ []string) error {

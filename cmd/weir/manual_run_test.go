@@ -45,6 +45,7 @@ var elsewhere = map[string]string{
 	"helm":                   "needs Kubernetes",
 	"weir sink postgres":     "TestPostgresAgreesWithTheAPIAfterKills",
 	"weir sink parquet":      "TestFilesAgreeWithExportsAfterKills",
+	"weir sink clickhouse":   "TestClickHouseEqualsTheEmbeddedStoreAfterKills",
 	"weir verdicts test":     "TestOrdersAreHeldAndReleasedAcrossAKill",
 	"weir labels upload":     "TestLabelsFromAFileToRulesAndFromAnAnalystToOrders",
 	"weir connections":       "TestConnectionsOnTheCommandLine",

@@ -21,13 +21,14 @@ type Position struct {
 	Partition int32
 	TopicID   string
 	Next      int64     // all records before this offset are stored
+	LastAt    int64     // the timestamp of the record before it, in Unix milliseconds; 0 if unknown
 	SeenAt    time.Time // no tombstone that is older than this is unread
 
-	// IsFilling is set while the partition is read from its start, until Next has reached FillTo and the origins from
+	// IsFilling is set while the partition is read from its start, until Next has reached its end and the origins from
 	// before the version FillSince are deleted.
-	IsFilling         bool
-	FillTo, FillSince int64
-	IsGone            bool // the partition no longer exists, and its rows are deleted
+	IsFilling bool
+	FillSince int64
+	IsGone    bool // the partition no longer exists, and its rows are deleted
 
 	KeptSince, TableSince event.UnixMilli // see orders.ArchiveNote
 
@@ -35,6 +36,12 @@ type Position struct {
 	Claim   int64     // the version at which its owner took over
 	Changed int64     // the version of the last batch that had records
 	SavedAt time.Time `json:"-"` // by ClickHouse's clock, in whole seconds
+}
+
+// Restart moves to the start of a partition, and begins to fill it.
+func (p *Position) Restart(is sink.Partition, now time.Time) {
+	*p = Position{Topic: is.Topic, Partition: is.Partition, TopicID: is.TopicID, Next: is.Start, SeenAt: now,
+		IsFilling: true, FillSince: p.Version + versionStep, Version: p.Version, Claim: p.Claim, Changed: p.Version}
 }
 
 // Progress has the position of each source.

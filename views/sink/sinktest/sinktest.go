@@ -65,6 +65,9 @@ func New(t testing.TB) *Tables {
 	return x
 }
 
+// Reconnect forgets the topics that the client knows, so that it can write to one that was recreated.
+func (x *Tables) Reconnect() { x.cl.PurgeTopicsFromClient(sink.Topics(x.Names)...) }
+
 // Write writes a row, or deletes it if row is nil.
 func (x *Tables) Write(name string, partition int32, key string, row Row) {
 	x.t.Helper()

@@ -56,6 +56,7 @@ func (e *Env) FollowTrial(ctx context.Context) error {
 	}
 	e.Topics.Alerts = e.Names().Alerts // as it is with the user's own value of muted
 	e.IsTrial, e.Muted, e.Webhooks = true, true, slices.Clone(e.Webhooks)
+	e.ClickHouse.URL = "" // that database has the original's facts
 	for i := range e.Webhooks {
 		e.Webhooks[i].MayReach = func(netip.Addr) error { return ErrTrial }
 	}

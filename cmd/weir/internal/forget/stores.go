@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"weir/topology/erasure"
+	"weir/views/sink/clickhouse"
 )
 
 // fate says what an erasure means for data outside Kafka.
@@ -81,6 +82,9 @@ var stores = []store{
 
 	{fate: external, receipt: Left{Where: "`weir sink postgres`", Why: "erases its copy when it next runs",
 		How: "VACUUM FULL clears the database's files"}},
+	{fate: external, lasts: clickhouse.PurgedWithin, receipt: Left{Where: "`weir sink clickhouse`",
+		Why: "replaces the customer's rows within seconds, and removes earlier ones from the disks once a day, if it runs",
+		How: "delete the customer from ClickHouse's backups and query logs"}},
 	{fate: external, files: `views/sink/files`, lasts: erasure.MarksLast,
 		receipt: Left{Where: "`weir sink parquet`", Why: "erases its files if it runs before the hashes expire"}},
 	{fate: external, files: `views/imports/uploads.go`, memory: `views/imports.Uploads`,

@@ -182,7 +182,7 @@ func (n *Node) followIntake(ctx context.Context) error {
 	return nil
 }
 
-// Copier is the interface that the PostgreSQL and Parquet sinks share.
+// Copier is the interface that all sinks share.
 type Copier interface {
 	Run(ctx context.Context) error
 	Ready() (ok bool, why string)

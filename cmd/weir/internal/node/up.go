@@ -76,7 +76,7 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 	n.NoteAddresses(n.ViewsDir(), env.Addresses{Brokers: n.Kafka.Brokers, Server: n.addressOf(ln)})
 	err = inOrder(ctx, folder.NoteTrial, n.followTrial, n.keepProtections, n.startTraces, n.followSettings,
 		n.useAliasesIfNeeded, func(ctx context.Context) error { return n.ensureUp(ctx, kafka) }, n.followBooks,
-		n.followTokens, n.startGroups, n.reportHealth("up", n.serverName(ln)))
+		n.followTokens, n.startGroups, n.startClickHouseSink, n.reportHealth("up", n.serverName(ln)))
 	if err != nil {
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())
 	}

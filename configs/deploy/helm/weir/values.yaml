@@ -91,6 +91,22 @@ sink:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}
 
+# Keep the facts in ClickHouse instead of on each view server. See docs/clickhouse.md.
+clickhouse:
+  url: ""                       # such as https://weir@clickhouse:8443/weir. Setting it starts weir sink clickhouse
+  # Switch the view servers over. In a running installation, set this in a second upgrade, once the sink has caught up.
+  enabled: false
+  cluster: ""                   # "": a single server
+  passwordSecret: ""            # Secret with the key "password"
+  caSecret: ""                  # Secret with the key "ca.crt"; "": the system's CAs
+  replicas: 1                   # of the sink; at most one per partition
+  user: weir-sink               # its Kafka user
+  secret: ""
+  serviceAccount: ""
+  resources:
+    requests: {cpu: 250m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
 ingress:
   enabled: false
   className: ""
@@ -122,7 +138,7 @@ strimzi:
   # Also manage the source topics, as createCluster does. Strimzi then changes their partitions and retention.
   sourceTopics: false
   # The built-in resources fit weir's default settings. For your own, paste the output of `weir topics`,
-  # `weir topics acls` and, with sink.enabled, `weir topics acls sink`, each run with --format strimzi.
+  # `weir topics acls` and, with a sink, `weir topics acls sink`, each run with --format strimzi.
   resources: ""
 
 # Extra files for all pods, such as secrets that config refers to:

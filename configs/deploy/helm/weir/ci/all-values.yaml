@@ -10,6 +10,8 @@ process: {autoscaling: {enabled: true}, storage: {className: fast}}
 serve: {autoscaling: {enabled: true}}
 remoteTables: {secret: weir-tables, enabled: true}
 sink: {enabled: true, passwordSecret: weir-database}
+clickhouse:
+  {url: "https://weir@clickhouse:8443/weir", enabled: true, cluster: main, passwordSecret: weir-ch, caSecret: ch-ca}
 ingress: {enabled: true, className: nginx, tlsSecret: weir-tls, annotations: {example.com/a: b}}
 monitoring: {serviceMonitor: true, rules: true, dashboards: true, labels: {release: prometheus}}
 strimzi: {createCluster: true, topicsAndUsers: true, version: 4.3.0}

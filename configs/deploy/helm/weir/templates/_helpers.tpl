@@ -27,7 +27,7 @@ labels:
 {{- define "weir.secret" -}}
 {{- $name := .login.secret | default .login.user }}
 {{- if not (regexMatch "^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$" $name) }}
-{{- $value := ternary "kafka.topicsSecret" (print .component ".secret") (eq .component "topics") }}
+{{- $value := ternary "kafka.topicsSecret" (print (.values | default .component) ".secret") (eq .component "topics") }}
 {{- fail (printf "%q is not a valid name for a Secret; set %s to the Secret that has this user's password" $name $value) }}
 {{- end }}
 {{- quote $name }}
@@ -130,6 +130,40 @@ env:
 {{- define "weir.tables" -}}
 - name: tables
   secret: {secretName: {{ required "remoteTables.enabled needs remoteTables.secret" .Values.remoteTables.secret }}}
+{{- end }}
+
+{{- /* What the sink and the view servers need to reach ClickHouse. Each takes .Values.clickhouse. */}}
+{{- define "weir.clickhouseEnv" -}}
+- {name: WEIR_CLICKHOUSE_URL, value: {{ required "clickhouse.enabled needs clickhouse.url" .url | quote }}}
+{{- with .cluster }}
+- {name: WEIR_CLICKHOUSE_CLUSTER, value: {{ quote . }}}
+{{- end }}
+{{- if .passwordSecret }}
+- {name: WEIR_CLICKHOUSE_PASSWORD_FILE, value: /run/secrets/clickhouse/password}
+{{- end }}
+{{- if .caSecret }}
+- {name: WEIR_CLICKHOUSE_CA_FILE, value: /run/secrets/clickhouse-ca/ca.crt}
+{{- end }}
+{{- end }}
+
+{{- define "weir.clickhouseMounts" -}}
+{{- if .passwordSecret }}
+- {name: clickhouse, mountPath: /run/secrets/clickhouse, readOnly: true}
+{{- end }}
+{{- if .caSecret }}
+- {name: clickhouse-ca, mountPath: /run/secrets/clickhouse-ca, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "weir.clickhouseVolumes" -}}
+{{- with .passwordSecret }}
+- name: clickhouse
+  secret: {secretName: {{ . }}, items: [{key: password, path: password}]}
+{{- end }}
+{{- with .caSecret }}
+- name: clickhouse-ca
+  secret: {secretName: {{ . }}, items: [{key: ca.crt, path: ca.crt}]}
+{{- end }}
 {{- end }}
 
 {{- define "weir.mounts" -}}

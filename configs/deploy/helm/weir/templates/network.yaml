@@ -1,5 +1,8 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- range $component := ternary (list "process" "serve" "sink") (list "process" "serve") .Values.sink.enabled }}
+{{- $components := list "process" "serve" }}
+{{- if .Values.sink.enabled }}{{ $components = append $components "sink" }}{{ end }}
+{{- if .Values.clickhouse.url }}{{ $components = append $components "clickhouse-sink" }}{{ end }}
+{{- range $component := $components }}
 {{- $c := dict "root" $ "component" $component }}
 ---
 apiVersion: networking.k8s.io/v1

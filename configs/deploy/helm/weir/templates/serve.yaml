@@ -34,6 +34,9 @@ spec:
             - {name: WEIR_REMOTE_TABLES_SECRET_FILE, value: /run/secrets/tables/secret}
             - {name: WEIR_SERVE_TABLES, value: remote}
           {{- end }}
+          {{- if .Values.clickhouse.enabled }}
+          {{- include "weir.clickhouseEnv" .Values.clickhouse | nindent 12 }}
+          {{- end }}
           ports: [{name: http, containerPort: 8080}]
           {{- include "weir.probes" "/readyz?kafka=optional&facts=required" | nindent 10 }}
           lifecycle: {preStop: {sleep: {seconds: 5}}} # wait for the Service to stop routing requests here
@@ -49,6 +52,9 @@ spec:
             {{- if .Values.remoteTables.enabled }}
             - {name: tables, mountPath: /run/secrets/tables, readOnly: true}
             {{- end }}
+            {{- if .Values.clickhouse.enabled }}
+            {{- include "weir.clickhouseMounts" .Values.clickhouse | nindent 12 }}
+            {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
       volumes:
         {{- if .Values.remoteTables.enabled }}
@@ -62,6 +68,9 @@ spec:
         {{- end }}
         {{- if .Values.access.secret }}
         {{- include "weir.access" . | nindent 8 }}
+        {{- end }}
+        {{- if .Values.clickhouse.enabled }}
+        {{- include "weir.clickhouseVolumes" .Values.clickhouse | nindent 8 }}
         {{- end }}
         {{- include "weir.volumes" $s | nindent 8 }}
 ---
