@@ -116,7 +116,8 @@ func (db *DB) Query(ctx context.Context, sql string, params Params, each func(ro
 }
 
 // run sends a statement as a form, so that its parameters are in no URL, and in no proxy's log.
-func (db *DB) run(ctx context.Context, sql string, params Params, settings url.Values, read func(io.Reader) error) error {
+func (db *DB) run(ctx context.Context, sql string, params Params, settings url.Values,
+	read func(io.Reader) error) error {
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	var err error

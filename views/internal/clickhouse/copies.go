@@ -103,9 +103,9 @@ func (db *DB) appendToggled(ctx context.Context, b buffer, copies []*orderCopy, 
 		byID[c.id] = append(byID[c.id], c)
 	}
 	// Without FINAL, ClickHouse reads the wide payload only where the other columns match.
-	sql := "SELECT o_order_id, source, archive, o_created_at, twin, version, formatRow('RowBinary', " + namesOf(db.payload) +
-		") FROM " + db.Orders() + " WHERE o_created_at IN {times:Array(Int64)} AND o_order_id IN {ids:Array(String)} " +
-		"AND state = {state:UInt8}"
+	sql := "SELECT o_order_id, source, archive, o_created_at, twin, version, formatRow('RowBinary', " +
+		namesOf(db.payload) + ") FROM " + db.Orders() + " WHERE o_created_at IN {times:Array(Int64)} AND " +
+		"o_order_id IN {ids:Array(String)} AND state = {state:UInt8}"
 	for _, was := range []state{visible, hidden} {
 		ids := slices.DeleteFunc(slices.Collect(maps.Keys(byID)), func(id string) bool {
 			return !slices.ContainsFunc(byID[id], func(c *orderCopy) bool { return c.state == was })
@@ -238,7 +238,8 @@ func (db *DB) correct(ctx context.Context, d directory, ids []string, sharedLink
 	if err != nil {
 		return nil, err
 	}
-	links, err := db.readLinks(ctx, d, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !sharedLinks[id] }))
+	hasOneRow := func(id string) bool { return !sharedLinks[id] }
+	links, err := db.readLinks(ctx, d, slices.DeleteFunc(slices.Clone(ids), hasOneRow))
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type link struct {
 }
 
 // entry lists the rows that an origin may have in the other tables. A new version needs that to delete them, because it
-// may have another creation time or other entities. Rows are listed before they are written, and until they are deleted.
+// may have another creation time or other entities. Rows are listed from before their insert until their deletion.
 type entry struct {
 	origin
 	version  int64
@@ -109,7 +109,8 @@ func (w *Writer) Leftovers(ctx context.Context, source int32, limit int) (all []
 	p := w.Positions[source]
 	sql := "SELECT if(source < 0, archive, order_id) FROM " + w.db.IDs() + " FINAL WHERE source = {source:Int32} AND " +
 		"version < {since:UInt64} AND " + Counts + " LIMIT {limit:UInt32}"
-	err = w.db.Query(ctx, sql, Params{"source": int(source), "since": p.FillSince, "limit": limit}, func(row []Value) error {
+	params := Params{"source": int(source), "since": p.FillSince, "limit": limit}
+	err = w.db.Query(ctx, sql, params, func(row []Value) error {
 		all = append(all, Record{Source: source, Offset: p.Next, Key: row[0].String()})
 		return nil
 	})

@@ -41,8 +41,8 @@ func (db *DB) Orders() string { return db.nameOf(&db.orders) }
 // order_id. It also has by_source, by_offset and written. A link is rarely written again while it stays the same.
 func (db *DB) Links() string { return db.nameOf(&db.links) }
 
-// IDs returns the name of the table with one row for each origin, sorted by order_id. Its array created has at least the
-// creation times of the origin's orders, which are the key to Orders. Its source is negative in the archive.
+// IDs returns the name of the table with one row for each origin, sorted by order_id. Its array created has at least
+// the creation times of the origin's orders, which are the key to Orders. Its source is negative in the archive.
 func (db *DB) IDs() string { return db.nameOf(&db.ids) }
 
 // Column returns the name of a column of the schema in Orders, and whether it is an array with an element for each item
@@ -108,7 +108,8 @@ func newLayout(schema *facts.Schema) layout {
 	}
 	stamp := []column{{"version", "UInt64"}, {"state", "UInt8"}, {"by_source", "Int32"}, {"by_offset", "Int64"}}
 	l.orders = table{name: "orders", granule: 2048, shardKey: "o_order_id",
-		key: "o_created_at, o_order_id, source, archive, twin", indexed: []string{"first_at", "last_at", "by_offset", "written"},
+		key:          "o_created_at, o_order_id, source, archive, twin",
+		indexed:      []string{"first_at", "last_at", "by_offset", "written"},
 		partitionKey: "intDiv(o_created_at, 2764800000)", // 32 days
 		columns: slices.Concat([]column{{"o_created_at", "Int64"}, {"o_order_id", "String"}, {"source", "Int32"},
 			{"archive", "String"}, {"twin", "Int32"}}, stamp, l.payload)}
@@ -225,8 +226,8 @@ func (db *DB) definitions(t *table, owner string) []string {
 // ownTable matches the tables of any layout, and captures their kind and suffix.
 var ownTable = regexp.MustCompile(`^(orders|links|ids|progress)(_[0-9a-f]{12})(_local)?$`)
 
-// ErrUnsuitable marks a database that the sink must not write to.
-var ErrUnsuitable = errors.New("cannot use this database")
+// errUnsuitable marks a database that the sink must not write to.
+var errUnsuitable = errors.New("cannot use this database")
 
 // Create creates the database and the tables, unless they exist. The owner names the installation. It refuses a
 // database that has the tables of another.
@@ -256,19 +257,23 @@ func (db *DB) check(ctx context.Context, owner string) (isReady bool, err error)
 			name := row[0].String()
 			if exists[name] = true; ownTable.MatchString(name) && row[1].String() != owner {
 				return fmt.Errorf("%w: %s belongs to another installation (%s); name another database in clickhouse.url, or, %s",
-					ErrUnsuitable, db, row[1], fix)
+					errUnsuitable, db, row[1], fix)
 			}
 			if name == db.orders.name+db.suffix && (row[2].String() == "Distributed") != (db.cfg.Cluster != "") {
-				return fmt.Errorf("%w: %s was created with another clickhouse.cluster; %s", ErrUnsuitable, db, fix)
+				return fmt.Errorf("%w: %s was created with another clickhouse.cluster; %s", errUnsuitable, db, fix)
 			}
 			return nil
 		})
+	const unknownSetting = 115
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == unknownSetting {
+		return false, fmt.Errorf("%w: weir needs ClickHouse 25.8 or later: %w", errUnsuitable, err)
+	}
 	if err != nil || !exists[db.progress.name+db.suffix] {
 		return false, err
 	}
 	for _, t := range []*table{&db.orders, &db.links, &db.ids} {
 		if !exists[t.name+db.suffix] {
-			return false, fmt.Errorf("%w: %s lacks the table %s; %s", ErrUnsuitable, db, t.name+db.suffix, fix)
+			return false, fmt.Errorf("%w: %s lacks the table %s; %s", errUnsuitable, db, t.name+db.suffix, fix)
 		}
 	}
 	return true, nil

@@ -317,15 +317,16 @@ func purgeClearsTheDisk(p *pair) {
 
 func oneOwner(p *pair) {
 	check(p.T, p.db.Create(p.Context(), "shop"))
-	if err := p.db.Create(p.Context(), "staging"); !errors.Is(err, ErrUnsuitable) {
+	if err := p.db.Create(p.Context(), "staging"); !errors.Is(err, errUnsuitable) {
 		p.Errorf("another installation got %v", err)
 	}
 	p.server.SQL(p.T, "DROP TABLE "+p.db.Links())
-	if err := p.db.Create(p.Context(), "shop"); !errors.Is(err, ErrUnsuitable) {
+	if err := p.db.Create(p.Context(), "shop"); !errors.Is(err, errUnsuitable) {
 		p.Errorf("got %v without one of the tables", err)
 	}
 	p.server.SQL(p.T, "DROP DATABASE owner")
-	if _, err := p.db.Progress(p.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "weir sink") {
+	_, err := p.db.Progress(p.Context())
+	if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "weir sink") {
 		p.Errorf("got %v without the database", err)
 	}
 }

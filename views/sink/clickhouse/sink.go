@@ -9,6 +9,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,8 +31,7 @@ import (
 )
 
 const (
-	kafkaTimeout   = 30 * time.Second
-	sessionTimeout = 10 * time.Second
+	kafkaTimeout = 30 * time.Second
 
 	// A purge rewrites much of the database, so one covers all erasures and expiries of a day.
 	purgeEvery = 24 * time.Hour
@@ -51,6 +51,7 @@ type Config struct {
 	Database sink.ClickHouse
 	Logger   *slog.Logger
 	Registry prometheus.Registerer // optional
+	Session  time.Duration         // after which others replace a dead instance; 0 means 10 s
 }
 
 // Sink is one member of the group.
@@ -123,9 +124,10 @@ func (s *Sink) join(ctx context.Context, admin *kadm.Client) error {
 		}()
 	}
 	revoke := func(context.Context, *kgo.Client, map[string][]int32) { stop() }
+	session := cmp.Or(s.cfg.Session, 10*time.Second)
 	group, err := s.cfg.Kafka.Client(kgo.ConsumerGroup(s.cfg.Names.In(topology.GroupClickHouse)),
 		kgo.ConsumeTopics(s.changelog), kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
-		kgo.Balancers(kgo.StickyBalancer()), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second),
+		kgo.Balancers(kgo.StickyBalancer()), kgo.SessionTimeout(session), kgo.HeartbeatInterval(session/10),
 		kgo.OnPartitionsAssigned(start), kgo.OnPartitionsRevoked(revoke), kgo.OnPartitionsLost(revoke))
 	if err != nil {
 		fail(nil)

@@ -34,5 +34,5 @@ func (n *Node) startClickHouseSink(context.Context) error {
 
 func (n *Node) newClickHouseSink() (*clickhouse.Sink, error) {
 	return clickhouse.New(clickhouse.Config{Kafka: n.Kafka, Names: n.Names(), Database: n.ClickHouse, Logger: n.Logger,
-		Registry: n.shared.Registry})
+		Registry: n.shared.Registry, Session: n.SessionTimeout})
 }
