@@ -1,4 +1,4 @@
-{{- if .Values.clickhouse.url }}
+{{- if (.Values.clickhouse).url }}
 {{- $s := dict "root" . "component" "clickhouse-sink" "login" .Values.clickhouse "values" "clickhouse" }}
 apiVersion: apps/v1
 kind: Deployment

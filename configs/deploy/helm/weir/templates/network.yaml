@@ -1,7 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $components := list "process" "serve" }}
 {{- if .Values.sink.enabled }}{{ $components = append $components "sink" }}{{ end }}
-{{- if .Values.clickhouse.url }}{{ $components = append $components "clickhouse-sink" }}{{ end }}
+{{- if (.Values.clickhouse).url }}{{ $components = append $components "clickhouse-sink" }}{{ end }}
 {{- range $component := $components }}
 {{- $c := dict "root" $ "component" $component }}
 ---

@@ -34,7 +34,7 @@ spec:
             - {name: WEIR_REMOTE_TABLES_SECRET_FILE, value: /run/secrets/tables/secret}
             - {name: WEIR_SERVE_TABLES, value: remote}
           {{- end }}
-          {{- if .Values.clickhouse.enabled }}
+          {{- if (.Values.clickhouse).enabled }}
           {{- include "weir.clickhouseEnv" .Values.clickhouse | nindent 12 }}
           {{- end }}
           ports: [{name: http, containerPort: 8080}]
@@ -52,7 +52,7 @@ spec:
             {{- if .Values.remoteTables.enabled }}
             - {name: tables, mountPath: /run/secrets/tables, readOnly: true}
             {{- end }}
-            {{- if .Values.clickhouse.enabled }}
+            {{- if (.Values.clickhouse).enabled }}
             {{- include "weir.clickhouseMounts" .Values.clickhouse | nindent 12 }}
             {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
@@ -69,7 +69,7 @@ spec:
         {{- if .Values.access.secret }}
         {{- include "weir.access" . | nindent 8 }}
         {{- end }}
-        {{- if .Values.clickhouse.enabled }}
+        {{- if (.Values.clickhouse).enabled }}
         {{- include "weir.clickhouseVolumes" .Values.clickhouse | nindent 8 }}
         {{- end }}
         {{- include "weir.volumes" $s | nindent 8 }}

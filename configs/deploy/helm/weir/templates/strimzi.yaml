@@ -47,7 +47,7 @@ spec:
 {{- if .Values.strimzi.topicsAndUsers }}
 {{- $sources := or .Values.strimzi.sourceTopics .Values.strimzi.createCluster }}
 {{- $resources := .Files.Get "files/strimzi.yaml" }}
-{{- if or .Values.sink.enabled .Values.clickhouse.url }}
+{{- if or .Values.sink.enabled (.Values.clickhouse).url }}
 {{- $resources = print $resources (.Files.Get "files/strimzi-sink.yaml") }}
 {{- end }}
 {{- range splitList "---\n" (.Values.strimzi.resources | default $resources) }}
