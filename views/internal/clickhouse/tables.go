@@ -98,7 +98,7 @@ func newLayout(schema *facts.Schema) layout {
 	columns := schema.WithExtra().Columns
 	for _, t := range facts.Tables {
 		for i, c := range columns[t] {
-			if c.Name == facts.OrderID || c.Name == facts.CreatedAt || schema.IsRepeated(t, i) {
+			if c.Name == facts.OrderID || c.Name == facts.CreatedAt || c.Repeated {
 				continue
 			}
 			name, isArray := l.Column(t, c.Name)
