@@ -26,12 +26,17 @@ func (v *view) Feed() (f *Feed, stop func()) {
 }
 
 // note adds one transaction's keys to every feed. With many, the transaction had more rows than these.
-func (s *feeds) note(keys []string, many bool) {
+func (s *feeds) note(partition int32, keys []string, many bool) {
 	for f := range s.open.Range {
-		if changed := &f.(*Feed).changed; many {
-			changed.KeepAll()
-		} else {
-			changed.Keep(keys...)
+		switch f := f.(type) {
+		case *ChangedOrders:
+			f.note(partition, keys, many)
+		case *Feed:
+			if many {
+				f.changed.KeepAll()
+			} else {
+				f.changed.Keep(keys...)
+			}
 		}
 	}
 }

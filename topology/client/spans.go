@@ -227,6 +227,27 @@ func FetchUncommitted(
 	return fetched.Records, next, fetched.Err
 }
 
+// FetchCommitted is like FetchUncommitted, but returns only committed records. The offset must be before the last
+// stable offset.
+func FetchCommitted(
+	ctx context.Context, cl *kgo.Client, topic string, partition int32, offset int64,
+) ([]*kgo.Record, int64, error) {
+	found, err := fetchOnce(ctx, cl, topic, partition, offset, readCommitted)
+	if err != nil {
+		return nil, 0, err
+	}
+	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: partition, Offset: offset,
+		IsolationLevel: kgo.ReadCommitted()}
+	fetched, next := kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
+	if len(found.RecordBatches) == 0 { // compaction has removed the end of the log
+		next = found.LastStableOffset
+	}
+	if fetched.Err == nil && next <= offset {
+		return nil, 0, fmt.Errorf("partition %d of %s has no record at offset %d", partition, topic, offset)
+	}
+	return fetched.Records, next, fetched.Err
+}
+
 // The isolation levels of a fetch request.
 const (
 	readUncommitted int8 = iota

@@ -94,6 +94,7 @@
 //	answer.go          lets a view in another process read them
 //	remotetable.go     the other side: a view that reads rows from instances instead of copying them
 //	remotestore.go     its storage for one partition, which only caches
+//	remotepoll.go      such a view that doesn't follow the changelog either
 //	instances.go       finds the instances, and asks one that can answer
 //	seed.go            fills a new copy from an instance, instead of the whole changelog
 //	border.go          finds transaction boundaries in a changelog; StoreRows

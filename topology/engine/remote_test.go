@@ -18,6 +18,7 @@ import (
 // instance is a store of partition 0 that answers queries over TLS.
 type instance struct {
 	store   *Store
+	lent    *Lent
 	address string
 	calls   atomic.Int64
 	before  atomic.Pointer[func()] // if set, runs between reading the rows and sending them
@@ -27,11 +28,11 @@ func startInstance(t *testing.T, isStandby bool) *instance {
 	t.Helper()
 	in := &instance{store: testStore(t, t.TempDir(), nil)}
 	in.store.isStandby = isStandby
-	lent := new(Lent)
-	lent.lend(in.store)
+	in.lent = new(Lent)
+	in.lent.lend(in.store)
 	s := httptest.NewUnstartedServer(remote.Handler(func(q remote.Query) remote.Answer {
 		in.calls.Add(1)
-		a := lent.Answer(q)
+		a := in.lent.Answer(q)
 		if hook := in.before.Load(); hook != nil {
 			(*hook)()
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/lovoo/goka/storage"
 
@@ -13,7 +14,8 @@ import (
 )
 
 // remoteStore is a view's storage for one partition of a remoteTable. It writes nothing to disk. It caches rows that
-// were recently changed or read, and they never go stale, because every change arrives through the changelog.
+// were recently changed or read, and they never go stale, because every change arrives through the changelog. A
+// polled table gets no changes, so its rows expire instead.
 type remoteStore struct {
 	table         *remoteTable
 	partition     int32
@@ -29,6 +31,8 @@ type remoteStore struct {
 	newest   int64             // offset of the latest row; -1 until there is one
 	arriving bool              // a row has been stored, and SetOffset is about to give its offset
 	failure  error
+
+	expiresAt time.Time // of a polled table's recent rows
 }
 
 func newRemoteStore(t *remoteTable, partition int32, origin string, since int64, cacheBytes int) *remoteStore {
@@ -73,6 +77,9 @@ func (s *remoteStore) cached(key string) ([]byte, bool) {
 	if row, ok := s.reserved[key]; ok {
 		return row, true
 	}
+	if s.table.isPolled {
+		s.expire()
+	}
 	row, ok := s.recent.get(key)
 	if ok && logic.IsReserved(key) {
 		s.reserved[key] = row
@@ -113,7 +120,7 @@ func (s *remoteStore) Delete(key string) error { return s.Set(key, nil) }
 func (s *remoteStore) GetOffset(def int64) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.received < 0 {
+	if s.received < 0 || s.table.isPolled {
 		return def, nil
 	}
 	return s.received, nil

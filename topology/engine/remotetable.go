@@ -26,7 +26,9 @@ var ErrUnreachable = errors.New("no weir process instance answers")
 //	    └───── other rows, on request ─────┘
 type remoteTable struct {
 	name       string
-	cacheBytes int // for all partitions together
+	cacheBytes int  // for all partitions together
+	isPolled   bool // see remotepoll.go
+	polling    sync.Mutex
 	instances  *instances
 	topics     *topicManager
 	log        *slog.Logger
@@ -49,7 +51,7 @@ func openRemoteTable(cfg ViewConfig, name string, log *slog.Logger) (*remoteTabl
 		return nil, err
 	}
 	t := &remoteTable{name: name, cacheBytes: cmp.Or(cfg.CacheBytes, MostCache), instances: newInstances(cfg.Remote),
-		topics: topics, log: log, stores: map[int32]*remoteStore{}}
+		isPolled: cfg.Polled, topics: topics, log: log, stores: map[int32]*remoteStore{}}
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	t.working.Go(func() { t.instances.follow(t.ctx, topics.adm, strings.TrimSuffix(name, "-table")) })
 	return t, nil
@@ -190,13 +192,19 @@ func (t *remoteTable) pages(q remote.Query) ([]remote.Row, error) {
 // readAll runs the same query on several partitions, usually with one call per instance. If some partitions fail, it
 // still returns the rows of the others.
 func (t *remoteTable) readAll(stores []*remoteStore, q remote.Query) ([][]remote.Row, error) {
-	queries := map[int]remote.Query{}
+	rows, errs := t.readEach(stores, slices.Repeat([]remote.Query{q}, len(stores)))
+	return rows, cmp.Or(errs...)
+}
+
+// readEach is like readAll, with a query and an error for each of the partitions. These may repeat.
+func (t *remoteTable) readEach(stores []*remoteStore, queries []remote.Query) ([][]remote.Row, []error) {
+	together := map[int]remote.Query{}
 	for i, s := range stores {
 		if !s.isUnreachable.Load() {
-			queries[i] = s.position(q)
+			together[i] = s.position(queries[i])
 		}
 	}
-	answers := t.instances.askTogether(t.ctx, queries)
+	answers := t.instances.askTogether(t.ctx, together)
 	rows, errs := make([][]remote.Row, len(stores)), make([]error, len(stores))
 	var retries sync.WaitGroup
 	for i, s := range stores {
@@ -204,10 +212,10 @@ func (t *remoteTable) readAll(stores []*remoteStore, q remote.Query) ([][]remote
 			rows[i] = a.Rows
 			continue
 		}
-		retries.Go(func() { rows[i], errs[i] = t.read(s, q) })
+		retries.Go(func() { rows[i], errs[i] = t.read(s, queries[i]) })
 	}
 	retries.Wait()
-	return rows, cmp.Or(errs...)
+	return rows, errs
 }
 
 // remote returns the table if its view reads it from the group's instances, and otherwise nil.

@@ -159,9 +159,6 @@ func (s *Source) sampleOffsets(ctx context.Context, stages []flow.Stage) (flow.S
 		}
 	}
 	slices.Sort(topics)
-	for _, t := range s.Views.Tables() {
-		sample.Offsets[flow.Key{Group: copyOf, Topic: s.Names.In(t.Group.Table())}] = t.Visible()
-	}
 	for group, committed := range s.Admin.FetchManyOffsets(ctx, slices.Compact(groups)...) {
 		committed.Fetched.Each(func(o kadm.OffsetResponse) { // a missing offset counts as nothing read
 			if o.Err == nil {
@@ -178,5 +175,9 @@ func (s *Source) sampleOffsets(ctx context.Context, stages []flow.Stage) (flow.S
 			err = o.Err
 		}
 	})
+	for _, t := range s.Views.Tables() {
+		table := s.Names.In(t.Group.Table())
+		sample.Offsets[flow.Key{Group: copyOf, Topic: table}] = t.Reach(ctx, sample.Offsets[flow.Key{Topic: table}])
+	}
 	return sample, err
 }

@@ -286,8 +286,11 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
 				Copies: copies, Thrifty: cfg.Kafka.Dial != nil, SeedFrom: deps.Remote, Context: ctx}
+			group, _ := deps.writerOf(cfg, table)
+			vc.IsLarge = group.RemoteTable
 			if deps.readsRemotely(cfg, table) {
 				vc.Remote, vc.CacheBytes = deps.Remote, int(cfg.CacheBytes)
+				vc.Polled = table != cfg.Names().In(topology.TableOrders) // only its changes are of interest
 			}
 			if deps.lends(cfg, table) {
 				vc.Lent = deps.Lent
