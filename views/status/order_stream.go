@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -29,6 +31,8 @@ type OrderStream struct {
 	kafka   *kgo.Client
 	parsers map[string]*event.Parser // by source topic
 	stable  waiters
+	// readable has the sources' last stable offsets, as of the last successful look.
+	readable atomic.Pointer[kadm.ListedOffsets]
 
 	look     chan struct{} // has room for the one caller that may use the fields below
 	lookedAt time.Time     // when the last successful look began
@@ -63,11 +67,8 @@ func (s *OrderStream) AwaitOrder(ctx context.Context, id string) error {
 	}
 	return s.stable.await(ctx, s.awaitedStages, func(ctx context.Context, stages []flow.Stage) (flow.Sample, error) {
 		sample, err := s.sampleOffsets(ctx, stages)
-		if err != nil {
-			return sample, err
-		}
-		ends, err := s.sourceOffsets(ctx, s.Admin.ListCommittedOffsets)
-		ends.Each(func(o kadm.ListedOffset) { sample.Lower(o.Topic, o.Partition, o.Offset) })
+		// Every waiter has had a look, so the latest one covers all that they wait for.
+		s.readable.Load().Each(func(o kadm.ListedOffset) { sample.Lower(o.Topic, o.Partition, o.Offset) })
 		return sample, err
 	})
 }
@@ -117,6 +118,10 @@ func (s *OrderStream) readHidden(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if known := s.readable.Load(); known != nil && reflect.DeepEqual(known.Offsets(), ends.Offsets()) {
+		s.hidden = nil
+		return nil
+	}
 	stable, err := s.sourceOffsets(ctx, s.Admin.ListCommittedOffsets)
 	if err != nil {
 		return err
@@ -145,6 +150,7 @@ func (s *OrderStream) readHidden(ctx context.Context) error {
 			h.To, room = next, room-len(h.newest)
 		}
 	}
+	s.readable.Store(&stable)
 	return nil
 }
 
