@@ -179,6 +179,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="WeirFactsIncomplete"}', value: 1}
 
+  - name: one risk status in ten is slow for twenty minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir"}', values: '1x60'}
+      - {series: 'weir_risk_status_delay_seconds_bucket{le="5"}', values: '0+10x20 209+9x19 390+10x19'}
+      - {series: 'weir_risk_status_delay_seconds_bucket{le="10"}', values: '0+10x60'}
+      - {series: 'weir_risk_status_delay_seconds_bucket{le="+Inf"}', values: '0+10x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 25m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 38m
+        exp_samples: [{labels: '{alertname="WeirRiskStatusesSlow"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 50m}
+
   - name: a shop that is down, then refuses a hold, and then no leader
     interval: 1m
     input_series:

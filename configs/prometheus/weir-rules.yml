@@ -296,6 +296,15 @@ groups:
           description: 'Additional series are counted under the label value (other). Remove a label from the metric, or raise max_series.'
           runbook: 'docs/runbook.md#weirseriesoverlimit'
 
+      - alert: WeirRiskStatusesSlow
+        expr: histogram_quantile(0.99, sum by (le) (rate(weir_risk_status_delay_seconds_bucket[5m]))) > 5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Risk statuses take over 5 seconds to follow their alerts'
+          description: 'Lists of orders, cases and sinks show them late. Check the lag, and the CPU of the leading view server.'
+          runbook: 'docs/runbook.md#weirriskstatusesslow'
+
       - alert: WeirOrdersNotHeld
         expr: >-
           max(weir_verdict_push_delay_seconds) > 300

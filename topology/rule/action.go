@@ -221,8 +221,13 @@ func (c *compiler) findSubjects() {
 // kinds that lists can hold, and all others that fraud rules raise alerts on, except the order itself.
 func (s *Set) Entities(list []string, f *Facts) []string {
 	add := func(kind, id string) {
-		if key := kind + ":" + clip(id); id != "" && !slices.Contains(list, key) {
-			list = append(list, key)
+		id = clip(id)
+		isSame := func(key string) bool { // doesn't allocate: an order's events mostly repeat their entities
+			rest, ok := strings.CutSuffix(key, id)
+			return ok && len(rest) == len(kind)+1 && rest[len(kind)] == ':' && rest[:len(kind)] == kind
+		}
+		if id != "" && !slices.ContainsFunc(list, isSame) {
+			list = append(list, kind+":"+id)
 		}
 	}
 	for _, x := range s.subjects {

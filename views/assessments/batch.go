@@ -198,5 +198,6 @@ func (b *batch) commit() error {
 		return err
 	}
 	b.values[keyState] = state
+	b.st.isUsed.Store(true)
 	return b.st.db.Write(b.values)
 }

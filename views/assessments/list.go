@@ -165,10 +165,12 @@ func (s *Service) OfOrder(id string) (records []assessment.Record, complete bool
 	own := s.unstored.newestOf(id) // look here first: a record leaves only after the copy has it
 	if st := s.store.Load(); st != nil {
 		complete = s.following.Load() && s.complete.Load()
-		if list, err := st.list(&Filter{order: id, limit: maxOfOrder, before: afterAll}, time.Now()); err == nil {
-			records = list.Assessments
-		} else {
-			complete = false
+		if st.isUsed.Load() { // it is asked about every changed order, also in shops that never ask at checkout
+			if list, err := st.list(&Filter{order: id, limit: maxOfOrder, before: afterAll}, time.Now()); err == nil {
+				records = list.Assessments
+			} else {
+				complete = false
+			}
 		}
 	}
 	var r assessment.Record

@@ -102,6 +102,7 @@ type store struct {
 	db      *engine.Local
 	keep    atomic.Int64          // the retention
 	failure atomic.Pointer[error] // corruption that a reader found
+	isUsed  atomic.Bool           // it has had a record
 	oldest  string                // all earlier places have expired; a scan would have to skip their tombstones
 }
 
@@ -114,6 +115,7 @@ func openStore(dir string, retention time.Duration, log *slog.Logger) (*store, e
 	st.keep.Store(int64(retention))
 	state, err := db.Get(keyState)
 	if state != nil {
+		st.isUsed.Store(true)
 		err = json.Unmarshal(state, &st.position)
 	}
 	if err != nil {

@@ -4,6 +4,7 @@
 //
 //	verdict.go   Judge.Of: an order's reasons → approve, review or block
 //	status.go    the risk status, from those reasons and the changes that the row has recorded
+//	suspects.go  the cheap test for the few orders whose status may change
 //	known.go     reports of fraud and releases as reasons; since when a reason is known
 //	order.go     reads rows; what an order's own row says
 //	matches.go   alerts and analysts' decisions as reasons

@@ -19,7 +19,7 @@ func (j *Judge) HasLateStatus(entity string, now time.Time) bool {
 		if err != nil || len(row.GetEntries()) == 0 {
 			return false
 		}
-		v, change, err := j.StatusChange(id, row, now)
+		v, change, err := j.StatusOnly(id, row, now)
 		return err == nil && change != nil && v.RiskStatus != outcome.StatusOf(row)
 	})
 }

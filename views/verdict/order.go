@@ -21,6 +21,8 @@ type reader struct {
 	cases  map[string]*table.Case
 	err    error
 
+	isForStatus bool // only the risk status is asked for
+
 	answers      map[string][]assessment.Record // by order
 	lacksAnswers bool
 }

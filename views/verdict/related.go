@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/assessment"
+	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/links"
 )
@@ -107,6 +108,19 @@ func (j *Judge) Affected(entity string) ([]string, error) {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids), r.err
+}
+
+// AffectedByEntries is like Affected, if only the entity's list entries have changed. Of those, only an allow entry
+// bears on earlier orders, and they are most of the work.
+func (j *Judge) AffectedByEntries(entity string) ([]string, error) {
+	entries := j.Lists.Of(entity)
+	allows := func(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }
+	if len(entries) == 0 || slices.ContainsFunc(entries, allows) { // a deleted entry may have been one
+		return j.Affected(entity)
+	}
+	r := j.newReader()
+	ids := r.ordersOf(entity, 0, 1<<62)
+	return ids, r.err
 }
 
 // earlier returns the orders that a match on any of the given orders could hold.

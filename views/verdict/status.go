@@ -9,9 +9,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
-	"weir/topology/lists"
 	"weir/topology/outcome"
-	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/links"
 )
@@ -318,35 +316,4 @@ func (o *order) passedMs() int64 {
 	return firstArrivalMs(o.row.Entries, func(e *table.Entry) bool {
 		return pays(e) || e.EventType() == event.ShipmentDispatched || e.EventType() == event.ShipmentDelivered
 	})
-}
-
-// MayChangeStatus reports whether an order is worth a verdict, without reading another row. The callback says whether
-// an entity has alerts. It misses orders that only a later order holds; Affected finds those.
-func (j *Judge) MayChangeStatus(id string, row *table.Order, hasAlerts func(entity string) bool, now time.Time) bool {
-	if len(row.GetEntries()) == 0 {
-		return false
-	}
-	isListed := func(ip string, all ...string) bool { return j.Listed != nil && len(j.Listed(all, ip, now)) > 0 }
-	if len(row.Statuses) > 0 || len(row.Labels) > 0 && len(outcome.Against(row)) > 0 ||
-		isListed("", table.OrderEntity(rule.EntityID(id))) {
-		return true
-	}
-	o := &order{id: id, row: row}
-	acts := j.actsOn(o, now.UnixMilli())
-	if j.Answers != nil && (acts || o.passedMs() == 0) {
-		answers, complete := j.Answers(id)
-		if !complete || slices.ContainsFunc(answers, func(a assessment.Record) bool {
-			return len(a.Reasons) > 0 || isListed("", a.Asked.Entities...)
-		}) {
-			return true
-		}
-	}
-	if !acts {
-		return false
-	}
-	o = newOrder(j.Rules.Load(), id, row)
-	return len(outcome.Against(row)) > 0 || slices.ContainsFunc(o.entities, hasAlerts) || isListed("", o.entities...) ||
-		slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
-			return isListed(row.ClientOf(e).GetIp(), lists.AppendGroups(nil, row, e)...)
-		})
 }

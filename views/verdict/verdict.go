@@ -102,8 +102,18 @@ func (j *Judge) StatusChange(orderID string, row *table.Order, now time.Time) (*
 	return r.judge(r.orders[orderID], now)
 }
 
+// StatusOnly is like StatusChange, but cheaper: the verdict may lack reasons that can't affect the status.
+func (j *Judge) StatusOnly(orderID string, row *table.Order, now time.Time) (*Verdict, *table.StatusChange, error) {
+	r := j.newReader()
+	r.isForStatus, r.orders[orderID] = true, newOrder(r.set, orderID, row)
+	return r.judge(r.orders[orderID], now)
+}
+
 func (r *reader) judge(o *order, now time.Time) (*Verdict, *table.StatusChange, error) {
-	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o), r.later(o, now))
+	reasons := slices.Concat(r.matches(o), r.listed(o, now), r.approvals(o))
+	if !r.isForStatus || !o.staysHeld(reasons) {
+		reasons = append(reasons, r.later(o, now)...)
+	}
 	reasons = r.withoutHeldOut(o, append(reasons, r.answered(o, reasons)...))
 	reasons = r.released(o, append(reasons, o.reports(reasons)...))
 	status, change := r.standingOf(o, reasons, now).status()
@@ -117,6 +127,14 @@ func (r *reader) judge(o *order, now time.Time) (*Verdict, *table.StatusChange, 
 		v.MarkIncomplete()
 	}
 	return v, change, nil
+}
+
+// staysHeld reports whether an order's row says that it is held, and an analyst's decision keeps it so.
+func (o *order) staysHeld(reasons []reason) bool {
+	blocks := func(x reason) bool { return isDecision(x.Reason) && x.Action == assessment.Block }
+	approves := func(x reason) bool { return x.Action == assessment.Approve }
+	return outcome.StatusOf(o.row) == outcome.Held && outcome.ReleasedAt(o.row) == 0 &&
+		slices.ContainsFunc(reasons, blocks) && !slices.ContainsFunc(reasons, approves)
 }
 
 // mayLackAlerts reports whether lost alerts could change the verdict. They can't outweigh an explicit approval.

@@ -3,11 +3,25 @@ package push
 import (
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"weir/views/internal/unjudged"
 )
 
 // statusWithin is how long a change may take to reach its row, while weir is otherwise up to date.
 const statusWithin = time.Minute
+
+func newDelays() prometheus.Histogram {
+	return prometheus.NewHistogram(prometheus.HistogramOpts{Name: "weir_risk_status_delay_seconds",
+		Help:    "Time from an alert, answer, list entry or report until the order's row has its new risk status.",
+		Buckets: []float64{0.5, 1, 2, 3, 5, 10, 30, 60, 300}})
+}
+
+// Describe implements prometheus.Collector.
+func (r *Recorder) Describe(out chan<- *prometheus.Desc) { r.delays.Describe(out) }
+
+// Collect implements prometheus.Collector.
+func (r *Recorder) Collect(out chan<- prometheus.Metric) { r.delays.Collect(out) }
 
 // IsBehind reports whether this server is elected, but risk statuses have been waiting for too long. It doesn't block.
 func (r *Recorder) IsBehind() bool {
@@ -23,26 +37,35 @@ func (r *Recorder) IsBehind() bool {
 
 // noteDelay works out by when the waiting work must be done. Call it between rounds.
 func (t *recording) noteDelay(now time.Time) {
-	t.dueAt.Store(new(t.deadline(now, len(t.pending) > 0 && t.isReady())))
+	t.dueAt.Store(new(t.deadline(now, (len(t.pending) > 0 || t.hasNews()) && t.isReady())))
 }
 
-// deadline returns when the recording will count as behind. Orders that wait to be judged get as long as any backlog.
-// So do changes while they can't be sent because of a backlog.
+// deadline returns when the recording will count as behind. Routine gets as long as any backlog. So do news and changes
+// while they can't be sent because of a backlog.
 func (t *recording) deadline(now time.Time, isSending bool) time.Time {
-	if len(t.urgent)+len(t.suspect)+len(t.entities)+len(t.unread) == 0 || t.drainedAt.IsZero() {
+	if !t.hasNews() && !t.hasRoutine() || t.drainedAt.IsZero() {
 		t.drainedAt = now
 	}
 	if !isSending || t.sendingSince.IsZero() {
 		t.sendingSince = now
 	}
 	dueAt := t.drainedAt.Add(unjudged.LongBacklog)
-	for _, p := range t.pending {
-		from := p.since
-		if from.Before(t.sendingSince) {
-			from = t.sendingSince
+	waits := func(since time.Time) {
+		if since.Before(t.sendingSince) {
+			since = t.sendingSince
 		}
-		if at := from.Add(statusWithin); at.Before(dueAt) {
+		if at := since.Add(statusWithin); at.Before(dueAt) {
 			dueAt = at
+		}
+	}
+	for _, p := range t.pending {
+		waits(p.since)
+	}
+	for _, q := range t.news() {
+		for _, newsAt := range q {
+			if !newsAt.IsZero() {
+				waits(newsAt)
+			}
 		}
 	}
 	return dueAt

@@ -140,7 +140,7 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 	if r.rescan = r.rescan || c.All; r.rescan {
 		from := r.holdFrom()
 		err := r.cfg.Source.EachOrder(ctx, func(id string, row *table.Order) {
-			if mayHold(row, from) {
+			if mayHold(row, from) && !r.skips(id, row) {
 				r.dirty[id] = struct{}{}
 			}
 		})
@@ -152,6 +152,9 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 		}
 	}
 	for _, id := range c.Orders {
+		if row, err := r.cfg.Source.Order(id); err == nil && r.skips(id, row) {
+			continue
+		}
 		r.dirty[id] = struct{}{}
 		if j := r.jobs[id]; j != nil && j.waiting {
 			j.due = time.Time{}
@@ -180,6 +183,26 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 		r.dirty[id] = struct{}{}
 	}
 	r.sweep = r.sweep[n:]
+}
+
+// screener is a Source that can tell from an order's row that no alert, list, answer or report says anything about it.
+type screener interface {
+	isHarmless(id string, row *table.Order, now time.Time) bool
+}
+
+// skips reports whether an order that is new or has changed needs no verdict now. If it is open, it still joins the
+// sweeps, which find the few that only a later order holds.
+func (r *reconciler) skips(id string, row *table.Order) bool {
+	source, ok := r.cfg.Source.(screener)
+	if !ok || r.jobs[id] != nil || r.ledger.states[id].exists() {
+		return false
+	}
+	holdable := row != nil && r.target.knows(id, row) && mayHold(row, r.holdFrom())
+	if holdable && !source.isHarmless(id, row, r.now()) {
+		return false
+	}
+	r.track(id, holdable)
+	return true
 }
 
 // judge updates an order's job, and returns the change that the target needs, if any.

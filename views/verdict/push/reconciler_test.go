@@ -415,3 +415,31 @@ func TestTheShopEndsUpWithTheVerdicts(t *testing.T) {
 		}
 	}
 }
+
+// screenedWorld counts its verdicts, and calls every order harmless but "suspect".
+type screenedWorld struct {
+	*world
+	judged int
+}
+
+func (w *screenedWorld) Of(id string, now time.Time) (*verdict.Verdict, error) {
+	w.judged++
+	return w.world.Of(id, now)
+}
+
+func (*screenedWorld) isHarmless(id string, _ *table.Order, _ time.Time) bool { return id != "suspect" }
+
+func TestHarmlessOrdersAreLeftToTheSweeps(t *testing.T) {
+	w := &screenedWorld{world: newWorld(t)}
+	w.cfg.Source = w
+	w.run(time.Second)
+	w.place("earlier", review)
+	if w.expect(time.Second, ""); w.judged != 0 {
+		t.Errorf("a harmless order got %d verdicts", w.judged)
+	}
+	w.place("suspect", block)
+	w.expect(time.Second, "suspect block 1")
+	w.expect(sweepEvery, "earlier review 1")
+	w.verdicts["earlier"], w.changes.Orders = approve, []string{"earlier"}
+	w.expect(2*time.Second, "earlier approve 2") // a held order is never skipped
+}

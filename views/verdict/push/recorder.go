@@ -4,24 +4,23 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
 	"weir/topology/retry"
-	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views"
+	"weir/views/internal/derived"
 	"weir/views/verdict"
 )
 
 const (
-	roundFor     = 40 * time.Millisecond // of work between two pauses of at least tickEvery
-	recordWithin = 15 * time.Second      // for Kafka to accept a batch
+	recordWithin = 15 * time.Second // for Kafka to accept a batch
+	newestHits   = 16               // of an alert, whose orders are judged before its others
 )
 
 // RecorderConfig holds the dependencies of a Recorder.
@@ -41,18 +40,17 @@ type RecorderConfig struct {
 // that an alert, a list, an answer or a report says something about.
 type Recorder struct {
 	cfg                  RecorderConfig
-	answered             views.Feed // orders
+	alerted              alerted
+	answered, matched    views.Feed // orders
 	listed, decided, hit views.Feed // entities
 	producer             *kgo.Client
 	dueAt                atomic.Pointer[time.Time] // when it will count as behind; nil unless it leads
-
-	mu      sync.RWMutex
-	alerted map[uint64]uint64 // the hash of each entity with fraud alerts, and a checksum of all but their hits
+	delays               prometheus.Histogram
 }
 
 // NewRecorder returns a Recorder. Call it before the views run.
 func NewRecorder(cfg RecorderConfig) *Recorder {
-	r := &Recorder{cfg: cfg, alerted: map[uint64]uint64{}}
+	r := &Recorder{cfg: cfg, delays: newDelays()}
 	cfg.Views.Alerts.Observe(r.noteAlerts)
 	if cfg.Judge.Lists != nil {
 		cfg.Judge.Lists.Subscribe(r.listed.Note)
@@ -64,30 +62,23 @@ func NewRecorder(cfg RecorderConfig) *Recorder {
 func (r *Recorder) NoteAnswer(orderID string) { r.answered.Note(orderID) }
 
 func (r *Recorder) noteAlerts(entity string, c *table.Case) {
-	var sum uint64
-	for _, a := range c.GetAlerts() {
-		if !a.Shadow && a.Typology != rule.Operations {
-			sum += xxhash.Sum64String(a.Id+a.Status) + uint64(a.Score)
-		}
-	}
-	key := xxhash.Sum64String(entity)
-	r.mu.Lock()
-	before := r.alerted[key]
-	if r.alerted[key] = sum; sum == 0 {
-		delete(r.alerted, key)
-	}
-	r.mu.Unlock()
-	if sum != before {
+	switch hasAny, hasChanged := r.alerted.put(entity, c); {
+	case hasChanged:
 		r.decided.Note(entity)
-	} else if sum != 0 {
+	case hasAny:
 		r.hit.Note(entity)
 	}
-}
-
-func (r *Recorder) hasAlerts(entity string) bool {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	return r.alerted[xxhash.Sum64String(entity)] != 0
+	var lastMs int64
+	for _, a := range c.GetAlerts() {
+		lastMs = max(lastMs, a.LastMs)
+	}
+	for _, a := range c.GetAlerts() {
+		if isFraudAlert(a) && a.LastMs == lastMs {
+			for _, h := range a.HitsKept[max(0, len(a.HitsKept)-newestHits):] {
+				r.matched.Note(h.OrderId)
+			}
+		}
+	}
 }
 
 // isReady reports whether the server knows enough. In a long backlog, an order may have shipped without weir knowing.
@@ -107,7 +98,7 @@ func (r *Recorder) isReady() bool {
 // Run records until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
 	for retry.Pause(ctx, tickEvery) {
-		for _, f := range []*views.Feed{&r.answered, &r.listed, &r.decided, &r.hit} {
+		for _, f := range []*views.Feed{&r.answered, &r.matched, &r.listed, &r.decided, &r.hit} {
 			f.Take() // a term starts with a scan
 		}
 		if r.cfg.Leads() && r.isReady() {
@@ -119,23 +110,57 @@ func (r *Recorder) Run(ctx context.Context) error {
 
 // lead records while this server is elected.
 func (r *Recorder) lead(ctx context.Context) {
-	changed, stop := r.cfg.Views.Orders.Feed()
+	changed, stop := r.cfg.Views.Orders.Changed()
 	defer stop()
 	defer r.disconnect()
-	t := newRecording(r, changed)
-	for pause := time.Duration(0); retry.Pause(ctx, pause) && r.cfg.Leads(); {
+	t := newRecording(r, viewTables{r.cfg.Views.Orders, changed, r.cfg.Views})
+	budget := r.cfg.Views.Derived.Budget
+	var routineAt time.Time
+	for pause := time.Duration(0); retry.Pause(ctx, pause) && r.cfg.Leads(); pause = tickEvery {
 		began := time.Now()
 		t.noteDelay(began)
-		if pause = tickEvery; !t.collect(began) || !r.isReady() {
+		if !t.collect(began) || !r.isReady() {
 			continue
 		}
-		t.warn(t.work(ctx, time.Now().Add(roundFor)))
-		pause = max(pause, r.cfg.Views.Derived.Budget.Spend(time.Since(began)))
-		if len(t.batch) > 0 {
-			t.warn(r.send(ctx, t.batch)) // its orders stay pending until their rows have the change
-			t.batch = nil
+		t.warn(t.handleNews())
+		budget.Spend(time.Since(began)) // other tasks rest for it
+		t.flush(ctx)
+		if began = time.Now(); began.After(routineAt) {
+			t.warn(t.handleRoutine(ctx))
+			routineAt = time.Now().Add(budget.Spend(time.Since(began)))
+			t.flush(ctx)
 		}
 	}
+}
+
+// flush sends the batch. Its orders stay pending until their rows have the change.
+func (t *recording) flush(ctx context.Context) {
+	if len(t.batch) > 0 {
+		t.warn(t.send(ctx, t.batch))
+		t.batch = nil
+	}
+}
+
+// viewTables implements recordedTables.
+type viewTables struct {
+	*views.Orders
+	*views.ChangedOrders
+	all *views.Views
+}
+
+func (t viewTables) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *table.Order) error,
+) (derived.Key, error) {
+	return t.all.Derived.Orders.Page(ctx, from, fn)
+}
+
+func (t viewTables) hasBacklog() bool      { return t.all.Derived.Budget.Backlog() }
+func (t viewTables) caughtUpAt() time.Time { return caughtUpAt(t.all) }
+
+func (t viewTables) writtenAt(alerts bool) time.Time {
+	if alerts {
+		return t.all.Alerts.Progress().AsOf
+	}
+	return t.all.Orders.Progress().AsOf
 }
 
 func (r *Recorder) send(ctx context.Context, records []*kgo.Record) (err error) {

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
@@ -22,6 +24,9 @@ import (
 )
 
 const (
+	// The time that one round may spend on testing changed rows, on the verdicts that news call for, and on routine.
+	testFor, newsFor, routineFor = time.Second, 200 * time.Millisecond, 40 * time.Millisecond
+
 	resendAfter = 5 * time.Second // if a change hasn't reached its row
 	// A scan of all orders waits this many times as long as the last one took, including its verdicts.
 	pausePerScan, timePerVerdict = 50, 200 * time.Microsecond
@@ -32,40 +37,94 @@ const (
 	maxRecorded          = 100_000 // keys in each of a recording's maps; a scan finds the others
 )
 
-type orderSet map[string]struct{}
+// queue has orders or entities, each with the time of the news that put it there. That is zero for scans and rechecks.
+type queue map[string]time.Time
+
+// idFilter is a set of ids with a fixed size. It may also claim ids that weren't added.
+type idFilter [1 << 18]uint64
+
+func (f *idFilter) bit(id string) (word *uint64, mask uint64) {
+	hash := xxhash.Sum64String(id)
+	return &f[hash/64%uint64(len(f))], 1 << (hash % 64)
+}
+
+func (f *idFilter) add(id string) {
+	word, mask := f.bit(id)
+	*word |= mask
+}
+
+func (f *idFilter) mayHave(id string) bool {
+	word, mask := f.bit(id)
+	return *word&mask != 0
+}
 
 // unrecorded is a change that an order's row doesn't have yet.
 type unrecorded struct {
-	what       string
-	since, due time.Time
+	what               string
+	afterMs            int64 // the time of the row's last change
+	newsAt, since, due time.Time
+}
+
+// recordedTables is what a recording needs of a view server's tables.
+type recordedTables interface {
+	Get(id string) (*table.Order, int32, error)
+	TakesStatuses(partition int32) (bool, error)
+	Page(ctx context.Context, from derived.Key, fn func(derived.Key, *table.Order) error) (derived.Key, error)
+	// HasAny and Take are those of views.ChangedOrders.
+	HasAny() bool
+	Take(deadline time.Time, fn func(id string, row *table.Order)) (unread []string, all bool)
+
+	hasBacklog() bool
+	caughtUpAt() time.Time
+	// writtenAt returns when the newest row of orders, or of alerts, was written. It is zero if that is unknown.
+	writtenAt(alerts bool) time.Time
 }
 
 // recording is the state of a Recorder's term.
 type recording struct {
 	*Recorder
-	changed *views.Feed
+	tables recordedTables
 
-	urgent, suspect orderSet        // to judge
-	entities        map[string]bool // whose orders to judge; false if they only have more hits
-	unread          orderSet        // changed orders, few of which need a verdict
+	// News, which each round handles first.
+	urgent, suspect   queue // orders to judge
+	entities, entries queue // entities whose alerts, or list entries, have changed
+	unread            queue // orders to test
+	answers           queue // orders that have a new answer
+	// Routine, which seldom changes a status, and so only gets the time that the budget allows.
+	hits    queue // entities whose alerts only have more hits
+	routine queue // orders to judge
 
 	watched map[string]time.Time // orders to judge again, and when their rows last changed
+	judged  *idFilter            // once a scan has ended, a harmless answer can only affect these
 	pending map[string]unrecorded
 	batch   []*kgo.Record
 	rules   *rule.Set
 
-	needsScan, isScanning         bool
-	cursor                        derived.Key
-	scannedFor                    time.Duration
-	scanAt, recheckedAt, warnedAt time.Time
-	drainedAt, sendingSince       time.Time
+	needsScan, isScanning, hasScanned bool
+	cursor                            derived.Key
+	scannedFor                        time.Duration
+	scanAt, recheckedAt, warnedAt     time.Time
+	collectedAt, testedAt             time.Time
+	drainedAt, sendingSince           time.Time
 }
 
-func newRecording(r *Recorder, changed *views.Feed) *recording {
-	return &recording{Recorder: r, changed: changed, needsScan: true, urgent: orderSet{}, suspect: orderSet{},
-		unread: orderSet{}, entities: map[string]bool{}, watched: map[string]time.Time{},
-		pending: map[string]unrecorded{}}
+func newRecording(r *Recorder, tables recordedTables) *recording {
+	now := time.Now()
+	return &recording{Recorder: r, tables: tables, needsScan: true, urgent: queue{}, suspect: queue{},
+		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
+		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
+		collectedAt: now, testedAt: now}
 }
+
+func (t *recording) news() []queue {
+	return []queue{t.urgent, t.suspect, t.entities, t.entries, t.unread, t.answers}
+}
+
+func (t *recording) hasNews() bool {
+	return slices.ContainsFunc(t.news(), func(q queue) bool { return len(q) > 0 })
+}
+
+func (t *recording) hasRoutine() bool { return len(t.hits)+len(t.routine) > 0 }
 
 // hasRoom reports whether a map of the given size can take another key. If not, it asks for a scan.
 func (t *recording) hasRoom(size int) bool {
@@ -73,18 +132,10 @@ func (t *recording) hasRoom(size int) bool {
 	return size < maxRecorded
 }
 
-func (t *recording) add(to orderSet, ids ...string) {
-	for _, id := range ids {
+func (t *recording) add(to queue, newsAt time.Time, keys ...string) {
+	for _, key := range keys {
 		if t.hasRoom(len(to)) {
-			to[id] = struct{}{}
-		}
-	}
-}
-
-func (t *recording) addEntities(affectsAll bool, entities ...string) {
-	for _, entity := range entities {
-		if t.hasRoom(len(t.entities)) {
-			t.entities[entity] = t.entities[entity] || affectsAll
+			to[key] = cmp.Or(to[key], newsAt)
 		}
 	}
 }
@@ -95,33 +146,36 @@ func (t *recording) take(f *views.Feed) []string {
 	return keys
 }
 
+// newsTime returns when a table's changes since the given look were written, at the earliest. If the copy is behind,
+// that is before the look.
+func (t *recording) newsTime(lookedAt time.Time, alerts bool) time.Time {
+	if at := t.tables.writtenAt(alerts); !at.IsZero() && at.Before(lookedAt) {
+		return at
+	}
+	return lookedAt
+}
+
 // collect turns what has changed into work, and reports whether there is any.
 func (t *recording) collect(now time.Time) bool {
-	for _, id := range append(t.take(t.changed), t.take(&t.answered)...) {
-		if _, isWatched := t.watched[id]; isWatched {
-			t.watched[id] = now
-			t.add(t.suspect, id)
-		} else {
-			t.add(t.unread, id)
-		}
-	}
+	since := t.collectedAt
+	t.collectedAt = now
+	t.add(t.answers, since, t.take(&t.answered)...)
 	for _, entity := range t.take(&t.listed) {
 		_, isSpare := marks.SparedOrder(entity)
 		if _, isMark := marks.OrderOf(entity); isMark || isSpare { // its label changes the order's row
 			continue
 		}
-		t.addEntities(true, entity)
+		t.add(t.entries, since, entity)
 		if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
-			t.add(t.urgent, id)
+			t.add(t.urgent, since, id)
 		} else { // an entity's row has only the orders that some feature needs
 			t.needsScan = true
 		}
 	}
-	t.addEntities(true, t.take(&t.decided)...)
-	t.addEntities(false, t.take(&t.hit)...)
+	t.collectAlerts(since)
 	for id, p := range t.pending {
 		if !now.Before(p.due) {
-			t.add(t.suspect, id)
+			t.add(t.suspect, time.Time{}, id)
 		}
 	}
 	if rules := t.cfg.Judge.Rules.Load(); rules != t.rules {
@@ -129,30 +183,91 @@ func (t *recording) collect(now time.Time) bool {
 	}
 	if now.Sub(t.recheckedAt) >= max(minRecheck, time.Duration(len(t.watched))*recheckPerOrder) {
 		t.recheckedAt = now
-		t.add(t.unread, slices.Collect(maps.Keys(t.watched))...)
+		t.add(t.routine, time.Time{}, slices.Collect(maps.Keys(t.watched))...)
 		clear(t.watched)
 	}
-	if t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.cfg.Views.Derived.Budget.Backlog() {
+	if t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.tables.hasBacklog() {
 		t.needsScan, t.isScanning, t.scannedFor = false, true, 0
 	}
-	return t.isScanning || len(t.urgent)+len(t.suspect)+len(t.entities)+len(t.unread) > 0
+	hasChanged := t.tables.HasAny()
+	if !hasChanged {
+		t.testedAt = now
+	}
+	return hasChanged || t.isScanning || t.hasNews() || t.hasRoutine()
 }
 
-// work does what it can until the deadline. Each kind of work gets a share of the time, so that none starves.
-func (t *recording) work(ctx context.Context, deadline time.Time) error {
-	share := func(parts time.Duration) time.Time { return time.Now().Add(time.Until(deadline) / parts) }
-	err := errors.Join(drain(t.urgent, deadline, t.judge), drain(t.entities, share(4), t.expand),
-		drain(t.unread, share(2), t.read), drain(t.suspect, deadline, t.judge))
-	if len(t.suspect) < maxRecorded/2 {
-		err = errors.Join(err, t.scan(ctx, deadline))
+func (t *recording) collectAlerts(since time.Time) {
+	decided, hit := t.take(&t.decided), t.take(&t.hit)
+	matched, _ := t.matched.Take() // only a shortcut: their entities lead to them too
+	if len(decided)+len(hit)+len(matched) == 0 {
+		return
+	}
+	since = t.newsTime(since, true)
+	t.add(t.entities, since, decided...)
+	t.add(t.hits, since, hit...)
+	t.add(t.urgent, since, slices.DeleteFunc(matched, t.isWatched)...)
+}
+
+func (t *recording) isWatched(id string) bool {
+	_, is := t.watched[id]
+	return is
+}
+
+// testChanged finds the few changed orders that need a verdict.
+func (t *recording) testChanged() {
+	if !t.tables.HasAny() {
+		return
+	}
+	now, since := time.Now(), t.newsTime(t.testedAt, false)
+	t.testedAt = now
+	unread, all := t.tables.Take(now.Add(testFor), func(id string, row *table.Order) { t.test(id, row, since, now) })
+	t.add(t.unread, since, unread...)
+	t.needsScan = t.needsScan || all
+}
+
+// test queues an order whose row or answers have changed, if it needs a verdict.
+func (t *recording) test(id string, row *table.Order, newsAt, now time.Time) {
+	_, isPending := t.pending[id]
+	isWatched := t.isWatched(id)
+	if isWatched {
+		t.watched[id] = now
+	}
+	if isPending {
+		t.add(t.urgent, newsAt, id)
+	} else if isWatched || t.cfg.Judge.MayChangeStatus(id, row, t.alerted.has, now) {
+		t.add(t.suspect, newsAt, id)
+	}
+}
+
+// handleNews does what it can of the news. Each kind gets a share of the time, so that none starves.
+func (t *recording) handleNews() error {
+	t.testChanged()
+	share := shareOf(time.Now().Add(newsFor))
+	return errors.Join(drain(t.entities, share(4), t.expandBy(t.cfg.Judge.Affected)),
+		drain(t.entries, share(6), t.expandBy(t.cfg.Judge.AffectedByEntries)),
+		drain(t.answers, share(4), t.testAnswers), drain(t.unread, share(3), t.read),
+		drain(t.urgent, share(2), t.judge), drain(t.suspect, share(1), t.judge))
+}
+
+// handleRoutine is like handleNews, for the other work.
+func (t *recording) handleRoutine(ctx context.Context) error {
+	share := shareOf(time.Now().Add(routineFor))
+	err := errors.Join(drain(t.hits, share(3), t.expandHits), drain(t.routine, share(1), t.judge))
+	if len(t.routine) < maxRecorded/2 {
+		err = errors.Join(err, t.scan(ctx, share(1)))
 	}
 	return err
 }
 
+// shareOf returns a function that divides the time that is left, and returns the end of the first part.
+func shareOf(deadline time.Time) func(parts time.Duration) time.Time {
+	return func(parts time.Duration) time.Time { return time.Now().Add(time.Until(deadline) / parts) }
+}
+
 // drain handles and removes keys until the deadline, but at least one. It stops at a key whose table is unavailable.
-func drain[V any](keys map[string]V, deadline time.Time, handle func(string) error) (failure error) {
-	for key := range keys {
-		if err := handle(key); errors.As(err, new(*query.NotReadyError)) {
+func drain(keys queue, deadline time.Time, handle func(key string, newsAt time.Time) error) (failure error) {
+	for key, newsAt := range keys {
+		if err := handle(key, newsAt); errors.As(err, new(*query.NotReadyError)) {
 			break
 		} else if err != nil {
 			failure = err
@@ -164,22 +279,38 @@ func drain[V any](keys map[string]V, deadline time.Time, handle func(string) err
 	return failure
 }
 
-func (t *recording) expand(entity string) error {
+// expandBy returns a handler that queues the orders that an entity affects.
+func (t *recording) expandBy(affected func(entity string) ([]string, error)) func(string, time.Time) error {
+	return func(entity string, newsAt time.Time) error {
+		ids, err := affected(entity)
+		t.add(t.suspect, newsAt, ids...)
+		return err
+	}
+}
+
+func (t *recording) expandHits(entity string, newsAt time.Time) error {
 	affected, err := t.cfg.Judge.Affected(entity)
-	if !t.entities[entity] && len(affected) > largeAlert {
+	if len(affected) > largeAlert {
 		affected = slices.DeleteFunc(affected, func(id string) bool {
-			changedAt, isWatched := t.watched[id]
-			return isWatched && time.Since(changedAt) > recently
+			return t.isWatched(id) && time.Since(t.watched[id]) > recently
 		})
 	}
-	t.add(t.suspect, affected...)
+	t.add(t.routine, newsAt, affected...)
 	return err
 }
 
-func (t *recording) read(id string) error {
-	row, err := t.cfg.Judge.Rows.Order(id)
-	if t.cfg.Judge.MayChangeStatus(id, row, t.hasAlerts, time.Now()) {
-		t.add(t.suspect, id)
+// testAnswers has an order read, unless its new answer is harmless and nothing else is known about it.
+func (t *recording) testAnswers(id string, newsAt time.Time) error {
+	if !t.hasScanned || t.judged.mayHave(id) || t.cfg.Judge.AnswersMayCount(id, time.Now()) {
+		t.add(t.unread, newsAt, id)
+	}
+	return nil
+}
+
+func (t *recording) read(id string, newsAt time.Time) error {
+	row, _, err := t.tables.Get(id)
+	if err == nil {
+		t.test(id, row, newsAt, time.Now())
 	}
 	return err
 }
@@ -188,9 +319,9 @@ func (t *recording) read(id string) error {
 func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 	for t.isScanning {
 		began := time.Now()
-		next, err := t.cfg.Views.Derived.Orders.Page(ctx, t.cursor, func(key derived.Key, row *table.Order) error {
-			if t.cfg.Judge.MayChangeStatus(key.ID, row, t.hasAlerts, began) {
-				t.add(t.suspect, key.ID)
+		next, err := t.tables.Page(ctx, t.cursor, func(key derived.Key, row *table.Order) error {
+			if t.cfg.Judge.MayChangeStatus(key.ID, row, t.alerted.has, began) {
+				t.add(t.routine, time.Time{}, key.ID)
 				t.scannedFor += timePerVerdict
 			}
 			return nil
@@ -200,7 +331,7 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 		}
 		t.scannedFor += time.Since(began)
 		t.cursor, t.isScanning, t.scanAt = next, next != derived.Key{}, time.Now().Add(pausePerScan*t.scannedFor)
-		if time.Now().After(deadline) {
+		if t.hasScanned = t.hasScanned || !t.isScanning; time.Now().After(deadline) {
 			break
 		}
 	}
@@ -208,30 +339,40 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 }
 
 // judge adds the change that an order's row lacks to the batch.
-func (t *recording) judge(id string) error {
+func (t *recording) judge(id string, newsAt time.Time) error {
 	now, p := time.Now(), t.pending[id]
 	delete(t.pending, id)
-	row, partition, err := t.cfg.Views.Orders.Get(id)
+	t.judged.add(id)
+	row, partition, err := t.tables.Get(id)
 	if len(row.GetEntries()) == 0 || err != nil {
 		return err
 	}
-	v, c, err := t.cfg.Judge.StatusChange(id, row, now)
+	v, c, err := t.cfg.Judge.StatusOnly(id, row, now)
 	if err != nil {
 		return err
 	}
+	for _, q := range []queue{t.urgent, t.suspect, t.routine} { // this verdict serves them all
+		newsAt = cmp.Or(newsAt, q[id])
+		delete(q, id)
+	}
+	lastMs := risk.ChangeAt(row, risk.Ever).GetAtMs()
+	if !p.newsAt.IsZero() && lastMs != p.afterMs {
+		t.delays.Observe(now.Sub(p.newsAt).Seconds())
+		p.newsAt = time.Time{}
+	}
 	mayChange := v.RiskStatus == risk.Review || len(v.Reasons) > 0 && mayHold(row, now.Add(-t.cfg.Judge.Within))
-	if _, isWatched := t.watched[id]; mayChange && !isWatched && len(t.watched) < maxRecorded {
+	if mayChange && !t.isWatched(id) && len(t.watched) < maxRecorded {
 		t.watched[id] = now
 	}
 	if c == nil || !t.hasRoom(len(t.pending)) {
 		return nil
 	}
-	if what := fmt.Sprint(c.Status, c.CheckedToMs, risk.ChangeAt(row, risk.Ever).GetAtMs()); what != p.what {
-		p = unrecorded{what: what, since: now}
-		t.addEntities(false, table.OrderEntity(id)) // its earlier orders may follow
+	if what := fmt.Sprint(c.Status, c.CheckedToMs, lastMs); what != p.what {
+		p = unrecorded{what: what, afterMs: lastMs, newsAt: cmp.Or(p.newsAt, newsAt), since: now}
+		t.add(t.hits, p.newsAt, table.OrderEntity(id)) // its earlier orders may follow
 	}
 	// Before a dispatch raises an alert, wait for a release that may be on its way.
-	if !now.Before(p.due) && (c.CheckedToMs == 0 || caughtUpAt(t.cfg.Views).After(p.since)) {
+	if !now.Before(p.due) && (c.CheckedToMs == 0 || t.tables.caughtUpAt().After(p.since)) {
 		p.due = now.Add(min(max(resendAfter, now.Sub(p.since)), maxOrderRetry))
 		err = t.enqueue(id, partition, row, c)
 	}
@@ -240,7 +381,7 @@ func (t *recording) judge(id string) error {
 }
 
 func (t *recording) enqueue(id string, partition int32, row *table.Order, c *table.StatusChange) error {
-	switch takes, err := t.cfg.Views.Orders.TakesStatuses(partition); {
+	switch takes, err := t.tables.TakesStatuses(partition); {
 	case err != nil:
 		return err
 	case !takes:

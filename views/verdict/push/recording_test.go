@@ -1,11 +1,21 @@
 package push
 
 import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/topology/assessment"
+	"weir/topology/event"
+	"weir/topology/lists"
+	risk "weir/topology/outcome"
 	"weir/topology/rule"
-	"weir/views"
+	"weir/topology/testkit/ruletest"
+	"weir/topology/testkit/tier"
 	"weir/views/internal/marks"
 	"weir/views/verdict"
 )
@@ -14,11 +24,123 @@ func TestDecidingOneOrderStartsNoScan(t *testing.T) {
 	now, judge := time.Now(), &verdict.Judge{Rules: new(rule.Current)}
 	for entity, want := range map[string]bool{marks.Mark{Order: "o"}.Entry().Entity: false, "order:o": false,
 		"card:c": true} {
-		r := newRecording(&Recorder{cfg: RecorderConfig{Judge: judge}}, new(views.Feed))
+		r := newRecording(&Recorder{cfg: RecorderConfig{Judge: judge}}, new(recordedShop))
 		r.needsScan, r.scanAt, r.rules = false, now.Add(time.Hour), judge.Rules.Load()
 		r.listed.Note(entity)
 		if r.collect(now); r.needsScan != want {
 			t.Errorf("%s: needsScan is %t", entity, r.needsScan)
 		}
 	}
+}
+
+func (s *recordedShop) answer(id string, action assessment.Action, entities ...string) {
+	a := assessment.Record{Assessment: assessment.Assessment{ID: time.Now().String(), At: time.Now(), Action: action},
+		Asked: assessment.Asked{Entities: entities}}
+	if action != approve {
+		a.Reasons = []assessment.Reason{{Rule: "large", Score: 90, Action: action}}
+	}
+	s.answers[id], s.touched[id] = append([]assessment.Record{a}, s.answers[id]...), true
+	s.r.NoteAnswer(id)
+}
+
+// act does something random, and reports whether that may affect any order.
+func (s *recordedShop) act(r *rand.Rand, order int) (affectsAll bool) {
+	pick := func(of ...string) string { return of[r.IntN(len(of))] }
+	id, other, n := fmt.Sprint("o", order), fmt.Sprint("o", max(0, order-r.IntN(6))), r.IntN(12)
+	s.send(fmt.Sprintf("order.created %s total=9.00 EUR customer=c%d ip=198.51.%d.%d coupon=v%d email_domain=m%d.test "+
+		"channel=%s", id, r.IntN(30), r.IntN(12), r.IntN(2), r.IntN(12), r.IntN(12),
+		pick(append(strings.Fields(strings.Repeat("web ", 20)), "farm", "large", "resold")...)))
+	switch r.IntN(14) {
+	case 0, 1, 2, 3:
+		s.send(fmt.Sprintf("payment.attempted %s amount=9.00 EUR payment=p%d card=k%d card.bin=4000%02d12 "+
+			"ip=198.51.%d.7", other, order, r.IntN(8), n, r.IntN(12)))
+	case 4:
+		s.send(fmt.Sprintf(pick("payment.captured", "payment.failed")+" %s amount=9.00 EUR payment=q%d", other, order))
+	case 5:
+		s.send(fmt.Sprintf(pick("shipment.dispatched %s shipment=s", "order.cancelled %s reason=fraud",
+			"payment.disputed %s amount=9.00 EUR", "payment.review_opened %s"), other))
+	case 6:
+		s.send(pick("order.labelled_fraud ", "order.labelled_good ") + other)
+	case 7, 8:
+		s.answer(other, assessment.Action(pick("approve", "approve", "challenge", "block")), fmt.Sprint("card:k", n))
+	case 9:
+		delete(s.answers, other) // they expire
+		s.answer(other, approve)
+	case 10, 11:
+		entity := fmt.Sprintf(pick("card:k%d", "customer:c%d", "ip:198.51.%d.0/24", "bin:4000%02d", "order:o%d",
+			"email_domain:m%d.test"), n)
+		e := lists.Entry{List: pick("block", "review", "allow"), Entity: entity,
+			Added: event.UnixMilli(time.Now().UnixMilli())}
+		if _, has := s.judge.Lists.Get(e.List, entity); has {
+			s.judge.Lists.Delete(e)
+		} else {
+			s.judge.Lists.Put(e)
+		}
+		return true
+	case 12:
+		changed := strings.ReplaceAll(recordedRules, "score: 75", "score: 75, action: "+pick("none", "block", "review"))
+		s.judge.Rules.Store(ruletest.Compile(s.T, changed))
+		return true
+	case 13: // another leader starts, without the changes so far
+		clear(s.changed)
+		s.r = newRecording(s.r.Recorder, s)
+		return true
+	}
+	return false
+}
+
+// The oracle gives a full verdict on every order that anything has happened to.
+func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
+	statuses := map[risk.Status]int{}
+	for seed := range uint64(25) {
+		tier.Bubble(t, func(t *testing.T) {
+			s, r := newRecordedShop(t), rand.New(rand.NewPCG(seed, 0))
+			for step := range 50 {
+				time.Sleep(time.Second)
+				affectsAll := s.act(r, step)
+				s.record()
+				for i := range step + 1 {
+					id := fmt.Sprint("o", i)
+					if !affectsAll && !s.touched[id] {
+						continue
+					}
+					row, _ := s.Order(id)
+					v, change, err := s.judge.StatusChange(id, row, time.Now())
+					if change != nil || err != nil {
+						t.Fatalf("seed %d, step %d: %s lacks %v (%v): %+v", seed, step, id, change, err, v)
+					}
+					statuses[v.RiskStatus]++
+				}
+				clear(s.touched)
+			}
+		})
+	}
+	if len(statuses) != len(risk.Statuses) {
+		t.Errorf("only these statuses occurred: %v", statuses)
+	}
+}
+
+func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		s := newRecordedShop(t)
+		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "card:stolen"})
+		s.record()
+		for i := range 20 {
+			s.answer(fmt.Sprint("o", i), approve, "customer:ann")
+			s.send(fmt.Sprintf("order.created o%d total=9.00 EUR customer=ann", i))
+			s.record()
+		}
+		if s.reads != 0 {
+			t.Errorf("%d harmless orders were read", s.reads)
+		}
+		s.send("order.created big total=9.00 EUR channel=large")
+		s.record()
+		registry := prometheus.NewRegistry()
+		registry.MustRegister(s.r.Recorder)
+		families, err := registry.Gather()
+		s.must(err)
+		if h := families[0].Metric[0].Histogram; h.GetSampleCount() != 1 || h.GetSampleSum() != 2*tickEvery.Seconds() {
+			t.Errorf("got the delays %v, want one of two rounds", h)
+		}
+	})
 }

@@ -15,13 +15,18 @@ import (
 
 type tables struct {
 	*verdict.Judge
-	views  *views.Views
-	listed sync.Map // a *views.Feed for each watcher, because taking from a feed empties it
+	views   *views.Views
+	alerted alerted
+	listed  sync.Map // a *views.Feed for each watcher, because taking from a feed empties it
 }
 
-// FromTables returns the Source that reads a view server's tables. The stored lists may be nil.
+// FromTables returns the Source that reads a view server's tables. The stored lists may be nil. Call it before
+// the views run.
 func FromTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
 	t := &tables{Judge: judge, views: v}
+	if v != nil {
+		v.Alerts.Observe(func(entity string, c *table.Case) { t.alerted.put(entity, c) })
+	}
 	if stored != nil {
 		stored.Subscribe(func(entity string) {
 			for feed := range t.listed.Range {
@@ -76,6 +81,10 @@ func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Or
 }
 
 func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }
+
+func (t *tables) isHarmless(id string, row *table.Order, now time.Time) bool {
+	return !t.MayChangeStatus(id, row, t.alerted.has, now)
+}
 
 func (t *tables) Counts(alertID string) (bool, error) {
 	id, entity, err := t.views.Alerts.Find(alertID)

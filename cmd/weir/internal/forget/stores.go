@@ -40,7 +40,7 @@ var stores = []store{
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
-		views.Facts views/internal/facts/store views/verdict/push.Recorder views/internal/linkkeys
+		views.Facts views/internal/facts/store views/verdict/push.alerted views/verdict/push.Recorder views/internal/linkkeys
 		cmd/weir/internal/register views/verdict/push.Probe`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,

@@ -40,6 +40,7 @@ func (w *wiring) serveStatuses() (answered func(orderID string)) {
 	}
 	recorder := push.NewRecorder(push.RecorderConfig{Kafka: w.cfg.Kafka, Topic: w.cfg.Names().In(topology.Forwarded),
 		Views: w.tables, Judge: w.served.Verdicts, Leads: func() bool { return w.leads() }, Logger: w.deps.Logger})
+	w.register(recorder)
 	w.tasks.Add("risk statuses", recorder.Run)
 	w.status.Probes.AreStatusesBehind = recorder.IsBehind
 	return recorder.NoteAnswer

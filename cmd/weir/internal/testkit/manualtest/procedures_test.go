@@ -76,6 +76,7 @@ var procedures = map[string]string{
 	"runbook: WeirTaskFails":            "TestAPanicInEachTaskEndsNothingElse",
 	"runbook: WeirRuleBroken":           "TestRunbookForRulesAndWebhooks TestPoisonedRulesLeaveTheOthersAlone",
 	"runbook: WeirRulesDiffer":          "TestARuleIsInForceOnEveryInstance",
+	"runbook: WeirRiskStatusesSlow":     "TestOnlyOrdersThatMatterAreRead",
 	"runbook: WeirOrdersNotHeld":        "TestOrdersAreHeldAndReleasedAcrossAKill",
 	"runbook: WeirWebhooksFail":         "TestRunbookForRulesAndWebhooks",
 	"runbook: WeirWebhooksBehind":       "TestAReceiverMayBeAwayForDays",
