@@ -93,6 +93,10 @@ func (c *Config) OptionalACLs(command string) ([]client.ACL, error) {
 	case ACLsOfSink: // only `weir sink clickhouse` needs these
 		a.Allow(client.TopicACL, n.In(topology.Archive), client.OpRead, client.OpDescribeConfigs)
 		a.Allow(client.GroupACL, n.In(topology.GroupClickHouse), client.OpRead)
+	case ACLsOfProcess: // when an intake group takes over a source, the orders group's offsets for it are deleted
+		if slices.ContainsFunc(inputs, func(in Input) bool { return in.Rekeyed }) {
+			a.Allow(client.GroupACL, n.In(topology.GroupOrders), client.OpDelete)
+		}
 	case ACLsOfServe:
 		for _, s := range append(specs, c.OptionalTopics()...) { // the server and the doctor check cleanup.policy
 			a.Allow(client.TopicACL, s.Name, client.OpDescribeConfigs)

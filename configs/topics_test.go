@@ -64,7 +64,7 @@ func TestACLsCoverWhatCommandsDo(t *testing.T) {
 	}
 }
 
-// Installations whose ACLs lack these must not be told that they can't run weir.
+// weir must still start without these ACLs, so they are optional.
 func TestOptionalACLsCoverFeaturesWithoutASetting(t *testing.T) {
 	c := &load(t, Sourced{}).Config
 	for why, n := range map[string]struct {
@@ -85,6 +85,24 @@ func TestOptionalACLsCoverFeaturesWithoutASetting(t *testing.T) {
 		if !includes(optional, n.topic, n.operation) || allows(t, c, n.command, n.topic, n.operation) {
 			t.Errorf("%s, so %s on %s must be optional for %s", why, n.operation, n.topic, n.command)
 		}
+	}
+}
+
+func TestOnlyAnIntakeGroupNeedsToDeleteOffsets(t *testing.T) {
+	mayDelete := func(c *Config) bool {
+		optional, err := c.OptionalACLs(ACLsOfProcess)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return slices.ContainsFunc(optional, func(a client.ACL) bool {
+			return a.Name == topology.GroupOrders && slices.Contains(a.Operations, client.OpDelete)
+		})
+	}
+	if !mayDelete(withEveryTopic(t)) {
+		t.Error("with an intake group, weir process can't delete the offsets that it takes over")
+	}
+	if mayDelete(&load(t, Sourced{}).Config) {
+		t.Error("without an intake group, weir process may delete offsets")
 	}
 }
 
