@@ -101,7 +101,7 @@ var topics = []OwnTopic{
 	{Name: CaseEvents, Purpose: "notifications of cases", Cleanup: client.Delete,
 		Created: Optional, users: users{serve: maintain},
 		Erasure: NoPersonalData, Backup: NotSaved, Upgrade: NotCopied},
-	{Name: Digests, Purpose: "the newest digests", Cleanup: client.Compact,
+	{Name: Digests, Purpose: "the newest digests", Cleanup: client.Compact, isDelivered: true,
 		Created: Optional, users: users{serve: elected},
 		Erasure: NoPersonalData, Backup: NotSaved, Upgrade: NotCopied}, // only sums, and titles of incidents
 	{Name: Learning, Purpose: "results of the weekly search", Cleanup: client.Compact,
@@ -131,6 +131,7 @@ type OwnTopic struct {
 	Cleanup       client.Cleanup
 	IsPartitioned bool          // it has topics.partitions partitions, instead of one
 	CompactWithin time.Duration // see client.TopicSpec
+	isDelivered   bool          // see Delivered
 
 	Created Creation
 	When    Condition // which installations use it
@@ -205,7 +206,7 @@ func OwnTopics() (all []OwnTopic) {
 // Delivered returns the compacted topics whose records are sent to receivers.
 func Delivered() (names []string) {
 	for _, t := range topics {
-		if t.Cleanup == client.Compact && t.Backup == NotSaved {
+		if t.isDelivered {
 			names = append(names, t.Name)
 		}
 	}

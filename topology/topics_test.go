@@ -80,3 +80,10 @@ func TestAssessmentsAreErasedAfterTheOtherStores(t *testing.T) {
 		}
 	}
 }
+
+// The embedded broker doesn't compact these, so any other topic would grow forever.
+func TestOnlyDigestsAreDelivered(t *testing.T) {
+	if got := Delivered(); !slices.Equal(got, []string{Digests}) {
+		t.Errorf("got %v", got)
+	}
+}
