@@ -13,7 +13,6 @@ import (
 	"weir/cmd/weir/internal/connect"
 	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/ingest"
-	"weir/cmd/weir/internal/provision"
 	"weir/cmd/weir/internal/replay"
 	"weir/configs"
 	"weir/topology/event"
@@ -288,7 +287,7 @@ If it is %[4]s, change "%[5]s: %[6]s" to "%[5]s: %[7]s".
 func (c *connection) printNext() error {
 	config := ""
 	if c.write != "weir.yaml" {
-		config = " --config " + provision.ShellWord(c.write)
+		config = " --config " + spelling.ShellWord(c.write)
 	}
 	next := fmt.Sprintf(`To start reading the topics, run:
   weir topics --ensure%[1]s
@@ -301,7 +300,7 @@ func (c *connection) printNext() error {
 		for _, name := range c.files {
 			isRead := func(l connect.Look) bool { return l.Name == name && l.Omitted == nil && !l.IsTable() }
 			if slices.Contains(c.tables.Used, name) || slices.ContainsFunc(c.Looks, isRead) {
-				read = append(read, provision.ShellWord(name))
+				read = append(read, spelling.ShellWord(name))
 			}
 		}
 		next = fmt.Sprintf(`To load the records as history, run:

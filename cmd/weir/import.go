@@ -10,8 +10,8 @@ import (
 	"weir/cmd/weir/internal/connect"
 	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/importing"
-	"weir/cmd/weir/internal/provision"
 	"weir/configs"
+	"weir/topology/spelling"
 	"weir/views/imports"
 )
 
@@ -50,7 +50,7 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 	c.PreRun = func(c *cobra.Command, _ []string) {
 		for _, name := range []string{configFlag, "preset", "data", "listen", "kafka-listen"} {
 			if f := c.Flag(name); f.Changed {
-				again += " --" + name + " " + provision.ShellWord(f.Value.String())
+				again += " --" + name + " " + spelling.ShellWord(f.Value.String())
 			}
 		}
 		run.Line = lineWithoutAnswers(c)
@@ -79,11 +79,11 @@ func lineWithoutAnswers(c *cobra.Command) string {
 			switch {
 			case slices.Contains(answers, f.Name):
 			case f.NoOptDefVal == "":
-				line += " --" + f.Name + " " + provision.ShellWord(value)
+				line += " --" + f.Name + " " + spelling.ShellWord(value)
 			case f.NoOptDefVal == value:
 				line += " --" + f.Name
 			default:
-				line += " --" + f.Name + "=" + provision.ShellWord(value)
+				line += " --" + f.Name + "=" + spelling.ShellWord(value)
 			}
 		}
 	})
@@ -104,10 +104,10 @@ func addAnswerFlags(c *cobra.Command, to *imports.Answers, currencyHelp string) 
 // serverFlags returns the flags with which another command reaches the same weir.
 func (a *app) serverFlags(to *imports.Remote) (flags string) {
 	if to.URL != configs.DefaultText("inspect.server") || a.IsGiven("inspect.server") {
-		flags = " --server " + provision.ShellWord(to.URL)
+		flags = " --server " + spelling.ShellWord(to.URL)
 	}
 	if file := a.Inspect.TokenFile; file != "" {
-		flags += " --token-file " + provision.ShellWord(file)
+		flags += " --token-file " + spelling.ShellWord(file)
 	}
 	return flags
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/spelling"
 	"weir/views/imports/internal/crosscheck"
 )
 
@@ -61,7 +62,7 @@ func (a *Answers) clone() Answers {
 func (a *Answers) Flags() (all []string) {
 	add := func(flag, value string) {
 		if value != "" {
-			all = append(all, flag+" "+shellWord(value))
+			all = append(all, flag+" "+spelling.ShellWord(value))
 		}
 	}
 	add("--currency", a.Currency)
@@ -82,18 +83,7 @@ func (a *Answers) Flags() (all []string) {
 	return all
 }
 
-var (
-	plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-	storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]{0,63}$`)
-)
-
-// shellWord quotes a text for a shell, if it needs that.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
+var storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]{0,63}$`)
 
 // SetColumn records a correction of the form field=column.
 func (a *Answers) SetColumn(text string) error {

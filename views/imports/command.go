@@ -9,6 +9,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"weir/topology/spelling"
 )
 
 // ErrInexact means that an import has ended, but its report has something that must not be overlooked.
@@ -114,7 +116,7 @@ func (c *Command) prepare(ctx context.Context, paths []string, files []File, to 
 		_ = answers.set(o.Flag, o.Answer) // an option is valid
 		words := append([]string{cmp.Or(c.Line, "weir import")}, answers.Flags()...)
 		for _, path := range paths {
-			words = append(words, shellWord(path))
+			words = append(words, spelling.ShellWord(path))
 		}
 		return strings.Join(words, " ")
 	})

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"weir/topology/sheet/join"
+	"weir/topology/spelling"
 )
 
 // Question is something that the files leave open. Nothing is sent until it is answered.
@@ -132,7 +133,7 @@ func (q *Question) lines(command func(Option) string) []string {
 	}
 	var answers []string
 	for _, o := range q.options() {
-		answers = append(answers, o.Flag+" "+shellWord(o.Answer))
+		answers = append(answers, o.Flag+" "+spelling.ShellWord(o.Answer))
 	}
 	return append(lines, "answer with "+cmp.Or(strings.Join(answers, " or "), q.Flag))
 }

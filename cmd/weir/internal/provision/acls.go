@@ -10,6 +10,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/client"
+	"weir/topology/spelling"
 )
 
 // WriteACLs writes the users' ACLs in the configured format: text, strimzi or terraform.
@@ -54,14 +55,14 @@ func aclLines(principal string, kafka client.Config, acls []client.ACL) []string
 	if kafka.SASL.Mechanism == client.AWSMSKIAM {
 		return iamLines(acls)
 	}
-	tool := "kafka-acls.sh --bootstrap-server " + ShellWord(kafka.Brokers[0])
+	tool := "kafka-acls.sh --bootstrap-server " + spelling.ShellWord(kafka.Brokers[0])
 	if kafka.TLS.Enabled || kafka.SASL.Mechanism != "" { // the file holds an administrator's credentials
 		tool += " --command-config admin.properties"
 	}
 	var lines []string
 	names := map[string]string{} // resource options, keyed by the rest of the command
 	for _, acl := range acls {
-		line := tool + " --add --allow-principal " + ShellWord(principal)
+		line := tool + " --add --allow-principal " + spelling.ShellWord(principal)
 		for _, o := range acl.Operations {
 			line += " --operation " + string(o)
 		}
@@ -72,22 +73,12 @@ func aclLines(principal string, kafka client.Config, acls []client.ACL) []string
 		if names[key] == "" {
 			lines = append(lines, key)
 		}
-		names[key] += " " + aclOptions[acl.Type] + " " + ShellWord(acl.Name)
+		names[key] += " " + aclOptions[acl.Type] + " " + spelling.ShellWord(acl.Name)
 	}
 	for i, key := range lines {
 		lines[i] = key[:strings.LastIndexByte(key, ' ')] + names[key]
 	}
 	return lines
-}
-
-var plainWord = regexp.MustCompile(`^[\w.,:=/@+-]+$`)
-
-// ShellWord quotes text as a single shell argument, if necessary.
-func ShellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // strimziUser returns a KafkaUser resource for Strimzi's user operator. Strings are quoted as JSON, which is valid
