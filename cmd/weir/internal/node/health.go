@@ -30,7 +30,7 @@ func (n *Node) faults() []status.Fault {
 	return nil
 }
 
-// serverName returns the name of the view server that listens on ln. The port tells those of one machine apart.
+// serverName returns the name of the view server on ln. It includes the port, since a machine can run several.
 func (n *Node) serverName(ln net.Listener) string {
 	_, port, _ := net.SplitHostPort(ln.Addr().String()) // it is a TCP address
 	return n.Instance + ":" + port

@@ -8,7 +8,7 @@ import (
 // fullDiskBytes is the free space below which a view server's next write is likely to fail.
 const fullDiskBytes = 1 << 20
 
-// serveFaults tells the status how to find this server's faults. serveStatuses has added its own probes.
+// serveFaults sets the probes that the status uses to find faults, except those set by serveStatuses.
 func (w *wiring) serveFaults() {
 	p := &w.status.Probes
 	p.Reporter, p.Tasks = w.deps.Reporter, w.tasks.Status

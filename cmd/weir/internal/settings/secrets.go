@@ -137,8 +137,8 @@ func (b box) locked() []string {
 	return b.values().lockedTo(append([][]byte{key}, b.earlier...)...)
 }
 
-// UseEarlierKeys adds the keys that this server had before, and passes those that are still needed on to all servers
-// with its current key. It logs which secrets no key opens. Call it at the start, before any other method.
+// UseEarlierKeys adds this server's previous keys. If a stored secret still needs one, it saves that key for the other
+// servers, encrypted with the current one. It logs the secrets that it can't decrypt. Call it before any other method.
 func (s *Service) UseEarlierKeys(ctx context.Context, earlier [][]byte) {
 	s.box.earlier = earlier
 	key, err := s.box.key()
