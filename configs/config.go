@@ -377,15 +377,16 @@ type Plan struct {
 
 // Bench are settings of measuring.
 type Bench struct {
-	Orders  int           `yaml:"orders"`
-	Runs    int           `yaml:"runs"`
-	Rate    int           `yaml:"rate"` // events a second
-	Warm    time.Duration `yaml:"warm"`
-	Measure time.Duration `yaml:"measure"`
-	Growth  int           `yaml:"growth"` // times the orders of a further backlog
-	Peer    string        `yaml:"peer"`   // a program that works off the same events
-	Flink   string        `yaml:"flink"`  // another such program, on Flink
-	Beside  string        `yaml:"beside"` // another version of weir
+	Orders     int           `yaml:"orders"`
+	Runs       int           `yaml:"runs"`
+	Rate       int           `yaml:"rate"` // events a second
+	Warm       time.Duration `yaml:"warm"`
+	Measure    time.Duration `yaml:"measure"`
+	Growth     int           `yaml:"growth"`     // times the orders of a further backlog
+	Peer       string        `yaml:"peer"`       // a program that works off the same events
+	Flink      string        `yaml:"flink"`      // another such program, on Flink
+	Beside     string        `yaml:"beside"`     // another version of weir
+	ClickHouse string        `yaml:"clickhouse"` // its URL
 	// Profiles is where CPU profiles of the measured processes are written; "": nowhere.
 	Profiles string `yaml:"profiles"`
 	// Clients are websockets that a view server is loaded with; 0: none. Subs are the subscriptions of each, Stuck the share of those

@@ -20,6 +20,7 @@ const (
 	benchHistory = "history" // --config value: a year of orders into weir up
 	benchFleet   = "fleet"   // --config value: order lookups on several instances and view servers
 	benchSpeed   = "speed"   // --config value: scaling and delay
+	benchScale   = "scale"   // --config value: what history, a live stream and stored orders cost
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
 
@@ -30,7 +31,7 @@ const (
 // IsWorkload reports whether Run knows a workload.
 func IsWorkload(name string) bool {
 	return slices.Contains([]string{"w", benchRekeyed, "default", Shop, benchHistory, benchFleet, benchQuestions,
-		benchSpeed, benchAll}, name)
+		benchSpeed, benchScale, benchAll}, name)
 }
 
 // runner is one run of `weir bench`.
@@ -69,6 +70,8 @@ func (r *runner) choose(workload string) (measure func(context.Context) error, n
 		return r.runHistory, false
 	case workload == benchSpeed:
 		return func(ctx context.Context) error { return r.printGoals(measureSpeed(ctx, r)) }, true
+	case workload == benchScale:
+		return func(ctx context.Context) error { return r.printGoals(measureScale(ctx, r)) }, true
 	case workload == benchFleet:
 		return r.runFleet, true
 	}

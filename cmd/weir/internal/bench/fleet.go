@@ -95,9 +95,8 @@ func RunFleet(ctx context.Context, o Options) (_ Fleet, err error) {
 
 // backlog produces the shop's past, starts the instances, and waits until they have processed it.
 func (r *fleetRun) backlog(ctx context.Context) error {
-	secret := filepath.Join(r.o.Dir, r.prefix+"secret")
-	r.secret = "WEIR_REMOTE_TABLES_SECRET_FILE=" + secret
-	if err := os.WriteFile(secret, []byte(rand.Text()+rand.Text()), 0o600); err != nil {
+	var err error
+	if r.secret, err = r.o.remoteSecret(); err != nil {
 		return err
 	}
 	if err := r.to.topics.create(ctx, r.adm, r.o.Partitions); err != nil {
@@ -305,14 +304,23 @@ func (r *fleetRun) awaitOrders(ctx context.Context, c *child) error {
 	}
 }
 
+// The settings for remote tables, apart from their secret.
+const remoteListen, remoteTables = "WEIR_REMOTE_TABLES_LISTEN=127.0.0.1:0", "WEIR_SERVE_TABLES=remote"
+
+// remoteSecret writes a new secret for remote tables, and returns the setting that names it.
+func (o *Options) remoteSecret() (string, error) {
+	file := filepath.Join(o.Dir, "remote-secret")
+	return "WEIR_REMOTE_TABLES_SECRET_FILE=" + file, os.WriteFile(file, []byte(rand.Text()+rand.Text()), 0o600)
+}
+
 func (r *fleetRun) startInstance(listen string) (*child, error) {
 	return r.o.startRole("process", r.prefix, listen,
-		r.secret, "WEIR_REMOTE_TABLES_LISTEN=127.0.0.1:0", "WEIR_STANDBY=true",
+		r.secret, remoteListen, "WEIR_STANDBY=true",
 		"WEIR_COMMIT_INTERVAL="+fleetCommitInterval)
 }
 
 func (r *fleetRun) startRemote(listen string) (*child, error) {
-	return r.o.startRole("serve", r.prefix, listen, r.secret, "WEIR_SERVE_TABLES=remote")
+	return r.o.startRole("serve", r.prefix, listen, r.secret, remoteTables)
 }
 
 func (r *fleetRun) startCopying(listen string) (*child, error) {

@@ -34,7 +34,7 @@ func (r *runner) throughput(ctx context.Context, name string, o Options) (Throug
 }
 
 func (g *Goals) backlog(ctx context.Context, r *runner, w Options) error {
-	w.Profiles, w.Duties = "", true // profiling has its own run
+	w.Profiles, w.Duties, w.Served = "", true, true // profiling has its own run
 	t, err := r.throughput(ctx, "backlog", w)
 	if err != nil {
 		return err
@@ -59,11 +59,17 @@ func (g *Goals) addBacklog(t Throughput) {
 		g.ladder = append(g.ladder, rung{Duty(i + 1).String(), t.perEvent(with)})
 	}
 	g.ladder = append(g.ladder, rung{"weir", cpu})
+	whole := t.perEvent(t.CPU + t.ServerCPU)
+	withServer := fmt.Sprintf("%.1f µs per event, %.1f × the floor", whole, whole/floor)
 	for _, p := range t.Peers {
 		peer := t.perEvent(p.CPU)
+		withServer += fmt.Sprintf(", %.2f × %s", whole/peer, p.Title)
 		g.add(rowBaseline, "backlog of W on "+p.Title,
 			fmt.Sprintf("%.1f µs per event; weir uses %.2f × that", peer, cpu/peer),
 			fmt.Sprintf("%g ×", goalPeer), cpu <= goalPeer*peer)
+	}
+	if t.ServerCPU > 0 {
+		g.add(rowBaseline, "backlog of W with a view server and its facts", withServer, noGoal, false)
 	}
 }
 

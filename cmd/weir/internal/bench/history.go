@@ -20,7 +20,7 @@ const (
 // Backfill is what it cost `weir up` to load a year of a shop's orders.
 type Backfill struct {
 	Orders, Events int           // including fraud
-	Wall           time.Duration // from the start of the replay until everything was counted; accurate to a second
+	Wall           time.Duration // from the start of the replay until metrics and facts were complete
 	CPU            time.Duration // of the whole process, including its broker, start and stop
 	ReplayCPU      time.Duration // of `weir replay`
 	PeakBytes      int64
@@ -43,8 +43,7 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 	defer cancel()
 	file := filepath.Join(o.Dir, "history.ndjson")
 	start := time.Now().UTC().Add(-historySpan - orderLife).Truncate(day)
-	s, err := newShop(shop.Options{Seed: 1, Start: start, Rate: float64(o.Orders) / historySpan.Seconds(),
-		Orders: int64(o.Orders), Rhythm: true, Duplicates: shopDuplicates})
+	s, err := pastShop(o.Orders, start, historySpan)
 	if err == nil {
 		err = h.write(ctx, file, s, time.Now()) // a small shop's last orders may be much later than planned
 	}
@@ -59,7 +58,7 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 		err = h.replay(ctx, o, up, kafka.Brokers[0], file)
 	}
 	if err == nil {
-		err = up.checkOrders(ctx, start, h.Orders)
+		err = errors.Join(up.checkOrders(ctx, start, h.Orders), up.checkFacts(ctx, start, h.Orders))
 	}
 	var stopErr error
 	h.CPU, h.PeakBytes, stopErr = up.stop()
@@ -79,7 +78,7 @@ func (h *Backfill) write(ctx context.Context, file string, s *shop.Shop, until t
 	})
 }
 
-// replay sends the file, and waits until up has counted it.
+// replay sends the file, and waits until up has counted and stored it.
 func (h *Backfill) replay(ctx context.Context, o Options, up *child, broker, file string) (err error) {
 	began := time.Now()
 	replay, err := startProcess("replay", o.Binary, nil, "", "replay", "--strict", "--brokers", broker, file)
@@ -92,7 +91,9 @@ func (h *Backfill) replay(ctx context.Context, o Options, up *child, broker, fil
 	if err := up.awaitEvents(ctx, o, h.Events); err != nil {
 		return err
 	}
-	counted, err := up.awaitIdle(ctx)
-	h.Wall = counted.Sub(began)
+	if _, err = up.awaitIdle(ctx); err == nil {
+		err = up.awaitFacts(ctx)
+	}
+	h.Wall = time.Since(began)
 	return err
 }

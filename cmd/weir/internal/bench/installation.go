@@ -20,6 +20,20 @@ type installation struct {
 
 // install starts weir, and waits until it is ready. The caller must call stop, even after an error.
 func install(ctx context.Context, o Options) (in *installation, err error) {
+	if in, err = prepare(ctx, o); err != nil || o.Embedded {
+		return in, err
+	}
+	if err = in.startInstances(); err == nil {
+		err = in.startServer(ctx)
+	}
+	if err == nil && len(in.instances) > 1 {
+		err = o.awaitBalance(ctx, in.instances)
+	}
+	return in, err
+}
+
+// prepare is like install, but on Kafka it only creates the source topics.
+func prepare(ctx context.Context, o Options) (in *installation, err error) {
 	in = &installation{options: o}
 	if o.Embedded {
 		if in.server, in.options.Kafka, err = startEmbedded(ctx, o); err != nil {
@@ -32,33 +46,34 @@ func install(ctx context.Context, o Options) (in *installation, err error) {
 	if in.cl, err = in.options.Kafka.Client(kgo.ProducerLinger(time.Millisecond)); err != nil || o.Embedded {
 		return in, err
 	}
-	return in, in.startOnKafka(ctx)
+	return in, in.topics.create(ctx, kadm.NewClient(in.cl), o.Partitions)
 }
 
-func (in *installation) startOnKafka(ctx context.Context) error {
-	o := &in.options
-	if err := in.topics.create(ctx, kadm.NewClient(in.cl), o.Partitions); err != nil {
-		return err
-	}
-	listens, err := o.listens()
-	if err != nil {
-		return err
-	}
-	if in.instances, err = o.start(in.prefix, listens); err != nil {
-		return err
-	}
-	listen, err := freeAddress()
-	if err != nil {
-		return err
-	}
-	in.server, err = o.startRole("serve", in.prefix, listen, o.partitionsSetting())
+func (in *installation) startInstances() error {
+	listens, err := in.options.listens()
 	if err == nil {
-		err = awaitReady(ctx, in.server)
-	}
-	if err == nil && len(in.instances) > 1 {
-		err = o.awaitBalance(ctx, in.instances)
+		in.instances, err = in.options.start(in.prefix, listens)
 	}
 	return err
+}
+
+func (in *installation) startServer(ctx context.Context) (err error) {
+	in.server, err = in.options.startServer(ctx, in.prefix)
+	return err
+}
+
+// startServer starts a view server with an empty folder, and waits until it has copied the tables. The caller must stop
+// it unless it is nil, even after an error.
+func (o *Options) startServer(ctx context.Context, prefix string) (*child, error) {
+	listen, err := freeAddress()
+	if err != nil {
+		return nil, err
+	}
+	c, err := o.startRole("serve", prefix, listen, o.partitionsSetting())
+	if err != nil {
+		return nil, err
+	}
+	return c, awaitReadyWithin(ctx, c, o.timeLimit())
 }
 
 // stop ends all processes and removes their topics. It also returns the producer's first failure.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -30,7 +31,7 @@ func (r *runner) options(workload string) (Options, error) {
 		Profiles: r.Bench.Profiles, Dir: filepath.Join(r.dir, workload), Progress: newBenchProgress(r.Stderr),
 	}
 	o.BrokerPID, _ = strconv.Atoi(os.Getenv("KAFKA_PID")) // 0 if it isn't set
-	if err := WriteFile(filepath.Join(o.Dir, benchConfig), r.writeConfig); err != nil || workload != "w" {
+	if err := WriteFile(o.configFile(), r.writeConfig); err != nil || workload != "w" {
 		return o, err
 	}
 	if r.Bench.Peer != "" {
@@ -59,12 +60,12 @@ func (r *runner) writeConfig(w io.Writer) error {
 
 // startRole starts weir process or weir serve on the topics of a prefix, with more environment.
 func (o *Options) startRole(role, prefix, listen string, env ...string) (*child, error) {
-	args := []string{role, "--config", filepath.Join(o.Dir, benchConfig), "--metrics", o.MetricsFile, "--prefix", prefix,
+	args := []string{role, "--config", o.configFile(), "--metrics", o.MetricsFile, "--prefix", prefix,
 		"--rules", o.Rules, "--data", o.dataDir(role, prefix, listen), "--listen", listen, "--log-level", "warn"}
 	if role == "process" {
 		args = append(args, "--instance", "bench-"+benchPort(listen))
 	}
-	return startChild(role, o.Binary, sourcesOf(prefix, *o), env, listen, args...)
+	return startChild(role, o.Binary, sourcesOf(prefix, *o), slices.Concat(o.Env, env), listen, args...)
 }
 
 // dataDir returns the data folder of a measured process.
@@ -91,8 +92,8 @@ func WriteFile(name string, write func(io.Writer) error) error {
 	return errors.Join(write(w), w.Flush(), f.Close())
 }
 
-// benchConfig is the configuration that the measured processes run under.
-const benchConfig = "weir.yaml"
+// configFile returns the path of the configuration that the measured processes run under.
+func (o *Options) configFile() string { return filepath.Join(o.Dir, "weir.yaml") }
 
 // benchPort returns the port of a process's HTTP address, which identifies the process within a run.
 func benchPort(listen string) string {

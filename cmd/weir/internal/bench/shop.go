@@ -46,6 +46,12 @@ func newShop(o shop.Options) (s *shop.Shop, err error) {
 	return s, nil
 }
 
+// pastShop returns a shop whose orders are spread over a span of time, and change on several days.
+func pastShop(orders int, start time.Time, span time.Duration) (*shop.Shop, error) {
+	return newShop(shop.Options{Seed: 1, Start: start, Rate: float64(orders) / span.Seconds(), Orders: int64(orders),
+		Rhythm: true, Duplicates: shopDuplicates})
+}
+
 func recordOf(r *shop.Record) record {
 	return record{stream: streams[r.Type.Stream()], key: r.OrderID, value: string(r.Value)}
 }

@@ -40,17 +40,29 @@ type trial struct {
 	run     func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error)
 }
 
+// isCompared reports whether the other version runs a trial too. W is for the comparison with Kafka Streams.
+func (t trial) isCompared() bool { return t.options.Metrics != "w" && !t.options.NeedsThisVersion }
+
 // measureSpeed measures scaling and delay, with the built-in metrics and rules. Single runs vary by more than most
 // gaps, so it repeats them in rounds, and returns a table of the medians of those that it completed.
 func measureSpeed(ctx context.Context, r *runner) (*Goals, error) {
 	trials, err := r.trials()
-	ours, theirs := figures{}, figures{}
+	if err != nil {
+		return new(Goals), err
+	}
+	ours, theirs, err := r.takeTurns(ctx, trials)
+	return speedGoals(ours, theirs), err
+}
+
+// takeTurns runs the trials in rounds, on this version and on the one beside it. It stops at the first error.
+func (r *runner) takeTurns(ctx context.Context, trials []trial) (ours, theirs figures, err error) {
+	ours, theirs = figures{}, figures{}
 	for round := 0; round < r.Bench.Runs && err == nil; round++ {
 		for _, t := range trials {
 			other := t
 			other.options.Binary = r.Bench.Beside
 			turns := []func() error{func() error { return r.try(ctx, t, "", ours) }}
-			if r.Bench.Beside != "" && t.options.Metrics != "w" { // W is for the comparison with Kafka Streams
+			if r.Bench.Beside != "" && t.isCompared() {
 				turns = append(turns, func() error { return r.try(ctx, other, ", other version", theirs) })
 			}
 			if round%2 == 1 {
@@ -63,7 +75,7 @@ func measureSpeed(ctx context.Context, r *runner) (*Goals, error) {
 			}
 		}
 	}
-	return speedGoals(ours, theirs), err
+	return ours, theirs, err
 }
 
 func (r *runner) try(ctx context.Context, t trial, version string, f figures) error {

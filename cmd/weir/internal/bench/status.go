@@ -120,3 +120,54 @@ func (c *child) checkOrders(ctx context.Context, start time.Time, sent int) erro
 	}
 	return nil
 }
+
+// facts returns the number of stored orders that were placed from the given day on, and whether that is all of them.
+func (c *child) facts(ctx context.Context, from time.Time) (orders int, isComplete bool, err error) {
+	var answer struct {
+		Partial bool
+		Rows    []struct{ Values struct{ Count int } }
+	}
+	err = c.getJSON(ctx, fmt.Sprintf("/v1/facts/orders?value=count&from=%s&to=%s", from.UTC().Format(time.DateOnly),
+		time.Now().UTC().Add(3*day).Format(time.DateOnly)), &answer)
+	for _, row := range answer.Rows {
+		orders += row.Values.Count
+	}
+	return orders, err == nil && !answer.Partial, err
+}
+
+// hasFacts reports whether the facts are up to date. Its question needs them to be, but reads no orders.
+func (c *child) hasFacts(ctx context.Context) (bool, error) {
+	_, isComplete, err := c.facts(ctx, time.Now().Add(2*day))
+	return isComplete, err
+}
+
+// awaitFacts waits until the facts have everything that the orders table shows.
+func (c *child) awaitFacts(ctx context.Context) error {
+	return c.await(ctx, "its facts", func() (bool, error) { return c.hasFacts(ctx) })
+}
+
+// await repeats a request until it succeeds and reports true. Its errors count only once ctx has ended.
+func (c *child) await(ctx context.Context, what string, request func() (bool, error)) error {
+	for {
+		done, err := request()
+		if done && err == nil {
+			return nil
+		}
+		if failed := errors.Join(c.check(), wait(ctx, statusEvery)); failed != nil {
+			return fmt.Errorf("waiting for weir %s and %s: %w", c.name, what, errors.Join(failed, err))
+		}
+	}
+}
+
+// checkFacts compares the stored orders with the number sent since start.
+func (c *child) checkFacts(ctx context.Context, start time.Time, sent int) error {
+	stored := 0
+	err := c.await(ctx, "its facts", func() (isComplete bool, err error) {
+		stored, isComplete, err = c.facts(ctx, start)
+		return isComplete, err
+	})
+	if err == nil && stored != sent {
+		err = fmt.Errorf("wrong result: the facts have %d orders, but %d were sent", stored, sent)
+	}
+	return err
+}

@@ -33,14 +33,17 @@ type Options struct {
 	Rate       int    // events/s of the paced part; 0: leave it out
 	Warm       time.Duration
 	Measure    time.Duration
-	Profiles   string // folder for CPU profiles of the children; "": none
-	Floor      bool   // also run Floor on the same events
-	Duties     bool   // also measure the floor with each Duty
-	Peers      []Peer // other programs that process W's backlog
+	Profiles   string   // folder for CPU profiles of the children; "": none
+	Floor      bool     // also run Floor on the same events
+	Duties     bool     // also measure the floor with each Duty
+	Peers      []Peer   // other programs that process W's backlog
+	Served     bool     // after the backlog, also measure a view server that is filled from it
+	Env        []string // more settings for the instances and view servers
 	// Rules and MetricsFile are the files of the children. If they are empty, each version uses its built-in ones.
 	Rules, MetricsFile string
 	Dir                string // for the run's other files
 	Binary             string
+	NeedsThisVersion   bool // the run uses features that the version beside this one may lack
 	Progress           func(what string, done, of int)
 }
 
@@ -58,6 +61,7 @@ type Throughput struct {
 	StoredBytes         int64           // see storedBytes
 	FloorCPU            time.Duration   // of Floor on the same events; 0: it did not run
 	DutiesCPU           []time.Duration // of Floor with one Duty more each, with Options.Duties
+	ServerCPU           time.Duration   // of a view server, with Options.Served
 	Peers               []PeerResult    // of Options.Peers on the same events
 	Pause               time.Duration   // the longest of any partition, with Options.Takeover
 	Commits, Aborts     float64
@@ -155,6 +159,11 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	if err := t.readFacts(ctx, o, prefix); err != nil {
 		return t, err
 	}
+	if o.Served {
+		if t.ServerCPU, err = o.fillServer(ctx, prefix); err != nil {
+			return t, err
+		}
+	}
 	if o.Floor {
 		if err := t.runFloor(ctx, o, prefix); err != nil {
 			return t, err
@@ -166,6 +175,21 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 		}
 	}
 	return t, nil
+}
+
+// fillServer returns the CPU time that a new view server takes to copy the tables and store all facts.
+func (o *Options) fillServer(ctx context.Context, prefix string) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, o.timeLimit())
+	defer cancel()
+	server, err := o.startServer(ctx, prefix)
+	if server == nil {
+		return 0, err
+	}
+	if err == nil {
+		err = server.awaitFacts(ctx)
+	}
+	cpu, _, stopErr := server.stop()
+	return cpu, errors.Join(err, stopErr)
 }
 
 // storedBytes returns the size of the tables that grow with the orders. The metrics table grows with time instead.

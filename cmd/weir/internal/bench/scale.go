@@ -1,0 +1,128 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+)
+
+// The sizes of measureScale, as shares of W's orders. By default, they are 300,000 orders and 20,000 cases.
+const (
+	serverShare = 0.6
+	casesShare  = 0.04
+)
+
+// The goals of measureScale. All but the last two are multiples of the other version's result, which is meant to be
+// the release before the view server was made cheaper.
+const (
+	goalYear        = 0.45
+	goalServer      = 0.55
+	goalThinServer  = 0.15
+	goalProcessing  = 0.85
+	goalFirstLedger = 0.2
+	goalDecisions   = 0.2
+
+	goalMemoryGrowth = 1.2 // with ten times the orders
+	goalStatusDelay  = 5   // seconds, at twice the rate
+)
+
+// measureScale measures what history, a live stream and stored orders cost with the built-in metrics and rules.
+func measureScale(ctx context.Context, r *runner) (*Goals, error) {
+	trials, err := r.scaleTrials()
+	if err != nil {
+		return new(Goals), err
+	}
+	ours, theirs, err := r.takeTurns(ctx, trials)
+	return scaleGoals(ours, theirs), err
+}
+
+func (r *runner) scaleTrials() ([]trial, error) {
+	o, err := r.options(Shop)
+	if err != nil {
+		return nil, err
+	}
+	sized := func(share float64) Options {
+		part := o
+		part.Orders = max(int(float64(o.Orders)*share), 1)
+		return part
+	}
+	all := []trial{{"year", sized(historyShare), tryYear}, {"tenth", sized(serverShare / 10), tryStored},
+		{"stored", sized(serverShare), tryStored}, {"cases", sized(casesShare), tryCases}}
+	if o.Rate == 0 {
+		return all, nil
+	}
+	fast := o
+	fast.Rate, fast.Profiles, fast.NeedsThisVersion = 2*o.Rate, "", true
+	all = append(all, trial{"live", o, tryServing(false)}, trial{"fast", fast, tryServing(false)})
+	if r.Bench.ClickHouse == "" {
+		return all, nil
+	}
+	secret, err := o.remoteSecret()
+	o.NeedsThisVersion = true
+	o.Env = []string{secret, remoteListen, remoteTables, "WEIR_CLICKHOUSE_URL=" + r.Bench.ClickHouse}
+	return append(all, trial{"thin", o, tryServing(true)}), err
+}
+
+func megabytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
+
+func tryYear(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	h, err := RunHistory(ctx, o)
+	if err == nil {
+		f.add(name, perEvent(h.CPU, float64(h.Events)))
+		f.add(name+" memory", megabytes(h.PeakBytes))
+	}
+	return h, err
+}
+
+func tryStored(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	o.Profiles = ""
+	s, err := RunStored(ctx, o)
+	if err == nil {
+		f.add(name+" processing", perEvent(s.ProcessCPU, float64(s.Events)))
+		f.add(name+" fill", perEvent(s.FillCPU, float64(s.Orders)))
+		f.add(name+" reports", s.ReportsCPU.Seconds())
+		f.add(name+" memory", megabytes(s.PeakBytes))
+	}
+	return s, err
+}
+
+func tryCases(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	d, err := RunCases(ctx, o, o.Orders)
+	if err == nil {
+		f.add(name, d.CPU.Seconds())
+	}
+	return d, err
+}
+
+func tryServing(withSink bool) func(context.Context, Options, string, figures) (fmt.Stringer, error) {
+	return func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+		s, err := RunServing(ctx, o, withSink)
+		if err == nil {
+			f.add(name, s.perEvent(s.ServerCPU))
+			f.add(name+" sink", s.perEvent(s.SinkCPU))
+		}
+		if s.Statuses > 0 {
+			f.add(name+" delay", s.StatusP99)
+		}
+		return s, err
+	}
+}
+
+func scaleGoals(ours, theirs figures) *Goals {
+	const us = "µs per event"
+	theirs["thin"] = theirs["live"] // it has only the embedded store
+	t := speedTable{new(Goals), ours, theirs}
+	t.relative("a year into weir up: CPU", us, "year", goalYear)
+	t.relative("a year into weir up: memory", "MB", "year memory", 1)
+	t.relative("a view server on a live stream", us, "live", goalServer)
+	t.relative("the same with ClickHouse and remote tables", us, "thin", goalThinServer)
+	t.absolute("the sink for that", us, named("thin sink"), 0)
+	t.absolute("from an alert to its risk status at twice the rate, p99", "s", named("fast delay"), goalStatusDelay)
+	t.relative("processing a backlog on Kafka", us, "stored processing", goalProcessing)
+	t.absolute("filling a view server", "µs per order", named("stored fill"), 0)
+	t.relative("the first ledger and coverage: CPU", "s", "stored reports", goalFirstLedger)
+	t.relative("confirming and undoing cases: CPU", "s", "cases", goalDecisions)
+	t.absolute("a view server's memory", "MB", named("stored memory"), 0)
+	t.absolute("that memory, against a tenth of the orders", "×", ratio("stored memory", "tenth memory"),
+		goalMemoryGrowth)
+	return t.Goals
+}

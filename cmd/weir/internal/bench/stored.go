@@ -1,0 +1,129 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// storedSpan is how far back a stored shop's orders go. None of them has expired yet.
+const storedSpan = 150 * day
+
+// Stored is what a shop's past orders cost on Kafka: to process them, to fill a view server, and to serve them.
+type Stored struct {
+	Orders, Events int
+	ProcessCPU     time.Duration
+	FillCPU        time.Duration // of a new view server, until its facts are complete
+	FillPeakBytes  int64
+	ReportsCPU     time.Duration // of the first requests for the ledger and coverage
+	PeakBytes      int64         // of the restarted server, after it has answered those and the other pages
+}
+
+func (s Stored) String() string {
+	return fmt.Sprintf("orders=%d events=%d process_us_per_event=%.1f fill_us_per_order=%.0f fill_peak_mb=%d "+
+		"ledger_and_coverage_s=%.2f peak_mb=%d", s.Orders, s.Events, perEvent(s.ProcessCPU, float64(s.Events)),
+		perEvent(s.FillCPU, float64(s.Orders)), s.FillPeakBytes>>20, s.ReportsCPU.Seconds(), s.PeakBytes>>20)
+}
+
+// RunStored produces o.Orders past orders, and measures an instance and then a view server on them.
+func RunStored(ctx context.Context, o Options) (s Stored, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*o.timeLimit())
+	defer cancel()
+	in, err := prepare(ctx, o)
+	defer func() { err = errors.Join(err, in.stop()) }()
+	start := time.Now().UTC().Add(-storedSpan).Truncate(day)
+	for _, step := range []func(context.Context, *installation, time.Time) error{s.produce, s.process, s.fill, s.serve} {
+		if err == nil {
+			err = step(ctx, in, start)
+		}
+	}
+	return s, err
+}
+
+func (s *Stored) produce(ctx context.Context, in *installation, start time.Time) error {
+	shop, err := pastShop(in.options.Orders, start, storedSpan)
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	for r, ok := shop.Next(); ok && r.Due.Time().Before(now) && ctx.Err() == nil; r, ok = shop.Next() {
+		if in.send(ctx, recordOf(r)); createsOrder(r) {
+			s.Orders++
+		}
+	}
+	s.Events = in.sent
+	return in.flush(ctx)
+}
+
+func (s *Stored) process(ctx context.Context, in *installation, _ time.Time) error {
+	if err := in.startInstances(); err != nil {
+		return err
+	}
+	backlog := Throughput{Events: s.Events}
+	err := backlog.follow(ctx, kadm.NewClient(in.cl), in.instances, in.prefix, in.options)
+	s.ProcessCPU = in.instances.cpu()
+	return err
+}
+
+func (s *Stored) fill(ctx context.Context, in *installation, start time.Time) (err error) {
+	if err = in.startServer(ctx); err == nil {
+		err = in.server.checkFacts(ctx, start, s.Orders)
+	}
+	if err == nil {
+		s.FillCPU, s.FillPeakBytes, err = in.server.stop()
+	}
+	return err
+}
+
+// serve restarts the view server, so that its memory is what it needs for the orders, and not what the fill has left.
+func (s *Stored) serve(ctx context.Context, in *installation, _ time.Time) error {
+	server, err := in.options.startRole("serve", in.prefix, in.server.listen, in.options.partitionsSetting())
+	if err != nil {
+		return err
+	}
+	in.server = server
+	if err := errors.Join(server.awaitFacts(ctx), server.awaitCalm(ctx)); err != nil {
+		return err
+	}
+	before := server.cpu()
+	if err := server.awaitPages(ctx, "/v1/ledger", "/v1/coverage"); err != nil {
+		return err
+	}
+	s.ReportsCPU = server.cpu() - before
+	if err := server.awaitPages(ctx, "/v1/cases", "/v1/alerts", "/v1/orders"); err != nil {
+		return err
+	}
+	_, s.PeakBytes, err = server.stop()
+	return err
+}
+
+// awaitCalm waits until the work after a start has ended, which is when c takes less than a twentieth of a core.
+func (c *child) awaitCalm(ctx context.Context) error {
+	const span = 3 * time.Second
+	return c.await(ctx, "the end of its background work", func() (bool, error) {
+		before := c.cpu()
+		err := wait(ctx, span)
+		return c.cpu()-before < span/20, err
+	})
+}
+
+// awaitPages requests each path until its answer is complete.
+func (c *child) awaitPages(ctx context.Context, paths ...string) error {
+	for _, path := range paths {
+		err := c.await(ctx, path, func() (bool, error) {
+			var answer struct {
+				Partial bool
+				Meta    struct{ Partial bool }
+			}
+			err := c.getJSON(ctx, path, &answer)
+			return !answer.Partial && !answer.Meta.Partial, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
