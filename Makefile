@@ -192,9 +192,11 @@ stories: build ## serve the storybook, which shows every dashboard page in every
 bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE names an older binary to compare
 	.ci/peer/run
 	.ci/flink/run
-	.ci/kafka exec bash -ec 'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
+	$(GO) run ./topology/internal/clickhouse-exec .ci/kafka exec bash -ec \
+		'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
 		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
-		$$bench --config speed --runs 3 --warm 10s --measure 6s --beside "$(BESIDE)" $(ARGS)'
+		$$bench --config speed --runs 3 --warm 10s --measure 6s --beside "$(BESIDE)" $(ARGS); \
+		$$bench --config scale --beside "$(BESIDE)" --with-clickhouse "$$CLICKHOUSE_URL" $(ARGS)'
 
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg

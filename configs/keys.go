@@ -410,8 +410,9 @@ var keys = []Key{
 			"its results must equal weir's (default: none)"},
 	{Path: "bench.beside", Flag: "beside", On: []string{"bench"},
 		Help: "with --config speed or scale, another weir binary to measure in turn with this one (default: none)"},
-	{Path: "bench.clickhouse", Flag: "with-clickhouse", On: []string{"bench"},
-		Help: "with --config scale, the URL of a ClickHouse database to measure a view server on (default: none)"},
+	{Path: "bench.clickhouse", Flag: "with-clickhouse", On: []string{"bench"}, Secret: true,
+		Help: "with --config scale, a ClickHouse URL; each run adds a number to the database's name, and leaves it " +
+			"there (default: none)"},
 	{Path: "bench.profiles", Flag: "profiles", On: []string{"bench"},
 		Help: "folder for CPU profiles, and for the plot of --config all (default: none)"},
 	{Path: "bench.clients", Flag: "clients", On: []string{"bench"},

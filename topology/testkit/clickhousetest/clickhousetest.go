@@ -49,23 +49,32 @@ func Start(t testing.TB) *Server {
 	if python == "" {
 		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python that has the package chdb")
 	}
-	s := &Server{Dir: t.TempDir()}
+	s, stop, err := Launch(python, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return s
+}
+
+// Launch starts a server outside a test, with a Python that has chdb and a folder that the caller deletes afterwards.
+func Launch(python, dir string) (s *Server, stop func(), err error) {
+	s = &Server{Dir: dir}
 	engine := exec.Command(python, "-c", script, filepath.Join(s.Dir, "db"))
 	engine.Stderr = os.Stderr
 	in, inErr := engine.StdinPipe()
 	out, outErr := engine.StdoutPipe()
 	if err := errors.Join(inErr, outErr, engine.Start()); err != nil {
-		t.Fatal(err)
+		return nil, nil, err
 	}
 	s.requests, s.responses = json.NewEncoder(in), json.NewDecoder(out)
 	front := httptest.NewServer(s)
 	s.URL = front.URL
-	t.Cleanup(func() {
+	return s, func() {
 		front.Close()
 		_ = engine.Process.Kill() // its files are deleted anyway
 		_ = engine.Wait()
-	})
-	return s
+	}, nil
 }
 
 // Intercept calls allow before each statement, and drops the connection instead of running it if that returns false.

@@ -24,12 +24,13 @@ type Backfill struct {
 	CPU            time.Duration // of the whole process, including its broker, start and stop
 	ReplayCPU      time.Duration // of `weir replay`
 	PeakBytes      int64
+	Counts         Counts // per event
 }
 
 func (h Backfill) String() string {
-	return fmt.Sprintf("orders=%d events=%d seconds=%.1f cpu_us_per_event=%.1f peak_mb=%d replay_cpu_us_per_event=%.1f",
-		h.Orders, h.Events, h.Wall.Seconds(), perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20,
-		perEvent(h.ReplayCPU, float64(h.Events)))
+	return fmt.Sprintf("orders=%d events=%d seconds=%.1f cpu_us_per_event=%.1f peak_mb=%d "+
+		"replay_cpu_us_per_event=%.1f %s", h.Orders, h.Events, h.Wall.Seconds(), perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20,
+		perEvent(h.ReplayCPU, float64(h.Events)), h.Counts)
 }
 
 // timeLimit returns the deadline for a step that handles all orders of a shop. It allows for a slow, busy machine.
@@ -55,7 +56,9 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 		return h, err
 	}
 	if err == nil {
-		err = h.replay(ctx, o, up, kafka.Brokers[0], file)
+		h.Counts, err = children{up}.countDuring(ctx, func() (int, error) {
+			return h.Events, h.replay(ctx, o, up, kafka.Brokers[0], file)
+		})
 	}
 	if err == nil {
 		err = errors.Join(up.checkOrders(ctx, start, h.Orders), up.checkFacts(ctx, start, h.Orders))

@@ -52,14 +52,12 @@ func (r *runner) scaleTrials() ([]trial, error) {
 	}
 	fast := o
 	fast.Rate, fast.Profiles, fast.NeedsThisVersion = 2*o.Rate, "", true
-	all = append(all, trial{"live", o, tryServing(false)}, trial{"fast", fast, tryServing(false)})
+	all = append(all, trial{"live", o, tryServing}, trial{"fast", fast, tryServing})
 	if r.Bench.ClickHouse == "" {
 		return all, nil
 	}
-	secret, err := o.remoteSecret()
-	o.NeedsThisVersion = true
-	o.Env = []string{secret, remoteListen, remoteTables, "WEIR_CLICKHOUSE_URL=" + r.Bench.ClickHouse}
-	return append(all, trial{"thin", o, tryServing(true)}), err
+	o.ClickHouse, o.NeedsThisVersion = r.Bench.ClickHouse, true
+	return append(all, trial{"thin", o, tryServing}), nil
 }
 
 func megabytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
@@ -93,18 +91,16 @@ func tryCases(ctx context.Context, o Options, name string, f figures) (fmt.Strin
 	return d, err
 }
 
-func tryServing(withSink bool) func(context.Context, Options, string, figures) (fmt.Stringer, error) {
-	return func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
-		s, err := RunServing(ctx, o, withSink)
-		if err == nil {
-			f.add(name, s.perEvent(s.ServerCPU))
-			f.add(name+" sink", s.perEvent(s.SinkCPU))
-		}
-		if s.Statuses > 0 {
-			f.add(name+" delay", s.StatusP99)
-		}
-		return s, err
+func tryServing(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	s, err := RunServing(ctx, o)
+	if err == nil {
+		f.add(name, s.perEvent(s.ServerCPU))
+		f.add(name+" sink", s.perEvent(s.SinkCPU))
 	}
+	if s.Statuses > 0 {
+		f.add(name+" delay", s.StatusP99)
+	}
+	return s, err
 }
 
 func scaleGoals(ours, theirs figures) *Goals {

@@ -29,25 +29,34 @@ type Serving struct {
 	ProcessCPU, ServerCPU, SinkCPU time.Duration // until everything had caught up
 	Statuses                       int           // whose delay was recorded; none in earlier versions
 	StatusP99                      float64       // an upper limit, in seconds
+	Counts                         Counts        // per event, of the instance and the view server
 }
 
 func (s Serving) perEvent(cpu time.Duration) float64 { return perEvent(cpu, float64(s.Events)) }
 
 func (s Serving) String() string {
 	return fmt.Sprintf("events=%d rate=%.0f/s serve_us_per_event=%.1f process_us_per_event=%.1f sink_us_per_event=%.1f "+
-		"statuses=%d status_p99_s=%g", s.Events, s.Rate, s.perEvent(s.ServerCPU), s.perEvent(s.ProcessCPU),
-		s.perEvent(s.SinkCPU), s.Statuses, s.StatusP99)
+		"statuses=%d status_p99_s=%g %s", s.Events, s.Rate, s.perEvent(s.ServerCPU), s.perEvent(s.ProcessCPU),
+		s.perEvent(s.SinkCPU), s.Statuses, s.StatusP99, s.Counts)
 }
 
-// RunServing sends about o.Rate events per second of a live shop through an instance and a view server. With withSink,
-// it also runs the sink for the ClickHouse that o.Env names.
-func RunServing(ctx context.Context, o Options, withSink bool) (s Serving, err error) {
+// RunServing sends about o.Rate events per second of a live shop through an instance and a view server. With
+// o.ClickHouse, the server uses remote tables, and a new database that a sink fills.
+func RunServing(ctx context.Context, o Options) (s Serving, err error) {
+	if o.ClickHouse != "" {
+		secret, err := o.remoteSecret()
+		if err != nil {
+			return s, err
+		}
+		database := fmt.Sprintf("WEIR_CLICKHOUSE_URL=%s_%d", o.ClickHouse, time.Now().Unix())
+		o.Env = []string{secret, remoteListen, remoteTables, database}
+	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin+4*(o.Warm+o.Measure))
 	defer cancel()
 	in, err := install(ctx, o)
 	var sinks children
 	defer func() { err = errors.Join(err, sinks.stop(), in.stop()) }()
-	if err == nil && withSink {
+	if err == nil && o.ClickHouse != "" {
 		sinks, err = in.startSink()
 	}
 	if err == nil {
@@ -69,12 +78,15 @@ func RunServing(ctx context.Context, o Options, withSink bool) (s Serving, err e
 	}()
 	orders := in.sendUntil(ctx, live, start.Add(o.Warm))
 	from, sinkFrom, sentFrom := in.usage(ctx), sinks.cpu(), in.sent
-	profiled := in.server.profile(ctx, o.Profiles, fmt.Sprintf("shop-%d", len(sinks)))
-	orders += in.sendUntil(ctx, live, start.Add(o.Warm+o.Measure))
-	if err := errors.Join(in.flush(ctx), <-profiled, in.server.awaitEvents(ctx, o, in.sent)); err != nil {
-		return s, err
-	}
-	if err := in.server.checkFacts(ctx, start, orders); err != nil {
+	s.Counts, err = append(children{in.server}, in.instances...).countDuring(ctx, func() (int, error) {
+		profiled := in.server.profile(ctx, o.Profiles, fmt.Sprintf("shop-%d", len(sinks)))
+		orders += in.sendUntil(ctx, live, start.Add(o.Warm+o.Measure))
+		if err := errors.Join(in.flush(ctx), <-profiled, in.server.awaitEvents(ctx, o, in.sent)); err != nil {
+			return 0, err
+		}
+		return in.sent - sentFrom, in.server.checkFacts(ctx, start, orders)
+	})
+	if err != nil {
 		return s, errors.Join(err, sinks.check())
 	}
 	to := in.usage(ctx)

@@ -70,6 +70,9 @@ func (s *Stored) process(ctx context.Context, in *installation, _ time.Time) err
 
 func (s *Stored) fill(ctx context.Context, in *installation, start time.Time) (err error) {
 	if err = in.startServer(ctx); err == nil {
+		err = in.server.awaitFacts(ctx)
+	}
+	if err == nil {
 		err = in.server.checkFacts(ctx, start, s.Orders)
 	}
 	if err == nil {
@@ -98,16 +101,6 @@ func (s *Stored) serve(ctx context.Context, in *installation, _ time.Time) error
 	}
 	_, s.PeakBytes, err = server.stop()
 	return err
-}
-
-// awaitCalm waits until the work after a start has ended, which is when c takes less than a twentieth of a core.
-func (c *child) awaitCalm(ctx context.Context) error {
-	const span = 3 * time.Second
-	return c.await(ctx, "the end of its background work", func() (bool, error) {
-		before := c.cpu()
-		err := wait(ctx, span)
-		return c.cpu()-before < span/20, err
-	})
 }
 
 // awaitPages requests each path until its answer is complete.

@@ -43,7 +43,8 @@ type Options struct {
 	Rules, MetricsFile string
 	Dir                string // for the run's other files
 	Binary             string
-	NeedsThisVersion   bool // the run uses features that the version beside this one may lack
+	ClickHouse         string // the URL for RunServing, whose database gets a suffix; "": the embedded store
+	NeedsThisVersion   bool   // the run uses features that the version beside this one may lack
 	Progress           func(what string, done, of int)
 }
 

@@ -1,0 +1,61 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Counts is work that hardly depends on the machine, unlike CPU time. So tests can set limits on it.
+type Counts struct {
+	AllocatedBytes float64
+	DecodedRows    float64 // by the groups, and for facts
+	WrittenBytes   float64 // to changelogs, LevelDB and Parquet, before compression and LevelDB's merges
+}
+
+func (c Counts) String() string {
+	return fmt.Sprintf("allocated_bytes=%.0f decoded_rows=%.2f written_bytes=%.0f", c.AllocatedBytes, c.DecodedRows,
+		c.WrittenBytes)
+}
+
+// countDuring returns the children's work per event while run is called, which returns the number of events.
+func (c children) countDuring(ctx context.Context, run func() (int, error)) (Counts, error) {
+	from, err := c.counts(ctx)
+	if err != nil {
+		return Counts{}, err
+	}
+	events, err := run()
+	if err != nil {
+		return Counts{}, err
+	}
+	to, err := c.counts(ctx)
+	n := float64(max(events, 1))
+	return Counts{(to.AllocatedBytes - from.AllocatedBytes) / n, (to.DecodedRows - from.DecodedRows) / n,
+		(to.WrittenBytes - from.WrittenBytes) / n}, err
+}
+
+// counts returns the work of all children so far. Earlier versions report only their allocations.
+func (c children) counts(ctx context.Context) (all Counts, err error) {
+	sums := map[string]*float64{
+		"go_memstats_alloc_bytes_total":        &all.AllocatedBytes,
+		"weir_engine_rows_read_total":          &all.DecodedRows,
+		"weir_facts_derived_orders_total":      &all.DecodedRows,
+		"weir_engine_changelog_bytes_total":    &all.WrittenBytes,
+		"weir_engine_local_bytes_total":        &all.WrittenBytes,
+		"weir_facts_written_bytes_total":       &all.WrittenBytes,
+		"weir_facts_index_written_bytes_total": &all.WrittenBytes,
+	}
+	for _, one := range c {
+		err := one.scrape(ctx, func(line string) {
+			if end := strings.IndexAny(line, "{ "); end > 0 && sums[line[:end]] != nil {
+				value, _ := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64) // counters are numbers
+				*sums[line[:end]] += value
+			}
+		})
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
