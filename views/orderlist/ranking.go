@@ -80,10 +80,20 @@ func (r *Ranking) addTotal(created, minor int64, currency []byte) (group string,
 	if minor == facts.Missing {
 		return noTotal, 0
 	}
+	s := r.subtotalOf(created, currency)
+	s.orders++
+	if s.minor = r.plus(s.minor, minor); r.ByTotal && s != &r.base {
+		if converted, ok := s.rate.Exchange(minor, s.currency, r.Exchange.Base); ok {
+			return "", converted
+		}
+	}
+	return s.currency, minor
+}
+
+// subtotalOf returns the subtotal for an order's time and currency. That of the base currency doesn't name it.
+func (r *Ranking) subtotalOf(created int64, currency []byte) *subtotal {
 	if string(currency) == r.Exchange.Base {
-		r.base.orders++
-		r.base.minor = r.plus(r.base.minor, minor)
-		return "", minor
+		return &r.base
 	}
 	day := window.Floor(event.UnixMilli(created), 24*time.Hour)
 	s := r.foreign[currencyDay{string(currency), day}]
@@ -95,13 +105,7 @@ func (r *Ranking) addTotal(created, minor int64, currency []byte) (group string,
 			}
 		}
 	}
-	s.orders++
-	if s.minor = r.plus(s.minor, minor); r.ByTotal {
-		if converted, ok := s.rate.Exchange(minor, s.currency, r.Exchange.Base); ok {
-			return "", converted
-		}
-	}
-	return s.currency, minor
+	return s
 }
 
 func (r *Ranking) plus(a, b int64) int64 {

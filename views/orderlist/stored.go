@@ -27,6 +27,9 @@ func (c *Columns) List(ctx context.Context, source facts.Source, f *Filter, afte
 func (c *Columns) scan(ctx context.Context, source facts.Source, f *Filter, after *Key, limit int) (
 	keys []Key, total int, err error,
 ) {
+	if db, ok := source.(database); ok {
+		return c.query(ctx, db, f, after, limit)
+	}
 	s, ranking := c.newBlockFilter(f), cmp.Or(f.ranking, new(Ranking))
 	var totals, currencies int
 	if f.ranking != nil {
