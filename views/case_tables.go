@@ -15,7 +15,13 @@ import (
 )
 
 // CaseTables returns the tables that cases are made from.
-func (v *Views) CaseTables() queue.Tables { return caseTables{v.Alerts, v.List, new(linkPace)} }
+func (v *Views) CaseTables() queue.Tables {
+	t := caseTables{v.Alerts, v.List, new(linkPace)}
+	if v.Facts.remote != nil {
+		return &linkWatch{caseTables: t, remote: v.Facts.remote}
+	}
+	return t
+}
 
 // caseTables treats a corrupt row as missing, so that it can't block all cases. The indexes of both tables log it.
 type caseTables struct {

@@ -22,9 +22,10 @@ const (
 )
 
 // Facts keeps the store of facts in step with the changelog of orders and the archive. It reads both from Kafka, so it
-// needs no copy of the orders table.
+// needs no copy of the orders table. With Deps.ClickHouse, it keeps no store, and only follows the sink's progress.
 type Facts struct {
 	orders *Orders
+	remote *remoteFacts // nil for the embedded store
 	log    *slog.Logger
 
 	// changed is optional, and set before Run. It is called after each commit; nil means that anything may have changed.
@@ -56,7 +57,9 @@ type factsProgress struct {
 func newFacts(o *Orders) *Facts {
 	f := &Facts{orders: o, log: o.deps.Logger, hurry: make(chan struct{}, 1)}
 	f.progress.Store(&factsProgress{outdated: make(chan struct{})})
-	o.toFacts = make(chan struct{}, 1)
+	if o.toFacts = make(chan struct{}, 1); o.deps.ClickHouse.URL != "" {
+		f.remote = newRemoteFacts(o)
+	}
 	return f
 }
 
@@ -67,6 +70,9 @@ func (f *Facts) report(p factsProgress) {
 
 // Run opens the store in Deps.FactsDir, and feeds it until ctx ends.
 func (f *Facts) Run(ctx context.Context) (err error) {
+	if f.remote != nil {
+		return f.remote.run(ctx)
+	}
 	if f.orders.deps.FactsDir == "" {
 		return errors.New("the store of facts has no folder; set Deps.FactsDir")
 	}
@@ -84,8 +90,11 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 	return tasks.Together(ctx, feed.run, feed.runPurges)
 }
 
-// Peek returns a snapshot without waiting. The caller must close it.
+// Peek returns a snapshot without waiting. The caller must close it. With ClickHouse, only Source works.
 func (f *Facts) Peek() (*store.Snapshot, error) {
+	if f.remote != nil {
+		return nil, errors.New("the facts are in ClickHouse, which has no snapshots; use Facts.Source")
+	}
 	p := f.progress.Load()
 	if p.store == nil {
 		return nil, &query.NotReadyError{Table: "the store of facts", Why: "it is starting"}
@@ -111,6 +120,10 @@ func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
 
 // Source is Snapshot for callers that don't know the store.
 func (f *Facts) Source(ctx context.Context) (source facts.Source, release func(), err error) {
+	if f.remote != nil {
+		source, err = f.remote.source(ctx)
+		return source, func() {}, err
+	}
 	snap, err := f.Snapshot(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -153,13 +166,26 @@ func recordsBetween(from, to []int64) (records int64) {
 }
 
 // ArchivedBefore returns a time after all events that have left the orders table, or 0 if none have.
-func (f *Facts) ArchivedBefore() event.UnixMilli { return f.progress.Load().tableSince }
+func (f *Facts) ArchivedBefore() event.UnixMilli {
+	if f.remote != nil {
+		_, tableSince := f.remote.state.Load().positions.Since()
+		return tableSince
+	}
+	return f.progress.Load().tableSince
+}
 
 // IsComplete reports whether the store has caught up since it was opened or emptied.
-func (f *Facts) IsComplete() bool { return f.progress.Load().isComplete }
+func (f *Facts) IsComplete() bool {
+	if f.remote != nil {
+		return f.remote.state.Load().isComplete
+	}
+	return f.progress.Load().isComplete
+}
 
 // FactsStatus describes the store of facts.
 type FactsStatus struct {
+	ClickHouse bool // the facts are there, so only Complete and LagRecords apply
+
 	Complete     bool // it has caught up since it was opened or emptied
 	LagRecords   int64
 	Orders       int
@@ -173,6 +199,10 @@ type FactsStatus struct {
 
 // Status returns the store's size and progress.
 func (f *Facts) Status() FactsStatus {
+	if f.remote != nil {
+		s := f.remote.state.Load()
+		return FactsStatus{ClickHouse: true, Complete: s.isComplete, LagRecords: s.lag}
+	}
 	p := f.progress.Load()
 	s := FactsStatus{Complete: p.isComplete, Rebuilds: f.rebuilds.Load(), Loading: p.isLoading}
 	if p.store != nil {

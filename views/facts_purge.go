@@ -34,6 +34,9 @@ func newFactsPurger() factsPurger {
 // Purge asks the store to catch up, and then to remove all replaced values from its files. It doesn't wait, but reports
 // whether the purge with this id has finished.
 func (f *Facts) Purge(id string) (done bool) {
+	if f.remote != nil { // the sink purges ClickHouse
+		return f.remote.hasNoStore.Load()
+	}
 	if was := f.purgeWanted.Swap(&id); was == nil || *was != id {
 		tasks.Wake(f.hurry)
 	}

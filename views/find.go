@@ -71,12 +71,8 @@ func (l *OrderList) entityIDs(ctx context.Context, kind, prefix string, limit in
 	if err != nil {
 		return nil, false, err
 	}
-	if l.stored != nil {
-		ids, err := l.stored.keys.IDs(kind, prefix, limit)
-		return ids, complete, err
-	}
-	x, partial, err := l.indexes(ctx)
-	return x.names.IDs(kind, prefix, limit, &x.links), !partial, err
+	ids, err := l.finder.entityIDs(ctx, kind, prefix, limit)
+	return ids, complete, err
 }
 
 // keys returns the first keys that start with head and then prefix, without the head. A missing table has none.

@@ -12,7 +12,7 @@ import (
 const maxCopyDelay = 20 * time.Second
 
 // CheckFitness returns why this server can do none of a leader's work, and why it can't do some of it. It leaves out
-// what all servers have in common, such as processors that are behind.
+// what all servers have in common, such as processors that are behind, or ClickHouse.
 func (v *Views) CheckFitness() (fatal, partial error) {
 	if ready, missing := v.Ready(); !ready {
 		return errors.New(missing), nil
@@ -28,7 +28,7 @@ func (v *Views) CheckFitness() (fatal, partial error) {
 			partial = fmt.Errorf("the copy of %s is %d records behind", t.table, p.LagRecords)
 		}
 	}
-	if !v.Facts.IsComplete() {
+	if v.Facts.remote == nil && !v.Facts.IsComplete() {
 		return nil, errors.New("the store of facts is incomplete, so cases and digests are unavailable")
 	}
 	return nil, partial

@@ -13,7 +13,10 @@ import (
 // Links returns the index of each entity's orders, after waiting briefly for it to catch up with the table. While
 // complete is false, orders may be missing. Don't keep the index: ask again for each request.
 func (l *OrderList) Links(ctx context.Context) (index *links.Index, complete bool, err error) {
-	isCurrent := l.stored == nil || l.ready() == nil && l.stored.reaches(ctx, l.orders.Visible())
+	if l.stored != nil {
+		l.stored.facts.isAsked.Store(true)
+	}
+	isCurrent := l.ready() == nil && l.finder.reaches(ctx, l.orders.Visible())
 	index, complete, err = l.peekLinks(ctx)
 	return index, complete && isCurrent, err
 }
@@ -23,15 +26,8 @@ func (l *OrderList) peekLinks(ctx context.Context) (index *links.Index, complete
 	if err := l.ready(); err != nil {
 		return nil, false, err
 	}
-	if l.stored != nil {
-		index, complete = l.stored.links()
-		return index, complete, nil
-	}
-	x, partial, err := l.indexes(ctx)
-	if err != nil {
-		return nil, false, err
-	}
-	return &x.links, !partial, nil
+	index, complete = l.finder.index(ctx)
+	return index, complete, nil
 }
 
 // LinkChanges is what has changed in the orders table. The index of links already reflects it.
@@ -48,7 +44,8 @@ type LinkFeed struct {
 	entities map[links.Key]struct{}
 }
 
-// Feed starts collecting changes, until stop is called. It doesn't start the index: Links does.
+// Feed starts collecting changes, until stop is called. It doesn't start the index: Links does. With ClickHouse, it
+// reports nothing, and cases use a linkWatch instead.
 func (l *OrderList) Feed() (f *LinkFeed, stop func()) {
 	f = &LinkFeed{entities: map[links.Key]struct{}{}}
 	l.feeds.Store(f, nil)

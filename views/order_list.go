@@ -4,83 +4,46 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"time"
 
-	"weir/topology/client"
 	rows "weir/topology/table"
-	"weir/views/find"
-	"weir/views/internal/derived"
 	"weir/views/links"
 	"weir/views/orderlist"
 	"weir/views/query"
 )
 
-// OrderList finds orders by filter and by entity. A server reads them from the store of facts. Only a program that
-// opens the views without Deps.FactsDir gets indexes in memory, which are built when it first asks for a list or links.
+// OrderList finds orders by filter and by entity. A server reads them from the facts. Only a program that opens the
+// views without Deps.FactsDir gets indexes in memory, which are built when it first asks for a list or links.
 type OrderList struct {
 	orders *Orders
 	feeds  sync.Map // the open *LinkFeed
-
-	stored *storedOrders // if set, the following are unused
-	index  *derived.Handle[rows.Order, *orderIndexes]
-	start  sync.Once
+	finder orderFinder
+	stored *storedOrders // the finder, if it is the embedded store
 }
 
-// orderIndexes are built together, as one derived view.
-type orderIndexes struct {
-	list  *orderlist.Index
-	links links.Index
-	names find.Names
-
-	owner    *OrderList
-	isFilled bool
+// orderFinder is where an OrderList gets its answers: the embedded store, ClickHouse or memory.
+type orderFinder interface {
+	list(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int, source orderlist.Rows,
+		each func(id string, o *rows.Order)) (orderlist.Result, error)
+	// reaches waits briefly for the changelog up to the offsets, and reports whether the finder has it.
+	reaches(ctx context.Context, offsets []int64) bool
+	// index returns the links as they are now, and whether the finder has been filled and has no backlog.
+	index(ctx context.Context) (index *links.Index, complete bool)
+	// entityIDs returns the first ids of a kind that start with prefix and have orders.
+	entityIDs(ctx context.Context, kind, prefix string, limit int) ([]string, error)
+	// findArchived returns those of the ids that the archive has an order with.
+	findArchived(ctx context.Context, ids []string) (map[string]bool, error)
 }
 
-func (l *OrderList) newIndexes() *orderIndexes { return &orderIndexes{list: orderlist.New(), owner: l} }
-
-// Put implements derived.View. The indexes have one row for each id: the one that Orders.Get returns.
-func (x *orderIndexes) Put(key derived.Key, row *rows.Order) (err error) {
-	orders := x.owner.orders
-	if !row.GetCreated() || x.isFilled && !orders.isHome(key) { // another partition may have a better row
-		if row, _, err = orders.Get(key.ID); err != nil && !errors.Is(err, errUndecodable) {
-			return err
-		}
-	}
-	x.list.Put(key.ID, row)
-	touched := x.links.Put(key.ID, row)
-	x.names.Add(row, &x.links)
-	if x.isFilled {
-		x.owner.eachFeed(func(f *LinkFeed) { f.note(key.ID, touched) })
-	}
-	return nil
-}
-
-// Updated implements derived.Notified.
-func (x *orderIndexes) Updated() {
-	x.owner.eachFeed(func(f *LinkFeed) {
-		if !x.isFilled {
-			f.orders.KeepAll()
-		}
-		f.orders.Signal()
-	})
-	x.isFilled = true
-}
-
-// isHome reports whether a row is in the partition where Get looks first.
-func (o *Orders) isHome(key derived.Key) bool {
-	states, _ := o.Partitions()
-	return len(states) > 0 && client.Partition([]byte(key.ID), int32(len(states))) == key.Partition
-}
-
-// firstWait is how long the first requests wait for a complete index, before they get a partial answer.
-const firstWait = time.Second
-
-func newOrderList(o *Orders, f *Facts, reader *derived.Reader[rows.Order]) *OrderList {
+func newOrderList(o *Orders, f *Facts) *OrderList {
 	l := &OrderList{orders: o}
-	if o.deps.FactsDir != "" {
+	switch {
+	case f.remote != nil:
+		l.finder = f.remote
+	case o.deps.FactsDir != "":
 		l.stored = newStoredOrders(l, f)
-	} else {
-		l.index = derived.Follow(reader, "orders by field and entity", derived.Live, l.newIndexes)
+		l.finder = l.stored
+	default:
+		l.finder = newMemoryOrders(l)
 	}
 	return l
 }
@@ -92,25 +55,21 @@ func (l *OrderList) List(ctx context.Context, f *orderlist.Filter, after *orderl
 	if err := l.ready(); err != nil {
 		return orderlist.Result{}, err
 	}
-	list, source := l.listFromMemory, &readableOrders{orders: l.orders}
-	if l.stored != nil {
-		list = l.stored.list
-	}
-	r, err := list(ctx, f, after, limit, source, each)
+	source := &readableOrders{orders: l.orders}
+	r, err := l.finder.list(ctx, f, after, limit, source, each)
 	r.Total, r.Partial = r.Total+source.skipped, r.Partial || source.skipped > 0
 	return r, err
 }
 
-func (l *OrderList) listFromMemory(ctx context.Context, f *orderlist.Filter, after *orderlist.Key, limit int,
-	source orderlist.Rows, each func(id string, o *rows.Order),
-) (orderlist.Result, error) {
-	x, partial, err := l.indexes(ctx)
-	if err != nil {
-		return orderlist.Result{}, err
-	}
-	r, err := x.list.List(ctx, f, after, limit, source, each)
-	r.Partial = partial
-	return r, err
+// IsArchived reports whether the archive is known to have an order with the id.
+func (l *OrderList) IsArchived(id string) bool {
+	found, _ := l.FindArchived(context.Background(), []string{id}) // after an error, it isn't known
+	return found[id]
+}
+
+// FindArchived returns those of the ids that the archive has an order with.
+func (l *OrderList) FindArchived(ctx context.Context, ids []string) (map[string]bool, error) {
+	return l.finder.findArchived(ctx, ids)
 }
 
 // ready returns an error until the orders table can be read.
@@ -134,18 +93,4 @@ func (r *readableOrders) Get(id string) (*rows.Order, int32, error) {
 		return nil, 0, nil
 	}
 	return row, partition, err
-}
-
-// indexes returns the current indexes, and starts building them if nobody has asked before.
-func (l *OrderList) indexes(ctx context.Context) (x *orderIndexes, partial bool, err error) {
-	l.start.Do(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), firstWait)
-		defer cancel()
-		_ = l.index.Sync(ctx) // Peek reports an incomplete index
-	})
-	x, complete, err := l.index.Peek()
-	if x == nil {
-		x = l.newIndexes()
-	}
-	return x, !complete, err
 }

@@ -15,7 +15,15 @@ import (
 )
 
 func TestOrderListFollowsTheTable(t *testing.T) {
-	k := startKafka(t)
+	t.Run("from the store", func(t *testing.T) { testOrderList(t, startKafka(t)) })
+	t.Run("from memory", func(t *testing.T) {
+		k := startKafka(t)
+		k.adjust = func(deps *views.Deps) { deps.FactsDir = "" }
+		testOrderList(t, k)
+	})
+}
+
+func testOrderList(t *testing.T, k *kafka) {
 	k.createTables()
 	order := func(n int, customer string) row {
 		data, err := (&table.Order{Created: true, CreatedAtMs: int64(n), CustomerId: customer}).MarshalVT()

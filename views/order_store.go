@@ -99,11 +99,16 @@ func (s *storedOrders) links() (index *links.Index, complete bool) {
 	return links.Backed(s.keys.Orders), p.isComplete && p.lag <= backlogRecords
 }
 
-// IsArchived reports whether the archive is known to have an order with the id.
-func (l *OrderList) IsArchived(id string) bool {
-	if l.stored == nil {
-		return false
+func (s *storedOrders) index(context.Context) (*links.Index, bool) { return s.links() }
+
+func (s *storedOrders) entityIDs(_ context.Context, kind, prefix string, limit int) ([]string, error) {
+	return s.keys.IDs(kind, prefix, limit)
+}
+
+func (s *storedOrders) findArchived(_ context.Context, ids []string) (map[string]bool, error) {
+	found, store := map[string]bool{}, s.facts.progress.Load().store
+	for _, id := range ids {
+		found[id] = store != nil && store.IsArchived(id)
 	}
-	s := l.stored.facts.progress.Load().store
-	return s != nil && s.IsArchived(id)
+	return found, nil
 }

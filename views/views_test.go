@@ -39,6 +39,8 @@ type kafka struct {
 	cluster *kfake.Cluster // nil: it is a real one
 	names   topology.Names
 	cl      *kgo.Client
+
+	adjust func(*views.Deps) // optional, for open
 }
 
 func startKafka(t *testing.T) *kafka {
@@ -156,6 +158,9 @@ func (k *kafka) open(dir string) (v *views.Views, l *ears, stop func()) {
 		return engine.ViewOptions(engine.ViewConfig{Kafka: client.Config{Brokers: k.brokers}, DataDir: dir, Copies: copies}, name)
 	}}
 	deps.Kafka, deps.FactsDir = client.Config{Brokers: k.brokers}, dir+"/facts"
+	if k.adjust != nil {
+		k.adjust(&deps)
+	}
 	v = views.Open(deps)
 	l = &ears{keys: map[string]int{}, changed: make(chan struct{}, 1)}
 	v.Metrics.Subscribe(l)
@@ -163,7 +168,11 @@ func (k *kafka) open(dir string) (v *views.Views, l *ears, stop func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := tasks.Together(ctx, v.Run, v.Facts.Run); err != nil {
+		parts := []func(context.Context) error{v.Run}
+		if deps.FactsDir != "" {
+			parts = append(parts, v.Facts.Run)
+		}
+		if err := tasks.Together(ctx, parts...); err != nil {
 			k.t.Error(err)
 		}
 	}()

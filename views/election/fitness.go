@@ -43,6 +43,9 @@ var errCheckHangs = errors.New("the server's own health check doesn't return; it
 // Fitness tracks whether a view server can do a leader's work. While it can't, its elections go to a server that is
 // better off. If there is none, it keeps them, and does what it can. A server that recovers doesn't take them back.
 type Fitness struct {
+	// IsExcused, if set before Run, reports a cause of failing duties that another server wouldn't cure.
+	IsExcused func() bool
+
 	check  func() (fatal, partial error)
 	logger *slog.Logger
 
@@ -228,6 +231,8 @@ func Report(ctx context.Context, of string, err error) {
 	f.update(of, func(d *duty) {
 		switch {
 		case err == nil || f.partial.problem != nil: // the check already explains it, and knows when it is over
+			d.stuckSince = time.Time{}
+		case f.IsExcused != nil && f.IsExcused():
 			d.stuckSince = time.Time{}
 		case d.stuckSince.IsZero():
 			d.stuckSince = time.Now()

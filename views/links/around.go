@@ -131,6 +131,7 @@ func (t tally) add(entity string, row *table.Order) {
 }
 
 func (t tally) sorted(x *Index) (list []Neighbor) {
+	x.Expect(slices.Collect(maps.Keys(t))...)
 	for n := range maps.Values(t) {
 		_, n.AllOrders = x.Orders(n.Entity, Span{}, 0)
 		list = append(list, *n)

@@ -8,6 +8,18 @@ type Backend func(entity string, s Span, limit int) (uses []Use, total int, err 
 // Backed returns a read-only index that asks the backend. Use it for one request, and then check Err.
 func Backed(b Backend) *Index { return &Index{backend: b} }
 
+// BackedInBatches is like Backed, for a backend that is far away. It passes the hints of Expect to expect.
+func BackedInBatches(b Backend, expect func(entities ...string)) *Index {
+	return &Index{backend: b, expect: expect}
+}
+
+// Expect hints that Orders is about to be called for the entities, so that a backend can fetch them together.
+func (x *Index) Expect(entities ...string) {
+	if x.expect != nil {
+		x.expect(entities...)
+	}
+}
+
 // Err returns the backend's first error. After one, the index may have left out orders.
 func (x *Index) Err() error {
 	x.mu.RLock()

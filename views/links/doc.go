@@ -8,5 +8,5 @@
 //	backed.go    an index whose data is kept elsewhere
 //	around.go    an entity's people, and what else they use
 //
-// The package does no I/O. views.OrderList provides an index that is backed by keys on disk.
+// The package does no I/O. views.OrderList provides an index that is backed by keys on disk, or by ClickHouse.
 package links

@@ -18,6 +18,7 @@ type Index struct {
 	orders map[string]record // by id
 
 	backend Backend // if set, it replaces the fields above
+	expect  func(entities ...string)
 	err     error
 }
 

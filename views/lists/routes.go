@@ -215,7 +215,8 @@ func (s *Routes) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 func (s *Routes) searchedInList(ctx context.Context, in *entriesInput) []string {
 	term := strings.TrimSpace(in.Q)
 	if _, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
-		return []string{s.emailResolver(ctx)(term)} // weir never stores email addresses
+		entity, _ := s.emailResolver(ctx)
+		return []string{entity(term)} // weir never stores email addresses
 	}
 	if term == "" || strings.ContainsAny(term, " ,@") || lists.HasCardNumber(term) {
 		return []string{"list:" + in.Name} // erasure couldn't find a name or a street address
@@ -259,8 +260,10 @@ func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
 const linksWait = 5 * time.Second
 
 // emailResolver returns a function that converts an email address to its entity. If the shop hashes addresses itself,
-// only that hash links to its orders, and is found in the audit log when the customer is erased.
-func (s *Routes) emailResolver(ctx context.Context) func(address string) string {
+// only that hash links to its orders, and is found in the audit log when the customer is erased. So nothing may be
+// stored under the results unless failure returns nil.
+func (s *Routes) emailResolver(ctx context.Context) (entity func(address string) string, failure func() error) {
+	var err error
 	index := sync.OnceValue(func() (index *links.Index) {
 		if s.Links != nil {
 			ctx, cancel := context.WithTimeout(ctx, linksWait)
@@ -274,6 +277,7 @@ func (s *Routes) emailResolver(ctx context.Context) func(address string) string 
 			return isKnown
 		}
 		_, orders := index().Orders("email:"+hash, links.Span{}, 0)
+		err = index().Err()
 		return orders > 0
 	}
 	return func(address string) string {
@@ -282,7 +286,7 @@ func (s *Routes) emailResolver(ctx context.Context) func(address string) string 
 			return "email:" + ofShop
 		}
 		return "email:" + hashes[0]
-	}
+	}, func() error { return err }
 }
 
 // listedEntity normalizes a value from a request, which may be a mask.
@@ -319,7 +323,8 @@ func (s *Routes) listedEntities(ctx context.Context, b *NewEntries) (entities []
 	const maxInDetail = 5
 	var wrong []error
 	var detail []string
-	seen, ofEmail := map[string]bool{}, s.emailResolver(ctx)
+	seen := map[string]bool{}
+	ofEmail, failure := s.emailResolver(ctx)
 	for i, value := range b.Values {
 		if b.Kind == "ip" {
 			if value = lists.StripComment(value); value == "" {
@@ -328,6 +333,8 @@ func (s *Routes) listedEntities(ctx context.Context, b *NewEntries) (entities []
 		}
 		entity, err := s.listedEntity(b.Kind, value, ofEmail)
 		switch {
+		case failure() != nil:
+			return nil, s.Problem(failure())
 		case err != nil:
 			problem := &huma.ErrorDetail{Message: err.Error(), Location: fmt.Sprintf("body.values[%d]", i)}
 			if !lists.HasCardNumber(value) {
@@ -451,7 +458,8 @@ func (s *Routes) entityInPath(ctx context.Context, in *ListedValue, detail strin
 				return "email:" + hash // it may have been listed before its first order, or its orders may have expired
 			}
 		}
-		return s.emailResolver(ctx)(address)
+		unlisted, _ := s.emailResolver(ctx)
+		return unlisted(address)
 	})
 	if exact := in.Kind + ":" + in.ID; len(s.Lists.Of(exact)) > 0 { // rules add ids as events spell them
 		entity, err = exact, nil

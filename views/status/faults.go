@@ -172,6 +172,7 @@ func (s *Source) OwnFaults() []Fault {
 	add(p.IsDiskFull, faults.OfDisk)
 	add(p.HasWrongKey, faults.OfSecrets)
 	add(p.AreStatusesBehind, faults.OfStatuses)
+	all = append(all, s.Views.Facts.Faults(server)...)
 	if p.FailingDuty != nil {
 		if duty := p.FailingDuty(); duty != "" {
 			all = append(all, faults.OfDuty(server, duty))

@@ -41,6 +41,8 @@ type Status struct {
 
 // FactsStatus describes a view server's store of facts.
 type FactsStatus struct {
+	ClickHouse bool `json:"clickhouse,omitempty" doc:"the facts are there; only complete and lag_records apply"`
+
 	Complete     bool  `json:"complete" doc:"it has caught up since the start or the last rebuild"`
 	LagRecords   int64 `json:"lag_records" doc:"records that it has yet to read"`
 	Orders       int   `json:"orders" doc:"stored orders, including archived ones"`

@@ -2,6 +2,7 @@ package entities
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -82,7 +83,10 @@ func (s *Routes) customer(ctx context.Context, id string, in route.Freshness) (*
 	}
 	ids := ordersOf(e, c)
 	if err != nil { // orders are kept much longer than a customer's events
-		if ids = s.listedOrders(ctx, id); len(ids) == 0 {
+		var failure error
+		if ids, failure = s.listedOrders(ctx, id); failure != nil {
+			return nil, s.Problem(failure)
+		} else if len(ids) == 0 {
 			return nil, err
 		}
 	}
@@ -112,17 +116,20 @@ type OrderLister interface {
 // listWithin limits the search for the orders of a customer without recent events.
 const listWithin = 5 * time.Second
 
-// listedOrders returns the ids of a customer's newest orders, as far as the list of orders can find them now.
-func (s *Routes) listedOrders(ctx context.Context, customer string) (ids []string) {
+// listedOrders returns the ids of a customer's newest orders, as far as the list of orders can find them now. It fails
+// only if there is no such list at the moment.
+func (s *Routes) listedOrders(ctx context.Context, customer string) (ids []string, err error) {
 	filter, err := (&orderlist.Query{Customer: customer}).Compile()
 	if err != nil || s.OrderList == nil {
-		return nil
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, listWithin)
 	defer cancel()
 	add := func(id string, _ *table.Order) { ids = append(ids, id) }
-	_, _ = s.OrderList.List(ctx, filter, nil, maxCustomerOrders, add) // if it fails, the 404 points to the orders
-	return ids
+	if _, err = s.OrderList.List(ctx, filter, nil, maxCustomerOrders, add); errors.As(err, new(*query.NotReadyError)) {
+		return nil, err
+	}
+	return ids, nil // after any other error, the 404 points to the orders
 }
 
 // ordersOf are the orders that an entity's newest events and alerts name, at most maxCustomerOrders.

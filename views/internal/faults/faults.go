@@ -22,18 +22,19 @@ const (
 	Tables      = "tables"
 	Secrets     = "secrets"
 	Statuses    = "statuses"
+	ClickHouse  = "clickhouse"
 	Transaction = "open_transaction"
 	Dead        = "dead"
 	Task        = "task"
 )
 
 // Causes lists all causes, the gravest first.
-var Causes = []string{Kafka, Disk, NoInstance, Tables, Secrets, Statuses, Transaction, Dead, Task}
+var Causes = []string{Kafka, Disk, NoInstance, Tables, Secrets, Statuses, ClickHouse, Transaction, Dead, Task}
 
 // Fault is one thing that keeps weir from doing its work. Its texts are also labels of a metric, so they must not
 // change while it lasts. They never quote an error, which could contain a customer's data.
 type Fault struct {
-	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,statuses,open_transaction,dead,task"`
+	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,statuses,clickhouse,open_transaction,dead,task"`
 
 	Server  string `json:"server,omitempty" doc:"the view server that has the fault, if it concerns only one"`
 	Subject string `json:"subject,omitempty" doc:"the group, table, topic, process or task"`
@@ -76,6 +77,21 @@ func OfStatuses(server string) Fault {
 func OfNoLeader(group string) Fault {
 	return Fault{Statuses, "", group, "Risk statuses are falling behind, because no view server leads " + group + ".",
 		`Fix any other faults first. Then search the view servers' logs for "incidents".`}
+}
+
+// OfClickHouse returns the fault of a view server that can't read the facts in ClickHouse.
+func OfClickHouse(server string) Fault {
+	return Fault{ClickHouse, server, "", "The view server on " + server + " can't read ClickHouse, so reports, " +
+		"lists of orders and new cases are unavailable.",
+		"Live metrics, alerts and checkouts still work. Check ClickHouse and weir sink clickhouse; the server's log " +
+			"has the error."}
+}
+
+// OfClickHouseSink returns the fault of a sink that doesn't keep the facts in ClickHouse current.
+func OfClickHouseSink() Fault {
+	return Fault{ClickHouse, "", "sink", "ClickHouse lacks the latest orders, so reports, lists of orders and cases " +
+		"are incomplete.",
+		"Check that weir sink clickhouse is running, and its log. If it can't keep up, start more of them."}
 }
 
 // OfDuty returns the fault of a view server that has kept failing at a leader's duty.

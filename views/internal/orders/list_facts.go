@@ -141,18 +141,37 @@ func (s *Routes) describeOrders(ctx context.Context, in *orderListInput, source 
 		out.Orders[i] = listedOrder(key.ID, all[n])
 		out.Orders[i].Outcome = outcomeOf(all[n])
 	}
+	var ids []string
+	for key := range withoutRow {
+		ids = append(ids, key.ID)
+	}
+	isArchived, err := s.findArchived(ctx, ids...)
+	if err != nil {
+		return err
+	}
 	return behind.Read(ctx, source, withoutRow, func(indexes []int, row behind.Row) {
 		for _, i := range indexes {
 			out.Orders[i] = listedFacts(row, source.Schema())
-			out.Orders[i].Archived = s.isArchived(keys[i].ID)
+			out.Orders[i].Archived = isArchived[keys[i].ID]
 		}
 	})
 }
 
-// isArchived reports whether the archive has an order with the id.
-func (s *Routes) isArchived(id string) bool {
-	archive, ok := s.OrderList.(interface{ IsArchived(id string) bool })
-	return ok && archive.IsArchived(id)
+// findArchived returns those of the ids that the archive has an order with.
+func (s *Routes) findArchived(ctx context.Context, ids ...string) (map[string]bool, error) {
+	switch archive := s.OrderList.(type) {
+	case interface {
+		FindArchived(context.Context, []string) (map[string]bool, error)
+	}:
+		return archive.FindArchived(ctx, ids)
+	case interface{ IsArchived(id string) bool }:
+		found := map[string]bool{}
+		for _, id := range ids {
+			found[id] = archive.IsArchived(id)
+		}
+		return found, nil
+	}
+	return nil, nil
 }
 
 // listedFacts is listedOrder for an order's facts.

@@ -242,7 +242,7 @@ func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 			detail += fmt.Sprintf(" in the %d of %d partitions that are recovered; try again", progress.Present, progress.Expected)
 			return nil, route.TryAgain(huma.Error503ServiceUnavailable(detail))
 		}
-		if s.isArchived(in.ID) {
+		if isArchived, _ := s.findArchived(ctx, in.ID); isArchived[in.ID] { // this only adds to the message
 			detail += " any more: it is archived, so it still counts in figures, but its details have expired"
 		}
 		return nil, s.NotFound(detail, in.ID, progress)

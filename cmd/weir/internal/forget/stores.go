@@ -41,11 +41,11 @@ var stores = []store{
 		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
 		views.Facts views/internal/facts/store views/verdict/push.alerted views/verdict/push.Recorder views/internal/linkkeys
-		cmd/weir/internal/register views/verdict/push.Probe`},
+		cmd/weir/internal/register views/verdict/push.Probe views.linkWatch`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir/internal/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
-		topology/tracing
+		topology/tracing views.remoteLinks
 		views.feeds views.LinkFeed views/internal/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/internal/questions.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,

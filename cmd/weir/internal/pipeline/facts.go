@@ -6,7 +6,10 @@ import "weir/processors/orders"
 func (w *wiring) serveFacts() {
 	facts := w.tables.Facts
 	w.served.Facts, w.served.DisputeLimits = facts.Source, w.cfg.Shop.LimitsByBrand()
-	w.served.ArchivedBefore, w.served.FactsComplete = facts.ArchivedBefore, facts.IsComplete
+	w.served.ArchivedBefore = facts.ArchivedBefore
+	if w.cfg.ClickHouse.URL == "" { // all servers share ClickHouse, so waiting for it would leave checkouts without any
+		w.served.FactsComplete = facts.IsComplete
+	}
 	w.served.WaitingEvents = func() int64 { return w.tables.Orders.Counters()[orders.CounterWaiting] }
 	if w.deps.Erasures != nil {
 		w.deps.Erasures.AlsoPurge(facts.Purge)

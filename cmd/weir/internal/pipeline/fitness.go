@@ -10,6 +10,7 @@ import (
 // serveFitness adds the check that decides whether this server should lead. Server.Run attaches it to all tasks.
 func (w *wiring) serveFitness() {
 	w.fitness = election.NewFitness(w.checkFitness, w.deps.Logger)
+	w.fitness.IsExcused = w.tables.Facts.HadOutage
 	w.status.Probes.FailingDuty = w.fitness.FailingDuty
 	w.register(w.fitness)
 	w.tasks.Add("fitness to lead", w.fitness.Run)

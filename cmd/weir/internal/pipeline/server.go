@@ -282,7 +282,7 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 	}
 	return views.Open(views.Deps{Brokers: cfg.Kafka.Brokers, Names: cfg.Names(), Logger: deps.Logger, Copies: copies, Aliases: cfg.Aliases.On,
 		Tracer: deps.Tracer, Kafka: cfg.Kafka, FactsDir: filepath.Join(cfg.ViewsDir(), "facts"),
-		Count: count, Entity: views.ReadEntities(deps.Rules),
+		ClickHouse: cfg.ClickHouse, Count: count, Entity: views.ReadEntities(deps.Rules),
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
 				Copies: copies, Thrifty: cfg.Kafka.Dial != nil, SeedFrom: deps.Remote, Context: ctx}

@@ -1,0 +1,294 @@
+package views
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"weir/topology"
+	"weir/topology/client"
+	"weir/topology/retry"
+	"weir/views/internal/clickhouse"
+	"weir/views/internal/clickhouse/source"
+	"weir/views/internal/facts"
+	"weir/views/internal/faults"
+	"weir/views/internal/tasks"
+	"weir/views/orderlist"
+	"weir/views/query"
+	"weir/views/sink"
+)
+
+const (
+	progressEvery   = time.Second
+	progressHurried = 100 * time.Millisecond // while a request waits
+	progressWithin  = 10 * time.Second
+	lookupWithin    = 15 * time.Second
+	topicsEvery     = time.Minute
+
+	// A sink that has owed a record for sinkLateAfter is late: cases are partial, and requests stop waiting for it.
+	sinkLateAfter = 10 * time.Second
+	// remoteFaultAfter is how long ClickHouse may be away, or the sink may owe a record, before that is a fault.
+	remoteFaultAfter = 20 * time.Second
+	// outageLingers is how long cases may take to be joined again after an outage.
+	outageLingers = 5 * time.Minute
+)
+
+// remoteFacts reads the facts in ClickHouse. It keeps none of them, but follows the sink's progress, so that it knows
+// how fresh they are, and so that requests fail at once during an outage.
+type remoteFacts struct {
+	orders  *Orders
+	columns *orderlist.Columns
+	db      *clickhouse.DB
+	sources *source.Facts
+	invalid error // of the settings
+
+	state      atomic.Pointer[remoteState]
+	hurry      chan struct{} // a request waits
+	hasNoStore atomic.Bool   // the files of an embedded store are gone
+}
+
+// remoteState is the result of one look at the sink's progress. It is never modified.
+type remoteState struct {
+	problem   error // a *query.NotReadyError, if ClickHouse can't be read
+	awaySince time.Time
+	positions clickhouse.Progress // the last that could be read
+
+	partitions []sink.Partition // of the changelog and the archive
+	tableRuns  int64            // the orders view's runs when those were listed
+	listedAt   time.Time
+
+	owed       []topicEnds // what the sink has yet to reach, oldest first
+	lag        int64
+	isComplete bool // the tables are filled, and the sink has caught up since then and since this server started
+	troubledAt time.Time
+	outdated   chan struct{} // closed by the next look
+}
+
+// topicEnds is where the topics ended at some time.
+type topicEnds struct {
+	at         time.Time
+	partitions []sink.Partition
+}
+
+func newRemoteFacts(o *Orders) *remoteFacts {
+	r := &remoteFacts{orders: o, columns: orderlist.NewColumns(facts.NewSchema()), hurry: make(chan struct{}, 1)}
+	if r.db, r.invalid = clickhouse.Open(o.deps.ClickHouse); r.invalid != nil {
+		r.db = new(clickhouse.DB) // run fails, so no query gets as far as using it
+	}
+	r.sources = &source.Facts{DB: r.db}
+	r.state.Store(&remoteState{problem: remoteProblem("weir is connecting to it"), outdated: make(chan struct{})})
+	return r
+}
+
+func remoteProblem(why string) error { return &query.NotReadyError{Table: "ClickHouse", Why: why} }
+
+// errRemoteAway doesn't quote ClickHouse, whose messages may have addresses and stored values.
+var errRemoteAway = remoteProblem("it is unavailable, or weir sink clickhouse hasn't set it up")
+
+// run deletes an embedded store, which no erasure would reach anymore, and then follows the sink until ctx ends.
+func (r *remoteFacts) run(ctx context.Context) error {
+	if r.invalid != nil {
+		return r.invalid
+	}
+	defer r.db.Close()
+	deps := &r.orders.deps
+	if _, err := os.Stat(deps.FactsDir); err == nil {
+		r.orders.deps.Logger.Info("the facts are in ClickHouse; deleting this server's store", "folder", deps.FactsDir)
+	}
+	if err := os.RemoveAll(deps.FactsDir); err != nil {
+		return fmt.Errorf("deleting the unused store of facts, which has personal data: %w", err)
+	}
+	r.hasNoStore.Store(true)
+	cl, err := deps.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	for admin := kadm.NewClient(cl); ; {
+		next := r.look(ctx, admin)
+		if ctx.Err() != nil {
+			return nil
+		}
+		close(r.state.Swap(next).outdated)
+		retry.Pause(ctx, progressHurried)
+		select {
+		case <-r.hurry:
+		case <-time.After(progressEvery - progressHurried):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// look compares the sink's progress with the topics.
+func (r *remoteFacts) look(ctx context.Context, admin *kadm.Client) *remoteState {
+	s := new(*r.state.Load())
+	s.outdated = make(chan struct{})
+	r.readProgress(ctx, s)
+	_, isFilled := s.positions.Behind(s.partitions)
+	if runs := r.orders.runs.Load(); runs != s.tableRuns || time.Since(s.listedAt) > topicsEvery ||
+		!isFilled && s.problem == nil { // the sink may know of new topics or partitions
+		// While Kafka is away, which the status reports, the topics don't change.
+		if partitions, err := r.listPartitions(ctx, admin, s.positions); err == nil {
+			s.partitions, s.tableRuns = partitions, runs
+		}
+		s.listedAt = time.Now()
+	}
+	s.compare(topicEnds{time.Now(), s.endsAt(r.orders.table, r.orders.Visible())})
+	return s
+}
+
+func (r *remoteFacts) readProgress(ctx context.Context, s *remoteState) {
+	began := time.Now()
+	call, cancel := context.WithTimeout(ctx, progressWithin)
+	defer cancel()
+	switch positions, err := r.db.Progress(call); {
+	case err == nil:
+		if !s.awaySince.IsZero() {
+			r.orders.deps.Logger.Info("ClickHouse can be read again")
+		}
+		s.positions, s.problem, s.awaySince = positions, nil, time.Time{}
+	case s.awaySince.IsZero() && ctx.Err() == nil:
+		r.orders.deps.Logger.Warn("cannot read ClickHouse; retrying", "database", r.db.String(), "error", err)
+		s.problem, s.awaySince = errRemoteAway, began
+	}
+}
+
+// listPartitions returns the partitions of the changelog and the archive. If this server may not see the archive, it
+// takes the sink's word for it.
+func (r *remoteFacts) listPartitions(ctx context.Context, admin *kadm.Client, positions clickhouse.Progress) (
+	[]sink.Partition, error,
+) {
+	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), progressWithin) // goes past the client's cache
+	defer cancel()
+	changelog, err := sink.Partitions(ctx, admin, []string{r.orders.table})
+	if err != nil {
+		return nil, err
+	}
+	archive, err := sink.Partitions(ctx, admin, []string{r.orders.deps.Names.In(topology.Archive)})
+	if client.IsDenied(err) {
+		for source, at := range positions {
+			if source < 0 && !at.IsGone {
+				archive = append(archive, sink.Partition{Topic: at.Topic, Partition: at.Partition, TopicID: at.TopicID})
+			}
+		}
+		err = nil
+	}
+	return append(changelog, archive...), err
+}
+
+// endsAt returns the partitions, with ends that cover the given offsets of the changelog.
+func (s *remoteState) endsAt(changelog string, offsets []int64) []sink.Partition {
+	ends := slices.Clone(s.partitions)
+	for i, p := range ends {
+		if p.Topic == changelog && int(p.Partition) < len(offsets) {
+			ends[i].End = max(p.End, offsets[p.Partition])
+		}
+	}
+	return ends
+}
+
+func (s *remoteState) hasReached(ends []sink.Partition) bool {
+	records, _ := s.positions.Behind(ends)
+	return records == 0
+}
+
+// compare works out how far the sink is behind, and since when.
+func (s *remoteState) compare(now topicEnds) {
+	all := append(slices.Clone(s.owed), now)
+	for len(all) > 1 && now.at.Sub(all[1].at) > remoteFaultAfter { // one that is this old says enough
+		all = all[1:]
+	}
+	reached := len(all) // older ends may be those of a topic that has been replaced
+	for reached > 0 && !s.hasReached(all[reached-1].partitions) {
+		reached--
+	}
+	s.owed = all[reached:]
+	var isFilled bool
+	s.lag, isFilled = s.positions.Behind(now.partitions)
+	s.isComplete = isFilled && (s.isComplete || s.problem == nil && reached > 0 && !s.owes(sinkLateAfter))
+	if !s.isCurrent() {
+		s.troubledAt = now.at
+	}
+}
+
+// owes reports whether the sink has yet to store a record that is older than age.
+func (s *remoteState) owes(age time.Duration) bool {
+	return len(s.owed) > 0 && time.Since(s.owed[0].at) > age
+}
+
+// isCurrent reports whether the facts can be read, and lack at most the last few seconds.
+func (s *remoteState) isCurrent() bool {
+	return s.problem == nil && s.isComplete && !s.owes(sinkLateAfter)
+}
+
+// await waits until the sink has reached offsets in the changelog. It gives up as soon as that is hopeless.
+func (r *remoteFacts) await(ctx context.Context, offsets []int64) (s *remoteState, hasReached bool) {
+	for runs := r.orders.runs.Load(); ; {
+		s = r.state.Load()
+		if s.isCurrent() && s.tableRuns >= runs && s.hasReached(s.endsAt(r.orders.table, offsets)) {
+			return s, true
+		}
+		if hasLooked := !s.listedAt.IsZero(); hasLooked && !s.isCurrent() {
+			return s, false
+		}
+		tasks.Wake(r.hurry)
+		select {
+		case <-s.outdated:
+		case <-ctx.Done():
+			return s, false
+		}
+	}
+}
+
+// awaitTable waits briefly until the sink has stored everything that the orders table shows.
+func (r *remoteFacts) awaitTable(ctx context.Context) (s *remoteState, hasReached bool) {
+	ctx, cancel := context.WithTimeout(ctx, factsWait)
+	defer cancel()
+	return r.await(ctx, r.orders.Visible())
+}
+
+func (r *remoteFacts) source(ctx context.Context) (facts.Source, error) {
+	s, hasReached := r.awaitTable(ctx)
+	if s.problem != nil {
+		return nil, s.problem
+	}
+	keptSince, _ := s.positions.Since()
+	return r.sources.Open(ctx, facts.Extent{KeptSince: int64(keptSince), Partial: !hasReached,
+		Behind: !hasReached && s.isComplete, Version: s.positions.Version()})
+}
+
+// query runs a short SELECT, unless ClickHouse is known to be away.
+func (r *remoteFacts) query(ctx context.Context, sql string, params map[string][]string,
+	each func(row []facts.Cell),
+) error {
+	if err := r.state.Load().problem; err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupWithin)
+	defer cancel()
+	return r.sources.Database().Select(ctx, sql, params, func(row []facts.Cell) error { each(row); return nil })
+}
+
+// Faults returns what has kept the facts in ClickHouse from this server for a while. It doesn't block.
+func (f *Facts) Faults(server string) []faults.Fault {
+	if f.remote == nil {
+		return nil
+	}
+	switch s := f.remote.state.Load(); {
+	case !s.awaySince.IsZero() && time.Since(s.awaySince) > remoteFaultAfter:
+		return []faults.Fault{faults.OfClickHouse(server)}
+	case s.problem == nil && s.owes(remoteFaultAfter):
+		return []faults.Fault{faults.OfClickHouseSink()}
+	}
+	return nil
+}
+
+// HadOutage reports whether ClickHouse has been away, incomplete or behind in the last few minutes.
+func (f *Facts) HadOutage() bool {
+	return f.remote != nil && time.Since(f.remote.state.Load().troubledAt) < outageLingers
+}

@@ -1,0 +1,196 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	rows "weir/topology/table"
+	"weir/views/internal/facts"
+	"weir/views/links"
+	"weir/views/query"
+	"weir/views/queue"
+)
+
+const (
+	// The watches are dropped, and cases read everything again, once there are twice as many as after the last such
+	// time, and spareWatches more. That forgets what only closed cases have read.
+	spareWatches = 200_000
+	maxSent      = 100_000 // watches in one query
+	// clockSlack is how far the clocks of a cluster's shards may differ.
+	clockSlack = 5 * time.Minute
+)
+
+// linkWatch is the caseTables of a server with ClickHouse, where no store passes on its changes. It notes each order
+// and entity that cases read, and asks ClickHouse which of those have changed. So its cost follows the cases, however
+// many other orders change. A watch ends when it is reported: cases then read again what they still need.
+type linkWatch struct {
+	caseTables
+	remote *remoteFacts
+
+	mu      sync.Mutex
+	watched map[uint64]struct{} // hashes of order:id and of entities
+	lookups *remoteLinks        // of the current update
+
+	// Only the queue's goroutine uses these.
+	fill      string       // identifies the tables' content; empty unless it is complete
+	reported  []sinkOffset // by partition of the changelog
+	needed    int          // the watches after cases last read everything; -1 until they have
+	failure   error        // why the changes that were last taken may be incomplete
+	isCurrent bool         // they are complete, up to the last few seconds
+}
+
+// sinkOffset is an offset in the changelog, and a time before the sink wrote any later record.
+type sinkOffset struct {
+	offset int64
+	at     time.Time
+}
+
+func (w *linkWatch) Watch() (take func() queue.Changes, stop func()) {
+	alerts, stop := w.alerts.Feed()
+	w.fill = ""
+	return func() (c queue.Changes) {
+		c.Alerts, c.AllAlerts = alerts.Take()
+		s := w.remote.state.Load()
+		if w.failure = s.problem; !s.isComplete {
+			w.fill = ""
+		} else if s.problem == nil {
+			w.failure = w.addChanges(&c, s)
+		}
+		w.isCurrent = w.failure == nil && s.isCurrent()
+		return c
+	}, stop
+}
+
+// addChanges adds what has changed since the last call that succeeded.
+func (w *linkWatch) addChanges(c *queue.Changes, s *remoteState) error {
+	fill, visible := fmt.Sprint(w.list.orders.runs.Load()), w.list.orders.Visible()
+	for partition := range visible {
+		if at := s.positions[int32(partition)]; at != nil {
+			fill += fmt.Sprint(" ", at.TopicID, " ", at.FillSince)
+		}
+	}
+	w.mu.Lock()
+	if w.needed < 0 {
+		w.needed = len(w.watched)
+	}
+	if fill != w.fill || len(visible) != len(w.reported) || len(w.watched) > 2*w.needed+spareWatches {
+		w.fill, w.reported, w.needed, c.AllOrders = fill, make([]sinkOffset, len(visible)), -1, true
+		w.watched = map[uint64]struct{}{}
+	}
+	w.mu.Unlock()
+	next, records := slices.Clone(w.reported), int64(0)
+	for partition, offset := range visible {
+		// Cases read rows from the table. What it doesn't show yet is reported again, or they would keep old rows.
+		if at := s.positions[int32(partition)]; at != nil && at.Next <= offset {
+			next[partition] = sinkOffset{at.Next, at.SavedAt}
+		} else if at != nil {
+			next[partition].offset = max(offset, next[partition].offset)
+		}
+		records += max(0, next[partition].offset-w.reported[partition].offset)
+	}
+	if records > 0 {
+		if err := w.findChanged(c, records); err != nil {
+			return err
+		}
+	}
+	w.reported = next
+	return nil
+}
+
+// findChanged adds and ends the watches of what the sink has written after w.reported. It sends the watches, or fetches
+// all that was written, whichever is less.
+func (w *linkWatch) findChanged(c *queue.Changes, records int64) error {
+	var partitions []string
+	for partition, since := range w.reported {
+		partitions = append(partitions, fmt.Sprintf("by_source = %d AND by_offset >= %d AND written >= toDateTime(%d)",
+			partition, since.offset, max(0, since.at.Add(-clockSlack).Unix())))
+	}
+	db, isNew := w.remote.db, strings.Join(partitions, " OR ")
+	sql := fmt.Appendf(nil, `SELECT DISTINCT name FROM (SELECT concat('order:', o_order_id) AS name FROM %s WHERE %s
+		UNION ALL SELECT entity AS name FROM %s WHERE %[2]s)`, db.Orders(), isNew, db.Links())
+	w.mu.Lock()
+	watches := int64(len(w.watched))
+	if watches < min(records, maxSent) {
+		sql = append(sql, " WHERE xxHash64(name) IN (0"...)
+		for hash := range w.watched {
+			sql = strconv.AppendUint(append(sql, ','), hash, 10)
+		}
+		sql = append(sql, ')')
+	}
+	w.mu.Unlock()
+	if watches == 0 {
+		return nil
+	}
+	return w.remote.query(context.Background(), string(sql), nil, func(row []facts.Cell) {
+		name := row[0].Text
+		if !w.endWatch(xxhash.Sum64String(name)) {
+			return
+		}
+		if id, isOrder := strings.CutPrefix(name, "order:"); isOrder {
+			c.Orders = append(c.Orders, id)
+		} else {
+			c.Entities = append(c.Entities, links.KeyOf(name))
+		}
+	})
+}
+
+func (w *linkWatch) endWatch(hash uint64) (wasWatched bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_, wasWatched = w.watched[hash]
+	delete(w.watched, hash)
+	return wasWatched
+}
+
+// watch must be called before the order or entity is read. It returns the current update's lookups, if there are any.
+func (w *linkWatch) watch(name string) *remoteLinks {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.watched != nil {
+		w.watched[xxhash.Sum64String(name)] = struct{}{}
+	}
+	return w.lookups
+}
+
+// Order also expects the row's entities, which cases look up next.
+func (w *linkWatch) Order(id string) (*rows.Order, error) {
+	lookups := w.watch("order:" + id)
+	row, err := w.caseTables.Order(id)
+	if lookups != nil {
+		lookups.expect(links.Entities(row)...)
+	}
+	return row, err
+}
+
+// Links fails during an outage only once cases have needed a lookup, because they then read everything again.
+func (w *linkWatch) Links(ctx context.Context) (*links.Index, bool, error) {
+	if w.alerts.Missing() {
+		return nil, false, w.alerts.incomplete()
+	}
+	if err := w.list.ready(); err != nil {
+		return nil, false, err
+	}
+	mayPass := errors.As(w.failure, new(*query.NotReadyError))
+	if w.failure != nil && (!mayPass || w.lookups == nil || w.lookups.err != nil) {
+		return nil, false, w.failure
+	}
+	lookups := w.remote.newLinks(ctx)
+	w.mu.Lock()
+	w.lookups = lookups
+	w.mu.Unlock()
+	return links.BackedInBatches(func(entity string, s links.Span, limit int) ([]links.Use, int, error) {
+		w.watch(entity)
+		return lookups.orders(entity, s, limit)
+	}, lookups.expect), w.isCurrent, nil
+}
+
+// CatchUp waits until the sink has stored all orders in the table, or until it is late, which makes cases partial.
+func (w *linkWatch) CatchUp(ctx context.Context) { w.remote.await(ctx, w.list.orders.Visible()) }
