@@ -18,24 +18,14 @@ const pageRows = 500
 
 // Each passes every order to the callback, which may keep it. Orders that change in the meantime may be of any version.
 func (o *Orders) Each(ctx context.Context, fn func(id string, row *rows.Order)) error {
-	table := decoded[rows.Order]{o.view, o.decode, pageWithin}
-	for from := (derived.Key{}); ; {
-		next, err := table.Page(ctx, from, func(key derived.Key, row *rows.Order) error {
-			fn(key.ID, row)
-			return nil
-		})
-		if from = next; err != nil || next == (derived.Key{}) {
-			return err
-		}
-	}
+	return derived.Each(ctx, decoded[rows.Order]{o.view, o.decode, pageWithin}, fn)
 }
 
 // decoded implements derived.Table.
 type decoded[R any] struct {
 	*view
 	decode func(key string, data []byte) (*R, error)
-	// wait is how long Page waits for an instance. The shared reader doesn't wait, because that would stall all views.
-	wait time.Duration
+	wait   time.Duration // how long Page waits for an instance
 }
 
 func (t decoded[R]) Available() error {
@@ -74,18 +64,32 @@ func (t decoded[R]) Page(ctx context.Context, from derived.Key, fn func(derived.
 	return derived.Key{Partition: (from.Partition + 1) % int32(len(states))}, nil
 }
 
-func (t decoded[R]) Row(key derived.Key) (*R, error) {
+func (t decoded[R]) Rows(id string) (found []*R, err error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	states, _ := t.Partitions()
-	if t.goka == nil || t.deps.Copies == nil || int(key.Partition) >= len(states) || !states[key.Partition].Recovered {
+	if t.goka == nil || t.deps.Copies == nil || len(states) == 0 || present(states) < len(states) {
 		return nil, t.notReady()
 	}
-	data, err := t.rowAt(key.Partition, key.ID)
-	if err != nil {
-		return nil, err
+	partitions := make([]int32, len(states))
+	for i := range partitions {
+		partitions[i] = int32(i)
 	}
-	return t.intact(key.ID, data), nil
+	values, err := t.deps.Copies.Rows(t.table, partitions, id)
+	if err != nil {
+		return nil, t.readError(err)
+	}
+	for _, data := range values {
+		if row := t.intact(id, data); row != nil {
+			found = append(found, row)
+		}
+	}
+	return found, nil
+}
+
+func (t decoded[R]) Changes() (*derived.Changed[string], func()) {
+	f, stop := t.Feed()
+	return &f.changed, stop
 }
 
 // intact decodes a row. It returns nil for one that is missing, reserved or corrupt.
@@ -117,5 +121,8 @@ func (t decoded[R]) awaitPage(ctx context.Context, partition int32, start string
 func (v *view) page(partition int32, start string) (keys []string, values [][]byte, err error) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
+	if v.goka == nil { // the copy may be about to be replaced, and feeds have already heard of that
+		return nil, nil, v.notReady()
+	}
 	return v.deps.Copies.Page(v.table, partition, start, pageRows)
 }

@@ -8,7 +8,7 @@
 //	fraud.go    which kinds of fraud the rules can find
 //	warming.go  which rules are waiting for new features to fill
 //	survey.go   collects the newest orders and each provider's activity in one pass over the table
-//	follow.go   finds the same from the table's changes; view servers use this
+//	stored.go   finds the same with queries on the facts; view servers use this
 //	silence.go  decides whether a provider is silent
 //	fixes.go    how to get an event or field from each provider
 //	monitor.go  runs the passes, caches the result and exports it to Prometheus

@@ -13,6 +13,7 @@ import (
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/internal/derived"
 	"weir/views/internal/tasks"
 	"weir/views/query"
 )
@@ -23,7 +24,7 @@ type Orders interface {
 	Progress() query.Progress
 }
 
-// Without Follow, a pass reads the whole table, so the pauses between passes grow with the time that one takes.
+// Without facts, a pass reads the whole table, so the pauses between passes grow with the time that one takes.
 const (
 	passWithin = 2 * time.Minute
 	firstPause = 30 * time.Second
@@ -44,7 +45,7 @@ type Monitor struct {
 	Connected func() []string
 
 	orders    Orders
-	follower  *follower     // nil without Follow
+	facts     *factsReader  // nil if each pass scans the table
 	rules     *rule.Current // nil if there are no rules
 	providers []string
 	wanted    chan struct{} // asks Run for a pass
@@ -78,6 +79,9 @@ func (m *Monitor) connected() []string {
 
 // Run reads the table when Findings asks for it, until ctx ends. If there are providers, it also does so periodically.
 func (m *Monitor) Run(ctx context.Context) error {
+	if m.facts != nil {
+		defer m.facts.rows.Close()
+	}
 	for pause := firstPause; ; {
 		var due <-chan time.Time
 		if len(m.providers) > 0 || m.Connected != nil {
@@ -91,18 +95,28 @@ func (m *Monitor) Run(ctx context.Context) error {
 				pause = minPause
 				continue
 			}
+			if m.facts.isLoading() {
+				pause = firstPause
+				continue
+			}
 			if m.latest().findings != nil {
 				started := time.Now()
 				m.updateProviders(ctx)
 				pause = max(minPause, pauseFactor*m.scanTime(started))
 				continue
 			}
+		case <-m.facts.unused():
+			m.facts.rows.Close()
+			continue
 		case <-m.wanted:
 		}
 		started := time.Now()
 		p := m.read(ctx, m.ruleSet())
 		took := m.scanTime(started)
 		p.freshUntil, pause = time.Now().Add(max(minFresh, freshFactor*took)), max(minPause, pauseFactor*took)
+		if errors.Is(p.err, ErrReading) {
+			pause = firstPause
+		}
 		m.mu.Lock()
 		select {
 		case <-m.wanted: // this pass also serves the requests that came while it ran
@@ -114,9 +128,9 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// scanTime returns how long a pass has scanned the table. A follower's first pass says nothing about the next ones.
+// scanTime returns how long a pass has scanned the table. With facts, one pass says nothing about the next.
 func (m *Monitor) scanTime(started time.Time) time.Duration {
-	if m.follower != nil {
+	if m.facts != nil {
 		return 0
 	}
 	return time.Since(started)
@@ -141,10 +155,10 @@ func (m *Monitor) read(ctx context.Context, set *rule.Set) pass {
 	ctx, cancel := context.WithTimeout(ctx, passWithin)
 	defer cancel()
 	now, caughtUp := time.Now(), m.orders.Progress().CaughtUpAt
-	if m.follower != nil {
+	if m.facts != nil {
 		warming, warmErr := warmAt(set, m.Features, now)
-		findings, err := m.follower.findings(ctx, m.connected, set, warming, now, caughtUp)
-		if errors.Is(err, context.DeadlineExceeded) { // the scan goes on
+		findings, err := m.facts.findings(ctx, m.connected(), set, warming, now, caughtUp)
+		if errors.Is(err, derived.ErrFilling) || errors.Is(err, context.DeadlineExceeded) {
 			err = ErrReading
 		}
 		return pass{findings: findings, err: cmp.Or(err, warmErr), rules: set}

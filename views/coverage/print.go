@@ -47,7 +47,7 @@ func (f *Findings) Print(out io.Writer) error {
 	fmt.Fprintf(w, "\nsample: %d orders, active since %s; %d more without order.created\n", f.Sample.Orders,
 		timeText(f.Sample.From), f.Sample.Orderless)
 	if f.Sample.Partial {
-		fmt.Fprintln(w, "the orders table was too large to read in time, so newer orders may be missing")
+		fmt.Fprintln(w, "not all orders could be read in time, so newer ones may be missing")
 	}
 	return w.Flush()
 }

@@ -26,7 +26,7 @@ type OrderSample struct {
 	Orders    int        `json:"orders" doc:"the most recently active orders"`
 	Orderless int        `json:"orderless" doc:"further order ids that have payments or shipments, but no order.created"`
 	From      *time.Time `json:"from" doc:"all orders with an event since this time are included; null if there are none"`
-	Partial   bool       `json:"partial" doc:"the table was too large to read in time, so newer orders may be missing"`
+	Partial   bool       `json:"partial" doc:"not all orders could be read in time, so newer ones may be missing"`
 }
 
 // The statuses of a rule.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/table"
+	"weir/views/internal/facts/stored"
 )
 
 // ProviderHealth says whether a shop system or payment provider is still sending webhooks.
@@ -30,7 +31,7 @@ const (
 
 // Gaps are measured between slots that have events, so that the events of one order, or a burst, count once.
 const (
-	slot        = 10 * time.Minute
+	slot        = stored.Slot
 	minSlots    = 20  // with fewer, the longest gap so far says too little about the next one
 	steadySlots = 200 // the history has at least this many if possible, even if they are older than four weeks
 	day         = 24 * time.Hour

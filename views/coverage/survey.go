@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 	"unique"
 
@@ -12,6 +11,7 @@ import (
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/internal/facts/stored"
 	"weir/views/query"
 )
 
@@ -40,27 +40,19 @@ func newSurvey(providers []string) *survey {
 
 func (s *survey) add(id string, o *table.Order) {
 	if o.Created {
-		s.orders.add(id, o)
+		s.orders.add(keyedRow{id, o.LastAtMs, o})
 	} else {
-		s.orderless.add(id, o)
+		s.orderless.add(keyedRow{id, o.LastAtMs, o})
 	}
 	for _, e := range o.Entries {
-		if a := s.activity[senderOf(e)]; a != nil {
+		if a := s.activity[stored.SenderOf(e)]; a != nil {
 			a.add(e)
 		}
 	}
 }
 
-// ownEvents is the sender of events that don't come from a provider's webhooks.
+// ownEvents is the sender of events that don't come from a provider's webhooks: see stored.SenderOf.
 const ownEvents = ""
-
-// senderOf returns the provider that an event came from. Providers' event ids start with their name.
-func senderOf(e *table.Entry) string {
-	if name, _, ok := strings.Cut(e.EventId, ":"); ok && provider.ByName(name) != nil {
-		return name
-	}
-	return ownEvents
-}
 
 // wooPlugin is listed among the senders if weir's plugin for WooCommerce has recorded a decline.
 const wooPlugin = "woocommerce plugin"
@@ -73,7 +65,7 @@ func sendersOf(o *table.Order) (names []string) {
 		}
 	}
 	for _, e := range o.Entries {
-		if add(senderOf(e)); provider.IsFromPlugin(e.EventId) {
+		if add(stored.SenderOf(e)); provider.IsFromPlugin(e.EventId) {
 			add(wooPlugin)
 		}
 	}
@@ -96,7 +88,7 @@ func (s *survey) findings(set *rule.Set, now, caughtUp time.Time, isPartial bool
 	orders, orderless := s.orders.trim(), s.orderless.trim()
 	size := OrderSample{Orders: len(orders), Orderless: len(orderless), Partial: isPartial}
 	if n := len(orders); n > 0 {
-		size.From = knownTime(orders[n-1].row.LastAtMs)
+		size.From = knownTime(orders[n-1].lastMs)
 	}
 	out := newFindings(size, s.activity, now, caughtUp)
 	if set == nil {
@@ -145,12 +137,13 @@ type newest struct {
 }
 
 type keyedRow struct {
-	id  string
-	row *table.Order
+	id     string
+	lastMs int64
+	row    *table.Order // nil if it was found in the facts
 }
 
-func (n *newest) add(id string, o *table.Order) {
-	if n.rows = append(n.rows, keyedRow{id, o}); len(n.rows) == 2*n.limit {
+func (n *newest) add(row keyedRow) {
+	if n.rows = append(n.rows, row); len(n.rows) == 2*n.limit {
 		n.trim()
 	}
 }
@@ -158,7 +151,7 @@ func (n *newest) add(id string, o *table.Order) {
 // trim drops the rows beyond the limit and returns the rest, newest first.
 func (n *newest) trim() []keyedRow {
 	slices.SortFunc(n.rows, func(a, b keyedRow) int {
-		return cmp.Or(cmp.Compare(b.row.LastAtMs, a.row.LastAtMs), cmp.Compare(a.id, b.id))
+		return cmp.Or(cmp.Compare(b.lastMs, a.lastMs), cmp.Compare(a.id, b.id))
 	})
 	n.rows = n.rows[:min(len(n.rows), n.limit)]
 	return n.rows

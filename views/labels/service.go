@@ -34,7 +34,7 @@ type Service struct {
 	Send     func(context.Context, []Label) error
 	Maturity time.Duration // the setting; 0 means that it is estimated
 	Logger   *slog.Logger
-	// Derived, if set, has the orders' facts, so that a survey needn't scan the table.
+	// Derived is optional. With its facts, a survey needn't scan the table.
 	Derived *derived.Tables
 
 	uploading sync.Mutex
@@ -120,7 +120,7 @@ func (s *Service) survey() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err == nil { // otherwise the table isn't ready, which requests report themselves
+	if err == nil { // otherwise the table or the facts aren't ready, which the status reports
 		s.maturity = survey.Current(s.Maturity, started)
 	}
 	s.freshUntil = time.Now().Add(max(minFresh, fresh))
@@ -130,14 +130,18 @@ func (s *Service) survey() {
 
 // addOrders adds all orders to a survey, and returns how long its result should be used.
 func (s *Service) addOrders(ctx context.Context, survey *outcome.Survey) (fresh time.Duration, err error) {
-	if s.Derived != nil {
-		err = s.Derived.Facts.Read(ctx, func(facts *derived.Facts) {
-			facts.Each(func(_ derived.Ref, f *derived.Fact) {
-				survey.AddSummary(&f.Summary)
-				fresh += freshPerFact
-			})
-		})
-		return fresh, err
+	if s.Derived != nil && s.Derived.Facts != nil {
+		all, err := s.Derived.OpenFacts(ctx, 0)
+		if err != nil {
+			return 0, err
+		}
+		defer all.Close()
+		shop, err := all.Survey(ctx) // without the latest changes, some orders only stay pending for longer
+		if err != nil {
+			return 0, err
+		}
+		*survey = shop.Survey
+		return time.Duration(shop.Orders) * freshPerFact, nil
 	}
 	pacer := cores.NewPacer(unpacedSurvey)
 	err = s.Orders.Each(ctx, func(_ string, row *table.Order) {

@@ -224,7 +224,7 @@ func (s *snapshot) accountOf(l *line, t *tally, p period) Account {
 	if l != nil {
 		p = period{max(p.from, l.ran.from), min(p.to, l.ran.to)}
 	}
-	a.GoodShare = shareOf(a.Good.Orders, max(s.good.count(p), a.Good.Orders))
+	a.GoodShare = shareOf(a.Good.Orders, max(s.count(p)[goodOrder], a.Good.Orders))
 	return a
 }
 

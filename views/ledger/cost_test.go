@@ -53,7 +53,7 @@ const betweenCopies = 20 * time.Hour
 func (r repeated) add(n int, orders, alerts []derived.Key) {
 	shift, suffix := int64(n)*betweenCopies.Milliseconds(), fmt.Sprint("-", n)
 	for _, key := range orders {
-		o, _ := r.from.Orders.Row(key)
+		o := r.from.Orders.Row(key)
 		times := []*int64{&o.CreatedAtMs, &o.LastAtMs, &o.CancelledAtMs}
 		for _, e := range o.Entries {
 			e.EventId, times = "stripe:1", append(times, &e.AtMs, &e.ArrivedAtMs)
@@ -66,7 +66,7 @@ func (r repeated) add(n int, orders, alerts []derived.Key) {
 		r.to.Orders.Put(derived.Key{ID: key.ID + suffix}, o)
 	}
 	for _, key := range alerts {
-		c, _ := r.from.Alerts.Row(key)
+		c := r.from.Alerts.Row(key)
 		for _, a := range c.Alerts {
 			for _, h := range a.HitsKept {
 				h.OrderId, h.AtMs = h.OrderId+suffix, h.AtMs+shift
@@ -112,14 +112,21 @@ func TestCostOfRepeatingLedgerAndCoverage(t *testing.T) {
 			}
 			return l
 		}
+		store := func() {
+			if err := r.to.Store(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		store()
 		stored, alerts := len(r.to.Orders.Keys()), len(r.to.Alerts.Keys())
 		heap, began := heapBytes(), cpuTime(t)
 		l := ask()
 		first, perOrder := cpuTime(t)-began, (heapBytes()-heap)/stored
 		var took []time.Duration
 		for i := range 9 {
-			began := cpuTime(t)
 			r.add(100, r.from.Orders.Keys()[10*i:10*i+10], nil)
+			store()
+			began := cpuTime(t)
 			ask()
 			took = append(took, cpuTime(t)-began)
 		}

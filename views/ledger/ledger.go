@@ -54,12 +54,11 @@ func (s *snapshot) periodOf(from, to query.Bound) period {
 }
 
 func (s *snapshot) ledger(p period, ruleID string, jumps map[string]*Jump) *Ledger {
-	orders := s.ordersIn(p)
+	orders, n := s.ordersIn(p), s.count(p)
 	out := &Ledger{From: p.from.Time(), To: p.to.Time(), AsOf: s.asOf, TimeZone: s.zone.String(), Rules: []Rule{},
 		Maturity: Maturity{s.maturity.After.Hours() / 24, sentence(s.maturity.String())},
-		Orders:   Counts{Fraud: s.fraud.count(p), Good: s.good.count(p), Pending: s.pending.count(p)},
+		Orders:   Counts{Total: n.judged(), Fraud: n[fraudOrder], Good: n[goodOrder], Pending: n[pendingOrder]},
 		All:      s.accountOf(nil, s.tallyOf(nil, orders, nil), p)}
-	out.Orders.Total = out.Orders.Fraud + out.Orders.Good + out.Orders.Pending
 	out.All.Days = s.daysOf(nil, p)
 	var unjudged total
 	for i := range orders {
@@ -128,7 +127,7 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.maturity.Now(), "young",
 		"Disputes may still arrive for orders since %s. Until then, they count in a precision only if somebody has "+
 			"judged them.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
-	imported := s.imported.count(p)
+	imported := s.count(p)[importedOrder]
 	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
 		spelling.Count(imported, "imported order"))
 	add(p.from < s.kept, "expired", "Orders before %s are left out, because they or their matches may have expired.",
@@ -141,6 +140,8 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	since := event.UnixMilli(s.answersSince.UnixMilli())
 	add(!s.answersSince.IsZero() && p.from < since, "answers", "The checkout log before %s has expired "+
 		"(decide.retention), so earlier blocked orders may be missing.", s.date(since))
+	add(s.request != nil && s.request.behind, behindNote, "This server is behind with the latest changes to orders, "+
+		"so they may be missing.")
 	all := &l.All
 	leftOut := all.Stopped.LeftOut + all.Flagged.LeftOut + all.Failed.LeftOut + all.Missed.LeftOut + all.Good.LeftOut +
 		all.Blocked.LeftOut + all.Pending.LeftOut + all.Held.LeftOut + all.Challenged.LeftOut + all.Cancelled.LeftOut

@@ -23,13 +23,9 @@ func (s *snapshot) hasEnded(week period) bool {
 	return week.to <= max(s.now, event.UnixMilli(s.asOf.UnixMilli()))
 }
 
-func (s *snapshot) judgedIn(p period) int {
-	return s.fraud.count(p) + s.good.count(p) + s.pending.count(p)
-}
-
 func (s *snapshot) defaultWeek() period {
 	week := s.weekOf(s.newest())
-	if before := s.weekOf(week.from - 1); !s.hasEnded(week) && s.judgedIn(before) > 0 {
+	if before := s.weekOf(week.from - 1); !s.hasEnded(week) && s.count(before).judged() > 0 {
 		return before
 	}
 	return week
@@ -39,17 +35,18 @@ func (s *snapshot) report(week period, jumps map[string]*Jump) *Report {
 	if week.to+day <= s.now || s.now < week.from { // jumps describe the last 24 hours
 		jumps = nil
 	}
+	before := s.weekOf(week.from - 1)
+	hasBefore := s.count(before).judged() > 0 && before.from >= s.kept // first, so that the ledger's notes cover it
 	r := &Report{Week: s.date(week.from), Complete: s.hasEnded(week), Ledger: *s.ledger(week, "", jumps),
 		Decisions: s.decisionsIn(week)}
 	r.Ledger.Rules = slices.DeleteFunc(r.Ledger.Rules, func(r Rule) bool { return r.Matched == 0 })
-	before := s.weekOf(week.from - 1)
 	if s.span.from < week.from {
 		r.Previous = s.date(before.from)
 	}
 	if r.Complete {
 		r.Next = s.date(week.to)
 	}
-	if s.judgedIn(before) > 0 && before.from >= s.kept {
+	if hasBefore {
 		account := s.accountOf(nil, s.tallyOf(nil, s.ordersIn(before), nil), before)
 		r.Before = &account
 	}

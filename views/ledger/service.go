@@ -20,7 +20,7 @@ import (
 
 // Config holds the sources of a Service.
 type Config struct {
-	// Derived, if set, replaces Orders and Alerts: the service follows the tables instead of scanning them each time.
+	// Derived, if set, replaces Orders and Alerts: with its facts, the service needn't scan the orders.
 	Derived *derived.Tables
 	Orders  func(ctx context.Context, fn func(id string, row *table.Order)) error
 	Alerts  func(ctx context.Context, fn func(entity string, row *table.Case)) error
@@ -50,7 +50,8 @@ const (
 	passWithin = 5 * time.Minute
 	firstWait  = 20 * time.Second // of a request, if there is no snapshot
 	renewWait  = 5 * time.Second  // of a request that can fall back on the previous snapshot
-	keepUnused = 10 * time.Minute
+	// forgetEvery is how soon an erased customer leaves what was read from single rows.
+	forgetEvery = 2 * time.Second
 
 	minFresh, freshFactor = time.Second, 5 // a snapshot is fresh for this multiple of the time that it took
 )
@@ -61,7 +62,7 @@ var ErrReading = errors.New("still reading the orders for the ledger; retry in a
 // Service answers requests for the ledger. It reads nothing until the first one.
 type Service struct {
 	cfg    Config
-	read   func(context.Context, *Config, basis) (*snapshot, error)
+	facts  *factsReader  // nil if each pass scans the tables
 	wanted chan struct{} // asks Run for a pass
 
 	mu    sync.Mutex
@@ -78,36 +79,60 @@ type pass struct {
 
 // New returns a Service. Call Run to start it.
 func New(cfg Config) *Service {
-	s := &Service{cfg: cfg, read: read, wanted: make(chan struct{}, 1), last: pass{err: ErrReading},
-		ended: make(chan struct{})}
-	if cfg.Derived != nil {
-		s.read = newFollower(cfg.Derived).read
+	s := &Service{cfg: cfg, wanted: make(chan struct{}, 1), last: pass{err: ErrReading}, ended: make(chan struct{})}
+	if t := cfg.Derived; t != nil && t.Facts != nil {
+		s.facts = &factsReader{Tables: t}
+	} else if t != nil {
+		s.cfg.Orders, s.cfg.Alerts = eachOf(t.Orders), eachOf(t.Alerts)
 	}
 	return s
 }
 
-// Run reads the tables whenever a request needs that, until ctx ends. It frees a snapshot that nobody uses.
-func (s *Service) Run(ctx context.Context) error {
-	var known basis
-	var lastTook time.Duration
-	for {
+func eachOf[R any](t derived.Table[R]) func(context.Context, func(string, *R)) error {
+	return func(ctx context.Context, fn func(string, *R)) error { return derived.Each(ctx, t, fn) }
+}
+
+// awaitRequest waits until a pass is wanted, or reports false when ctx ends. It frees what nobody uses.
+func (s *Service) awaitRequest(ctx context.Context) bool {
+	for unused := time.After(derived.KeepUnused); ; {
+		var forget <-chan time.Time
+		if s.facts != nil && s.facts.isOpen() {
+			forget = time.After(forgetEvery)
+		}
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-time.After(keepUnused):
+			return false
+		case <-s.wanted:
+			return true
+		case <-forget:
+			s.facts.refresh(ctx)
+		case <-unused:
 			s.mu.Lock()
 			s.last = pass{err: ErrReading}
 			s.mu.Unlock()
-			continue
-		case <-s.wanted:
+			s.facts.close()
 		}
+	}
+}
+
+// Run reads the tables whenever a request needs that, until ctx ends.
+func (s *Service) Run(ctx context.Context) error {
+	defer s.facts.close()
+	read := read
+	if s.facts != nil {
+		read = s.facts.read
+	}
+	var known basis
+	var lastTook time.Duration
+	for s.awaitRequest(ctx) {
 		started := time.Now()
 		reading, cancel := context.WithTimeout(ctx, passWithin)
-		snap, err := s.read(reading, &s.cfg, known)
+		snap, err := read(reading, &s.cfg, known)
 		cancel()
 		took := time.Since(started)
-		if s.cfg.Derived != nil { // one slow pass has waited for the scan, which goes on after the deadline
-			if took, lastTook = min(took, lastTook), took; errors.Is(err, context.DeadlineExceeded) {
+		if s.facts != nil { // one slow pass has waited for the facts, or read rows that the next one remembers
+			took, lastTook = min(took, lastTook), took
+			if errors.Is(err, derived.ErrFilling) || errors.Is(err, context.DeadlineExceeded) {
 				err, lastTook = ErrReading, 0
 			}
 		}
@@ -127,6 +152,7 @@ func (s *Service) Run(ctx context.Context) error {
 		s.ended = make(chan struct{})
 		s.mu.Unlock()
 	}
+	return nil
 }
 
 // current returns a recent snapshot. If a new pass takes too long, it returns the previous one.
@@ -197,7 +223,7 @@ func (s *Service) Ledger(ctx context.Context, fromText, toText, ruleID string) (
 		return nil, &query.ParamError{Status: http.StatusNotFound, Param: "rule",
 			Detail: fmt.Sprintf("the ledger has no rule %q; it omits operations rules and approve rules", ruleID)}
 	}
-	return snap.ledger(p, ruleID, s.Jumps()), nil
+	return answer(ctx, s, snap, func(snap *snapshot) *Ledger { return snap.ledger(p, ruleID, s.Jumps()) })
 }
 
 // isClearlyTooLong reports whether a period can be refused without reading the tables. An open period ends with the
@@ -222,9 +248,11 @@ func (s *Service) Report(ctx context.Context, date string) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if date == "" {
-		return snap.report(snap.defaultWeek(), s.Jumps()), nil
-	}
 	noon := time.Date(within.Year(), within.Month(), within.Day(), 12, 0, 0, 0, s.cfg.zone())
-	return snap.report(snap.weekOf(event.UnixMilli(noon.UnixMilli())), s.Jumps()), nil
+	return answer(ctx, s, snap, func(snap *snapshot) *Report {
+		if date == "" {
+			return snap.report(snap.defaultWeek(), s.Jumps())
+		}
+		return snap.report(snap.weekOf(event.UnixMilli(noon.UnixMilli())), s.Jumps())
+	})
 }

@@ -178,7 +178,7 @@ func (s *testShop) ledger(from, to, ruleID string) *Ledger {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.checkFollower(l, from, to, ruleID)
+	s.checkFacts(l, from, to, ruleID)
 	return l
 }
 

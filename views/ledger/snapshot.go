@@ -17,6 +17,7 @@ import (
 	"weir/topology/table"
 	"weir/views/accuracy"
 	"weir/views/internal/derived"
+	"weir/views/internal/facts/stored"
 	"weir/views/links"
 	"weir/views/query"
 )
@@ -116,12 +117,16 @@ type snapshot struct {
 	set      *rule.Set
 	lines    map[string]*line
 
-	orders               []order // sorted by time
-	fraud, good, pending times   // of all judged orders
-	imported             times
-	span                 period // of all orders
-	decisions            []decision
-	gaps                 []period
+	orders    []order        // sorted by time
+	placed    [classes]times // of all orders or, if the others are queried, of the notable ones
+	span      period         // of all orders
+	decisions []decision
+	gaps      []period
+
+	// These are set only if the snapshot was made from facts.
+	queried *queriedCounts
+	behind  bool     // the facts lacked the latest changes
+	request *request // only in a request's copy
 
 	goodSurplus     int       // young orders labelled good, less those labelled fraud
 	answersSince    time.Time // zero unless answers show that the shop asks before payments
@@ -175,8 +180,8 @@ func newSnapshot(cfg *Config, known basis) (*snapshot, *evidence, error) {
 	for _, r := range set.Rules() {
 		if isAboutFraud(r) {
 			l := &line{id: r.ID, title: r.Title, state: string(r.State), rule: r, ran: period{from: never}}
-			if stored, _ := book.Document.Rule(r.ID); !stored.At.IsZero() {
-				l.changed = event.UnixMilli(stored.At.UnixMilli())
+			if saved, _ := book.Document.Rule(r.ID); !saved.At.IsZero() {
+				l.changed = event.UnixMilli(saved.At.UnixMilli())
 			}
 			s.lines[r.ID] = l
 		}
@@ -244,7 +249,7 @@ func (r *reader) readOrders(ctx context.Context, cfg *Config, pacer *derived.Pac
 func eachOrder(row *table.Order, fn func(*table.Order, period)) {
 	own := period{to: never}
 	for i, o := range slices.Backward(append(slices.Clip(row.Earlier), row)) {
-		if !derived.IsJudged(o) {
+		if !stored.IsJudged(o) {
 			continue
 		}
 		if i > 0 {
@@ -287,7 +292,7 @@ func (r *reader) add(id string, row *table.Order, counts period) {
 func (r *reader) judge(o *order, now, arrived event.UnixMilli, isImported bool) {
 	o.young, o.judged = o.at.Add(r.maturity.After) > now, o.at >= r.kept && !isImported
 	if isImported {
-		r.imported.add(o.at)
+		r.placed[importedOrder].add(o.at)
 	}
 	if !o.judged {
 		return
@@ -382,11 +387,11 @@ func (r *reader) count(o *order) {
 	switch {
 	case !o.judged:
 	case o.Fraud:
-		r.fraud.add(o.at)
+		r.placed[fraudOrder].add(o.at)
 	case o.Good:
-		r.good.add(o.at)
+		r.placed[goodOrder].add(o.at)
 	default:
-		r.pending.add(o.at)
+		r.placed[pendingOrder].add(o.at)
 	}
 }
 

@@ -147,7 +147,7 @@ type Jump struct {
 
 // Note is a limit of the figures.
 type Note struct {
-	Kind string `json:"kind" enum:"young,imported,expired,dropped,answers,unconverted,won_back"`
+	Kind string `json:"kind" enum:"young,imported,expired,dropped,answers,unconverted,won_back,behind"`
 	Text string `json:"text"`
 }
 

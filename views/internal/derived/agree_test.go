@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -54,6 +55,8 @@ type world struct {
 	types    []event.Type // that the shop sends
 	base     string
 	answers  []*assessment.Record
+	running  sync.WaitGroup
+	ran      time.Duration // since they were started
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
@@ -97,10 +100,13 @@ func (w *world) addEvent(o *table.Order, kind event.Type) {
 
 func (w *world) changeOrder() {
 	key := derived.Key{Partition: int32(w.IntN(10) / 9), ID: w.id()} // the second partition gets only stray events
-	stored, _ := w.Orders.Row(key)
+	stored := w.Orders.Row(key)
 	o := cmp.Or(stored, new(table.Order))
 	switch n := w.IntN(20); {
-	case n == 0: // expiry
+	case n == 0 && w.IntN(2) == 0:
+		w.Expire(key)
+		return
+	case n == 0: // the undo of an import
 		o = nil
 	case !o.Created && key.Partition == 0 && n > 4:
 		w.addEvent(o, event.OrderCreated)
@@ -110,7 +116,17 @@ func (w *world) changeOrder() {
 		o = &table.Order{Earlier: append(o.Earlier, o)}
 		stored.Earlier = nil
 		w.addEvent(o, event.OrderCreated)
-	case n <= 5:
+	case n == 3 && len(o.Earlier) > 0: // a late event, which moves only the newest order's LastAtMs
+		earlier := o.Earlier[0]
+		lastAt := earlier.LastAtMs
+		w.addEvent(earlier, pick(w, w.types...))
+		o.LastAtMs, earlier.LastAtMs = max(o.LastAtMs, earlier.LastAtMs), lastAt
+	case n == 6 && o.Created:
+		status := pick(w, outcome.Held, outcome.Approved, outcome.Blocked)
+		o.Statuses = append(o.Statuses, &table.StatusChange{Status: string(status), AtMs: w.when()})
+	case n == 7 && o.Created && w.IntN(3) == 0:
+		w.addEvent(o, event.OrderDeleted)
+	case n <= 5 && o.HasEvents():
 		o.Labels = append(o.Labels, &table.Entry{AtMs: w.when(), EventId: pick(w, outcome.UploadID, "weir:alert:a", "1"),
 			Type: uint32(pick(w, event.OrderLabelledFraud, event.OrderLabelledGood, event.OrderUnlabelled))})
 	default:
@@ -144,8 +160,8 @@ func (w *world) Progress() query.Progress {
 	return query.Progress{Watermark: event.UnixMilli(time.Now().UnixMilli()), CaughtUpAt: time.Now()}
 }
 
-// services returns a function that asks the ledger, coverage and labels. Without derived tables, they scan.
-func (w *world) services(tables *derived.Tables) (ask func() []string) {
+// start runs the ledger and coverage until ctx ends. Without facts, they scan.
+func (w *world) start(ctx context.Context, tables *derived.Tables) (*ledger.Service, *coverage.Monitor) {
 	accounts := ledger.New(ledger.Config{Derived: tables, Orders: w.Orders.Each, Alerts: w.Alerts.Each,
 		Progress: w.Progress, Zone: time.UTC, Maturity: w.maturity, OrderRetention: 20 * day,
 		Rules:    func() (rulebook.Book, *rule.Set) { return rulebook.Book{}, w.rules.Load() },
@@ -160,14 +176,16 @@ func (w *world) services(tables *derived.Tables) (ask func() []string) {
 	if tables != nil {
 		monitor.Follow(tables)
 	}
+	w.running.Go(func() { _ = accounts.Run(ctx) }) // neither fails
+	w.running.Go(func() { _ = monitor.Run(ctx) })
+	return accounts, monitor
+}
+
+// services returns a function that asks the ledger, coverage and labels, until ctx ends.
+func (w *world) services(ctx context.Context, tables *derived.Tables) (ask func() []string) {
+	accounts, monitor := w.start(ctx, tables)
 	outcomes := &labels.Service{Orders: w, Derived: tables, Maturity: w.maturity}
 	return func() (lines []string) {
-		var running sync.WaitGroup
-		defer running.Wait()
-		ctx, cancel := context.WithCancel(w.t.Context())
-		defer cancel()
-		running.Go(func() { _ = accounts.Run(ctx) }) // neither fails
-		running.Go(func() { _ = monitor.Run(ctx) })
 		add := func(answer any, err error) {
 			text, unwritable := json.Marshal(answer)
 			if err = cmp.Or(err, unwritable); err != nil {
@@ -176,6 +194,7 @@ func (w *world) services(tables *derived.Tables) (ask func() []string) {
 			lines = append(lines, strings.Split(string(text), "},")...)
 		}
 		add(accounts.Ledger(ctx, "", "", ""))
+		add(accounts.Ledger(ctx, "now-130h", "now-7h", ""))
 		add(accounts.Report(ctx, ""))
 		add(monitor.Findings(ctx))
 		add(nil, w.Each(ctx, func(_ string, row *table.Order) { add(outcomes.Outcome(ctx, row, time.Now()), nil) }))
@@ -183,21 +202,34 @@ func (w *world) services(tables *derived.Tables) (ask func() []string) {
 	}
 }
 
-// comparer returns a function that lets time pass, and then compares following with scanning.
+// comparer returns a function that lets time pass, and then compares the answers from facts with scanned ones. The
+// services go on running through short pauses, so that they use what they remember.
 func (w *world) comparer() func(step string, after time.Duration) {
-	followed, scanned := w.services(w.Derived), w.services(nil)
+	withoutFacts := *w.Derived
+	withoutFacts.Facts = nil
+	var queried, scanned func() []string
+	stop := func() {}
+	w.t.Cleanup(w.running.Wait)
 	return func(step string, after time.Duration) {
-		time.Sleep(after)
-		got, want := append(followed(), "the end"), append(scanned(), "the end")
+		if w.ran += after; w.ran >= 30*time.Second { // before coverage starts a pass by itself
+			stop()
+			w.running.Wait()
+			queried, w.ran = nil, 0
+		}
+		if time.Sleep(after); queried == nil {
+			ctx, cancel := context.WithCancel(w.t.Context())
+			queried, scanned, stop = w.services(ctx, w.Derived), w.services(ctx, pick(w, nil, &withoutFacts)), cancel
+		}
+		got, want := append(queried(), "the end"), append(scanned(), "the end")
 		for i := range got {
 			if got[i] != want[i] {
-				w.t.Fatalf("%s, part %d:\nfollowed %s\nscanned  %s", step, i, got[i], want[i])
+				w.t.Fatalf("%s, part %d:\nqueried %s\nscanned %s", step, i, got[i], want[i])
 			}
 		}
 	}
 }
 
-func TestFollowingAgreesWithScanning(t *testing.T) {
+func TestFactsAgreeWithScanning(t *testing.T) {
 	shipped, err := os.ReadFile("../../../configs/rules.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -232,27 +264,116 @@ func TestFollowingAgreesWithScanning(t *testing.T) {
 				default:
 					change()
 				}
-				compare(fmt.Sprintf("seed %d, step %d", seed, step), pick(w, time.Minute, 5*time.Hour, 3*day))
+				compare(fmt.Sprintf("seed %d, step %d", seed, step), pick(w, 7*time.Second, 7*time.Second, 5*time.Hour, 3*day))
 			}
 		})
 	}
 }
 
-func TestCoverageRefillsItsSample(t *testing.T) {
+func TestCoverageFindsItsSampleAmongManyOrders(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		compare := w.comparer()
 		for n := range 7000 {
 			o := new(table.Order)
 			w.addEvent(o, event.OrderCreated)
+			if n%3 != 0 { // one day has too many to fetch them all
+				o.LastAtMs = time.Now().Add(3*day + time.Duration(n)*time.Second).UnixMilli()
+			}
 			w.Orders.Put(derived.Key{ID: fmt.Sprint(n)}, o)
 		}
-		// First the spare rows are enough, and then they aren't. In the end, the providers' last events expire too.
+		// In the end, the providers' last events expire too.
 		for _, expired := range []int{0, 1000, 3500, 2490} {
 			for _, key := range w.Orders.Keys()[:expired] {
-				w.Orders.Put(key, nil)
+				w.Expire(key)
 			}
-			compare(fmt.Sprint(expired, " expired"), time.Minute)
+			compare(fmt.Sprint(expired, " expired"), 9*time.Second)
+		}
+	})
+}
+
+// ordinaryShop returns running services for a shop with 3,000 paid orders, of which one is disputed.
+func ordinaryShop(t *testing.T) (*world, *ledger.Service, *coverage.Monitor) {
+	w := newWorld(t, 1)
+	for n := range 3000 {
+		at := time.Now().Add(-time.Duration(3000-n) * 3 * time.Minute).UnixMilli()
+		o := &table.Order{Created: true, CreatedAtMs: at, LastAtMs: at, Entries: []*table.Entry{
+			{Type: uint32(event.OrderCreated), AtMs: at}, {Type: uint32(event.PaymentCaptured), AtMs: at}}}
+		if n == 0 {
+			o.Labels = []*table.Entry{{Type: uint32(event.OrderLabelledFraud), AtMs: at + 1, EventId: "1"}}
+		}
+		w.Orders.Put(derived.Key{ID: fmt.Sprint(n)}, o)
+	}
+	accounts, monitor := w.start(t.Context(), w.Derived)
+	t.Cleanup(w.running.Wait)
+	return w, accounts, monitor
+}
+
+func TestOnlyNotableAndSampledRowsAreRead(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		w, accounts, monitor := ordinaryShop(t)
+		ask := func(ledgerReads, coverageReads int64) {
+			t.Helper()
+			time.Sleep(3 * time.Second)
+			l, err := accounts.Ledger(t.Context(), "", "", "")
+			if reads := w.Orders.Reads.Swap(0); err != nil || l.Orders.Total != 3000 || reads != ledgerReads {
+				t.Fatalf("the ledger read %d rows, want %d: %+v, %v", reads, ledgerReads, l, err)
+			}
+			_, err = monitor.Findings(t.Context())
+			if reads := w.Orders.Reads.Swap(0); err != nil || reads != coverageReads {
+				t.Fatalf("coverage read %d rows, want %d: %v", reads, coverageReads, err)
+			}
+		}
+		ask(1, 2000)
+		ask(0, 0)
+		for _, id := range []string{"0", "1", "2999"} {
+			w.Orders.Put(derived.Key{ID: id}, w.Orders.Row(derived.Key{ID: id}))
+		}
+		ask(1, 1)
+		time.Sleep(derived.KeepUnused + time.Second)
+		ask(1, 2000)
+	})
+}
+
+func TestPartialFactsAreNeverShownAsComplete(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		w, accounts, monitor := ordinaryShop(t)
+		outcomes := &labels.Service{Orders: w, Derived: w.Derived, Maturity: day}
+		ask := func() (note string, isPartial bool, err error) {
+			time.Sleep(time.Minute)
+			l, err := accounts.Ledger(t.Context(), "", "", "")
+			findings, failure := monitor.Findings(t.Context())
+			if err != nil || failure != nil {
+				return "", false, errors.Join(err, failure)
+			}
+			for _, n := range l.Notes {
+				note += " " + n.Kind
+			}
+			return note, findings.Sample.Partial, nil
+		}
+		w.IsFilling.Store(true)
+		if _, _, err := ask(); !errors.Is(err, ledger.ErrReading) || !errors.Is(err, coverage.ErrReading) {
+			t.Errorf("while filling: got %v", err)
+		}
+		if m := outcomes.CurrentMaturity(t.Context()); m != (outcome.Maturity{}) {
+			t.Errorf("while filling: got the maturity %+v", m)
+		}
+		w.IsFilling.Store(false)
+		for _, isBehind := range []bool{false, true, false} {
+			w.IsBehind.Store(isBehind)
+			notes, isPartial, err := ask()
+			if err != nil || strings.Contains(notes, "behind") != isBehind || isPartial != isBehind {
+				t.Errorf("behind %v: got the notes %q, partial %v, %v", isBehind, notes, isPartial, err)
+			}
+		}
+		w.IsFilling.Store(true) // the last pass is still there, but has no counts for this period
+		if l, err := accounts.Ledger(t.Context(), "now-3d", "", ""); !errors.Is(err, ledger.ErrReading) {
+			t.Errorf("while filling again: got %+v, %v", l, err)
+		}
+		w.IsFilling.Store(false)
+		w.Orders.Down.Store(true)
+		if _, _, err := ask(); !errors.Is(err, derivedtest.ErrDown) {
+			t.Errorf("without the table: got %v", err)
 		}
 	})
 }

@@ -55,22 +55,10 @@ type Pacer struct {
 // Pacer starts timing a loop.
 func (b *Budget) Pacer() *Pacer { return &Pacer{b, time.Now()} }
 
-// Step rests if the budget requires it. Call it often.
-func (p *Pacer) Step(ctx context.Context) { p.rest(ctx, p.due()) }
-
-// due charges the work so far, once that is worth a rest, and returns the rest.
-func (p *Pacer) due() time.Duration {
-	worked := time.Since(p.since)
-	if worked < workFor {
-		return 0
-	}
-	p.since = time.Now()
-	return p.budget.Spend(worked)
-}
-
-func (p *Pacer) rest(ctx context.Context, d time.Duration) {
-	if d > 0 {
-		retry.Pause(ctx, d)
+// Step charges the work so far, once that is worth a rest, and rests if the budget requires it. Call it often.
+func (p *Pacer) Step(ctx context.Context) {
+	if worked := time.Since(p.since); worked >= workFor {
+		retry.Pause(ctx, p.budget.Spend(worked))
 		p.since = time.Now()
 	}
 }

@@ -1,136 +1,134 @@
 package derived
 
 import (
-	"cmp"
-	"encoding/binary"
-	"math/bits"
-	"slices"
-	"strings"
+	"context"
+	"errors"
+	"math"
+	"strconv"
+	"time"
 
 	"weir/topology/event"
 	"weir/topology/outcome"
-	"weir/topology/table"
-	"weir/views/links"
+	"weir/topology/retry"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/scan"
+	"weir/views/internal/facts/stored"
 )
 
-// Fact is what counting an order by its outcome needs. It depends on nothing but the order, and has no personal data.
-type Fact struct {
-	outcome.Summary
-	Placed, Arrived event.UnixMilli
-	HasEvents       bool // see IsJudged
-	FromImport      bool // its creation, or else its first event, was imported
-	Shipped         bool
-	Decided         bool // an analyst has labelled it
-	Labelled        bool // the shop or a file has
-}
+const (
+	queryWithin = 5 * time.Minute
+	fillPause   = 200 * time.Millisecond
+)
 
-// IsJudged reports whether an order counts in the results of rules. A deleted one only does if it is known as fraud.
-func IsJudged(o *table.Order) bool {
-	return o.HasEvents() && (o.DeletedAtMs() == 0 || outcome.Labelled(o, outcome.Ever).Kind == outcome.Fraud)
-}
+// ErrFilling means that the facts lack an unknown part of the orders, so that no count would be right.
+var ErrFilling = errors.New("the facts are still being stored")
 
-// FactOf returns the fact of one order. It ignores earlier orders with the same id.
-func FactOf(o *table.Order) Fact {
-	f := Fact{Summary: outcome.Summarize(o), Placed: event.UnixMilli(links.TimeOf(o)), HasEvents: IsJudged(o)}
-	if f.HasEvents {
-		first := cmp.Or(o.Creation(), o.Entries[0])
-		f.Arrived, f.FromImport = event.UnixMilli(first.ArrivedAtMs), first.Imported
-		f.Shipped = o.DispatchedAtMs != 0 || o.DeliveredAtMs != 0
-	}
-	for _, label := range o.Labels {
-		isDecision := outcome.SourceOf(label.EventId) == outcome.Analyst
-		f.Decided, f.Labelled = f.Decided || isDecision && !outcome.IsSpare(label), f.Labelled || !isDecision
-	}
-	return f
-}
-
-// appendTo encodes a fact: a bit for each flag and for each time that isn't 0, Placed, and the other times relative to
-// it.
-func (f *Fact) appendTo(data Numbers) Numbers {
-	var set uint16
-	flags := [...]bool{f.Fraud, f.Good, f.Created, f.Imported, f.HasEvents, f.FromImport, f.Shipped, f.Decided,
-		f.Labelled}
-	for i, flag := range flags {
-		if flag {
-			set |= 1 << i
-		}
-	}
-	start := len(data)
-	data = append(data, 0, 0).Append(int64(f.Placed))
-	times := [...]event.UnixMilli{f.Arrived, f.Start, f.Approved, f.Cancelled, f.Newest, f.NewestImported, f.Reported}
-	for i, at := range times {
-		if at != 0 {
-			set, data = set|1<<(len(flags)+i), data.Append(int64(at-f.Placed))
-		}
-	}
-	binary.LittleEndian.PutUint16(data[start:], set)
-	data = data.Append(int64(len(f.Failures)))
-	for _, at := range f.Failures {
-		data = data.Append(int64(at - f.Placed))
-	}
-	return data
-}
-
-// decode is the reverse of appendTo. It returns the remaining data.
-func (f *Fact) decode(data Numbers) Numbers {
-	set := binary.LittleEndian.Uint16(data)
-	has := func(bit int) bool { return set&(1<<bit) != 0 }
-	f.Fraud, f.Good, f.Created, f.Imported, f.HasEvents = has(0), has(1), has(2), has(3), has(4)
-	f.FromImport, f.Shipped, f.Decided, f.Labelled = has(5), has(6), has(7), has(8)
-	placed, next := data.At(2)
-	var after int64
-	var t [7]event.UnixMilli
-	for left := set >> 9; left != 0; left &= left - 1 {
-		after, next = data.At(next)
-		t[bits.TrailingZeros16(left)] = event.UnixMilli(placed + after)
-	}
-	f.Placed, f.Arrived, f.Start, f.Approved, f.Cancelled = event.UnixMilli(placed), t[0], t[1], t[2], t[3]
-	f.Newest, f.NewestImported, f.Reported, f.Failures = t[4], t[5], t[6], f.Failures[:0]
-	failures, next := data.At(next)
-	for range failures {
-		after, next = data.At(next)
-		f.Failures = append(f.Failures, event.UnixMilli(placed+after))
-	}
-	return data[next:]
-}
-
-// Facts is the view that has a Fact for each order.
+// Facts is the table of orders at one moment, with its extra columns.
 type Facts struct {
-	// Notable has the ids of the rows with an order that is fraud, or wasn't always approved.
-	Notable map[Ref]string
-	// Cache is for what the ledger has read from single rows. An entry is removed when its row changes.
-	Cache map[Ref]any
+	AsOf   time.Time
+	Behind bool // it lacks the latest changes before AsOf
+	Close  func()
 
-	rows   Packed
-	buffer []byte
+	source facts.Source
 }
 
-func newFacts() *Facts { return &Facts{Notable: map[Ref]string{}} }
-
-// Put implements View.
-func (v *Facts) Put(key Key, row *table.Order) error {
-	ref := key.Ref()
-	delete(v.Notable, ref)
-	delete(v.Cache, ref)
-	if v.buffer = v.buffer[:0]; row != nil {
-		for _, o := range append(slices.Clip(row.Earlier), row) {
-			f := FactOf(o)
-			if v.buffer = f.appendTo(v.buffer); f.Fraud || len(o.Statuses) > 0 {
-				v.Notable[ref] = strings.Clone(key.ID)
-			}
+// OpenFacts returns the current facts, which the caller must close. While they are being filled, it retries for the
+// given time, and then returns ErrFilling.
+func (t *Tables) OpenFacts(ctx context.Context, wait time.Duration) (*Facts, error) {
+	for until := time.Now().Add(wait); ; {
+		asOf := time.Now()
+		source, release, err := t.Facts(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if e := source.Extent(); !e.Partial || e.Behind {
+			return &Facts{AsOf: asOf, Behind: e.Partial, Close: release, source: source}, nil
+		}
+		if release(); !time.Now().Before(until) || !retry.Pause(ctx, fillPause) {
+			return nil, ErrFilling
 		}
 	}
-	v.rows.Swap(ref, v.buffer)
-	return nil
 }
 
-// Each passes every order to the callback, which must not keep the fact. A row has several if its id was reused.
-func (v *Facts) Each(fn func(Ref, *Fact)) {
-	var f Fact
-	v.rows.Each(func(ref Ref, data []byte) {
-		for len(data) > 0 {
-			data = f.decode(data)
-			fn(ref, &f)
+// Query returns the groups of a query on the orders.
+func (f *Facts) Query(ctx context.Context, q facts.Query) ([]facts.Group, error) {
+	q.Extra = true
+	result, err := scan.Engine{Timeout: queryWithin}.Run(ctx, f.source, q)
+	return result.Groups, err
+}
+
+// ByTraits runs a query for each combination of traits. It leaves out archived orders, which have none.
+func (f *Facts) ByTraits(ctx context.Context, p facts.Period, values []facts.Value,
+	each func(stored.Traits, []float64)) error {
+	groups, err := f.Query(ctx, facts.Query{Period: p, By: []string{stored.TraitsColumn}, Values: values})
+	for _, g := range groups {
+		if traits, err := strconv.ParseInt(g.Labels[0], 10, 64); err == nil {
+			each(stored.Traits(traits), g.Values)
+		}
+	}
+	return err
+}
+
+// Scan passes the orders of a read to the callback, which must test them: the source may ignore the read's conditions.
+func (f *Facts) Scan(ctx context.Context, r facts.Read, each func(columns []facts.Vector, row int32)) error {
+	return f.source.Scan(ctx, r, func(b *facts.Block) error {
+		for _, row := range b.Rows {
+			each(b.Vectors, row)
+		}
+		return nil
+	})
+}
+
+// Value returns a query's value.
+func Value(fn facts.Function, field string, where ...facts.Condition) facts.Value {
+	return facts.Value{Name: string(fn), Aggregate: facts.Aggregate{Function: fn, Field: field, Where: where}}
+}
+
+// Compare returns a condition on a column of numbers.
+func Compare[N ~int64](field string, op facts.Operator, n N) facts.Condition {
+	return facts.Condition{Field: field, Operator: op, Values: []string{strconv.FormatInt(int64(n), 10)}}
+}
+
+// Time returns a query's value as a time, or 0 if it is unknown.
+func Time(value float64) event.UnixMilli {
+	if math.IsNaN(value) {
+		return 0
+	}
+	return event.UnixMilli(value)
+}
+
+// Shop is what the facts say about all orders together.
+type Shop struct {
+	outcome.Survey
+	Orders      int
+	Ships       bool            // it reports shipments
+	First, Last event.UnixMilli // when the orders that count in the results of rules were placed; 0 without any
+}
+
+// Survey counts the orders by their traits. It fetches single orders only for the delays of fraud reports.
+func (f *Facts) Survey(ctx context.Context) (*Shop, error) {
+	s := new(Shop)
+	values := []facts.Value{Value(facts.Count, ""), Value(facts.Min, stored.Started), Value(facts.Max, stored.LastAt),
+		Value(facts.Max, stored.Imported), Value(facts.Min, facts.CreatedAt), Value(facts.Max, facts.CreatedAt)}
+	err := f.ByTraits(ctx, facts.Period{}, values, func(t stored.Traits, v []float64) {
+		all := t.Summary(Time(v[1]))
+		all.Newest, all.NewestImported = Time(v[2]), Time(v[3])
+		s.AddAlike(&all, int(v[0]))
+		if s.Orders += int(v[0]); t.Has(stored.Judged) {
+			if s.Last == 0 || Time(v[4]) < s.First {
+				s.First = Time(v[4])
+			}
+			s.Last, s.Ships = max(s.Last, Time(v[5])), s.Ships || t.Has(stored.Shipped)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	reports := facts.Read{Columns: []string{stored.Reported, stored.Started},
+		Where: []facts.Condition{Compare(stored.Reported, facts.Greater, int64(0))}}
+	return s, f.Scan(ctx, reports, func(c []facts.Vector, row int32) {
+		if at := event.UnixMilli(c[0].Numbers[row]); at > 0 {
+			s.AddAlike(&outcome.Summary{Start: event.UnixMilli(c[1].Numbers[row]), Reported: at, Newest: at}, 0)
 		}
 	})
 }

@@ -2,28 +2,50 @@ package derived
 
 import (
 	"context"
-	"log/slog"
 
 	"weir/topology/table"
-	"weir/views/internal/tasks"
+	"weir/views/internal/facts"
 )
 
-// Tables is what the derived views of one view server share.
+// Tables is what the background work of one view server shares.
 type Tables struct {
-	Orders *Reader[table.Order]
-	Alerts *Reader[table.Case]
-	Facts  *Handle[table.Order, *Facts]
-	Budget *Budget
+	Orders Table[table.Order]
+	Alerts Table[table.Case]
+	// Facts is nil if the server has none. The ledger, coverage and the maturity then scan the orders table.
+	Facts func(context.Context) (source facts.Source, release func(), err error)
+	// IsLoading, if set, reports whether the facts are waiting for the end of a history. Asking for them would cost a
+	// round of storing, so work that nobody waits for should skip its turn.
+	IsLoading func() bool
+	Budget    *Budget
 }
 
-// New returns readers that are idle until one of their views is read. Call Run to start them.
-func New(orders Table[table.Order], alerts Table[table.Case], budget *Budget, log *slog.Logger) *Tables {
-	t := &Tables{Orders: newReader(orders, budget, log), Alerts: newReader(alerts, budget, log), Budget: budget}
-	t.Facts = Follow(t.Orders, "outcomes of orders", OnRequest, newFacts)
-	return t
+// Key identifies a row. If producers partition differently, several partitions have a row with the same id.
+type Key struct {
+	Partition int32
+	ID        string
 }
 
-// Run keeps the views up to date until ctx ends.
-func (t *Tables) Run(ctx context.Context) error {
-	return tasks.Together(ctx, t.Orders.run, t.Alerts.run)
+// Table is a local or remote table with rows of type R.
+type Table[R any] interface {
+	// Page passes some rows to the callback, from a key on. It returns where to go on, or the zero Key at the end.
+	Page(ctx context.Context, from Key, fn func(Key, *R) error) (next Key, err error)
+	// Rows returns an id's rows in all partitions, without the corrupt ones.
+	Rows(id string) ([]*R, error)
+	// Available returns an error if a part of the table can't be read now, so that changes may go unnoticed.
+	Available() error
+	// Changes collects the id of each row that changes, once the new row can be read, until stop is called.
+	Changes() (ids *Changed[string], stop func())
+}
+
+// Each passes every row of a table to the callback. Rows that change in the meantime may be of any version.
+func Each[R any](ctx context.Context, t Table[R], fn func(id string, row *R)) error {
+	for from := (Key{}); ; {
+		next, err := t.Page(ctx, from, func(key Key, row *R) error {
+			fn(key.ID, row)
+			return nil
+		})
+		if from = next; err != nil || next == (Key{}) {
+			return err
+		}
+	}
 }

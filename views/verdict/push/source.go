@@ -10,6 +10,7 @@ import (
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/decide"
+	"weir/views/internal/derived"
 	"weir/views/verdict"
 )
 
@@ -77,7 +78,7 @@ func (t *tables) Watch() (take func() Changes, stop func()) {
 }
 
 func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Order)) error {
-	return t.views.Derived.Orders.Each(ctx, "orders to hold", fn)
+	return derived.Each(ctx, t.views.Derived.Orders, fn)
 }
 
 func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }

@@ -57,6 +57,7 @@ var stores = []store{
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
 		views/internal/questions.overviewCache views.linkPace
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
+		views/ledger.queriedCounts
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
 		views/webhook.turnstile cmd/weir/internal/settings views/tokens.Invitation

@@ -1,39 +1,19 @@
-// Package derivedtest runs derived views on tables in memory, for tests.
+// Package derivedtest provides the tables and the facts of a view server, without Kafka, for tests.
 package derivedtest
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"testing"
-	"time"
 
-	"weir/topology/retry"
-	"weir/topology/table"
 	"weir/views/internal/derived"
 )
 
-// Server has the tables of a view server, and their readers.
-type Server struct {
-	Orders  Table[table.Order, *table.Order]
-	Alerts  Table[table.Case, *table.Case]
-	Derived *derived.Tables
-}
-
-// Start returns empty tables, whose readers run until the test ends.
-func Start(t testing.TB) *Server {
-	s := new(Server)
-	s.Derived = derived.New(&s.Orders, &s.Alerts, new(derived.Budget), slog.New(slog.DiscardHandler))
-	s.Orders.changed, s.Orders.rows = &s.Derived.Orders.Changed, map[derived.Key][]byte{}
-	s.Alerts.changed, s.Alerts.rows = &s.Derived.Alerts.Changed, map[derived.Key][]byte{}
-	go func() { _ = s.Derived.Run(t.Context()) }() // readers retry their errors
-	return s
-}
+const partitions = 2
 
 // ErrDown is the error of a table that is down.
 var ErrDown = errors.New("the table is down")
@@ -44,36 +24,54 @@ type Table[R any, P interface {
 	MarshalVT() ([]byte, error)
 	UnmarshalVT([]byte) error
 }] struct {
-	Reads atomic.Int64 // of rows
-	Delay atomic.Int64 // nanoseconds between reading a page and returning it
+	Reads atomic.Int64 // of rows, through derived.Table
 	Down  atomic.Bool
 
-	changed *derived.Changed[derived.Key]
-	mu      sync.Mutex
-	rows    map[derived.Key][]byte
-	sorted  []derived.Key // nil after a change
+	onPut func(derived.Key)
+	feeds sync.Map // the open *derived.Changed[string]
+	quiet bool     // see Rebuild
+
+	mu     sync.Mutex
+	rows   map[derived.Key][]byte
+	sorted []derived.Key // nil after a change
 }
 
 // Put stores a row, or deletes it if it is nil.
 func (t *Table[R, P]) Put(key derived.Key, row P) {
 	data, _ := row.MarshalVT() // it can't fail
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !bytes.Equal(t.rows[key], data) {
-		if t.rows[key], t.sorted = data, nil; row == nil {
-			delete(t.rows, key)
+	if t.rows == nil {
+		t.rows = map[derived.Key][]byte{}
+	}
+	if t.rows[key], t.sorted = data, nil; row == nil {
+		delete(t.rows, key)
+	}
+	t.mu.Unlock()
+	if t.onPut != nil {
+		t.onPut(key)
+	}
+	for feed := range t.feeds.Range {
+		if !t.quiet {
+			feed.(*derived.Changed[string]).Keep(key.ID)
 		}
-		t.changed.Note(key)
 	}
 }
 
-// Rebuild makes changes without reporting their keys.
+// Rebuild makes changes without reporting their ids.
 func (t *Table[R, P]) Rebuild(change func()) {
-	changed := t.changed
-	t.changed = new(derived.Changed[derived.Key])
+	t.quiet = true
 	change()
-	t.changed = changed
-	changed.NoteAll()
+	t.quiet = false
+	for feed := range t.feeds.Range {
+		feed.(*derived.Changed[string]).KeepAll()
+	}
+}
+
+// Changes implements derived.Table.
+func (t *Table[R, P]) Changes() (*derived.Changed[string], func()) {
+	feed := new(derived.Changed[string])
+	t.feeds.Store(feed, nil)
+	return feed, func() { t.feeds.Delete(feed) }
 }
 
 // Keys returns all keys, sorted.
@@ -81,9 +79,13 @@ func (t *Table[R, P]) Keys() []derived.Key {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.sorted == nil {
-		t.sorted = slices.SortedFunc(maps.Keys(t.rows), derived.Key.Compare)
+		t.sorted = slices.SortedFunc(maps.Keys(t.rows), compare)
 	}
 	return t.sorted
+}
+
+func compare(a, b derived.Key) int {
+	return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.ID, b.ID))
 }
 
 // Available implements derived.Table.
@@ -94,54 +96,49 @@ func (t *Table[R, P]) Available() error {
 	return nil
 }
 
-// Row implements derived.Table.
-func (t *Table[R, P]) Row(key derived.Key) (*R, error) {
-	if err := t.Available(); err != nil {
-		return nil, err
-	}
+// Row returns a copy of a row, or nil.
+func (t *Table[R, P]) Row(key derived.Key) *R {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.Reads.Add(1); t.rows[key] == nil {
-		return nil, nil
+	if t.rows[key] == nil {
+		return nil
 	}
 	row := new(R)
-	return row, P(row).UnmarshalVT(t.rows[key])
+	_ = P(row).UnmarshalVT(t.rows[key]) // Put has encoded it
+	return row
+}
+
+// Rows implements derived.Table.
+func (t *Table[R, P]) Rows(id string) (rows []*R, err error) {
+	t.Reads.Add(1)
+	for p := range int32(partitions) {
+		if row := t.Row(derived.Key{Partition: p, ID: id}); row != nil {
+			rows = append(rows, row)
+		}
+	}
+	return rows, t.Available()
 }
 
 // Page implements derived.Table.
-func (t *Table[R, P]) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *R) error,
+func (t *Table[R, P]) Page(_ context.Context, from derived.Key, fn func(derived.Key, *R) error,
 ) (next derived.Key, err error) {
 	const pageRows = 50
 	keys := t.Keys()
-	i, _ := slices.BinarySearchFunc(keys, from, derived.Key.Compare)
+	i, _ := slices.BinarySearchFunc(keys, from, compare)
 	if keys = keys[i:]; len(keys) > pageRows {
 		keys, next = keys[:pageRows], keys[pageRows]
 	}
-	rows := make([]*R, len(keys))
-	for i, key := range keys {
-		if rows[i], err = t.Row(key); err != nil {
-			return next, err
-		}
-	}
-	retry.Pause(ctx, time.Duration(t.Delay.Load()))
-	for i, row := range rows {
-		if row != nil && err == nil {
-			err = fn(keys[i], row)
+	err = t.Available()
+	for _, key := range keys {
+		if row := t.Row(key); row != nil && err == nil {
+			t.Reads.Add(1)
+			err = fn(key, row)
 		}
 	}
 	return next, err
 }
 
 // Each scans the table, as the oracles do.
-func (t *Table[R, P]) Each(_ context.Context, fn func(id string, row *R)) error {
-	for _, key := range t.Keys() {
-		row, err := t.Row(key)
-		if err != nil {
-			return err
-		}
-		if row != nil {
-			fn(key.ID, row)
-		}
-	}
-	return nil
+func (t *Table[R, P]) Each(ctx context.Context, fn func(id string, row *R)) error {
+	return derived.Each(ctx, t, fn)
 }
