@@ -270,6 +270,7 @@ bench:
   peer: ""
   flink: ""
   beside: ""
+  clickhouse: ""
   profiles: ""
   clients: 0
   subs: 3
