@@ -14,6 +14,8 @@ spec:
     acls:
       - resource: {type: topic, name: "weir-alerts-table", patternType: literal}
         operations: [Read, DescribeConfigs]
+      - resource: {type: topic, name: "weir-archive", patternType: literal}
+        operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-assessments", patternType: literal}
         operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-audit", patternType: literal}
@@ -24,3 +26,5 @@ spec:
         operations: [Read, DescribeConfigs]
       - resource: {type: topic, name: "weir-orders-table", patternType: literal}
         operations: [Read, DescribeConfigs]
+      - resource: {type: group, name: "weir-clickhouse", patternType: literal}
+        operations: [Read]
