@@ -104,6 +104,22 @@ func TestSourcesOfABacklogDoNotDriftApart(t *testing.T) {
 	}
 }
 
+// The embedded broker holds an empty fetch for five seconds, so paused sources must resume before the slowest ends.
+func TestNobodyWaitsForTheLastFetchOfASource(t *testing.T) {
+	p := newPartition(&Runtime{spec: Spec{Sources: []string{"orders", "payments"}}}, 0)
+	source := func(topic string, at event.UnixMilli) *claim {
+		return &claim{topicPartition: topicPartition{topic, 0}, end: farBehind, largestFetch: 500,
+			recent: recentEvents{at: at, advance: day}}
+	}
+	p.claims = []*claim{source("orders", 10*day), source("payments", 20*day)}
+	for unread, want := range map[int64]event.UnixMilli{501: 11 * day, 500: 21 * day} {
+		p.claims[0].position = farBehind - unread
+		if got := p.slowest().limit(); got != want {
+			t.Errorf("with %d unread orders, the limit is day %d, want %d", unread, got/day, want/day)
+		}
+	}
+}
+
 func TestRecentEventsIgnoreOutliers(t *testing.T) {
 	var r recentEvents
 	read := func(n int, at event.UnixMilli) {

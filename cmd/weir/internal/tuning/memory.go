@@ -162,7 +162,7 @@ func (t Tuner) serverPercent(percent, garbage int) func(live int) int {
 // process then stays below 512 MB. A percentage couldn't ensure that, because Go keeps freed memory unless it has a
 // limit. The limit rises with the live heap, or a large heap would be collected constantly.
 const (
-	bulkLimit = 400 << 20
+	bulkLimit = 388 << 20
 	bulkGC    = 400
 )
 
