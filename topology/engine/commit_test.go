@@ -39,6 +39,10 @@ func TestLongBacklogIsCommittedInLargeTransactions(t *testing.T) {
 			t.Errorf("step %d: commits every %v, backlog is %v, want %v", i+1, g.interval(), g.backlog(), s.isLong)
 		}
 	}
+	next := &claim{topicPartition: topicPartition{"orders", 1}, end: 1}
+	if g.claims[next.topicPartition] = next; !g.inLongBacklog() {
+		t.Error("a partition that the first polls had no room for doesn't count")
+	}
 }
 
 // A row that changes many times in a transaction counts only once toward the memory limit.
