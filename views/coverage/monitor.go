@@ -24,7 +24,7 @@ type Orders interface {
 	Progress() query.Progress
 }
 
-// Without facts, a pass reads the whole table, so the pauses between passes grow with the time that one takes.
+// A pass takes longer the more orders there are, so the pauses between passes grow with its time.
 const (
 	passWithin = 2 * time.Minute
 	firstPause = 30 * time.Second
@@ -128,10 +128,10 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// scanTime returns how long a pass has scanned the table. With facts, one pass says nothing about the next.
+// scanTime returns how long a pass has taken for the work that grows with the orders.
 func (m *Monitor) scanTime(started time.Time) time.Duration {
 	if m.facts != nil {
-		return 0
+		return m.facts.took
 	}
 	return time.Since(started)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/internal/facts/stored"
 )
@@ -47,6 +48,13 @@ type activity struct {
 func (a *activity) add(e *table.Entry) {
 	a.slots[e.AtMs/slot.Milliseconds()] = true
 	a.lastMs = max(a.lastMs, cmp.Or(e.ArrivedAtMs, e.AtMs))
+}
+
+// hasHistory reports whether limits needs no slot that starts before a time.
+func (a *activity) hasHistory(since event.UnixMilli) bool {
+	slots := slices.Sorted(maps.Keys(a.slots))
+	first, _ := slices.BinarySearch(slots, int64(since)/slot.Milliseconds()+1)
+	return len(slots)-first > steadySlots && time.Duration(slots[len(slots)-1]-slots[first])*slot >= history
 }
 
 // limits returns the provider's longest usual gap, and the gap that makes it silent. Both are 0 if it has too few

@@ -34,6 +34,7 @@ type factsReader struct {
 	shapes *rule.Shapes                            // of that set
 	rows   derived.Memo[table.Order, []rowSummary] // by those shapes
 	usedAt time.Time
+	took   time.Duration // the queries of the last pass
 }
 
 // rowSummary is what the rules' coverage needs of a row.
@@ -119,13 +120,14 @@ func (f *factsReader) survey(ctx context.Context, providers []string) (s *survey
 	}
 	defer all.Close()
 	defer f.Budget.Pacer().Step(ctx)
-	s = newSurvey(providers)
+	s, started := newSurvey(providers), time.Now()
 	if err = s.orders.query(ctx, all, true); err == nil {
 		err = s.orderless.query(ctx, all, false)
 	}
 	if err == nil {
 		err = s.queryActivity(ctx, all)
 	}
+	f.took = time.Since(started)
 	return s, all.Behind, err
 }
 
@@ -165,19 +167,40 @@ func (s *survey) queryActivity(ctx context.Context, all *derived.Facts) error {
 	}
 	var q facts.Query
 	for _, name := range names {
-		q.Values = append(q.Values, derived.Value(facts.Max, stored.LastFrom(name)))
+		hasSent := derived.Compare(stored.LastFrom(name), facts.Greater, int64(0))
+		q.Values = append(q.Values, derived.Value(facts.Max, stored.LastFrom(name)),
+			derived.Value(facts.Max, stored.LastAt, hasSent))
 	}
 	groups, err := all.Query(ctx, q)
 	if err != nil {
 		return err
 	}
+	var since event.UnixMilli // usually early enough for each provider's limits
 	for _, g := range groups {
 		for i, name := range names {
-			s.activity[name].lastMs = int64(derived.Time(g.Values[i]))
+			s.activity[name].lastMs = int64(derived.Time(g.Values[2*i]))
+			if newest := derived.Time(g.Values[2*i+1]); newest != 0 {
+				from := newest.Add(-history - 3*day)
+				since = min(cmp.Or(since, from), from)
+			}
 		}
 	}
+	if since == 0 {
+		return nil
+	}
+	needsMore := func(name string) bool { return s.activity[name].lastMs != 0 && !s.activity[name].hasHistory(since) }
+	err = s.querySlots(ctx, all, facts.Period{From: int64(since)})
+	if err != nil || !slices.ContainsFunc(names, needsMore) {
+		return err
+	}
+	return s.querySlots(ctx, all, facts.Period{To: int64(since)})
+}
+
+// querySlots adds the providers' slots from at least the orders whose last event is in a period.
+func (s *survey) querySlots(ctx context.Context, all *derived.Facts, p facts.Period) error {
 	seen := map[string]bool{}
-	return all.Scan(ctx, facts.Read{Columns: []string{stored.Sent}, Words: true}, func(c []facts.Vector, row int32) {
+	read := facts.Read{Columns: []string{stored.Sent}, Words: true, Time: stored.LastAt, Period: p}
+	return all.Scan(ctx, read, func(c []facts.Vector, row int32) {
 		for word := range bytes.SplitSeq(c[0].Entry(c[0].Codes[row]), []byte{' '}) {
 			if len(word) == 0 || seen[string(word)] {
 				continue

@@ -84,7 +84,7 @@ func TestCostOfRepeatingLedgerAndCoverage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tier.Bubble(t, func(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
 		time.Sleep(time.Until(monday.Add(365 * days)))
 		s, mix := newShop(t, string(rules)), shop.Mix{}
 		for _, name := range shop.PatternNames() {
@@ -133,6 +133,9 @@ func TestCostOfRepeatingLedgerAndCoverage(t *testing.T) {
 		slices.Sort(took)
 		t.Logf("%d orders, %d fraudulent, %d matched, %d rows of alerts: %d bytes per order; CPU %v at first, then %v",
 			stored, l.Orders.Fraud, l.All.Matched, alerts, perOrder, first, took)
+		if first > 2600*time.Millisecond {
+			t.Errorf("the first answers took %v of CPU, want at most 2.6 s", first)
+		}
 		if median := took[len(took)/2]; median > 100*time.Millisecond {
 			t.Errorf("repeating took %v of CPU, want at most 0.1 s", median)
 		}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/internal/derived"
 	"weir/views/internal/derived/derivedtest"
 )
@@ -44,7 +43,7 @@ func (s *testShop) checkFacts(scanned *Ledger, from, to, ruleID string) {
 }
 
 func TestAnErasedCustomerLeavesTheMemos(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
 		s := newShop(t, testRules)
 		s.order("o", "ann", "100 EUR", 0, "pay dispute")
 		server := s.mirror()

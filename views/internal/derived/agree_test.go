@@ -21,7 +21,6 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/topology/testkit/ruletest"
-	"weir/topology/testkit/tier"
 	"weir/views/coverage"
 	"weir/views/internal/derived"
 	"weir/views/internal/derived/derivedtest"
@@ -50,6 +49,7 @@ type world struct {
 	*derivedtest.Server
 	*rand.Rand
 	t        *testing.T
+	now      func() time.Time
 	rules    *rule.Current
 	maturity time.Duration
 	types    []event.Type // that the shop sends
@@ -61,7 +61,7 @@ type world struct {
 
 func newWorld(t *testing.T, seed uint64) *world {
 	return &world{Server: derivedtest.Start(t), Rand: rand.New(rand.NewPCG(seed, 59)), t: t, base: "EUR",
-		rules: rule.NewCurrent(ruletest.Compile(t, fewRules)), maturity: time.Duration(seed%3) * day,
+		now: time.Now, rules: rule.NewCurrent(ruletest.Compile(t, fewRules)), maturity: time.Duration(seed%3) * day,
 		types: []event.Type{event.PaymentAttempted, event.PaymentFailed, event.PaymentDisputed, event.OrderCancelled,
 			event.PaymentRefunded, event.PaymentFraudWarning}}
 }
@@ -72,11 +72,11 @@ func (w *world) id() string { return fmt.Sprint("o", w.IntN(orderIDs)) }
 
 // when returns a time that may be late, or in the future.
 func (w *world) when() int64 {
-	return time.Now().Add(2*day - time.Duration(w.Int64N(int64(8*day)))).UnixMilli()
+	return w.now().Add(2*day - time.Duration(w.Int64N(int64(8*day)))).UnixMilli()
 }
 
 func (w *world) addEvent(o *table.Order, kind event.Type) {
-	e := &table.Entry{Type: uint32(kind), AtMs: w.when(), ArrivedAtMs: time.Now().UnixMilli() - w.Int64N(9999),
+	e := &table.Entry{Type: uint32(kind), AtMs: w.when(), ArrivedAtMs: w.now().UnixMilli() - w.Int64N(9999),
 		EventId: pick(w, "stripe:1", "shopify:1", "adyen:1", "1"), Reference: pick(w, "p1", "p2"), Currency: "EUR",
 		AmountMinor: 500, Imported: w.IntN(8) == 0, Undone: w.IntN(12) == 0, Attempt: kind == event.PaymentFailed,
 		Card: pick(w, nil, &table.Card{Fingerprint: "f"})}
@@ -157,7 +157,7 @@ func (w *world) Each(ctx context.Context, fn func(string, *table.Order)) error {
 func (w *world) Get(string) (*table.Order, int32, error) { return nil, 0, nil }
 
 func (w *world) Progress() query.Progress {
-	return query.Progress{Watermark: event.UnixMilli(time.Now().UnixMilli()), CaughtUpAt: time.Now()}
+	return query.Progress{Watermark: event.UnixMilli(w.now().UnixMilli()), CaughtUpAt: w.now()}
 }
 
 // start runs the ledger and coverage until ctx ends. Without facts, they scan.
@@ -170,7 +170,7 @@ func (w *world) start(ctx context.Context, tables *derived.Tables) (*ledger.Serv
 			for _, r := range w.answers {
 				fn(r, true)
 			}
-			return time.Now().Add(-9 * day), true, nil
+			return w.now().Add(-9 * day), true, nil
 		}})
 	monitor := coverage.NewMonitor(w, w.rules, []string{"shopify", "stripe"})
 	if tables != nil {
@@ -220,11 +220,15 @@ func (w *world) comparer() func(step string, after time.Duration) {
 			ctx, cancel := context.WithCancel(w.t.Context())
 			queried, scanned, stop = w.services(ctx, w.Derived), w.services(ctx, pick(w, nil, &withoutFacts)), cancel
 		}
-		got, want := append(queried(), "the end"), append(scanned(), "the end")
-		for i := range got {
-			if got[i] != want[i] {
-				w.t.Fatalf("%s, part %d:\nqueried %s\nscanned %s", step, i, got[i], want[i])
-			}
+		w.expectSame(step, queried(), scanned())
+	}
+}
+
+func (w *world) expectSame(step string, queried, scanned []string) {
+	queried, scanned = append(queried, "the end"), append(scanned, "the end")
+	for i := range queried {
+		if queried[i] != scanned[i] {
+			w.t.Fatalf("%s, part %d:\nqueried %s\nscanned %s", step, i, queried[i], scanned[i])
 		}
 	}
 }
@@ -237,7 +241,7 @@ func TestFactsAgreeWithScanning(t *testing.T) {
 	few, other := ruletest.Compile(t, fewRules), ruletest.Compile(t, otherRules)
 	sets := []*rule.Set{few, few, other, other, ruletest.Compile(t, string(shipped))}
 	for seed := range uint64(3) {
-		tier.Bubble(t, func(t *testing.T) {
+		derivedtest.Bubble(t, func(t *testing.T) {
 			w := newWorld(t, seed)
 			compare := w.comparer()
 			change := func() {
@@ -271,7 +275,7 @@ func TestFactsAgreeWithScanning(t *testing.T) {
 }
 
 func TestCoverageFindsItsSampleAmongManyOrders(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		compare := w.comparer()
 		for n := range 7000 {
@@ -292,6 +296,24 @@ func TestCoverageFindsItsSampleAmongManyOrders(t *testing.T) {
 	})
 }
 
+func TestCoverageReadsEnoughOfAProvidersHistory(t *testing.T) {
+	for _, apart := range []time.Duration{2 * time.Hour, 9 * time.Hour} { // four weeks have over 200 events, or fewer
+		derivedtest.Bubble(t, func(t *testing.T) {
+			w := newWorld(t, 1)
+			at := time.Now()
+			for n := range 1200 {
+				if at = at.Add(-apart); n%50 == 0 { // older gaps are longer, so each missing one shows
+					at = at.Add(-time.Duration(n) * 10 * time.Minute)
+				}
+				ms := at.UnixMilli()
+				w.Orders.Put(derived.Key{ID: fmt.Sprint(n)}, &table.Order{Created: true, CreatedAtMs: ms, LastAtMs: ms,
+					Entries: []*table.Entry{{Type: uint32(event.OrderCreated), AtMs: ms, EventId: "stripe:1"}}})
+			}
+			w.comparer()(fmt.Sprint(apart, " apart"), 0)
+		})
+	}
+}
+
 // ordinaryShop returns running services for a shop with 3,000 paid orders, of which one is disputed.
 func ordinaryShop(t *testing.T) (*world, *ledger.Service, *coverage.Monitor) {
 	w := newWorld(t, 1)
@@ -310,7 +332,7 @@ func ordinaryShop(t *testing.T) (*world, *ledger.Service, *coverage.Monitor) {
 }
 
 func TestOnlyNotableAndSampledRowsAreRead(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
 		w, accounts, monitor := ordinaryShop(t)
 		ask := func(ledgerReads, coverageReads int64) {
 			t.Helper()
@@ -336,7 +358,7 @@ func TestOnlyNotableAndSampledRowsAreRead(t *testing.T) {
 }
 
 func TestPartialFactsAreNeverShownAsComplete(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
 		w, accounts, monitor := ordinaryShop(t)
 		outcomes := &labels.Service{Orders: w, Derived: w.Derived, Maturity: day}
 		ask := func() (note string, isPartial bool, err error) {

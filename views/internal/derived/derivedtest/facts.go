@@ -7,8 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/internal/derived"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/store"
@@ -34,6 +36,14 @@ type record struct {
 	derived.Key
 	row        *table.Order // only of an archived order
 	isArchived bool
+}
+
+// Bubble runs a test in virtual time, and then lets the goroutines of its stores end.
+func Bubble(t *testing.T, test func(*testing.T)) {
+	tier.Bubble(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(2 * time.Second) }) // LevelDB drains a pool for a second after it is closed
+		test(t)
+	})
 }
 
 // Start returns empty tables.
