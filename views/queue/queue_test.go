@@ -21,6 +21,7 @@ import (
 	"weir/topology/lists"
 	"weir/topology/rulebook"
 	"weir/topology/table"
+	"weir/topology/testkit/tier"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/queue/queuetest"
@@ -442,4 +443,42 @@ func TestDecidedCasesReleaseMemory(t *testing.T) {
 	if t.Logf("%d bytes freed for each case", freed); freed < 1000 {
 		t.Error("want at least 1,000")
 	}
+}
+
+// lazyTables notes when the service asks for current links.
+type lazyTables struct {
+	queuetest.Tables
+	hurried atomic.Bool
+}
+
+func (l *lazyTables) Hurry() { l.hurried.Store(true) }
+
+func TestLinksAreHurriedOnlyForOpenCasesAndReaders(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		tables := new(lazyTables)
+		s := &shop{Tables: &tables.Tables, t: t, service: queue.New(queue.Config{Tables: tables,
+			Exchange: func() (query.Exchange, error) { return query.Exchange{Base: "EUR"}, nil }})}
+		go s.service.Run(t.Context())
+		s.suspect("open", "fa", 1, 1)
+		s.put(queuetest.Decide(s.suspect("closed", "fb", 1, 1), "d", alert.Close, "ann", minute(2)))
+		s.sync()
+		time.Sleep(2 * time.Minute)
+		order := func(id string) func() {
+			return func() { s.PutOrder("o-"+id, queuetest.Order("c-"+id, "f-"+id, 2, minute(1))) }
+		}
+		snapshot := func() { _, _ = s.service.Snapshots()(t.Context()) }
+		for _, step := range []struct {
+			name string
+			do   func()
+			want bool
+		}{{"an unrelated order", order("other"), false}, {"a closed case's order", order("closed"), false},
+			{"webhooks", snapshot, false}, {"an open case's order", order("open"), true},
+			{"a reader", func() { _, _ = s.service.State(t.Context()) }, true}} {
+			tables.hurried.Store(false)
+			step.do()
+			if time.Sleep(time.Second); tables.hurried.Load() != step.want {
+				t.Errorf("after %s: want hurried to be %t", step.name, step.want)
+			}
+		}
+	})
 }

@@ -121,6 +121,7 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
 	defer func() { u.allAlerts = err != nil }()
 	if !u.allAlerts && !c.AllAlerts {
+		slices.Sort(c.Alerts) // neighbours share a block on disk
 		for _, entity := range c.Alerts {
 			row, err := u.cfg.Tables.Alerts(entity)
 			if err != nil {
