@@ -87,8 +87,8 @@ func TestClickHouseEqualsTheEmbeddedStoreAfterKills(t *testing.T) {
 		server.Intercept(nil)
 	}
 	send := func(kind, order string, ago time.Duration, fields string) {
-		sendKeyed(t, cl, [][]byte{fmt.Appendf(nil, `{"id":"%[1]s-%[3]d","type":%[1]q,"order_id":%[2]q,"time":%[3]d,`+
-			`"currency":"EUR",%[4]s}`, kind, order, time.Now().Add(-ago).UnixMilli(), fields)})
+		sendKeyed(t, cl, [][]byte{fmt.Appendf(nil, `{"id":"%[1]s-%[3]s","type":%[1]q,"order_id":%[2]q,"time":%[3]q,`+
+			`"currency":"EUR",%[4]s}`, kind, order, time.Now().Add(-ago).Format(time.RFC3339Nano), fields)})
 	}
 
 	expireOrders(t, cl)

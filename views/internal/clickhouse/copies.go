@@ -204,15 +204,14 @@ func (db *DB) readLinks(ctx context.Context, d directory, ids []string) (map[str
 // Other writers may change those at the same time. Each looks again after it has written, so the last one sees it all.
 func (db *DB) settle(ctx context.Context, before directory, shared map[string]bool, by map[string]*Record) error {
 	const maxRounds = 20
-	ids, sharedLinks := slices.Collect(maps.Keys(by)), map[string]bool{}
+	ids, sharedLinks := slices.Collect(maps.Keys(shared)), map[string]bool{}
 	for range maxRounds {
 		d, err := db.lookUp(ctx, ids)
 		if err != nil {
 			return err
 		}
-		ids = slices.DeleteFunc(ids, func(id string) bool { return !shared[id] && len(d[id]) < 2 })
 		for _, id := range ids {
-			shared[id], sharedLinks[id] = true, sharedLinks[id] || rowsIn(d[id]) > 1 || rowsIn(before[id]) > 1
+			sharedLinks[id] = sharedLinks[id] || rowsIn(d[id]) > 1 || rowsIn(before[id]) > 1
 		}
 		if ids, err = db.correct(ctx, d, ids, sharedLinks, by); err != nil || len(ids) == 0 {
 			return err

@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"context"
 	"slices"
+	"time"
 )
 
 // origin is a row of the changelog, or a record of the archive.
@@ -97,6 +98,23 @@ func (db *DB) lookUp(ctx context.Context, ids []string) (directory, error) {
 		}
 	}
 	return d, nil
+}
+
+// addRaced adds to shared the ids for which several origins have written entries since a time, or shortly before. It
+// reads only recent rows, which costs a small part of a lookup.
+func (db *DB) addRaced(ctx context.Context, shared map[string]bool, ids []string, since time.Time) error {
+	sql := "SELECT order_id FROM " + db.IDs() + " WHERE order_id IN {ids:Array(String)} AND " +
+		"written >= now() - {seconds:UInt32} GROUP BY order_id HAVING uniqExact(source, archive) > 1"
+	for _, chunk := range Chunks(ids) {
+		seconds := int((time.Since(since) + 2*writeTimeout).Seconds()) // a row is stamped before its insert ends
+		if err := db.Query(ctx, sql, Params{"ids": chunk, "seconds": seconds}, func(row []Value) error {
+			shared[row[0].String()] = true
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // originOf reads the columns that start a row: the order's id, source and archive.

@@ -117,7 +117,8 @@ func newLayout(schema *facts.Schema) layout {
 		key: "entity, at, order_id, source", indexed: []string{"by_offset", "written"},
 		columns: append([]column{{"entity", "String"}, {"at", "Int64"}, {"order_id", "String"}, {"source", "Int32"}},
 			stamp...)}
-	l.ids = table{name: "ids", granule: 256, shardKey: "order_id", key: "order_id, source, archive",
+	l.ids = table{name: "ids", granule: 64, shardKey: "order_id", key: "order_id, source, archive",
+		indexed: []string{"written"},
 		columns: []column{{"order_id", "String"}, {"source", "Int32"}, {"archive", "String"}, {"version", "UInt64"},
 			{"state", "UInt8"}, {"has_order", "UInt8"}, {"created", "Array(Int64)"}, {"twins", "Array(Int32)"},
 			{"entities", "Array(String)"}, {"times", "Array(Int64)"}}}

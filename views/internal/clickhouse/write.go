@@ -64,7 +64,8 @@ func (w *Writer) Write(ctx context.Context, records []Record) error {
 		p := w.Positions[records[i].Source]
 		p.Changed = p.Version
 	}
-	d, err := w.announce(ctx, changes, slices.Collect(maps.Keys(by)))
+	ids, began := slices.Collect(maps.Keys(by)), time.Now()
+	d, err := w.announce(ctx, changes, ids)
 	if err != nil {
 		return err
 	}
@@ -80,6 +81,9 @@ func (w *Writer) Write(ctx context.Context, records []Record) error {
 		return err
 	}
 	if err := w.insertLinks(ctx, changes); err != nil {
+		return err
+	}
+	if err := w.db.addRaced(ctx, shared, ids, began); err != nil {
 		return err
 	}
 	if err := w.db.settle(ctx, d, shared, by); err != nil {

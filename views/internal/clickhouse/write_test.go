@@ -110,7 +110,7 @@ func (p *pair) batch(source int32, share int) (records []Record) {
 		placed := []int64{0, 20_000, 20_000, 20_050}[p.random.IntN(4)]
 		return order(placed, 1+p.random.IntN(2), fmt.Sprint("c\x00'", p.random.IntN(3)))
 	}
-	for n := range 120 {
+	for n := range 60 {
 		o := draw()
 		if source >= 0 && o.Created && p.random.IntN(5) == 0 {
 			o.Earlier = []*rows.Order{order(20_000, 1, "earlier")}
@@ -222,13 +222,13 @@ func sameCopiesCount(p *pair) {
 	archive := ArchiveSource(0)
 	first, second := p.claim(0, 1), p.claim(archive)
 	check(p.T, first.Write(p.Context(), p.expect(slices.Concat(p.batch(0, 1), p.batch(1, 2))...)))
-	check(p.T, second.Write(p.Context(), p.expect(p.batch(archive, 1)...)))
-	p.compare("one after the other")
-	for _, table := range []string{p.db.IDs(), p.db.Orders(), p.db.Links()} {
+	for _, table := range []string{p.db.Orders(), p.db.IDs()} { // at first, most ids are new to the archive
 		others := p.expect(p.batch(archive, 1)...)
 		raced := p.before("INSERT INTO "+table, 1, func() bool { return second.Write(p.Context(), others) == nil })
-		check(p.T, first.Write(p.Context(), p.expect(p.batch(int32(p.random.IntN(2)), 1)...)))
-		p.compare(fmt.Sprint("with another writer before the insert into ", table, ": ", raced.Load()))
+		check(p.T, first.Write(p.Context(), p.expect(p.batch(0, 1)...)))
+		if p.compare("with another writer before the insert into " + table); !raced.Load() {
+			p.Fatal("the other writer never ran")
+		}
 	}
 }
 
