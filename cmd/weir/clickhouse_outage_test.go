@@ -74,7 +74,7 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 		"customers/c-unknown"} {
 		isRefused(http.MethodGet, "/v1/"+path, "")
 	}
-	isRefused(http.MethodPost, "/v1/lists/block/entries", `{"kind":"email","values":["ann@example.com"],"reason":"x"}`)
+	isRefused(http.MethodPost, "/v1/lists/block/entries", `{"kind":"email","values":["ann@example.com"],"author":"x"}`)
 	server.awaitAnswer("", "/v1/search?q=o-a", `"id":"o-a".*"partial":true`)
 
 	clickhouse.SetAway(false)

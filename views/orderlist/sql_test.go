@@ -19,6 +19,7 @@ import (
 	"weir/topology/testkit/eventtest"
 	"weir/views/internal/clickhouse"
 	"weir/views/internal/clickhouse/source"
+	"weir/views/orderlist"
 	"weir/views/query"
 	"weir/views/sink"
 )
