@@ -47,6 +47,7 @@ type factsFeed struct {
 
 	admin              *kadm.Client
 	consumer           *kgo.Client
+	skipsChangelog     bool // the view supplies its records; see takeFollowed
 	at                 factsCheckpoint
 	batch              factsBatch
 	replaced           replacedRecords // set only during a long round
@@ -244,6 +245,9 @@ func (f *factsFeed) openConsumer() (err error) {
 	f.closeConsumer()
 	from := map[string]map[int32]kgo.Offset{}
 	for _, p := range f.at.Positions {
+		if f.skipsChangelog && p.Topic == f.orders.table {
+			continue
+		}
 		if from[p.Topic] == nil {
 			from[p.Topic] = map[int32]kgo.Offset{}
 		}
@@ -265,6 +269,9 @@ func (f *factsFeed) closeConsumer() {
 
 // drain reads each partition up to its End, or until no more records arrive.
 func (f *factsFeed) drain(ctx context.Context) error {
+	if err := f.takeFollowed(ctx); err != nil {
+		return err
+	}
 	var noWait context.Context // nil returns only what has already arrived
 	fetches := f.consumer.PollFetches(noWait)
 	fetches.EachPartition(func(fetched kgo.FetchTopicPartition) {

@@ -45,7 +45,7 @@ var stores = []store{
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir/internal/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
-		topology/tracing views.remoteLinks
+		topology/tracing views.remoteLinks views.followedRecords
 		views.feeds views.LinkFeed views/internal/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/internal/questions.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
