@@ -56,19 +56,18 @@ func newPending() *pending { return &pending{wake: make(chan struct{}, 1)} }
 func (p *pending) RowChanged(key string) {
 	group := groupOf(key)
 	p.mu.Lock()
-	if !p.changed.All {
-		if p.changed.Groups == nil {
-			p.changed.Groups = make(map[string]struct{})
-		}
-		if _, ok := p.changed.Groups[group]; !ok {
-			if len(p.changed.Groups) >= pendingBound {
-				p.changed.All, p.changed.Groups = true, nil
-			} else {
-				p.changed.Groups[strings.Clone(group)] = struct{}{}
-			}
-		}
+	defer p.mu.Unlock()
+	if _, isNoted := p.changed.Groups[group]; isNoted || p.changed.All {
+		return // waking the hub for each row would cost more than storing the row
 	}
-	p.mu.Unlock()
+	if p.changed.Groups == nil {
+		p.changed.Groups = make(map[string]struct{})
+	}
+	if len(p.changed.Groups) >= pendingBound {
+		p.changed.All, p.changed.Groups = true, nil
+	} else {
+		p.changed.Groups[strings.Clone(group)] = struct{}{}
+	}
 	p.signal()
 }
 
