@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
+	"weir/topology/assessment"
 	risk "weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
@@ -96,6 +97,7 @@ type recording struct {
 
 	watched map[string]time.Time // orders to judge again, and when their rows last changed
 	judged  *idFilter            // once a scan has ended, a harmless answer can only affect these
+	fresh   map[string]bool      // judged since an entity was last queued, so its other entities needn't queue it again
 	pending map[string]unrecorded
 	batch   []*kgo.Record
 	rules   *rule.Set
@@ -113,7 +115,7 @@ func newRecording(r *Recorder, tables recordedTables) *recording {
 	return &recording{Recorder: r, tables: tables, needsScan: true, urgent: queue{}, suspect: queue{},
 		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
 		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
-		collectedAt: now, testedAt: now}
+		fresh: map[string]bool{}, collectedAt: now, testedAt: now}
 }
 
 func (t *recording) news() []queue {
@@ -166,6 +168,7 @@ func (t *recording) collect(now time.Time) bool {
 			continue
 		}
 		t.add(t.entries, since, entity)
+		clear(t.fresh)
 		if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
 			t.add(t.urgent, since, id)
 		} else { // an entity's row has only the orders that some feature needs
@@ -203,7 +206,9 @@ func (t *recording) collectAlerts(since time.Time) {
 		return
 	}
 	since = t.newsTime(since, true)
-	t.add(t.entities, since, decided...)
+	if t.add(t.entities, since, decided...); len(decided) > 0 {
+		clear(t.fresh)
+	}
 	t.add(t.hits, since, hit...)
 	t.add(t.urgent, since, slices.DeleteFunc(matched, t.isWatched)...)
 }
@@ -283,7 +288,7 @@ func drain(keys queue, deadline time.Time, handle func(key string, newsAt time.T
 func (t *recording) expandBy(affected func(entity string) ([]string, error)) func(string, time.Time) error {
 	return func(entity string, newsAt time.Time) error {
 		ids, err := affected(entity)
-		t.add(t.suspect, newsAt, ids...)
+		t.add(t.suspect, newsAt, slices.DeleteFunc(ids, func(id string) bool { return t.fresh[id] })...)
 		return err
 	}
 }
@@ -355,6 +360,9 @@ func (t *recording) judge(id string, newsAt time.Time) error {
 		newsAt = cmp.Or(newsAt, q[id])
 		delete(q, id)
 	}
+	if len(t.entities)+len(t.entries) > 0 && len(t.fresh) < maxRecorded {
+		t.fresh[id] = true
+	}
 	lastMs := risk.ChangeAt(row, risk.Ever).GetAtMs()
 	if !p.newsAt.IsZero() && lastMs != p.afterMs {
 		t.delays.Observe(now.Sub(p.newsAt).Seconds())
@@ -369,7 +377,10 @@ func (t *recording) judge(id string, newsAt time.Time) error {
 	}
 	if what := fmt.Sprint(c.Status, c.CheckedToMs, lastMs); what != p.what {
 		p = unrecorded{what: what, afterMs: lastMs, newsAt: cmp.Or(p.newsAt, newsAt), since: now}
-		t.add(t.hits, p.newsAt, table.OrderEntity(id)) // its earlier orders may follow
+		// Its earlier orders may follow. They don't follow a block entry, and a confirmed alert has queued them itself.
+		if c.Status != string(risk.Held) || c.Source != assessment.FromAnalyst && c.Source != assessment.FromList {
+			t.add(t.hits, p.newsAt, table.OrderEntity(id))
+		}
 	}
 	// Before a dispatch raises an alert, wait for a release that may be on its way.
 	if !now.Before(p.due) && (c.CheckedToMs == 0 || t.tables.caughtUpAt().After(p.since)) {

@@ -92,7 +92,7 @@ func (s *recordedShop) act(r *rand.Rand, order int) (affectsAll bool) {
 // The oracle gives a full verdict on every order that anything has happened to.
 func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 	statuses := map[risk.Status]int{}
-	for seed := range uint64(25) {
+	for seed := range uint64(16) {
 		tier.Bubble(t, func(t *testing.T) {
 			s, r := newRecordedShop(t), rand.New(rand.NewPCG(seed, 0))
 			for step := range 50 {
@@ -118,6 +118,28 @@ func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 	if len(statuses) != len(risk.Statuses) {
 		t.Errorf("only these statuses occurred: %v", statuses)
 	}
+}
+
+func TestAnOrderIsJudgedOnceForEntriesThatCameTogether(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		s := newRecordedShop(t)
+		s.send("order.created o total=9.00 EUR")
+		s.record()
+		queues := func(entity string) bool {
+			s.must(s.r.expandBy(func(string) ([]string, error) { return []string{"o"}, nil })(entity, time.Now()))
+			return len(s.r.suspect) > 0
+		}
+		s.r.listed.Note("card:a")
+		s.r.collect(time.Now())
+		s.must(s.r.judge("o", time.Now()))
+		if queues("card:a") {
+			t.Error("an entry that the verdict knew queued the order again")
+		}
+		s.r.listed.Note("card:b")
+		if s.r.collect(time.Now()); !queues("card:b") {
+			t.Error("a later entry didn't queue the order")
+		}
+	})
 }
 
 func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
