@@ -28,6 +28,9 @@ var (
 
 // Of returns a key for each of an order's entities, and one for its number unless that is its id.
 func Of(id string, row *table.Order) (keys [][]byte) {
+	if row == nil {
+		return nil
+	}
 	entities, use := links.Entities(row), links.Use{Order: id, AtMs: links.TimeOf(row)}
 	if number := row.GetNumber(); number != "" && number != id {
 		entities = append(entities, OfNumber(number))
