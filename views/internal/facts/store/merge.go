@@ -22,10 +22,11 @@ const (
 )
 
 // An order changes for some days, until it is delivered, and each change leaves a dead copy behind. Merging its segment
-// before then would write most rows for nothing. But many small segments slow down scans.
+// before then would write most rows for nothing. But many small segments slow down scans, and so do dead orders.
 const (
 	youngMs         = 7 * 24 * 60 * 60 * 1000 // before the newest order
-	youngMergeWidth = 16
+	youngMergeWidth = 12
+	deadMergeWidth  = 4 // if most of their orders are dead
 )
 
 // trimOverlays writes the largest overlays as files, until all together are within the limit, and each within half.
@@ -69,17 +70,18 @@ func (s *Store) merge(youngFor int64) (merged bool, err error) {
 	return merged, err
 }
 
-// dueMerge returns a range of segments that is worth rewriting: several of similar size, or one with many dead orders.
-// The result must be well above the largest part, so that an order is rewritten only a few times.
+// dueMerge returns a range of segments that is worth rewriting: several of similar size, or some with mostly dead
+// orders. In the first case, the result must be well above the largest part, so that an order is rewritten only a few
+// times.
 func (e *edit) dueMerge(youngSince int64) (from, to int) {
 	for from, first := range e.segments {
-		orders, rows, largest, size, isYoung := 0, 0, 0, int64(0), false
+		orders, dead, rows, largest, size, isYoung := 0, 0, 0, 0, int64(0), false
 		for n, g := range e.segments[from:] {
 			if g.isOverlay() || g.Span != first.Span {
 				break
 			}
 			orders, largest, size = orders+g.Orders-g.dead, max(largest, g.Orders-g.dead), size+g.bytes()
-			rows += max(g.Files[facts.Items].Rows, g.Files[facts.Events].Rows)
+			dead, rows = dead+g.dead, rows+max(g.Files[facts.Items].Rows, g.Files[facts.Events].Rows)
 			if orders > e.segmentOrders || rows > segmentRows || size > segmentBytes {
 				break
 			}
@@ -89,7 +91,7 @@ func (e *edit) dueMerge(youngSince int64) (from, to int) {
 			if isYoung = isYoung || g.created(e.schema).To > youngSince; isYoung {
 				isDue = isWide && isLarge || n+1 >= youngMergeWidth
 			}
-			if isDue && largest*5 <= orders*3 {
+			if isDue && largest*5 <= orders*3 || dead > orders && n+1 >= deadMergeWidth {
 				to = from + n + 1
 			}
 		}
@@ -103,11 +105,7 @@ func (e *edit) dueMerge(youngSince int64) (from, to int) {
 // isWasteful reports whether a segment has so many dead orders that it is worth rewriting alone. A small one in a
 // current span isn't, because it will soon be merged.
 func (e *edit) isWasteful(g *segment, youngSince int64) bool {
-	hasMany := g.dead > e.segmentOrders/4
-	if g.created(e.schema).To > youngSince {
-		return g.dead == g.Orders || hasMany && g.dead*4 > g.Orders*3
-	}
-	return g.dead == g.Orders || (hasMany || g.Span < spanOf(youngSince)) && g.dead*2 > g.Orders
+	return g.dead == g.Orders || g.dead*2 > g.Orders && (g.dead > e.segmentOrders/8 || g.Span < spanOf(youngSince))
 }
 
 func (g *segment) bytes() (n int64) {
