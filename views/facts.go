@@ -33,7 +33,7 @@ type Facts struct {
 
 	progress    atomic.Pointer[factsProgress]
 	hurry       chan struct{} // somebody waits for the feed
-	isAsked     atomic.Bool   // a person does, which also shortens its wait for history
+	isAsked     atomic.Bool   // a user's request is waiting, which shortens the wait for history
 	purgeWanted atomic.Pointer[string]
 	rebuilds    atomic.Int64
 	// lacksArchive is set while the store may have deleted expired orders without having their archived copies.

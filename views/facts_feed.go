@@ -57,6 +57,7 @@ type factsFeed struct {
 	tableRuns          int64
 	checkedAt, savedAt time.Time
 	warnedAt, deniedAt time.Time
+	movedAt            time.Time // when the table last showed new records
 }
 
 func (f *factsFeed) run(ctx context.Context) error {
@@ -169,8 +170,8 @@ func (f *factsFeed) round(ctx context.Context) error {
 // noteVisible makes the round include everything that the orders table shows.
 func (f *factsFeed) noteVisible() {
 	for partition, offset := range f.orders.Visible() {
-		if p := f.at.position(f.orders.table, int32(partition)); p != nil {
-			p.End = max(p.End, offset)
+		if p := f.at.position(f.orders.table, int32(partition)); p != nil && offset > p.End {
+			p.End, f.movedAt = offset, time.Now()
 		}
 	}
 }
@@ -375,7 +376,7 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	wasComplete := f.isComplete
 	if isCaughtUp {
 		f.isComplete, f.replaced, f.hasGaps = true, nil, false
-		f.isLoading = f.isLoading && f.orders.hasHistoryWaiting()
+		f.isLoading = f.isLoading && f.orders.hasHistoryWaiting() && time.Since(f.movedAt) < factsRest
 	}
 	if f.changed != nil && wasComplete && len(changes) > 0 {
 		f.changed(changes) // first, so that whoever waits for the store finds them in its feed

@@ -57,24 +57,24 @@ func (f *factsFeed) awaitHistory(ctx context.Context) {
 		s.tombstones = min(s.tombstones, p.Tombstones)
 	}
 	f.noteVisible()
-	lag, movedAt := f.at.lag(), start
+	lag, hasNews := f.at.lag(), true
 	s.isArriving = lag >= factsBurst && (f.isLoading || engine.InBulk()) && f.orders.isInThePast()
 	for tick := time.Tick(time.Second); ctx.Err() == nil; {
 		s.isWaiting, s.isAsked = f.orders.hasHistoryWaiting(), f.isAsked.Load()
-		s.waited, s.quiet = time.Since(start), time.Since(movedAt)
+		s.waited, s.quiet = time.Since(start), time.Since(f.movedAt)
 		if !s.mustWait() || !f.isComplete || f.hasUrgentWork() {
 			return
 		}
-		f.closeConsumer() // what it has fetched may be compacted meanwhile
-		f.isLoading = true
-		f.publish()
+		f.closeConsumer()                // what it has fetched may be compacted meanwhile
+		if f.isLoading = true; hasNews { // each report makes the waiters send another hurry
+			f.publish()
+		}
 		select {
 		case <-tick:
-			if f.noteVisible(); f.at.lag() > lag {
-				movedAt = time.Now()
-			}
-			s.isArriving, lag = f.at.lag()-lag >= factsBurst && f.orders.isInThePast(), f.at.lag()
+			f.noteVisible()
+			s.isArriving, lag, hasNews = f.at.lag()-lag >= factsBurst && f.orders.isInThePast(), f.at.lag(), true
 		case <-f.hurry:
+			hasNews = false
 		case <-ctx.Done():
 		}
 	}

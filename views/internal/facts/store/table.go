@@ -14,8 +14,8 @@ import (
 var linkColumns = [len(facts.Tables)]facts.Column{{Name: "_serial", Kind: facts.Number},
 	{Name: "_items", Kind: facts.Number}, {Name: "_events", Kind: facts.Number}}
 
-// alwaysStored are the columns that nearly every query reads. They are repeated after all, so that most scans need only
-// one file.
+// alwaysStored are the columns that nearly every query reads. Every table stores its own copy of them, so that most
+// scans need only one file.
 var alwaysStored = []string{facts.CreatedAt, facts.Currency, "created", facts.Deleted}
 
 // table says which of a table's columns are stored with it.
