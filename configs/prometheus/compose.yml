@@ -10,3 +10,5 @@ scrape_configs:
     authorization: {credentials_file: /run/weir/token}
     static_configs:
       - targets: [process:8080, serve:8080]
+    dns_sd_configs: # finds nothing without compose.clickhouse.yaml
+      - {names: [clickhouse-sink], type: A, port: 8080}

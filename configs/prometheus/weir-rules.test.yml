@@ -245,6 +245,19 @@ tests:
             value: 1
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 50m}
 
+  - name: a purge of ClickHouse that is overdue
+    interval: 1m
+    input_series:
+      - {series: 'weir_sink_last_purge_timestamp_seconds{instance="a"}', values: '60x1700'}
+      - {series: 'weir_sink_last_purge_timestamp_seconds{instance="b"}', values: '0x1700'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="WeirSinkFails"}', eval_time: 25h}
+      - expr: ALERTS{alertname="WeirSinkFails"}
+        eval_time: 27h
+        exp_samples:
+          - labels: 'ALERTS{alertname="WeirSinkFails", alertstate="firing", instance="a", severity="ticket"}'
+            value: 1
+
   - name: a sink whose database is away, and one that had to retry once
     interval: 1m
     input_series:

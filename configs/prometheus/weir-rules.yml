@@ -170,7 +170,9 @@ groups:
           runbook: 'docs/runbook.md#weirfactsincomplete'
 
       - alert: WeirSinkFails
-        expr: sum by (instance) (increase(weir_sink_failures_total[15m])) > 0
+        expr: >-
+          sum by (instance) (increase(weir_sink_failures_total[15m])) > 0
+          or time() - max by (instance) (weir_sink_last_purge_timestamp_seconds > 0) > 26 * 3600
         for: 20m # a single failure keeps the expression true for 15m
         labels: {severity: ticket}
         annotations:

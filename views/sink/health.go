@@ -9,7 +9,7 @@ import (
 // Health holds a sink's readiness for /readyz, and its Prometheus metrics.
 type Health struct {
 	Records, Rows, Skipped, Refills, Failures prometheus.Counter
-	Lag, Written                              prometheus.Gauge
+	Lag, Written, Purged                      prometheus.Gauge
 
 	mu  sync.Mutex
 	ok  bool
@@ -33,9 +33,11 @@ func NewHealth(reg prometheus.Registerer, why string) *Health {
 		Failures: counter("failures_total", "Errors that made the sink stop and retry."),
 		Lag:      gauge("lag_records", "Records not yet stored."),
 		Written:  gauge("last_write_timestamp_seconds", "Time of the last transaction."),
+		Purged: gauge("last_purge_timestamp_seconds",
+			"Start of the last complete purge of ClickHouse; 0 on instances that don't purge."),
 	}
 	if reg != nil {
-		reg.MustRegister(h.Records, h.Rows, h.Skipped, h.Refills, h.Failures, h.Lag, h.Written)
+		reg.MustRegister(h.Records, h.Rows, h.Skipped, h.Refills, h.Failures, h.Lag, h.Written, h.Purged)
 	}
 	return h
 }

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"weir/topology/client"
@@ -37,6 +38,7 @@ type DB struct {
 	cfg                    sink.ClickHouse
 	server, user, database string
 	http                   *http.Client
+	replicas               atomic.Int64 // of each shard; set by Create
 	layout
 }
 
@@ -141,7 +143,8 @@ func (db *DB) insert(ctx context.Context, t *table, rows []byte) error {
 	sql := fmt.Sprintf("INSERT INTO %s (%s) FORMAT RowBinary", db.nameOf(t), namesOf(t.columns))
 	settings := url.Values{"query": {sql}, "async_insert": {"0"}, "max_partitions_per_insert_block": {"0"}}
 	if db.cfg.Cluster != "" {
-		maps.Copy(settings, url.Values{"distributed_foreground_insert": {"1"}, "insert_quorum": {"auto"}})
+		maps.Copy(settings, url.Values{"distributed_foreground_insert": {"1"},
+			"insert_quorum": {fmt.Sprint(db.replicas.Load())}}) // all, so that no lookup can miss a row
 	}
 	return db.post(ctx, settings, "application/octet-stream", rows, nil)
 }

@@ -133,6 +133,7 @@ func (db *DB) Claim(ctx context.Context, sources ...int32) (*Writer, error) {
 		if p == nil {
 			p = new(Position)
 		}
+		p.Version = max(p.Version, time.Now().UnixMilli()<<20) // in case the database was dropped
 		p.Version += versionStep * (1<<10 + rand.Int64N(1<<24))
 		p.Claim, w.Positions[source] = p.Version, p
 	}

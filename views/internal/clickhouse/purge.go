@@ -13,10 +13,10 @@ const (
 	purgeTimeout = 12 * time.Hour
 )
 
-// Purge removes replaced and deleted rows from the disks, unless the last purge began less than every ago. It keeps
+// Purge removes replaced and deleted rows from the disks, unless the last purge started within the interval. It keeps
 // the deletion marks of the last grace, which must be well above writeTimeout, or a late insert could undo a deletion.
 // It also drops the tables of other layouts that no sink has written to for that long.
-func (db *DB) Purge(ctx context.Context, every, grace time.Duration) (didRun bool, err error) {
+func (db *DB) Purge(ctx context.Context, interval, grace time.Duration) (didRun bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
 	var now, last int64
@@ -25,7 +25,7 @@ func (db *DB) Purge(ctx context.Context, every, grace time.Duration) (didRun boo
 		now, last = row[0].Number, row[1].Number
 		return nil
 	})
-	if err != nil || now-last < int64(every.Seconds()) {
+	if err != nil || now-last < int64(interval.Seconds()) {
 		return false, err
 	}
 	before := now - int64(grace.Seconds())
@@ -33,18 +33,63 @@ func (db *DB) Purge(ctx context.Context, every, grace time.Duration) (didRun boo
 		return false, err
 	}
 	for _, t := range []*table{&db.orders, &db.links, &db.ids} {
-		name := db.qualify(db.localName(t)) + db.onCluster()
-		// A mark may go only after it was merged with the rows that it deletes, so a merge that can't run must fail.
-		for _, sql := range []string{"OPTIMIZE TABLE " + name + " FINAL",
-			fmt.Sprintf("ALTER TABLE %s DELETE WHERE state = %d AND written < toDateTime(%d)", name, deleted, before)} {
-			settings := url.Values{"optimize_throw_if_noop": {"1"}, "optimize_skip_merged_partitions": {"1"},
-				"alter_sync": {"2"}, "mutations_sync": {"2"}, "distributed_ddl_task_timeout": {"-1"}}
-			if err := db.run(ctx, sql, nil, settings, nil); err != nil {
-				return false, err
-			}
+		if err := db.purgeTable(ctx, t, before); err != nil {
+			return false, err
 		}
 	}
 	return true, db.insert(ctx, &db.progress, buffer{}.int32(purgeSource).int64(now).text(""))
+}
+
+// PurgedAt returns when the last complete purge started or, before the first, when the tables were created.
+func (db *DB) PurgedAt(ctx context.Context) (at time.Time, err error) {
+	sql := fmt.Sprintf("SELECT greatest(toInt64(metadata_modification_time), (SELECT toInt64(max(version)) FROM %s "+
+		"WHERE source = %d)) FROM system.tables WHERE database = {database:String} AND name = {name:String}",
+		db.nameOf(&db.progress), purgeSource)
+	err = db.Query(ctx, sql, Params{"database": db.database, "name": db.progress.name + db.suffix},
+		func(row []Value) error {
+			at = time.Unix(row[0].Number, 0)
+			return nil
+		})
+	return at, err
+}
+
+// purgeTable merges the rows from before a time, in Unix seconds, and then removes the deletion marks among them. A
+// deletion mark can be removed only after it has been merged with the rows it deletes. OPTIMIZE may report success
+// without merging, so the result is checked.
+func (db *DB) purgeTable(ctx context.Context, t *table, before int64) error {
+	name := db.qualify(db.localName(t)) + db.onCluster()
+	run := func(sql string) error {
+		return db.run(ctx, sql, nil, url.Values{"optimize_skip_merged_partitions": {"1"}, "alter_sync": {"2"},
+			"mutations_sync": {"2"}, "distributed_ddl_task_timeout": {"-1"}}, nil)
+	}
+	merged := before + int64(2*writeTimeout.Seconds()) // a previous owner's row may arrive after its mark
+	partitions, err := db.unmerged(ctx, t, merged)
+	for _, id := range partitions { // one by one, because a replicated table stops at the first that is merged
+		if err == nil {
+			err = run("OPTIMIZE TABLE " + name + " PARTITION ID " + literal(id) + " FINAL")
+		}
+	}
+	if err == nil {
+		partitions, err = db.unmerged(ctx, t, merged)
+	}
+	if err != nil {
+		return err
+	}
+	if len(partitions) > 0 {
+		return fmt.Errorf("ClickHouse didn't merge partition %s of %s; check its free disk space", partitions[0], name)
+	}
+	return run(fmt.Sprintf("ALTER TABLE %s DELETE WHERE state = %d AND written < toDateTime(%d)", name, deleted, before))
+}
+
+// unmerged returns the partitions whose rows from before a time are in several parts on some shard.
+func (db *DB) unmerged(ctx context.Context, t *table, before int64) (ids []string, err error) {
+	sql := "SELECT DISTINCT _partition_id FROM " + db.nameOf(t) + " WHERE written < toDateTime({before:Int64}) " +
+		"GROUP BY shardNum(), _partition_id HAVING uniqExact(_part) > 1"
+	err = db.Query(ctx, sql, Params{"before": before}, func(row []Value) error {
+		ids = append(ids, row[0].String())
+		return nil
+	})
+	return ids, err
 }
 
 // dropUnused drops the tables of other layouts that were last used before a time, in Unix seconds.

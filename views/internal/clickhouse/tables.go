@@ -233,7 +233,11 @@ var errUnsuitable = errors.New("cannot use this database")
 // Create creates the database and the tables, unless they exist. The owner names the installation. It refuses a
 // database that has the tables of another.
 func (db *DB) Create(ctx context.Context, owner string) error {
-	if isReady, err := db.check(ctx, owner); isReady || err != nil {
+	isReady, err := db.check(ctx, owner)
+	if err == nil && db.cfg.Cluster != "" {
+		err = db.countReplicas(ctx)
+	}
+	if isReady || err != nil {
 		return err
 	}
 	statements := []string{"CREATE DATABASE IF NOT EXISTS `" + db.database + "`" + db.onCluster()}
@@ -245,8 +249,21 @@ func (db *DB) Create(ctx context.Context, owner string) error {
 			return err
 		}
 	}
-	_, err := db.check(ctx, owner) // another installation may have been quicker
+	_, err = db.check(ctx, owner) // another installation may have been quicker
 	return err
+}
+
+func (db *DB) countReplicas(ctx context.Context) error {
+	const sql = "SELECT min(n), max(n) FROM " +
+		"(SELECT count() AS n FROM system.clusters WHERE cluster = {name:String} GROUP BY shard_num)"
+	return db.Query(ctx, sql, Params{"name": db.cfg.Cluster}, func(row []Value) error {
+		if row[0].Number == 0 || row[0].Number != row[1].Number {
+			return fmt.Errorf("%w: clickhouse.cluster must name a cluster whose shards have the same number of replicas",
+				errUnsuitable)
+		}
+		db.replicas.Store(row[0].Number)
+		return nil
+	})
 }
 
 // check reports whether the tables exist.

@@ -12,7 +12,8 @@ import (
 	"weir/views/internal/linkkeys"
 )
 
-// writeTimeout limits the time from checking the claims to the last insert, and so how late a former owner can write.
+// writeTimeout limits the time from checking the claims to the last insert, which also limits how late a previous
+// owner can write.
 const writeTimeout = 2 * time.Minute
 
 // Record is a record of the changelog or the archive, other than a note.

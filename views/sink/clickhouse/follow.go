@@ -21,6 +21,9 @@ const (
 	archivePause = 100 * time.Millisecond
 )
 
+var errSlowFill = errors.New("filling a partition took so long that deletions may be missed; " +
+	"start more instances, or raise delete.retention.ms of the orders table and the archive")
+
 // follower stores this instance's partitions of one topic.
 type follower struct {
 	*Sink
@@ -135,7 +138,7 @@ func (f *follower) restart(ctx context.Context, p *database.Position, why string
 	return cmp.Or(f.save(ctx, nil), errChanged)
 }
 
-// refresh looks up the partitions again, and returns errChanged if they are others.
+// refresh looks up the partitions again, and returns errChanged if they have changed.
 func (f *follower) refresh(ctx context.Context) error {
 	now := time.Now().Round(0) // the monotonic clock stops while the machine sleeps
 	partitions, err := f.Sink.partitions(ctx, f.admin, f.topic)
@@ -156,7 +159,12 @@ func (f *follower) check(ctx context.Context) error {
 	}
 	for _, p := range f.writer.Positions {
 		if f.exists(p) {
-			if why := f.outdated(p); why != "" {
+			is, why := f.partitions[p.Partition], f.outdated(p)
+			if why != "" && p.IsFilling && is.Start <= p.Next && p.Next <= is.End {
+				f.refill(p, errSlowFill.Error())
+				return cmp.Or(f.save(ctx, nil), errSlowFill)
+			}
+			if why != "" {
 				return f.restart(ctx, p, why)
 			}
 		}
@@ -225,7 +233,9 @@ func (f *follower) save(ctx context.Context, records []database.Record) error {
 		}
 	}
 	f.lag[-f.sourceOf(0)].Store(lag)
-	f.health.Lag.Set(float64(f.lag[0].Load() + f.lag[1].Load()))
+	if inTable, inArchive := f.lag[0].Load(), f.lag[1].Load(); min(inTable, inArchive) >= 0 {
+		f.health.Lag.Set(float64(inTable + inArchive))
+	}
 	f.health.Rows.Add(float64(len(records)))
 	f.health.Written.SetToCurrentTime()
 	f.health.Set(true, "writing to ClickHouse")

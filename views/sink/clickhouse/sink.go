@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -71,9 +72,18 @@ func New(cfg Config) (*Sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Sink{cfg: cfg, changelog: cfg.Names.In(topology.TableOrders), archive: cfg.Names.In(topology.Archive), db: db,
+	s := &Sink{cfg: cfg, changelog: cfg.Names.In(topology.TableOrders), archive: cfg.Names.In(topology.Archive), db: db,
 		log: cfg.Logger.With("part", "sink"), health: sink.NewHealth(cfg.Registry, "connecting to ClickHouse"),
-		checkEvery: 10 * time.Second}, nil
+		checkEvery: 10 * time.Second}
+	s.forgetLag()
+	return s, nil
+}
+
+// forgetLag marks the lag as unknown until both topics are written again, because 0 would say that all is stored.
+func (s *Sink) forgetLag() {
+	s.lag[0].Store(-1)
+	s.lag[1].Store(-1)
+	s.health.Lag.Set(math.NaN())
 }
 
 // Ready reports whether the sink is writing, or has no partitions.
@@ -97,6 +107,7 @@ func (s *Sink) Run(ctx context.Context) error {
 		if client.IsDenied(err) {
 			err = fmt.Errorf("%w (`weir topics acls sink` prints the ACLs)", err)
 		}
+		s.forgetLag()
 		s.health.Set(false, err.Error())
 		s.health.Failures.Inc()
 		s.log.Warn("sink failed; retrying", "in", pause, "error", err)
@@ -191,7 +202,14 @@ func (s *Sink) write(ctx context.Context, admin *kadm.Client, assigned []int32) 
 }
 
 func (s *Sink) purge(ctx context.Context) error {
-	for pause := time.Minute; retry.Pause(ctx, pause); {
+	defer s.health.Purged.Set(0)
+	for pause := time.Minute; ; {
+		if at, err := s.db.PurgedAt(ctx); err == nil { // otherwise the writers report the outage
+			s.health.Purged.Set(float64(at.Unix()))
+		}
+		if !retry.Pause(ctx, pause) {
+			return nil
+		}
 		start := time.Now()
 		didRun, err := s.db.Purge(ctx, purgeEvery, purgeGrace)
 		if pause = time.Minute; err != nil && ctx.Err() == nil {
@@ -202,5 +220,4 @@ func (s *Sink) purge(ctx context.Context) error {
 			s.log.Info("replaced rows removed from ClickHouse's disks", "took", time.Since(start))
 		}
 	}
-	return nil
 }

@@ -64,6 +64,7 @@ var stores = []store{
 		cmd/weir/internal/connections cmd/weir/internal/ingest.received views/internal/faults
 		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
 		topology/statefile cmd/weir/internal/rebuild.Tracker cmd/weir/internal/supervisor`},
+	{fate: follows, memory: `views.remoteFacts views.memoryOrders views/internal/clickhouse/source.Facts`},
 	{fate: impersonal, // generated shops
 		files:  `cmd/weir/internal/generate cmd/weir/internal/bench views/demo`,
 		memory: `cmd/weir/internal/bench views/demo`},

@@ -32,8 +32,8 @@ type Facts struct {
 }
 
 // Open returns a source with the given extent, in which it fills in First and Last. Take the extent's Version from the
-// sink's progress before the call, so that no result is older than the version that it is cached under. An error that
-// may pass is a *query.NotReadyError, here and in all queries.
+// sink's progress before the call, so that no result is older than the version that it is cached under. Temporary
+// errors are returned as a *query.NotReadyError, here and in all queries.
 func (f *Facts) Open(ctx context.Context, extent facts.Extent) (facts.Source, error) {
 	s := &source{f, extent}
 	if known := f.latest.Load(); known != nil && known.Version == extent.Version {
@@ -163,7 +163,7 @@ func explain(err error) error {
 	case errors.Is(err, context.DeadlineExceeded) || rejected.Code == clickhouse.CodeTimeout:
 		return notReady("ClickHouse didn't answer in time; a shorter range may help")
 	case errors.Is(err, clickhouse.ErrUnavailable):
-		return notReady(err.Error())
+		return notReady("ClickHouse is unavailable") // its own message names hosts, the login and the statement
 	case rejected.Code == clickhouse.CodeMemoryLimit && strings.Contains(rejected.Message, "total"):
 		return notReady("the ClickHouse server is out of memory")
 	case rejected.Code == clickhouse.CodeMemoryLimit:
