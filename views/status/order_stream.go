@@ -67,7 +67,7 @@ func (s *OrderStream) AwaitOrder(ctx context.Context, id string) error {
 	}
 	return s.stable.await(ctx, s.awaitedStages, func(ctx context.Context, stages []flow.Stage) (flow.Sample, error) {
 		sample, err := s.sampleOffsets(ctx, stages)
-		// Every waiter has had a look, so the latest one covers all that they wait for.
+		// Each waiter refreshed these offsets before it began to wait, so they cover all waiters.
 		s.readable.Load().Each(func(o kadm.ListedOffset) { sample.Lower(o.Topic, o.Partition, o.Offset) })
 		return sample, err
 	})

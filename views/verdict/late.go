@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"weir/topology/outcome"
@@ -11,15 +11,19 @@ import (
 const sampledOrders = 8
 
 // HasLateStatus reports whether one of a few of an entity's orders has a verdict that its risk status doesn't show yet.
-// It skips orders that can't be read.
-func (j *Judge) HasLateStatus(entity string, now time.Time) bool {
-	ids, _ := j.Affected(entity)
-	return slices.ContainsFunc(ids[max(0, len(ids)-sampledOrders):], func(id string) bool {
+// It skips orders that can't be read, and returns the first such error if no other order is late.
+func (j *Judge) HasLateStatus(entity string, now time.Time) (bool, error) {
+	ids, failure := j.Affected(entity)
+	for _, id := range ids[max(0, len(ids)-sampledOrders):] {
 		row, err := j.Rows.Order(id)
-		if err != nil || len(row.GetEntries()) == 0 {
-			return false
+		if failure = cmp.Or(failure, err); err != nil || len(row.GetEntries()) == 0 {
+			continue
 		}
 		v, change, err := j.StatusOnly(id, row, now)
-		return err == nil && change != nil && v.RiskStatus != outcome.StatusOf(row)
-	})
+		if err == nil && change != nil && v.RiskStatus != outcome.StatusOf(row) {
+			return true, nil
+		}
+		failure = cmp.Or(failure, err)
+	}
+	return false, failure
 }

@@ -110,8 +110,8 @@ func (j *Judge) Affected(entity string) ([]string, error) {
 	return slices.Compact(ids), r.err
 }
 
-// AffectedByEntries is like Affected, if only the entity's list entries have changed. Of those, only an allow entry
-// bears on earlier orders, and they are most of the work.
+// AffectedByEntries is like Affected, if only the entity's list entries have changed. Only allow entries affect
+// earlier orders, so it skips that expensive search for other entries. After deleting an allow entry, call Affected.
 func (j *Judge) AffectedByEntries(entity string) ([]string, error) {
 	entries := j.Lists.Of(entity)
 	allows := func(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }

@@ -216,6 +216,9 @@ func TestUnreadableAlertsGiveNoVerdict(t *testing.T) {
 	if v, err := s.judge.Of("o1", time.Now()); v != nil || err == nil {
 		t.Errorf("got %+v, %v", v, err)
 	}
+	if _, err := s.judge.HasLateStatus("order:o1", time.Now()); err == nil {
+		t.Error("an order that can't be read counts as up to date")
+	}
 }
 
 func TestAffected(t *testing.T) {

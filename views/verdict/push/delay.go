@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -40,8 +41,8 @@ func (t *recording) noteDelay(now time.Time) {
 	t.dueAt.Store(new(t.deadline(now, (len(t.pending) > 0 || t.hasNews()) && t.isReady())))
 }
 
-// deadline returns when the recording will count as behind. Routine gets as long as any backlog. So do news and changes
-// while they can't be sent because of a backlog.
+// deadline returns when the recording will count as behind. Routine work and news that needs a scan may wait for
+// unjudged.LongBacklog. So may urgent work, while a backlog keeps it from being sent.
 func (t *recording) deadline(now time.Time, isSending bool) time.Time {
 	if !t.hasNews() && !t.hasRoutine() || t.drainedAt.IsZero() {
 		t.drainedAt = now
@@ -49,7 +50,11 @@ func (t *recording) deadline(now time.Time, isSending bool) time.Time {
 	if !isSending || t.sendingSince.IsZero() {
 		t.sendingSince = now
 	}
-	dueAt := t.drainedAt.Add(unjudged.LongBacklog)
+	oldest := t.drainedAt
+	if at := cmp.Or(t.scanNewsAt, t.nextScanNewsAt); !at.IsZero() && at.Before(oldest) {
+		oldest = at
+	}
+	dueAt := oldest.Add(unjudged.LongBacklog)
 	waits := func(since time.Time) {
 		if since.Before(t.sendingSince) {
 			since = t.sendingSince

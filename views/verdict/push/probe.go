@@ -20,7 +20,7 @@ const (
 // queue, so it samples the orders of the alerts that changed last. They are the last to get their status. It forgets
 // an entity once its orders are up to date, so most requests compute no verdict.
 type Probe struct {
-	isLate     func(entity string, now time.Time) bool
+	isLate     func(entity string, now time.Time) (bool, error)
 	caughtUpAt func() time.Time
 
 	mu     sync.Mutex
@@ -60,11 +60,12 @@ func (p *Probe) StatusesLag() bool {
 	p.mu.Unlock()
 	for _, x := range slices.Backward(due) {
 		isComplete := p.caughtUpAt().After(x.changedAt)
-		if p.isLate(x.entity, now) {
+		isLate, err := p.isLate(x.entity, now)
+		if isLate {
 			return true
 		}
 		p.mu.Lock()
-		if x.due = now.Add(probeAgain); isComplete {
+		if x.due = now.Add(probeAgain); isComplete && err == nil {
 			p.recent = slices.DeleteFunc(p.recent, func(other *probed) bool { return other == x })
 		}
 		p.mu.Unlock()

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -10,9 +11,10 @@ import (
 func TestProbeStopsJudgingOrdersThatAreUpToDate(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		var caughtUpAt time.Time
+		var failure error
 		isLate, looks := true, 0
 		p := &Probe{caughtUpAt: func() time.Time { return caughtUpAt },
-			isLate: func(string, time.Time) bool { looks++; return isLate }}
+			isLate: func(string, time.Time) (bool, error) { looks++; return isLate, failure }}
 		expect := func(what string, wantLag bool, wantLooks int) {
 			if looks = 0; p.StatusesLag() != wantLag || looks != wantLooks {
 				t.Errorf("%s: %d looks, want %d and the answer %t", what, looks, wantLooks, wantLag)
@@ -25,7 +27,10 @@ func TestProbeStopsJudgingOrdersThatAreUpToDate(t *testing.T) {
 		expect("recorded", false, 2)
 		expect("right afterwards", false, 0)
 		time.Sleep(probeAgain)
-		caughtUpAt = time.Now()
+		caughtUpAt, failure = time.Now(), errors.New("the partition is unreachable")
+		expect("while the orders can't be read", false, 2)
+		time.Sleep(probeAgain)
+		failure = nil
 		expect("once the tables have caught up", false, 2)
 		time.Sleep(time.Hour)
 		expect("later", false, 0)

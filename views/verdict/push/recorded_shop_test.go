@@ -73,7 +73,7 @@ func newRecordedShop(t *testing.T) *recordedShop {
 	s.cluster, err = sim.New(sim.Config{Stream: true, Start: time.Now(), Idle: time.Minute}, groups...)
 	s.must(err)
 	recorder := &Recorder{cfg: RecorderConfig{Judge: s.judge}, delays: newDelays()}
-	stored.Subscribe(recorder.listed.Note)
+	recorder.watchLists(stored)
 	s.r = newRecording(recorder, s)
 	return s
 }

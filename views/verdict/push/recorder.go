@@ -4,13 +4,18 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/assessment"
 	"weir/topology/client"
+	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views"
@@ -41,6 +46,7 @@ type RecorderConfig struct {
 type Recorder struct {
 	cfg                  RecorderConfig
 	alerted              alerted
+	allowed              sync.Map   // entities that have an allow entry
 	answered, matched    views.Feed // orders
 	listed, decided, hit views.Feed // entities
 	producer             *kgo.Client
@@ -53,9 +59,28 @@ func NewRecorder(cfg RecorderConfig) *Recorder {
 	r := &Recorder{cfg: cfg, delays: newDelays()}
 	cfg.Views.Alerts.Observe(r.noteAlerts)
 	if cfg.Judge.Lists != nil {
-		cfg.Judge.Lists.Subscribe(r.listed.Note)
+		r.watchLists(cfg.Judge.Lists)
 	}
 	return r
+}
+
+// watchLists collects the entities whose list entries change. Losing an allow entry counts like a decision on an alert,
+// because it can affect earlier orders, and the remaining entries don't show that it was there.
+func (r *Recorder) watchLists(stored *lists.Table) {
+	allows := func(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }
+	stored.Subscribe(func(entity string) {
+		if slices.ContainsFunc(stored.Of(entity), allows) {
+			r.allowed.Store(strings.Clone(entity), nil)
+		} else if _, had := r.allowed.LoadAndDelete(entity); had {
+			r.decided.Note(entity)
+		}
+		r.listed.Note(entity)
+	})
+	for e := range stored.All() {
+		if allows(e) {
+			r.allowed.Store(e.Entity, nil)
+		}
+	}
 }
 
 // NoteAnswer takes note of an answer at checkout. It doesn't block.

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// The time that one round may spend on testing changed rows, on the verdicts that news call for, and on routine.
+	// Time limits per round: for screening changed rows, for urgent verdicts, and for routine work.
 	testFor, newsFor, routineFor = time.Second, 200 * time.Millisecond, 40 * time.Millisecond
 
 	resendAfter = 5 * time.Second // if a change hasn't reached its row
@@ -33,12 +33,12 @@ const (
 	pausePerScan, timePerVerdict = 50, 200 * time.Microsecond
 	// Watched orders are judged again for reasons that expire, the less often the more of them there are.
 	minRecheck, recheckPerOrder = time.Minute, 2 * time.Second
-	// One more hit among this many orders only affects those that have changed recently.
+	// One more hit among this many orders only affects those that changed shortly before it, or since.
 	largeAlert, recently = 50, 5 * time.Second
 	maxRecorded          = 100_000 // keys in each of a recording's maps; a scan finds the others
 )
 
-// queue has orders or entities, each with the time of the news that put it there. That is zero for scans and rechecks.
+// queue has orders or entities, each with the time of the news that put it there, or zero if there was none.
 type queue map[string]time.Time
 
 // idFilter is a set of ids with a fixed size. It may also claim ids that weren't added.
@@ -88,7 +88,7 @@ type recording struct {
 
 	// News, which each round handles first.
 	urgent, suspect   queue // orders to judge
-	entities, entries queue // entities whose alerts, or list entries, have changed
+	entities, entries queue // entities whose alerts, or list entries, have changed; see watchLists
 	unread            queue // orders to test
 	answers           queue // orders that have a new answer
 	// Routine, which seldom changes a status, and so only gets the time that the budget allows.
@@ -108,6 +108,7 @@ type recording struct {
 	scanAt, recheckedAt, warnedAt     time.Time
 	collectedAt, testedAt             time.Time
 	drainedAt, sendingSince           time.Time
+	scanNewsAt, nextScanNewsAt        time.Time // the oldest news that waits for the running scan, and for the next
 }
 
 func newRecording(r *Recorder, tables recordedTables) *recording {
@@ -128,9 +129,16 @@ func (t *recording) hasNews() bool {
 
 func (t *recording) hasRoutine() bool { return len(t.hits)+len(t.routine) > 0 }
 
+// requestScan asks for a scan, because this round has news whose orders it can't list.
+func (t *recording) requestScan() {
+	t.needsScan, t.nextScanNewsAt = true, cmp.Or(t.nextScanNewsAt, t.collectedAt)
+}
+
 // hasRoom reports whether a map of the given size can take another key. If not, it asks for a scan.
 func (t *recording) hasRoom(size int) bool {
-	t.needsScan = t.needsScan || size >= maxRecorded
+	if size >= maxRecorded {
+		t.requestScan()
+	}
 	return size < maxRecorded
 }
 
@@ -144,7 +152,9 @@ func (t *recording) add(to queue, newsAt time.Time, keys ...string) {
 
 func (t *recording) take(f *views.Feed) []string {
 	keys, all := f.Take()
-	t.needsScan = t.needsScan || all
+	if all {
+		t.requestScan()
+	}
 	return keys
 }
 
@@ -172,7 +182,7 @@ func (t *recording) collect(now time.Time) bool {
 		if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
 			t.add(t.urgent, since, id)
 		} else { // an entity's row has only the orders that some feature needs
-			t.needsScan = true
+			t.requestScan()
 		}
 	}
 	t.collectAlerts(since)
@@ -191,6 +201,7 @@ func (t *recording) collect(now time.Time) bool {
 	}
 	if t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.tables.hasBacklog() {
 		t.needsScan, t.isScanning, t.scannedFor = false, true, 0
+		t.scanNewsAt, t.nextScanNewsAt = t.nextScanNewsAt, time.Time{}
 	}
 	hasChanged := t.tables.HasAny()
 	if !hasChanged {
@@ -210,7 +221,13 @@ func (t *recording) collectAlerts(since time.Time) {
 		clear(t.fresh)
 	}
 	t.add(t.hits, since, hit...)
-	t.add(t.urgent, since, slices.DeleteFunc(matched, t.isWatched)...)
+	for _, id := range matched {
+		if t.isWatched(id) { // most likely, its hit isn't the new one
+			t.add(t.routine, since, id)
+		} else {
+			t.add(t.urgent, since, id)
+		}
+	}
 }
 
 func (t *recording) isWatched(id string) bool {
@@ -227,7 +244,9 @@ func (t *recording) testChanged() {
 	t.testedAt = now
 	unread, all := t.tables.Take(now.Add(testFor), func(id string, row *table.Order) { t.test(id, row, since, now) })
 	t.add(t.unread, since, unread...)
-	t.needsScan = t.needsScan || all
+	if all {
+		t.requestScan()
+	}
 }
 
 // test queues an order whose row or answers have changed, if it needs a verdict.
@@ -296,15 +315,16 @@ func (t *recording) expandBy(affected func(entity string) ([]string, error)) fun
 func (t *recording) expandHits(entity string, newsAt time.Time) error {
 	affected, err := t.cfg.Judge.Affected(entity)
 	if len(affected) > largeAlert {
+		hitAt := cmp.Or(newsAt, time.Now())
 		affected = slices.DeleteFunc(affected, func(id string) bool {
-			return t.isWatched(id) && time.Since(t.watched[id]) > recently
+			return t.isWatched(id) && hitAt.Sub(t.watched[id]) > recently
 		})
 	}
 	t.add(t.routine, newsAt, affected...)
 	return err
 }
 
-// testAnswers has an order read, unless its new answer is harmless and nothing else is known about it.
+// testAnswers queues an order for reading, unless its new answer is harmless and it has never been judged.
 func (t *recording) testAnswers(id string, newsAt time.Time) error {
 	if !t.hasScanned || t.judged.mayHave(id) || t.cfg.Judge.AnswersMayCount(id, time.Now()) {
 		t.add(t.unread, newsAt, id)
@@ -326,7 +346,7 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 		began := time.Now()
 		next, err := t.tables.Page(ctx, t.cursor, func(key derived.Key, row *table.Order) error {
 			if t.cfg.Judge.MayChangeStatus(key.ID, row, t.alerted.has, began) {
-				t.add(t.routine, time.Time{}, key.ID)
+				t.add(t.routine, t.scanNewsAt, key.ID)
 				t.scannedFor += timePerVerdict
 			}
 			return nil
@@ -336,7 +356,9 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 		}
 		t.scannedFor += time.Since(began)
 		t.cursor, t.isScanning, t.scanAt = next, next != derived.Key{}, time.Now().Add(pausePerScan*t.scannedFor)
-		if t.hasScanned = t.hasScanned || !t.isScanning; time.Now().After(deadline) {
+		if !t.isScanning {
+			t.hasScanned, t.scanNewsAt = true, time.Time{}
+		} else if time.Now().After(deadline) {
 			break
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"weir/topology/testkit/ruletest"
 	"weir/topology/testkit/tier"
 	"weir/views/internal/marks"
+	"weir/views/internal/unjudged"
 	"weir/views/verdict"
 )
 
@@ -165,4 +166,73 @@ func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
 			t.Errorf("got the delays %v, want one of two rounds", h)
 		}
 	})
+}
+
+func TestALateHitOnALargeAlertReachesWatchedOrders(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		s := newRecordedShop(t)
+		send := func(i int) { s.send(fmt.Sprintf("order.created o%d total=9.00 EUR coupon=v channel=resold", i)) }
+		for i := range largeAlert {
+			send(i)
+			time.Sleep(time.Second)
+		}
+		s.record()
+		time.Sleep(2 * recently)
+		s.record()
+		newest := fmt.Sprint("o", largeAlert)
+		s.r.watched[newest], s.r.watched["o0"] = time.Now().Add(-time.Hour), time.Now()
+		send(largeAlert)
+		s.r.collect(time.Now())
+		time.Sleep(2 * recently)
+		s.must(drain(s.r.hits, time.Now(), s.r.expandHits))
+		for id, want := range map[string]bool{newest: true, "o0": true, "o1": false} {
+			if _, got := s.r.routine[id]; got != want {
+				t.Errorf("%s is queued: %t, want %t", id, got, want)
+			}
+		}
+	})
+}
+
+func TestWaitingForAScanCountsAsDelay(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		s := newRecordedShop(t)
+		s.send("order.created o total=9.00 EUR")
+		s.send("payment.attempted o amount=9.00 EUR payment=p card=k card.bin=40000012")
+		s.record()
+		isBehind := func() bool { return time.Now().After(s.r.deadline(time.Now(), false)) }
+		listedAt, wait := time.Now(), unjudged.LongBacklog+time.Second
+		s.r.scanAt = listedAt.Add(wait)
+		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "bin:400000", Added: event.UnixMilli(listedAt.UnixMilli())})
+		s.r.collect(listedAt)
+		s.must(s.r.handleNews())
+		if time.Sleep(wait); !isBehind() {
+			t.Error("not behind before the scan")
+		}
+		if s.r.collect(time.Now()); !isBehind() {
+			t.Error("not behind during the scan")
+		}
+		if s.must(s.r.scan(s.Context(), time.Now())); !s.r.routine["o"].Equal(listedAt) {
+			t.Errorf("the scan queued %v, want the order with the time of the entry", s.r.routine)
+		}
+		if s.record(); isBehind() {
+			t.Error("still behind after the scan")
+		}
+	})
+}
+
+func TestDeletingAnAllowEntrySearchesEarlierOrders(t *testing.T) {
+	stored := new(lists.Table)
+	r := &Recorder{cfg: RecorderConfig{Judge: &verdict.Judge{Rules: new(rule.Current)}}}
+	stored.Put(lists.Entry{List: "allow", Entity: "ip:old"})
+	r.watchLists(stored)
+	stored.Put(lists.Entry{List: "allow", Entity: "ip:new"})
+	for entity, want := range map[string]bool{"ip:old": true, "ip:new": true, "ip:never": false} {
+		stored.Put(lists.Entry{List: "review", Entity: entity})
+		stored.Delete(lists.Entry{List: "allow", Entity: entity})
+		term := newRecording(r, new(recordedShop))
+		term.collect(time.Now())
+		if _, got := term.entities[entity]; got != want {
+			t.Errorf("%s gets the full search: %t, want %t", entity, got, want)
+		}
+	}
 }

@@ -16,18 +16,13 @@ import (
 
 type tables struct {
 	*verdict.Judge
-	views   *views.Views
-	alerted alerted
-	listed  sync.Map // a *views.Feed for each watcher, because taking from a feed empties it
+	views  *views.Views
+	listed sync.Map // a *views.Feed for each watcher, because taking from a feed empties it
 }
 
-// FromTables returns the Source that reads a view server's tables. The stored lists may be nil. Call it before
-// the views run.
+// FromTables returns the Source that reads a view server's tables. The stored lists may be nil.
 func FromTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
 	t := &tables{Judge: judge, views: v}
-	if v != nil {
-		v.Alerts.Observe(func(entity string, c *table.Case) { t.alerted.put(entity, c) })
-	}
 	if stored != nil {
 		stored.Subscribe(func(entity string) {
 			for feed := range t.listed.Range {
@@ -83,10 +78,6 @@ func (t *tables) EachOrder(ctx context.Context, fn func(id string, row *table.Or
 
 func (t *tables) Order(id string) (*table.Order, error) { return t.Rows.Order(id) }
 
-func (t *tables) isHarmless(id string, row *table.Order, now time.Time) bool {
-	return !t.MayChangeStatus(id, row, t.alerted.has, now)
-}
-
 func (t *tables) Counts(alertID string) (bool, error) {
 	id, entity, err := t.views.Alerts.Find(alertID)
 	if err != nil || id == "" {
@@ -95,4 +86,23 @@ func (t *tables) Counts(alertID string) (bool, error) {
 	c, err := t.Rows.Case(entity)
 	counts := func(a *table.Alert) bool { return a.Id == id && decide.Counts(t.Rules.Load(), a) }
 	return slices.ContainsFunc(c.GetAlerts(), counts), err
+}
+
+// screenedTables implements screener.
+type screenedTables struct {
+	Source
+	judge     *verdict.Judge
+	isAlerted func(entity string) bool
+}
+
+// FromScreenedTables is like FromTables, but saves the verdicts on orders that are clearly harmless. Call it before the
+// views run, because it must see every alert.
+func FromScreenedTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
+	seen := new(alerted)
+	v.Alerts.Observe(func(entity string, c *table.Case) { seen.put(entity, c) })
+	return screenedTables{FromTables(v, judge, stored), judge, seen.has}
+}
+
+func (t screenedTables) isHarmless(id string, row *table.Order, now time.Time) bool {
+	return !t.judge.MayChangeStatus(id, row, t.isAlerted, now)
 }

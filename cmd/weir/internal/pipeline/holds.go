@@ -47,7 +47,7 @@ func newHolds(cfg *configs.Config, deps Deps, tables *views.Views, judge *verdic
 		return nil, errors.New("verdicts: holding orders requires fraud rules, but rules.file is off")
 	}
 	settings := push.Config{Kafka: cfg.Kafka, Topic: cfg.HoldsTopic(), Session: cfg.SessionTimeout, Targets: targets,
-		Source: push.FromTables(tables, judge, deps.Lists), Hold: assessment.Action(cfg.Verdicts.Hold),
+		Source: push.FromScreenedTables(tables, judge, deps.Lists), Hold: assessment.Action(cfg.Verdicts.Hold),
 		Within: cfg.Verdicts.Within, Observe: cfg.Decide.Observing(), PublicURL: cfg.Serve.PublicURL,
 		Logger: deps.Logger, Budget: tables.Derived.Budget}
 	if deps.Registry != nil {
