@@ -162,6 +162,7 @@ func (s *remoteStore) require(offset int64) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.newest, s.expiresAt = offset, time.Time{}
+	s.recent = cache{limit: s.recent.limit} // an erased row must not stay in memory until the next read
 	if len(s.reserved) > maxPolledRows {
 		clear(s.reserved)
 	}
