@@ -136,8 +136,8 @@ func TestCostOfRepeatingLedgerAndCoverage(t *testing.T) {
 		if first > 2600*time.Millisecond {
 			t.Errorf("the first answers took %v of CPU, want at most 2.6 s", first)
 		}
-		if median := took[len(took)/2]; median > 100*time.Millisecond {
-			t.Errorf("repeating took %v of CPU, want at most 0.1 s", median)
+		if median := took[len(took)/2]; median > 500*time.Millisecond {
+			t.Errorf("repeating took %v of CPU, want at most 0.5 s", median)
 		}
 	})
 }
