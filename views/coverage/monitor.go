@@ -53,6 +53,8 @@ type Monitor struct {
 	mu    sync.Mutex
 	last  pass
 	ended chan struct{} // closed when `last` is replaced
+
+	exported []ProviderHealth // for Collect; also guarded by mu
 }
 
 // pass is the result of reading the table once.
@@ -62,6 +64,8 @@ type pass struct {
 	rules      *rule.Set
 	freshUntil time.Time
 }
+
+func (p pass) isComplete() bool { return p.findings != nil && !p.findings.Sample.Partial }
 
 // NewMonitor returns a monitor for the given rules, which may be nil, and the configured providers. Call Run to start
 // it.
@@ -101,8 +105,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 			}
 			if m.latest().findings != nil {
 				started := time.Now()
-				m.updateProviders(ctx)
-				pause = max(minPause, pauseFactor*m.scanTime(started))
+				p := m.updateProviders(ctx)
+				pause = m.pauseAfter(p, m.scanTime(started))
 				continue
 			}
 		case <-m.facts.unused():
@@ -113,11 +117,9 @@ func (m *Monitor) Run(ctx context.Context) error {
 		started := time.Now()
 		p := m.read(ctx, m.ruleSet())
 		took := m.scanTime(started)
-		p.freshUntil, pause = time.Now().Add(max(minFresh, freshFactor*took)), max(minPause, pauseFactor*took)
-		if errors.Is(p.err, ErrReading) {
-			pause = firstPause
-		}
+		p.freshUntil, pause = time.Now().Add(max(minFresh, freshFactor*took)), m.pauseAfter(p, took)
 		m.mu.Lock()
+		m.export(p)
 		select {
 		case <-m.wanted: // this pass also serves the requests that came while it ran
 		default:
@@ -125,6 +127,27 @@ func (m *Monitor) Run(ctx context.Context) error {
 		close(m.ended)
 		m.last, m.ended = p, make(chan struct{})
 		m.mu.Unlock()
+	}
+}
+
+// pauseAfter returns the time until the next periodic pass. Late facts usually catch up soon.
+func (m *Monitor) pauseAfter(p pass, took time.Duration) time.Duration {
+	if m.facts != nil && !p.isComplete() {
+		return firstPause
+	}
+	return max(minPause, pauseFactor*took)
+}
+
+// export updates what Collect reports. An incomplete pass keeps the statuses, so that a firing alert doesn't resolve,
+// but drops the times of the last events, which may be outdated. The caller holds mu.
+func (m *Monitor) export(p pass) {
+	if p.isComplete() {
+		m.exported = p.findings.Providers
+		return
+	}
+	m.exported = slices.Clone(m.exported)
+	for i := range m.exported {
+		m.exported[i].LastEventAt = nil
 	}
 }
 
@@ -138,17 +161,19 @@ func (m *Monitor) scanTime(started time.Time) time.Duration {
 
 // updateProviders renews only the part of the findings that Collect exports. In a small shop, the rules' coverage
 // costs far more than reading the table.
-func (m *Monitor) updateProviders(ctx context.Context) {
+func (m *Monitor) updateProviders(ctx context.Context) pass {
 	p := m.read(ctx, nil)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.export(p)
 	if p.findings == nil {
 		m.last = p
-		return
+	} else if p.isComplete() {
+		findings := *m.last.findings
+		findings.Providers = p.findings.Providers
+		m.last.findings = &findings
 	}
-	findings := *m.last.findings
-	findings.Providers = p.findings.Providers
-	m.last.findings = &findings
+	return p
 }
 
 func (m *Monitor) read(ctx context.Context, set *rule.Set) pass {
@@ -233,11 +258,10 @@ func (m *Monitor) Collect(out chan<- prometheus.Metric) {
 			gauge(silentDesc, 0, name)
 		}
 	}
-	findings := m.latest().findings
-	if findings == nil {
-		return
-	}
-	for _, p := range findings.Providers {
+	m.mu.Lock()
+	exported := m.exported
+	m.mu.Unlock()
+	for _, p := range exported {
 		if !slices.Contains(connected, p.Name) { // it was removed after the pass
 			continue
 		}

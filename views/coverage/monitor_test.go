@@ -17,6 +17,8 @@ import (
 	"weir/topology/table"
 	"weir/topology/testkit/ruletest"
 	"weir/topology/testkit/tier"
+	"weir/views/internal/derived"
+	"weir/views/internal/derived/derivedtest"
 	"weir/views/query"
 )
 
@@ -74,8 +76,7 @@ func silentGauges(t *testing.T, m *Monitor) map[string]float64 {
 // A series that is exported twice makes all of /metrics fail.
 func TestARemovedProviderIsExportedOnce(t *testing.T) {
 	m := NewMonitor(new(twoProviders), nil, []string{"stripe"})
-	m.last.findings = &Findings{Providers: []ProviderHealth{{Name: "stripe", Status: silent},
-		{Name: "woocommerce", Status: silent}}}
+	m.exported = []ProviderHealth{{Name: "stripe", Status: silent}, {Name: "woocommerce", Status: silent}}
 	want := map[string]float64{"adyen": 0, "shopify": 0, "stripe": 1, "woocommerce": 0}
 	if got := silentGauges(t, m); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
@@ -140,5 +141,33 @@ func TestAHugeTableGivesPartialFindings(t *testing.T) {
 		if value, ok := silentGauges(t, m)["woocommerce"]; ok {
 			t.Errorf("an unknown status is exported as %v", value)
 		}
+	})
+}
+
+func TestLateFactsDoNotEndASilence(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
+		server, o := derivedtest.Start(t), &twoProviders{until: time.Now().Add(-day)}
+		put := func(id string, row *table.Order) { server.Orders.Put(derived.Key{ID: id}, row) }
+		m := NewMonitor(o, nil, []string{"woocommerce"})
+		m.Follow(server.Derived)
+		go func() { _ = m.Run(t.Context()) }() // it never fails
+		expect := func(when string, after time.Duration, want float64) {
+			t.Helper()
+			time.Sleep(after)
+			if got, ok := silentGauges(t, m)["woocommerce"]; !ok || got != want {
+				t.Errorf("%s: got %v, exported %v, want %v", when, got, ok, want)
+			}
+		}
+		_ = o.Each(t.Context(), put) // it fails only when the test ends
+		expect("at first", firstPause+time.Second, 1)
+		server.IsBehind.Store(true)
+		expect("behind", minPause, 1)
+		server.IsBehind.Store(false)
+		server.IsFilling.Store(true)
+		expect("filling", minPause, 1)
+		o.until = time.Now()
+		_ = o.Each(t.Context(), put)
+		server.IsFilling.Store(false)
+		expect("after new events", 2*firstPause, 0)
 	})
 }

@@ -131,8 +131,8 @@ func (f *factsReader) survey(ctx context.Context, providers []string) (s *survey
 	return s, all.Behind, err
 }
 
-// query adds the newest rows that have the order itself, or that lack it. It first finds out by counting how far back
-// those reach, so that it fetches few others.
+// query adds the newest rows that have the order itself, or that lack it. It first counts rows by day or minute to
+// find a cutoff, so that the scan reads few extra rows.
 func (n *newest) query(ctx context.Context, all *derived.Facts, hasOrder bool) error {
 	flag := strconv.FormatBool(hasOrder)
 	q := facts.Query{Time: stored.LastAt, Sort: []string{"-start"}, Limit: n.limit,
