@@ -109,7 +109,8 @@ func answer[T any](ctx context.Context, s *Service, snap *snapshot, build func(*
 
 const behindNote = "behind"
 
-func (l *Ledger) isBehind() bool {
+// IsBehind reports whether the ledger may lack the latest changes to orders.
+func (l *Ledger) IsBehind() bool {
 	return slices.ContainsFunc(l.Notes, func(n Note) bool { return n.Kind == behindNote })
 }
 
@@ -147,7 +148,6 @@ func (r *request) piece(s *snapshot, p period) piece {
 			return one
 		}
 	}
-	one.behind = r.facts.Behind
 	values := []facts.Value{derived.Value(facts.Count, ""),
 		derived.Value(facts.Count, "", derived.Compare(stored.AgesFrom, facts.AtMost, s.agedBy()))}
 	r.err = r.facts.ByTraits(r.ctx, facts.Period{From: int64(p.from), To: int64(p.to)}, values,
@@ -157,6 +157,8 @@ func (r *request) piece(s *snapshot, p period) piece {
 				one.counts[s.classOf(t, true)] += int(v[1])
 			}
 		})
+	// All fraud is notable, so a difference means that the snapshot's accounts are older than these counts.
+	one.behind = r.facts.Behind || one.counts[fraudOrder] != q.notable[fraudOrder].count(p)
 	if r.err == nil {
 		q.mu.Lock()
 		defer q.mu.Unlock()

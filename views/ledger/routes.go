@@ -63,7 +63,7 @@ func (s *Routes) getLedger(ctx context.Context, in *ledgerInput) (*ledgerOutput,
 		return nil, s.ledgerProblem(err)
 	}
 	out := *body
-	out.Meta, err = s.FreshAsOf(in.Freshness, out.AsOf, out.isBehind())
+	out.Meta, err = s.FreshAsOf(in.Freshness, out.AsOf, out.IsBehind())
 	return &ledgerOutput{&out}, err
 }
 
@@ -73,7 +73,7 @@ func (s *Routes) getReport(ctx context.Context, in *reportInput) (*reportOutput,
 		return nil, s.ledgerProblem(err)
 	}
 	out := *body
-	out.Meta, err = s.FreshAsOf(in.Freshness, out.Ledger.AsOf, out.Ledger.isBehind())
+	out.Meta, err = s.FreshAsOf(in.Freshness, out.Ledger.AsOf, out.Ledger.IsBehind())
 	return &reportOutput{&out}, err
 }
 

@@ -128,9 +128,14 @@ func (s *Service) Run(ctx context.Context) error {
 		started := time.Now()
 		reading, cancel := context.WithTimeout(ctx, passWithin)
 		snap, err := read(reading, &s.cfg, known)
+		if err == nil && s.facts != nil { // a request that falls back on this snapshot may have no time left for queries
+			_, err = answer(reading, s, snap, func(snap *snapshot) *counts {
+				return new(snap.count(snap.periodOf(query.Bound{}, query.Bound{})))
+			})
+		}
 		cancel()
 		took := time.Since(started)
-		if s.facts != nil { // one slow pass has waited for the facts, or read rows that the next one remembers
+		if s.facts != nil { // ignore a single slow pass: it waited for the facts, or filled the memos
 			took, lastTook = min(took, lastTook), took
 			if errors.Is(err, derived.ErrFilling) || errors.Is(err, context.DeadlineExceeded) {
 				err, lastTook = ErrReading, 0

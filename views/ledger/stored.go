@@ -1,8 +1,11 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -21,8 +24,16 @@ import (
 // on the facts count the orders. It reads only the rows of notable ones, and remembers those until they change.
 type factsReader struct {
 	*derived.Tables
-	alerts derived.Memo[table.Case, []alertsRow] // has every row that concerns the ledger
+	alerts derived.Memo[table.Case, entityAlerts] // once isScanned, it has every row that concerns the ledger
 	orders derived.Memo[table.Order, *notable]
+
+	scanFrom  derived.Key // where the scan of the alerts continues
+	isScanned bool
+}
+
+type entityAlerts struct {
+	rows     []alertsRow
+	isReread bool // refresh has read the rows of all partitions, so the scan must not add them again
 }
 
 // notable has the orders of an id that was matched, held, refused or fraudulent.
@@ -63,40 +74,46 @@ func (f *factsReader) refresh(ctx context.Context) {
 	pacer := f.Budget.Pacer()
 	for _, entity := range f.alerts.Forget() {
 		rows, err := f.Alerts.Rows(entity)
-		if pacer.Step(ctx); err != nil || ctx.Err() != nil {
+		if pacer.Step(ctx); err != nil || errors.Is(ctx.Err(), context.Canceled) {
 			f.alerts.Close() // the next pass scans the table, or reports the error
 			return
 		}
 		for _, row := range rows {
-			f.keepAlerts(entity, row)
+			f.keepAlerts(entity, row, true)
 		}
 	}
 }
 
-func (f *factsReader) keepAlerts(entity string, row *table.Case) {
+func (f *factsReader) keepAlerts(entity string, row *table.Case, isReread bool) {
 	if r := alertsRowOf(row); len(r.alerts) > 0 || r.dropped.to != 0 {
-		f.alerts.Values[entity] = append(f.alerts.Values[entity], r)
+		f.alerts.Values[entity] = entityAlerts{append(f.alerts.Values[entity].rows, r), isReread}
 	}
 }
 
-// open brings both memos up to date.
+// open brings both memos up to date. It continues a scan of the alerts that an earlier pass couldn't finish.
 func (f *factsReader) open(ctx context.Context) error {
-	f.refresh(ctx)
-	if err := f.Orders.Available(); err != nil {
-		return err
+	for pacer := f.Budget.Pacer(); ; {
+		f.refresh(ctx)
+		if err := cmp.Or(ctx.Err(), f.Orders.Available(), f.Alerts.Available()); err != nil {
+			return err
+		}
+		if f.orders.Open(f.Orders); f.alerts.Open(f.Alerts) {
+			f.scanFrom, f.isScanned = derived.Key{}, false
+		}
+		if f.isScanned {
+			return nil
+		}
+		next, err := f.Alerts.Page(ctx, f.scanFrom, func(key derived.Key, row *table.Case) error {
+			if pacer.Step(ctx); !f.alerts.Values[key.ID].isReread {
+				f.keepAlerts(key.ID, row, false)
+			}
+			return nil
+		})
+		if err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		f.scanFrom, f.isScanned = next, next == derived.Key{}
 	}
-	if f.orders.Open(f.Orders); !f.alerts.Open(f.Alerts) {
-		return f.Alerts.Available()
-	}
-	pacer := f.Budget.Pacer()
-	err := derived.Each(ctx, f.Alerts, func(entity string, row *table.Case) {
-		pacer.Step(ctx)
-		f.keepAlerts(entity, row)
-	})
-	if err != nil {
-		f.alerts.Close()
-	}
-	return err
 }
 
 func (f *factsReader) read(ctx context.Context, cfg *Config, _ basis) (*snapshot, error) {
@@ -107,8 +124,8 @@ func (f *factsReader) read(ctx context.Context, cfg *Config, _ basis) (*snapshot
 	if err != nil {
 		return nil, err
 	}
-	for entity, rows := range f.alerts.Values {
-		for _, row := range rows {
+	for entity, alerts := range f.alerts.Values {
+		for _, row := range alerts.rows {
 			r.evidence.addAlerts(entity, row)
 		}
 	}
@@ -126,9 +143,15 @@ func (f *factsReader) read(ctx context.Context, cfg *Config, _ basis) (*snapshot
 		}
 	}
 	r.orders = slices.Grow(r.orders, len(ids))
+	refreshed := time.Now()
 	for id := range ids {
 		if pacer.Step(ctx); ctx.Err() != nil {
 			return nil, ctx.Err()
+		}
+		if time.Since(refreshed) >= forgetEvery { // too many waiting changes would close the memos
+			f.refresh(ctx)
+			f.orders.Open(f.Orders)
+			refreshed = time.Now()
 		}
 		if err := f.addNotable(r, id); err != nil {
 			return nil, err
