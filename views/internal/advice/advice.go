@@ -69,14 +69,14 @@ func (s *Routes) listAdvice(ctx context.Context, _ *struct{}) (*adviceOutput, er
 		if found, err := s.Coverage.Findings(ctx); err != nil {
 			out.Partial = true
 		} else {
-			out.Advice = append(out.Advice, coverageAdvice(found)...)
+			out.Advice, out.Partial = append(out.Advice, coverageAdvice(found)...), found.Sample.Partial
 		}
 	}
 	if s.Ledger != nil {
 		if l, err := s.Ledger.Ledger(ctx, "", "", ""); err != nil {
 			out.Partial = true
 		} else {
-			out.Advice = append(out.Advice, ledgerAdvice(l.Rules)...)
+			out.Advice, out.Partial = append(out.Advice, ledgerAdvice(l.Rules)...), out.Partial || l.IsBehind()
 		}
 	}
 	if s.Learner.MayLearn(ctx) == nil && (s.SignIn == nil || access.From(ctx).Role.Includes(access.Analyst)) {

@@ -6,9 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/rule"
+	"weir/topology/rulebook"
 	"weir/views/coverage"
+	"weir/views/internal/derived/derivedtest"
 	"weir/views/learning"
 	"weir/views/ledger"
+	"weir/views/query"
 )
 
 type coverageResult struct {
@@ -66,4 +70,23 @@ func TestAdviceHasOnlyRunningRulesThatShouldChange(t *testing.T) {
 	if want := []string{"f matches far more than usual", "raise_limit: b", "go_live: d"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestAdviceIsPartialWhileTheFactsAreBehind(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
+		server := derivedtest.Start(t)
+		server.IsBehind.Store(true)
+		late := ledger.New(ledger.Config{Derived: server.Derived, Zone: time.UTC,
+			Progress: func() query.Progress { return query.Progress{} },
+			Rules:    func() (rulebook.Book, *rule.Set) { return rulebook.Book{}, new(rule.Set) },
+			Exchange: func() (query.Exchange, error) { return query.Exchange{}, nil }})
+		go func() { _ = late.Run(t.Context()) }() // it never fails
+		partial := coverageResult{found: &coverage.Findings{Sample: coverage.OrderSample{Partial: true}}}
+		for name, s := range map[string]*Routes{"coverage": {Coverage: partial}, "ledger": {Ledger: late}} {
+			s.Learner = new(learning.Routes)
+			if out, err := s.listAdvice(t.Context(), nil); err != nil || !out.Body.Partial {
+				t.Errorf("%s: got %+v, %v, want a partial list", name, out, err)
+			}
+		}
+	})
 }

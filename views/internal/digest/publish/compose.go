@@ -166,6 +166,9 @@ func (s *Sources) addFraud(ctx context.Context, d *digest.Digest) error {
 	if err != nil {
 		return err
 	}
+	if l.IsBehind() {
+		return errLoading
+	}
 	filter, err := queue.Parse(url.Values{"limit": {"1"}})
 	if err != nil {
 		return err
