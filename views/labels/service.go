@@ -63,14 +63,22 @@ const (
 // it starts another and waits for it. The time that ctx allows counts from the survey's start, or every request would
 // be slow for the minutes that millions of orders take. It may be called on a nil Service.
 func (s *Service) Outcome(ctx context.Context, row *table.Order, now time.Time) outcome.Outcome {
+	o, _ := s.OutcomeSoFar(ctx, row, now)
+	return o
+}
+
+// OutcomeSoFar is like Outcome, but also reports whether the order may be pending only because no survey has finished.
+func (s *Service) OutcomeSoFar(ctx context.Context, row *table.Order, now time.Time) (outcome.Outcome, bool) {
 	o, at := outcome.Labelled(row, outcome.Ever), event.UnixMilli(now.UnixMilli())
 	if s == nil || o.Kind != outcome.Pending {
-		return o
+		return o, false
 	}
 	if s.Maturity == 0 && at < outcome.Start(row).Add(outcome.MinEstimate) {
-		return o
+		return o, false
 	}
-	return outcome.Current(row, s.CurrentMaturity(ctx))
+	m := s.CurrentMaturity(ctx)
+	o = outcome.Current(row, m)
+	return o, o.Kind == outcome.Pending && m.After == 0
 }
 
 // CurrentMaturity returns the shop's maturity, and waits for a survey as Outcome does. Until the first has finished, no

@@ -250,7 +250,8 @@ func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 	ctx, cancel := context.WithTimeout(ctx, outcomeWithin)
 	defer cancel()
 	order := s.orderOf(in.ID, partition, row, progress.Meta())
-	order.Outcome = s.outcomeOf(ctx, row)
+	o, isPartial := s.Labels.OutcomeSoFar(ctx, row, s.Now())
+	order.Outcome, order.Meta.Partial = outcomeOf(o), order.Meta.Partial || isPartial
 	s.setRisk(ctx, &order, row)
 	return &orderOutput{order}, nil
 }
@@ -285,7 +286,7 @@ func (s *Routes) orderOf(id string, partition int32, row *table.Order, meta quer
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel() // live push must not wait
-	o.Outcome, o.Labels = s.outcomeOf(ended, row), labelsOf(row)
+	o.Outcome, o.Labels = outcomeOf(s.Labels.Outcome(ended, row, s.Now())), labelsOf(row)
 	return o
 }
 
@@ -372,9 +373,7 @@ type OrderLabel struct {
 	Time   time.Time `json:"time"`
 }
 
-// outcomeOf returns an order's outcome. It waits for the shop's maturity until ctx ends.
-func (s *Routes) outcomeOf(ctx context.Context, row *table.Order) OrderOutcome {
-	o := s.Labels.Outcome(ctx, row, s.Now())
+func outcomeOf(o outcome.Outcome) OrderOutcome {
 	return OrderOutcome{string(o.Kind), string(o.Source), bodies.Instant(int64(o.KnownAt))}
 }
 

@@ -5,7 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/event"
 	"weir/topology/table"
+	"weir/views/internal/derived"
+	"weir/views/internal/derived/derivedtest"
+	"weir/views/labels"
 	"weir/views/query"
 	"weir/views/route"
 )
@@ -40,4 +44,28 @@ func TestPushedOrderIsTheAnswerWithoutMeta(t *testing.T) {
 			t.Errorf("%s is pushed as %s, and answered as %s", name, got[name], value)
 		}
 	}
+}
+
+type oneOrder struct{ row *table.Order }
+
+func (o oneOrder) Get(string) (*table.Order, int32, error) { return o.row, 0, nil }
+func (o oneOrder) Progress() query.Progress                { return query.Progress{} }
+
+func TestAnOldOrderIsPartialUntilTheMaturityIsKnown(t *testing.T) {
+	derivedtest.Bubble(t, func(t *testing.T) {
+		at := time.Now().AddDate(-1, 0, 0).UnixMilli()
+		row := &table.Order{Created: true, CreatedAtMs: at, LastAtMs: at, Entries: []*table.Entry{
+			{Type: uint32(event.OrderCreated), AtMs: at}, {Type: uint32(event.PaymentCaptured), AtMs: at}}}
+		server := derivedtest.Start(t)
+		server.Orders.Put(derived.Key{ID: "o"}, row)
+		s := &Routes{Server: &route.Server{Now: time.Now, Orders: oneOrder{row}},
+			Labels: &labels.Service{Derived: server.Derived}}
+		for _, isFilling := range []bool{true, false} {
+			server.IsFilling.Store(isFilling)
+			time.Sleep(time.Minute)
+			if out, err := s.getOrder(t.Context(), &orderInput{ID: "o"}); err != nil || out.Body.Meta.Partial != isFilling {
+				t.Errorf("filling %v: got %+v, %v", isFilling, out, err)
+			}
+		}
+	})
 }
