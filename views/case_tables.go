@@ -39,7 +39,7 @@ type linkPace struct {
 
 func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
 	alerts, stopAlerts := t.alerts.Feed()
-	orders, stopOrders := t.list.Feed()
+	orders, stopOrders := t.list.open(&LinkFeed{onlyRelinked: true})
 	take = func() (c queue.Changes) {
 		c.Alerts, c.AllAlerts = alerts.Take()
 		o := orders.Take()

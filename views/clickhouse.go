@@ -30,7 +30,8 @@ const (
 	lookupWithin    = 15 * time.Second
 	topicsEvery     = time.Minute
 
-	// A sink that has owed a record for sinkLateAfter is late: cases are partial, and requests stop waiting for it.
+	// The sink is late once a record has gone unwritten for sinkLateAfter. Cases are then partial, and requests stop
+	// waiting for it.
 	sinkLateAfter = 10 * time.Second
 	// remoteFaultAfter is how long ClickHouse may be away, or the sink may owe a record, before that is a fault.
 	remoteFaultAfter = 20 * time.Second
@@ -45,7 +46,8 @@ type remoteFacts struct {
 	columns *orderlist.Columns
 	db      *clickhouse.DB
 	sources *source.Facts
-	invalid error // of the settings
+	invalid error  // of the settings
+	owner   string // see clickhouse.Owner; only run uses it
 
 	state      atomic.Pointer[remoteState]
 	hurry      chan struct{} // a request waits
@@ -88,7 +90,7 @@ func newRemoteFacts(o *Orders) *remoteFacts {
 func remoteProblem(why string) error { return &query.NotReadyError{Table: "ClickHouse", Why: why} }
 
 // errRemoteAway doesn't quote ClickHouse, whose messages may have addresses and stored values.
-var errRemoteAway = remoteProblem("it is unavailable, or weir sink clickhouse hasn't set it up")
+var errRemoteAway = remoteProblem("it is unavailable, or weir sink clickhouse hasn't set it up for this installation")
 
 // run deletes an embedded store, which no erasure would reach anymore, and then follows the sink until ctx ends.
 func (r *remoteFacts) run(ctx context.Context) error {
@@ -128,7 +130,7 @@ func (r *remoteFacts) run(ctx context.Context) error {
 func (r *remoteFacts) look(ctx context.Context, admin *kadm.Client) *remoteState {
 	s := new(*r.state.Load())
 	s.outdated = make(chan struct{})
-	r.readProgress(ctx, s)
+	r.readProgress(ctx, admin, s)
 	_, isFilled := s.positions.Behind(s.partitions)
 	if runs := r.orders.runs.Load(); runs != s.tableRuns || time.Since(s.listedAt) > topicsEvery ||
 		!isFilled && s.problem == nil { // the sink may know of new topics or partitions
@@ -142,11 +144,15 @@ func (r *remoteFacts) look(ctx context.Context, admin *kadm.Client) *remoteState
 	return s
 }
 
-func (r *remoteFacts) readProgress(ctx context.Context, s *remoteState) {
+func (r *remoteFacts) readProgress(ctx context.Context, admin *kadm.Client, s *remoteState) {
 	began := time.Now()
 	call, cancel := context.WithTimeout(ctx, progressWithin)
 	defer cancel()
-	switch positions, err := r.db.Progress(call); {
+	positions, err := r.db.Progress(call)
+	if _, isFilled := positions.Behind(s.partitions); err == nil && (s.problem != nil || !isFilled) {
+		err = r.checkOwner(call, admin) // the tables may be new
+	}
+	switch {
 	case err == nil:
 		if !s.awaySince.IsZero() {
 			r.orders.deps.Logger.Info("ClickHouse can be read again")
@@ -156,6 +162,18 @@ func (r *remoteFacts) readProgress(ctx context.Context, s *remoteState) {
 		r.orders.deps.Logger.Warn("cannot read ClickHouse; retrying", "database", r.db.String(), "error", err)
 		s.problem, s.awaySince = errRemoteAway, began
 	}
+}
+
+// checkOwner refuses the tables of another installation, which a copied configuration may name.
+func (r *remoteFacts) checkOwner(ctx context.Context, admin *kadm.Client) error {
+	ask, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), progressWithin/2)
+	defer cancel()
+	if m, err := admin.Metadata(ask, r.orders.table); err == nil {
+		r.owner = clickhouse.Owner(r.orders.table, m.Cluster)
+	} else if r.owner == "" {
+		return fmt.Errorf("asking Kafka for its cluster id, to check who owns the tables: %w", err)
+	}
+	return r.db.CheckOwner(ctx, r.owner)
 }
 
 // listPartitions returns the partitions of the changelog and the archive. If this server may not see the archive, it

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// The watches are dropped, and cases read everything again, once there are twice as many as after the last such
-	// time, and spareWatches more. That forgets what only closed cases have read.
+	// The watches are dropped and all cases are rebuilt once their number exceeds twice the count after the last reset,
+	// plus spareWatches. That forgets what only closed cases have read.
 	spareWatches = 200_000
 	maxSent      = 100_000 // watches in one query
 	// clockSlack is how far the clocks of a cluster's shards may differ.
@@ -54,7 +54,8 @@ type sinkOffset struct {
 }
 
 func (w *linkWatch) Watch() (take func() queue.Changes, stop func()) {
-	alerts, stop := w.alerts.Feed()
+	alerts, stopAlerts := w.alerts.Feed()
+	orders, stopOrders := w.list.orders.Feed()
 	w.fill = ""
 	return func() (c queue.Changes) {
 		c.Alerts, c.AllAlerts = alerts.Take()
@@ -65,8 +66,22 @@ func (w *linkWatch) Watch() (take func() queue.Changes, stop func()) {
 			w.failure = w.addChanges(&c, s)
 		}
 		w.isCurrent = w.failure == nil && s.isCurrent()
+		w.addRows(&c, orders)
 		return c
-	}, stop
+	}, func() { stopAlerts(); stopOrders() }
+}
+
+// addRows adds the changed rows of the orders table, so that an erasure reaches cases without the sink or ClickHouse.
+func (w *linkWatch) addRows(c *queue.Changes, orders *Feed) {
+	ids, all := orders.Take()
+	c.AllRows = all && w.reported != nil // before the first complete fill, there are no cases
+	// A failed update leaves the old cases in place, without renewing their watches.
+	hasFailed := w.failure != nil || w.lookups == nil || w.lookups.err != nil
+	for _, id := range ids {
+		if w.endWatch(xxhash.Sum64String("order:"+id)) || hasFailed {
+			c.Orders = append(c.Orders, id)
+		}
+	}
 }
 
 // addChanges adds what has changed since the last call that succeeded.
@@ -88,7 +103,7 @@ func (w *linkWatch) addChanges(c *queue.Changes, s *remoteState) error {
 	w.mu.Unlock()
 	next, records := slices.Clone(w.reported), int64(0)
 	for partition, offset := range visible {
-		// Cases read rows from the table. What it doesn't show yet is reported again, or they would keep old rows.
+		// Changes that haven't reached the table are reported again later, so that cases don't keep stale rows.
 		if at := s.positions[int32(partition)]; at != nil && at.Next <= offset {
 			next[partition] = sinkOffset{at.Next, at.SavedAt}
 		} else if at != nil {
@@ -179,13 +194,14 @@ func (w *linkWatch) Links(ctx context.Context) (*links.Index, bool, error) {
 		return nil, false, err
 	}
 	mayPass := errors.As(w.failure, new(*query.NotReadyError))
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if w.failure != nil && (!mayPass || w.lookups == nil || w.lookups.err != nil) {
+		w.lookups = nil // no erasure would reach their entities
 		return nil, false, w.failure
 	}
 	lookups := w.remote.newLinks(ctx)
-	w.mu.Lock()
 	w.lookups = lookups
-	w.mu.Unlock()
 	return links.BackedInBatches(func(entity string, s links.Span, limit int) ([]links.Use, int, error) {
 		w.watch(entity)
 		return lookups.orders(entity, s, limit)

@@ -21,6 +21,7 @@ import (
 	"weir/topology/testkit/clickhousetest"
 	"weir/views"
 	names "weir/views/find"
+	db "weir/views/internal/clickhouse"
 	"weir/views/links"
 	"weir/views/orderlist"
 	"weir/views/query"
@@ -132,8 +133,17 @@ func TestAServerSwitchesToClickHouseAndBack(t *testing.T) {
 	checkLinksAgreeWithMemory(t, s)
 	checkCasesHearOnlyOfWhatTheyRead(t, s)
 
+	tables := v.CaseTables()
+	take, stopWatch := tables.Watch()
+	defer stopWatch()
+	take()
+	_, _, linksErr := tables.Links(t.Context())
+	if _, err := tables.Order("late"); errors.Join(err, linksErr) != nil {
+		t.Fatal(err, linksErr)
+	}
 	stopSink()
 	s.put(map[string]*table.Order{"late": placedBy("zoe", 1)})
+	until(t, "cases to hear of an order without the sink", func() bool { return slices.Contains(take().Orders, "late") })
 	filter, _ := (&orderlist.Query{Customer: "zoe"}).Compile()
 	list, listErr := v.List.List(t.Context(), filter, nil, 1, func(string, *table.Order) {})
 	source, _, err := v.Facts.Source(t.Context())
@@ -143,10 +153,29 @@ func TestAServerSwitchesToClickHouseAndBack(t *testing.T) {
 	stop()
 
 	k.adjust = nil
-	v, _, _ = k.open(dir)
+	v, _, stop = k.open(dir)
 	until(t, "a store with the later changes", func() bool {
 		stored := " " + storedFacts(t, v)
 		return strings.Contains(stored, " late=zoe") && !strings.Contains(stored, " a=")
+	})
+	stop()
+	checkOthersTablesAreRefused(t, k, sink.ClickHouse{URL: server.URL + "/other"})
+}
+
+func checkOthersTablesAreRefused(t *testing.T, k *kafka, database sink.ClickHouse) {
+	other, err := db.Open(database)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	if err := other.Create(t.Context(), "another installation"); err != nil {
+		t.Fatal(err)
+	}
+	k.adjust = func(deps *views.Deps) { deps.ClickHouse = database }
+	v, _, _ := k.open(t.TempDir())
+	until(t, "the refusal", func() bool {
+		_, _, err := v.Facts.Source(t.Context())
+		return err != nil && strings.Contains(err.Error(), "for this installation")
 	})
 }
 

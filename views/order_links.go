@@ -33,7 +33,7 @@ func (l *OrderList) peekLinks(ctx context.Context) (index *links.Index, complete
 // LinkChanges is what has changed in the orders table. The index of links already reflects it.
 type LinkChanges struct {
 	Orders   []string    // rows that were written or deleted
-	Entities []links.Key // the old and new entities of those rows, unless their links stayed the same
+	Entities []links.Key // the old and new entities of those rows
 	All      bool        // the index was built or rebuilt, or too much changed to list it
 }
 
@@ -42,12 +42,16 @@ type LinkFeed struct {
 	orders   derived.Changed[string]
 	mu       sync.Mutex // makes an order and its entities one change
 	entities map[links.Key]struct{}
+
+	onlyRelinked bool // it may leave out the entities of rows whose links stayed the same
 }
 
 // Feed starts collecting changes, until stop is called. It doesn't start the index: Links does. With ClickHouse, it
 // reports nothing, and cases use a linkWatch instead.
-func (l *OrderList) Feed() (f *LinkFeed, stop func()) {
-	f = &LinkFeed{entities: map[links.Key]struct{}{}}
+func (l *OrderList) Feed() (f *LinkFeed, stop func()) { return l.open(new(LinkFeed)) }
+
+func (l *OrderList) open(f *LinkFeed) (_ *LinkFeed, stop func()) {
+	f.entities = map[links.Key]struct{}{}
 	l.feeds.Store(f, nil)
 	return f, func() { l.feeds.Delete(f) }
 }

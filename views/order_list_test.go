@@ -58,6 +58,14 @@ func testOrderList(t *testing.T, k *kafka) {
 		lost = append(lost, feed.Take().Entities...)
 		return slices.Contains(lost, links.KeyOf("customer:c-1"))
 	})
+	k.write(order(5, "c-5"))
+	reported := func() bool { return slices.Contains(feed.Take().Entities, links.KeyOf("customer:c-5")) }
+	lists(v, orderlist.Query{Customer: "c-5"}, "1: o-5")
+	until(t, "the feed to report a new link", reported)
+	value, _ := (&table.Order{Created: true, CreatedAtMs: 5, CustomerId: "c-5", TotalMinor: 1}).MarshalVT()
+	k.write(row{topology.TableOrders, "o-5", -1, value})
+	until(t, "the feed to report a link that stays", func() bool { v.List.Links(t.Context()); return reported() })
+	k.write(order(5, "c-2"))
 
 	var many []row // more than one transaction reports by key
 	for n := range 17_000 {

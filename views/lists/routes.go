@@ -215,8 +215,10 @@ func (s *Routes) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 func (s *Routes) searchedInList(ctx context.Context, in *entriesInput) []string {
 	term := strings.TrimSpace(in.Q)
 	if _, err := lists.Entity("email", term); err == nil && strings.Contains(term, "@") {
-		entity, _ := s.emailResolver(ctx)
-		return []string{entity(term)} // weir never stores email addresses
+		ofEmail, failure := s.emailResolver(ctx)
+		if entity := ofEmail(term); failure() == nil {
+			return []string{entity} // weir never stores email addresses
+		}
 	}
 	if term == "" || strings.ContainsAny(term, " ,@") || lists.HasCardNumber(term) {
 		return []string{"list:" + in.Name} // erasure couldn't find a name or a street address
@@ -452,13 +454,13 @@ func (s *Routes) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 
 // entityInPath normalizes the value in a path, and makes it the subject of the audit record.
 func (s *Routes) entityInPath(ctx context.Context, in *ListedValue, detail string) (string, error) {
+	unlisted, failure := s.emailResolver(ctx)
 	entity, err := s.listedEntity(in.Kind, in.ID, func(address string) string {
 		for _, hash := range provider.PossibleEmailHashes(event.Unpaste(event.TrimText(address))) {
 			if slices.ContainsFunc(s.Lists.Of("email:"+hash), func(e lists.Entry) bool { return e.Active(s.Now()) }) {
 				return "email:" + hash // it may have been listed before its first order, or its orders may have expired
 			}
 		}
-		unlisted, _ := s.emailResolver(ctx)
 		return unlisted(address)
 	})
 	if exact := in.Kind + ":" + in.ID; len(s.Lists.Of(exact)) > 0 { // rules add ids as events spell them
@@ -468,7 +470,7 @@ func (s *Routes) entityInPath(ctx context.Context, in *ListedValue, detail strin
 		route.SetAuditDetail(ctx, detail, "list") // the value may be a card number
 		return "", route.WrongField("path.id", err.Error(), nil)
 	}
-	if in.Kind == "text" { // as in addEntries
+	if in.Kind == "text" || failure() != nil { // erasure might not find it
 		route.SetAuditDetail(ctx, detail, "list")
 	} else {
 		route.SetAuditDetail(ctx, detail, entity)

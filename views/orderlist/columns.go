@@ -19,10 +19,9 @@ import (
 type Columns struct {
 	fields []metric.Field // those that the schema doesn't have
 
-	// Cells reuses these.
+	// AppendCells reuses these.
 	events []metric.Facts
 	list   []byte
-	cells  []facts.Cell
 }
 
 // The columns that aren't fields. They are missing for archived orders.
@@ -88,8 +87,12 @@ func (c *Columns) All() []facts.Column {
 }
 
 // Cells returns an order's values for All. Its position counts from the first of its row's earlier orders.
-// The next call overwrites the result, so only one goroutine may call it.
 func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
+	return (&Columns{fields: c.fields}).AppendCells(nil, o, position)
+}
+
+// AppendCells appends what Cells returns. It reuses buffers, so only one goroutine may call it.
+func (c *Columns) AppendCells(cells []facts.Cell, o *table.Order, position int) []facts.Cell {
 	created, age := links.TimeOf(o)/1000, int64(facts.Missing)
 	risk, agesFrom := riskOf(o)
 	if agesFrom != 0 {
@@ -102,7 +105,7 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 		}
 		events, list = append(events, *f), append(list, separator...)
 	})
-	cells := append(c.cells[:0],
+	cells = append(cells,
 		facts.Cell{Number: int64(statesOf(o)|risk) | int64(position)<<positionShift},
 		facts.Cell{Number: age}, facts.Cell{Text: string(list)})
 	order := &metric.Facts{Order: o}
@@ -127,6 +130,6 @@ func (c *Columns) Cells(o *table.Order, position int) []facts.Cell {
 	for _, end := range ends {
 		cells, start = append(cells, facts.Cell{Text: all[start:end]}), end
 	}
-	c.events, c.list, c.cells = events, list, cells
+	c.events, c.list = events, list
 	return cells
 }

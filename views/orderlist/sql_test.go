@@ -17,6 +17,7 @@ import (
 	"weir/topology/table"
 	"weir/topology/testkit/clickhousetest"
 	"weir/topology/testkit/eventtest"
+	"weir/topology/testkit/exact"
 	"weir/views/internal/clickhouse"
 	"weir/views/internal/clickhouse/source"
 	"weir/views/orderlist"
@@ -79,6 +80,10 @@ func TestClickHouseAgreesWithTheIndexThroughChanges(t *testing.T) {
 	set, r := orderlist.Metrics(t, orderlist.Declarations), rand.New(rand.NewPCG(5, 6))
 	index, survey := orderlist.New(), new(outcome.Survey)
 	columns, facts, withMatches := orderlist.NewColumns(db.Schema()), (&source.Facts{DB: db}).Database(), 0
+	queries := 30
+	if exact.Asked() {
+		queries = 120
+	}
 	for round := range 2 {
 		old := orderlist.OddOrder(r)
 		archived, err := orders.Archived(old, true).MarshalVT()
@@ -94,7 +99,7 @@ func TestClickHouseAgreesWithTheIndexThroughChanges(t *testing.T) {
 		}
 		must(errors.Join(err, w.Write(t.Context(), records)))
 		maturity := survey.Current(10*time.Minute, time.UnixMilli(orderlist.Start+15*orderlist.Minute))
-		for n := range 60 {
+		for n := range queries / 2 {
 			q, limit := orderlist.OddQuery(r, set), 1+r.IntN(200)
 			if n%4 == 0 {
 				q = orderlist.Query{Outcomes: [][]string{nil, nil, {"good"}, {"pending", "fraud"}}[r.IntN(4)]}
@@ -120,8 +125,8 @@ func TestClickHouseAgreesWithTheIndexThroughChanges(t *testing.T) {
 			withMatches += min(total, 1)
 		}
 	}
-	if withMatches < 60 {
-		t.Errorf("only %d of 120 queries matched an order", withMatches)
+	if withMatches < queries/2 {
+		t.Errorf("only %d of %d queries matched an order", withMatches, queries)
 	}
 }
 

@@ -33,6 +33,7 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 			}
 		})
 		if err != nil {
+			last = nil // the cases may have been dropped for an erasure
 			return nil, err
 		}
 		p := s.cfg.Tables.Progress()

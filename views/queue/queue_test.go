@@ -307,6 +307,33 @@ func TestIncompleteCasesCannotBeDecided(t *testing.T) {
 	}
 }
 
+func TestAnErasureDropsCasesThatCannotBeUpdated(t *testing.T) {
+	standIn := table.StandPrefix + strings.Repeat("x", 26)
+	for name, erase := range map[string]func(*shop){
+		"alert": func(s *shop) { s.put(queuetest.Alert("b", "velocity", "customer:"+standIn, noon, "o-a")) },
+		"order": func(s *shop) { s.PutOrder("o-a", queuetest.Order(standIn, "fa", 1, minute(1))) },
+	} {
+		s := open(t, queue.Config{})
+		s.suspect("a", "fa", 1, 1)
+		s.sync()
+		s.SetLinksError(&query.NotReadyError{Table: "ClickHouse"})
+		erase(s)
+		syncErr := s.service.Sync(t.Context())
+		if _, _, err := s.service.Search(t.Context(), parse(t, "")); syncErr == nil || err == nil {
+			t.Errorf("with an erased %s, Sync returned %v, and Search %v", name, syncErr, err)
+		}
+		s.SetLinksError(nil)
+		for began := time.Now(); s.service.Sync(t.Context()) != nil; time.Sleep(10 * time.Millisecond) {
+			if time.Since(began) > time.Minute {
+				t.Fatalf("with an erased %s, the cases don't come back", name)
+			}
+		}
+		if len(s.search("").Cases) == 0 {
+			t.Errorf("with an erased %s, there are no cases", name)
+		}
+	}
+}
+
 // TestServersAgree compares a server that follows random changes with one that has just started, and checks the total
 // against a sum over distinct orders.
 func TestServersAgree(t *testing.T) {

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"weir/processors/orders"
 	"weir/topology/table"
 	"weir/views/cases"
 	"weir/views/query"
@@ -37,19 +39,24 @@ type updater struct {
 }
 
 // update applies the changes since the last call.
-func (u *updater) update(ctx context.Context, take func() Changes) error {
+func (u *updater) update(ctx context.Context, take func() Changes) (err error) {
 	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
 	exchange, err := u.cfg.Exchange()
 	if err != nil {
 		return err
 	}
 	changes := take()
+	defer func() {
+		if err != nil && u.mayErase(&changes) {
+			u.dropCases()
+		}
+	}()
 	index, complete, err := u.cfg.Tables.Links(ctx)
+	u.source.links = index
 	if u.indexed = err == nil && (u.indexed || complete || changes.AllOrders || changes.AllRows); !u.indexed {
 		u.allAlerts, u.allOrders = true, true
 		return cmp.Or(err, errIndexing)
 	}
-	u.source.links = index
 	u.touchOrders(&changes, exchange)
 	if err := u.readAlerts(ctx, &changes); err != nil {
 		return err
@@ -70,6 +77,34 @@ func (u *updater) update(ctx context.Context, take func() Changes) error {
 		u.shelve(now)
 	}
 	return nil
+}
+
+// mayErase reports whether the changes may erase a customer who is in a case.
+func (u *updater) mayErase(c *Changes) bool {
+	return c.AllRows || slices.ContainsFunc(c.Alerts, func(entity string) bool {
+		_, id, _ := strings.Cut(entity, ":")
+		return table.IsStandIn(id)
+	}) || u.index != nil && slices.ContainsFunc(c.Orders, func(id string) bool {
+		if len(u.index.byOrder[id]) == 0 {
+			return false
+		}
+		row, _ := u.cfg.Tables.Order(id)
+		return row != nil && orders.IsErased(row)
+	})
+}
+
+// dropCases makes requests fail until an update succeeds, because the old cases would still show an erased customer.
+func (u *updater) dropCases() {
+	if u.joiner = nil; u.index == nil {
+		return
+	}
+	u.mu.Lock()
+	u.index, u.state.Partial = nil, true
+	u.state.Version++
+	u.mu.Unlock()
+	if u.cfg.OnChange != nil {
+		u.cfg.OnChange()
+	}
 }
 
 // shelve packs the cases that were decided a while ago, and lets the joiner drop them.

@@ -31,7 +31,7 @@ type Status struct {
 	Unjudged   []Unjudged         `json:"unjudged,omitempty" doc:"why fraud rules don't judge fresh events"`
 	Rules      *RulesStatus       `json:"rules,omitempty" doc:"the rule revision that this server uses; absent if rules are off"`
 	Tasks      []route.TaskStatus `json:"tasks,omitempty" doc:"the background tasks of this view server"`
-	Facts      *FactsStatus       `json:"facts,omitempty" doc:"the store of facts of this view server"`
+	Facts      *FactsStatus       `json:"facts,omitempty" doc:"this server's store; absent with ClickHouse"`
 	Version    string             `json:"version"`
 	Time       time.Time          `json:"time"`
 
@@ -41,7 +41,7 @@ type Status struct {
 
 // FactsStatus describes a view server's store of facts.
 type FactsStatus struct {
-	ClickHouse bool `json:"clickhouse,omitempty" doc:"the facts are there; only complete and lag_records apply"`
+	ClickHouse bool `json:"-"` // the server has no store, so the status leaves this out
 
 	Complete     bool  `json:"complete" doc:"it has caught up since the start or the last rebuild"`
 	LagRecords   int64 `json:"lag_records" doc:"records that it has yet to read"`

@@ -162,7 +162,9 @@ func (s *Source) ask(ctx context.Context) (Status, observed, error) {
 		}
 	}
 	st.Warnings = append(s.rebuildWarnings(), st.Warnings...)
-	st.Facts = new(FactsStatus(s.Views.Facts.Status()))
+	if facts := s.Views.Facts.Status(); !facts.ClickHouse {
+		st.Facts = new(FactsStatus(facts))
+	}
 	st.Orphans = st.Counters[orders.CounterWaiting]
 	st.Strays = st.Counters[aliases.CounterWaiting]
 	st.Duplicates = st.Counters[orders.CounterDuplicates]

@@ -82,12 +82,14 @@ func (s *Tables) Collect(out chan<- prometheus.Metric) {
 	}
 	gauge(factsComplete, complete)
 	gauge(factsLag, float64(facts.LagRecords))
-	gauge(factsOrders, float64(facts.Orders))
-	gauge(factsBytes, float64(facts.SegmentBytes))
-	for d, n := range map[*prometheus.Desc]int64{factsRebuilds: facts.Rebuilds, factsDerived: facts.DerivedOrders,
-		factsWrittenOrders: facts.WrittenOrders, factsWrittenBytes: facts.WrittenBytes,
-		factsIndexBytes: facts.IndexBytes} {
-		out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n))
+	if !facts.ClickHouse {
+		gauge(factsOrders, float64(facts.Orders))
+		gauge(factsBytes, float64(facts.SegmentBytes))
+		for d, n := range map[*prometheus.Desc]int64{factsRebuilds: facts.Rebuilds, factsDerived: facts.DerivedOrders,
+			factsWrittenOrders: facts.WrittenOrders, factsWrittenBytes: facts.WrittenBytes,
+			factsIndexBytes: facts.IndexBytes} {
+			out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n))
+		}
 	}
 	for _, g := range groupViews(s.Views) {
 		p := g.view.Progress()

@@ -7,6 +7,7 @@
 //	client.go    requests to the HTTP interface
 //	rowbinary.go the format of rows
 //	tables.go    the tables, and how readers select their rows
+//	owner.go     which installation the tables belong to
 //	progress.go  how far each partition is written, and who owns it
 //	write.go     stores a batch of records
 //	directory.go what each origin has stored

@@ -21,6 +21,7 @@ type Tables struct {
 	links      links.Index
 	feeds      []*queue.Changes
 	incomplete bool
+	linksErr   error
 	onRead     func() error
 }
 
@@ -80,6 +81,13 @@ func (t *Tables) SetIncomplete(incomplete bool) {
 	t.incomplete = incomplete
 }
 
+// SetLinksError makes Links fail, until it is called with nil.
+func (t *Tables) SetLinksError(err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.linksErr = err
+}
+
 // OnRead sets a callback that can make the read of a single row fail. Nil removes it.
 func (t *Tables) OnRead(fn func() error) {
 	t.mu.Lock()
@@ -133,7 +141,7 @@ func read[Row any](t *Tables, rows *map[string]*Row, key string) (*Row, error) {
 func (t *Tables) Links(context.Context) (*links.Index, bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &t.links, !t.incomplete, nil
+	return &t.links, !t.incomplete, t.linksErr
 }
 
 // Progress implements queue.Tables.

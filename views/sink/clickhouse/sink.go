@@ -167,7 +167,7 @@ func (s *Sink) prepare(ctx context.Context, admin *kadm.Client) error {
 	if err != nil {
 		return fmt.Errorf("topic %s: %w", s.changelog, client.Diagnose(s.cfg.Kafka, err))
 	}
-	return s.db.Create(ctx, fmt.Sprintf("topic %s in Kafka cluster %s", s.changelog, cluster.Cluster))
+	return s.db.Create(ctx, database.Owner(s.changelog, cluster.Cluster))
 }
 
 func (s *Sink) partitions(ctx context.Context, admin *kadm.Client, topic string) ([]sink.Partition, error) {

@@ -26,7 +26,7 @@ func extras(schema *facts.Schema) []extra {
 	lists := orderlist.NewColumns(schema)
 	return []extra{
 		{columns: lists.All(), appendCells: func(cells []facts.Cell, o order) []facts.Cell {
-			return append(cells, lists.Cells(o.Order, o.position)...)
+			return lists.AppendCells(cells, o.Order, o.position)
 		}},
 		outcomeColumns(),
 		senderColumns(),
