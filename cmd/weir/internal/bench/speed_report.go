@@ -35,13 +35,16 @@ func (s series) median() float64 {
 	return (sorted[(len(s)-1)/2] + sorted[len(s)/2]) / 2
 }
 
-// in formats the median and the range, with three digits.
+// in formats the median and any range, with three digits.
 func (s series) in(unit string) string {
 	digits := func(v float64) string {
 		if v >= 100 {
 			return strconv.FormatFloat(v, 'f', 0, 64)
 		}
 		return strconv.FormatFloat(v, 'g', 3, 64)
+	}
+	if len(s) == 1 {
+		return digits(s[0]) + " " + unit
 	}
 	return fmt.Sprintf("%s %s (%s to %s)", digits(s.median()), unit, digits(slices.Min(s)), digits(slices.Max(s)))
 }
