@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,7 +21,7 @@ func newPlan(sys system) *cobra.Command {
 		Use:   "plan",
 		Short: "Estimate the partitions, instances, CPU, memory and disk you need",
 		Long: long(`Estimates the partitions, instances, CPU, memory, disk and Kafka load for a given number of orders
-per day. With --core-hour, it also prints the cost per million orders.`,
+per day. It says from which volume to use ClickHouse. With --core-hour, it also prints the cost per million orders.`,
 			`The estimate is based on measurements with all built-in metrics and rules. To measure the CPU costs
 on your own machines, run weir bench --config all.`),
 		Example: `  weir plan --orders-per-day 1000000
@@ -39,7 +40,8 @@ func plan(_ context.Context, a *app, _ []string) error {
 	}
 	l := capacity.Load{OrdersPerDay: a.Plan.OrdersPerDay, EventsPerOrder: a.Plan.EventsPerOrder, Peak: a.Plan.Peak,
 		Orders: a.Orders.Retention, Facts: a.Facts.Retention, Streams: a.Topics.Retention, Replicas: a.Topics.Replication,
-		Standby: a.Standby, RecoverAhead: a.RecoverAhead, RemoteTables: a.Serve.Tables == configs.TablesRemote}
+		Standby: a.Standby, RecoverAhead: a.RecoverAhead, RemoteTables: a.Serve.Tables == configs.TablesRemote,
+		ClickHouse: a.ClickHouse.URL != ""}
 	if l.Replicas == 0 {
 		l.Replicas = provision.DeclaredReplicas
 	}
@@ -53,6 +55,11 @@ func plan(_ context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
+	l.ClickHouse = true
+	thin, err := capacity.For(l)
+	if err != nil {
+		return err
+	}
 	out := struct {
 		capacity.Plan
 		Cost float64 `json:"cost_per_million_orders,omitempty"`
@@ -63,9 +70,11 @@ func plan(_ context.Context, a *app, _ []string) error {
 		for _, row := range []struct {
 			name string
 			of   capacity.Instances
-		}{{"weir process", p.Process}, {"weir serve", p.Serve}} {
-			fmt.Fprintf(w, "%s\t%d\t%.1f\t%s\t%s\n",
-				row.name, row.of.Count, row.of.Cores, size(row.of.MemoryMB/1000), size(row.of.DiskGB))
+		}{{"weir process", p.Process}, {"weir serve", p.Serve}, {"weir sink clickhouse", p.Sink}} {
+			if row.of.Count > 0 {
+				fmt.Fprintf(w, "%s\t%d\t%.1f\t%s\t%s\n",
+					row.name, row.of.Count, row.of.Cores, size(row.of.MemoryMB/1000), size(row.of.DiskGB))
+			}
 		}
 		fmt.Fprintf(w, "\nKafka: %d partitions per topic, %s on disk, %.1f MB/s written at the peak (%d replicas)\n",
 			p.Partitions, size(p.Kafka.DiskGB), max(p.Kafka.WriteMBPerSecond, 0.1), l.Replicas)
@@ -73,16 +82,31 @@ func plan(_ context.Context, a *app, _ []string) error {
 		if price > 0 {
 			fmt.Fprintf(w, "CPU cost per million orders: %.2f\n", cost)
 		}
+		printFactsAdvice(w, l.OrdersPerDay, p, thin)
 		printPlanNotes(w, p, least)
 	})
 }
 
-// printPlanNotes prints the disk for the facts, the settings that would make large disks smaller, and the limits of
-// the estimate. The plan least has those settings.
+// printFactsAdvice prints what the facts cost each view server, and from which volume they belong in ClickHouse. The
+// plan thin has ClickHouse and remote tables.
+func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) {
+	fmt.Fprintf(w, "\nA weir serve with an empty disk needs about %.0f min of CPU before it is ready.\n",
+		math.Ceil(p.FillMinutes))
+	if p.Sink.Count > 0 {
+		return
+	}
+	fmt.Fprintf(w, "In each weir serve, %s of the disk is for reports, lists of orders and search.\n", size(p.FactsGB))
+	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url).\n", p.ClickHouseFrom)
+	if ordersPerDay >= p.ClickHouseFrom {
+		fmt.Fprintf(w, "With that and serve.tables: remote, each weir serve needs %.1f cores and %s of disk.\n",
+			thin.Serve.Cores, size(thin.Serve.DiskGB))
+	}
+}
+
+// printPlanNotes prints the settings that would make large disks smaller, and the limits of the estimate. The plan
+// least has those settings.
 func printPlanNotes(w io.Writer, p, least capacity.Plan) {
 	const largeDiskGB = 20
-	fmt.Fprintf(w, "\nIn each weir serve, %s of the disk is for reports, lists of orders and search.\n",
-		size(p.FactsGB))
 	if p.Serve.DiskGB > max(least.Serve.DiskGB, largeDiskGB) {
 		fmt.Fprintf(w, "With serve.tables: remote, each weir serve needs %s of disk.\n", size(least.Serve.DiskGB))
 	}

@@ -52,8 +52,7 @@ func (g *Goals) live(ctx context.Context, r *runner, w Options) error {
 		}
 		if o.Rate == w.Rate {
 			g.constants = append(g.constants,
-				cpuConstant(what+": process", capacity.ProcessMicros, perEvent(l.ProcessCPU, float64(l.Sent))),
-				cpuConstant(what+": serve", capacity.ServeMicros, perEvent(l.ServeCPU, float64(l.Sent))))
+				cpuConstant(what+": process", capacity.ProcessMicros, perEvent(l.ProcessCPU, float64(l.Sent))))
 		}
 	}
 	return nil

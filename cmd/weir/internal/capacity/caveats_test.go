@@ -9,9 +9,8 @@ import (
 func TestAPlanSaysWhatItLeavesOut(t *testing.T) {
 	const day = 24 * time.Hour
 	for ordersPerDay, want := range map[float64][]string{
-		100:       {"the ledger, cases"},
-		10_000:    {"the ledger, cases", "you will have 1800000", "at least 30 min"},
-		2_000_000: {"the ledger, cases", "you will have 360000000", "at least 6000 min", "risk statuses"},
+		100:       {"1% of orders get a case"},
+		2_000_000: {"1% of orders get a case", "you will have 360000000"},
 	} {
 		p, err := For(Load{OrdersPerDay: ordersPerDay, EventsPerOrder: 8, Peak: 5, Orders: 180 * day, Facts: 720 * day,
 			Streams: day, Replicas: 3})

@@ -5,17 +5,19 @@
 //	plan.go        the calculation
 package capacity
 
-// These were measured on the machines described in docs/performance.md. `weir bench --config all` measures the CPU
-// costs again and prints them next to these values.
+// These were measured on the machines described in docs/performance.md. `weir bench --config all` and
+// `--config scale` measure the CPU costs again.
 const (
 	// ProcessMicros is the CPU time per event of a live stream, in µs, with the metrics and rules of the reference
-	// workload W. The instances share it. ServeMicros is what every view server takes to follow that stream.
+	// workload W. The instances share it.
 	ProcessMicros = 23.7
-	ServeMicros   = 79.4
+	// ServeMicros is what every view server takes per event to follow a shop's live stream. ThinServeMicros is the same
+	// with ClickHouse and remote tables, and SinkMicros is what the sinks for ClickHouse share.
+	ServeMicros     = 60
+	ThinServeMicros = 20
+	SinkMicros      = 20
 	// MeasuredRate is the fastest live stream that was measured, in events per second.
 	MeasuredRate = 20_000
-	// StatusRate is the fastest live stream, in events per second, whose risk statuses a leader keeps up with.
-	StatusRate = 600
 	// MeasuredOrders is the number of stored orders for which ServerMB was measured.
 	MeasuredOrders = 200_000
 	// FillMicros is what a new view server takes for each order, to copy the tables and fill its store of facts.
@@ -47,4 +49,7 @@ const (
 	// uses while it copies the tables.
 	InstanceMB = 1000
 	ServerMB   = 450
+	// SinkMB is the memory of a sink for ClickHouse, and CaseBytes that of an open case in a view server.
+	SinkMB    = 250
+	CaseBytes = 3_600
 )

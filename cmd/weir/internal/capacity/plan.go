@@ -18,6 +18,10 @@ const (
 	growth          = 4 // partitions per instance, to leave room for scaling out
 	maxPartitions   = 1024
 	uncompacted     = 2 // a table's size before Kafka compacts it, as a multiple
+
+	caseShare   = 0.01 // of orders
+	caseDays    = 90   // how long matches are kept by default
+	fillMinutes = 60   // the most CPU that a new view server should take to fill, before ClickHouse is advised
 )
 
 // Load describes the traffic and retention that an installation must handle.
@@ -32,6 +36,7 @@ type Load struct {
 	Standby        bool // whether every instance keeps a copy of all tables
 	RecoverAhead   bool // whether an instance copies all tables when it joins others
 	RemoteTables   bool // whether view servers ask the instances for orders and entities
+	ClickHouse     bool // whether sinks write the facts to ClickHouse, and view servers keep none
 }
 
 // Plan lists the resources that an installation needs.
@@ -42,10 +47,15 @@ type Plan struct {
 	Partitions int       `json:"partitions"`
 	Process    Instances `json:"process"`
 	Serve      Instances `json:"serve"`
+	Sink       Instances `json:"sink,omitzero"` // only with ClickHouse
 	Kafka      Brokers   `json:"kafka"`
 
 	// FactsGB is the part of a view server's disk that the store of facts takes.
 	FactsGB float64 `json:"facts_gb_each"`
+	// FillMinutes is the CPU time that a view server with an empty disk takes before it is ready.
+	FillMinutes float64 `json:"fill_minutes"`
+	// ClickHouseFrom is the number of orders per day from which the facts belong in ClickHouse.
+	ClickHouseFrom float64 `json:"clickhouse_from_orders_per_day"`
 	// Caveats says what the plan leaves out, and where the load is beyond what was measured.
 	Caveats []string `json:"caveats"`
 	// IndexMB is always 0, because the indexes of orders are on disk. Scripts may still read it.
@@ -89,37 +99,52 @@ func For(l Load) (Plan, error) {
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
-	following := p.PeakPerSecond * ServeMicros / 1e6 / busyShare // not shared: every view server follows all events
-	p.Serve = Instances{servers, roundCores(following), ServerMB, stored * uncompacted}
-	if l.RemoteTables {
-		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
-	}
 	archived := l.OrdersPerDay * days(max(0, l.Facts-l.Orders))
-	p.FactsGB = ((orders+archived)*FactBytes + orders*KeyBytes) / 1e9 * uncompacted
-	p.Serve.DiskGB += p.FactsGB
+	p.addServers(l, orders, archived)
 	replicas := float64(l.Replicas)
 	p.Kafka.TransactionCores = float64(n) * BrokerCores
 	p.Kafka.WriteMBPerSecond = p.PeakPerSecond * (SourceBytes + OwnBytes) * replicas / 1e6
 	p.Kafka.DiskGB = (daily*days(l.Streams)*(SourceBytes+OwnBytes)/1e9 + stored*uncompacted) * replicas
 	p.Kafka.DiskGB += archived * ArchiveBytes / 1e9 * replicas
-	p.Caveats = caveats(p.PeakPerSecond, orders, archived)
+	p.Caveats = caveats(l, orders)
 	return p, nil
 }
 
-// caveats returns the limits of a view server's estimate, for a peak rate and the numbers of orders that are kept.
-func caveats(peak, orders, archived float64) []string {
-	all := []string{"The memory of weir serve leaves out the ledger, cases and the index of alerts."}
+// addServers sizes the view servers and any sinks, for the numbers of orders in the table and in the archive. With
+// ClickHouse, copied tables count as much CPU as with the embedded store, which is an upper limit.
+func (p *Plan) addServers(l Load, orders, archived float64) {
+	coresFor := func(micros float64) float64 { return p.PeakPerSecond * micros / 1e6 / busyShare }
+	minutesFor := func(orders float64) float64 { return orders * FillMicros / 1e6 / 60 }
+	cases := l.OrdersPerDay * caseShare * caseDays
+	p.Serve = Instances{servers, roundCores(coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
+		orders * StoredBytes / 1e9 * uncompacted}
+	if l.RemoteTables {
+		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
+	}
+	embedded := minutesFor(orders + archived)
+	p.ClickHouseFrom = 1000 * math.Ceil(l.OrdersPerDay*fillMinutes/embedded/1000)
+	if !l.ClickHouse {
+		p.FactsGB, p.FillMinutes = ((orders+archived)*FactBytes+orders*KeyBytes)/1e9*uncompacted, embedded
+		p.Serve.DiskGB += p.FactsGB
+		return
+	}
+	if p.FillMinutes = minutesFor(orders); l.RemoteTables {
+		p.Serve.Cores, p.FillMinutes = roundCores(coresFor(ThinServeMicros)), minutesFor(orders)*AlertBytes/StoredBytes
+	}
+	sinks := math.Ceil(coresFor(SinkMicros))
+	p.Sink = Instances{Count: int(sinks), Cores: roundCores(coresFor(SinkMicros) / sinks), MemoryMB: SinkMB}
+}
+
+// caveats returns the assumptions and limits of a view server's estimate, for the number of orders in the table.
+func caveats(l Load, orders float64) []string {
+	all := []string{fmt.Sprintf("The memory of weir serve assumes that %g%% of orders get a case, which is kept for %d days.",
+		100*caseShare, caseDays)}
 	if orders > MeasuredOrders {
 		all = append(all, fmt.Sprintf("It was measured with %d stored orders, and you will have %.0f. Allow for more.",
 			MeasuredOrders, orders))
 	}
-	if minutes := (orders + archived) * FillMicros / 1e6 / 60; minutes >= 1 {
-		all = append(all, fmt.Sprintf(
-			"A weir serve with an empty disk needs at least %.0f min of CPU before it is ready.", minutes))
-	}
-	if peak > StatusRate {
-		all = append(all, fmt.Sprintf(
-			"Above about %d events per second, the orders' risk statuses can fall behind their verdicts.", StatusRate))
+	if l.ClickHouse {
+		all = append(all, "The plan leaves out ClickHouse's own servers.")
 	}
 	return all
 }
@@ -131,8 +156,10 @@ func days(d time.Duration) float64 { return d.Hours() / 24 }
 
 // Cores returns the total number of cores of all processes.
 func (p Plan) Cores() float64 {
-	return float64(p.Process.Count)*p.Process.Cores + float64(p.Serve.Count)*p.Serve.Cores
+	return p.Process.cores() + p.Serve.cores() + p.Sink.cores()
 }
+
+func (i Instances) cores() float64 { return float64(i.Count) * i.Cores }
 
 // PerMillionOrders returns the cost of weir's CPU per million orders, given the price of a core-hour.
 func (p Plan) PerMillionOrders(l Load, coreHour float64) float64 {

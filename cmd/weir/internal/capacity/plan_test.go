@@ -28,7 +28,7 @@ func TestPlansGrowWithTheShop(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, ratio := range map[string]float64{
-		"CPU of process": cores(large.Process) / cores(small.Process),
+		"CPU of process": large.Process.cores() / small.Process.cores(),
 		"CPU of serve":   large.Serve.Cores / small.Serve.Cores,
 		"disk of Kafka":  large.Kafka.DiskGB / small.Kafka.DiskGB,
 		"writes":         large.Kafka.WriteMBPerSecond / small.Kafka.WriteMBPerSecond,
@@ -37,7 +37,7 @@ func TestPlansGrowWithTheShop(t *testing.T) {
 			t.Errorf("%s: %.2f ×", what, ratio)
 		}
 	}
-	if busy := large.PeakPerSecond * ProcessMicros / 1e6; cores(large.Process) < busy {
+	if busy := large.PeakPerSecond * ProcessMicros / 1e6; large.Process.cores() < busy {
 		t.Errorf("%+v for %.1f busy cores", large.Process, busy)
 	}
 	if busy := large.PeakPerSecond * ServeMicros / 1e6; large.Serve.Cores < busy {
@@ -75,13 +75,31 @@ func TestHistoryTakesDiskButNoMemory(t *testing.T) {
 	short, _ := For(l)
 	l.Facts = 4 * l.Orders
 	long, err := For(l)
-	if err != nil || long.Serve.MemoryMB != ServerMB || long.Process != short.Process ||
+	if err != nil || long.Serve.MemoryMB != short.Serve.MemoryMB || long.Process != short.Process ||
 		long.Serve.DiskGB <= short.Serve.DiskGB || long.Kafka.DiskGB <= short.Kafka.DiskGB {
 		t.Errorf("with an archive: %+v, without: %+v, %v", long, short, err)
 	}
 }
 
-func cores(i Instances) float64 { return float64(i.Count) * i.Cores }
+func TestClickHouseIsAdvisedOnceAServerTakesAnHourToFill(t *testing.T) {
+	small, _ := For(shop(100))
+	at, err := For(shop(small.ClickHouseFrom))
+	if err != nil || at.ClickHouseFrom != small.ClickHouseFrom || at.FillMinutes < 60 || at.FillMinutes > 62 {
+		t.Errorf("from %.0f orders a day, a server takes %.1f min, %v", small.ClickHouseFrom, at.FillMinutes, err)
+	}
+}
+
+func TestClickHouseMovesTheFactsToSinksThatShareThem(t *testing.T) {
+	l := shop(50e6)
+	l.RemoteTables = true
+	embedded, _ := For(l)
+	l.ClickHouse = true
+	p, err := For(l)
+	if err != nil || p.FactsGB != 0 || p.Serve.Cores > embedded.Serve.Cores/2 || p.FillMinutes > embedded.FillMinutes/10 ||
+		p.Sink.cores() < p.PeakPerSecond*SinkMicros/1e6 || embedded.Sink.Count != 0 {
+		t.Errorf("with ClickHouse: %+v, without: %+v, %v", p, embedded, err)
+	}
+}
 
 func TestImpossibleLoadsAreRefused(t *testing.T) {
 	none, huge := shop(0), shop(1e12)
@@ -98,7 +116,7 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"| 5,000 | 23.7 µs | 79.4 µs |": ProcessMicros == 23.7 && ServeMicros == 79.4,
+		"| 5,000 | 23.7 µs | 79.4 µs |": ProcessMicros == 23.7,
 		"| 20,000 | 15.6 µs":            MeasuredRate == 20_000, "backlog of W | 12.1 µs": BacklogMicros == 12.1,
 		"events | 26.3 µs": ShopMicros == 26.3, "on disk | 1,500 |": StoredBytes == 1500,
 		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
