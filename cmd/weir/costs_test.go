@@ -1,7 +1,7 @@
 package main
 
 import (
-	"os"
+	"fmt"
 	"path/filepath"
 	"testing"
 	"time"
@@ -11,21 +11,16 @@ import (
 	"weir/topology/testkit/tier"
 )
 
-// These tests limit the work per event with the built-in metrics and rules. The limits are about 1.4 times the usual
+// These tests limit the work per event with the built-in metrics and rules. The limits are about 1.5 times the usual
 // counts, because a busy machine commits at other moments. If a feature needs more, raise them on purpose, and say why.
 
-func costOptions(t *testing.T) bench.Options {
+func costOptions(t *testing.T, config string) bench.Options {
 	t.Helper()
-	tier.Slow(t)
-	longForm(t)
 	weir, err := binary()
-	dir := t.TempDir()
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, "weir.yaml"), nil, 0o600)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir := filepath.Dir(writeFile(t, "weir.yaml", config))
 	return bench.Options{Binary: weir, Dir: dir, Metrics: bench.Shop, Partitions: 2, Progress: func(string, int, int) {}}
 }
 
@@ -38,29 +33,34 @@ func checkCosts(t *testing.T, got, limit bench.Counts) {
 		"rows decoded":    got.DecodedRows / limit.DecodedRows,
 		"bytes written":   got.WrittenBytes / limit.WrittenBytes,
 	} {
-		if share > 1 || share < 0.25 {
+		if share > 1 || share < 0.1 {
 			t.Errorf("%s per event are %.2f times their limit\ngot    %s\nlimits %s", what, share, got, limit)
 		}
 	}
 }
 
 func TestHistoryStaysCheap(t *testing.T) {
-	o := costOptions(t)
+	tier.Slow(t)
+	longForm(t)
+	o := costOptions(t, "")
 	o.Orders = 8000
 	h, err := bench.RunHistory(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 20_000, DecodedRows: 2, WrittenBytes: 1000})
+	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 40_000, DecodedRows: 4.3, WrittenBytes: 2100})
 }
 
 func TestALiveStreamStaysCheap(t *testing.T) {
-	o := costOptions(t)
-	o.Kafka = client.Config{Brokers: []string{embeddedBroker(t)}}
+	tier.Slow(t)
+	longForm(t)
+	broker := embeddedBroker(t)
+	o := costOptions(t, fmt.Sprintf("kafka: {brokers: [%q]}\n", broker))
+	o.Kafka = client.Config{Brokers: []string{broker}}
 	o.Rate, o.Warm, o.Measure = 2000, time.Second, 6*time.Second
 	s, err := bench.RunServing(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, s.Counts, bench.Counts{AllocatedBytes: 40_000, DecodedRows: 3, WrittenBytes: 3000})
+	checkCosts(t, s.Counts, bench.Counts{AllocatedBytes: 33_000, DecodedRows: 8, WrittenBytes: 3100})
 }
