@@ -103,6 +103,7 @@ func (t caseTables) CatchUp(ctx context.Context) {
 	if t.list.stored != nil {
 		visible := t.list.orders.Visible()
 		t.pace.asked.Store(&visible)
+		t.list.stored.facts.isAsked.Store(true)
 		t.list.stored.reaches(ctx, visible)
 	}
 }
