@@ -143,7 +143,8 @@ func TestAServerSwitchesToClickHouseAndBack(t *testing.T) {
 	}
 	stopSink()
 	s.put(map[string]*table.Order{"late": placedBy("zoe", 1)})
-	until(t, "cases to hear of an order without the sink", func() bool { return slices.Contains(take().Orders, "late") })
+	until(t, "cases to hear of an order without the sink",
+		func() bool { return slices.Contains(take().Orders, "late") })
 	filter, _ := (&orderlist.Query{Customer: "zoe"}).Compile()
 	list, listErr := v.List.List(t.Context(), filter, nil, 1, func(string, *table.Order) {})
 	source, _, err := v.Facts.Source(t.Context())

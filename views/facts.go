@@ -28,7 +28,7 @@ type Facts struct {
 	remote *remoteFacts // nil for the embedded store
 	log    *slog.Logger
 
-	// changed is optional, and set before Run. It is called after each commit; nil means that anything may have changed.
+	// changed is optional, and set before Run. It is called after each commit, with nil if anything may have changed.
 	changed func([]store.Change)
 
 	progress    atomic.Pointer[factsProgress]

@@ -53,7 +53,8 @@ func (s *storedOrders) changed(changes []store.Change) {
 	s.owner.eachFeed(func(f *LinkFeed) {
 		var touched []links.Key
 		for _, c := range changes {
-			if touched = touched[:0]; !f.onlyRelinked || relinks(&c) { // most changes of an order leave its links as they are
+			touched = touched[:0]
+			if !f.onlyRelinked || relinks(&c) { // most changes to an order don't affect its links
 				for _, key := range slices.Concat(c.OldKeys, c.NewKeys) {
 					touched = append(touched, links.KeyOf(linkkeys.Entity(key)))
 				}

@@ -46,7 +46,8 @@ func diffClickHouse(up *running, server *clickhousetest.Server) string {
 		FROM weir.%[1]s FINAL ARRAY JOIN e_type WHERE state = 0 GROUP BY ALL`, name)), "\n")
 	slices.Sort(got)
 	if slices.Sort(stored); !slices.Equal(got, stored) {
-		return fmt.Sprintf("ClickHouse has\n%s\nand the store has\n%s", strings.Join(got, "\n"), strings.Join(stored, "\n"))
+		return fmt.Sprintf("ClickHouse has\n%s\nand the store has\n%s",
+			strings.Join(got, "\n"), strings.Join(stored, "\n"))
 	}
 	return ""
 }
@@ -102,7 +103,8 @@ func TestClickHouseEqualsTheEmbeddedStoreAfterKills(t *testing.T) {
 	send("payment.refunded", "old", 0, `"amount":"1"`)                                     // for an archived order
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateTime)
 	imported := (&importingShop{running: up}).load([]string{"import", "--currency", "EUR", "--time-zone", "UTC",
-		writeFile(t, "orders.csv", "Order Number,Order Date,Customer ID,Total,Status\no-1,"+yesterday+",c-1,4.50,paid")})
+		writeFile(t, "orders.csv",
+			"Order Number,Order Date,Customer ID,Total,Status\no-1,"+yesterday+",c-1,4.50,paid")})
 	sink = startSink()
 	up.awaitText("/v1/facts/orders?by=order_id", `"o-1"`)
 	agree("after a late order, a correction and an import")

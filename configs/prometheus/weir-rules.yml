@@ -304,7 +304,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: 'Risk statuses take over 5 seconds to follow their alerts'
-          description: 'Lists of orders, cases and sinks show them late. Check the lag, and the CPU of the leading view server.'
+          description: 'Lists of orders, cases and sinks show them late. Check the lag, and the CPU of the leading
+            view server.'
           runbook: 'docs/runbook.md#weirriskstatusesslow'
 
       - alert: WeirOrdersNotHeld

@@ -128,7 +128,8 @@ func (s *Service) Run(ctx context.Context) error {
 		started := time.Now()
 		reading, cancel := context.WithTimeout(ctx, passWithin)
 		snap, err := read(reading, &s.cfg, known)
-		if err == nil && s.facts != nil { // a request that falls back on this snapshot may have no time left for queries
+		// A request that falls back on this snapshot may have no time left for queries.
+		if err == nil && s.facts != nil {
 			_, err = answer(reading, s, snap, func(snap *snapshot) *counts {
 				return new(snap.count(snap.periodOf(query.Bound{}, query.Bound{})))
 			})

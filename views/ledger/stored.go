@@ -244,7 +244,8 @@ func (r *reader) notableIDs(ctx context.Context, all *derived.Facts) (map[string
 	now, old := int64(r.maturity.Now()), int64(r.agedBy())
 	changed := facts.Read{Columns: []string{facts.OrderID, stored.LastAt, stored.Started, stored.Arrived},
 		Time: stored.LastAt, Period: facts.Period{From: now + 1}, Where: []facts.Condition{
-			derived.Compare(stored.Started, facts.AtMost, old), derived.Compare(stored.Arrived, facts.AtLeast, int64(0))}}
+			derived.Compare(stored.Started, facts.AtMost, old),
+			derived.Compare(stored.Arrived, facts.AtLeast, int64(0))}}
 	return ids, all.Scan(ctx, changed, func(c []facts.Vector, row int32) {
 		if start := c[2].Numbers[row]; c[1].Numbers[row] > now && start > 0 && start <= old && c[3].Numbers[row] >= 0 {
 			add(&c[0], row)

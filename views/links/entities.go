@@ -18,7 +18,8 @@ func Entities(row *table.Order) (entities []string) {
 			return
 		}
 		isSame := func(entity string) bool { // without building the string, because payments repeat most entities
-			return len(entity) == len(kind)+1+len(id) && strings.HasPrefix(entity, kind) && strings.HasSuffix(entity, id)
+			return len(entity) == len(kind)+1+len(id) && strings.HasPrefix(entity, kind) &&
+				strings.HasSuffix(entity, id)
 		}
 		if id = rule.EntityID(id); !slices.ContainsFunc(entities, isSame) {
 			entities = append(slices.Grow(entities, max(8-len(entities), 0)), kind+":"+id)

@@ -415,7 +415,8 @@ func TestPackedCasesGiveTheSameAnswers(t *testing.T) {
 	snapshots := s.service.Snapshots()
 	answers := func() (all []any) {
 		for _, params := range []string{"", "status=decided&sort=decided", "sort=severity&limit=2", "rule=velocity",
-			"entity=card:with space", "entity=card:ring", "q=fb", "q=card:fb", "q=title of", "order=o-a", "alert=former"} {
+			"entity=card:with space", "entity=card:ring", "q=fb", "q=card:fb", "q=title of",
+			"order=o-a", "alert=former"} {
 			answer := s.search(params)
 			if all = append(all, answer); answer.Total == 0 {
 				t.Errorf("?%s finds nothing", params)

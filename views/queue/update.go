@@ -133,7 +133,8 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 	now := u.cfg.Now()
 	if u.trusted.refresh(now) || u.rates.areOutdated(exchange, now) || exchange.Base != u.base || u.joiner == nil ||
 		u.allOrders || c.AllOrders {
-		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts}
+		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has,
+			Alerts: u.cfg.Tables.Alerts}
 		if u.base, u.allOrders = exchange.Base, false; u.joiner != nil {
 			u.joiner.Reset(options)
 			return

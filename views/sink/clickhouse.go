@@ -22,7 +22,8 @@ var databaseName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
 func (c ClickHouse) Address() (server, user, database string, err error) {
 	u, err := url.Parse(c.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.RawQuery != "" {
-		return "", "", "", errors.New("invalid URL of the HTTP interface (example: https://weir@ch.example.com:8443/weir)")
+		return "", "", "", errors.New(
+			"invalid URL of the HTTP interface (example: https://weir@ch.example.com:8443/weir)")
 	}
 	database = cmp.Or(strings.Trim(u.Path, "/"), "weir")
 	switch _, hasPassword := u.User.Password(); {

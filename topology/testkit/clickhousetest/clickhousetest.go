@@ -139,7 +139,8 @@ func readRequest(r *http.Request) (fields url.Values, data []byte, err error) {
 func (s *Server) run(fields url.Values, data []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sql, params, settings := strings.Join(fields["query"], ""), map[string]string{}, map[string]string{"max_threads": "1"}
+	sql := strings.Join(fields["query"], "")
+	params, settings := map[string]string{}, map[string]string{"max_threads": "1"}
 	for name := range fields {
 		switch param, isParam := strings.CutPrefix(name, "param_"); {
 		case isParam:

@@ -114,7 +114,8 @@ func (db *DB) Query(ctx context.Context, sql string, params Params, each func(ro
 		"cancel_http_readonly_queries_on_client_close": {"1"}, "max_query_size": {"4194304"},
 		"use_skip_indexes_if_final_exact_mode":        {"1"}, // or an index could skip the row that replaces another
 		"do_not_merge_across_partitions_select_final": {"1"}}
-	return db.run(ctx, sql, params, settings, func(body io.Reader) error { return readRows(bufio.NewReader(body), each) })
+	return db.run(ctx, sql, params, settings,
+		func(body io.Reader) error { return readRows(bufio.NewReader(body), each) })
 }
 
 // run sends a statement as a form, so that its parameters are in no URL, and in no proxy's log.
@@ -161,7 +162,8 @@ func (db *DB) post(ctx context.Context, settings url.Values, contentType string,
 	settings.Set("wait_end_of_query", "1") // or an error could follow a status of 200 and some rows
 	if db.cfg.Cluster != "" {              // everyone uses the same replica, and none that has fallen behind
 		maps.Copy(settings, url.Values{"load_balancing": {"in_order"}, "prefer_localhost_replica": {"0"},
-			"max_replica_delay_for_distributed_queries": {"1"}, "fallback_to_stale_replicas_for_distributed_queries": {"0"}})
+			"max_replica_delay_for_distributed_queries":          {"1"},
+			"fallback_to_stale_replicas_for_distributed_queries": {"0"}})
 	}
 	r, err := http.NewRequestWithContext(call, http.MethodPost, db.server+"/?"+settings.Encode(), bytes.NewReader(body))
 	if err != nil {

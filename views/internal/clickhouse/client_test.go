@@ -45,7 +45,8 @@ func TestTLSAndLogin(t *testing.T) {
 			PasswordFile: file(c.password)})
 		check(t, err)
 		var got int64
-		err = db.Query(t.Context(), "SELECT", Params{"n": c.n}, func(row []Value) error { got = row[0].Number; return nil })
+		err = db.Query(t.Context(), "SELECT", Params{"n": c.n},
+			func(row []Value) error { got = row[0].Number; return nil })
 		if c.want == "" && (err != nil || got != -2) || c.want != "" && (!errors.Is(err, ErrUnavailable) ||
 			!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret")) {
 			t.Errorf("got %d and %v, want %q", got, err, c.want)

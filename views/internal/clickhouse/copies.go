@@ -57,8 +57,9 @@ func (c *orderCopy) stateAmong(all []*orderCopy) state {
 // readCopies returns the stored copies of the given ids that aren't deleted.
 func (db *DB) readCopies(ctx context.Context, d directory, ids []string) (map[string][]*orderCopy, error) {
 	copies := map[string][]*orderCopy{}
-	sql := "SELECT o_order_id, source, archive, o_created_at, twin, version, state, is_loose, events, last_event FROM " +
-		db.Orders() + " FINAL WHERE o_created_at IN {times:Array(Int64)} AND o_order_id IN {ids:Array(String)} AND state != 2"
+	sql := "SELECT o_order_id, source, archive, o_created_at, twin, version, state, is_loose, events, last_event " +
+		"FROM " + db.Orders() +
+		" FINAL WHERE o_created_at IN {times:Array(Int64)} AND o_order_id IN {ids:Array(String)} AND state != 2"
 	err := inChunks(ids, func(id string) (times []int64) {
 		for _, e := range d[id] {
 			for _, p := range e.places {
@@ -68,8 +69,9 @@ func (db *DB) readCopies(ctx context.Context, d directory, ids []string) (map[st
 		return times
 	}, func(params Params) error {
 		return db.Query(ctx, sql, params, func(row []Value) error {
-			c := &orderCopy{origin: originOf(row), place: place{row[3].Number, int32(row[4].Number)}, version: row[5].Number,
-				state: state(row[6].Number), isLoose: row[7].Number != 0, events: row[8].Number, lastEvent: row[9].Number}
+			c := &orderCopy{origin: originOf(row), place: place{row[3].Number, int32(row[4].Number)},
+				version: row[5].Number, state: state(row[6].Number), isLoose: row[7].Number != 0,
+				events: row[8].Number, lastEvent: row[9].Number}
 			copies[c.id] = append(copies[c.id], c)
 			return nil
 		})

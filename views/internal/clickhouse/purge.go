@@ -78,7 +78,8 @@ func (db *DB) purgeTable(ctx context.Context, t *table, before int64) error {
 	if len(partitions) > 0 {
 		return fmt.Errorf("ClickHouse didn't merge partition %s of %s; check its free disk space", partitions[0], name)
 	}
-	return run(fmt.Sprintf("ALTER TABLE %s DELETE WHERE state = %d AND written < toDateTime(%d)", name, deleted, before))
+	return run(fmt.Sprintf("ALTER TABLE %s DELETE WHERE state = %d AND written < toDateTime(%d)",
+		name, deleted, before))
 }
 
 // unmerged returns the partitions whose rows from before a time are in several parts on some shard.
@@ -96,8 +97,9 @@ func (db *DB) unmerged(ctx context.Context, t *table, before int64) (ids []strin
 func (db *DB) dropUnused(ctx context.Context, before int64) error {
 	tables, usedAt, progress := map[string][]string{}, map[string]int64{}, map[string]string{}
 	// The table of progress goes first, so that readers and writers don't trust the others meanwhile.
-	err := db.Query(ctx, "SELECT name, toInt64(metadata_modification_time) FROM system.tables "+
-		"WHERE database = {database:String} ORDER BY name DESC", Params{"database": db.database}, func(row []Value) error {
+	const listTables = "SELECT name, toInt64(metadata_modification_time) FROM system.tables " +
+		"WHERE database = {database:String} ORDER BY name DESC"
+	err := db.Query(ctx, listTables, Params{"database": db.database}, func(row []Value) error {
 		if m := ownTable.FindStringSubmatch(row[0].String()); m != nil && m[2] != db.suffix {
 			tables[m[2]], usedAt[m[2]] = append(tables[m[2]], m[0]), max(usedAt[m[2]], row[1].Number)
 			if m[1] == db.progress.name {
@@ -108,7 +110,8 @@ func (db *DB) dropUnused(ctx context.Context, before int64) error {
 	})
 	for suffix, names := range tables {
 		if err == nil && progress[suffix] != "" {
-			err = db.Query(ctx, "SELECT toInt64(max(written)) FROM "+db.qualify(progress[suffix]), nil, func(row []Value) error {
+			sql := "SELECT toInt64(max(written)) FROM " + db.qualify(progress[suffix])
+			err = db.Query(ctx, sql, nil, func(row []Value) error {
 				usedAt[suffix] = max(usedAt[suffix], row[0].Number)
 				return nil
 			})

@@ -219,7 +219,8 @@ func (db *DB) definitions(t *table, owner string) []string {
 		strings.Join(parts, ", "), engine, t.key, t.granule, 16*t.granule, comment)}
 	if db.cfg.Cluster != "" {
 		all = append(all, fmt.Sprintf("%s%s%s AS %s ENGINE = Distributed(%s, '%s', '%s', cityHash64(%s))%s", create,
-			db.nameOf(t), db.onCluster(), db.qualify(local), literal(db.cfg.Cluster), db.database, local, t.shardKey, comment))
+			db.nameOf(t), db.onCluster(), db.qualify(local), literal(db.cfg.Cluster), db.database, local,
+			t.shardKey, comment))
 	}
 	return all
 }
@@ -258,8 +259,8 @@ func (db *DB) countReplicas(ctx context.Context) error {
 		"(SELECT count() AS n FROM system.clusters WHERE cluster = {name:String} GROUP BY shard_num)"
 	return db.Query(ctx, sql, Params{"name": db.cfg.Cluster}, func(row []Value) error {
 		if row[0].Number == 0 || row[0].Number != row[1].Number {
-			return fmt.Errorf("%w: clickhouse.cluster must name a cluster whose shards have the same number of replicas",
-				errUnsuitable)
+			return fmt.Errorf("%w: clickhouse.cluster must name a cluster whose shards have "+
+				"the same number of replicas", errUnsuitable)
 		}
 		db.replicas.Store(row[0].Number)
 		return nil
@@ -274,8 +275,8 @@ func (db *DB) check(ctx context.Context, owner string) (isReady bool, err error)
 		Params{"database": db.database}, func(row []Value) error {
 			name := row[0].String()
 			if exists[name] = true; ownTable.MatchString(name) && row[1].String() != owner {
-				return fmt.Errorf("%w: %s belongs to another installation (%s); name another database in clickhouse.url, or, %s",
-					errUnsuitable, db, row[1], fix)
+				return fmt.Errorf("%w: %s belongs to another installation (%s); "+
+					"name another database in clickhouse.url, or, %s", errUnsuitable, db, row[1], fix)
 			}
 			if name == db.orders.name+db.suffix && (row[2].String() == "Distributed") != (db.cfg.Cluster != "") {
 				return fmt.Errorf("%w: %s was created with another clickhouse.cluster; %s", errUnsuitable, db, fix)

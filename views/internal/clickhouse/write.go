@@ -102,7 +102,8 @@ func (w *Writer) derive(r *Record) *change {
 		w.OnCorrupt(r.Key, err)
 	}
 	c := &change{Record: r, is: entry{origin: origin{id: content.ID, source: r.Source},
-		version: w.Positions[r.Source].Version, hasOrder: r.Source >= 0 && len(content.Facts) > 0 && !content.IsWaiting}}
+		version:  w.Positions[r.Source].Version,
+		hasOrder: r.Source >= 0 && len(content.Facts) > 0 && !content.IsWaiting}}
 	if r.Source < 0 {
 		c.is.archive = r.Key
 	}
@@ -206,7 +207,8 @@ func (w *Writer) insertLinks(ctx context.Context, changes []*change) error {
 	var rows buffer
 	for _, c := range changes {
 		added := c.is.links
-		if c.was.version > w.Positions[c.Source].Claim { // otherwise, the batch that listed them may have been interrupted
+		// Links listed before the claim are written again, because their batch may have been interrupted.
+		if c.was.version > w.Positions[c.Source].Claim {
 			added = without(added, c.was.links)
 		}
 		for _, l := range added {

@@ -155,7 +155,8 @@ func (p *pair) compare(when string) {
 			return nil
 		}))
 		rows := map[facts.Table]string{facts.Orders: "1", facts.Items: "length(i_position)", facts.Events: "events"}[t]
-		sql := fmt.Sprintf("SELECT %s, %s FROM %s FINAL WHERE %s", rows, strings.Join(selected, ", "), p.db.Orders(), Counts)
+		sql := fmt.Sprintf("SELECT %s, %s FROM %s FINAL WHERE %s",
+			rows, strings.Join(selected, ", "), p.db.Orders(), Counts)
 		check(p.T, p.db.Query(p.Context(), sql, nil, func(row []Value) error {
 			for n := range row[0].Number {
 				line := t.String()
@@ -300,7 +301,8 @@ func purgeClearsTheDisk(p *pair) {
 	p.server.SQL(p.T, "CREATE TABLE purge.orders_0123456789ab (customer String) ENGINE = MergeTree ORDER BY customer")
 	mentions := func() (n string) {
 		for _, table := range []string{p.db.Orders(), p.db.Links(), p.db.IDs()} {
-			n += p.server.SQL(p.T, "SELECT count() > 0 FROM "+table+" WHERE match(formatRow('TSV', *), '[: \\t]ann\\\\b')")
+			n += p.server.SQL(p.T,
+				"SELECT count() > 0 FROM "+table+" WHERE match(formatRow('TSV', *), '[: \\t]ann\\\\b')")
 		}
 		return n + p.server.SQL(p.T, "EXISTS purge.orders_0123456789ab")
 	}

@@ -268,7 +268,8 @@ func TestFactsAgreeWithScanning(t *testing.T) {
 				default:
 					change()
 				}
-				compare(fmt.Sprintf("seed %d, step %d", seed, step), pick(w, 7*time.Second, 7*time.Second, 5*time.Hour, 3*day))
+				compare(fmt.Sprintf("seed %d, step %d", seed, step),
+					pick(w, 7*time.Second, 7*time.Second, 5*time.Hour, 3*day))
 			}
 		})
 	}

@@ -63,7 +63,8 @@ func TestAnOldOrderIsPartialUntilTheMaturityIsKnown(t *testing.T) {
 		for _, isFilling := range []bool{true, false} {
 			server.IsFilling.Store(isFilling)
 			time.Sleep(time.Minute)
-			if out, err := s.getOrder(t.Context(), &orderInput{ID: "o"}); err != nil || out.Body.Meta.Partial != isFilling {
+			out, err := s.getOrder(t.Context(), &orderInput{ID: "o"})
+			if err != nil || out.Body.Meta.Partial != isFilling {
 				t.Errorf("filling %v: got %+v, %v", isFilling, out, err)
 			}
 		}

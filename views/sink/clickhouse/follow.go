@@ -57,7 +57,8 @@ func (f *follower) run(ctx context.Context) error {
 		}
 	}
 	consumer, err := f.cfg.Kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.topic: from}),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxWait(f.cfg.Kafka.FetchWait()), kgo.FetchMaxBytes(batchBytes/2), kgo.MaxConcurrentFetches(2))
 	if err != nil {
 		return err

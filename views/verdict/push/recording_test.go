@@ -202,7 +202,8 @@ func TestWaitingForAScanCountsAsDelay(t *testing.T) {
 		isBehind := func() bool { return time.Now().After(s.r.deadline(time.Now(), false)) }
 		listedAt, wait := time.Now(), unjudged.LongBacklog+time.Second
 		s.r.scanAt = listedAt.Add(wait)
-		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "bin:400000", Added: event.UnixMilli(listedAt.UnixMilli())})
+		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "bin:400000",
+			Added: event.UnixMilli(listedAt.UnixMilli())})
 		s.r.collect(listedAt)
 		s.must(s.r.handleNews())
 		if time.Sleep(wait); !isBehind() {

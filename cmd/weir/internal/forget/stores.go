@@ -40,8 +40,8 @@ var stores = []store{
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
-		views.Facts views/internal/facts/store views/verdict/push.alerted views/verdict/push.Recorder views/internal/linkkeys
-		cmd/weir/internal/register views/verdict/push.Probe views.linkWatch`},
+		views.Facts views/internal/facts/store views/verdict/push.alerted views/verdict/push.Recorder
+		views/internal/linkkeys cmd/weir/internal/register views/verdict/push.Probe views.linkWatch`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir/internal/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
@@ -85,7 +85,8 @@ var stores = []store{
 	{fate: external, receipt: Left{Where: "`weir sink postgres`", Why: "erases its copy when it next runs",
 		How: "VACUUM FULL clears the database's files"}},
 	{fate: external, lasts: clickhouse.PurgedWithin, receipt: Left{Where: "`weir sink clickhouse`",
-		Why: "replaces the customer's rows within seconds, and removes earlier ones from the disks once a day, if it runs",
+		Why: "replaces the customer's rows within seconds, and removes earlier ones from the disks " +
+			"once a day, if it runs",
 		How: "delete the customer from ClickHouse's backups and query logs"}},
 	{fate: external, files: `views/sink/files`, lasts: erasure.MarksLast,
 		receipt: Left{Where: "`weir sink parquet`", Why: "erases its files if it runs before the hashes expire"}},

@@ -77,8 +77,8 @@ func (r *remote) crash() {
 
 func (r *remote) source() facts.Source { return must(OpenSource(r.t.Context(), r.db, 0)) }
 
-var awkward = []string{`it's`, `"a" \`, `\'); DROP TABLE x; --`, "tab\tline\n", "nul\x00", "{t0:String}", "\xff\xfe", "%s_",
-	"[a-z]+", "İstanbul", "ΟΔΟΣ", "\u212a", "(none)"}
+var awkward = []string{`it's`, `"a" \`, `\'); DROP TABLE x; --`, "tab\tline\n", "nul\x00",
+	"{t0:String}", "\xff\xfe", "%s_", "[a-z]+", "İstanbul", "ΟΔΟΣ", "\u212a", "(none)"}
 
 // awkwardShop has an order for each awkward text, and a payment that is dated long before all of them.
 func awkwardShop(t *testing.T) factstest.Rows {
@@ -122,7 +122,8 @@ func TestClickHouseAnswersAsTheEmbeddedEngine(t *testing.T) {
 	}
 	same := func(t *testing.T, q facts.Query) {
 		t.Helper()
-		got, want := must(twoDollarsPerEuro.Run(t.Context(), db, q)), must(twoDollarsPerEuro.Run(t.Context(), embedded, q))
+		got := must(twoDollarsPerEuro.Run(t.Context(), db, q))
+		want := must(twoDollarsPerEuro.Run(t.Context(), embedded, q))
 		if describe(got) != describe(want) || len(want.Groups) == 0 {
 			t.Errorf("got  %s\nwant %s", describe(got), describe(want))
 		}
@@ -162,7 +163,8 @@ func describe(r facts.Result) string {
 
 func testAwkwardText(t *testing.T, server *clickhousetest.Server, same func(*testing.T, facts.Query)) {
 	server.Intercept(func(sql string) bool {
-		if slices.ContainsFunc(awkward[:len(awkward)-1], func(text string) bool { return strings.Contains(sql, text) }) {
+		isInSQL := func(text string) bool { return strings.Contains(sql, text) }
+		if slices.ContainsFunc(awkward[:len(awkward)-1], isInSQL) {
 			t.Errorf("a user's text is in %s", sql)
 		}
 		return true
@@ -217,7 +219,8 @@ func testScans(t *testing.T, db facts.Source) {
 		}
 	}
 	stop := errors.New("enough")
-	if err := db.Scan(t.Context(), facts.Read{Columns: ids}, func(*facts.Block) error { return stop }); !errors.Is(err, stop) {
+	refuse := func(*facts.Block) error { return stop }
+	if err := db.Scan(t.Context(), facts.Read{Columns: ids}, refuse); !errors.Is(err, stop) {
 		t.Errorf("a scan that was stopped returned %v", err)
 	}
 }

@@ -71,7 +71,8 @@ func (a *aggregation) value(in *input, of facts.Aggregate) string {
 		return ifAny(a.call("quantileDD(0.005, "+level+")", "toFloat64("+x+")", where))
 	}
 	// None of ClickHouse's exact quantiles picks the same value.
-	return ifAny(fmt.Sprintf("arraySort(%s)[1 + toInt64(%s * (%s - 1))]", a.call("groupArray", x, where), level, count()))
+	return ifAny(fmt.Sprintf("arraySort(%s)[1 + toInt64(%s * (%s - 1))]",
+		a.call("groupArray", x, where), level, count()))
 }
 
 func (a *aggregation) sum(in *input, f facts.Function, where string) string {

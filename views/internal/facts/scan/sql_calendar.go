@@ -26,7 +26,8 @@ func (f *frame) withCalendar(ctx context.Context, db Database, work func() error
 		sql := fmt.Sprintf("SELECT min(%s), max(%[1]s) FROM %s WHERE %s AND %[1]s >= %[4]d HAVING count() > 0",
 			db.Column(read.Table, read.Columns[0]), from, where, lowest)
 		err := db.Select(ctx, sql, nil, func(row []facts.Cell) error {
-			f.years = facts.Period{From: min(f.years.From, row[0].Number-margin), To: max(f.years.To, row[1].Number+margin)}
+			f.years = facts.Period{From: min(f.years.From, row[0].Number-margin),
+				To: max(f.years.To, row[1].Number+margin)}
 			return nil
 		})
 		if err != nil {
@@ -79,7 +80,8 @@ func (s *statement) perWindow(times *column, c calendar) string {
 	length := lookup(start, r.starts, r.lengths)
 	value := s.format("%s - (%[1]s - %s) %% %s", at, start, length)
 	if c.cycle != 0 {
-		value = s.format("(%s + intDiv(%s - %s, %s)) %% %d", lookup(start, r.starts, r.values), at, start, length, c.cycle)
+		value = s.format("(%s + intDiv(%s - %s, %s)) %% %d",
+			lookup(start, r.starts, r.values), at, start, length, c.cycle)
 	}
 	return s.format("if(%s, toInt64(%s + throwIf(%[1]s AND %[3]s NOT BETWEEN %d AND %d)), %d)", known(times).sql, value,
 		at, s.years.From, s.years.To-1, int64(facts.Missing))

@@ -26,8 +26,8 @@ func (s *statement) joinFirstOrders() (string, error) {
 			", max((-%[1]s, length(%s), %[2]s)).3 != first_order_id AS is_tied", at, id)
 	}
 	sql, err := orders.selectRows(columns)
-	return s.format("\nGLOBAL LEFT JOIN (%s GROUP BY first_customer) AS f ON %s = first_customer", sql, s.stored(customerField)),
-		err
+	return s.format("\nGLOBAL LEFT JOIN (%s GROUP BY first_customer) AS f ON %s = first_customer",
+		sql, s.stored(customerField)), err
 }
 
 func firstOrderTime(created *column) expression {
@@ -35,6 +35,6 @@ func firstOrderTime(created *column) expression {
 }
 
 func isLaterOrder(first, created, id *column) expression {
-	return sqlOf("if(%s, toInt64(%s != %s OR is_tied AND first_order_id != %s), %d)", known(first).sql, first, created, id,
-		int64(facts.Missing))
+	return sqlOf("if(%s, toInt64(%s != %s OR is_tied AND first_order_id != %s), %d)",
+		known(first).sql, first, created, id, int64(facts.Missing))
 }

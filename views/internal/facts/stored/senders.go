@@ -44,8 +44,8 @@ func ParseSent(word string) (provider string, slot int64) {
 }
 
 func senderColumns() extra {
-	x := extra{columns: []facts.Column{{Name: HasOrder, Kind: facts.Flag}, {Name: Sent, Kind: facts.Text, Unique: true}},
-		appendCells: appendSenders}
+	x := extra{appendCells: appendSenders,
+		columns: []facts.Column{{Name: HasOrder, Kind: facts.Flag}, {Name: Sent, Kind: facts.Text, Unique: true}}}
 	for _, name := range providers {
 		x.columns = append(x.columns, facts.Column{Name: LastFrom(name), Kind: facts.Number})
 	}
