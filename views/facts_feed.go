@@ -18,6 +18,7 @@ import (
 	"weir/topology/retry"
 	"weir/views/internal/facts/store"
 	"weir/views/internal/facts/stored"
+	"weir/views/internal/spans"
 	"weir/views/internal/tasks"
 	"weir/views/sink"
 )
@@ -307,9 +308,8 @@ func (f *factsFeed) skipEmptyEnds(ctx context.Context) error {
 		if p.Next >= p.End {
 			continue
 		}
-		rest := map[int32]client.Span{p.Partition.Partition: {From: p.Next, To: p.End}}
-		found := func(*kgo.Record) error { return errors.New("the records are only slow to arrive") }
-		if client.EachRecord(ctx, f.orders.deps.Kafka, p.Topic, rest, found) != nil {
+		rest := client.Span{From: p.Next, To: p.End}
+		if !spans.IsEmpty(ctx, f.orders.deps.Kafka, p.Topic, p.Partition.Partition, rest) {
 			continue
 		}
 		if err := errors.Join(p.skipTo(p.End, time.Now()), f.openConsumer()); err != nil {

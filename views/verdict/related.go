@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"weir/topology/assessment"
-	"weir/topology/lists"
 	"weir/topology/table"
+	"weir/views/internal/marks"
 	"weir/views/links"
 )
 
@@ -114,8 +114,7 @@ func (j *Judge) Affected(entity string) ([]string, error) {
 // earlier orders, so it skips that expensive search for other entries. After deleting an allow entry, call Affected.
 func (j *Judge) AffectedByEntries(entity string) ([]string, error) {
 	entries := j.Lists.Of(entity)
-	allows := func(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }
-	if len(entries) == 0 || slices.ContainsFunc(entries, allows) { // a deleted entry may have been one
+	if len(entries) == 0 || slices.ContainsFunc(entries, marks.Allows) { // a deleted entry may have been one
 		return j.Affected(entity)
 	}
 	r := j.newReader()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/outcome"
@@ -111,3 +112,6 @@ func (s Spare) Entry() lists.Entry {
 func (s Spare) Label() *event.Event {
 	return &event.Event{ID: outcome.SparePrefix + s.What, Type: event.OrderUnlabelled, At: s.At, OrderID: s.Order}
 }
+
+// Allows reports whether a list entry approves the orders that it matches.
+func Allows(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }

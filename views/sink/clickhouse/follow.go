@@ -13,6 +13,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/retry"
 	database "weir/views/internal/clickhouse"
+	"weir/views/internal/spans"
 	"weir/views/sink"
 )
 
@@ -212,9 +213,7 @@ func (f *follower) skipEmptyEnds(ctx context.Context, b *batch) {
 	for source, p := range f.writer.Positions {
 		if f.exists(p) && p.Next < f.partitions[p.Partition].End && b.positions[source] == nil && !b.isFull() {
 			end := f.partitions[p.Partition].End
-			found := func(*kgo.Record) error { return errors.New("the records are only slow to arrive") }
-			rest := map[int32]client.Span{p.Partition: {From: p.Next, To: end}}
-			if client.EachRecord(ctx, f.cfg.Kafka, f.topic, rest, found) == nil {
+			if spans.IsEmpty(ctx, f.cfg.Kafka, f.topic, p.Partition, client.Span{From: p.Next, To: end}) {
 				p = b.positionOf(source, p)
 				p.Next, p.LastAt = end, 0
 			}

@@ -13,13 +13,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/topology/assessment"
 	"weir/topology/client"
 	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/internal/derived"
+	"weir/views/internal/marks"
 	"weir/views/verdict"
 )
 
@@ -67,9 +67,8 @@ func NewRecorder(cfg RecorderConfig) *Recorder {
 // watchLists collects the entities whose list entries change. Losing an allow entry counts like a decision on an alert,
 // because it can affect earlier orders, and the remaining entries don't show that it was there.
 func (r *Recorder) watchLists(stored *lists.Table) {
-	allows := func(e lists.Entry) bool { return lists.ActionOf(e.List) == assessment.Approve }
 	stored.Subscribe(func(entity string) {
-		if slices.ContainsFunc(stored.Of(entity), allows) {
+		if slices.ContainsFunc(stored.Of(entity), marks.Allows) {
 			r.allowed.Store(strings.Clone(entity), nil)
 		} else if _, had := r.allowed.LoadAndDelete(entity); had {
 			r.decided.Note(entity)
@@ -77,7 +76,7 @@ func (r *Recorder) watchLists(stored *lists.Table) {
 		r.listed.Note(entity)
 	})
 	for e := range stored.All() {
-		if allows(e) {
+		if marks.Allows(e) {
 			r.allowed.Store(e.Entity, nil)
 		}
 	}

@@ -14,11 +14,11 @@ type order struct {
 	isNewest bool // of those with the id
 }
 
-// extra is a group of columns that one feature adds to the orders table. Their names start with an underscore.
+// extra is a group of columns that one feature adds to the orders table. Their names start with an underscore, and
+// their values are unknown for archived orders.
 type extra struct {
 	columns     []facts.Column
 	appendCells func(cells []facts.Cell, o order) []facts.Cell // one for each column
-	inArchive   bool                                           // otherwise, its values are unknown for archived orders
 }
 
 // extras lists all groups of extra columns.
@@ -34,7 +34,7 @@ func extras(schema *facts.Schema) []extra {
 }
 
 func (x *extra) appendTo(cells []facts.Cell, o order, isArchived bool) []facts.Cell {
-	if !isArchived || x.inArchive {
+	if !isArchived {
 		return x.appendCells(cells, o)
 	}
 	for range x.columns {
