@@ -30,11 +30,11 @@ type caseTables struct {
 	pace   *linkPace
 }
 
-// linkPace is how far the queue needs the store's links.
+// linkPace tracks how current the queue needs the store's links to be.
 type linkPace struct {
 	asked  atomic.Pointer[[]int64] // offsets in the changelog
 	wanted atomic.Bool             // see Hurry
-	behind atomic.Bool             // the store didn't catch up in time for the last changes that were taken
+	behind atomic.Bool             // the store didn't catch up in time for the last take
 }
 
 func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
@@ -73,7 +73,8 @@ func (l *wakeLimit) allows(now time.Time) bool {
 }
 
 // inStep adapts take to the store, which reads the changelog at its own pace. After Hurry, a call wakes the store. It
-// waits only for what was asked of the store before. Changed orders come from the table, so only links can be late.
+// waits only for the offsets that were requested earlier. Changed orders come from the table, so only links can be
+// late.
 func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.Changes {
 	p, limit := t.pace, wakeLimit{}
 	p.asked.Store(new(t.list.orders.Visible()))
@@ -95,10 +96,10 @@ func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.
 	}
 }
 
-// Hurry makes the next changes that are taken wake the store.
+// Hurry makes the next call to take wake the store.
 func (t caseTables) Hurry() { t.pace.wanted.Store(true) }
 
-// CatchUp waits briefly for the links of all orders in the table. The links count as incomplete until they have those.
+// CatchUp waits briefly for the links of all orders in the table. Until then, the links count as incomplete.
 func (t caseTables) CatchUp(ctx context.Context) {
 	if t.list.stored != nil {
 		visible := t.list.orders.Visible()

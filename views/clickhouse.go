@@ -33,9 +33,10 @@ const (
 	// The sink is late once a record has gone unwritten for sinkLateAfter. Cases are then partial, and requests stop
 	// waiting for it.
 	sinkLateAfter = 10 * time.Second
-	// remoteFaultAfter is how long ClickHouse may be away, or the sink may owe a record, before that is a fault.
+	// remoteFaultAfter is how long ClickHouse may be unreachable, or a record may stay unwritten, before that is a
+	// fault.
 	remoteFaultAfter = 20 * time.Second
-	// outageLingers is how long cases may take to be joined again after an outage.
+	// outageLingers is how long cases may take to be rebuilt after an outage.
 	outageLingers = 5 * time.Minute
 )
 
@@ -54,7 +55,7 @@ type remoteFacts struct {
 	hasNoStore atomic.Bool   // the files of an embedded store are gone
 }
 
-// remoteState is the result of one look at the sink's progress. It is never modified.
+// remoteState is the result of one check of the sink's progress. It is never modified.
 type remoteState struct {
 	problem   error // a *query.NotReadyError, if ClickHouse can't be read
 	awaySince time.Time
@@ -68,7 +69,7 @@ type remoteState struct {
 	lag        int64
 	isComplete bool // the tables are filled, and the sink has caught up since then and since this server started
 	troubledAt time.Time
-	outdated   chan struct{} // closed by the next look
+	outdated   chan struct{} // closed by the next check
 }
 
 // topicEnds is where the topics ended at some time.
@@ -134,7 +135,7 @@ func (r *remoteFacts) look(ctx context.Context, admin *kadm.Client) *remoteState
 	_, isFilled := s.positions.Behind(s.partitions)
 	if runs := r.orders.runs.Load(); runs != s.tableRuns || time.Since(s.listedAt) > topicsEvery ||
 		!isFilled && s.problem == nil { // the sink may know of new topics or partitions
-		// While Kafka is away, which the status reports, the topics don't change.
+		// The topics don't change while Kafka is unreachable, and the status reports that outage.
 		if partitions, err := r.listPartitions(ctx, admin, s.positions); err == nil {
 			s.partitions, s.tableRuns = partitions, runs
 		}
@@ -218,7 +219,7 @@ func (s *remoteState) hasReached(ends []sink.Partition) bool {
 // compare works out how far the sink is behind, and since when.
 func (s *remoteState) compare(now topicEnds) {
 	all := append(slices.Clone(s.owed), now)
-	for len(all) > 1 && now.at.Sub(all[1].at) > remoteFaultAfter { // one that is this old says enough
+	for len(all) > 1 && now.at.Sub(all[1].at) > remoteFaultAfter { // one entry this old is enough
 		all = all[1:]
 	}
 	reached := len(all) // older ends may be those of a topic that has been replaced
@@ -244,7 +245,8 @@ func (s *remoteState) isCurrent() bool {
 	return s.problem == nil && s.isComplete && !s.owes(sinkLateAfter)
 }
 
-// await waits until the sink has reached offsets in the changelog. It gives up as soon as that is hopeless.
+// await waits until the sink has reached offsets in the changelog. It returns early if the sink can't get there in
+// time.
 func (r *remoteFacts) await(ctx context.Context, offsets []int64) (s *remoteState, hasReached bool) {
 	for runs := r.orders.runs.Load(); ; {
 		s = r.state.Load()
@@ -280,7 +282,7 @@ func (r *remoteFacts) source(ctx context.Context) (facts.Source, error) {
 		Behind: !hasReached && s.isComplete, Version: s.positions.Version()})
 }
 
-// query runs a short SELECT, unless ClickHouse is known to be away.
+// query runs a short SELECT, unless ClickHouse is known to be unreachable.
 func (r *remoteFacts) query(ctx context.Context, sql string, params map[string][]string,
 	each func(row []facts.Cell),
 ) error {
@@ -292,7 +294,7 @@ func (r *remoteFacts) query(ctx context.Context, sql string, params map[string][
 	return r.sources.Database().Select(ctx, sql, params, func(row []facts.Cell) error { each(row); return nil })
 }
 
-// Faults returns what has kept the facts in ClickHouse from this server for a while. It doesn't block.
+// Faults returns lasting problems with this server's access to the facts in ClickHouse. It doesn't block.
 func (f *Facts) Faults(server string) []faults.Fault {
 	if f.remote == nil {
 		return nil
@@ -306,7 +308,7 @@ func (f *Facts) Faults(server string) []faults.Fault {
 	return nil
 }
 
-// HadOutage reports whether ClickHouse has been away, incomplete or behind in the last few minutes.
+// HadOutage reports whether ClickHouse has been unreachable, incomplete or behind in the last few minutes.
 func (f *Facts) HadOutage() bool {
 	return f.remote != nil && time.Since(f.remote.state.Load().troubledAt) < outageLingers
 }

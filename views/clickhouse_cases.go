@@ -21,16 +21,16 @@ import (
 
 const (
 	// The watches are dropped and all cases are rebuilt once their number exceeds twice the count after the last reset,
-	// plus spareWatches. That forgets what only closed cases have read.
+	// plus spareWatches. This removes the watches that only closed cases needed.
 	spareWatches = 200_000
 	maxSent      = 100_000 // watches in one query
 	// clockSlack is how far the clocks of a cluster's shards may differ.
 	clockSlack = 5 * time.Minute
 )
 
-// linkWatch is the caseTables of a server with ClickHouse, where no store passes on its changes. It notes each order
-// and entity that cases read, and asks ClickHouse which of those have changed. So its cost follows the cases, however
-// many other orders change. A watch ends when it is reported: cases then read again what they still need.
+// linkWatch is the caseTables of a server with ClickHouse, where no local store reports changes. It notes each order
+// and entity that cases read, and asks ClickHouse which of those have changed. So its cost depends on the cases, not on
+// how many other orders change. A watch ends once it fires, and cases then reread what they still need.
 type linkWatch struct {
 	caseTables
 	remote *remoteFacts
@@ -47,7 +47,7 @@ type linkWatch struct {
 	isCurrent bool         // they are complete, up to the last few seconds
 }
 
-// sinkOffset is an offset in the changelog, and a time before the sink wrote any later record.
+// sinkOffset is an offset in the changelog, with a time that precedes the sink's writes of all later records.
 type sinkOffset struct {
 	offset int64
 	at     time.Time
@@ -120,8 +120,8 @@ func (w *linkWatch) addChanges(c *queue.Changes, s *remoteState) error {
 	return nil
 }
 
-// findChanged adds and ends the watches of what the sink has written after w.reported. It sends the watches, or fetches
-// all that was written, whichever is less.
+// findChanged reports and removes the watches that match the sink's writes after w.reported. It either sends the
+// watches or fetches all those writes, whichever is smaller.
 func (w *linkWatch) findChanged(c *queue.Changes, records int64) error {
 	var partitions []string
 	for partition, since := range w.reported {
@@ -175,7 +175,7 @@ func (w *linkWatch) watch(name string) *remoteLinks {
 	return w.lookups
 }
 
-// Order also expects the row's entities, which cases look up next.
+// Order also hints at the row's entities, which cases look up next.
 func (w *linkWatch) Order(id string) (*rows.Order, error) {
 	lookups := w.watch("order:" + id)
 	row, err := w.caseTables.Order(id)
@@ -197,7 +197,7 @@ func (w *linkWatch) Links(ctx context.Context) (*links.Index, bool, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.failure != nil && (!mayPass || w.lookups == nil || w.lookups.err != nil) {
-		w.lookups = nil // no erasure would reach their entities
+		w.lookups = nil // drop the cached entities, which an erasure couldn't reach
 		return nil, false, w.failure
 	}
 	lookups := w.remote.newLinks(ctx)

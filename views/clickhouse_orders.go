@@ -95,7 +95,7 @@ type entityOrders struct {
 	total  int
 }
 
-// newLinks ignores the end of ctx, because that may only limit the caller's wait for the index.
+// newLinks ignores the end of ctx, because its deadline may be meant only for the caller's wait for the index.
 func (r *remoteFacts) newLinks(ctx context.Context) *remoteLinks {
 	return &remoteLinks{remote: r, ctx: context.WithoutCancel(ctx), expected: map[string]struct{}{},
 		fetched: map[string]entityOrders{}}

@@ -20,7 +20,7 @@ const (
 	followedWithin = 250 * time.Millisecond
 )
 
-// followedRecords holds the records that a view has read since they were last taken, without any gap of its own.
+// followedRecords buffers every record that a view has read since the last take.
 type followedRecords struct {
 	mu          sync.Mutex
 	byPartition map[int32][]*kgo.Record // nil if nobody wants them, or there were too many
@@ -51,7 +51,7 @@ func (f *followedRecords) take(keepsMore bool) map[int32][]*kgo.Record {
 	return taken
 }
 
-// takeFollowed collects what the view has read. The consumer leaves the changelog out while that is enough.
+// takeFollowed collects what the view has read. While that is enough, the consumer doesn't fetch the changelog.
 func (f *factsFeed) takeFollowed(ctx context.Context) error {
 	isWanted := f.isComplete && f.orders.deps.Kafka.Dial == nil // a small shop has little to gain from the memory
 	isEnough, hasMoved := false, false
@@ -82,7 +82,7 @@ func (f *factsFeed) takeFollowed(ctx context.Context) error {
 	return f.openConsumer()
 }
 
-// continuation returns the records that the feed lacks, or false if they don't start where it is in each partition.
+// continuation returns the records that the feed lacks, or false if they don't start at its position in each partition.
 func (f *factsFeed) continuation(followed map[int32][]*kgo.Record) (kgo.FetchTopic, bool) {
 	fetched := kgo.FetchTopic{Topic: f.orders.table}
 	for partition, records := range followed {

@@ -13,7 +13,7 @@ import (
 const (
 	historyAge       = 24 * time.Hour   // of the watermark
 	historyWait      = 10 * time.Minute // between rounds
-	historyAskedWait = 5 * time.Second  // likewise, while somebody asks for facts
+	historyAskedWait = 5 * time.Second  // likewise, while a request needs facts
 )
 
 func (o *Orders) isInThePast() bool {
@@ -36,8 +36,8 @@ type historyState struct {
 	tombstones time.Duration // the shortest delete.retention.ms
 }
 
-// mustWait reports whether the next round is postponed. The group's lag is measured only now and then, and comes and
-// goes if the producer is the slower one. So arriving rows count too, unless somebody asks.
+// mustWait reports whether the next round is postponed. The group's lag is measured only periodically, and is
+// intermittent if the producer is slower than the group. So arriving rows count too, unless a request is waiting.
 func (s historyState) mustWait() bool {
 	longest := min(historyWait, s.tombstones/4) // after that, compaction could force a rebuild
 	if s.quiet >= factsRest {                   // the group may be stopped or stuck

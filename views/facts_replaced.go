@@ -29,8 +29,8 @@ func (s replacedRecords) has(r *kgo.Record) bool {
 	return s[offsetGroup{r.Partition, r.Offset / 64}]>>(r.Offset%64)&1 == 1
 }
 
-// findReplaced reads the keys of the backlog. The store must not report any offset as reached until it has stored all
-// of that.
+// findReplaced reads the keys of the backlog. The store must not report any offset as reached until it has stored the
+// whole backlog.
 func (f *factsFeed) findReplaced(ctx context.Context) replacedRecords {
 	replaced, last, seed := replacedRecords{}, map[uint64]int64{}, maphash.MakeSeed()
 	note := func(records []*kgo.Record) error {

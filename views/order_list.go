@@ -30,7 +30,7 @@ type orderFinder interface {
 	index(ctx context.Context) (index *links.Index, complete bool)
 	// entityIDs returns the first ids of a kind that start with prefix and have orders.
 	entityIDs(ctx context.Context, kind, prefix string, limit int) ([]string, error)
-	// findArchived returns those of the ids that the archive has an order with.
+	// findArchived returns the ids that have an archived order.
 	findArchived(ctx context.Context, ids []string) (map[string]bool, error)
 }
 
@@ -67,7 +67,7 @@ func (l *OrderList) IsArchived(id string) bool {
 	return found[id]
 }
 
-// FindArchived returns those of the ids that the archive has an order with.
+// FindArchived returns the ids that have an archived order.
 func (l *OrderList) FindArchived(ctx context.Context, ids []string) (map[string]bool, error) {
 	return l.finder.findArchived(ctx, ids)
 }

@@ -36,7 +36,8 @@ func (v *view) poll(ctx context.Context) {
 	}
 }
 
-// Reach is like Visible, but first polls a table that doesn't move by itself, unless it has reached the given offsets.
+// Reach is like Visible, but first polls a table whose changelog isn't followed, unless it has reached the given
+// offsets.
 func (t Table) Reach(ctx context.Context, offsets []int64) []int64 {
 	visible := t.Visible()
 	for p := range min(len(visible), len(offsets)) {

@@ -35,8 +35,8 @@ type Options struct {
 //
 //	orders ─► facts about people and things ─► each alert's footprint ─► the cases of each region
 //
-// Between updates, a region keeps no orders, only the keys of what it has read and of what it may be joined by. When
-// one of those is touched, the region goes through all steps again.
+// Between updates, a region keeps no orders, only the keys that it has read and the keys that could link it to another
+// region. When one of those is touched, the region goes through all steps again.
 type Joiner struct {
 	source  Source
 	options Options

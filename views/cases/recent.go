@@ -64,8 +64,8 @@ type orderList struct {
 
 // ordersOf returns the ids of an entity's orders, newest first. It returns at most maxOrders.
 //
-// Looking up links is most of the cost of a case, and most changes leave them as they are. So short lists are noted in
-// j.lists, from which regions take them along to their next build.
+// Looking up links is most of the cost of a case, and most changes don't affect them. So short lists are cached in
+// j.lists, and regions keep them for their next build.
 func (j *Joiner) ordersOf(entity string) []string {
 	key := links.KeyOf(entity)
 	ids, ok := j.lists[key]

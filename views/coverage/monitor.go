@@ -151,7 +151,7 @@ func (m *Monitor) export(p pass) {
 	}
 }
 
-// scanTime returns how long a pass has taken for the work that grows with the orders.
+// scanTime returns the time that a pass spent on work that grows with the number of orders.
 func (m *Monitor) scanTime(started time.Time) time.Duration {
 	if m.facts != nil {
 		return m.facts.took

@@ -50,7 +50,7 @@ func (a *activity) add(e *table.Entry) {
 	a.lastMs = max(a.lastMs, cmp.Or(e.ArrivedAtMs, e.AtMs))
 }
 
-// hasHistory reports whether limits needs no slot that starts before a time.
+// hasHistory reports whether the slots from the given time on are enough for limits.
 func (a *activity) hasHistory(since event.UnixMilli) bool {
 	slots := slices.Sorted(maps.Keys(a.slots))
 	first, _ := slices.BinarySearch(slots, int64(since)/slot.Milliseconds()+1)

@@ -27,7 +27,8 @@ func (m *Monitor) Follow(t *derived.Tables) {
 	}
 }
 
-// factsReader finds the same as a survey. It reads only the rows of the sample, and remembers them until they change.
+// factsReader computes the same results as a survey. It reads only the rows of the sample, and remembers them until
+// they change.
 type factsReader struct {
 	*derived.Tables
 	set    *rule.Set
@@ -93,7 +94,7 @@ func (f *factsReader) findings(ctx context.Context, providers []string, set *rul
 	return out, nil
 }
 
-// summary describes the row with an id. If several partitions have one, the time of its last event says which.
+// summary describes the row with an id. If several partitions have one, the time of the last event selects the row.
 func (f *factsReader) summary(id string, lastMs int64) (rowSummary, error) {
 	all := f.rows.Values[id]
 	if all == nil {

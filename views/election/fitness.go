@@ -43,7 +43,7 @@ var errCheckHangs = errors.New("the server's own health check doesn't return; it
 // Fitness tracks whether a view server can do a leader's work. While it can't, its elections go to a server that is
 // better off. If there is none, it keeps them, and does what it can. A server that recovers doesn't take them back.
 type Fitness struct {
-	// IsExcused, if set before Run, reports a cause of failing duties that another server wouldn't cure.
+	// IsExcused, if set before Run, reports whether duties are failing for a reason that another leader wouldn't fix.
 	IsExcused func() bool
 
 	check  func() (fatal, partial error)

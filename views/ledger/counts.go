@@ -45,7 +45,7 @@ func (s *snapshot) count(p period) (n counts) {
 	return n
 }
 
-// queriedCounts has what the facts say about the periods that requests have asked a snapshot for.
+// queriedCounts caches a snapshot's counts from the facts, for each period that was requested.
 type queriedCounts struct {
 	notable [classes]times // the snapshot's own orders, in the classes in which queries count them
 
@@ -79,7 +79,7 @@ func (r *reader) noteQueried(d *detail) {
 	}
 }
 
-// request queries the counts for one request. Its first error is final, and makes the answer void.
+// request queries the counts for one request. Its first error is final, and invalidates the answer.
 type request struct {
 	ctx    context.Context
 	tables *derived.Tables

@@ -50,7 +50,7 @@ const (
 	passWithin = 5 * time.Minute
 	firstWait  = 20 * time.Second // of a request, if there is no snapshot
 	renewWait  = 5 * time.Second  // of a request that can fall back on the previous snapshot
-	// forgetEvery is how soon an erased customer leaves what was read from single rows.
+	// forgetEvery is how soon an erased customer is dropped from the cached rows.
 	forgetEvery = 2 * time.Second
 
 	minFresh, freshFactor = time.Second, 5 // a snapshot is fresh for this multiple of the time that it took

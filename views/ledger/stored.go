@@ -40,7 +40,7 @@ type entityAlerts struct {
 type notable struct {
 	orders []detail
 
-	// What the details were worked out with.
+	// The inputs from which the details were computed.
 	set     *rule.Set
 	basis   basis
 	refusal assessment.Action
@@ -49,7 +49,7 @@ type notable struct {
 // detail has what the ledger needs of a notable order, except what changes with time or exchange rates.
 type detail struct {
 	stored.Outcome
-	counts           period // when matches of its id are its own
+	counts           period // the period in which matches for its id belong to this order
 	knownAt          event.UnixMilli
 	standing         standing
 	person           links.Key
@@ -291,7 +291,7 @@ func (r *reader) detailsOf(id string, rows []*table.Order) (all []detail) {
 	return all
 }
 
-// addDetail has the same effect as add with the order's row. It also takes back what the queries count for the order.
+// addDetail has the same effect as add with the order's row. It also subtracts the order from the queried counts.
 func (r *reader) addDetail(id string, d *detail) {
 	isAged, now := d.Aged(&r.maturity)
 	o := order{standing: d.standing, at: d.Placed, person: d.person, decided: d.Decided,

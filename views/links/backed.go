@@ -8,7 +8,7 @@ type Backend func(entity string, s Span, limit int) (uses []Use, total int, err 
 // Backed returns a read-only index that asks the backend. Use it for one request, and then check Err.
 func Backed(b Backend) *Index { return &Index{backend: b} }
 
-// BackedInBatches is like Backed, for a backend that is far away. It passes the hints of Expect to expect.
+// BackedInBatches is like Backed, for a remote backend. It passes the hints of Expect to expect.
 func BackedInBatches(b Backend, expect func(entities ...string)) *Index {
 	return &Index{backend: b, expect: expect}
 }

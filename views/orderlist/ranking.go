@@ -90,7 +90,7 @@ func (r *Ranking) addTotal(created, minor int64, currency []byte) (group string,
 	return s.currency, minor
 }
 
-// subtotalOf returns the subtotal for an order's time and currency. That of the base currency doesn't name it.
+// subtotalOf returns the subtotal for an order's time and currency. The base currency's subtotal has no currency code.
 func (r *Ranking) subtotalOf(created int64, currency []byte) *subtotal {
 	if string(currency) == r.Exchange.Base {
 		return &r.base

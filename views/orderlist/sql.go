@@ -64,7 +64,7 @@ func (s *statement) run(ctx context.Context, sql string, each func(row []facts.C
 
 func (s *statement) column(name string) string { return s.db.Column(facts.Orders, name) }
 
-// texts returns a parameter with an array of strings. No text that weir doesn't know may be part of the SQL itself.
+// texts returns a parameter with an array of strings. User-supplied text must never be part of the SQL itself.
 func (s *statement) texts(values ...string) string {
 	name := fmt.Sprint("p", len(s.params))
 	s.params[name] = values

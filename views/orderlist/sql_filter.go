@@ -20,7 +20,7 @@ func anyOf(conditions ...string) string {
 	return "(" + strings.Join(append(conditions, "0"), " OR ") + ")"
 }
 
-// matches returns the condition that decides what blockFilter.passes decides.
+// matches returns the SQL equivalent of blockFilter.passes.
 func (s *statement) matches(f *Filter) string {
 	all := []string{"NOT " + s.lacks(bitsColumn), within(s.column(facts.CreatedAt), f.created),
 		s.hasBits(f.states, f.states)}

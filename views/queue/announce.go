@@ -49,7 +49,7 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 }
 
 // snapshotOf returns the snapshot of all cases, sorted by id. To avoid unpacking them all, it copies those that haven't
-// changed from the last snapshot, which may be nil, and whose State.Version is given.
+// changed from the last snapshot, which may be nil. version is that snapshot's State.Version.
 func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapshot, version uint64) (
 	s *caseevents.Snapshot) {
 	s = &caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Resolve: func(id string) string {

@@ -12,7 +12,7 @@
 //	trusted.go  follows the list of trusted networks
 //	rates.go    notices when exchange rates change
 //	entry.go    a case with its status and history
-//	pack.go     a decided case in little memory
+//	pack.go     a compact form for decided cases
 //	index.go    finds cases by id, alert or order
 //	filter.go   parses a query
 //	search.go   filters, counts, sorts and pages

@@ -34,7 +34,7 @@ type Entry struct {
 	packed *packed // if set, it replaces Case and Decisions. Such an entry never leaves this package; see unpacked
 }
 
-// traits is what a search needs of a case, and many cases have in common. Lists have one item on each line.
+// traits holds the searchable fields that many cases share. Lists have one item on each line.
 type traits struct {
 	severity, rules, typologies string
 	text                        string // its sentence and its rules' titles, in lowercase

@@ -14,8 +14,8 @@ import (
 type packed struct {
 	data  string
 	texts []unique.Handle[string] // its strings with spaces, in order. Most are sentences that other cases have too
-	since uint64                  // a State.Version from which on the case has been as it is
-	// whole saves unpacking a large case again for each of its alerts, until the next garbage collection.
+	since uint64                  // the case hasn't changed since this State.Version
+	// whole avoids unpacking a large case again for each of its alerts, until the next garbage collection.
 	whole atomic.Pointer[weak.Pointer[Entry]]
 }
 

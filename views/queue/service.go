@@ -24,7 +24,7 @@ const (
 	retryAfter = time.Second
 	// firstWait is how long a request waits for the first cases, before it is told to retry.
 	firstWait = 2 * time.Second
-	// watchedFor is how long after a request somebody is taken to be looking at the cases.
+	// watchedFor is how long cases count as watched after a request.
 	watchedFor = time.Minute
 	// syncWait limits how long Sync waits.
 	syncWait = 20 * time.Second
@@ -95,7 +95,7 @@ var (
 	errPanicked = errors.New("joining alerts into cases panicked")
 )
 
-// read is like peek, for the requests of people and their programs.
+// read is like peek, for requests from users and API clients.
 func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 	s.askedAt.Store(s.cfg.Now().UnixMilli())
 	return s.peek(ctx, fn)

@@ -30,7 +30,7 @@ type lagging interface {
 	CatchUp(ctx context.Context)
 }
 
-// lazy is implemented by Tables whose links are further behind unless they are needed.
+// lazy is implemented by Tables that let their links lag until they are needed.
 type lazy interface {
 	// Hurry asks for the links of the orders that have arrived, without waiting for them.
 	Hurry()

@@ -17,7 +17,7 @@ import (
 const maxInPlace = 5000
 
 const (
-	// shelveAfter is how long a decided case stays as it is, for its labels, risk statuses and a prompt undo.
+	// shelveAfter is how long a decided case stays unpacked, for its labels, risk statuses and a quick undo.
 	shelveAfter = 10 * time.Minute
 	shelveEvery = 10 * time.Second
 )

@@ -31,7 +31,7 @@ type OrderStream struct {
 	kafka   *kgo.Client
 	parsers map[string]*event.Parser // by source topic
 	stable  waiters
-	// readable has the sources' last stable offsets, as of the last successful look.
+	// readable has the sources' last stable offsets, as of the last successful check.
 	readable atomic.Pointer[kadm.ListedOffsets]
 
 	look     chan struct{} // has room for the one caller that may use the fields below

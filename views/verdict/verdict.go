@@ -129,7 +129,7 @@ func (r *reader) judge(o *order, now time.Time) (*Verdict, *table.StatusChange, 
 	return v, change, nil
 }
 
-// staysHeld reports whether an order's row says that it is held, and an analyst's decision keeps it so.
+// staysHeld reports whether an order is held according to its row, and an analyst's decision keeps it held.
 func (o *order) staysHeld(reasons []reason) bool {
 	blocks := func(x reason) bool { return isDecision(x.Reason) && x.Action == assessment.Block }
 	approves := func(x reason) bool { return x.Action == assessment.Approve }

@@ -91,8 +91,8 @@ const (
 	CodeMemoryLimit     = 241
 )
 
-// ErrUnavailable marks the errors that aren't the query's fault: the server is away, overloaded or refuses the login,
-// or the tables don't exist yet.
+// ErrUnavailable marks the errors that aren't the query's fault: the server is unreachable, overloaded or refuses the
+// login, or the tables don't exist yet.
 var ErrUnavailable = errors.New("ClickHouse is unavailable")
 
 // Is reports whether the error counts as ErrUnavailable.
@@ -118,7 +118,7 @@ func (db *DB) Query(ctx context.Context, sql string, params Params, each func(ro
 		func(body io.Reader) error { return readRows(bufio.NewReader(body), each) })
 }
 
-// run sends a statement as a form, so that its parameters are in no URL, and in no proxy's log.
+// run sends a statement as a form, to keep its parameters out of URLs and proxy logs.
 func (db *DB) run(ctx context.Context, sql string, params Params, settings url.Values,
 	read func(io.Reader) error) error {
 	var body bytes.Buffer

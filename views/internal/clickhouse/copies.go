@@ -154,8 +154,8 @@ func (l *linkRow) appendTo(b buffer, by *Record) buffer {
 	return b.int64(l.version).state(l.state).int32(by.Source).int64(by.Offset)
 }
 
-// stateAmong returns whether a link counts, given the entries and the links of its id. Those of a row that waits for
-// its order don't count while another partition has that, and a link that two partitions have counts once.
+// stateAmong returns whether a link counts, given the entries and the links of its id. A row's links don't count while
+// its order is in another partition, and a link in two partitions counts once.
 func (l *linkRow) stateAmong(d directory, all []linkRow) state {
 	hasOrder := slices.ContainsFunc(d[l.id], func(e entry) bool { return e.hasOrder })
 	counts := func(l linkRow) bool { return !hasOrder || d.entryOf(l.origin).hasOrder }
@@ -203,7 +203,7 @@ func (db *DB) readLinks(ctx context.Context, d directory, ids []string) (map[str
 }
 
 // settle makes the right copies and links count for ids with several origins, or that had several before this batch.
-// Other writers may change those at the same time. Each looks again after it has written, so the last one sees it all.
+// Other writers may change those at the same time. Each rechecks after writing, so the last one sees every change.
 func (db *DB) settle(ctx context.Context, before directory, shared map[string]bool, by map[string]*Record) error {
 	const maxRounds = 20
 	ids, sharedLinks := slices.Collect(maps.Keys(shared)), map[string]bool{}

@@ -101,7 +101,7 @@ func (db *DB) lookUp(ctx context.Context, ids []string) (directory, error) {
 }
 
 // addRaced adds to shared the ids for which several origins have written entries since a time, or shortly before. It
-// reads only recent rows, which costs a small part of a lookup.
+// reads only recent rows, which is much cheaper than a lookup.
 func (db *DB) addRaced(ctx context.Context, shared map[string]bool, ids []string, since time.Time) error {
 	sql := "SELECT order_id FROM " + db.IDs() + " WHERE order_id IN {ids:Array(String)} AND " +
 		"written >= now() - {seconds:UInt32} GROUP BY order_id HAVING uniqExact(source, archive) > 1"

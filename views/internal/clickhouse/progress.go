@@ -12,7 +12,7 @@ import (
 	"weir/views/sink"
 )
 
-// ArchiveSource returns the source of a partition of the archive. That of a partition of the changelog is its number.
+// ArchiveSource returns the source of a partition of the archive. A changelog partition's source is its number.
 func ArchiveSource(partition int32) int32 { return -1 - partition }
 
 // Position is the progress in one partition. It is stored after the rows.

@@ -14,7 +14,7 @@ const (
 )
 
 // Purge removes replaced and deleted rows from the disks, unless the last purge started within the interval. It keeps
-// the deletion marks of the last grace, which must be well above writeTimeout, or a late insert could undo a deletion.
+// deletion marks for the grace period, which must be well above writeTimeout, or a late insert could undo a deletion.
 // It also drops the tables of other layouts that no sink has written to for that long.
 func (db *DB) Purge(ctx context.Context, interval, grace time.Duration) (didRun bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
@@ -96,7 +96,7 @@ func (db *DB) unmerged(ctx context.Context, t *table, before int64) (ids []strin
 // dropUnused drops the tables of other layouts that were last used before a time, in Unix seconds.
 func (db *DB) dropUnused(ctx context.Context, before int64) error {
 	tables, usedAt, progress := map[string][]string{}, map[string]int64{}, map[string]string{}
-	// The table of progress goes first, so that readers and writers don't trust the others meanwhile.
+	// The progress table is dropped first, so that readers and writers don't trust the others meanwhile.
 	const listTables = "SELECT name, toInt64(metadata_modification_time) FROM system.tables " +
 		"WHERE database = {database:String} ORDER BY name DESC"
 	err := db.Query(ctx, listTables, Params{"database": db.database}, func(row []Value) error {

@@ -145,7 +145,7 @@ func typeOf(c facts.Column, isArray bool) string {
 	return dataType
 }
 
-// appendPayload encodes the payload of an order's row. A fact without rows gives that of a deletion mark.
+// appendPayload encodes the payload of an order's row. A fact without rows encodes a deletion mark.
 func (l *layout) appendPayload(b buffer, f *facts.Fact, timeOfEvent int) buffer {
 	first, last := f.CreatedAt, f.CreatedAt
 	for _, event := range f.Rows[facts.Events] {

@@ -55,7 +55,7 @@ type Pacer struct {
 // Pacer starts timing a loop.
 func (b *Budget) Pacer() *Pacer { return &Pacer{b, time.Now()} }
 
-// Step charges the work so far, once that is worth a rest, and rests if the budget requires it. Call it often.
+// Step charges the work so far once enough has accumulated, and pauses if the budget requires it. Call it often.
 func (p *Pacer) Step(ctx context.Context) {
 	if worked := time.Since(p.since); worked >= workFor {
 		retry.Pause(ctx, p.budget.Spend(worked))

@@ -5,7 +5,7 @@ import "time"
 // KeepUnused is how long a Memo should stay open after the last request that needed it.
 const KeepUnused = 10 * time.Minute
 
-// Memo keeps what one goroutine has worked out from some rows of a table, so that it can repeat its work without
+// Memo caches what one goroutine has computed from some rows of a table, so that it can repeat its work without
 // reading them again. The zero value is closed, and costs nothing.
 type Memo[R, V any] struct {
 	Values map[string]V // by id; nil while it is closed
@@ -24,7 +24,7 @@ func (m *Memo[R, V]) Open(t Table[R]) bool {
 	return true
 }
 
-// Forget deletes the values of the rows that have changed, and returns their ids. If there are too many to tell which,
+// Forget deletes the values of the rows that have changed, and returns their ids. If there are too many to list,
 // it closes the memo.
 func (m *Memo[R, V]) Forget() (ids []string) {
 	if m.Values == nil {

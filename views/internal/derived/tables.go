@@ -27,7 +27,8 @@ type Key struct {
 
 // Table is a local or remote table with rows of type R.
 type Table[R any] interface {
-	// Page passes some rows to the callback, from a key on. It returns where to go on, or the zero Key at the end.
+	// Page passes some rows to the callback, starting at a key. It returns the key to resume at, or the zero Key at the
+	// end.
 	Page(ctx context.Context, from Key, fn func(Key, *R) error) (next Key, err error)
 	// Rows returns an id's rows in all partitions, without the corrupt ones.
 	Rows(id string) ([]*R, error)

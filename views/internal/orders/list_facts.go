@@ -157,7 +157,7 @@ func (s *Routes) describeOrders(ctx context.Context, in *orderListInput, source 
 	})
 }
 
-// findArchived returns those of the ids that the archive has an order with.
+// findArchived returns the ids that have an archived order.
 func (s *Routes) findArchived(ctx context.Context, ids ...string) (map[string]bool, error) {
 	switch archive := s.OrderList.(type) {
 	case interface {

@@ -79,7 +79,8 @@ func New(cfg Config) (*Sink, error) {
 	return s, nil
 }
 
-// forgetLag marks the lag as unknown until both topics are written again, because 0 would say that all is stored.
+// forgetLag marks the lag as unknown until both topics are written again, because 0 would mean that everything is
+// stored.
 func (s *Sink) forgetLag() {
 	s.lag[0].Store(-1)
 	s.lag[1].Store(-1)
@@ -156,7 +157,7 @@ func (s *Sink) join(ctx context.Context, admin *kadm.Client) error {
 	return context.Cause(ctx)
 }
 
-// prepare creates the tables. They are marked with the installation, so that no other writes its orders over these.
+// prepare creates the tables. They are marked with the installation, so that no other installation overwrites them.
 func (s *Sink) prepare(ctx context.Context, admin *kadm.Client) error {
 	ask, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
@@ -191,7 +192,7 @@ func (s *Sink) write(ctx context.Context, admin *kadm.Client, assigned []int32) 
 	}
 	s.log.Info("writing to ClickHouse", "database", s.db.String(), "partitions", assigned)
 	isMine := func(partition int32) bool { return slices.Contains(assigned, partition%int32(len(changelog))) }
-	// The archive has its own writer, because the changelog's waits for it.
+	// The archive has its own writer, because the changelog's writer waits for it.
 	work := []func(context.Context) error{
 		(&follower{Sink: s, admin: admin, topic: s.changelog, partitions: changelog, isMine: isMine}).run,
 		(&follower{Sink: s, admin: admin, topic: s.archive, partitions: archive, isMine: isMine}).run}

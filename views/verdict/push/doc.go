@@ -15,7 +15,7 @@
 //	shopify_admin.go  Shopify's access tokens and rate limit, which the poller of a store uses too
 //	reach.go        which targets would hold an order
 //	recorder.go     writes risk statuses into the orders' own rows, in every shop; recording.go: which orders it judges
-//	alerted.go      the entities that have alerts, by which both pick the few orders to judge
+//	alerted.go      the entities that have alerts; both use them to pick which orders to judge
 //	delay.go        how long statuses take, and whether they fall behind
 //	probe.go        the same for a server that isn't the leader
 //	stats.go        Prometheus

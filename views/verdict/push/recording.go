@@ -33,7 +33,7 @@ const (
 	pausePerScan, timePerVerdict = 50, 200 * time.Microsecond
 	// Watched orders are judged again for reasons that expire, the less often the more of them there are.
 	minRecheck, recheckPerOrder = time.Minute, 2 * time.Second
-	// One more hit among this many orders only affects those that changed shortly before it, or since.
+	// For an entity with this many orders, a new hit only affects those that changed shortly before it, or later.
 	largeAlert, recently = 50, 5 * time.Second
 	maxRecorded          = 100_000 // keys in each of a recording's maps; a scan finds the others
 )
@@ -41,7 +41,7 @@ const (
 // queue has orders or entities, each with the time of the news that put it there, or zero if there was none.
 type queue map[string]time.Time
 
-// idFilter is a set of ids with a fixed size. It may also claim ids that weren't added.
+// idFilter is a set of ids with a fixed size. It may return false positives.
 type idFilter [1 << 18]uint64
 
 func (f *idFilter) bit(id string) (word *uint64, mask uint64) {
@@ -91,13 +91,13 @@ type recording struct {
 	entities, entries queue // entities whose alerts, or list entries, have changed; see watchLists
 	unread            queue // orders to test
 	answers           queue // orders that have a new answer
-	// Routine, which seldom changes a status, and so only gets the time that the budget allows.
+	// Routine work, which rarely changes a status, so it runs only within the budget.
 	hits    queue // entities whose alerts only have more hits
 	routine queue // orders to judge
 
 	watched map[string]time.Time // orders to judge again, and when their rows last changed
 	judged  *idFilter            // once a scan has ended, a harmless answer can only affect these
-	fresh   map[string]bool      // judged since an entity was last queued, so its other entities needn't queue it again
+	fresh   map[string]bool      // orders judged since the last entity was queued; the queued entities skip them
 	pending map[string]unrecorded
 	batch   []*kgo.Record
 	rules   *rule.Set
@@ -158,8 +158,8 @@ func (t *recording) take(f *views.Feed) []string {
 	return keys
 }
 
-// newsTime returns when a table's changes since the given look were written, at the earliest. If the copy is behind,
-// that is before the look.
+// newsTime returns the earliest time at which a table's changes since the given check may have been written. If the
+// copy is behind, that is before the check.
 func (t *recording) newsTime(lookedAt time.Time, alerts bool) time.Time {
 	if at := t.tables.writtenAt(alerts); !at.IsZero() && at.Before(lookedAt) {
 		return at
@@ -222,7 +222,7 @@ func (t *recording) collectAlerts(since time.Time) {
 	}
 	t.add(t.hits, since, hit...)
 	for _, id := range matched {
-		if t.isWatched(id) { // most likely, its hit isn't the new one
+		if t.isWatched(id) { // the new hit is probably on another order
 			t.add(t.routine, since, id)
 		} else {
 			t.add(t.urgent, since, id)
@@ -263,7 +263,7 @@ func (t *recording) test(id string, row *table.Order, newsAt, now time.Time) {
 	}
 }
 
-// handleNews does what it can of the news. Each kind gets a share of the time, so that none starves.
+// handleNews handles as much news as time allows. Each kind gets a share of the time, so that none starves.
 func (t *recording) handleNews() error {
 	t.testChanged()
 	share := shareOf(time.Now().Add(newsFor))
@@ -399,7 +399,7 @@ func (t *recording) judge(id string, newsAt time.Time) error {
 	}
 	if what := fmt.Sprint(c.Status, c.CheckedToMs, lastMs); what != p.what {
 		p = unrecorded{what: what, afterMs: lastMs, newsAt: cmp.Or(p.newsAt, newsAt), since: now}
-		// Its earlier orders may follow. They don't follow a block entry, and a confirmed alert has queued them itself.
+		// The change may affect earlier orders. A block entry doesn't, and a confirmed alert has already queued them.
 		if c.Status != string(risk.Held) || c.Source != assessment.FromAnalyst && c.Source != assessment.FromList {
 			t.add(t.hits, p.newsAt, table.OrderEntity(id))
 		}

@@ -95,7 +95,7 @@ type screenedTables struct {
 	isAlerted func(entity string) bool
 }
 
-// FromScreenedTables is like FromTables, but saves the verdicts on orders that are clearly harmless. Call it before the
+// FromScreenedTables is like FromTables, but skips the verdicts on orders that are clearly harmless. Call it before the
 // views run, because it must see every alert.
 func FromScreenedTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
 	seen := new(alerted)

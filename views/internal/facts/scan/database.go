@@ -22,7 +22,7 @@ type Database interface {
 	// Rows returns what follows FROM and WHERE in a query for the read's columns. The condition may leave out orders
 	// that have no row in the read's period.
 	Rows(facts.Read) (from, where string)
-	// Currencies returns a place that outlasts the request, for the foreign currencies that queries have met.
+	// Currencies returns a cache of the foreign currencies that queries have seen. It outlives the request.
 	Currencies() *atomic.Pointer[[]string]
 	// Select runs a query that returns integers and strings.
 	Select(ctx context.Context, sql string, params map[string][]string, each func(row []facts.Cell) error) error
@@ -146,8 +146,8 @@ func (f *frame) listIn(ctx context.Context, db Database, after facts.Key, n int)
 // streamRows is the size of the blocks that Stream makes.
 const streamRows = 4096
 
-// Stream does a Database's Scan. It reads only the orders that have a row in the period that passes the conditions.
-// The rows of the orders table come in any order, so that the database needn't sort them.
+// Stream implements Scan for a Database. It reads only the orders that have a row in the period that passes the
+// conditions. The rows of the orders table come in any order, so that the database needn't sort them.
 func Stream(ctx context.Context, db Database, read facts.Read, each func(*facts.Block) error) error {
 	q := facts.Query{Table: read.Table, Period: read.Period, Where: read.Where, Extra: true}
 	if read.Period != (facts.Period{}) {

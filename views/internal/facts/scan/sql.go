@@ -14,7 +14,7 @@ import (
 // and never NULL.
 type expression func(*statement) string
 
-// statement writes one SQL query on a frame. Its text has only keywords, integers and names that it made up itself.
+// statement writes one SQL query on a frame. Its text has only keywords, integers and generated names.
 // Users' text goes into parameters, and the Database names the stored columns.
 type statement struct {
 	*frame

@@ -52,7 +52,7 @@ type rateTable struct {
 	keys, prices []int64
 }
 
-// newRateTable returns a table for the currencies that earlier queries met, and the last ten years of orders.
+// newRateTable returns a table for the currencies that earlier queries saw, and the last ten years of orders.
 func newRateTable(x *converter, db Database) *rateTable {
 	t, extent := &rateTable{converter: x}, db.Extent()
 	if seen := db.Currencies().Load(); seen != nil && x.Rate != nil {
@@ -108,7 +108,7 @@ func (s *statement) rateKey() string {
 	return s.key
 }
 
-// price is what stands for the converter's rate ids in SQL.
+// price is the SQL equivalent of the converter's rate ids.
 func (s *statement) price() string {
 	t, foreign := s.rates, fmt.Sprint(int64(facts.Missing))
 	switch {

@@ -18,7 +18,7 @@ const (
 	searchCost = 32
 )
 
-// directoryCache spares most searches of LevelDB: orders mostly change while they are new, and a new id is usually
+// directoryCache avoids most LevelDB lookups: orders mostly change while they are new, and a new id is usually
 // recognized by being the highest, or by the filter.
 type directoryCache struct {
 	newer, older generation
@@ -95,8 +95,8 @@ func (e *edit) committedOrigins(key string) ([]byte, error) {
 	return value, err
 }
 
-// noteWastedSearch builds the filter once searches have cost as much as that does. So a restart doesn't wait for it,
-// and a shop whose ids rise never needs it.
+// noteWastedSearch builds the filter once wasted searches have cost as much as building it would. So a restart doesn't
+// wait for it, and a shop with increasing ids never needs it.
 func (e *edit) noteWastedSearch() error {
 	if e.cache.wasted++; e.cache.wasted%256 != 0 {
 		return nil

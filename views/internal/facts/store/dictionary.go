@@ -18,7 +18,7 @@ type dictionary struct {
 	last   int32
 }
 
-// start empties a vector, and makes it the one that is added to.
+// start empties a vector, and directs later additions to it.
 func (d *dictionary) start(v *facts.Vector, c facts.Column) {
 	reset(v)
 	d.slots = resized(d.slots, 256)

@@ -11,7 +11,7 @@
 //	store.go      opening, committing, and deleting unused files
 //	apply.go      changes, and which copy of an order counts
 //	directory.go  where the orders with an id are
-//	cache.go      spares most searches of the directory
+//	cache.go      avoids most directory lookups
 //	keys.go       the keys for links
 //	segment.go    segments
 //	marks.go      which of their orders count

@@ -72,8 +72,8 @@ func (e *edit) setKeys(id string, next, old *origin, keys [][]byte) {
 	}
 }
 
-// loadKeys finds the keys of an id's origins, one of which is about to get the next keys. That one's nearly always are
-// the start of those, and then needn't be read.
+// loadKeys finds the keys of an id's origins, one of which is about to get new keys. Its old keys are nearly always a
+// prefix of the new ones, and then needn't be read.
 func (e *edit) loadKeys(id string, origins []origin, changing int, next [][]byte) (err error) {
 	for i := range origins {
 		o := &origins[i]

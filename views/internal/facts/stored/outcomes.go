@@ -23,7 +23,7 @@ const (
 	LastAt       = "_last_at"   // of its newest event
 )
 
-// Traits says what kind of order one is. A shop has few combinations of them, so queries can group by them.
+// Traits classifies an order. A shop has few combinations of them, so queries can group by them.
 type Traits int64
 
 // The traits. The first ones are fields of Outcome.
@@ -61,7 +61,7 @@ func (t Traits) Summary(at event.UnixMilli) outcome.Summary {
 	return s
 }
 
-// Outcome is what counting an order by its outcome needs. It has no personal data.
+// Outcome holds the data needed to count an order by its outcome. It has no personal data.
 type Outcome struct {
 	outcome.Summary
 	Placed, Arrived event.UnixMilli

@@ -1,5 +1,5 @@
-// Package stored turns a record of the changelog of orders, or of the archive, into what an engine for facts keeps of
-// it: the facts, the extra columns that only weir itself asks for, and the keys for links. The package is pure.
+// Package stored turns a record of the changelog of orders, or of the archive, into the data that a facts engine
+// stores: the facts, the extra columns that only weir itself asks for, and the keys for links. The package is pure.
 package stored
 
 import (
@@ -22,7 +22,7 @@ type Content struct {
 	// Facts has each order with the id, oldest first. Its row in the orders table includes the extra columns.
 	Facts     []facts.Fact
 	Keys      [][]byte // see linkkeys; archived orders have none
-	IsWaiting bool     // the row lacks the order itself, so its keys don't count while another partition has that
+	IsWaiting bool     // the row lacks the order itself, so its keys don't count while another partition has the order
 }
 
 // Deriver works out the content of records. It reuses its memory, so each goroutine needs its own.
