@@ -21,6 +21,7 @@ import (
 	"weir/views"
 	"weir/views/internal/derived"
 	"weir/views/internal/marks"
+	"weir/views/internal/unjudged"
 	"weir/views/query"
 )
 
@@ -31,6 +32,7 @@ const (
 	resendAfter = 5 * time.Second // if a change hasn't reached its row
 	// A scan of all orders waits this many times as long as the last one took, including its verdicts.
 	pausePerScan, timePerVerdict = 50, 200 * time.Microsecond
+	maxScanPause                 = unjudged.LongBacklog / 3 // so that the pause alone never counts as falling behind
 	// Watched orders are judged again for reasons that expire, the less often the more of them there are.
 	minRecheck, recheckPerOrder = time.Minute, 2 * time.Second
 	// For an entity with this many orders, a new hit only affects those that changed shortly before it, or later.
@@ -355,7 +357,8 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 			return err
 		}
 		t.scannedFor += time.Since(began)
-		t.cursor, t.isScanning, t.scanAt = next, next != derived.Key{}, time.Now().Add(pausePerScan*t.scannedFor)
+		t.cursor, t.isScanning = next, next != derived.Key{}
+		t.scanAt = time.Now().Add(min(pausePerScan*t.scannedFor, maxScanPause))
 		if !t.isScanning {
 			t.hasScanned, t.scanNewsAt = true, time.Time{}
 		} else if time.Now().After(deadline) {
