@@ -48,8 +48,8 @@ the orders are kept for the next run.`,
 			`With --config speed, it measures one, two and four instances, the delay on weir up, answers to checkouts
 and a backlog, all with the built-in metrics and rules. It repeats them --runs times, and prints medians with their
 range. If the broker runs on this machine, set KAFKA_PID to its process id to include its CPU time.`,
-			`With --config scale, it measures a year of history, a view server on a live stream, and the ledger, cases and
-memory with many stored orders. The sizes are shares of --orders. Most of its goals compare with --beside.`,
+			`With --config scale, it measures a year of history, a view server on a live stream, and the ledger,
+cases and memory with many stored orders. The sizes are shares of --orders. Most of its goals compare with --beside.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092

@@ -62,8 +62,8 @@ func RunCases(ctx context.Context, o Options, n int) (t Triage, err error) {
 func writeCardTesters(w io.Writer, start time.Time, n int) {
 	for i := range n {
 		at := start.Add(time.Duration(i) * caseEvery).Unix()
-		fmt.Fprintf(w, `{"id":"e-%[1]d","type":"order.created","time":%[2]d,"order_id":"o-%[1]d","customer_id":"c-%[1]d",`+
-			`"email":"c-%[1]d@example.com","currency":"EUR","total":"80.00",`+
+		fmt.Fprintf(w, `{"id":"e-%[1]d","type":"order.created","time":%[2]d,"order_id":"o-%[1]d",`+
+			`"customer_id":"c-%[1]d","email":"c-%[1]d@example.com","currency":"EUR","total":"80.00",`+
 			`"client":{"device_id":"d-%[1]d","ip":"2001:db8:%[3]x:%[4]x::1"}}`+"\n", i, at, i>>16, i&0xffff)
 		for card := 1; card <= cardsPerCase; card++ {
 			kind := "payment.failed"

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -70,7 +71,8 @@ func startProcess(name, binary string, env []string, listen string, args ...stri
 	c := &child{name: name, log: new(tail), done: make(chan error, 1), listen: listen}
 	c.cmd = exec.Command(binary, args...)
 	c.cmd.Stdout, c.cmd.Stderr = c.log, c.log
-	c.cmd.Env = append(os.Environ(), env...)
+	isUsersClickHouse := func(setting string) bool { return strings.HasPrefix(setting, clickHouseURL) }
+	c.cmd.Env = append(slices.DeleteFunc(os.Environ(), isUsersClickHouse), env...)
 	if err := c.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}

@@ -29,8 +29,8 @@ type Backfill struct {
 
 func (h Backfill) String() string {
 	return fmt.Sprintf("orders=%d events=%d seconds=%.1f cpu_us_per_event=%.1f peak_mb=%d "+
-		"replay_cpu_us_per_event=%.1f %s", h.Orders, h.Events, h.Wall.Seconds(), perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20,
-		perEvent(h.ReplayCPU, float64(h.Events)), h.Counts)
+		"replay_cpu_us_per_event=%.1f %s", h.Orders, h.Events, h.Wall.Seconds(),
+		perEvent(h.CPU, float64(h.Events)), h.PeakBytes>>20, perEvent(h.ReplayCPU, float64(h.Events)), h.Counts)
 }
 
 // timeLimit returns the deadline for a step that handles all orders of a shop. It allows for a slow, busy machine.

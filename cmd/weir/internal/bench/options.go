@@ -50,8 +50,9 @@ func (r *runner) writeConfig(w io.Writer) error {
 	var text strings.Builder
 	err := r.Write(&text)
 	for line := range strings.Lines(text.String()) {
-		// An earlier version would refuse the settings that it doesn't know.
-		if !strings.HasSuffix(line, "# default\n") && !strings.HasPrefix(line, "bench.") {
+		// An earlier version would refuse the settings that it doesn't know. The user's ClickHouse has other facts.
+		isLeftOut := strings.HasPrefix(line, "bench.") || strings.HasPrefix(line, "clickhouse.url")
+		if !strings.HasSuffix(line, "# default\n") && !isLeftOut {
 			fmt.Fprint(w, line)
 		}
 	}

@@ -25,6 +25,8 @@ const (
 	goalStatusDelay  = 5   // seconds, at twice the rate
 )
 
+const minStatuses = 30 // fewer say too little about their delay
+
 // measureScale measures what history, a live stream and stored orders cost with the built-in metrics and rules.
 func measureScale(ctx context.Context, r *runner) (*Goals, error) {
 	trials, err := r.scaleTrials()
@@ -54,6 +56,7 @@ func (r *runner) scaleTrials() ([]trial, error) {
 	fast.Rate, fast.Profiles, fast.NeedsThisVersion = 2*o.Rate, "", true
 	all = append(all, trial{"live", o, tryServing}, trial{"fast", fast, tryServing})
 	if r.Bench.ClickHouse == "" {
+		r.report("thin: left out: it needs --with-clickhouse")
 		return all, nil
 	}
 	o.ClickHouse, o.NeedsThisVersion = r.Bench.ClickHouse, true
@@ -77,6 +80,7 @@ func tryStored(ctx context.Context, o Options, name string, f figures) (fmt.Stri
 	if err == nil {
 		f.add(name+" processing", perEvent(s.ProcessCPU, float64(s.Events)))
 		f.add(name+" fill", perEvent(s.FillCPU, float64(s.Orders)))
+		f.add(name+" fill memory", megabytes(s.FillPeakBytes))
 		f.add(name+" reports", s.ReportsCPU.Seconds())
 		f.add(name+" memory", megabytes(s.PeakBytes))
 	}
@@ -97,7 +101,7 @@ func tryServing(ctx context.Context, o Options, name string, f figures) (fmt.Str
 		f.add(name, s.perEvent(s.ServerCPU))
 		f.add(name+" sink", s.perEvent(s.SinkCPU))
 	}
-	if s.Statuses > 0 {
+	if s.Statuses >= minStatuses {
 		f.add(name+" delay", s.StatusP99)
 	}
 	return s, err
@@ -115,9 +119,10 @@ func scaleGoals(ours, theirs figures) *Goals {
 	t.absolute("from an alert to its risk status at twice the rate, p99", "s", named("fast delay"), goalStatusDelay)
 	t.relative("processing a backlog on Kafka", us, "stored processing", goalProcessing)
 	t.absolute("filling a view server", "µs per order", named("stored fill"), 0)
+	t.absolute("its memory meanwhile", "MB", named("stored fill memory"), 0)
 	t.relative("the first ledger and coverage: CPU", "s", "stored reports", goalFirstLedger)
 	t.relative("confirming and undoing cases: CPU", "s", "cases", goalDecisions)
-	t.absolute("a view server's memory", "MB", named("stored memory"), 0)
+	t.absolute("a restarted view server's memory", "MB", named("stored memory"), 0)
 	t.absolute("that memory, against a tenth of the orders", "×", ratio("stored memory", "tenth memory"),
 		goalMemoryGrowth)
 	return t.Goals

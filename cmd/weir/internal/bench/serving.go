@@ -18,26 +18,30 @@ const (
 	// changes of different days, just as in a real shop.
 	servedDay = 5 * time.Second
 	askEvery  = 2 * time.Second
+	inFlight  = 200 // records; the groups keep exchanging watermarks, so their lag is seldom 0
 
-	statusDelay = "weir_risk_status_delay_seconds"
+	clickHouseURL = "WEIR_CLICKHOUSE_URL="
+	statusDelay   = "weir_risk_status_delay_seconds"
 )
 
 // Serving is what a shop's live stream costs while somebody watches its facts.
 type Serving struct {
 	Events                         int
 	Rate                           float64
-	ProcessCPU, ServerCPU, SinkCPU time.Duration // until everything had caught up
-	Statuses                       int           // whose delay was recorded; none in earlier versions
-	StatusP99                      float64       // an upper limit, in seconds
-	Counts                         Counts        // per event, of the instance and the view server
+	ProcessCPU, ServerCPU, SinkCPU time.Duration // until the groups and the facts had caught up
+	SinkPeakBytes                  int64
+	Statuses                       int     // whose delay was recorded; none in earlier versions
+	StatusP99                      float64 // an upper limit, in seconds
+	Counts                         Counts  // per event, of the instance and the view server
 }
 
 func (s Serving) perEvent(cpu time.Duration) float64 { return perEvent(cpu, float64(s.Events)) }
 
 func (s Serving) String() string {
-	return fmt.Sprintf("events=%d rate=%.0f/s serve_us_per_event=%.1f process_us_per_event=%.1f sink_us_per_event=%.1f "+
-		"statuses=%d status_p99_s=%g %s", s.Events, s.Rate, s.perEvent(s.ServerCPU), s.perEvent(s.ProcessCPU),
-		s.perEvent(s.SinkCPU), s.Statuses, s.StatusP99, s.Counts)
+	return fmt.Sprintf("events=%d rate=%.0f/s serve_us_per_event=%.1f process_us_per_event=%.1f "+
+		"sink_us_per_event=%.1f sink_peak_mb=%d statuses=%d status_p99_s=%g %s", s.Events, s.Rate,
+		s.perEvent(s.ServerCPU), s.perEvent(s.ProcessCPU), s.perEvent(s.SinkCPU), s.SinkPeakBytes>>20, s.Statuses,
+		s.StatusP99, s.Counts)
 }
 
 // RunServing sends about o.Rate events per second of a live shop through an instance and a view server. With
@@ -48,7 +52,7 @@ func RunServing(ctx context.Context, o Options) (s Serving, err error) {
 		if err != nil {
 			return s, err
 		}
-		database := fmt.Sprintf("WEIR_CLICKHOUSE_URL=%s_%d", o.ClickHouse, time.Now().Unix())
+		database := fmt.Sprintf("%s%s_%d", clickHouseURL, o.ClickHouse, time.Now().Unix())
 		o.Env = []string{secret, remoteListen, remoteTables, database}
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin+4*(o.Warm+o.Measure))
@@ -81,19 +85,36 @@ func RunServing(ctx context.Context, o Options) (s Serving, err error) {
 	s.Counts, err = append(children{in.server}, in.instances...).countDuring(ctx, func() (int, error) {
 		profiled := in.server.profile(ctx, o.Profiles, fmt.Sprintf("shop-%d", len(sinks)))
 		orders += in.sendUntil(ctx, live, start.Add(o.Warm+o.Measure))
-		if err := errors.Join(in.flush(ctx), <-profiled, in.server.awaitEvents(ctx, o, in.sent)); err != nil {
+		err := in.flush(ctx)
+		s.Events = in.sent - sentFrom
+		s.Rate = float64(s.Events) / time.Since(start.Add(o.Warm)).Seconds()
+		if err := errors.Join(err, <-profiled, in.server.awaitEvents(ctx, o, in.sent)); err != nil {
 			return 0, err
 		}
-		return in.sent - sentFrom, in.server.checkFacts(ctx, start, orders)
+		err = in.server.awaitStatus(ctx, func(s status) bool { return s.lag() < inFlight })
+		return s.Events, errors.Join(err, in.server.checkFacts(ctx, start, orders))
 	})
 	if err != nil {
 		return s, errors.Join(err, sinks.check())
 	}
 	to := in.usage(ctx)
-	s.Events, s.Rate = in.sent-sentFrom, float64(in.sent-sentFrom)/o.Measure.Seconds()
 	s.ProcessCPU, s.ServerCPU, s.SinkCPU = to.instances-from.instances, to.server-from.server, sinks.cpu()-sinkFrom
-	s.Statuses, s.StatusP99, err = in.server.p99(ctx, statusDelay)
-	return s, err
+	for _, sink := range sinks {
+		if _, s.SinkPeakBytes, err = sink.stop(); err != nil {
+			return s, err
+		}
+	}
+	return s, s.readDelays(ctx, in.server)
+}
+
+// readDelays reads the delays of risk statuses once no more are recorded, because the last ones are the slowest.
+func (s *Serving) readDelays(ctx context.Context, server *child) (err error) {
+	for before := -1; err == nil && s.Statuses != before; {
+		if before, err = s.Statuses, wait(ctx, askEvery); err == nil {
+			s.Statuses, s.StatusP99, err = server.p99(ctx, statusDelay)
+		}
+	}
+	return err
 }
 
 // sendUntil sends a shop's events when they are due, and returns the number of orders among them.

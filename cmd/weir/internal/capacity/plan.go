@@ -137,8 +137,8 @@ func (p *Plan) addServers(l Load, orders, archived float64) {
 
 // caveats returns the assumptions and limits of a view server's estimate, for the number of orders in the table.
 func caveats(l Load, orders float64) []string {
-	all := []string{fmt.Sprintf("The memory of weir serve assumes that %g%% of orders get a case, which is kept for %d days.",
-		100*caseShare, caseDays)}
+	all := []string{fmt.Sprintf("The memory of weir serve assumes that %g%% of orders get a case, for %d days.\n"+
+		"It leaves out list entries, the ledger and the index of alerts.", 100*caseShare, caseDays)}
 	if orders > MeasuredOrders {
 		all = append(all, fmt.Sprintf("It was measured with %d stored orders, and you will have %.0f. Allow for more.",
 			MeasuredOrders, orders))

@@ -95,8 +95,9 @@ func TestClickHouseMovesTheFactsToSinksThatShareThem(t *testing.T) {
 	embedded, _ := For(l)
 	l.ClickHouse = true
 	p, err := For(l)
-	if err != nil || p.FactsGB != 0 || p.Serve.Cores > embedded.Serve.Cores/2 || p.FillMinutes > embedded.FillMinutes/10 ||
-		p.Sink.cores() < p.PeakPerSecond*SinkMicros/1e6 || embedded.Sink.Count != 0 {
+	if err != nil || p.FactsGB != 0 || p.Serve.Cores > embedded.Serve.Cores/2 ||
+		p.FillMinutes > embedded.FillMinutes/10 || p.Sink.cores() < p.PeakPerSecond*SinkMicros/1e6 ||
+		embedded.Sink.Count != 0 {
 		t.Errorf("with ClickHouse: %+v, without: %+v, %v", p, embedded, err)
 	}
 }
