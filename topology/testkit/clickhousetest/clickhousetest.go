@@ -129,6 +129,7 @@ func readRequest(r *http.Request) (fields url.Values, data []byte, err error) {
 	for name, all := range values.Value {
 		for _, value := range all {
 			if fields.Add(name, value); len(value) > maxFieldBytes {
+				//lint:ignore ST1005 this is how ClickHouse writes its errors
 				return fields, nil, errors.New("Code: 1000. HTML Form Exception: Field value too long")
 			}
 		}
