@@ -23,7 +23,7 @@ func newPlan(sys system) *cobra.Command {
 		Long: long(`Estimates the partitions, instances, CPU, memory, disk and Kafka load for a given number of orders
 per day. It says from which volume to use ClickHouse. With --core-hour, it also prints the cost per million orders.`,
 			`The estimate is based on measurements with all built-in metrics and rules. To measure the CPU costs
-on your own machines, run weir bench with --config all and --config scale.`),
+on your own machines, run weir bench --config scale.`),
 		Example: `  weir plan --orders-per-day 1000000
   weir plan --orders-per-day 1000000 --peak 10 --retention 90d --core-hour 0.04`,
 		Args: cobra.NoArgs,

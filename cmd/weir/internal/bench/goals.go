@@ -11,8 +11,7 @@ type Goals struct {
 	sizes []cost // cost by backlog size
 	rates []cost // cost by live event rate
 
-	constants []constant
-	ladder    []rung
+	ladder []rung
 
 	// fastestW is the lowest CPU time per event, in µs, that the suite measured for workload W. Noise on a shared
 	// machine only adds CPU time, so a slower run would flatter everything that is compared with it.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"weir/cmd/weir/internal/capacity"
 )
 
 // The goals for backlogs.
@@ -53,7 +51,6 @@ func (g *Goals) addBacklog(t Throughput) {
 		fmt.Sprintf("%g × the floor", goalFloor), cpu <= goalFloor*floor)
 	g.sizes = append(g.sizes, cost{float64(t.Events), cpu, floor})
 	slices.SortFunc(g.sizes, func(a, b cost) int { return cmp.Compare(a.at, b.at) })
-	g.constants = append(g.constants, cpuConstant("backlog of W", capacity.BacklogMicros, cpu))
 	g.ladder = []rung{{NoDuty.String(), floor}}
 	for i, with := range t.DutiesCPU {
 		g.ladder = append(g.ladder, rung{Duty(i + 1).String(), t.perEvent(with)})
@@ -142,7 +139,6 @@ func (g *Goals) shop(ctx context.Context, r *runner, o, w Options) error {
 		g.add(rowShop, "backlog with all built-in metrics and rules",
 			fmt.Sprintf("%.1f µs per event, %.1f × W", cpu, ratio),
 			fmt.Sprintf("%g × W", goalShop), ratio <= goalShop)
-		g.constants = append(g.constants, cpuConstant("all built-in metrics and rules", capacity.ShopMicros, cpu))
 	})
 }
 

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"weir/cmd/weir/internal/capacity"
 )
 
 // The goals for live streams and their readers.
@@ -49,10 +47,6 @@ func (g *Goals) live(ctx context.Context, r *runner, w Options) error {
 		}
 		if stream.goal > 0 {
 			g.relative = append(g.relative, func(w float64) { g.addLive(what, l, w, stream.goal) })
-		}
-		if o.Rate == w.Rate {
-			g.constants = append(g.constants,
-				cpuConstant(what+": process", capacity.ProcessMicros, perEvent(l.ProcessCPU, float64(l.Sent))))
 		}
 	}
 	return nil

@@ -32,17 +32,6 @@ type goal struct {
 	reached            bool
 }
 
-// constant pairs a cost that `weir plan` assumes with the cost measured here.
-type constant struct {
-	what, format   string
-	assumed, found float64
-}
-
-// cpuConstant returns a constant in µs of CPU per event.
-func cpuConstant(what string, assumed, found float64) constant {
-	return constant{what, "%.1f µs per event", assumed, found}
-}
-
 // rung is one row in the table that breaks down the cost from the baseline up to weir, in µs of CPU per event.
 type rung struct {
 	what string
@@ -78,12 +67,6 @@ func (g *Goals) Print(w io.Writer) error {
 	}
 	for _, r := range g.ladder {
 		fmt.Fprintf(t, "%s\t%.1f µs\t%.1f\n", r.what, r.cpu, r.cpu/g.ladder[0].cpu)
-	}
-	if len(g.constants) > 0 {
-		fmt.Fprintln(t, "\ncost\tmeasured\tassumed by weir plan")
-	}
-	for _, c := range g.constants {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", c.what, fmt.Sprintf(c.format, c.found), fmt.Sprintf(c.format, c.assumed))
 	}
 	return t.Flush()
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"weir/cmd/weir/internal/capacity"
 )
 
 // The goals for stored orders: loading them, keeping them and looking them up.
@@ -55,7 +53,6 @@ func (g *Goals) addStored(orders int, t Throughput) {
 	what, bytes := fmt.Sprintf("an order on disk, among %d", orders), t.StoredBytes/int64(orders)
 	g.add(rowStored, what, fmt.Sprintf("%d bytes", bytes), fmt.Sprintf("%d bytes", goalStored),
 		bytes > 0 && bytes <= goalStored)
-	g.constants = append(g.constants, constant{what, "%.0f bytes", capacity.StoredBytes, float64(bytes)})
 }
 
 func (g *Goals) fleet(ctx context.Context, r *runner, o Options) error {

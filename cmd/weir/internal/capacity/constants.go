@@ -5,27 +5,22 @@
 //	plan.go        the calculation
 package capacity
 
-// These were measured on the machines described in docs/performance.md. `weir bench --config all` and
-// `--config scale` measure the CPU costs again.
+// These were measured on the machines described in docs/performance.md. `weir bench --config scale` measures the CPU
+// costs again.
 const (
-	// ProcessMicros is the CPU time per event of a live stream, in µs, with the metrics and rules of the reference
-	// workload W. The instances share it.
-	ProcessMicros = 23.7
-	// ServeMicros is what every view server takes per event to follow a shop's live stream. ThinServeMicros is the same
-	// with ClickHouse and remote tables, and SinkMicros is what the sinks for ClickHouse share.
-	ServeMicros     = 60
-	ThinServeMicros = 20
-	SinkMicros      = 20
+	// These are the CPU times per event of a shop's live stream, in µs. The instances share ProcessMicros, and the
+	// sinks for ClickHouse share SinkMicros. Every view server takes ServeMicros, or ThinServeMicros with ClickHouse
+	// and remote tables.
+	ProcessMicros   = 59
+	SinkMicros      = 38
+	ServeMicros     = 107
+	ThinServeMicros = 34
 	// MeasuredRate is the fastest live stream that was measured, in events per second.
 	MeasuredRate = 20_000
-	// MeasuredOrders is the number of stored orders for which ServerMB was measured.
-	MeasuredOrders = 200_000
+	// MeasuredOrders is the number of stored orders for which a view server's memory was measured.
+	MeasuredOrders = 30_000
 	// FillMicros is what a new view server takes for each order, to copy the tables and fill its store of facts.
-	FillMicros = 250
-	// BacklogMicros is the CPU time per event in a backlog with W's metrics and rules, in µs. ShopMicros is the same
-	// with all built-in metrics and rules.
-	BacklogMicros = 12.1
-	ShopMicros    = 26.3
+	FillMicros = 533
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
 	// BrokerCores is what those transactions take on the brokers.
 	InstanceCores = 0.05
@@ -46,10 +41,10 @@ const (
 	ArchiveBytes = 180
 
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
-	// uses while it copies the tables.
+	// uses while it is filled, with a margin.
 	InstanceMB = 1000
-	ServerMB   = 450
+	ServerMB   = 500
 	// SinkMB is the memory of a sink for ClickHouse, and CaseBytes that of an open case in a view server.
-	SinkMB    = 250
+	SinkMB    = 170
 	CaseBytes = 3_600
 )

@@ -86,7 +86,7 @@ func For(l Load) (Plan, error) {
 	daily := l.OrdersPerDay * l.EventsPerOrder
 	p := Plan{EventsPerSecond: daily / 86400}
 	p.PeakPerSecond = p.EventsPerSecond * l.Peak
-	cores := p.PeakPerSecond * (ProcessMicros + ShopMicros - BacklogMicros) / 1e6 / busyShare
+	cores := p.PeakPerSecond * ProcessMicros / 1e6 / busyShare
 	n := max(minInstances, int(math.Ceil(cores/(coresPerProcess-InstanceCores/busyShare))))
 	if n > maxPartitions {
 		return Plan{}, errors.New("this load is too large for one installation; split it across several, " +

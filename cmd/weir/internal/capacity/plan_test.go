@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"fmt"
 	"math"
 	"os"
 	"strings"
@@ -117,16 +118,41 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"| 5,000 | 23.7 µs | 79.4 µs |": ProcessMicros == 23.7,
-		"| 20,000 | 15.6 µs":            MeasuredRate == 20_000, "backlog of W | 12.1 µs": BacklogMicros == 12.1,
-		"events | 26.3 µs": ShopMicros == 26.3, "on disk | 1,500 |": StoredBytes == 1500,
+		"process` on that stream | 59 µs": ProcessMicros == 59, "the sink for that | 38 µs": SinkMicros == 38,
+		"per second | 107 µs": ServeMicros == 107, "remote tables | 34 µs": ThinServeMicros == 34,
+		"533 µs per order": FillMicros == 533, "170 MB": SinkMB == 170, "takes 3.6 KB": CaseBytes == 3600,
+		"| 20,000 | 15.6 µs": MeasuredRate == 20_000, "on disk | 1,500 |": StoredBytes == 1500,
 		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
-		"W takes 1.0 GB of memory": InstanceMB == 1000, "up to 450 MB": ServerMB == 450,
+		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 500 MB": ServerMB == 500,
 	} {
 		if !constant || !strings.Contains(string(page), figure) {
 			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)
+		}
+	}
+}
+
+func TestTheChartsDefaultsLastUntilClickHouseIsAdvised(t *testing.T) {
+	values, err := os.ReadFile("../../../../configs/deploy/helm/weir/values.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := shop(1)
+	l.Facts, l.RecoverAhead = 1100*24*time.Hour, true // the defaults
+	small, _ := For(l)
+	l.OrdersPerDay = small.ClickHouseFrom
+	p, err := For(l)
+	advice := fmt.Sprintf("ClickHouse, at %.0f orders a day", l.OrdersPerDay)
+	for text, isEnough := range map[string]bool{
+		"storage: {size: 20Gi, ":             p.Process.DiskGB <= 20,
+		"storage: {size: 20Gi}":              p.Serve.DiskGB <= 20,
+		`requests: {cpu: "1", memory: 1Gi}`:  p.Process.Cores <= 1 && p.Process.MemoryMB <= 1024,
+		"requests: {cpu: 500m, memory: 1Gi}": p.Serve.Cores <= 0.5 && p.Serve.MemoryMB <= 1024,
+		advice:                               true,
+	} {
+		if err != nil || !isEnough || !strings.Contains(string(values), text) {
+			t.Errorf("values.yaml lacks %q, or that is too little for %+v (%v)", text, p, err)
 		}
 	}
 }

@@ -63,8 +63,8 @@ serve:
   user: weir-serve
   secret: ""
   serviceAccount: ""
-  # For a copy of the tables and the store of facts; deleted with the pod. With the default retention, 20Gi is enough
-  # for about 12,000 orders a day. Kubernetes evicts a pod that uses more, so check yours with `weir plan`.
+  # For a copy of the tables and the store of facts; deleted with the pod. Kubernetes evicts a pod that uses more.
+  # With the default retention, these sizes are enough until `weir plan` advises ClickHouse, at 7000 orders a day.
   storage: {size: 20Gi}
   resources:
     requests: {cpu: 500m, memory: 1Gi}
