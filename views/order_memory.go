@@ -18,6 +18,8 @@ import (
 const (
 	firstWait   = time.Second // for complete indexes, before the first requests get a partial answer
 	memoryEvery = 50 * time.Millisecond
+	// With more changes, new indexes are built instead, because each update has to wait for the running lists.
+	maxUpdates = 1000
 )
 
 // memoryOrders is the orderFinder of a program that keeps no facts. No server uses it.
@@ -62,7 +64,7 @@ func (m *memoryOrders) run(ctx context.Context) error {
 	runs := orders.runs.Load()
 	for range retry.Ticks(ctx, memoryEvery) {
 		ids, all := feed.Take()
-		if now := orders.runs.Load(); all || now != runs || !m.isComplete.Load() {
+		if now := orders.runs.Load(); all || len(ids) > maxUpdates || now != runs || !m.isComplete.Load() {
 			runs = now
 			m.fill(ctx)
 			continue
@@ -80,8 +82,12 @@ func (m *memoryOrders) run(ctx context.Context) error {
 func (m *memoryOrders) fill(ctx context.Context) {
 	m.isComplete.Store(false)
 	x, orders, isWhole := &orderIndexes{list: orderlist.New()}, m.owner.orders, true
-	err := orders.Each(ctx, func(id string, _ *rows.Order) { // another partition may have a better row
-		_, err := x.update(orders, id)
+	err := orders.Each(ctx, func(id string, row *rows.Order) {
+		if row.GetCreated() {
+			x.put(id, row)
+			return
+		}
+		_, err := x.update(orders, id) // another partition may have a better row
 		isWhole = isWhole && err == nil
 	})
 	if err == nil && isWhole {
@@ -98,10 +104,14 @@ func (x *orderIndexes) update(orders *Orders, id string) (touched []links.Key, e
 	if err != nil && !errors.Is(err, errUndecodable) {
 		return nil, err
 	}
+	return x.put(id, row), nil
+}
+
+func (x *orderIndexes) put(id string, row *rows.Order) (touched []links.Key) {
 	x.list.Put(id, row)
 	touched = x.links.Put(id, row)
 	x.names.Add(row, &x.links)
-	return touched, nil
+	return touched
 }
 
 func (m *memoryOrders) indexes() (x *orderIndexes, complete bool) {
