@@ -110,10 +110,14 @@ func (f *fold) timer(in *Input, row []byte) error {
 	if err := f.queue(in, f.out.Deltas, false); err != nil {
 		return err
 	}
-	if f.out.Delete {
-		return f.remove(in.Key)
+	if !f.out.Delete {
+		return f.write(in.Key, cell)
 	}
-	return f.write(in.Key, cell)
+	window, isSeries := metric.WindowPrefix(in.Key)
+	if _, isFixed := f.set.Expiry(in.Key); isSeries && isFixed { // the whole window expires, so its count isn't read
+		return errors.Join(f.rows.Delete(in.Key), f.rows.Delete(seriesPrefix+window))
+	}
+	return f.remove(in.Key)
 }
 
 // queue holds the deltas of closed sessions until the commit.

@@ -131,6 +131,26 @@ func TestLargeRowsAreRarelyWritten(t *testing.T) {
 	}
 }
 
+func TestAnExpiredWindowLeavesNoRows(t *testing.T) {
+	m := &memory{rows: map[string][]byte{}}
+	f := foldInto(t, m)
+	const expiring, kept = "customers/1d/2026-01-01T00:00:00Z/", "customers/1d/2026-01-02T00:00:00Z/"
+	for _, key := range []string{expiring + "eu", expiring + "us", kept + "eu"} {
+		if err := f.merge(&Input{Key: key, Delta: delta(f.set, key, 1, 0)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, key := range []string{expiring + "eu", expiring + "us"} {
+		at, _ := f.set.Expiry(key)
+		if err := f.timer(&Input{Key: key, Watermark: at, Timer: true}, m.rows[key]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, n, _, err := f.series(kept + "eu"); err != nil || n != 1 || len(m.rows) != 2 {
+		t.Errorf("%d series, %v, and rows %q; want the next day's row and its count", n, err, m.rows)
+	}
+}
+
 func TestBufferRowDoesNotCountAsASeries(t *testing.T) {
 	m := &memory{rows: map[string][]byte{}}
 	f := foldInto(t, m)

@@ -8,9 +8,9 @@ import (
 	"weir/topology/event"
 )
 
-// Thrifty groups are tuned for a few events per second: tiny caches, and many LevelDB tables between merges. With those
-// settings, a year of history spends most of its time reading rows back from LevelDB. So while a thrifty group is far
-// behind its sources, the whole process switches to bulk mode:
+// Thrifty groups are tuned for a few events per second. With their tiny caches, a year of history would spend most of
+// its time reading rows back from LevelDB. So while a thrifty group is far behind its sources, the whole process
+// switches to bulk mode:
 //
 //   - row and block caches grow;
 //   - records are compressed faster, and less;

@@ -86,7 +86,8 @@ func (s *Store) addTimers(w *rowWriter) (event.UnixMilli, error) {
 			w.timers[i].at = w.timers[i].at.RoundUp(slack)
 		}
 	}
-	slices.SortFunc(w.timers, func(a, b timer) int { return cmp.Compare(a.at, b.at) })
+	// The keys stay sorted, so that the rows of an entry are later read from neighbouring blocks.
+	slices.SortStableFunc(w.timers, func(a, b timer) int { return cmp.Compare(a.at, b.at) })
 	var entry, keys []byte
 	for rest := w.timers; len(rest) > 0; {
 		at, n := rest[0].at, 1
