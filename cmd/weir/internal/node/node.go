@@ -147,7 +147,7 @@ func (n *Node) prepareCluster(ctx context.Context) error {
 func (n *Node) RunServe(ctx context.Context, started func(dashboard string)) error {
 	n.serves = true
 	tuning.LimitMemory(n.Env)
-	n.tuner().CollectForServe()
+	n.tuner().CollectForServe(func() int64 { return n.server.Load().LiveChanges() })
 	release, err := claimFolder(n.ViewsDir())
 	if err != nil {
 		return err

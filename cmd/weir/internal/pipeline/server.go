@@ -48,6 +48,14 @@ type Server struct {
 	parts    *wiring
 }
 
+// LiveChanges returns the number of changes to orders that the server has followed live. The server may be nil.
+func (s *Server) LiveChanges() int64 {
+	if s == nil {
+		return 0
+	}
+	return s.parts.tables.Orders.LiveChanges()
+}
+
 // wiring is what the parts of a view server share while NewServer connects them.
 type wiring struct {
 	cfg    *configs.Config

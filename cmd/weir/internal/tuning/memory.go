@@ -150,11 +150,15 @@ func (c *checkoutGarbage) allowed(asked int64, now time.Time) int {
 	return c.bytes
 }
 
-// serverPercent is like atLeast, but allows more garbage while checkouts are asking.
-func (t Tuner) serverPercent(percent, garbage int) func(live int) int {
+// changesPerRequest is how many changes of orders allow as much garbage as a checkout's request. Without that, a view
+// server on a fast stream spends a quarter of its CPU on collections.
+const changesPerRequest = 6
+
+// serverPercent is like atLeast, but allows more garbage while the given count of requests rises.
+func serverPercent(percent, garbage int, requests func() int64) func(live int) int {
 	var checkouts checkoutGarbage
 	return func(live int) int {
-		return atLeast(percent, max(garbage, checkouts.allowed(t.Checkouts(), time.Now())))(live)
+		return atLeast(percent, max(garbage, checkouts.allowed(requests(), time.Now())))(live)
 	}
 }
 
@@ -172,7 +176,7 @@ var configuredLimit = sync.OnceValue(func() int64 { return debug.SetMemoryLimit(
 // upPercent returns a function that computes the GC percentage of `weir up` from the live heap size. That function also
 // lowers the memory limit during a long backlog, and restores it afterwards.
 func (t Tuner) upPercent(inBulk func() bool, setLimit func(int64) int64) func(live int) int {
-	usual, configured, lowered := t.serverPercent(upGC, upGarbage), configuredLimit(), false
+	usual, configured, lowered := serverPercent(upGC, upGarbage, t.Checkouts), configuredLimit(), false
 	return func(live int) int {
 		if inBulk() {
 			setLimit(min(configured, max(bulkLimit, int64(live)/100*(100+upGC))))

@@ -18,8 +18,10 @@ type Tuner struct {
 // CollectForUp tunes the garbage collector for weir up.
 func (t Tuner) CollectForUp() { tuneGC(t.upPercent(engine.InBulk, debug.SetMemoryLimit)) }
 
-// CollectForServe tunes the garbage collector for weir serve.
-func (t Tuner) CollectForServe() { tuneGC(t.serverPercent(serveGC, minGarbage)) }
+// CollectForServe tunes the garbage collector for weir serve, given a count of the orders that changed live.
+func (t Tuner) CollectForServe(changes func() int64) {
+	tuneGC(serverPercent(serveGC, minGarbage, func() int64 { return t.Checkouts() + changes()/changesPerRequest }))
+}
 
 // CollectForProcess tunes the garbage collector for weir process.
 func CollectForProcess() { tuneGC(processPercent) }
