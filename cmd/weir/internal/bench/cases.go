@@ -149,17 +149,18 @@ type total struct {
 
 // awaitTotals waits for each list in turn, until it is complete and has the wanted number of items.
 func (c *child) awaitTotals(ctx context.Context, totals []total) error {
-	for len(totals) > 0 {
+	for _, t := range totals {
 		var list struct {
 			Total int
 			Meta  struct{ Partial bool }
 		}
-		err := c.getJSON(ctx, totals[0].path, &list) // 503 while cases are joined
-		if err == nil && !list.Meta.Partial && list.Total == totals[0].want {
-			totals = totals[1:]
-		} else if failed := errors.Join(c.check(), wait(ctx, casesPoll)); failed != nil {
-			return fmt.Errorf("%s has %d items, not %d: %w", totals[0].path, list.Total, totals[0].want,
-				errors.Join(failed, err))
+		err := c.await(ctx, t.path, casesPoll, func() (bool, error) {
+			list.Meta.Partial = false            // the answer may omit it
+			err := c.getJSON(ctx, t.path, &list) // 503 while cases are joined
+			return !list.Meta.Partial && list.Total == t.want, err
+		})
+		if err != nil {
+			return fmt.Errorf("%d items, not %d: %w", list.Total, t.want, err)
 		}
 	}
 	return nil

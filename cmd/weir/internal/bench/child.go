@@ -297,12 +297,12 @@ func (c *child) metric(ctx context.Context, series string) (value float64) {
 func (c *child) counters(ctx context.Context) (map[string]float64, error) {
 	sums := map[string]float64{}
 	err := c.scrape(ctx, func(line string) {
-		series, value, ok := strings.Cut(line, "} ")
-		name, labels, _ := strings.Cut(series, "{")
-		if !ok || !strings.HasPrefix(name, "weir_engine_") {
+		space := strings.LastIndexByte(line, ' ')
+		if space < 0 || line[0] == '#' {
 			return
 		}
-		v, err := strconv.ParseFloat(value, 64)
+		name, labels, _ := strings.Cut(line[:space], "{")
+		v, err := strconv.ParseFloat(line[space+1:], 64)
 		if err != nil {
 			return
 		}

@@ -3,8 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
 )
 
 // Counts is work that hardly depends on the machine, unlike CPU time. So tests can set limits on it.
@@ -37,25 +35,15 @@ func (c children) countDuring(ctx context.Context, run func() (int, error)) (Cou
 
 // counts returns the work of all children so far. Earlier versions report only their allocations.
 func (c children) counts(ctx context.Context) (all Counts, err error) {
-	sums := map[string]*float64{
-		"go_memstats_alloc_bytes_total":        &all.AllocatedBytes,
-		"weir_engine_rows_read_total":          &all.DecodedRows,
-		"weir_facts_derived_orders_total":      &all.DecodedRows,
-		"weir_engine_changelog_bytes_total":    &all.WrittenBytes,
-		"weir_engine_local_bytes_total":        &all.WrittenBytes,
-		"weir_facts_written_bytes_total":       &all.WrittenBytes,
-		"weir_facts_index_written_bytes_total": &all.WrittenBytes,
-	}
 	for _, one := range c {
-		err := one.scrape(ctx, func(line string) {
-			if end := strings.IndexAny(line, "{ "); end > 0 && sums[line[:end]] != nil {
-				value, _ := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64) // counters are numbers
-				*sums[line[:end]] += value
-			}
-		})
+		sums, err := one.counters(ctx)
 		if err != nil {
 			return all, err
 		}
+		all.AllocatedBytes += sums["go_memstats_alloc_bytes_total"]
+		all.DecodedRows += sums["weir_engine_rows_read_total"] + sums["weir_facts_derived_orders_total"]
+		all.WrittenBytes += sums["weir_engine_changelog_bytes_total"] + sums["weir_engine_local_bytes_total"] +
+			sums["weir_facts_written_bytes_total"] + sums["weir_facts_index_written_bytes_total"]
 	}
 	return all, nil
 }

@@ -54,19 +54,18 @@ const statusEvery = 250 * time.Millisecond
 
 // awaitStatus polls the status of c until done returns true. It fails on dead letters, since all events are valid.
 func (c *child) awaitStatus(ctx context.Context, done func(status) bool) error {
-	for {
-		s, err := c.status(ctx) // may time out under load
-		if s.DeadLetters > 0 {
-			return fmt.Errorf("wrong result: weir %s reports %d dead letters", c.name, s.DeadLetters)
-		}
-		if err == nil && done(s) {
-			return nil
-		}
-		if failed := errors.Join(c.check(), wait(ctx, statusEvery)); failed != nil {
-			return fmt.Errorf("waiting for weir %s, at %d events and a lag of %d records: %w",
-				c.name, s.Counters.Events, s.lag(), errors.Join(failed, err))
-		}
+	var s status
+	err := c.await(ctx, "its status", statusEvery, func() (_ bool, err error) {
+		s, err = c.status(ctx) // may time out under load
+		return err == nil && (s.DeadLetters > 0 || done(s)), err
+	})
+	switch {
+	case s.DeadLetters > 0:
+		return fmt.Errorf("wrong result: weir %s reports %d dead letters", c.name, s.DeadLetters)
+	case err != nil:
+		return fmt.Errorf("at %d events and a lag of %d records: %w", s.Counters.Events, s.lag(), err)
 	}
+	return nil
 }
 
 // awaitEvents waits until c shows that the orders group has counted exactly this many events.
@@ -143,17 +142,17 @@ func (c *child) hasFacts(ctx context.Context) (bool, error) {
 
 // awaitFacts waits until the facts have everything that the orders table shows.
 func (c *child) awaitFacts(ctx context.Context) error {
-	return c.await(ctx, "its facts", func() (bool, error) { return c.hasFacts(ctx) })
+	return c.await(ctx, "its facts", statusEvery, func() (bool, error) { return c.hasFacts(ctx) })
 }
 
 // await repeats a request until it succeeds and reports true. Its errors count only once ctx has ended.
-func (c *child) await(ctx context.Context, what string, request func() (bool, error)) error {
+func (c *child) await(ctx context.Context, what string, every time.Duration, request func() (bool, error)) error {
 	for {
 		done, err := request()
 		if done && err == nil {
 			return nil
 		}
-		if failed := errors.Join(c.check(), wait(ctx, statusEvery)); failed != nil {
+		if failed := errors.Join(c.check(), wait(ctx, every)); failed != nil {
 			return fmt.Errorf("waiting for weir %s and %s: %w", c.name, what, errors.Join(failed, err))
 		}
 	}
@@ -162,7 +161,7 @@ func (c *child) await(ctx context.Context, what string, request func() (bool, er
 // checkFacts compares the stored orders with the number sent since start.
 func (c *child) checkFacts(ctx context.Context, start time.Time, sent int) error {
 	stored := 0
-	err := c.await(ctx, "its facts", func() (isComplete bool, err error) {
+	err := c.await(ctx, "its facts", statusEvery, func() (isComplete bool, err error) {
 		stored, isComplete, err = c.facts(ctx, start)
 		return isComplete, err
 	})

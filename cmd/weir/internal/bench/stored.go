@@ -81,7 +81,7 @@ func (s *Stored) fill(ctx context.Context, in *installation, start time.Time) (e
 	return err
 }
 
-// serve restarts the view server, so that its memory is what it needs for the orders, and not what the fill has left.
+// serve restarts the view server, so that its peak memory doesn't include the fill.
 func (s *Stored) serve(ctx context.Context, in *installation, _ time.Time) error {
 	server, err := in.options.startRole("serve", in.prefix, in.server.listen, in.options.partitionsSetting())
 	if err != nil {
@@ -106,7 +106,7 @@ func (s *Stored) serve(ctx context.Context, in *installation, _ time.Time) error
 // awaitPages requests each path until its answer is complete.
 func (c *child) awaitPages(ctx context.Context, paths ...string) error {
 	for _, path := range paths {
-		err := c.await(ctx, path, func() (bool, error) {
+		err := c.await(ctx, path, statusEvery, func() (bool, error) {
 			var answer struct {
 				Partial bool
 				Meta    struct{ Partial bool }

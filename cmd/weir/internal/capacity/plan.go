@@ -86,7 +86,7 @@ func For(l Load) (Plan, error) {
 	daily := l.OrdersPerDay * l.EventsPerOrder
 	p := Plan{EventsPerSecond: daily / 86400}
 	p.PeakPerSecond = p.EventsPerSecond * l.Peak
-	cores := p.PeakPerSecond * ProcessMicros / 1e6 / busyShare
+	cores := p.coresFor(ProcessMicros)
 	n := max(minInstances, int(math.Ceil(cores/(coresPerProcess-InstanceCores/busyShare))))
 	if n > maxPartitions {
 		return Plan{}, errors.New("this load is too large for one installation; split it across several, " +
@@ -110,13 +110,15 @@ func For(l Load) (Plan, error) {
 	return p, nil
 }
 
+// coresFor returns the cores that some work needs at the peak, given its CPU time per event.
+func (p *Plan) coresFor(micros float64) float64 { return p.PeakPerSecond * micros / 1e6 / busyShare }
+
 // addServers sizes the view servers and any sinks, for the numbers of orders in the table and in the archive. With
 // ClickHouse, copied tables count as much CPU as with the embedded store, which is an upper limit.
 func (p *Plan) addServers(l Load, orders, archived float64) {
-	coresFor := func(micros float64) float64 { return p.PeakPerSecond * micros / 1e6 / busyShare }
 	minutesFor := func(orders float64) float64 { return orders * FillMicros / 1e6 / 60 }
 	cases := l.OrdersPerDay * caseShare * caseDays
-	p.Serve = Instances{servers, roundCores(coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
+	p.Serve = Instances{servers, roundCores(p.coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
 		orders * StoredBytes / 1e9 * uncompacted}
 	if l.RemoteTables {
 		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
@@ -129,10 +131,10 @@ func (p *Plan) addServers(l Load, orders, archived float64) {
 		return
 	}
 	if p.FillMinutes = minutesFor(orders); l.RemoteTables {
-		p.Serve.Cores, p.FillMinutes = roundCores(coresFor(ThinServeMicros)), minutesFor(orders)*AlertBytes/StoredBytes
+		p.Serve.Cores, p.FillMinutes = roundCores(p.coresFor(ThinServeMicros)), minutesFor(orders)*AlertBytes/StoredBytes
 	}
-	sinks := math.Ceil(coresFor(SinkMicros))
-	p.Sink = Instances{Count: int(sinks), Cores: roundCores(coresFor(SinkMicros) / sinks), MemoryMB: SinkMB}
+	sinks := math.Ceil(p.coresFor(SinkMicros))
+	p.Sink = Instances{Count: int(sinks), Cores: roundCores(p.coresFor(SinkMicros) / sinks), MemoryMB: SinkMB}
 }
 
 // caveats returns the assumptions and limits of a view server's estimate, for the number of orders in the table.
