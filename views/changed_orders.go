@@ -39,8 +39,8 @@ func (c *ChangedOrders) HasAny() bool {
 	return some
 }
 
-// Take passes the orders that changed since the last call to a callback, which must not keep the row or any part of it.
-// It returns those that it couldn't read by the deadline. If all is set, too many changed to list them.
+// Take runs the callback for each order that has changed since the last call. The row is reused, so the callback must
+// not keep it. Take returns the orders that it couldn't read by the deadline, and whether too many changed to list.
 func (c *ChangedOrders) Take(deadline time.Time, fn func(id string, row *rows.Order)) (unread []string, all bool) {
 	keys, all := c.keys.Take()
 	for _, key := range keys {

@@ -65,7 +65,7 @@ type remoteState struct {
 	tableRuns  int64            // the orders view's runs when those were listed
 	listedAt   time.Time
 
-	owed       []topicEnds // what the sink has yet to reach, oldest first
+	owed       []topicEnds // earlier ends that the sink hasn't reached, oldest first
 	lag        int64
 	isComplete bool // the tables are filled, and the sink has caught up since then and since this server started
 	troubledAt time.Time

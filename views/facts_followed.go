@@ -51,7 +51,8 @@ func (f *followedRecords) take(keepsMore bool) map[int32][]*kgo.Record {
 	return taken
 }
 
-// takeFollowed collects what the view has read. While that is enough, the consumer doesn't fetch the changelog.
+// takeFollowed adds the records that the view has buffered to the batch. As long as they have no gaps, the feed's own
+// consumer skips the changelog.
 func (f *factsFeed) takeFollowed(ctx context.Context) error {
 	isWanted := f.isComplete && f.orders.deps.Kafka.Dial == nil // a small shop has little to gain from the memory
 	isEnough, hasMoved := false, false

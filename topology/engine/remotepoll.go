@@ -85,7 +85,7 @@ func (t *remoteTable) checkOrigin(stores []*remoteStore, listed error) {
 	}
 }
 
-// tail is what a poll has found at the end of a partition's changelog.
+// tail is the result of polling the end of one partition of a changelog.
 type tail struct {
 	end    int64
 	newest *kgo.Record // nil if there are only markers and aborted rows
@@ -176,7 +176,7 @@ func (s *remoteStore) expire() {
 	}
 }
 
-// emptyTopics tells goka that a polled table has nothing to recover.
+// emptyTopics reports every topic as empty, so that goka doesn't try to recover a polled table.
 type emptyTopics struct{ sharedTopics }
 
 func (emptyTopics) GetOffset(string, int32, int64) (int64, error) { return 0, nil }

@@ -264,8 +264,8 @@ func (f *follower) finishFills(ctx context.Context) error {
 	return f.save(ctx, nil)
 }
 
-// awaitArchive waits until the group has stored what the archive has now. Open transactions count too, because one of
-// them may hide the record that matters.
+// awaitArchive waits until the group has reached the archive's current end. That includes open transactions, because
+// a committed record may be waiting behind one.
 func (f *follower) awaitArchive(ctx context.Context) error {
 	ask, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()

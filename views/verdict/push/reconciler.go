@@ -185,7 +185,7 @@ func (r *reconciler) collect(ctx context.Context, c Changes) {
 	r.sweep = r.sweep[n:]
 }
 
-// screener is a Source that can tell from an order's row alone that no alert, list, answer or report applies to it.
+// screener is implemented by a Source that can rule out harmless orders from their rows, without a full verdict.
 type screener interface {
 	isHarmless(id string, row *table.Order, now time.Time) bool
 }

@@ -47,7 +47,7 @@ type recordedShop struct {
 	answers map[string][]assessment.Record
 	r       *recording
 
-	rows    map[[2]string]string // by group and key, as the recording has been told of them
+	rows    map[[2]string]string // by group and key, as last reported to the recording
 	changed map[string]bool      // orders that it hasn't taken yet
 	touched map[string]bool      // orders whose rows or hits have changed
 	reads   int
