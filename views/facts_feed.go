@@ -87,7 +87,8 @@ func (f *factsFeed) run(ctx context.Context) error {
 
 // follow continues from the stored checkpoint until ctx ends or something fails.
 func (f *factsFeed) follow(ctx context.Context) error {
-	f.at, f.batch, f.replaced, f.checkedAt = factsCheckpoint{}, factsBatch{}, nil, time.Time{}
+	f.at, f.replaced, f.checkedAt = factsCheckpoint{}, nil, time.Time{}
+	f.batch = factsBatch{needsArchive: f.lacksArchive.Load()}
 	saved, err := f.store.Checkpoint()
 	if err != nil {
 		return err
@@ -204,7 +205,7 @@ func (f *factsFeed) check(ctx context.Context) error {
 	}
 	var archive []sink.Partition
 	if now.Sub(f.deniedAt) > factsCheckEvery {
-		archive, err = sink.Partitions(ctx, f.admin, []string{f.archiveTopic()})
+		archive, err = f.listArchive(ctx)
 	}
 	if client.IsDenied(err) {
 		f.noteDenied()
@@ -233,6 +234,30 @@ func (f *factsFeed) check(ctx context.Context) error {
 }
 
 func (f *factsFeed) archiveTopic() string { return f.orders.deps.Names.In(topology.Archive) }
+
+// listArchive returns the archive's partitions. After orders have left the table, it waits for open transactions,
+// because the archived copies may be behind one.
+func (f *factsFeed) listArchive(ctx context.Context) ([]sink.Partition, error) {
+	topic := f.archiveTopic()
+	archive, err := sink.Partitions(ctx, f.admin, []string{topic})
+	if err != nil || len(archive) == 0 || !f.batch.needsArchive {
+		return archive, err
+	}
+	ends, err := f.admin.ListEndOffsets(ctx, topic)
+	if err = cmp.Or(err, ends.Error()); err != nil {
+		return nil, err
+	}
+	unstable := map[int32]int64{}
+	for i, p := range archive {
+		if end := ends[topic][p.Partition].Offset; end > p.End {
+			archive[i].End, unstable[p.Partition] = end, end-1
+		}
+	}
+	if len(unstable) > 0 {
+		err = client.AwaitStable(ctx, f.admin, topic, unstable)
+	}
+	return archive, err
+}
 
 // noteDenied leaves the archive out for a while, so that ACLs from before an upgrade keep working.
 func (f *factsFeed) noteDenied() {

@@ -1,6 +1,7 @@
 package views_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
 	"weir/topology"
@@ -138,6 +140,38 @@ func TestFactsAreRebuiltAfterDamageAndForANewTopic(t *testing.T) {
 	if got := v.Facts.Status(); got.Rebuilds != 1 {
 		t.Errorf("status %+v, want one rebuild", got)
 	}
+}
+
+func TestAnOpenTransactionInTheArchiveHidesNoExpiredOrder(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	k.create(topology.Archive)
+	k.write(soldTo("a", "ann"))
+	v, _, _ := k.open(t.TempDir())
+	awaitFacts(t, v, "a=ann")
+
+	frozen, err := kgo.NewClient(kgo.SeedBrokers(k.brokers...), kgo.TransactionalID(k.names.Prefix+"frozen"),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer frozen.Close()
+	open := &kgo.Record{Topic: k.names.In(topology.Archive)}
+	if err := errors.Join(frozen.BeginTransaction(), frozen.ProduceSync(t.Context(), open).FirstErr()); err != nil {
+		t.Fatal(err)
+	}
+	before, archived := v.Orders.Visible(), archivedAs(soldTo("a", "old"))
+	archived.partition = open.Partition
+	k.write(tombstoneOf("a"), archived)
+	until(t, "the deletion", func() bool { return !slices.Equal(before, v.Orders.Visible()) })
+	if got := storedFacts(t, v); got != "partial" {
+		t.Errorf("without the archived copy, the facts are %q, want them partial", got)
+	}
+	if err := frozen.EndTransaction(t.Context(), kgo.TryAbort); err != nil {
+		t.Fatal(err)
+	}
+	awaitFacts(t, v, "a=old")
 }
 
 func TestARepeatedOrderDoesNotHideItsArchivedPayment(t *testing.T) {
