@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -265,11 +266,13 @@ func (r *remoteFacts) await(ctx context.Context, offsets []int64) (s *remoteStat
 	}
 }
 
-// awaitTable waits briefly until the sink has stored everything that the orders table shows.
+// awaitTable waits briefly until the sink has stored everything that the orders table shows. While history is loaded,
+// that doesn't count as reaching the end.
 func (r *remoteFacts) awaitTable(ctx context.Context) (s *remoteState, hasReached bool) {
 	ctx, cancel := context.WithTimeout(ctx, factsWait)
 	defer cancel()
-	return r.await(ctx, r.orders.Visible())
+	s, hasReached = r.await(ctx, r.orders.Visible())
+	return s, hasReached && !r.orders.isLoadingHistory()
 }
 
 func (r *remoteFacts) source(ctx context.Context) (facts.Source, error) {
@@ -279,10 +282,11 @@ func (r *remoteFacts) source(ctx context.Context) (facts.Source, error) {
 	}
 	keptSince, _ := s.positions.Since()
 	return r.sources.Open(ctx, facts.Extent{KeptSince: int64(keptSince), Partial: !hasReached,
-		Behind: !hasReached && s.isComplete, Version: s.positions.Version()})
+		Behind: !hasReached && s.isComplete && !r.orders.isLoadingHistory(), Version: s.positions.Version()})
 }
 
-// query runs a short SELECT, unless ClickHouse is known to be unreachable.
+// query runs a short SELECT, unless ClickHouse is known to be unreachable. It gives up as soon as that is known, so
+// that cases don't look complete while their update hangs.
 func (r *remoteFacts) query(ctx context.Context, sql string, params map[string][]string,
 	each func(row []facts.Cell),
 ) error {
@@ -291,7 +295,20 @@ func (r *remoteFacts) query(ctx context.Context, sql string, params map[string][
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupWithin)
 	defer cancel()
-	return r.sources.Database().Select(ctx, sql, params, func(row []facts.Cell) error { each(row); return nil })
+	go func() {
+		defer cancel()
+		for s := r.state.Load(); s.problem == nil && ctx.Err() == nil; s = r.state.Load() {
+			select {
+			case <-s.outdated:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	err := r.sources.Database().Select(ctx, sql, params, func(row []facts.Cell) error { each(row); return nil })
+	if err != nil {
+		return cmp.Or(r.state.Load().problem, err)
+	}
+	return nil
 }
 
 // Faults returns lasting problems with this server's access to the facts in ClickHouse. It doesn't block.

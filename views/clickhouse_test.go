@@ -151,6 +151,7 @@ func TestAServerSwitchesToClickHouseAndBack(t *testing.T) {
 	if err = errors.Join(err, listErr); err != nil || !list.Partial || !source.Extent().Partial {
 		t.Errorf("without the sink, answers aren't partial: %+v, %v", list, err)
 	}
+	checkAnOutageEndsHangingQueries(t, s)
 	stop()
 
 	k.adjust = nil
@@ -161,6 +162,23 @@ func TestAServerSwitchesToClickHouseAndBack(t *testing.T) {
 	})
 	stop()
 	checkOthersTablesAreRefused(t, k, sink.ClickHouse{URL: server.URL + "/other"})
+}
+
+func checkAnOutageEndsHangingQueries(t *testing.T, s *remoteShop) {
+	var isAway atomic.Bool
+	release := make(chan struct{})
+	defer close(release)
+	defer s.server.SetAway(false)
+	s.server.Intercept(func(sql string) bool {
+		if !strings.Contains(sql, "progress_") && !isAway.Swap(true) {
+			<-release
+		}
+		return !isAway.Load()
+	})
+	_, err := s.List.FindArchived(t.Context(), []string{"old"})
+	if err == nil || !strings.Contains(err.Error(), "it is unavailable") {
+		t.Errorf("got %v, want the outage instead of a timeout", err)
+	}
 }
 
 func checkOthersTablesAreRefused(t *testing.T, k *kafka, database sink.ClickHouse) {

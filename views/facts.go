@@ -112,10 +112,14 @@ func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
 	isCurrent := f.awaitOffsets(ctx, f.orders.Visible(), hopelessLag, true)
 	gaps := f.closedGaps.Load()
 	snap, err := f.Peek()
-	if err == nil && (!isCurrent || f.lacksArchive.Load() || f.closedGaps.Load() != gaps) {
+	if err != nil {
+		return nil, err
+	}
+	snap.Partial = snap.Partial || f.orders.isLoadingHistory()
+	if !isCurrent || f.lacksArchive.Load() || f.closedGaps.Load() != gaps {
 		snap.Partial, snap.Behind = true, !snap.Partial
 	}
-	return snap, err
+	return snap, nil
 }
 
 // Source is Snapshot for callers that don't know the store.

@@ -26,6 +26,12 @@ func (o *Orders) hasHistoryWaiting() bool {
 	return o.waiting.Load() >= backlogRecords && o.isInThePast()
 }
 
+// isLoadingHistory reports whether the group is working through such a backlog. Facts that match the table are then
+// still only a part of the shop's past.
+func (o *Orders) isLoadingHistory() bool {
+	return o.hasHistoryWaiting() && time.Since(o.Progress().AsOf) < factsRest
+}
+
 // historyState is what decides whether the feed waits for history.
 type historyState struct {
 	isWaiting  bool // old events wait for the group

@@ -214,6 +214,24 @@ func TestAFillKeepsTheLastRowsAndExpiryHidesNone(t *testing.T) {
 	})
 }
 
+func TestCurrentFactsArePartialWhileHistoryIsProcessed(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createTables()
+	marks, _ := (&table.Marks{WatermarkMs: time.Now().AddDate(-1, 0, 0).UnixMilli()}).MarshalVT()
+	v, _, _ := k.open(t.TempDir())
+	awaitFacts(t, v, "")
+	k.write(soldTo("a", "ann"), row{topology.TableOrders, engine.MarksKey, 0, marks})
+	awaitFacts(t, v, "a=ann")
+	until(t, "the watermark", func() bool { return v.Orders.Progress().Watermark != 0 })
+	v.Orders.NoteWaiting(20_000)
+	if got := storedFacts(t, v); got != "partial" {
+		t.Errorf("with old events waiting, the facts are %q, want them partial", got)
+	}
+	v.Orders.NoteWaiting(0)
+	awaitFacts(t, v, "a=ann")
+}
+
 func TestHistoryIsStoredOnceUnlessSomebodyAsks(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)
