@@ -140,6 +140,9 @@ func (s *Routes) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	case isPartial && in.isExport(): // a file can't say that it is incomplete
 		return nil, route.TryAgain(huma.Error503ServiceUnavailable(
 			"orders are still being indexed, or some can't be read; try again in a moment"))
+	case page.lacksOutcomes && in.isExport():
+		return nil, route.TryAgain(huma.Error503ServiceUnavailable(
+			"weir is still working out which orders are old enough to count as good; try again in a moment"))
 	}
 	page.addSum(&out)
 	if len(in.RiskStatus) > 0 && s.StatusesLag != nil && s.StatusesLag() {
@@ -161,7 +164,7 @@ func (s *Routes) listFromRows(ctx context.Context, in *orderListInput, page *ord
 		return out, err
 	}
 	q.RiskStatuses, q.Outcomes, q.Ranking = in.RiskStatus, in.Outcome, page.ranking
-	outcomeOf := s.shownOutcomes(ctx, in)
+	outcomeOf := s.shownOutcomes(ctx, in, page)
 	needsAge := slices.ContainsFunc(q.Outcomes, func(kind string) bool { return kind != string(outcome.Fraud) })
 	if needsAge {
 		waiting, cancel := context.WithTimeout(ctx, outcomeWithin)
@@ -199,19 +202,23 @@ func (s *Routes) listFromRows(ctx context.Context, in *orderListInput, page *ord
 }
 
 // shownOutcomeWithin is how long a page that only shows outcomes waits for the shop's maturity. That is enough to
-// survey a small shop. A large one takes minutes, so waiting longer would only delay its first list.
-const shownOutcomeWithin = 200 * time.Millisecond
+// survey a small shop. A large one takes minutes, so waiting longer would only delay its first list. An export
+// waits longer, because it fails without the maturity.
+const shownOutcomeWithin, exportedOutcomeWithin = 200 * time.Millisecond, 10 * time.Second
 
 // shownOutcomes returns a function that finds the outcomes for a list that doesn't filter by them.
-func (s *Routes) shownOutcomes(ctx context.Context, in *orderListInput) func(*table.Order) outcome.Kind {
+func (s *Routes) shownOutcomes(ctx context.Context, in *orderListInput, page *orderPage,
+) func(*table.Order) outcome.Kind {
 	within := shownOutcomeWithin
 	if in.isExport() {
-		within = outcomeWithin
+		within = exportedOutcomeWithin
 	}
 	return func(o *table.Order) outcome.Kind {
 		waiting, cancel := context.WithTimeout(ctx, within) // counts from the survey's start, so waits don't add up
 		defer cancel()
-		return s.Labels.Outcome(waiting, o, s.Now()).Kind
+		found, isUncertain := s.Labels.OutcomeSoFar(waiting, o, s.Now())
+		page.lacksOutcomes = page.lacksOutcomes || isUncertain
+		return found.Kind
 	}
 }
 

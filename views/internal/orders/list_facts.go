@@ -53,7 +53,7 @@ func (s *Routes) listFromFacts(ctx context.Context, in *orderListInput, page *or
 	if period.From < extent.KeptSince {
 		out.KeptSince = bodies.Instant(extent.KeptSince)
 	}
-	if err := s.describeOrders(ctx, in, r.Source, keys, &out); err != nil {
+	if err := s.describeOrders(ctx, in, page, r.Source, keys, &out); err != nil {
 		return out, s.Problem(err)
 	}
 	auditOrderList(ctx, out.Orders, selection.Customer, questions.QuerySubjects(selection.Query))
@@ -120,10 +120,10 @@ func (s *Routes) listedQuery(ctx context.Context, schema *facts.Schema, in *orde
 }
 
 // describeOrders adds the orders to a list. It describes each from its row or, if that is gone, from its facts.
-func (s *Routes) describeOrders(ctx context.Context, in *orderListInput, source facts.Source, keys []facts.Key,
-	out *OrderList,
+func (s *Routes) describeOrders(ctx context.Context, in *orderListInput, page *orderPage, source facts.Source,
+	keys []facts.Key, out *OrderList,
 ) error {
-	outcomeOf, withoutRow := s.shownOutcomes(ctx, in), map[facts.Key][]int{}
+	outcomeOf, withoutRow := s.shownOutcomes(ctx, in, page), map[facts.Key][]int{}
 	out.Orders = make([]ListedOrder, len(keys))
 	for i, key := range keys {
 		row, _, err := s.Orders.Get(key.ID)

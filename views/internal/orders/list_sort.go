@@ -24,6 +24,8 @@ type orderPage struct {
 	limit   int
 	hasSum  bool
 	ranking *orderlist.Ranking // nil unless there is a sort order or a sum
+
+	lacksOutcomes bool // set while listing, if an order may be pending only because the maturity is unknown
 }
 
 // orderPage reads the request's sort order and cursor.

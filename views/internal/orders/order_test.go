@@ -67,6 +67,10 @@ func TestAnOldOrderIsPartialUntilTheMaturityIsKnown(t *testing.T) {
 			if err != nil || out.Body.Meta.Partial != isFilling {
 				t.Errorf("filling %v: got %+v, %v", isFilling, out, err)
 			}
+			var page orderPage
+			if s.shownOutcomes(t.Context(), new(orderListInput), &page)(row); page.lacksOutcomes != isFilling {
+				t.Errorf("filling %v: a list lacks outcomes: %v", isFilling, page.lacksOutcomes)
+			}
 		}
 	})
 }
