@@ -82,9 +82,11 @@ func (a *app) printReceipt(r *forget.Receipt) error {
 		if r.Unfinished != "" {
 			erased = "only partly erased"
 		}
-		fmt.Fprintf(w, "customer %s on %s by %s; their orders now belong to %s\n", erased,
-			r.Erased.Format(time.RFC3339), r.By,
-			r.Stand)
+		fmt.Fprintf(w, "customer %s on %s by %s", erased, r.Erased.Format(time.RFC3339), r.By)
+		if len(r.Changed) > 0 { // otherwise no order has the name, as when an erasure is repeated
+			fmt.Fprintf(w, "; their orders now belong to %s", r.Stand)
+		}
+		fmt.Fprintln(w)
 		if r.Unfinished != "" {
 			fmt.Fprintln(w, "not finished:", r.Unfinished)
 		}
