@@ -243,7 +243,7 @@ var keys = []Key{
 		Help: "file with the database password, reread for each connection"},
 	{Path: "sink.postgres.schema", Flag: "schema", On: []string{"sink"}, Help: "schema for the tables; each weir installation needs its own"},
 
-	{Path: "clickhouse.url", Flag: "clickhouse", On: []string{"up", "serve", "sink"}, Secret: true,
+	{Path: "clickhouse.url", Flag: "clickhouse", On: []string{"up", "serve", "sink", "plan"}, Secret: true,
 		Help: "ClickHouse database for the facts, such as https://weir@ch.example.com:8443/weir"},
 	{Path: "clickhouse.password_file", Help: "file with the ClickHouse password, reread for each request"},
 	{Path: "clickhouse.ca_file", Help: "PEM file with the CA certificate for ClickHouse (default: the system's CAs)"},

@@ -65,7 +65,12 @@ func plan(_ context.Context, a *app, _ []string) error {
 		Cost float64 `json:"cost_per_million_orders,omitempty"`
 	}{p, cost}
 	return a.show(out, func(w io.Writer) {
-		fmt.Fprintf(w, "%.0f events per second on average, %.0f at the peak\n\n", p.EventsPerSecond, p.PeakPerSecond)
+		decimals := 0
+		if p.EventsPerSecond < 10 {
+			decimals = 2
+		}
+		fmt.Fprintf(w, "%.*f events per second on average, %.*f at the peak\n\n", decimals, p.EventsPerSecond,
+			decimals, p.PeakPerSecond)
 		fmt.Fprintln(w, "\tINSTANCES\tCORES EACH\tMEMORY EACH\tDISK EACH")
 		for _, row := range []struct {
 			name string
@@ -90,16 +95,22 @@ func plan(_ context.Context, a *app, _ []string) error {
 // printFactsAdvice prints what the facts cost each view server, and from which volume they belong in ClickHouse. The
 // plan thin has ClickHouse and remote tables.
 func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) {
-	fmt.Fprintf(w, "\nA weir serve with an empty disk needs about %.0f min of CPU before it is ready.\n",
-		math.Ceil(p.FillMinutes))
+	fill := fmt.Sprintf("%.0f min", math.Ceil(p.FillMinutes))
+	if p.FillMinutes > 120 {
+		fill = fmt.Sprintf("%.0f hours", p.FillMinutes/60)
+	}
+	fmt.Fprintf(w, "\nA weir serve with an empty disk needs about %s of CPU before it is ready.\n", fill)
 	if p.Sink.Count > 0 {
 		return
 	}
 	fmt.Fprintf(w, "In each weir serve, %s of the disk is for reports, lists of orders and search.\n", size(p.FactsGB))
-	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url).\n", p.ClickHouseFrom)
+	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url), or a fill takes over an hour.\n",
+		p.ClickHouseFrom)
 	if ordersPerDay >= p.ClickHouseFrom {
 		fmt.Fprintf(w, "With that and serve.tables: remote, each weir serve needs %.1f cores and %s of disk.\n",
 			thin.Serve.Cores, size(thin.Serve.DiskGB))
+	} else {
+		fmt.Fprintln(w, "Until then, a single weir up is enough, unless you need a second machine for outages.")
 	}
 }
 

@@ -9,8 +9,9 @@ import (
 func TestAPlanSaysWhatItLeavesOut(t *testing.T) {
 	const day = 24 * time.Hour
 	for ordersPerDay, want := range map[float64][]string{
-		100:       {"1% of orders get a case"},
-		2_000_000: {"1% of orders get a case", "you will have 360000000"},
+		100:        {"1% of orders get a case"},
+		2_000_000:  {"1% of orders get a case", "you will have 360000000"},
+		20_000_000: {"1% of orders get a case", "you will have 3600000000", "weir_risk_status_delay_seconds"},
 	} {
 		p, err := For(Load{OrdersPerDay: ordersPerDay, EventsPerOrder: 8, Peak: 5, Orders: 180 * day, Facts: 720 * day,
 			Streams: day, Replicas: 3})

@@ -17,6 +17,8 @@ const (
 	ThinServeMicros = 34
 	// MeasuredRate is the fastest live stream that was measured, in events per second.
 	MeasuredRate = 20_000
+	// StatusRate is the fastest measured stream on which risk statuses took under 5 s.
+	StatusRate = 5_000
 	// MeasuredOrders is the number of stored orders for which a view server's memory was measured.
 	MeasuredOrders = 30_000
 	// FillMicros is what a new view server takes for each order, to copy the tables and fill its store of facts.

@@ -145,6 +145,10 @@ func caveats(l Load, orders float64) []string {
 		all = append(all, fmt.Sprintf("It was measured with %d stored orders, and you will have %.0f. Allow for more.",
 			MeasuredOrders, orders))
 	}
+	if l.OrdersPerDay*l.EventsPerOrder/86400*l.Peak > StatusRate {
+		all = append(all, fmt.Sprintf("One weir serve works out all risk statuses. Above %d events per second, they "+
+			"may take over 5 s;\nwatch weir_risk_status_delay_seconds.", StatusRate))
+	}
 	if l.ClickHouse {
 		all = append(all, "The plan leaves out ClickHouse's own servers.")
 	}
