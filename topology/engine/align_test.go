@@ -106,7 +106,7 @@ func TestSourcesOfABacklogDoNotDriftApart(t *testing.T) {
 
 // The embedded broker holds an empty fetch for five seconds, so paused sources must resume before the slowest ends.
 func TestNobodyWaitsForTheLastFetchOfASource(t *testing.T) {
-	p := newPartition(&Runtime{spec: Spec{Sources: []string{"orders", "payments"}}}, 0)
+	p := newPartition(&Runtime{cfg: Config{Thrifty: true}, spec: Spec{Sources: []string{"orders", "payments"}}}, 0)
 	source := func(topic string, at event.UnixMilli) *claim {
 		return &claim{topicPartition: topicPartition{topic, 0}, end: farBehind, largestFetch: 500,
 			recent: recentEvents{at: at, advance: day}}
