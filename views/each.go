@@ -87,6 +87,13 @@ func (t decoded[R]) Rows(id string) (found []*R, err error) {
 	return found, nil
 }
 
+func (t decoded[R]) HomeRow(id string) (*R, error) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	data, _, err := t.atHome(id)
+	return t.intact(id, data), err
+}
+
 func (t decoded[R]) Changes() (*derived.Changed[string], func()) {
 	f, stop := t.Feed()
 	return &f.changed, stop

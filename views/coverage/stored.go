@@ -80,9 +80,9 @@ func (f *factsReader) findings(ctx context.Context, providers []string, set *rul
 	}
 	maps.DeleteFunc(f.rows.Values, func(id string, _ []rowSummary) bool { return sample[id] == 0 })
 	counts, senders, pacer := map[string]int{}, slices.Clone(providers), f.Budget.Pacer()
-	for id, lastMs := range sample {
+	for _, id := range slices.Sorted(maps.Keys(sample)) { // neighbours share a block on disk
 		pacer.Step(ctx)
-		row, err := f.summary(id, lastMs)
+		row, err := f.summary(id, sample[id])
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return nil, err
 		}
@@ -98,7 +98,11 @@ func (f *factsReader) findings(ctx context.Context, providers []string, set *rul
 func (f *factsReader) summary(id string, lastMs int64) (rowSummary, error) {
 	all := f.rows.Values[id]
 	if all == nil {
-		rows, err := f.Orders.Rows(id)
+		home, err := f.Orders.HomeRow(id)
+		rows := []*table.Order{home}
+		if err == nil && (home == nil || home.LastAtMs != lastMs) {
+			rows, err = f.Orders.Rows(id)
+		}
 		if err != nil {
 			return rowSummary{}, err
 		}

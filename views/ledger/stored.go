@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -144,7 +145,7 @@ func (f *factsReader) read(ctx context.Context, cfg *Config, _ basis) (*snapshot
 	}
 	r.orders = slices.Grow(r.orders, len(ids))
 	refreshed := time.Now()
-	for id := range ids {
+	for _, id := range slices.Sorted(maps.Keys(ids)) { // neighbours share a block on disk
 		if pacer.Step(ctx); ctx.Err() != nil {
 			return nil, ctx.Err()
 		}

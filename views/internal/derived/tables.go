@@ -32,6 +32,8 @@ type Table[R any] interface {
 	Page(ctx context.Context, from Key, fn func(Key, *R) error) (next Key, err error)
 	// Rows returns an id's rows in all partitions, without the corrupt ones.
 	Rows(id string) ([]*R, error)
+	// HomeRow returns an id's row in the partition that its hash selects, or nil. That is nearly always its only row.
+	HomeRow(id string) (*R, error)
 	// Available returns an error if a part of the table can't be read now, so that changes may go unnoticed.
 	Available() error
 	// Changes collects the id of each row that changes, once the new row can be read, until stop is called.

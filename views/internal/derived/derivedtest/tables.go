@@ -119,6 +119,15 @@ func (t *Table[R, P]) Rows(id string) (rows []*R, err error) {
 	return rows, t.Available()
 }
 
+// HomeRow implements derived.Table. The first partition counts as every id's home.
+func (t *Table[R, P]) HomeRow(id string) (*R, error) {
+	row := t.Row(derived.Key{ID: id})
+	if row != nil {
+		t.Reads.Add(1)
+	}
+	return row, t.Available()
+}
+
 // Page implements derived.Table.
 func (t *Table[R, P]) Page(_ context.Context, from derived.Key, fn func(derived.Key, *R) error,
 ) (next derived.Key, err error) {
