@@ -215,7 +215,7 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'EqualDuckDB' ./views/internal/facts/scan
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB' ./views/internal/facts/scan
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'ClickHouseAgrees' ./views/orderlist
 	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir
 

@@ -11,18 +11,18 @@ const (
 	// These are the CPU times per event of a shop's live stream, in µs. The instances share ProcessMicros, and the
 	// sinks for ClickHouse share SinkMicros. Every view server takes ServeMicros, or ThinServeMicros with ClickHouse
 	// and remote tables.
-	ProcessMicros   = 59
-	SinkMicros      = 38
-	ServeMicros     = 107
-	ThinServeMicros = 34
+	ProcessMicros   = 65
+	SinkMicros      = 33
+	ServeMicros     = 114
+	ThinServeMicros = 28
 	// MeasuredRate is the fastest live stream that was measured, in events per second.
 	MeasuredRate = 20_000
 	// StatusRate is the fastest measured stream on which risk statuses took under 5 s.
 	StatusRate = 5_000
 	// MeasuredOrders is the number of stored orders for which a view server's memory was measured.
-	MeasuredOrders = 30_000
+	MeasuredOrders = 300_000
 	// FillMicros is what a new view server takes for each order, to copy the tables and fill its store of facts.
-	FillMicros = 533
+	FillMicros = 625
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
 	// BrokerCores is what those transactions take on the brokers.
 	InstanceCores = 0.05
@@ -45,8 +45,8 @@ const (
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
 	// uses while it is filled, with a margin.
 	InstanceMB = 1000
-	ServerMB   = 500
+	ServerMB   = 700
 	// SinkMB is the memory of a sink for ClickHouse, and CaseBytes that of an open case in a view server.
-	SinkMB    = 170
+	SinkMB    = 180
 	CaseBytes = 3_600
 )

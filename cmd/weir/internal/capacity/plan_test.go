@@ -118,14 +118,14 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for figure, constant := range map[string]bool{
-		"process` on that stream | 59 µs": ProcessMicros == 59, "the sink for that | 38 µs": SinkMicros == 38,
-		"per second | 107 µs": ServeMicros == 107, "remote tables | 34 µs": ThinServeMicros == 34,
-		"533 µs per order": FillMicros == 533, "170 MB": SinkMB == 170, "takes 3.6 KB": CaseBytes == 3600,
+		"process` on that stream | 65 µs": ProcessMicros == 65, "the sink for that | 33 µs": SinkMicros == 33,
+		"per second | 114 µs": ServeMicros == 114, "remote tables | 28 µs": ThinServeMicros == 28,
+		"625 µs per order": FillMicros == 625, "under 180 MB": SinkMB == 180, "takes 3.6 KB": CaseBytes == 3600,
 		"| 20,000 | 15.6 µs": MeasuredRate == 20_000, "on disk | 1,500 |": StoredBytes == 1500,
 		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
-		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 500 MB": ServerMB == 500,
+		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 700 MB": ServerMB == 700,
 	} {
 		if !constant || !strings.Contains(string(page), figure) {
 			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)

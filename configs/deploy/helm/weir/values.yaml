@@ -64,7 +64,7 @@ serve:
   secret: ""
   serviceAccount: ""
   # For a copy of the tables and the store of facts; deleted with the pod. Kubernetes evicts a pod that uses more.
-  # With the default retention, these sizes are enough until `weir plan` advises ClickHouse, at 7000 orders a day.
+  # With the default retention, these sizes are enough until `weir plan` advises ClickHouse, at 6000 orders a day.
   storage: {size: 20Gi}
   resources:
     requests: {cpu: 500m, memory: 1Gi}
