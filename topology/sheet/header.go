@@ -34,6 +34,7 @@ type shape struct {
 	extent   int // cells up to the last one that isn't empty
 	values   int // numbers, dates and times
 	integers int
+	repeats  int // cells that equal the one to their left
 	known    int // names that the caller reads
 }
 
@@ -43,6 +44,9 @@ func shapeOf(cells []string, known func(string) bool) (s shape) {
 			continue
 		}
 		s.filled, s.extent = s.filled+1, i+1
+		if i > 0 && cell == cells[i-1] {
+			s.repeats++
+		}
 		if isValue(cell) {
 			s.values++
 		}
@@ -127,6 +131,9 @@ func findHeader(sample []Row, known func(string) bool) candidate {
 
 // yieldsTo reports whether the row of names at index i is a better header than the candidate above it.
 func (c candidate) yieldsTo(s shape, i int, sample []Row) bool {
+	if i == c.index+1 && 2*c.repeats > c.filled && s.values+s.repeats == 0 && 2*s.filled > c.filled {
+		return true // merged cells above the header, whose title is stored in each of them
+	}
 	if s.filled > c.filled && s.extent > c.extent || c.filled == 1 && s.filled > 1 {
 		// A row of data with an unquoted delimiter is wider too, but the row after it isn't.
 		return !c.hasData && c.filled == 1 || i+1 == len(sample) && !c.hasData ||

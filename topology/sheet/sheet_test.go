@@ -60,6 +60,8 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 		"sep=":                {"sep=^\n" + strings.ReplaceAll(rows, ",", "^"), plain},
 		"a title":             {"Orders, December\n\n" + rows, plain},
 		"a padded title":      {"Orders,,\nFrom,2024-01-01,\n,,\n" + rows, plain},
+		"merged titles":       {"Order,Order,Order\n" + rows, plain},
+		"one name thrice":     {"n,n,n\na,b,3\n", "n|n (2)|n (3) / a|b|3"},
 		"comments":            {"# exported 2024-01-01, by Ann, for Bob\n# shop\n" + rows, plain},
 		"seven quoted titles": {strings.Repeat("\"Includes a, b, c, and d\"\n", 7) + rows, plain},
 		"empty columns":       {",id,,name,total,\n,1,,a,2.50,\n,,,,,\n,2,,b,3.50,\n", plain},
