@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/sheet/detect"
 	"weir/topology/spelling"
 	"weir/views/imports/internal/crosscheck"
 )
@@ -127,7 +128,7 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 		}
 		return u, nil
 	}
-	others, err := u.tryOthers(ctx, shop, &own.Fit, given, read)
+	others, open, err := u.tryOthers(ctx, shop, &own.Fit, given, read)
 	if err != nil {
 		return u, err
 	}
@@ -142,6 +143,9 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 	switch {
 	case winner == nil && u.Preview.Events == 0: // Obstacle says why
 		u.Questions, u.Preview.Check = u.source.questions, nil
+		return u, err
+	case winner == nil && open != nil:
+		u.Questions, u.Preview.Check = open, nil
 		return u, err
 	case winner == nil:
 		if !own.Fit.IsMatch { // the last option stands for it
@@ -159,18 +163,19 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 	return winner.Understanding, err
 }
 
-// tryOthers returns the other readings that come closest. It reads the files in each way that may match.
+// tryOthers returns the other readings that come closest. It reads the files in each way that may match. If the
+// first guess has no amounts, such a reading can lack its currency; open then has the question about it.
 func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own *crosscheck.Fit, given Answers,
 	read func(Answers) (*Understanding, error),
-) (trials []trial, _ error) {
+) (trials []trial, open []Question, _ error) {
 	if !u.isUnproven {
-		return nil, nil
+		return nil, nil, nil
 	}
 	soon, cancel := context.WithTimeout(ctx, searchWithin)
 	defer cancel()
 	readings, err := u.source.samples.Search(soon, shop, given.Columns)
 	if err != nil && soon.Err() == nil || ctx.Err() != nil {
-		return nil, errors.Join(err, ctx.Err())
+		return nil, nil, errors.Join(err, ctx.Err())
 	}
 	hasMatch := own.IsMatch
 	for i, r := range readings {
@@ -179,8 +184,13 @@ func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own
 		}
 		t := trial{Reading: r}
 		if r.Fit.IsClose() && (i == 0 || soon.Err() == nil) {
-			if t.Understanding, err = read(given.with(r.Answers)); err != nil || t.Preview == nil {
+			if t.Understanding, err = read(given.with(r.Answers)); err != nil {
 				continue // the detector or join refuses this reading
+			} else if t.Preview == nil {
+				if at := slices.IndexFunc(t.Questions, isAboutCurrency); at >= 0 && open == nil && own.Currency == "" {
+					open = []Question{t.Questions[at]}
+				}
+				continue
 			}
 			t.Fit = shop.Fit(t.Preview.Check.Groups)
 			t.remark = u.coincidence(t)
@@ -195,16 +205,21 @@ func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own
 		}
 		trials, hasMatch = append(trials, t), hasMatch || t.Fit.IsMatch
 	}
-	return trials, nil
+	return trials, open, nil
 }
+
+func isAboutCurrency(q Question) bool { return q.Flag == "--currency" }
 
 // coincidence describes a reading whose order id splits or joins only a few orders, or returns "". Some id is likely
 // to do that if the shop counts a few orders that weir skips, such as write-offs.
 func (u *Understanding) coincidence(t trial) string {
 	few, many := min(u.Preview.Orders, t.Preview.Orders), max(u.Preview.Orders, t.Preview.Orders)
 	if crosscheck.AreMany(int(many-few), int(few)) || !slices.ContainsFunc(t.Answers, func(o crosscheck.Option) bool {
-		field, _ := crosscheck.SplitAnswer(o.Answer)
-		return o.Flag == "--column" && field == "order_id"
+		field, source := crosscheck.SplitAnswer(o.Answer)
+		isKept := few == many && slices.ContainsFunc(u.source.readings, func(r detect.Reading) bool {
+			return len(r.Mappings) > 0 && r.Mappings[0].Columns[field] == source
+		})
+		return o.Flag == "--column" && field == "order_id" && !isKept
 	}) {
 		return ""
 	}
@@ -284,7 +299,8 @@ func figuresQuestion(c *Check, trials []trial) Question {
 	slices.SortStableFunc(trials, func(a, b trial) int { return a.Fit.Compare(&b.Fit) })
 	q := Question{Flag: salesFlag, Choices: []string{}, Text: fmt.Sprintf("No reading matches the shop's figures: %s. "+
 		"Check that the shop's report covers the same stores and days, from %s to %s, and that the export is complete. If "+
-		"the shop rounds, give its sales without decimals.", c.Text, c.From, c.To)}
+		"the shop rounds, give its sales without decimals. If weir reads a wrong column, name the right one (--column "+
+		"total=NAME, order_id=NAME or status=NAME).", c.Text, c.From, c.To)}
 	if trials[0].Fit.IsMatch {
 		trials = slices.DeleteFunc(trials, func(t trial) bool { return !t.Fit.IsMatch })
 		q.Text = "The shop's figures don't prove how to read the files. Which reading has what the customers were charged?"

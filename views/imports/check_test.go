@@ -84,3 +84,12 @@ func TestAMatchInCentsIsSaidAndRemembered(t *testing.T) {
 		t.Errorf("later files are read as %q after %s", u.guesses[0].Answers.Money, got)
 	}
 }
+
+func TestAnAnswerAboutAStatusThatNoRowHasIsNoted(t *testing.T) {
+	u := understandWith(t, tableFile(t, "Order ID,Date,Total,Status\n1,2024-03-13,10.50,Open\n"),
+		Answers{Currency: "EUR", Statuses: map[string]string{"Open": "paid", "Opne": "paid"}})
+	if got := fmt.Sprint(u.Tables[0].Assumed); strings.Count(got, "changes nothing") != 1 ||
+		!strings.Contains(got, `status "Opne"`) {
+		t.Errorf("got %s", got)
+	}
+}

@@ -53,8 +53,9 @@ func parseSteps(value, meaning string) ([]string, error) {
 	return steps, nil
 }
 
-// applyStatuses adds what the user has said about statuses to a table's mappings.
-func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading) error {
+// applyStatuses adds what the user has said about statuses to a table's mappings. It notes in isUsed which of the
+// values the table has.
+func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading, isUsed map[string]bool) error {
 	isAccepted := slices.Contains(a.Accept, "status")
 	if len(r.Mappings) == 0 || len(a.Statuses) == 0 && !isAccepted {
 		return nil
@@ -76,6 +77,7 @@ func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading) error {
 	found, err := a.findStatuses(ctx, r)
 	for _, value := range slices.Sorted(maps.Keys(found)) {
 		steps, _ := parseSteps(value, a.Statuses[value]) // Check has passed
+		isUsed[value] = true
 		// Of several columns with the value, those are meant in which it is unknown.
 		columns := slices.DeleteFunc(slices.Clone(found[value]), func(name string) bool {
 			return slices.ContainsFunc(slices.Collect(maps.Keys(r.Mappings[0].Statuses[name])), isLike(value))
@@ -99,7 +101,8 @@ func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[stri
 	found, columns := map[string][]string{}, map[int]string{}
 	for i, name := range r.Table.Header {
 		words := infer.Translate(r.Table.Title(i))
-		if slices.ContainsFunc(r.Mappings, func(m join.Mapping) bool { return m.Statuses[name] != nil }) ||
+		if readsStatuses(r, name) ||
+			r.Preset == "" && (a.Columns["status"] == name || a.Columns[r.Table.Name+":status"] == name) ||
 			r.Preset == "" && slices.Contains(r.Unread, name) &&
 				(slices.Contains(words, "status") || slices.Contains(words, "state")) {
 			columns[i] = name
@@ -116,7 +119,8 @@ func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[stri
 		}
 		for value := range a.Statuses {
 			for i, name := range columns {
-				if strings.EqualFold(row.Cells[i], value) && !slices.Contains(found[value], name) {
+				if strings.EqualFold(row.Cells[i], value) && !slices.Contains(found[value], name) &&
+					(readsStatuses(r, name) || takes(&r.Mappings[0], name, value)) {
 					found[value] = append(found[value], name)
 					slices.Sort(found[value])
 				}
@@ -126,11 +130,32 @@ func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[stri
 	return found, nil
 }
 
+func readsStatuses(r *detect.Reading, column string) bool {
+	return slices.ContainsFunc(r.Mappings, func(m join.Mapping) bool { return m.Statuses[column] != nil })
+}
+
+// takes reports whether a mapping reads rows that have a value in a column.
+func takes(m *join.Mapping, column, value string) bool {
+	return (m.Where[column] == nil || join.Matches(m.Where[column], value)) && !join.Matches(m.Except[column], value)
+}
+
+// noteUnusedStatuses says which answers about statuses have no effect, in the first table that is read.
+func (s *survey) noteUnusedStatuses(tables []Table, given *Answers) {
+	i := slices.IndexFunc(s.readings, func(r detect.Reading) bool { return len(r.Mappings) > 0 })
+	for _, value := range slices.Sorted(maps.Keys(given.Statuses)) {
+		if i >= 0 && !s.hasStatus[value] {
+			tables[i].Assumed = append(tables[i].Assumed, fmt.Sprintf("no row is read with the status %q, so --status "+
+				"changes nothing for it", join.HideEmails(value)))
+		}
+	}
+}
+
 // setSteps makes the mappings read a value of a column. The first one starts to read the column, if none does.
 func setSteps(r *detect.Reading, column, value string, steps []string, isAccepted bool) {
-	if first := &r.Mappings[0]; slices.Contains(r.Unread, column) {
+	if first := &r.Mappings[0]; !readsStatuses(r, column) {
 		first.Statuses = maps.Collect(maps.All(first.Statuses))
-		if first.Statuses[column] = map[string][]string{}; isAccepted {
+		// A column that only marks refunds is read already, and its other values stay ordinary sales.
+		if first.Statuses[column] = map[string][]string{}; isAccepted || !slices.Contains(r.Unread, column) {
 			first.Statuses[column]["*"] = []string{}
 		}
 		r.Unread = slices.DeleteFunc(slices.Clone(r.Unread), isLike(column))

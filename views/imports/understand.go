@@ -149,6 +149,7 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 		}
 		u.Tables = s.describe(ctx)
 	}
+	s.noteUnusedStatuses(u.Tables, &given)
 	u.Questions, u.answers, u.guesses = s.questions, o.Answers, map[int]Guess{}
 	answers.Columns = given.Columns // the table shows them
 	recalled := slices.DeleteFunc(answers.Flags(), func(f string) bool { return slices.Contains(given.Flags(), f) })
@@ -265,6 +266,7 @@ func bareTable(name, omitted string, rows ...string) Table {
 type survey struct {
 	events    []File          // files whose records are events
 	isUsed    map[string]bool // by path: a mapping reads one of the file's tables
+	hasStatus map[string]bool // by the values of --status: some table has it
 	fileOf    map[*sheet.Table]File
 	readings  []detect.Reading
 	unopened  []Table
@@ -279,7 +281,7 @@ type survey struct {
 // newSurvey opens the files, and finds a mapping for each table. If assume is set, open questions get their most likely
 // answer.
 func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*survey, error) {
-	s := &survey{isUsed: map[string]bool{}, questions: []Question{}}
+	s := &survey{isUsed: map[string]bool{}, hasStatus: map[string]bool{}, questions: []Question{}}
 	var unknown []*sheet.Table
 	fileOf := map[*sheet.Table]File{}
 	s.fileOf = fileOf
@@ -340,7 +342,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 		s.isUsed[fileOf[in.Table].Path] = true
 	}
 	for i := range s.readings {
-		if err := o.applyStatuses(ctx, &s.readings[i]); err != nil {
+		if err := o.applyStatuses(ctx, &s.readings[i], s.hasStatus); err != nil {
 			return nil, err
 		}
 	}

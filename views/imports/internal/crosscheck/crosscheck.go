@@ -170,7 +170,7 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 			continue
 		}
 		if t != nil {
-			q.Options = t.complete(q.Options)
+			q.Options, t.isIDOpen = t.complete(q.Options), t.isIDOpen || field == "order_id"
 			asked[t.shape] = append(asked[t.shape], subjectOf(q.Options[0]))
 		}
 		all, flags = append(all, q), append(flags, q.Options[0].Flag)

@@ -28,6 +28,8 @@ const (
 
 // table is a sample of the rows that a table's main mapping takes: its orders, lines or payments.
 type table struct {
+	isIDOpen bool // the detector asks for the order id, so the mapping's is provisional
+
 	Table
 	set     *Tables
 	m       join.Mapping

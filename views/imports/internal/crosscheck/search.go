@@ -387,7 +387,7 @@ func (s *search) reading(fit Fit, k key, l layout, columns map[string]string, is
 		delete(columns, "items.quantity")
 	}
 	s.settle(columns)
-	if k.source != s.m.Columns["order_id"] {
+	if k.source != s.m.Columns["order_id"] || s.isIDOpen { // with other amounts, the detector may not find it again
 		columns["order_id"] = k.source
 	}
 	if fit.Column != "" && s.m.Statuses[fit.Column] == nil {
