@@ -3,6 +3,7 @@
 //
 //   const live = connect({ onchange: f => show(f) })
 //   const orders = live.subscribe('metrics/orders', { window: '1m', from: 'now-1h' }, { onchange: sub => draw(sub.rows) })
+//   const shop = live.subscribe('/v1/shop', {}, { onchange: sub => show(sub.body) })
 //   orders.close()
 //
 // States: connecting, live, stale, recovering, reconnecting, offline.
@@ -20,6 +21,8 @@ const QUIET_MS = 5_000 // without any frame: the connection is doubtful
 const DEAD_MS = 15_000 // … and given up
 const WELCOME_MS = 10_000 // for the server to answer hello
 const ANSWER_MS = 10_000 // … and a subscription
+const RESPONSE_MS = 90_000 // … and one that follows a route, whose query may be queued
+const MAX_URL = 4000 // proxies refuse long addresses
 const AGAIN_MS = 5_000 // after this what the server could not answer is asked again
 const STEADY_MS = 5_000 // a connection that lasts so long was a success: the next attempts are quick again
 const DENIED = 3 // websockets in a row that never opened: a proxy denies them, and server-sent events take their place
@@ -33,11 +36,40 @@ export function backoff(attempt, random = Math.random, base = BASE_MS) {
   return Math.round(random() * Math.min(CAP_MS, base * 2 ** attempt))
 }
 
+const patience = core => core.topic[0] === '/' ? RESPONSE_MS : ANSWER_MS
+
 /** An id that equal subscriptions share in every browser, so that the server prepares one frame for all. */
 function idOf(topic, filter, interval) {
   let h = 0x811c9dc5
   for (const c of JSON.stringify([topic, Object.entries(filter).sort(), interval])) h = Math.imul(h ^ c.codePointAt(0), 0x01000193) >>> 0
   return topic.slice(-40) + '.' + h.toString(36)
+}
+
+const assembled = new WeakMap() // by part: its value, and the values of the parts in it
+/** Returns the value of one part of a response. It returns the same object as before if nothing in it has changed. */
+function assemble(rows, key) {
+  const part = rows.get(key), { items, fields } = part
+  if (!items && !fields) return part.value
+  const inner = (items ?? Object.values(fields)).map(k => assemble(rows, k)), was = assembled.get(part)
+  if (was?.inner.every((v, i) => v === inner[i])) return was.value
+  const value = items ? inner.flat()
+    : { ...part.value, ...Object.fromEntries(Object.keys(fields).map((name, i) => [name, inner[i]])) }
+  assembled.set(part, { inner, value })
+  return value
+}
+
+/** Opens a stream like an EventSource, but sends the address's parameters as the body of a POST. */
+function postStream(u) {
+  const stop = new AbortController(), stream = { close: () => stop.abort() }
+  fetch(u.origin + u.pathname, { method: 'POST', body: u.searchParams, signal: stop.signal }).then(async res => {
+    const reader = res.body.pipeThrough(new TextDecoderStream()).getReader()
+    for (let rest = '', read; !(read = await reader.read()).done;) {
+      const lines = (rest + read.value).split('\n')
+      rest = lines.pop()
+      for (const line of lines) if (line.startsWith('data: ')) stream.onmessage?.({ data: line.slice(6) })
+    }
+  }).catch(() => {}).then(() => stream.onerror?.())
+  return stream
 }
 
 let reported = null
@@ -53,6 +85,7 @@ export function connect({
   let denied = 0, opened = false, viaStream = false
   let worked = false // a websocket has opened since the last one that was tried in vain
   let retryAt = 0, retryTimer = 0, watchTimer = 0, lastFrame = 0, began = 0, notBefore = 0
+  let outbox = [], rate = 20, left = 0, leftAt = 0 // frames that wait, because the server takes only `rate` a second
   let clock = 0 // server time minus ours, in ms
   let judged = false // a tick or a delta has told on this connection how current the metrics are; a snapshot may be of long ago
   let peak = 0, loaded = 0 // of the current backlog: its largest size, and the percentage shown
@@ -93,11 +126,12 @@ export function connect({
   }
 
   function subscribe(topic, filter = {}, { interval = 100, onchange: changed = () => {}, onerror = () => {} } = {}) {
+    filter = Object.fromEntries(Object.entries(filter).map(([k, v]) => [k, v?.map?.(String) ?? String(v)]))
     const id = idOf(topic, filter, interval)
     let core = subs.get(id)
     if (!core) {
       core = { id, topic, filter, interval, rows: new Map(), info: null, epoch: '', seq: 0, ready: false, error: null, meta: null,
-        page: null, asked: 0, held: false, users: new Set() }
+        body: null, response: null, asOf: null, page: null, asked: 0, held: false, users: new Set() }
       subs.set(id, core)
       ask(core)
     } else if (core.error && !core.asked) { // nobody has asked again since
@@ -107,7 +141,9 @@ export function connect({
     const user = {
       changed, onerror, paused: false,
       get rows() { return core.rows }, get info() { return core.info }, get ready() { return core.ready },
-      get error() { return core.error }, get meta() { return core.meta }, get seq() { return core.seq },
+      get error() { return core.error ?? core.response?.error ?? null }, get meta() { return core.meta },
+      get seq() { return core.seq }, get body() { return core.body }, get asOf() { return core.asOf },
+      get etag() { return core.response?.etag ?? '' },
       pause() { user.paused = true; hold(core) },
       resume() { user.paused = false; hold(core) },
       close() {
@@ -126,10 +162,18 @@ export function connect({
 
   function tell(core) { for (const u of core.users) u.changed(u) }
 
+  // A followed response can take a while to come back, even once the connection has.
+  function outdate(core) {
+    if (!core.response || core.asOf) return
+    core.asOf = lastFrame + clock
+    tell(core)
+  }
+
   function open() {
     clearTimeout(retryTimer)
     if (closed || ws) return
     opened = false
+    outbox = []
     began = lastFrame = now()
     try { ws = viaStream ? openStream() : openSocket() } catch (e) { fatal = String(e.message ?? e) }
     onchange(api.freshness())
@@ -137,7 +181,7 @@ export function connect({
 
   function openSocket() {
     const socket = new Socket(url, [SUBPROTOCOL])
-    socket.onopen = () => { if (socket === ws) { opened = worked = true; denied = 0; send({ type: 'hello', token, client: 'live.js' }) } }
+    socket.onopen = () => { if (socket === ws) { opened = worked = true; denied = 0; socket.send(JSON.stringify({ type: 'hello', token, client: 'live.js' })) } }
     socket.onmessage = e => { if (socket === ws) { lastFrame = now(); receive(JSON.parse(e.data)) } }
     socket.onclose = e => { if (socket === ws) lost(e.code) }
     return socket
@@ -150,7 +194,7 @@ export function connect({
     if (token) u.searchParams.set('token', token)
     for (const core of subs.values()) { begin(core); u.searchParams.append('sub', JSON.stringify(subFrame(core))) }
     if (!subs.size) return null // retry comes with the first subscription
-    const stream = new Events(u.href)
+    const stream = u.href.length > MAX_URL ? postStream(u) : new Events(u.href)
     stream.onmessage = e => { if (stream === ws) { lastFrame = now(); receive(JSON.parse(e.data)) } }
     stream.onerror = () => { if (stream === ws) { stream.close(); lost(1006) } }
     return stream
@@ -162,6 +206,7 @@ export function connect({
     ws = null
     welcomed = false
     if (closed) return
+    subs.forEach(outdate)
     if (FATAL[code]) { fatal = FATAL[code]; onchange(api.freshness()); return }
     attempt++
     const wait = Math.max(backoff(attempt, random, SLOW_DOWN.has(code) ? 4 * BASE_MS : BASE_MS), notBefore - now())
@@ -201,7 +246,17 @@ export function connect({
     welcomed = false
   }
 
-  function send(frame) { if (ws?.readyState === 1 && !viaStream) ws.send(JSON.stringify(frame)) }
+  function send(frame) {
+    outbox.push(frame)
+    drain()
+  }
+
+  // The server allows bursts of twice the rate, which leaves room for frames that the network bunches up.
+  function drain() {
+    left = Math.min(rate, left + Math.max(0, now() - leftAt) * rate / 1000)
+    leftAt = now()
+    for (; left >= 1 && outbox.length && ws?.readyState === 1 && !viaStream; left--) ws.send(JSON.stringify(outbox.shift()))
+  }
 
   // begin marks that an answer is waited for; deltas that are still under way from before are passed over until it comes.
   function begin(core) {
@@ -230,6 +285,7 @@ export function connect({
   // Asks anew, from the snapshot: what is held is shown until that comes, but nothing is built on it.
   function again(core) {
     core.ready = false
+    outdate(core)
     if (viaStream) { reopen(); return }
     if (!welcomed) return
     if (!core.error) send({ type: 'unsub', id: core.id }) // what was refused is not held
@@ -272,6 +328,7 @@ export function connect({
         }
         welcomed = true
         judged = false
+        left = rate = f.limits?.frames_per_second ?? rate
         clock = Date.parse(f.server_time) - now()
         if (!viaStream) for (const c of subs.values()) { c.error = null; ask(c) }
         break
@@ -294,25 +351,33 @@ export function connect({
         lost(f.code)
         break
       case 'error':
-        if (core && f.error?.status === 409) core.asked = Math.min(core.asked, now() - ANSWER_MS) // our unsub was lost: watch asks anew
+        if (core && f.error?.status === 409) core.asked = Math.min(core.asked, now() - patience(core)) // our unsub was lost: watch asks anew
         else if (core && !(f.error?.status === 404 && f.error.param === 'id')) { // not: an unsub of what the server did not have
           core.error = f.error
-          core.asked = f.error?.status >= 500 ? now() - ANSWER_MS + AGAIN_MS : 0 // the server's trouble passes: watch asks anew
+          core.asked = f.error?.status >= 429 ? now() - patience(core) + AGAIN_MS : 0 // such trouble passes: watch asks anew
+          if (core.response) core.asOf ??= now() + clock
           for (const u of core.users) u.onerror(f.error)
           tell(core)
         }
         break
       // gap needs nothing: a new snapshot follows. pong neither. Unknown frames are of a newer server.
     }
+    drain() // a tick comes every second, also in a hidden tab whose timers are slowed down
     onchange(api.freshness())
   }
 
   // The freshness shown is that of the metrics: alerts and orders are tables of their own.
   function fresh(core, f) {
     core.meta = f
-    const metrics = core.topic.startsWith('metrics/')
+    const metrics = core.topic.startsWith('metrics/') && !f.response
     if (f.type === 'delta' && metrics) judged = true
-    if (metrics && !(f.type === 'snap' && judged) || !meta) meta = f
+    if (metrics && !(f.type === 'snap' && judged) || !meta && !f.response) meta = f
+    const failed = core.response?.error?.status, { error, outdated_since: since } = f.response ?? {}
+    core.response = f.response
+    core.asOf = since ? Date.parse(since) : null
+    core.info = f.info ?? core.info
+    if (core.topic[0] === '/') core.body = core.rows.has('body') ? assemble(core.rows, 'body') : null
+    if (error && error.status !== failed) for (const u of core.users) u.onerror(error)
   }
 
   function snapshot(core, f) {
@@ -345,7 +410,7 @@ export function connect({
     if (ws && (t - lastFrame > DEAD_MS || !welcomed && t - began > WELCOME_MS)) drop()
     else if (welcomed) {
       if (t - began > STEADY_MS) attempt = 0
-      for (const core of subs.values()) if (core.asked && t - core.asked >= ANSWER_MS) again(core)
+      for (const core of subs.values()) if (core.asked && t - core.asked >= patience(core)) again(core)
     }
     onchange(api.freshness())
     watchTimer = setTimeout(watch, 1000)
