@@ -124,6 +124,7 @@ func (f *Facts) Snapshot(ctx context.Context) (*store.Snapshot, error) {
 
 // Source is Snapshot for callers that don't know the store.
 func (f *Facts) Source(ctx context.Context) (source facts.Source, release func(), err error) {
+	defer tasks.Waiting(ctx)()
 	if f.remote != nil {
 		source, err = f.remote.source(ctx)
 		return source, func() {}, err

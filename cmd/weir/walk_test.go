@@ -105,6 +105,12 @@ type walker struct {
 	onlyReads     bool
 }
 
+// follows reports whether the walk also subscribes to a request. Two roles are enough, since views/api tests all.
+func (w walker) follows(op operation, path string) bool {
+	return (!w.signIn || w.onlyReads || w.role == access.Viewer) && op.method == http.MethodGet &&
+		op.minRole != access.Anyone && op.ID != "get-verdict" && !strings.Contains(path, "format=")
+}
+
 // visit is one request of a walk and its response.
 type visit struct {
 	request string
@@ -187,7 +193,8 @@ func (r *running) viewerChangesNothing() {
 		"{buyer}": http.StatusOK} {
 		query := known.expand("metrics/by_buyer?where=buyer_name:" + guess)[0]
 		for _, got := range []reply{r.request(viewer, http.MethodGet, "/v1/"+query, ""), r.overWebsocket(viewer, query),
-			r.request(viewer, http.MethodGet, "/v1/"+query+"&source=stream", ""), r.overEvents(viewer, query)} {
+			r.request(viewer, http.MethodGet, "/v1/"+query+"&source=stream", ""), r.overEvents(viewer, query),
+			r.overWebsocket(viewer, "/v1/"+query), r.overEvents(viewer, query+"&source=stream")} {
 			if got.status != want {
 				r.t.Errorf("%s as a viewer: want status %d, got %.300s", query, want, got)
 			}
@@ -233,6 +240,9 @@ func (r *running) visitAll(who walker) (visits []visit) {
 			for _, path := range op.paths(known) {
 				e := op.example
 				got := send(op.minRole, op.wantStatus(who), op.method, path, known.expand(e.body)[0], e.header...)
+				if who.follows(op, path) {
+					visits = append(visits, visit{"ws " + path, op.minRole, op.wantStatus(who), r.overWebsocket(who.token, path)})
+				}
 				if id, found := strings.CutPrefix(got.header.Get("Location"), "/v1/imports/"); found {
 					known["upload"] = []string{id}
 					r.awaitAnswer(who.token, got.header.Get("Location"), `"state":"(ready|done)"`)
@@ -435,11 +445,13 @@ func (r *reply) addFrame(frame string) (answered bool) {
 		Type  string
 		More  bool
 		Error live.Problem
+		// Response has the problem of a followed route.
+		Response struct{ Error live.Problem }
 	}
 	_ = json.Unmarshal([]byte(strings.TrimPrefix(frame, "data: ")), &f) // lines that aren't JSON are ignored
 	switch {
 	case f.Type == "snap" && !f.More:
-		r.status = http.StatusOK
+		r.status = cmp.Or(f.Response.Error.Status, http.StatusOK)
 	case f.Type == "error":
 		r.status = f.Error.Status
 	}
@@ -572,4 +584,6 @@ func (r *running) auditsCommands() {
 		}
 		r.awaitAnswer(admin, "/v1/audit?actor=olga", entries[command])
 	}
+	r.overEvents(tokenOfRole(access.Viewer), "/v1/orders/o-followed")
+	r.awaitAnswer(admin, "/v1/audit?actor=viewer&about=order:o-followed", `"view","about":"order:o-followed"`)
 }

@@ -81,7 +81,7 @@ export function connect({
   now = () => Date.now(), random = Math.random, setTimeout = globalThis.setTimeout.bind(globalThis), clearTimeout = globalThis.clearTimeout.bind(globalThis),
 } = {}) {
   const subs = new Map()
-  let ws = null, attempt = 0, welcomed = false, closed = false, fatal = ''
+  let ws = null, attempt = 0, welcomed = false, closed = false, fatal = '', build = ''
   let denied = 0, opened = false, viaStream = false
   let worked = false // a websocket has opened since the last one that was tried in vain
   let retryAt = 0, retryTimer = 0, watchTimer = 0, lastFrame = 0, began = 0, notBefore = 0
@@ -96,7 +96,7 @@ export function connect({
     /** What to tell about freshness, now. */
     freshness() {
       const t = now(), serverNow = t + clock
-      const f = { state: 'live', behindS: null, meta, serverNow, retryInS: 0, reason: fatal, quietS: null, catchingUp: false }, counted = serverNow - Date.parse(meta?.caught_up_at ?? 0)
+      const f = { state: 'live', behindS: null, meta, serverNow, retryInS: 0, reason: fatal, quietS: null, catchingUp: false, build }, counted = serverNow - Date.parse(meta?.caught_up_at ?? 0)
       if (meta?.as_of) f.behindS = Math.max(0, (serverNow - Date.parse(meta.as_of)) / 1000)
       if (fatal) f.state = 'offline'
       else if (!ws && !welcomed) {
@@ -126,7 +126,8 @@ export function connect({
   }
 
   function subscribe(topic, filter = {}, { interval = 100, onchange: changed = () => {}, onerror = () => {} } = {}) {
-    filter = Object.fromEntries(Object.entries(filter).map(([k, v]) => [k, v?.map?.(String) ?? String(v)]))
+    filter = Object.fromEntries(Object.entries(filter)
+      .flatMap(([k, v]) => v == null ? [] : [[k, v.map?.(String) ?? String(v)]]))
     const id = idOf(topic, filter, interval)
     let core = subs.get(id)
     if (!core) {
@@ -181,7 +182,12 @@ export function connect({
 
   function openSocket() {
     const socket = new Socket(url, [SUBPROTOCOL])
-    socket.onopen = () => { if (socket === ws) { opened = worked = true; denied = 0; socket.send(JSON.stringify({ type: 'hello', token, client: 'live.js' })) } }
+    socket.onopen = () => {
+      if (socket !== ws) return
+      opened = worked = true
+      denied = 0
+      socket.send(JSON.stringify({ type: 'hello', token, client: 'live.js' }))
+    }
     socket.onmessage = e => { if (socket === ws) { lastFrame = now(); receive(JSON.parse(e.data)) } }
     socket.onclose = e => { if (socket === ws) lost(e.code) }
     return socket
@@ -255,7 +261,8 @@ export function connect({
   function drain() {
     left = Math.min(rate, left + Math.max(0, now() - leftAt) * rate / 1000)
     leftAt = now()
-    for (; left >= 1 && outbox.length && ws?.readyState === 1 && !viaStream; left--) ws.send(JSON.stringify(outbox.shift()))
+    if (ws?.readyState !== 1 || viaStream) return
+    for (; left >= 1 && outbox.length; left--) ws.send(JSON.stringify(outbox.shift()))
   }
 
   // begin marks that an answer is waited for; deltas that are still under way from before are passed over until it comes.
@@ -328,6 +335,7 @@ export function connect({
         }
         welcomed = true
         judged = false
+        build = f.build
         left = rate = f.limits?.frames_per_second ?? rate
         clock = Date.parse(f.server_time) - now()
         if (!viaStream) for (const c of subs.values()) { c.error = null; ask(c) }
@@ -354,8 +362,9 @@ export function connect({
         if (core && f.error?.status === 409) core.asked = Math.min(core.asked, now() - patience(core)) // our unsub was lost: watch asks anew
         else if (core && !(f.error?.status === 404 && f.error.param === 'id')) { // not: an unsub of what the server did not have
           core.error = f.error
-          core.asked = f.error?.status >= 429 ? now() - patience(core) + AGAIN_MS : 0 // such trouble passes: watch asks anew
-          if (core.response) core.asOf ??= now() + clock
+          core.asked = f.error?.status >= 429 ? now() - patience(core) + AGAIN_MS : 0 // it may pass, so watch retries
+          if (f.error?.status < 429) core.body = core.asOf = null
+          else if (core.response) core.asOf ??= now() + clock
           for (const u of core.users) u.onerror(f.error)
           tell(core)
         }

@@ -48,6 +48,9 @@ import (
 
 // Features returns the features that d describes. Foundation tasks start in this order.
 func (d *Deps) Features(s *route.Server) []route.Feature {
+	if hub, ok := d.Live.(*live.Hub); ok {
+		hub.Follow(s)
+	}
 	var links bodies.Links
 	if index, ok := d.OrderList.(linkIndexer); ok {
 		links = index.Links
@@ -158,6 +161,7 @@ func (d *Deps) handlers(r route.Router) {
 	for _, path := range live.Paths() { // they check who connects themselves: browsers send tokens after the request
 		r.HandleForMasked(access.Anyone, "GET "+path, d.Live)
 	}
+	r.HandleForMasked(access.Anyone, "POST "+live.StreamPath, d.Live)
 	r.HandleForMasked(access.Viewer, route.PromPattern, d.Prom)
 	r.Handle(access.Admin, "/debug/pprof/", d.Profiles)
 	r.HandleForMasked(access.Viewer, "/", d.Dashboard)

@@ -55,6 +55,7 @@ func (s *Routes) routes(r route.Router) {
 		"Count recent answers, with their latency and how many differ from the stream")
 	list.Queued, summary.Queued = true, true
 	route.Add(r, access.Viewer, list, s.listAssessments)
+	summary.Clocks = "from to"
 	route.Add(r, access.Viewer, summary, s.summarizeAssessments)
 	route.Add(r, access.Viewer, op("get-assessment", "/v1/assessments/{id}", access.ActionView,
 		"Get an answer, with what was asked and what the stream found later", 404), s.getAssessment)

@@ -33,6 +33,7 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Coverage != nil, "coverage isn't available on this server")
 	route.Add(r, access.Viewer, route.Op{ID: "get-coverage", Path: "GET /v1/coverage", Tag: "rules",
+		Clocks:  "as_of",
 		Summary: "Check which rules can fire on recent orders, and which providers are silent", Errors: []int{503},
 		Description: "The result is cached: as_of says when the orders were read."}, s.getCoverage)
 }

@@ -70,7 +70,8 @@ func (s *Routes) routes(r route.Router) {
 			"file": {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString, Format: "binary"},
 				Description: "CSV files, Excel workbooks or files of events, each with a file name"}}}}}}
 	route.Add(r, access.Admin, route.Op{ID: "get-import", Path: "GET /v1/imports/{id}", Tag: "imports",
-		Audit: access.ActionView, Summary: "Get how an upload will be read, or its progress and report",
+		Follows: route.PerClient,
+		Audit:   access.ActionView, Summary: "Get how an upload will be read, or its progress and report",
 		Errors: []int{404, 503}}, s.getImport)
 	route.Add(r, access.Admin, route.Op{ID: "set-import-answers", Path: "POST /v1/imports/{id}/answers",
 		Tag: "imports", Summary: "Answer an upload's questions, or correct its columns", Status: http.StatusAccepted,

@@ -35,9 +35,11 @@ func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Ledger != nil, "this server has no ledger, because fraud detection is disabled")
 	const cached = "The tables are read in the background: as_of says when."
 	route.Add(r, access.Viewer, route.Op{ID: "get-ledger", Path: "GET /v1/ledger", Tag: "rules", Queued: true,
+		Clocks:  "as_of",
 		Summary: "Get the fraud that each rule stopped and missed, and the good orders it hit",
 		Errors:  []int{404, 503}, Description: cached}, s.getLedger)
 	route.Add(r, access.Viewer, route.Op{ID: "get-report", Path: "GET /v1/report", Tag: "rules", Queued: true,
+		Clocks:  "ledger.as_of",
 		Summary: "Get the weekly fraud report", Errors: []int{503}, Description: cached}, s.getReport)
 }
 

@@ -5,7 +5,7 @@ info:
   title: weir.v1
   version: 1.0.0
   description: >-
-    Live updates of metrics, alerts, orders and weir's own status, over a websocket or as server-sent events. For each
+    Live updates of metrics, alerts, orders and any GET route, over a websocket or as server-sent events. For each
     subscription, a client keeps a copy of the rows that the query API would return. It starts from a snapshot, then
     applies each delta whose `from` equals its current sequence number. Rows contain absolute values, never increments.
   license:
@@ -61,7 +61,7 @@ channels:
       4408: {why: no hello within 5 s, comeBack: true}
       4409: {why: hello was sent twice, comeBack: false}
       4410: {why: the client was behind for 30 s, comeBack: true}
-      4429: {why: 'more than 20 frames a second, or too many connections from one address', comeBack: true}
+      4429: {why: 'more than 200 frames a second, or too many connections from one address', comeBack: true}
       4500: {why: internal server error, comeBack: true}
   stream:
     address: /v1/stream
@@ -70,7 +70,8 @@ channels:
       The same frames, for clients behind a proxy that blocks websockets. Pass each subscription as a `sub` parameter
       with the JSON of a sub frame. For a single subscription, you can instead pass `topic`, `interval_ms` and the
       filter's parameters. Each event's id encodes the position of all subscriptions, and `Last-Event-ID` resumes from
-      there. Pass `token` if the server requires sign-in.
+      there. Pass `token` if the server requires sign-in. If the address would be too long, POST the parameters as a
+      form; those events have no id.
     servers: [$ref: '#/servers/weirHTTP']
     messages:
       welcome: {$ref: '#/components/messages/welcome'}
@@ -146,7 +147,7 @@ components:
           id: {$ref: '#/components/schemas/id'}
           topic:
             type: string
-            pattern: '^(metrics/.+|alerts|orders|orders/.+|status|assessments|cases)$'
+            pattern: '^(/v1/.+|metrics/.+|facts/.+|alerts|orders|orders/.+|status|assessments|cases)$'
           filter:
             type: object
             description: The parameters of the query API.
@@ -224,6 +225,7 @@ components:
             maxItems: 5000
             items: {type: array, minItems: 2, maxItems: 2, items: [{type: string}, {}]}
           more: {type: boolean}
+          response: {$ref: '#/components/schemas/response'}
           watermark: {$ref: '#/components/schemas/timeOrNull'}
           as_of: {$ref: '#/components/schemas/timeOrNull'}
           caught_up_at: {$ref: '#/components/schemas/timeOrNull'}
@@ -248,6 +250,8 @@ components:
               oneOf:
                 - {type: array, minItems: 3, maxItems: 3, items: [{const: u}, {type: string}, {}]}
                 - {type: array, minItems: 2, maxItems: 2, items: [{const: d}, {type: string}]}
+          info: {type: object, description: 'replaces the info of the snapshot'}
+          response: {$ref: '#/components/schemas/response'}
           server_time: {$ref: '#/components/schemas/time'}
           watermark: {$ref: '#/components/schemas/timeOrNull'}
           as_of: {$ref: '#/components/schemas/timeOrNull'}
@@ -335,6 +339,17 @@ components:
       properties:
         present: {type: integer, minimum: 0}
         expected: {type: integer, minimum: 0}
+    response:
+      type: object
+      description: >-
+        Present if a route answers the topic. If the topic is the route's path, the rows are parts of its body, and the
+        row `body` is the root. A part is `{value}`; or `{value, fields}`, an object whose named fields are the parts
+        with those keys; or `{items}`, an array of the parts with those keys, flattened by one level.
+      additionalProperties: false
+      properties:
+        etag: {type: string}
+        outdated_since: {type: string, format: date-time, description: 'the rows lack changes from then on'}
+        error: {type: object, description: "the route's RFC 9457 problem; the subscription goes on"}
     problem:
       type: object
       description: RFC 9457

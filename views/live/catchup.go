@@ -10,15 +10,22 @@ import (
 func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.joining--; len(c.subs) == 0 {
+		c.idleSince = time.Now()
+	}
 	if c.abandoned {
 		return errAbandoned
 	}
+	var err error
 	if !c.loaded || len(c.subs) == 0 {
-		if err := c.refresh(); err != nil {
-			return err
-		}
+		err = c.refresh()
 	}
-	c.subs[s] = struct{}{}
+	if c.record(s); err != nil && !errors.Is(err, errUnanswered) {
+		return err
+	}
+	if c.subs[s] = struct{}{}; !c.loaded {
+		return nil // publish sends its snapshot
+	}
 	if epoch == c.epoch && c.covers(seq) {
 		s.sent = seq
 		c.sendMissed(s) // empty where nothing was: its state stands
@@ -155,6 +162,9 @@ func (c *cohort) buildSnapshot() error {
 		}
 		if first {
 			page.Info = c.feed.Info()
+		}
+		if a := c.shown(); a != nil {
+			page.Response = &a.state
 		}
 		body, err := json.Marshal(page)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/tracing"
 	"weir/views/internal/tasks"
+	"weir/views/route"
 )
 
 // cohort is one computation for equal subscriptions, up to Limits.CohortMembers.
@@ -24,10 +25,11 @@ type cohort struct {
 	epoch    string
 	interval time.Duration
 	feed     Feed
-	telling  bool     // the feed is a Telling
-	metrics  bool     // the feed is of metrics
-	private  bool     // its subscribers don't see personal data
-	watches  []string // of a feed that is Watching
+	response *responseFeed // the feed, if it follows a route
+	telling  bool          // the feed is a Telling
+	metrics  bool          // the feed is of metrics
+	private  bool          // its subscribers don't see personal data
+	watches  []string      // of a feed that is Watching
 	wake     chan struct{}
 	cancel   context.CancelFunc
 	pushes   pushes
@@ -40,6 +42,7 @@ type cohort struct {
 	traced    []*tracing.Push // changes in the rows of seq that no client has got yet
 	history   []step          // the last deltas, oldest first
 	subs      map[*subscription]struct{}
+	joining   int               // clients that have found the cohort, and will join it
 	idleSince time.Time         // when the last subscriber left
 	snap      []json.RawMessage // pages of the state at seq; nil: not built
 }
@@ -48,6 +51,7 @@ type cohort struct {
 type step struct {
 	to  uint64
 	ops []Op
+	at  time.Time
 }
 
 // subscription ties one id of one connection to a cohort. sent and paused belong to cohort.mu.
@@ -58,7 +62,8 @@ type subscription struct {
 	cohort *cohort
 	sent   uint64 // sequence number that the client will hold once its queue is written; 0 before the snapshot
 	paused bool
-	masks  bool // its filter had masks, whose values no problem may quote
+	masks  bool         // its filter had masks, whose values no problem may quote
+	audit  *route.Audit // what was last recorded for it; belongs to cohort.mu
 }
 
 func (c *cohort) members() int {
@@ -75,6 +80,9 @@ func (c *cohort) run(ctx context.Context) {
 	var last time.Time
 	var due <-chan time.Time
 	phase := time.Duration(rand.Int64N(int64(c.interval)))
+	if c.response != nil {
+		phase = 0 // so that the frames of a page share a write
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -120,7 +128,7 @@ func (c *cohort) look(tell bool) bool {
 	err := c.turn(tell)
 	var p *Problem
 	switch {
-	case err == nil:
+	case err == nil || errors.Is(err, errUnanswered):
 		return true
 	case errors.As(err, &p):
 		c.end(p)
@@ -148,8 +156,10 @@ func (c *cohort) end(p *Problem) {
 
 // turn refreshes and, where it is time, publishes.
 func (c *cohort) turn(tell bool) error {
-	c.hub.slots <- struct{}{}
-	defer func() { <-c.hub.slots }()
+	if c.response == nil { // the others read rows
+		c.hub.slots <- struct{}{}
+		defer func() { <-c.hub.slots }()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.subs) == 0 {
@@ -171,9 +181,15 @@ func (c *cohort) turn(tell bool) error {
 
 // refresh brings the feed up to date and numbers the change. Caller holds c.mu.
 func (c *cohort) refresh() error {
-	began := time.Now()
+	began, shown := time.Now(), c.shown()
 	ops, err := c.feed.Refresh()
-	c.hub.stats.refresh.Observe(time.Since(began).Seconds())
+	if c.response == nil {
+		c.hub.stats.refresh.Observe(time.Since(began).Seconds())
+	} else {
+		for s := range c.subs {
+			c.record(s)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -181,7 +197,7 @@ func (c *cohort) refresh() error {
 		c.loaded, c.seq, c.changed = true, 1, time.Now()
 		return nil
 	}
-	if len(ops) == 0 {
+	if len(ops) == 0 && c.shown() == shown {
 		return nil
 	}
 	c.seq++
@@ -194,7 +210,7 @@ func (c *cohort) refresh() error {
 	if len(c.history) >= c.hub.limits.History {
 		c.history = append(c.history[:0], c.history[1:]...)
 	}
-	c.history = append(c.history, step{c.seq, ops})
+	c.history = append(c.history, step{c.seq, ops, c.changed})
 	return nil
 }
 
@@ -205,10 +221,15 @@ func (c *cohort) publish() error {
 		from uint64
 	}
 	bodies, frames := map[uint64][]byte{}, map[kind]*frame{}
-	c.hub.spreading.Lock()
-	defer c.hub.spreading.Unlock()
+	if c.response == nil { // the others start writers
+		c.hub.spreading.Lock()
+		defer c.hub.spreading.Unlock()
+	}
 	isSent := false
 	for s := range c.subs {
+		if c.response != nil && s.sent == 0 && !s.paused { // it has joined before the first answer
+			c.sendSnapshot(s, false)
+		}
 		if s.paused || s.sent == c.seq || !c.covers(s.sent) {
 			continue // one that is behind is served once it has read its queue
 		}
@@ -251,6 +272,7 @@ func (c *cohort) frame(kind, id string, body []byte, whole bool) *frame {
 		body = hidden
 	}
 	f := newFrame(headed(kind, id, body))
+	f.isBatched = c.response != nil
 	if whole {
 		f.at, f.pushes = position{id, c.epoch, c.seq}, c.traced
 	}
@@ -263,5 +285,10 @@ func (c *cohort) deltaBody(from uint64) ([]byte, error) {
 	for i, op := range ops {
 		encoded[i] = encodeOp(op)
 	}
-	return json.Marshal(deltaBody{Epoch: c.epoch, From: from, To: c.seq, Ops: encoded, ServerTime: time.Now().UTC(), Freshness: c.feed.Freshness()})
+	body := deltaBody{Epoch: c.epoch, From: from, To: c.seq, Ops: encoded, ServerTime: time.Now().UTC(),
+		Freshness: c.feed.Freshness()}
+	if a := c.shown(); a != nil {
+		body.Info, body.Response = a.info, &a.state
+	}
+	return json.Marshal(body)
 }

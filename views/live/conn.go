@@ -18,11 +18,12 @@ import (
 
 // frame is one message on its way to any number of connections: compressed and framed once.
 type frame struct {
-	prepared *websocket.PreparedMessage
-	data     []byte
-	at       position // that a client holds once it has the frame; without an id: none
-	current  bool     // it tells how current the metrics are now
-	pushes   []*tracing.Push
+	prepared  *websocket.PreparedMessage
+	data      []byte
+	at        position // that a client holds once it has the frame; without an id: none
+	current   bool     // it tells how current the metrics are now
+	pushes    []*tracing.Push
+	isBatched bool // it waits for the other frames of its round; see batches
 }
 
 // position is how far a client has come with one subscription.
@@ -63,6 +64,7 @@ type conn struct {
 	wire    wire
 	session string
 	address string
+	isLocal bool          // see route.IsLocal
 	gone    chan struct{} // closed when the reader has ended
 	ended   chan struct{} // closed when the last writer has
 
@@ -79,6 +81,7 @@ type conn struct {
 	control     pings
 	pinged      time.Time
 	writing     bool // a writer runs
+	isBatched   bool // it is among the hub's batches
 	quiet       bool // nothing was queued since the last tick that tells how current the metrics are
 	behindSince time.Time
 	behind      bool
@@ -112,7 +115,12 @@ func (c *conn) enqueue(frames ...*frame) bool {
 		return false
 	}
 	c.queue, c.queued, c.quiet = append(c.queue, frames...), c.queued+size, c.quiet && !current
-	c.poke()
+	if !frames[0].isBatched {
+		c.poke()
+	} else if !c.isBatched && !c.writing {
+		c.isBatched = true
+		c.hub.batches.add(c)
+	}
 	return true
 }
 
@@ -154,7 +162,7 @@ func (c *conn) fail(err error) {
 // and then.
 func (c *conn) tick(now time.Time, f *frame) {
 	c.mu.Lock()
-	quiet := c.quiet && len(c.queue) == 0
+	quiet := c.quiet && (len(c.queue) == 0 || !c.writing) // a batch doesn't replace the tick
 	c.quiet = true
 	if now.Sub(c.pinged) >= c.hub.limits.PingEvery && !c.closing {
 		c.pinged, c.control.due = now, true

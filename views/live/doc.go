@@ -5,11 +5,17 @@
 //	   never blocks   bounded     spreads     recomputes only the window starts       bounded,
 //	                                          that changed; one frame for all         merged when slow
 //
+// Any GET route can be followed too. Such a cohort reads nothing itself, but shows the answers of a question:
+//
+//	a table's change, or a tick ─► responses ─► question ─► route ─► answer ─► cohorts ─► batches ─► sockets
+//	                               in rounds    within the budget    in parts              one write each
+//
 // docs/live.md is the contract with clients (subprotocol weir.v1). The invariant of the protocol: a client that
 // applies a snapshot and then every delta whose `from` is the `to` of the one before holds exactly the answer that the query API
 // gives at that sequence number.
 //
 // # Lock order
 //
-// Hub.mu → cohort.mu → Hub.spreading → conn.mu. Feeds lock only themselves. No lock is held while a socket is written.
+// Hub.mu → cohort.mu → Hub.spreading → conn.mu. Feeds lock only themselves, or responses.mu. No lock is held
+// while a socket is written, or while a route is asked.
 package live

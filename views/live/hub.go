@@ -18,6 +18,7 @@ import (
 	"weir/topology/tracing"
 	"weir/views/internal/tasks"
 	"weir/views/query"
+	"weir/views/route"
 )
 
 // Config is what a Hub needs. Topics and Freshness are required.
@@ -61,6 +62,8 @@ type Hub struct {
 	// slow as all together. It is taken after cohort.mu.
 	spreading sync.Mutex
 	starts    starts
+	responses *responses
+	batches   batches
 	// authorized is when connections were last checked. Only ticking uses it.
 	authorized time.Time
 
@@ -94,6 +97,7 @@ func New(cfg Config) *Hub {
 		conns:  map[*conn]struct{}{}, byAddr: map[string]int{}, cohorts: map[string]*cohort{}, cohortsOf: map[string]int{},
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.responses, h.batches.wake = newResponses(h), make(chan struct{}, 1)
 	h.upgrader = websocket.Upgrader{
 		ReadBufferSize: readBuffer, WriteBufferSize: 4096, WriteBufferPool: &sync.Pool{},
 		Subprotocols: []string{Subprotocol}, EnableCompression: true,
@@ -119,11 +123,30 @@ func (h *Hub) Resync() { h.pending.Resync() }
 func (h *Hub) AlertsChanged() { h.pending.AlertsChanged() }
 
 // Orders is the listener for the table of orders. Of its rows it notes those that someone watches.
-func (h *Hub) Orders() query.Listener { return (*orderChanges)(h.pending) }
+func (h *Hub) Orders() query.Listener { return orderListener{(*orderChanges)(h.pending), h.responses} }
+
+// orderListener also refreshes the followed routes that show orders or read the facts.
+type orderListener struct {
+	*orderChanges
+	responses *responses
+}
+
+func (o orderListener) RowChanged(id string) {
+	o.orderChanges.RowChanged(id)
+	o.RowsVisible()
+}
+
+func (o orderListener) Resync() {
+	o.orderChanges.Resync()
+	o.RowsVisible()
+}
+
+// RowsVisible is called by a view once its offsets include the changed rows. Only then does a question wait for them.
+func (o orderListener) RowsVisible() { o.responses.changed(route.OnOrders) }
 
 // Run spreads changes, sends ticks and ends what stands still, until ctx ends. Then it closes all connections with 1012.
 func (h *Hub) Run(ctx context.Context) error {
-	err := tasks.Together(ctx, h.ticking, h.spreadChanges)
+	err := tasks.Together(ctx, h.ticking, h.spreadChanges, h.responses.run, h.writeBatches)
 	if ctx.Err() != nil { // after a panic, the connections stay open for the next run
 		h.drain()
 	}
@@ -144,6 +167,9 @@ func (h *Hub) spreadChanges(ctx context.Context) error {
 func (h *Hub) spread(changed Changed) {
 	if changed.Empty() {
 		return
+	}
+	if len(changed.Groups) > 0 || changed.All {
+		h.responses.changed(route.OnMetrics)
 	}
 	for _, c := range h.allCohorts() {
 		c.contain(func() { c.touch(changed) })
@@ -183,24 +209,23 @@ func (h *Hub) allConns() []*conn {
 	return out
 }
 
-// cohort finds or makes the cohort of a subscription, for a client. One that resumes names its epoch.
-func (h *Hub) cohort(topic string, filter map[string][]string, interval time.Duration, of client, epoch string,
-	private bool) (*cohort, error) {
-	topics, suffix := h.topics, ""
+// cohort finds or makes the cohort of a feed, for a client that must then join it. One that resumes names its epoch.
+func (h *Hub) cohort(feed Feed, interval time.Duration, of client, epoch string, private bool) (*cohort, error) {
+	suffix := ""
 	if private {
-		topics, suffix = h.private.Topics, "|private"
+		suffix = "|private"
 	}
-	feed, err := topics.Open(topic, filter)
-	if err != nil {
-		return nil, err
-	}
+	response, _ := feed.(*responseFeed)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	key, found := h.place(fmt.Sprintf("%s|%d%s", feed.Key(), interval.Milliseconds(), suffix), epoch)
 	if found != nil {
 		found.mu.Lock()
-		found.idleSince = time.Now() // so that a tick does not drop it before join
+		found.joining++
 		found.mu.Unlock()
+		if response != nil {
+			h.responses.join(found, response.wanted)
+		}
 		return found, nil
 	}
 	if len(h.cohorts) >= h.limits.Cohorts {
@@ -218,13 +243,16 @@ func (h *Hub) cohort(topic string, filter map[string][]string, interval time.Dur
 	h.cohortsOf[of.name]++
 	ctx, cancel := context.WithCancel(h.ctx)
 	c := &cohort{hub: h, key: key, client: of.name, epoch: fmt.Sprintf("%s-%d", h.epoch, h.made), interval: interval,
-		feed: feed, private: private,
+		feed: feed, response: response, private: private, joining: 1,
 		wake: make(chan struct{}, 1), cancel: cancel, subs: map[*subscription]struct{}{}, idleSince: time.Now()}
 	_, c.telling = feed.(Telling)
 	_, c.metrics = feed.(*metricFeed)
 	if w, ok := feed.(Watching); ok {
 		c.watches = w.Watches()
 		h.pending.watch(c.watches)
+	}
+	if response != nil {
+		h.responses.join(c, response.wanted)
 	}
 	h.cohorts[key] = c
 	h.wait.Go(func() { c.run(ctx) })
@@ -251,7 +279,7 @@ func (h *Hub) place(question, epoch string) (key string, found *cohort) {
 			break
 		}
 		found = c
-		if c.members() < h.limits.CohortMembers {
+		if c.response != nil || c.members() < h.limits.CohortMembers { // batches pace the writers of the former
 			return key, c
 		}
 	}

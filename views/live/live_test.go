@@ -382,6 +382,7 @@ func TestProblemsNameTheParameter(t *testing.T) {
 
 func TestCloseCodes(t *testing.T) {
 	l := live.DefaultLimits()
+	slowFrames(&l)
 	l.Connections = 2
 	closes := func(t *testing.T, c *client, code int) {
 		t.Helper()

@@ -30,7 +30,9 @@ type MetricTopics struct {
 func (m MetricTopics) Open(topic string, filter map[string][]string) (Feed, error) {
 	name, ok := strings.CutPrefix(topic, "metrics/")
 	if !ok {
-		return nil, &Problem{Title: "No such topic", Status: 404, Param: "topic", Detail: "topics are metrics/<name> (GET /v1/metrics lists the names), alerts, orders/<id>, orders and status"}
+		return nil, &Problem{Title: "No such topic", Status: 404, Param: "topic",
+			Detail: "use the path of a GET route, metrics/<name>, facts/<table>, alerts, cases, assessments, " +
+				"orders/<id>, orders or status"}
 	}
 	set := m.Catalogue.Set()
 	q, err := m.parse(name, filter)
@@ -288,8 +290,7 @@ func (f *metricFeed) masked(r query.Keyed) query.Keyed {
 		values = append(values, r.Row.Labels[name])
 	}
 	if len(values) > 0 {
-		stored := metric.Key{Labels: values}.String()
-		r.Key = r.Key[:strings.LastIndexByte(r.Key, '/')] + stored[strings.LastIndexByte(stored, '/'):]
+		r.Key = r.Key[:strings.LastIndexByte(r.Key, '/')] + labelsInKey(values)
 	}
 	return r
 }

@@ -63,10 +63,10 @@ type Limits struct {
 // DefaultLimits are what a server offers unless told otherwise.
 func DefaultLimits() Limits {
 	return Limits{
-		FrameBytes: 16 << 10, Subscriptions: 32, PerClient: 20_000, FramesPerSecond: 20,
+		FrameBytes: 16 << 10, Subscriptions: 256, PerClient: 20_000, FramesPerSecond: 200,
 		Connections: 12_000, PerAddress: 2_000, Cohorts: 2_000, CohortMembers: 250,
 		IntervalMin: 20 * time.Millisecond, IntervalDefault: 100 * time.Millisecond, IntervalMax: 10 * time.Second,
-		SnapshotPage: 5_000, QueueFrames: 64, QueueBytes: 4 << 20,
+		SnapshotPage: 5_000, QueueFrames: 512, QueueBytes: 4 << 20,
 		BehindFor: 30 * time.Second, HelloWithin: 5 * time.Second, PingEvery: 20 * time.Second, IdentifyEvery: 5 * time.Second, WriteWithin: 30 * time.Second,
 		Linger: 30 * time.Second, CompressionFloor: 512, History: 256,
 	}
@@ -153,12 +153,13 @@ type welcomeLimits struct {
 // The frames of a cohort start with {"type":…,"id":… and go on with a body that all subscribers share.
 
 type snapBody struct {
-	Epoch string            `json:"epoch"`
-	Seq   uint64            `json:"seq"`
-	Page  int               `json:"page"` // from 0
-	Info  json.RawMessage   `json:"info,omitempty"`
-	Rows  []json.RawMessage `json:"rows"`
-	More  bool              `json:"more"`
+	Epoch    string            `json:"epoch"`
+	Seq      uint64            `json:"seq"`
+	Page     int               `json:"page"` // from 0
+	Info     json.RawMessage   `json:"info,omitempty"`
+	Rows     []json.RawMessage `json:"rows"`
+	More     bool              `json:"more"`
+	Response *responseState    `json:"response,omitempty"`
 	Freshness
 }
 
@@ -167,6 +168,9 @@ type deltaBody struct {
 	From  uint64            `json:"from"`
 	To    uint64            `json:"to"`
 	Ops   []json.RawMessage `json:"ops"`
+	// Info and Response are set only if a route answers the topic.
+	Info     json.RawMessage `json:"info,omitempty"`
+	Response *responseState  `json:"response,omitempty"`
 	// ServerTime is when the frame was made: what passes until it arrives is delay of the server, the network and the client.
 	ServerTime time.Time `json:"server_time"`
 	Freshness

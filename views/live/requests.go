@@ -2,6 +2,8 @@ package live
 
 import (
 	"fmt"
+	"net/url"
+	"slices"
 	"time"
 )
 
@@ -60,30 +62,30 @@ func (c *conn) welcome() {
 
 // subscribe makes a subscription or tells why not.
 func (c *conn) subscribe(f *clientFrame) {
+	filter := f.filter()
+	isRoute := c.hub.responses.follows(f.Topic, filter)
+	if p := c.may(f.Topic); p != nil && !isRoute { // a route has its own role
+		c.problem(f.ID, p)
+		return
+	}
 	interval, p := c.check(f)
 	if p != nil {
 		c.problem(f.ID, p)
 		return
-	}
-	filter := make(map[string][]string, len(f.Filter))
-	for name, v := range f.Filter {
-		filter[name] = v
 	}
 	var epoch string
 	var seq uint64
 	if f.Resume != nil {
 		epoch, seq = f.Resume.Epoch, f.Resume.Seq
 	}
-	c.mu.Lock()
-	who := c.who
-	c.mu.Unlock()
-	private := c.hub.private != nil && c.hub.private.From(who)
-	if private && c.hub.private.Guesses != nil && c.hub.private.Guesses(filter) {
+	asker := c.asker()
+	private := c.hub.private != nil && c.hub.private.From(asker.Who)
+	if private && !isRoute && c.hub.private.Guesses != nil && c.hub.private.Guesses(filter) {
 		c.problem(f.ID, &Problem{Title: "Forbidden", Status: 403, Param: "where",
 			Detail: "your role can filter personal data only by its mask"})
 		return
 	}
-	hadMasks := private && c.hub.private.Reveal(filter)
+	hadMasks := private && !isRoute && c.hub.private.Reveal(filter)
 	by := c.client()
 	if !c.hub.subsOf.take(by, c.hub.limits.PerClient) {
 		c.problem(f.ID, &Problem{Title: "Too many subscriptions", Status: 429,
@@ -93,7 +95,19 @@ func (c *conn) subscribe(f *clientFrame) {
 	}
 	var co *cohort
 	var err error
-	if c.contain(func() { co, err = c.hub.cohort(f.Topic, filter, interval, by, epoch, private) }) {
+	if c.contain(func() {
+		var feed Feed
+		if !isRoute {
+			feed, err = c.hub.topicsFor(private).Open(f.Topic, filter)
+		}
+		if isRoute || c.hub.responses.takesOver(f.Topic, err) {
+			hadMasks = false // the route reveals them itself, and keeps them out of its problems
+			feed, err = c.hub.responses.open(f.Topic, f.filter(), asker, by.name)
+		}
+		if err == nil {
+			co, err = c.hub.cohort(feed, interval, by, epoch, private)
+		}
+	}) {
 		c.hub.subsOf.release(by)
 		return
 	}
@@ -117,16 +131,29 @@ func (c *conn) subscribe(f *clientFrame) {
 		c.refuse(f.ID, err, hadMasks)
 		return
 	}
-	if c.hub.told != nil {
-		c.hub.told(who, c.address, f.Topic, filter)
+	if c.hub.told != nil && co.response == nil {
+		c.hub.told(asker.Who, c.address, f.Topic, filter)
 	}
+}
+
+// filter returns a copy of the frame's filter.
+func (f *clientFrame) filter() url.Values {
+	filter := make(url.Values, len(f.Filter))
+	for name, v := range f.Filter {
+		filter[name] = slices.Clone(v)
+	}
+	return filter
+}
+
+func (h *Hub) topicsFor(private bool) Topics {
+	if private {
+		return h.private.Topics
+	}
+	return h.topics
 }
 
 // check holds a sub frame against the limits.
 func (c *conn) check(f *clientFrame) (interval time.Duration, p *Problem) {
-	if p := c.may(f.Topic); p != nil {
-		return 0, p
-	}
 	l := c.hub.limits
 	interval = l.IntervalDefault
 	if f.IntervalMS != 0 {

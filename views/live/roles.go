@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/topology/access"
+	"weir/views/route"
 )
 
 // leastRoles maps the first segment of a topic to the minimum role for subscribing to it. Unlisted topics require an
@@ -37,7 +38,7 @@ func LeastRoles() map[string]access.Role { return maps.Clone(leastRoles) }
 
 // captureCredentials saves the request's credentials so that they can be checked later.
 func (c *conn) captureCredentials(r *http.Request) {
-	if c.hub.authorize != nil {
+	if c.isLocal = route.IsLocal(r); c.hub.authorize != nil {
 		c.credential = c.hub.authorize(r)
 	}
 }

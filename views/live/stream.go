@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	mathrand "math/rand/v2"
 	"net/http"
@@ -16,11 +17,14 @@ import (
 	"time"
 )
 
+const maxFormBytes = 512 << 10
+
 // Stream serves the frames of weir.v1 as server-sent events, for those whom a proxy denies websockets.
 //
 // Subscriptions are parameters: either `sub`, once for each, with the JSON of a sub frame, or for a single one `topic`, `interval_ms`
 // and the parameters of its filter. The id of an event is the position of all subscriptions, so that a browser that comes back
-// resumes by Last-Event-ID.
+// resumes by Last-Event-ID. Parameters that are too long for an address can be the body of a POST, whose events
+// have no id.
 func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 	if !h.allowed(r) {
 		h.refuseStream(w, &Problem{Title: "Forbidden", Status: http.StatusForbidden,
@@ -32,6 +36,16 @@ func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Vary", "Origin")
 	}
 	e := &events{w: w, flush: http.NewResponseController(w), limits: &h.limits, at: map[string]position{}}
+	if r.Method == http.MethodPost {
+		form, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxFormBytes))
+		if err != nil {
+			h.refuseStream(w, &Problem{Title: "Bad request", Status: http.StatusBadRequest,
+				Detail: fmt.Sprintf("couldn't read the body; send a form of at most %d KiB", maxFormBytes>>10)})
+			return
+		}
+		r, e.at = r.Clone(r.Context()), nil
+		r.URL.RawQuery += "&" + string(form)
+	}
 	c := newConn(h, e, rand.Text(), addressOf(r))
 	c.captureCredentials(r)
 	if err := c.identify(tokenOf(r)); err != nil {
@@ -147,7 +161,7 @@ type events struct {
 	w      http.ResponseWriter
 	flush  *http.ResponseController
 	limits *Limits
-	at     map[string]position // by subscription
+	at     map[string]position // by subscription; nil if events have no id
 	buf    bytes.Buffer
 	over   atomic.Bool // the goodbye is written
 }
@@ -155,7 +169,7 @@ type events struct {
 func (e *events) write(frames []*frame) error {
 	e.buf.Reset()
 	for _, f := range frames {
-		if f.at.id != "" {
+		if f.at.id != "" && e.at != nil {
 			e.at[f.at.id] = f.at
 			e.buf.WriteString("id: ")
 			e.buf.WriteString(formatPositions(e.at))

@@ -149,7 +149,7 @@ func TestStreamsThatCannotBe(t *testing.T) {
 		"nothing":        {url.Values{"token": {"right"}}, nil, http.StatusUnprocessableEntity},
 		"no JSON":        {url.Values{"token": {"right"}, "sub": {"metrics/orders"}}, nil, http.StatusUnprocessableEntity},
 		"no number":      {url.Values{"token": {"right"}, "topic": {"metrics/orders"}, "interval_ms": {"fast"}}, nil, http.StatusUnprocessableEntity},
-		"more than most": {url.Values{"token": {"right"}, "sub": make([]string, 33)}, nil, http.StatusUnprocessableEntity},
+		"more than most": {url.Values{"token": {"right"}, "sub": make([]string, l.Subscriptions+1)}, nil, http.StatusUnprocessableEntity},
 	} {
 		if name == "more than most" {
 			for i := range tc.params["sub"] {

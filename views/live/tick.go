@@ -25,6 +25,7 @@ func (h *Hub) ticking(ctx context.Context) error {
 			h.watched()
 		}
 		panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
+		panics.Contain(h.log, panics.Live, func() { h.responses.tick(time.Now()) })
 		h.dropCohorts(now)
 	}
 	return nil
@@ -68,7 +69,8 @@ func (h *Hub) dropCohorts(now time.Time) {
 	defer h.mu.Unlock()
 	for _, c := range h.cohorts {
 		c.mu.Lock()
-		expired := len(c.subs) == 0 && now.Sub(c.idleSince) > h.limits.Linger
+		expired := len(c.subs)+c.joining == 0 && now.Sub(c.idleSince) > c.linger()
+		c.forgetSteps(now)
 		c.mu.Unlock()
 		if expired {
 			h.drop(c)
@@ -76,12 +78,25 @@ func (h *Hub) dropCohorts(now time.Time) {
 	}
 }
 
+// linger returns how long the cohort outlives its last subscriber. The caller must hold c.mu.
+func (c *cohort) linger() time.Duration {
+	switch {
+	case c.response == nil:
+		return c.hub.limits.Linger
+	case !c.loaded:
+		return 0 // its request would keep those of the client's next page waiting
+	}
+	return min(responseLinger, c.hub.limits.Linger)
+}
+
 // drop stops a cohort and removes it from the hub, unless it was already dropped. The caller must hold h.mu.
 func (h *Hub) drop(c *cohort) {
 	if h.cohorts[c.key] != c {
 		return
 	}
-	c.cancel()
+	if c.cancel(); c.response != nil {
+		h.responses.leave(c)
+	}
 	delete(h.cohorts, c.key)
 	if h.cohortsOf[c.client]--; h.cohortsOf[c.client] <= 0 {
 		delete(h.cohortsOf, c.client)

@@ -54,7 +54,7 @@ func (r *transcript) line(kind string, v any) {
 
 var (
 	sessions  = regexp.MustCompile(`"session":"[^"]*"`)
-	wallTimes = regexp.MustCompile(`"(server_time|as_of|caught_up_at)":"[^"]*"`)
+	wallTimes = regexp.MustCompile(`"(server_time|as_of|caught_up_at|outdated_since)":"[^"]*"`)
 	epochName = regexp.MustCompile(`"epoch":"([^"]*)"`)
 )
 
@@ -137,10 +137,11 @@ func (r *transcript) state(of map[string]held) { r.t.Helper(); r.line("state", o
 type held struct {
 	Seq  uint64                     `json:"seq"`
 	Rows map[string]json.RawMessage `json:"rows"`
+	Body any                        `json:"body,omitempty"` // of a followed route
 }
 
 func holding(seq uint64, rows map[string]string) held {
-	h := held{seq, map[string]json.RawMessage{}}
+	h := held{Seq: seq, Rows: map[string]json.RawMessage{}}
 	for key, row := range rows {
 		h.Rows[key] = json.RawMessage(row)
 	}
@@ -285,6 +286,7 @@ var transcripts = map[string]func(r *transcript){
 		r.hear("error")
 	},
 	"alerts":           alertsTranscript,
+	"response":         responseTranscript,
 	"orders-status":    topicsTranscript,
 	"1009-too-large":   endOf(func(c *ending) { c.raw(websocket.TextMessage, make([]byte, 20<<10)) }),
 	"1012-restart":     endOf(func(c *ending) { c.hello(); c.w.stop() }),
@@ -296,7 +298,7 @@ var transcripts = map[string]func(r *transcript){
 	"4408-no-hello":    endOf(func(*ending) {}, func(l *live.Limits) { l.HelloWithin = 50 * time.Millisecond }),
 	"4409-hello-twice": endOf(func(c *ending) { c.hello(); c.say(map[string]any{"type": "hello", "token": "right"}) }),
 	"4410-behind":      behindTranscript,
-	"4429-too-many":    endOf(func(c *ending) { c.hello(); c.flood() }),
+	"4429-too-many":    endOf(func(c *ending) { c.hello(); c.flood() }, slowFrames),
 	"4500-failed":      endOf(func(c *ending) { c.hello(); c.sub("a", "broken", map[string]any{}) }),
 }
 
@@ -315,8 +317,10 @@ func (c *ending) hello() {
 // raw sends what is no frame; it is not part of the transcript, which has only what a client can take an example by.
 func (c *ending) raw(kind int, data []byte) { _ = c.ws.WriteMessage(kind, data) }
 
-// floodFrames are too many even for a machine that takes half a minute to send them.
+// floodFrames are too many for slowFrames, even for a machine that takes half a minute to send them.
 const floodFrames = 1000
+
+func slowFrames(l *live.Limits) { l.FramesPerSecond = 20 }
 
 func (c *ending) flood() {
 	for range floodFrames {

@@ -10,7 +10,7 @@ import (
 
 // A writer sends what waits in pieces of at most this much, so that one write does not outlast its deadline on a slow line.
 const (
-	batchFrames = 32
+	batchFrames = 256
 	batchBytes  = 256 << 10
 )
 

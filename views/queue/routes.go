@@ -61,13 +61,14 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Cases != nil, alerts.NotHere)
 	route.Add(r, access.Viewer, route.Op{ID: "list-cases", Path: "GET /v1/cases", Tag: "cases", Queued: true,
+		Follows: route.OnAlerts | route.OnTimer,
 		Summary: "List cases, most money first", Errors: []int{503},
 		Description: "A case must match every filter. To match any of several values, separate them with commas or " +
 			"repeat the parameter. The first request starts joining the alerts; until that is done, the status " +
 			"is 503."}, s.listCases)
 	view := func(id, path, summary, description string) route.Op {
 		return route.Op{ID: id, Path: "GET /v1/cases/{id}" + path, Tag: "cases", Audit: access.ActionView,
-			Summary: summary, Description: description, Errors: []int{404, 503}}
+			Summary: summary, Description: description, Errors: []int{404, 503}, Follows: route.OnAlerts | route.OnTimer}
 	}
 	route.Add(r, access.Viewer, view("get-case", "", "Get a case with its members, orders, reasons and history",
 		"The id of a case that has merged into another returns that case."), s.getCase)

@@ -16,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/danielgtaylor/huma/v2/negotiation"
 
+	"weir/topology/access"
 	"weir/topology/window"
 	"weir/views/query"
 )
@@ -65,6 +66,9 @@ func (s *Server) answers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead || !strings.HasPrefix(r.URL.Path, "/v1/") {
 			next.ServeHTTP(w, r)
+			if d := s.routes[r.Pattern]; s.OnChange != nil && d.action != "" && d.minRole.Includes(access.Viewer) {
+				s.OnChange()
+			}
 			return
 		}
 		a := &answer{ResponseWriter: w, now: s.Now(), format: formatOf(r)}

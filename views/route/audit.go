@@ -106,7 +106,9 @@ func (s *Server) audited(w http.ResponseWriter, r *http.Request, who access.Iden
 		return
 	}
 	for _, d.About = range n.about {
-		if r.Method == http.MethodGet || action == access.ActionSearch || d.Outcome == access.Refused {
+		if call := followedCallOf(r); call != nil { // each subscriber gets a copy
+			call.records = append(call.records, d)
+		} else if r.Method == http.MethodGet || action == access.ActionSearch || d.Outcome == access.Refused {
 			s.Audit.NoteOnce(d)
 		} else {
 			s.Audit.Note(d)

@@ -11,6 +11,7 @@
 //	input.go        gives a handler the raw request; page.go has cursors
 //	mask.go         masks personal data in responses; privacy.go reveals the masks in requests
 //	answer.go       adds ETags and freshness; freshness.go says why an answer is stale
+//	follow.go       asks a route for live push, once for all users with the same view
 //	table.go        writes lists as CSV or NDJSON; cells.go formats their values
 //	problem.go      reports errors as RFC 9457 problems
 //	describe.go     completes the OpenAPI document

@@ -57,6 +57,11 @@ type Op struct {
 	Audit string
 	// Queued marks a query that may read many rows. Each client runs only a few at once.
 	Queued bool
+	// Follows says when live push asks a GET route again. By default, it does so every few seconds.
+	Follows Follows
+	// Clocks lists the response's fields that only tell the time, such as "as_of features.to". Live push sends them along
+	// with other changes. Those of meta needn't be listed.
+	Clocks string
 	// HasSecret keeps the request's values out of errors.
 	HasSecret bool
 	// MaxBody and BodyWithin replace the limits of 1 MiB and 5 seconds.
@@ -118,7 +123,7 @@ func (r Router) declare(minRole access.Role, op Op, response reflect.Type) huma.
 		Description: op.Description, DefaultStatus: op.Status, Errors: op.Errors, MaxBodyBytes: op.MaxBody,
 		BodyReadTimeout: op.BodyWithin, Extensions: map[string]any{roleExtension: minRole.String()}}
 	d := declared{minRole: minRole, isOperation: true, isQueued: op.Queued, hasSecret: op.HasSecret,
-		undeclared: s.masks.undeclared(response)}
+		undeclared: s.masks.undeclared(response), follows: op.Follows, clocks: strings.Fields(op.Clocks)}
 	if len(d.undeclared) > 0 {
 		d.minRole = s.Privacy.unmasked(minRole)
 	}

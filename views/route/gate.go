@@ -34,7 +34,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		minRole := s.leastRole(r)
-		who, err := s.SignIn.Identify(r)
+		who, err := s.identify(r)
 		if err == nil {
 			err = who.May(minRole)
 		}

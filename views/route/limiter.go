@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -48,7 +49,10 @@ func Requester(r *http.Request) string {
 // begin waits until the client has a free slot, and returns a function that releases it. It returns a 429 error if the
 // client has too many requests or the wait takes too long.
 func (u *clientLimiter) begin(r *http.Request) (done func(), err error) {
-	client := Requester(r)
+	return u.admit(r.Context(), Requester(r))
+}
+
+func (u *clientLimiter) admit(ctx context.Context, client string) (done func(), err error) {
 	c := u.enter(client)
 	if c == nil {
 		return nil, TryAgain(huma.Error429TooManyRequests(
@@ -62,8 +66,8 @@ func (u *clientLimiter) begin(r *http.Request) (done func(), err error) {
 	select {
 	case c.slots <- struct{}{}:
 		return func() { <-c.slots; u.leave(client) }, nil
-	case <-r.Context().Done():
-		err = r.Context().Err()
+	case <-ctx.Done():
+		err = ctx.Err()
 	case <-timeout.C:
 		err = TryAgain(huma.Error429TooManyRequests(
 			fmt.Sprintf("%d of your %s have been running for %s; try again when they finish", u.atOnce, u.of,
@@ -114,7 +118,7 @@ func (s *Server) limitQueries(next http.Handler) http.Handler {
 		switch {
 		case r.Pattern == PromPattern:
 			limiter = &s.promQueries
-		case !s.routes[r.Pattern].isQueued:
+		case !s.routes[r.Pattern].isQueued || followedCallOf(r) != nil: // see Followed.Admit
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -47,6 +47,8 @@ type Server struct {
 	// KafkaAway reports whether Kafka is unreachable, and StatusesLag whether orders have verdicts that their risk
 	// statuses don't show yet. Answers warn of both. Either may be nil.
 	KafkaAway, StatusesLag func() bool
+	// OnChange, if set, is called after a user's request that may have changed something. It must not block.
+	OnChange func()
 
 	mux                          *http.ServeMux
 	routes                       map[string]declared // by pattern
@@ -54,6 +56,7 @@ type Server struct {
 	exports                      map[reflect.Type]func(body any) *Table
 	replies                      replies
 	checks, queries, promQueries clientLimiter
+	follows                      clientLimiter // the first requests of subscriptions, before they enter queries
 }
 
 // declared is what a route has declared about itself.
@@ -64,6 +67,8 @@ type declared struct {
 	isOperation bool     // it is in the OpenAPI document
 	isQueued    bool
 	hasSecret   bool
+	follows     Follows
+	clocks      []string
 }
 
 // Handler returns the handler that serves the features' routes. It doesn't run their tasks.
@@ -73,6 +78,7 @@ func (s *Server) Handler(features ...Feature) http.Handler {
 	s.checks = clientLimiter{of: "checks", limit: checksAtOnce}
 	s.queries = clientLimiter{of: "queries", limit: s.QueriesPerClient, atOnce: queriesAtOnce}
 	s.promQueries = clientLimiter{of: "PromQL queries", limit: s.QueriesPerClient, atOnce: promAtOnce}
+	s.follows = clientLimiter{of: "subscriptions", atOnce: queriesAtOnce - 1} // leaves a slot for the client's requests
 	r := Router{server: s, api: s.newAPI()}
 	for _, f := range features {
 		for _, e := range f.Exports {

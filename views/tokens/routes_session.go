@@ -36,6 +36,7 @@ type sessionOutput struct {
 
 func (s *Routes) registerSession(r route.Router) {
 	route.Add(r, access.Anyone, route.Op{ID: "get-session", Path: "GET /v1/session", Tag: "access",
+		Follows: route.NotFollowed,
 		Summary: "Get the current session"}, s.getSession)
 	route.Add(r, access.Anyone, route.Op{ID: "start-session", Path: "POST /v1/session", Tag: "access",
 		Audit: access.ActionSignIn, Summary: "Sign in a browser with an API token", Errors: []int{401, 409},

@@ -20,6 +20,7 @@ type findingsOutput struct{ Body FindingList }
 
 func (s *Routes) registerFindings(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-findings", Path: "GET /v1/findings", Tag: "alerts", Queued: true,
+		Follows: route.OnAlerts | route.OnTimer,
 		Summary: "Sum up the open operations alerts by rule", Errors: []int{503},
 		Description: "An alert whose missing event has arrived, or is no longer expected, is resolved and doesn't " +
 			"count. To list a row's alerts, use GET /v1/alerts with rule, status=open,acknowledged and " +

@@ -62,19 +62,23 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Alerts != nil, NotHere)
 	route.Add(r, access.Viewer, route.Op{ID: "list-alerts", Path: "GET /v1/alerts", Tag: "alerts", Queued: true,
+		Follows: route.OnAlerts | route.OnTimer,
 		Summary: "List alerts, highest priority first", Errors: []int{422, 503},
 		Description: "An alert must match every filter. To match any of several values, separate them with commas or " +
 			"repeat the parameter. facets counts the matches by value, ignoring each facet's own filter. For the " +
 			"next page, pass next as cursor, with the same filters and sort."}, s.listAlerts)
 	route.Add(r, access.Viewer, route.Op{ID: "hourly-alerts", Path: "GET /v1/alerts/hourly", Tag: "alerts",
+		Clocks: "from",
 		Queued: true, Summary: "Count new alerts per rule and hour", Errors: []int{422, 503}}, s.hourlyAlerts)
 	route.Add(r, access.Viewer, route.Op{ID: "get-alert", Path: "GET /v1/alerts/{id}", Tag: "alerts",
-		Audit: access.ActionView, Summary: "Get an alert with its explanation, history and the entity's other alerts",
+		Follows: route.OnAlerts | route.OnTimer,
+		Audit:   access.ActionView, Summary: "Get an alert with its explanation, history and the entity's other alerts",
 		Errors: []int{404, 503},
 		Description: "Former ids of the alert also work. The ETag starts with the alert's revision; send it as " +
 			"If-Match with a decision."}, s.getAlert)
 	route.Add(r, access.Viewer, route.Op{ID: "related-alerts", Path: "GET /v1/alerts/{id}/related", Tag: "alerts",
-		Audit: access.ActionView, Summary: "List alerts related through shared entities or orders",
+		Follows: route.OnAlerts | route.OnTimer,
+		Audit:   access.ActionView, Summary: "List alerts related through shared entities or orders",
 		Errors: []int{404, 422, 503},
 		Description: "Finds the customers, cards, addresses, devices and IP addresses of the alert's newest orders, " +
 			"and returns the alerts about them."}, s.relatedAlerts)

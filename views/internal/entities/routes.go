@@ -54,6 +54,7 @@ var masks = []route.Mask{
 
 func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "get-entity", Path: "GET /v1/entities/{kind}/{id}", Tag: "entities",
+		Follows: route.OnAlerts | route.OnTimer, Clocks: "at features.from features.to",
 		Audit:   access.ActionView,
 		Summary: "Get an entity, such as a card or address, with its features, recent events and alerts",
 		Errors:  []int{404, 503}}, s.getEntity)
@@ -65,6 +66,7 @@ func (s *Routes) routes(r route.Router) {
 	s.registerEntityLinks(r)
 	s.registerTimeline(r)
 	route.Add(r, access.Viewer, route.Op{ID: "get-customer", Path: "GET /v1/customers/{id}", Tag: "entities",
+		Follows: route.OnOrders | route.OnAlerts | route.OnTimer, Clocks: "features.from features.to",
 		Audit: access.ActionView, Summary: "Get a customer with their recent orders, features and alerts",
 		Errors: []int{404, 503}}, s.getCustomer)
 }

@@ -67,7 +67,8 @@ var masks = []route.Mask{
 
 func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "get-order", Path: "GET /v1/orders/{id}", Tag: "orders",
-		Audit: access.ActionView, Summary: "Get an order with its state and event timeline", Errors: []int{404, 503}},
+		Follows: route.OnOrders | route.OnAlerts | route.OnTimer,
+		Audit:   access.ActionView, Summary: "Get an order with its state and event timeline", Errors: []int{404, 503}},
 		s.getOrder)
 	s.registerOrderList(r)
 }

@@ -19,14 +19,16 @@ func (s *Routes) registerFacts(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-facts", Path: "GET /v1/facts", Tag: "metrics",
 		Summary: "List the tables, fields and figures that questions can use", Errors: []int{503}}, s.listFacts)
 	route.Add(r, access.Viewer, route.Op{ID: "query-facts", Path: "GET /v1/facts/{table}", Tag: "metrics",
-		Queued: true, Summary: "Filter, group and sort orders, items or events", Errors: []int{404, 422, 503},
+		Follows: route.OnOrders,
+		Queued:  true, Summary: "Filter, group and sort orders, items or events", Errors: []int{404, 422, 503},
 		Description: "Money is grouped by currency unless it is converted. A query that needs too much memory or time " +
 			"gets a 422 that says how to narrow it."}, s.queryFacts)
 	route.Add(r, access.Viewer, route.Op{ID: "propose-metric", Path: "GET /v1/metrics/{name}/definition",
 		Tag: "metrics", Summary: "Get the definition that turns a question into a streaming metric",
 		Errors: []int{404, 422}}, s.proposeMetric)
 	route.Add(r, access.Viewer, route.Op{ID: "explain-change", Path: "GET /v1/metrics/{name}/why", Tag: "metrics",
-		Queued: true, Summary: "Explain how a figure changed between two periods", Errors: []int{404, 422, 503}},
+		Follows: route.OnOrders,
+		Queued:  true, Summary: "Explain how a figure changed between two periods", Errors: []int{404, 422, 503}},
 		s.explainChange)
 }
 

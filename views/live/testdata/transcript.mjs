@@ -94,6 +94,7 @@ function play(file) {
         const user = users.get(id)
         assert.equal(user.seq, want.seq, `${at}: ${id}`)
         assert.deepEqual(Object.fromEntries(user.rows), want.rows, `${at}: ${id}`)
+        assert.deepEqual(user.body, want.body ?? null, `${at}: ${id}`)
       }
     }
   }

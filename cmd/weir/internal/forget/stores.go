@@ -39,7 +39,7 @@ var stores = []store{
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/queue.packed
-		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/learning.results
+		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/live.responses views/learning.results
 		views.Facts views/internal/facts/store views/verdict/push.alerted views/verdict/push.Recorder
 		views/internal/linkkeys cmd/weir/internal/register views/verdict/push.Probe views.linkWatch`},
 	{fate: transient,
@@ -58,6 +58,7 @@ var stores = []store{
 		views/internal/questions.overviewCache views.linkPace
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/ledger.queriedCounts
+		views/live.batches views/live.meter
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
 		views/webhook.turnstile cmd/weir/internal/settings views/tokens.Invitation

@@ -22,6 +22,7 @@ import (
 	"weir/topology"
 	"weir/topology/access"
 	"weir/topology/engine"
+	"weir/topology/table"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/checkout"
@@ -254,7 +255,7 @@ func (w *wiring) serveBooks() {
 // serveFindings adds cases, incidents and coverage, and what follows from analysts' decisions.
 func (w *wiring) serveFindings() {
 	cfg, deps, served, tables := w.cfg, w.deps, w.served, w.tables
-	served.Cases = newQueue(deps, tables, served.Catalogue, w.hub.AlertsChanged)
+	served.Cases = newQueue(deps, tables, served.Catalogue, func() { w.hub.AlertsChanged(); w.hub.FindingsChanged() })
 	served.Triage = newTriage(cfg, deps, tables.Alerts, w.status)
 	served.Commands = &commands{cfg.Kafka, w.kafka, cfg.Names().In(topology.Commands), commandsWithin}
 	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
@@ -337,5 +338,6 @@ func newHub(cfg *configs.Config, served *api.Deps, tables *views.Views, hurry *e
 	tables.Metrics.Subscribe(hub)
 	tables.Orders.Subscribe(hub.Orders())
 	tables.Alerts.Subscribe(hub.AlertsChanged)
+	tables.Alerts.Observe(func(string, *table.Case) { hub.FindingsChanged() })
 	return hub
 }

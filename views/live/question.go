@@ -1,0 +1,237 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"weir/topology/retry"
+	"weir/views/internal/tasks"
+	"weir/views/panics"
+	"weir/views/route"
+)
+
+const (
+	askWithin = time.Minute
+	// A question on a timer is asked as long after its last turn as it had been unchanged by then, within these limits.
+	// They are less than whole seconds, because the hub's tick jitters.
+	minPoll, maxPoll = 900 * time.Millisecond, 4900 * time.Millisecond
+	// echoAfter is when any other is asked once more after a change, because caches and indexes trail their tables.
+	echoAfter = 1500 * time.Millisecond
+	// lateAfter is how far an answer may trail its data before clients are told.
+	lateAfter = 3 * time.Second
+	// keepFailedFor limits how long the last body is shown while the route fails. It may have an erased id.
+	keepFailedFor = 10 * time.Minute
+
+	maxResponseBytes = 8 << 20
+	maxHeldBytes     = 128 << 20 // in all responses
+)
+
+// question is one followed request, for all its cohorts. responses.mu guards the fields after the blank line.
+type question struct {
+	key        string
+	request    *route.Followed
+	shape      shape
+	isRelative bool   // its range moves with the time
+	owner      string // the client whose share of the budget it uses
+	wake       chan struct{}
+	cancel     context.CancelFunc
+
+	cohorts map[*cohort]struct{}
+	asker   route.Client // in whose queue the first request waits
+	answer  *answer      // nil until there is one
+
+	dueSince    time.Time // zero unless it has to be asked
+	behindSince time.Time // the answer lacks changes from then on; zero if it is current
+	changedAt   time.Time // of its data, as far as that is known
+	askedAt     time.Time
+	answeredAt  time.Time
+	watermark   time.Time // when it was asked
+	isAsking    bool
+	readsFacts  bool
+	cost        time.Duration // of the last refresh
+	credit      time.Duration // it rests while this is negative
+	isSlowed    bool          // it was late, and had to rest again
+}
+
+// mark notes that the answer may be out of date.
+func (q *question) mark(now time.Time) {
+	if q.dueSince.IsZero() {
+		q.dueSince = now
+	}
+	if q.behindSince.IsZero() {
+		q.behindSince = now
+	}
+	tasks.Wake(q.wake)
+}
+
+// reads reports whether the last answer came from a source. A figure may come from the metrics or the facts, and
+// following both would ask it twice for each order.
+func (q *question) reads(source route.Follows) bool {
+	const both = route.OnMetrics | route.OnOrders
+	if q.request.Follows&both != both || source&both == 0 || q.answer == nil {
+		return true
+	}
+	return q.readsFacts == (source == route.OnOrders)
+}
+
+// isDue reports whether time alone requires asking again.
+func (q *question) isDue(now, watermark time.Time) bool {
+	age := now.Sub(q.askedAt)
+	if q.request.Follows&route.OnTimer != 0 || q.answer.isUnsettled {
+		return age >= min(max(q.askedAt.Sub(q.changedAt), minPoll), maxPoll)
+	}
+	if echo := q.changedAt.Add(echoAfter); q.askedAt.Before(echo) && !now.Before(echo) {
+		return true
+	}
+	step := time.Minute
+	if q.readsFacts && !q.isRelative { // scans are costly, and only the end of an open range moves
+		step = quarterHour
+	}
+	return !watermark.Truncate(step).Equal(q.watermark.Truncate(step)) || age > step+maxPoll
+}
+
+// outdatedSince returns the time that subscribers are told their data is from, or zero if it counts as current. A
+// question that has been slowed down stays outdated after a refresh, until its data is seen to rest. Otherwise it would
+// flicker.
+func (q *question) outdatedSince(now time.Time) time.Time {
+	switch isBehind := !q.behindSince.IsZero(); {
+	case q.answer.rows == nil:
+		return time.Time{}
+	case isBehind && (q.isSlowed || isPassing(q.answer.status) || now.Sub(q.behindSince) > lateAfter):
+		return q.behindSince.UTC()
+	case q.isSlowed && now.Sub(q.answeredAt) < lateAfter:
+		return q.askedAt.UTC()
+	}
+	return time.Time{}
+}
+
+// follow answers a question until ctx ends. The first request waits in its client's queue, like a GET. The others are
+// paid from the budget.
+func (r *responses) follow(ctx context.Context, q *question) {
+	for !r.askFirst(ctx, q) {
+		if !retry.Pause(ctx, time.Second) {
+			return
+		}
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-q.wake:
+		}
+		r.mu.Lock()
+		mayAsk, isCostly := !q.dueSince.IsZero() && q.credit >= 0, q.cost > r.cheap.heldFor
+		r.mu.Unlock()
+		switch {
+		case mayAsk && isCostly:
+			r.ask(ctx, q, r.costly)
+		case mayAsk:
+			r.refreshing.Add(1)
+			r.ask(ctx, q, r.cheap)
+			r.refreshing.Add(-1)
+		}
+	}
+}
+
+func (r *responses) askFirst(ctx context.Context, q *question) bool {
+	r.mu.Lock()
+	asker := q.asker
+	r.mu.Unlock()
+	done, err := q.request.Admit(ctx, asker)
+	if err != nil { // others may share the question, so they don't get this client's 429
+		return false
+	}
+	defer done()
+	r.ask(ctx, q, nil)
+	return true
+}
+
+// ask runs the request, and hands its answer to the cohorts. Without a lane, it isn't charged.
+func (r *responses) ask(ctx context.Context, q *question, in *lane) {
+	m := &meter{lane: in, ended: ctx.Done()}
+	m.resume()
+	r.mu.Lock()
+	last, askedAt := q.answer, time.Now()
+	q.dueSince, q.askedAt, q.watermark, q.isAsking = time.Time{}, askedAt, r.watermark, true
+	r.mu.Unlock()
+
+	var next *answer
+	if panics.Contain(r.hub.log, panics.Live, func() {
+		ctx, cancel := context.WithTimeout(tasks.OnWait(ctx, m.wait), askWithin)
+		defer cancel()
+		next = nextAnswer(last, q.request.Ask(ctx), q.shape, q.request.Clocks, askedAt)
+	}) {
+		next = failedAnswer(last, withProblem(route.Response{Audit: new(route.Audit)}, http.StatusInternalServerError,
+			"internal server error; see the server log for details"))
+	}
+	worked, hasWaited := m.finish()
+	r.hub.stats.refresh.Observe(worked.Seconds())
+	if isPassing(next.status) {
+		r.hub.stats.failures.Inc()
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if ctx.Err() != nil {
+		return
+	}
+	now := time.Now()
+	if in != nil {
+		q.cost, q.credit = worked, q.credit-worked
+	}
+	q.isAsking, q.answeredAt, q.readsFacts = false, now, hasWaited
+	q.isSlowed = q.credit < 0 && last != nil && !q.answer.state.OutdatedSince.IsZero()
+	next = r.limit(q, next, now)
+	if last != nil && next.sum != last.sum && (q.request.Follows&route.OnTimer != 0 || next.isUnsettled) {
+		q.changedAt = now
+	}
+	if !next.isPartial && !isPassing(next.status) || next.rows == nil {
+		q.behindSince = q.dueSince
+	}
+	r.show(q, next, now)
+}
+
+// limit replaces an answer that the server mustn't keep. One client gets no more memory than it leaves to the others.
+func (r *responses) limit(q *question, a *answer, now time.Time) *answer {
+	growth := a.bytes
+	if q.answer != nil {
+		growth -= q.answer.bytes
+	}
+	failed := route.Response{Status: a.status, Body: a.state.Error, Audit: a.audit}
+	switch {
+	case a.bytes > maxResponseBytes:
+		failed = withProblem(failed, http.StatusUnprocessableEntity, fmt.Sprintf("a followed response can have at most "+
+			"%d MiB; use a shorter range, a filter or a lower limit", maxResponseBytes>>20))
+	case growth > 0 && r.bytesOf[q.owner]+growth > maxHeldBytes-r.bytes-growth:
+		failed = withProblem(failed, http.StatusTooManyRequests, "the followed responses take too much memory; "+
+			"follow fewer or smaller ones")
+	case !isPassing(a.status) || a.rows == nil || now.Sub(q.behindSince) < keepFailedFor:
+		return a
+	}
+	if q.answer != nil && q.answer.rows == nil {
+		return failedAnswer(q.answer, failed)
+	}
+	return failedAnswer(nil, failed)
+}
+
+// show makes an answer the question's, says whether it is outdated, and wakes the cohorts if anything is new. The
+// caller holds r.mu.
+func (r *responses) show(q *question, a *answer, now time.Time) {
+	last := q.answer
+	if last != nil {
+		r.hold(q.owner, -last.bytes)
+	}
+	r.hold(q.owner, a.bytes)
+	q.answer = a
+	if since := q.outdatedSince(now); !since.Equal(a.state.OutdatedSince) {
+		q.answer = new(*a)
+		q.answer.state.OutdatedSince = since
+	}
+	if q.answer != last {
+		for c := range q.cohorts {
+			c.nudge()
+		}
+	}
+}
