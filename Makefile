@@ -25,7 +25,7 @@ VERSION     ?= $(or $(shell git describe --tags --match 'v[0-9]*' 2> /dev/null |
 UNTAGGED     = $(shell TZ=UTC git show -s --date=format-local:%Y%m%d%H%M%S --abbrev=12 --format=0.0.0-%cd-%h)
 # What the tiers of tests do with few events or requests, and `make exact` with all of them.
 SAMPLED     := GeneratedWebhooksAddUp|RealEvents|BadInput|EventsOfExpiredOrders|TheAPIIsAsDescribed|PresetsReachTheDashboard
-SAMPLED     := $(SAMPLED)|WebhooksInTopicsAddUp
+SAMPLED     := $(SAMPLED)|WebhooksInTopicsAddUp|AskedAfresh
 # All scenario files; a number greater than 0 plays each under so many more schedules of crashes.
 SCENARIOS   := WEIR_TEST_SEEDS=$${WEIR_TEST_SEEDS:-0}
 

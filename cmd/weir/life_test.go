@@ -3,11 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"testing"
 
 	"weir/cmd/weir/internal/testkit/lifetest"
+	"weir/topology/testkit/exact"
 	"weir/topology/testkit/tier"
 )
 
@@ -74,6 +76,19 @@ func TestEachFaultShowsEverywhereUntilItsRepair(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	lifetest.Play(t, "testdata/life/faults", lifetest.OwnEvents, runInLife)
+}
+
+// `make exact` runs many more seeds.
+func TestASubscriptionEqualsTheSameQuestionAskedAfresh(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	for seed := range uint64(max(1, exact.Events(t, 1)/10_000)) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			lifetest.PlayAtRandom(t, seed, 28, runInLife)
+		})
+	}
 }
 
 func runInLife(ctx context.Context, in lifetest.Surroundings, args []string) error {

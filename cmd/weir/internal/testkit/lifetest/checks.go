@@ -26,6 +26,7 @@ func (l *life) check() {
 		l.checkBooks()
 		l.checkAlerts()
 	}
+	l.checkWall()
 	l.checkFacts()
 	l.checkCancelledSales()
 	l.checkIncidents()

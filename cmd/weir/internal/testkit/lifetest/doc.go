@@ -6,6 +6,7 @@
 //	steps.go        the steps that scenarios can take
 //	checks.go       what must hold after each step
 //	facts.go        checks the store of facts against the metrics
+//	wall.go         checks that subscriptions equal requests, also after random steps
 //	fraud.go        the steps that follow single orders, from checkout to chargeback
 //	risk.go         checks that all routes agree on those orders
 //	holds.go        likewise for the holds webhook

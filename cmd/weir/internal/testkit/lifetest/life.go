@@ -14,6 +14,7 @@ import (
 	"weir/topology/broker"
 	"weir/topology/statefile"
 	"weir/topology/testkit/tier"
+	"weir/views/live/livetest"
 )
 
 // Command runs one of weir's commands in this process, until it is done or ctx ends.
@@ -59,6 +60,7 @@ type life struct {
 
 	keys  *keys // nil unless weir reads the providers with keys
 	pager *pager
+	wall  *livetest.Client // nil unless a wall screen is open
 }
 
 type period struct{ from, to time.Time }
@@ -80,6 +82,7 @@ func Play(t *testing.T, file, setup string, command Command) {
 			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, owner: owner, pager: pager, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
+		defer l.closeWall()
 		for i, line := range strings.Split(string(text), "\n") {
 			line, _, _ = strings.Cut(line, "#")
 			if line = strings.TrimSpace(line); line == "" {

@@ -32,6 +32,7 @@ var steps = map[string]func(l *life, rest string){
 	"event time gets ahead by": (*life).getAhead,
 	"each task panics":         (*life).panicEachTask,
 	"each part breaks":         (*life).breakEachPart,
+	"a wall screen is open":    (*life).openWall,
 	"days pass:":               (*life).skipDays,
 
 	"the shop takes holds by webhook": (*life).takeHolds,
