@@ -385,6 +385,7 @@ type Shop struct {
 	BaseCurrency string `json:"base_currency" doc:"the currency of converted totals: enrich.base_currency if there are exchange rates, or else the one with the most orders. Empty if there is neither"`
 	Rates        bool   `json:"rates" doc:"exchange rates are configured"`
 	Payments     bool   `json:"payments" doc:"false while the shop has sent no payments"`
+	ImportsOnly  bool   `json:"imports_only,omitempty" doc:"orders were imported, and no live event has arrived yet"`
 }
 
 type shopOutput struct{ Body Shop }
@@ -403,6 +404,8 @@ func (s *Routes) getShop(context.Context, *struct{}) (*shopOutput, error) {
 	if err != nil {
 		return nil, s.Problem(err)
 	}
+	imports := s.Metrics.Progress().Imports
 	return &shopOutput{Shop{TimeZone: s.Catalogue.CurrentShop().Location().String(), BaseCurrency: exchange.Base,
-		Rates: exchange.Rate != nil, Payments: payments}}, nil
+		Rates: exchange.Rate != nil, Payments: payments,
+		ImportsOnly: imports != nil && imports.LiveMs == 0}}, nil
 }
