@@ -143,13 +143,16 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("dollars apart from euros", tileOf("Money captured"), "$420.00")
 	p.until("the choice in the address", `new URLSearchParams(location.search).get('currency')`, "USD")
 
-	p.eval(`[...document.querySelectorAll('.seg button')].find(b => b.textContent.startsWith('Pause')).click()`)
+	p.press("p")
+	p.until("the pause", `document.querySelector('.fresh').textContent.split('·')[0]`, "Paused")
 	put("revenue", 0, 1, 1_00, "card", "us", "US", "USD")
-	p.until("held updates", `/· [1-9]\d* updates pending/.test(document.querySelector('.seg').textContent)`, "true")
+	other := p.open(s.url+"/overview?currency=USD", 1280, 900)
+	other.until("the change in another tab", tileOf("Money captured"), "$421.00")
 	if got := p.eval(tileOf("Money captured")); got != "$420.00" {
 		t.Errorf("a paused page moved on to %s", got)
 	}
-	p.eval(`[...document.querySelectorAll('.seg button')].find(b => b.textContent.startsWith('Live')).click()`)
+	p.click(".fresh")
+	p.click("text=Resume updates")
 	p.until("what was held", tileOf("Money captured"), "$421.00")
 
 	db.Present(6)
@@ -192,6 +195,14 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	p.until("the first order", tileOf("Money captured"), "€8.00")
 	p.until("a live shop", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.noErrors()
+
+	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli()})
+	p.visit(s.url + "/overview")
+	p.until("only an import", `document.querySelector('.fresh')?.textContent`, "Imported data· no live orders")
+	p.visit(s.url + "/")
+	p.until("its Home", `document.querySelector('h1')?.textContent`, "No live orders yet")
+	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli(), LiveMs: now.UnixMilli()})
+	p.until("a live event", `document.querySelector('h1').textContent`, "Everything is normal")
 }
 
 // A shop in which nothing happens is told from one that is not counted: the newest row is as old in both.
@@ -228,7 +239,8 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 		p.until(is.what+": the mark", filled, is.filled)
 		p.until(is.what+": the panels", `(n => n ? 'some' : '0')(`+strips+`)`, is.strips)
 		p.eval(`document.querySelector('.fresh').click()`)
-		p.until(is.what+": why", `document.querySelector('dialog[open] .form > p.muted')?.textContent ?? ''`, is.says)
+		p.until(is.what+": why", `(d => d && (d.querySelector('.form > p.muted')?.textContent ?? ''))(
+			document.querySelector('dialog[open]'))`, is.says)
 		p.eval(`document.querySelector('dialog[open]').close()`)
 		p.mustFit()
 	}

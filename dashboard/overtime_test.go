@@ -62,9 +62,11 @@ func TestBrowserZoomsAllCharts(t *testing.T) {
 	p.noErrors()
 }
 
-// holdable lets a test hold back what the server pushes: while window.held is a list, messages wait in it.
+// holdable lets a test hold back what the server sends: while window.held is a list, pushes and requests wait in it.
 const holdable = `const m = Object.getOwnPropertyDescriptor(WebSocket.prototype, 'onmessage')
-Object.defineProperty(WebSocket.prototype, 'onmessage', { ...m, set(f) { m.set.call(this, f && (e => window.held ? window.held.push(() => f(e)) : f(e))) } })`
+Object.defineProperty(WebSocket.prototype, 'onmessage', { ...m, set(f) { m.set.call(this, f && (e => window.held ? window.held.push(() => f(e)) : f(e))) } })
+const send = fetch
+window.fetch = (...r) => window.held ? new Promise(go => window.held.push(go)).then(() => send(...r)) : send(...r)`
 
 func TestBrowserWalksChartsByKeys(t *testing.T) {
 	s, _ := openShop(t)
@@ -181,7 +183,7 @@ func TestBrowserTellsTimesOfItsOwnZone(t *testing.T) {
 	p := startBrowser(t).inZone("Australia/Darwin").open(s.url+"/overview?range=1h", 1280, 900)
 	p.until("UTC", `document.querySelector('.head p').textContent`, "Mar 11, 2025 11:31–12:30 UTC, compared with a week earlier")
 	p.eval(`document.querySelector('.fresh').click()`)
-	p.eval(`[...document.querySelectorAll('dialog button')].find(b => b.textContent === 'Local').click()`)
+	p.click(`dialog button:text-is("Local")`)
 	p.until("the zone of the browser", `document.querySelector('.head p').textContent`,
 		"Mar 11, 2025 21:01–22:00 Australia/Darwin, compared with a week earlier")
 	p.until("the choice in the address", address("tz"), "local")

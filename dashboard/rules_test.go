@@ -128,7 +128,8 @@ func TestBrowserEditsARule(t *testing.T) {
 	p.eval(`window.asked = ''; history.back()`)
 	p.until("the same question on the way back of the browser", `location.pathname + ': ' + window.asked`, stays)
 	p.eval(`document.querySelector('.fresh').click()`)
-	p.eval(`[...document.querySelectorAll('dialog button')].find(b => b.textContent === 'Local').click(); document.querySelector('dialog').close()`)
+	p.click(`dialog button:text-is("Local")`)
+	p.eval(`document.querySelector('dialog').close()`)
 	p.eval(`[...document.querySelectorAll('button')].find(b => b.textContent === 'Edit').click()`)
 	const typed = `String(document.querySelector('textarea')?.value.includes('>= 3'))`
 	p.until("the edit, with times of another zone", typed, "true")

@@ -28,15 +28,14 @@ func TestStorybookIsRecorded(t *testing.T) {
 		t.Fatal(err)
 	}
 	var canned struct {
-		Pages        []struct{ Name, Path string }
-		Rest, Frames map[string]json.RawMessage
+		Pages []struct{ Name, Path string }
+		Rest  map[string]json.RawMessage
 	}
 	if err := json.Unmarshal(text, &canned); err != nil {
 		t.Fatal(err)
 	}
-	if len(canned.Pages) < 8 || len(canned.Rest) < 15 || len(canned.Frames) < 10 {
-		t.Errorf("%d pages, %d answers, %d frames: record it again with make storybook", len(canned.Pages),
-			len(canned.Rest), len(canned.Frames))
+	if len(canned.Pages) < 8 || len(canned.Rest) < 25 {
+		t.Errorf("%d pages, %d answers: record it again with make storybook", len(canned.Pages), len(canned.Rest))
 	}
 	if m := regexp.MustCompile(`"/(?:tmp|home|root|work)/[^"]*"|127\.0\.0\.1:\d+`).Find(text); m != nil {
 		t.Errorf("it tells %s of the machine it was recorded on", m)

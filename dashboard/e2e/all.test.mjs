@@ -24,6 +24,7 @@ import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
 import { places } from './places.mjs'
 import { questions } from './questions.mjs'
+import { recovery } from './recovery.mjs'
 import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
 import { setup } from './setup.mjs'
@@ -35,8 +36,11 @@ import { work } from './work.mjs'
 let browser, shop
 const at = () => ({ browser, shop })
 
+/** WEIR_ONLY=live,casePage runs only the tests that those functions declare. */
+const only = process.env.WEIR_ONLY?.split(',')
+
 /** Declares tests that run one after the other. */
-const inOrder = (...files) => files.forEach(declare => declare(at))
+const inOrder = (...files) => files.filter(({ name }) => only?.includes(name) ?? true).map(declare => declare(at))
 
 // The lanes run side by side, because much of a test's time is waiting for event time or a scheduled task.
 describe('the dashboard', { concurrency: true }, () => {
@@ -44,13 +48,13 @@ describe('the dashboard', { concurrency: true }, () => {
   after(() => browser?.close())
 
   describe('on the shared shop', { concurrency: 1 }, () => {
-    before(async () => { shop = await Shop.open() })
+    const declared = inOrder(look, places, today, money, cases, work, explore, guards, monitors, links, lists, newRule,
+      orders, find, decisions, recovery, live, casePage)
+    if (declared.length) before(async () => { shop = await Shop.open() })
     after(() => shop?.close())
-    inOrder(look, places, today, money, cases, work, explore, guards, monitors, links, lists, newRule, orders, find,
-      decisions, live, casePage)
   })
   // Each of the other tests starts its own weir.
-  describe('on new shops', { concurrency: 1 }, () => inOrder(setup, connections, reports, figures, storybook))
-  describe('on imported and replayed orders', { concurrency: 1 }, () => inOrder(importing, risk, questions, learn))
-  describe('on the demo and a long history', { concurrency: 1 }, () => inOrder(demo, hour, history))
+  describe('on new shops', { concurrency: 1 }, () => void inOrder(setup, connections, reports, figures, storybook))
+  describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
+  describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history))
 })

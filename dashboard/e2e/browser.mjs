@@ -56,6 +56,34 @@ export async function openIn(context, url) {
 
 function wrong(page, what) { if (!page.serverAway) page.wrong.push(what) }
 
+/** Runs in a page. It holds back the subscriptions that match a pattern, or releases them. */
+function holdPushes([pattern, isHeld]) {
+  const holds = window.holds ??= { patterns: new Set(), frames: [], send: WebSocket.prototype.send }
+  holds.patterns[isHeld ? 'add' : 'delete'](pattern)
+  WebSocket.prototype.send = function (text) {
+    const { type, id, topic, filter = {} } = JSON.parse(text)
+    const search = Object.entries(filter).flatMap(([name, values]) => [values].flat().map(value => `${name}=${value}`))
+    const path = topic + (search.length ? '?' + search.join('&') : '')
+    holds.frames = holds.frames.filter(frame => frame.id !== id)
+    if (type === 'sub' && [...holds.patterns].some(one => new RegExp(one).test(path)))
+      holds.frames.push({ id, send: () => this.readyState === 1 && this.send(text) })
+    else holds.send.call(this, text)
+  }
+  for (const frame of holds.frames.splice(0)) frame.send()
+}
+
+/** Works like page.route, and keeps pushes from replacing the response. Returns a function that ends both. */
+export async function mock(page, glob, handler) {
+  const pattern = glob.replaceAll('?', '\\?').replace(/\*+/g, '.*') + '$'
+  const hold = async isHeld => {
+    await page.addInitScript(holdPushes, [pattern, isHeld])
+    await page.evaluate(holdPushes, [pattern, isHeld])
+  }
+  await hold(true)
+  await page.route(glob, handler)
+  return () => page.unroute(glob).then(() => hold(false))
+}
+
 /** Closes the page, with its profile if no other page is open there; nothing may have gone wrong in it. */
 export async function close(page) {
   const context = page.context()

@@ -3,7 +3,7 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { close, openIn, profile, shows, text, tile } from './browser.mjs'
+import { close, mock, openIn, profile, shows, text, tile } from './browser.mjs'
 import { navigate } from './pages.mjs'
 import { PASSWORD, mailServer } from './setup.mjs'
 import { Shop, until } from './shop.mjs'
@@ -131,9 +131,12 @@ export function figures(context) {
     wall.on('request', r => asked.push(r.url()))
 
     await t.test('Sales follow a sale, and the wall recovers from a cut-off response', async () => {
-      await wall.route(SALES, route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }), { times: 1 })
+      const release = await mock(wall, '**/total_sales?window=all*&normal*',
+        route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }))
       await wall.goto(shop.url + '/?wall=1')
       await shows(wall, 'the failure', text('.today-verdict'), /Sales: couldn’t refresh/)
+      await shows(wall, 'the wall’s state', text('.today-wall .fresh'), 'Incomplete')
+      await release()
       await shows(page, 'Sales before the last sale', text('.today-facts dd'), '€365.00')
       await send(LAST_SALE)
       for (const one of [page, wall]) {
@@ -240,8 +243,11 @@ export function figures(context) {
       await shows(page, 'the timeline', text('.lanes'), /dhl · s-1 · 1 × Coat.*€10\.00.*1 × Socks/)
     })
 
-    await t.test('Sales aren’t asked for while nothing moves', () => until('only Orders are polled', async () =>
-      asked.slice(asked.findLastIndex(url => SALES.test(url))).filter(url => ORDERS.test(url)).length >= 2))
+    await t.test('the wall has asked for each figure only once', () => {
+      const figures = asked.filter(url => SALES.test(url) || ORDERS.test(url))
+      assert.deepEqual(figures, [...new Set(figures)])
+      assert.ok(figures.length >= 2)
+    })
     await close(wall)
     await close(page)
   })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
-import { accessible, close, open, shows, text } from './browser.mjs'
+import { accessible, close, mock, open, shows, text } from './browser.mjs'
 import { drawn, openTab } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 
@@ -146,7 +146,7 @@ export const history = at =>
       const page = await open(at().browser)
       let scans = 0
       await page.clock.install()
-      await page.route('**/v1/metrics/net_sales?*', async route => {
+      await mock(page, '**/v1/metrics/net_sales?*', async route => {
         scans++
         await route.fulfill({ json: { ...(await (await route.fetch()).json()), warnings: ['Some are missing.'] } })
       })
@@ -154,10 +154,8 @@ export const history = at =>
       await shows(page, 'the warning', text('.metric-caveats'), 'Some are missing.')
       await drawn(page)
       const first = scans
-      await Promise.all([
-        page.waitForResponse('**/v1/metrics').then(r => r.finished()),
-        page.clock.fastForward('15:00'),
-      ])
+      await page.clock.fastForward('15:00')
+      await page.waitForSelector('.as-of') // the page has noticed the time
       const [file] = await Promise.all([
         page.waitForEvent('download'),
         page.click('[aria-label="Save Over time as CSV"]'),

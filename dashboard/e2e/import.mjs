@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { accessible, close, fits, open, shows, text, tile } from './browser.mjs'
+import { accessible, close, fits, mock, open, shows, text, tile } from './browser.mjs'
 import { up } from './demo.mjs'
 
 // Three orders in four lines. The dates could be read either way, and there is no currency.
@@ -173,8 +173,9 @@ async function cancels(page, url) {
   const saved = await fetch(url + '/v1/imports/aaaaaaaa',
     { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(record) })
   assert.ok(saved.ok, await saved.text())
-  await page.route(`**${path}{,/start}`, route => route.request().method() === 'DELETE'
+  await mock(page, '**' + path, route => route.request().method() === 'DELETE'
     ? route.continue() : route.fulfill({ json: { ...upload, state: 'importing' } }))
+  await page.route(`**${path}/start`, route => route.fulfill({ json: { ...upload, state: 'importing' } }))
   await page.click('text=Import 2 orders')
   await shows(page, 'the sending', headline, 'Importing')
   await page.click('button:text-is("Cancel")')
@@ -190,7 +191,7 @@ async function listsAHundred(page, url) {
   const stuck = { ...imports[1], id: 'stuck', state: 'undoing', undo: { ...imports[1].undo, problem: 'Kafka is away' } }
   const many = Array.from({ length: 94 }, (_, i) => ({ ...done, id: 'more' + i }))
   const json = { imports: [expired, stuck, ...imports, ...many] }
-  await page.route('**/v1/imports', route => route.fulfill({ json }))
+  await mock(page, '**/v1/imports', route => route.fulfill({ json }))
   await page.goto(url + '/connect')
   await shows(page, 'an old import', entry(1), /by Ana <i>.*can no longer be undone.*Details of import expiredCheck import expired$/)
   await shows(page, 'a stuck undo', entry(2), /Undoing.*Kafka is away/)

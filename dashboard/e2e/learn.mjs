@@ -1,7 +1,7 @@
 // From a file of chargebacks to rules and a model in shadow, the ledger and the printed report. It needs its own weir.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, close, fits, open, shows, text } from './browser.mjs'
+import { accessible, close, fits, mock, open, shows, text } from './browser.mjs'
 import { labelledShop } from './labelled.mjs'
 import { openTab } from './pages.mjs'
 import { until } from './shop.mjs'
@@ -109,8 +109,8 @@ export function learn(at) {
         since: new Date(monday + n * 3600e3), ended_at: new Date(monday + 86400e3),
         title: 'Bank transfer payments in the United Arab Emirates were failing more often than normal',
         lost: { amount: n + '00000', currency: 'EUR', exponent: 2 } }))
-      await page.route('**/v1/incidents?status=all&limit=1000', route => route.fulfill({ json: { incidents } }))
-      await page.route('**/v1/report*',
+      await mock(page, '**/v1/incidents?status=all&limit=1000', route => route.fulfill({ json: { incidents } }))
+      await mock(page, '**/v1/report*',
         async route => route.fulfill({ json: crowd(await (await route.fetch()).json()) }))
       await page.reload()
       await shows(page, 'the rules left out', text('.report-sheet p > .link'), 'Results has 34 more rules.')
@@ -142,11 +142,11 @@ export function learn(at) {
     await t.test('the weekly search offers its result on the Rules page', async () => {
       const [{ id, kind, started }] = (await shop.get('/v1/learning')).jobs
       const json = { jobs: [], weekly: [{ id, kind, started, offered: true }] }
-      await page.route('**/v1/learning', route => route.fulfill({ json }))
+      const release = await mock(page, '**/v1/learning', route => route.fulfill({ json }))
       await page.goto(shop.url + '/rules')
       await page.click('text=weir found better rules')
       await shows(page, 'the result', text('[aria-labelledby=p-suggest]'), /weekly search.*These rules held/s)
-      await page.unroute('**/v1/learning')
+      await release()
     })
 
     await t.test('a model starts in shadow, and explains its score', async () => {

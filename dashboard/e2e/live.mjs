@@ -1,27 +1,39 @@
 // Updates come by themselves, can be held, and go on after the server was gone.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { agrees, chip, close, open, shows, text, tile } from './browser.mjs'
+import { agrees, chip, close, open, openIn, shows, text, tile } from './browser.mjs'
 import { OLD_DATA, drawn } from './pages.mjs'
+import { until } from './shop.mjs'
 
 const created = text('.fun b')
 const agreed = (page, shop) => agrees(page, 'orders created', created, async () => (await shop.created(24)).toLocaleString('en-GB'))
 
 export function live(at) {
-  test('updates arrive; while paused they are counted and held', async () => {
-    const { browser, shop } = at(), page = await open(browser, shop.url + '/?range=24h')
-    await drawn(page)
-    const before = await agreed(page, shop)
+  test('updates arrive without a repeated request, and stop while the page is paused or hidden', async () => {
+    const { browser, shop } = at(), page = await open(browser), report = await openIn(page.context()), repeated = []
+    for (const [one, path] of [[page, '/?range=24h'], [report, '/reports?range=all']]) {
+      const seen = new Set()
+      one.on('request', r => seen.has(r.url()) ? repeated.push(r.url()) : seen.add(r.url()))
+      await one.goto(shop.url + path)
+      await drawn(one)
+    }
+    const before = await agreed(page, shop), sales = await report.evaluate(tile('Sales'))
     await shop.send(shop.next(150))
     assert.notEqual(await agreed(page, shop), before)
-    await page.keyboard.press('p')
-    await shows(page, 'the pause', `document.querySelector('.seg [aria-pressed=true]')?.textContent.startsWith('Paused')`, true)
+    await shows(report, 'that Sales has moved', `${tile('Sales')} !== ${JSON.stringify(sales)}`, true)
+    await page.click('.fresh')
+    await page.click('text=Pause updates')
+    await shows(page, 'the pause', chip, /^Paused· as of \d\d:\d\d$/)
+    await report.evaluate(() => Object.defineProperty(document, 'hidden', { value: true }))
     const now = await page.evaluate(created)
     await shop.send(shop.next(150))
-    await shows(page, 'what is held', text('.held'), /^· [1-9]\d* updates pending$/)
+    await until('no subscription is left', async () => (await shop.get('/v1/status')).live.subscriptions === 0)
     assert.equal(await page.evaluate(created), now, 'a paused page moves')
     await page.keyboard.press('p')
-    await agreed(page, shop)
+    assert.notEqual(await agreed(page, shop), now)
+    await shows(page, 'the chip', chip, OLD_DATA)
+    assert.deepEqual(repeated, [])
+    await close(report)
     await close(page)
   })
 

@@ -1,7 +1,7 @@
 // Overview says what its figures cover, and leads to the orders behind them.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { agrees, close, fits, open, shows, text, tile } from './browser.mjs'
+import { agrees, close, fits, mock, open, shows, text, tile } from './browser.mjs'
 
 const SALES = '.tile[aria-label^=Sales]'
 const paramsOf = async (page, selector) => new URL(await page.getAttribute(selector, 'href'), page.url()).searchParams
@@ -50,7 +50,7 @@ export function money(at) {
     const revisions = [0, 1, 2].map(revision => ({ revision, at: new Date(Date.parse(meta.watermark) - 3600e3).toISOString() }))
     const effects = [{ kind: 'rule', id: 'trial', change: 'added', to: 'shadow' }] // which gets no mark
     revisions.push({ ...revisions[2], revision: 3, effects })
-    await page.route('**/v1/status', r => r.fulfill({ json: { ...status, rules: { ...status.rules, revision: 2 } } }))
+    await mock(page, '**/v1/status', r => r.fulfill({ json: { ...status, rules: { ...status.rules, revision: 2 } } }))
     await page.route('**/v1/rulebook/revisions', r => r.fulfill({ json: { revisions } }))
     await page.goto(shop.url + '/overview?range=24h')
     await shows(page, 'the labels', `[...document.querySelectorAll('.bars-t text.t')].map(e => e.textContent).join()`, '2 changes')

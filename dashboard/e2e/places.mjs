@@ -1,7 +1,7 @@
 // The six places: released addresses and keys, roles, the Inbox with its badge, and what Home says after an outage.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, close, fits, open, shows, text } from './browser.mjs'
+import { accessible, close, fits, mock, open, shows, text } from './browser.mjs'
 import { drawn } from './pages.mjs'
 import { until } from './shop.mjs'
 
@@ -20,7 +20,7 @@ const OUTAGE = {
 }
 
 /** Makes a page's server report these incidents. */
-const serveIncidents = (page, all) => page.route('**/v1/incidents?*', route => {
+const serveIncidents = (page, all) => mock(page, '**/v1/incidents?*', route => {
   const status = new URL(route.request().url()).searchParams.get('status')
   const incidents = all.filter(i => status === 'all' || i.status === status)
   return route.fulfill({ json: { state: 'normal', total: null, meta: {}, incidents } })
@@ -79,10 +79,10 @@ export function places(at) {
     })
     const others = total + (await shop.get('/v1/findings')).findings.length
     await serveIncidents(page, [OUTAGE])
-    await page.route('**/v1/advice', route => route.fulfill({ json: { partial: false, advice: [
+    await mock(page, '**/v1/advice', route => route.fulfill({ json: { partial: false, advice: [
       { id: 'raise_limit:a', kind: 'rule', rule: 'velocity_card', title: 'Raise its limit: Velocity', text: 'Why.' },
     ] } }))
-    await page.route('**/v1/status', async route =>
+    await mock(page, '**/v1/status', async route =>
       route.fulfill({ json: { ...await shop.get('/v1/status'), dead_letters: 40 } }))
     await page.route('**/v1/dead-letters?*', route => route.fulfill({ json: { total: 33 } })) // 7 were replayed
     await page.goto(shop.url + '/lists')
@@ -114,7 +114,7 @@ export function places(at) {
     const resolved = { ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z' }
     await serveIncidents(page, [resolved, { ...resolved, id: 'i-0', title: 'Yesterday’s', since: '2026-03-02T10:11:00Z',
       ended_at: '2026-03-02T10:26:00Z' }])
-    await page.route('**/v1/cases?status=decided*', async route => {
+    await mock(page, '**/v1/cases?status=decided*', async route => {
       const { cases: [first] } = await shop.get('/v1/cases?limit=1')
       const verdict = { what: 'confirm', author: 'ana', time: '2026-03-03T09:00:00Z' }
       await route.fulfill({ json: { cases: [{ ...first, sentence: 'A ring', status: 'confirmed', verdict }] } })
@@ -137,8 +137,8 @@ export function places(at) {
     const { watermark } = (await shop.get('/v1/metrics')).meta
     const night = { ...OUTAGE, status: 'resolved', since: '2026-03-02T23:11:00Z', ended_at: '2026-03-02T23:26:00Z' }
     await serveIncidents(page, [night])
-    await page.route('**/v1/incidents/i-1', route => route.fulfill({ json: night }))
-    await page.route('**/v1/metrics/payment_success_rate?window=all*normal=true*', async route => {
+    await mock(page, '**/v1/incidents/i-1', route => route.fulfill({ json: night }))
+    await mock(page, '**/v1/metrics/payment_success_rate?window=all*normal=true*', async route => {
       const json = await (await route.fetch()).json()
       Object.assign(json.series[0].points[0], { value: 0.779, normal: { low: 0.892, mid: 0.93, high: 0.972 } })
       await route.fulfill({ json })

@@ -8,7 +8,6 @@ import { CHECKOUTS, drawn, pages } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 import { tap } from './tap.mjs'
 
-const MAX_ROWS = 600 // of a subscription: enough to draw from, small enough to commit
 const PATIENCE_MS = 300_000
 const SETTINGS = {
   WEIR_WATERMARK_IDLE: '24h', // in an idle shop, event time follows the clock, and pages would ask for other ranges
@@ -47,16 +46,14 @@ async function record(url) {
   await page.goto(url)
   await drawn(page)
   await page.waitForFunction(() => window.tapped.pending.size === 0)
-  const { answers, snapshots } = await page.evaluate('window.tapped')
+  const answers = await page.evaluate('window.tapped.answers')
   await close(page)
   Object.assign(canned.rest, answers)
-  for (const { sub, snap } of snapshots) // the storybook has ids and epochs of its own
-    canned.frames[keyOf(sub)] = { ...snap, rows: snap.rows.slice(-MAX_ROWS), id: undefined, epoch: undefined }
 }
 
 const shop = await Shop.open(SETTINGS), browser = await launch()
 const watermark = await settle(shop)
-const canned = { pages: await pages(shop), rest: {}, frames: {} }
+const canned = { pages: await pages(shop), rest: {} }
 await waitFor(shop, '/v1/assessments/summary', a => a.total === CHECKOUTS && !a.fallbacks)
 for (const { path } of canned.pages) await record(shop.url + path)
 assert.equal(await settle(shop), watermark, 'event time moved during the recording')
@@ -108,7 +105,4 @@ canned.rest['/v1/models/fraud'] = await labelled.get('/v1/models/fraud')
 await labelled.close()
 const file = new URL('../storybook/canned.json', import.meta.url)
 const lines = o => '{\n' + Object.entries(o).sort().map(([k, v]) => JSON.stringify(k) + ':' + JSON.stringify(v)).join(',\n') + '\n}'
-writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${lines(canned.rest)},\n"frames":${lines(canned.frames)}}\n`)
-
-/** The same key as storybook.js makes. */
-function keyOf({ topic, filter }) { return topic + '?' + new URLSearchParams(Object.entries(filter ?? {}).map(([k, v]) => [k, [].concat(v).join(',')]).sort()) }
+writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${lines(canned.rest)}}\n`)

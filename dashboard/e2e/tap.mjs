@@ -1,15 +1,15 @@
 /**
- * Runs in a page before its scripts, and collects the server's answers and snapshots in `window.tapped`. The page has
+ * Runs in a page before its scripts, and collects the server's answers in `window.tapped`. The page has
  * loaded when `pending` is empty: no request, subscription or short timer is left that could lead to another request.
  */
 export function tap() {
-  const POLLING_MS = 1000 // timers of this length or more only repeat requests
+  const LONG_MS = 1000 // timers of this length or more are deadlines and retries
   const { fetch, setTimeout, clearTimeout } = window
-  const { answers, snapshots, pending } = window.tapped = { answers: {}, snapshots: [], pending: new Set() }
+  const { answers, pending } = window.tapped = { answers: {}, pending: new Set() }
 
   window.setTimeout = (run, ms = 0) => {
     const id = setTimeout(() => { pending.delete(id); run() }, ms)
-    if (ms < POLLING_MS) pending.add(id)
+    if (ms < LONG_MS) pending.add(id)
     return id
   }
   window.clearTimeout = id => { pending.delete(id); clearTimeout(id) }
@@ -29,29 +29,24 @@ export function tap() {
     }
   }
 
+  // The storybook pushes the recorded responses, so a route that is only subscribed to needs a request too.
   window.WebSocket = class extends WebSocket {
-    subs = new Map()
     constructor(...args) {
       super(...args)
-      pending.add('welcome')
-      this.addEventListener('message', ({ data }) => this.receive(JSON.parse(data)))
+      pending.add('subscription') // to the open cases, which other requests wait for
+      this.addEventListener('message', ({ data }) => {
+        if (this.cases && JSON.parse(data).id === this.cases) pending.delete('subscription')
+      })
     }
     send(text) {
-      const frame = JSON.parse(text)
-      if (frame.type === 'unsub') pending.delete(this.subs.get(frame.id))
-      if (frame.type === 'sub') {
-        this.subs.set(frame.id, { sub: frame, rows: new Map() })
-        pending.add(this.subs.get(frame.id))
+      const { type, id, topic, filter } = JSON.parse(text)
+      if (type === 'sub') {
+        const search = new URLSearchParams(Object.entries(filter).flatMap(([name, all]) => all.map(v => [name, v])))
+        const path = topic + (search.size ? '?' + search : '')
+        if (!Object.keys(answers).map(decodeURIComponent).includes(decodeURIComponent(path))) window.fetch(path)
+        if (topic === '/v1/cases') this.cases = id
       }
       super.send(text)
-    }
-    receive(frame) {
-      if (frame.type === 'welcome') pending.delete('welcome')
-      if (frame.type !== 'snap') return
-      const asked = this.subs.get(frame.id)
-      for (const [key, row] of frame.rows) asked.rows.set(key, row) // a snapshot may come in pages
-      if (frame.more || !pending.delete(asked)) return
-      snapshots.push({ sub: asked.sub, snap: { ...frame, rows: [...asked.rows] } })
     }
   }
 }

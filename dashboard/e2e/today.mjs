@@ -1,7 +1,7 @@
 // Today and the shell around it: the verdict, its figures, incidents, and the navigation.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, agrees, close, fits, open, shows, text } from './browser.mjs'
+import { accessible, agrees, close, fits, mock, open, shows, text } from './browser.mjs'
 import { openTab } from './pages.mjs'
 
 const get = async url => (await fetch(url)).json()
@@ -53,7 +53,7 @@ export function today(at) {
 
   test('an incident says where and what it costs, and "Not a problem" can be undone', async () => {
     const { browser, shop } = at(), page = await open(browser, null, { author: 'ana' }), decisions = []
-    await page.route('**/v1/incidents?*', route => route.fulfill({
+    await mock(page, '**/v1/incidents?*', route => route.fulfill({
       json: { state: 'below_normal', total: null, meta: {}, incidents: decisions.length % 2 ? [] : [OUTAGE] },
     }))
     await page.route('**/v1/incidents/i-1/decisions', route => {

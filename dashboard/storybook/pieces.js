@@ -5,11 +5,13 @@ import { Asked, Delta, Fresh, Meter, Panel, Person, Pill, Skeleton, Spark, State
 import { RULE_STATE, STATUS } from '/say.js'
 
 const meta = (present = 12) => ({ watermark: '2026-03-03T11:48:23Z', lag_records: 4211, partitions: { present, expected: 12 } })
+const AS_OF = Date.parse('2026-03-03T11:41:00Z')
 const CHIPS = [{ state: 'connecting' }, { state: 'live', behindS: 0.4, meta: meta() }, { state: 'live', behindS: null, meta: meta() }, { state: 'stale', behindS: 14, meta: meta() }, { state: 'stale', behindS: 93_784, meta: meta() },
   { state: 'recovering', meta: meta(9) }, { state: 'reconnecting', retryInS: 3 }, { state: 'reconnecting', retryInS: 0 }, { state: 'offline' }, { state: 'offline', reason: 'sign in again' },
-  { state: 'live', isEmpty: true }, { state: 'live', endedAt: Date.parse('2018-05-10') }]
+  { state: 'live', isEmpty: true }, { state: 'live', endedAt: Date.parse('2018-05-10') }, { state: 'live', isImported: true },
+  { state: 'live', asOf: AS_OF }, { state: 'live', pausedAt: AS_OF }, { state: 'live', isBroken: true }, { state: 'live', isOverdue: true }]
 const LINE = [3, 4, 6, 5, null, 7, 9, 8, 12, 11], HUGE = '€123,456', WORDS = 'A text that is far longer than anybody would have thought it could be'
-const failed = (status, message, data) => ({ data, stale: !!data, error: Object.assign(new Error(message), { status }) })
+const failed = (status, message, data) => ({ data, asOf: data && AS_OF, error: Object.assign(new Error(message), { status }) })
 
 export const Pieces = () => html`<main class="main book" id="main"><div class="head"><h1>Components</h1></div><div class="grid">
   <${Panel} id="x-fresh" title="Freshness" what="shown in the top bar, with an icon and text" span=${12}><div class="shelf">${CHIPS.map(f => html`<${Fresh} f=${f} onRetry=${() => {}} />`)}</div><//>

@@ -1,40 +1,47 @@
 // A server of canned answers: fetch, WebSocket and EventSource as pages know them, told by a state what to say. Nothing leaves the page.
 
 const TICK_MS = 1000
-const CATALOGUES = ['/v1/metrics', '/v1/facts'] // they answer in every state, because pages choose their requests by them
+const CATALOGUES = ['/v1/metrics', '/v1/facts', '/v1/shop'] // they answer in every state, because pages choose their requests by them
 const NEVER = new Promise(() => {})
 const PROBLEM = { type: 'about:blank', title: 'Internal Server Error', status: 500, detail: 'cannot read the table: partition 7 is being restored' }
 
-export const keyOf = ({ topic, filter }) => topic + '?' + new URLSearchParams(Object.entries(filter ?? {}).map(([k, v]) => [k, [].concat(v).join(',')]).sort())
-
 /**
- * canned: {rest: {path: body}, frames: {key: snap}}. state: {rest, frames: 'never' | 'error' | undefined, body(o, path), row(o), meta(m), close: code}.
- * Returns what the storybook does to it: {asked: paths and topics that nobody recorded, quiet() → ms since the last answer, delta()}.
+ * Replaces the server. `canned.rest` has the bodies by path, which are also pushed. `state` may have `rest` ('never' or
+ * 'error'), `body(o, path)`, `meta(m)`, `post`, `away`, `isBehind` and `isEmptied`. Returns {asked, quiet, end}: the
+ * paths that nobody recorded, the milliseconds since the last answer, and a function that ends all connections.
  */
 export function serve(canned, state) {
+  const recorded = new Map(Object.entries(canned.rest)
+    .map(([path, body]) => [keyOf(new URL(path, location.href)), body]))
   const told = { asked: [], sockets: new Set(), at: performance.now(), posts: [] }
-  const behind = Date.now() - Date.parse(newest(canned)) // the server's clock is that of the recording, so its orders are current
+  const { watermark } = canned.rest['/v1/metrics'].meta
+  const behind = Date.now() - Date.parse(watermark) // the server's clock is that of the recording, so its orders are current
   const ago = ms => new Date(Date.now() - behind - ms).toISOString()
-  const meta = () => state.meta({ watermark: newest(canned), as_of: ago(400), caught_up_at: ago(900), lag_records: 0, partitions: { present: 12, expected: 12 } })
+  const meta = () => state.meta({ watermark, as_of: ago(400), caught_up_at: ago(900), lag_records: 0, partitions: { present: 12, expected: 12 } })
   const answer = (body, status = 200, headers = {}) => { told.at = performance.now(); return new Response(JSON.stringify(body), { status, headers: { 'Content-Type': 'application/json', ...headers } }) }
 
+  /** Returns the body and status of a GET, or nothing if it never responds. */
+  function respond(url) {
+    const path = url.pathname + url.search, first = CATALOGUES.includes(url.pathname)
+    const known = recorded.get(keyOf(url)) ?? near(canned.rest, url.pathname, told, path)
+    if (!known) return [{ ...PROBLEM, title: 'Not Found', status: 404, detail: 'the storybook has no recorded response for ' + path }, 404]
+    if (state.rest && !first) return state.rest === 'error' && [PROBLEM, 500]
+    return [].concat(state.body(fresh(known, meta()), url.pathname))
+  }
+
   globalThis.fetch = async (resource, { method = 'GET', body } = {}) => {
-    const url = new URL(resource.url ?? resource, location.href), path = url.pathname + url.search
+    const url = new URL(resource.url ?? resource, location.href)
     await null
     if (state.away) throw new TypeError('Failed to fetch')
     if (method !== 'GET') return state.post ? answer(...state.post(url.pathname, JSON.parse(body ?? 'null'), canned)) : answer(PROBLEM, 500)
-    const known = canned.rest[path] ?? near(canned.rest, url.pathname, told, path), first = CATALOGUES.includes(url.pathname)
-    if (!known) return answer({ ...PROBLEM, title: 'Not Found', status: 404, detail: 'the storybook has no recorded response for ' + path }, 404)
-    if (state.rest === 'never' && !first) return NEVER
-    if (state.rest === 'error' && !first) return answer(PROBLEM, 500)
-    const [say, status] = [].concat(state.body(fresh(known, meta()), url.pathname))
-    return answer(say, status, { ETag: '"1"' })
+    const response = respond(url)
+    return response ? answer(response[0], response[1], { ETag: '"1"' }) : NEVER
   }
 
   globalThis.WebSocket = class extends EventTarget {
     constructor(url, protocols) {
       super()
-      Object.assign(this, { url, protocol: [].concat(protocols)[0], readyState: 0, bufferedAmount: 0, subs: new Map() })
+      Object.assign(this, { url, protocol: [].concat(protocols)[0], readyState: 0, bufferedAmount: 0 })
       queueMicrotask(() => state.away ? this.end(1006) : this.say('open', {}, 1))
     }
     say(type, init, readyState = this.readyState) {
@@ -52,21 +59,20 @@ export function serve(canned, state) {
       queueMicrotask(() => {
         if (f.type === 'hello') {
           told.sockets.add(this)
-          this.frame({ type: 'welcome', session: 'storybook', server_time: ago(0), limits: {}, build: 'storybook' })
+          this.frame({ type: 'welcome', session: 'storybook', server_time: ago(0), limits: { frames_per_second: 1000 }, build: 'storybook' })
           this.tick()
           this.timer = setInterval(() => this.tick(), TICK_MS)
         } else if (f.type === 'ping') this.frame({ type: 'pong' })
-        else if (f.type === 'unsub') this.subs.delete(f.id)
         else if (f.type === 'sub') this.subscribe(f)
       })
     }
-    subscribe(f) {
-      const key = keyOf(f), snap = canned.frames[key] ?? near(canned.frames, f.topic, told, key)
-      if (state.frames === 'never') return
-      if (state.frames === 'error' || !snap) return this.frame({ type: 'error', id: f.id, error: snap ? PROBLEM : { ...PROBLEM, status: 404, detail: 'the storybook has no frames for ' + key } })
-      const rows = (state.rows ?? (r => r))(snap.rows).map(([k, row]) => [k, state.row(structuredClone(row))])
-      this.subs.set(f.id, { seq: 1, rows })
-      this.frame({ ...snap, ...meta(), type: 'snap', id: f.id, epoch: 'storybook', seq: 1, page: 0, rows, more: false })
+    subscribe({ id, topic, filter }) {
+      const search = new URLSearchParams(Object.entries(filter).flatMap(([name, all]) => all.map(v => [name, v])))
+      const [body, status] = respond(new URL(`${topic}?${search}`, location.href)) || []
+      if (body) this.frame({ ...meta(), type: 'snap', id, epoch: 'storybook', seq: 1, page: 0, more: false,
+        rows: status ? [] : [['body', { value: body }]],
+        response: status ? { error: body }
+          : { etag: '"1"', ...state.isBehind && { asked_at: ago(0), outdated_since: ago(240e3) } } })
     }
   }
   globalThis.EventSource = class extends EventTarget {
@@ -74,25 +80,15 @@ export function serve(canned, state) {
     close() {}
   }
   return {
-    asked: state.rows ? [] : told.asked, // of what is emptied, any answer will do
+    asked: state.isEmptied ? [] : told.asked, // of what is emptied, any answer will do
     quiet: () => performance.now() - told.at,
     /** Ends all connections; state.away says whether they come back. */
     end(code) { for (const s of [...told.sockets]) s.end(code) },
-    /** One change: the first row of the first list that has one comes again, with one more of what it counts. */
-    delta() {
-      for (const s of told.sockets) for (const [id, sub] of s.subs) {
-        const [key, row] = sub.rows[0] ?? []
-        if (!row) continue
-        if (typeof row.count === 'number') row.count++
-        if (typeof row.hits === 'number') row.hits++
-        s.frame({ type: 'delta', id, epoch: 'storybook', from: sub.seq, to: ++sub.seq, ops: [["u", key, row]], ...meta() })
-        return
-      }
-    },
   }
 }
 
-const newest = canned => Object.values(canned.frames).map(f => f.watermark).filter(Boolean).sort().at(-1)
+/** Identifies a request however its parameters are escaped. */
+const keyOf = url => url.pathname + '?' + url.searchParams
 
 /** What was recorded for the same path with other parameters; that it was not this one is remembered. */
 function near(of, path, told, asked) {

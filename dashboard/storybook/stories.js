@@ -35,17 +35,18 @@ const click = word => page => page.click(word)
 /** name → [what it shows, how the server behaves, what is done on the page when it has drawn]. Of the words, those of the chip. */
 export const STATES = {
   live: { chip: /^Live/ },
-  loading: { chip: /^(Live|Connecting)/, server: { rest: 'never', frames: 'never' } },
-  empty: { chip: /^No orders yet/, server: { body: empty, rows: () => [] } },
+  loading: { chip: /^(Live|Connecting|Loading)/, server: { rest: 'never' } },
+  empty: { chip: /^No orders yet/, server: { body: empty, isEmptied: true } },
   quiet: { chip: /^Live· quiet for 12 min/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 12 * 60e3) }) } },
   stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 14_000), caught_up_at: earlier(m.as_of, 14_000), lag_records: 421 }) } },
   recovering: { chip: /^Recovering/, server: { meta: m => ({ ...m, lag_records: 98_233, partitions: { present: 9, expected: 12 } }) } },
   reconnecting: { chip: /^Reconnecting/, then: page => page.away(1006) },
   offline: { chip: /^Offline/, then: page => page.away(4401) },
-  paused: { chip: /^/, then: page => page.pause(12) },
-  error: { chip: /^Live/, server: { rest: 'error', frames: 'error' } },
-  long: { chip: /^Live/, server: { body: long, row: long } },
-  huge: { chip: /^Live/, server: { body: huge, row: huge } },
+  paused: { chip: /^/, then: page => page.key('p') },
+  behind: { chip: /^As of/, server: { isBehind: true } },
+  error: { chip: /^Incomplete/, server: { rest: 'error' } },
+  long: { chip: /^Live/, server: { body: long } },
+  huge: { chip: /^Live/, server: { body: huge } },
 }
 
 const decided = (path, body, canned) => {
@@ -159,7 +160,7 @@ const OPENED = {
   overview: { values: { then: page => page.focus('.bars-t, [role=slider], .chart') } },
 }
 
-const SERVER = { body: same, row: same, meta: same, post: valid }
+const SERVER = { body: same, meta: same, post: valid }
 
 /** Pages that differ from another in a form only: the states that are worth a story. */
 const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'],

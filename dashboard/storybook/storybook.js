@@ -37,11 +37,6 @@ function driver(server, story) {
     focus: selector => { const e = document.querySelector(selector); e?.focus(); for (let i = 0; e && i < 3; i++) enter('ArrowLeft', e) },
     type(selector, text) { const e = document.querySelector(selector); e.value += text; e.dispatchEvent(new Event('input', { bubbles: true })) },
     away(code) { story.server.away = true; server.end(code) },
-    async pause(n) {
-      enter('p', document.body)
-      await until('the pause', () => document.querySelector('[aria-pressed=true]') && /Paused|pending/.test(document.body.innerText + [...document.querySelectorAll('[aria-label*=Paused]')].length))
-      for (let i = 0; i < n; i++) server.delta()
-    },
   }
 }
 

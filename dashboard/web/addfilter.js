@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { html } from './html.js'
 import { Dialog } from './parts.js'
-import { useAsk, query } from './api.js'
+import { query, useAsk } from './api.js'
 import { sentence } from './say.js'
 import { addFilter, catalogue } from './store.js'
 import { useStores } from './stores.js'

@@ -1,94 +1,66 @@
-// Asking the query API: answers, problems (RFC 9457), and a hook that keeps an answer current.
+// How components get data: useLive follows a route, useAsk requests it once, and ask sends any request.
 import { useEffect, useReducer, useRef } from 'preact/hooks'
-import { at } from './base.js'
-import { readSession } from './session.js'
-import { paused } from './paused.js'
+import { NOT_LOADED, clock, followRoute } from './follow.js'
+import { ask, isTransient, query } from './request.js'
 
-const unreachable = () => Object.assign(new Error('Can’t reach the server.'), { status: 0, problem: {} })
+export { ask, followRoute, query }
+
+const RETRY_MS = 5000
+
+/** Identifies a path whatever its times are. The user chooses a range in the address, so that counts too. */
+const questionOf = path => path?.replace(/(?<=[?&](before_)?(from|to)=)[^&]*/g, '') + location.href
 
 /**
- * ask(path) → {body, status, etag}. Throws an Error with status and problem; status 0: the server does not answer.
- * @param {string} path @param {{method?: string, body?: unknown, headers?: Record<string, string>, signal?: AbortSignal}} options
- * @returns {Promise<{body: any, status: number, etag: string}>}
+ * Follows a route, and counts toward the header's state. It reloads at once when `version` changes. When a range rolls
+ * over, the old data stays until the new has arrived. A path of null loads nothing.
+ * @param {string | null} path @param {import('./follow.js').Options & {version?: unknown}} options
+ * @returns {import('./follow.js').Followed}
  */
-export async function ask(path, { method = 'GET', body, headers = {}, signal } = {}) {
-  const isFile = body instanceof Blob
-  const type = body !== undefined && { 'Content-Type': isFile ? 'application/octet-stream' : 'application/json' }
-  let res
-  try {
-    res = await fetch(at(path), {
-      method, signal, headers: { Accept: 'application/json', ...type, ...headers },
-      body: isFile ? body : JSON.stringify(body),
-    })
-  } catch (e) {
-    if (e.name === 'AbortError') throw e
-    throw unreachable()
+export function useLive(path, { version = '', ...options } = {}) {
+  const [, redraw] = useReducer(n => n + 1, 0)
+  const own = useRef({}).current
+  if (own.path !== path) {
+    const kept = own.question === questionOf(path) && { data: own.state.data }
+    Object.assign(own, { path, version, state: { ...NOT_LOADED, ...kept } })
   }
-  const answer = await res.json().catch(() => {
-    if (res.ok && method === 'GET') throw unreachable() // the response was cut off
-    return {}
-  })
-  if (res.status === 401) readSession()
-  if (!res.ok) throw Object.assign(new Error(answer.detail ?? res.statusText), { status: res.status, problem: answer, mayCome: res.status === 404 && res.headers.has('Retry-After') })
-  return { body: answer, status: res.status, etag: res.headers.get('ETag') ?? '' }
-}
-
-export const query = params => {
-  const q = new URLSearchParams()
-  for (const [k, v] of Object.entries(params)) for (const one of Array.isArray(v) ? v : [v]) if (one != null && one !== '') q.append(k, one)
-  return q.toString()
-}
-
-// The facts may trail the metrics, so a question rests only once it was asked this long after their last change.
-const SETTLED_MS = 5000, DEADLINE_MS = 60_000
-let movedAt = 0
-/** Notes that a streaming metric has changed, which wakes the questions that rest. */
-export const moved = () => { movedAt = performance.now() }
-
-/**
- * Asks a path now and then every `every` ms, while somebody looks and updates are not held. After a failure it waits at least 5 s.
- * told(answer) hears each answer, told(null, error) each failure. Returns {load: asks at once, end}.
- * told may return {every} to change the interval. With `rests`, a complete answer is kept until something has moved.
- */
-export function keepAsking(path, every, told, rests = false) {
-  let timer = 0, stop = null
-  const load = async () => {
-    clearTimeout(timer)
-    stop?.abort()
-    const mine = stop = new AbortController(), began = performance.now()
-    const signal = rests ? AbortSignal.any([mine.signal, AbortSignal.timeout(DEADLINE_MS)]) : mine.signal
-    const [answer, error] = await ask(path, { signal }).then(a => [a, null], e => [null, e])
-    if (mine !== stop) return
-    every = told(answer, error)?.every ?? every
-    const wait = error && error.status !== 404 ? Math.max(every, 5000) : every
-    const isCurrent = () => rests && answer && !answer.body.meta.partial && began > movedAt + SETTLED_MS
-    const due = () => { document.hidden || paused.value || isCurrent() ? timer = setTimeout(due, 1000) : load() }
-    if (wait) timer = setTimeout(due, wait)
-  }
-  load()
-  return { load, end() { clearTimeout(timer); stop?.abort(); stop = null } }
+  own.question = questionOf(path)
+  const { state } = own
+  useEffect(() => path == null ? undefined : followRoute(path, now => {
+    Object.assign(state, now, { data: now.data ?? (now.error ? null : state.data) })
+    redraw()
+  }, options), [state])
+  useEffect(() => {
+    if (own.version !== version) state.reload()
+    own.version = version
+  }, [version])
+  clock.value // ages such as "3 min ago" move on although the data stays
+  return state
 }
 
 /**
- * The answer of a path: {data, etag, error, stale, reload}. It is asked again every `every` ms while somebody looks and updates are not
- * held, and whenever `version` changes. A failed repetition leaves the last answer, as stale. A path of null asks nothing.
- * @param {string | null} path @param {{every?: number, version?: unknown, rests?: boolean}} options
+ * Requests a path once, and again when `version` changes. It retries while the server is unavailable. Use it for what
+ * doesn't change or only fills a form, and useLive for anything else. A path of null requests nothing.
+ * @param {string | null} path @param {{version?: unknown}} options
  * @returns {{data: any, etag: string, error: any, stale: boolean, reload: () => void}}
  */
-export function useAsk(path, { every = 0, version = '', rests = false } = {}) {
+export function useAsk(path, { version = '' } = {}) {
   const [, redraw] = useReducer(n => n + 1, 0)
+  const [attempt, reload] = useReducer(n => n + 1, 0)
   const ref = useRef(null)
-  if (ref.current?.path !== path) ref.current = { path, data: null, etag: '', error: null, stale: false, reload: () => {} }
+  if (ref.current?.path !== path) ref.current = { path, data: null, etag: '', error: null, stale: false, reload }
   const state = ref.current
   useEffect(() => {
     if (path == null) return
-    const asking = keepAsking(path, every, (answer, error) => {
-      if (answer) Object.assign(state, { data: answer.body, etag: answer.etag, error: null, stale: false })
-      else Object.assign(state, { data: error.status === 404 ? null : state.data, error, stale: state.data != null })
+    const stop = new AbortController()
+    let timer = 0
+    ask(path, { signal: stop.signal }).then(a => [a, null], e => [null, e]).then(([answer, error]) => {
+      if (stop.signal.aborted) return
+      const data = answer?.body ?? (isTransient(error) ? state.data : null)
+      Object.assign(state, { data, etag: answer?.etag ?? state.etag, error, stale: !!(data && error) })
+      if (isTransient(error) || error?.mayCome) timer = setTimeout(reload, RETRY_MS)
       redraw()
-    }, rests)
-    state.reload = asking.load
-    return asking.end
-  }, [path, version])
+    })
+    return () => { stop.abort(); clearTimeout(timer) }
+  }, [path, version, attempt])
   return state
 }

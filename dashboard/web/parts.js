@@ -1,15 +1,19 @@
 // The pieces that pages are made of: panels, tiles, deltas, states, sparklines, the freshness chip.
 import { html } from './html.js'
 import { Icon } from './icons.js'
-import { useLayoutEffect, useRef } from 'preact/hooks'
-import { age, brief, day, hms, moment, percent, percentText, stamp, zoneWord } from './format.js'
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
+import { age, brief, clock, day, hms, moment, percent, percentText, stamp, zoneWord } from './format.js'
 import { Table, Tools, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
+import { paused } from './paused.js'
+import { useBroken } from './recover.js'
+import { isTransient } from './request.js'
 
 /**
  * The frame of everything, the same in all states. height: of the whole panel, which it then keeps. table: () => {name, head, rows}, what the
  * panel shows as a table (see table.js), which it can be switched to and saved as. of: the feeds that it is made of.
+ * It says so if one of them is behind, or if its contents throw.
  * @param {{title: any, id: string, what?: any, choice?: any, span?: number, controls?: any, strip?: any, footer?: any, children?: any,
  *   height?: number, table?: any, of?: any[]}} props
  */
@@ -17,10 +21,44 @@ export function Panel({ title, what, choice, span = 4, controls, strip, footer, 
   const ready = of.every(f => f?.ready && !f.error), tabled = table && ready && isTabled(id), kept = useKeptFocus()
   return html`<section class=${'panel c' + span + (height ? ' fixed' : '')} aria-labelledby=${id} style=${height ? { '--h': height + 'px' } : {}}>
   <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${table && html`<${Tools} id=${id} title=${title} table=${table} ready=${ready} />`}</header>
-  ${strip}
-  <div class=${'body' + (tabled ? ' tabled' : '')} ...${kept}>${tabled ? html`<${Table} title=${title} table=${table} />` : children}</div>
+  <${AsOf} of=${of} />${strip}
+  <div class=${'body' + (tabled ? ' tabled' : '')} ...${kept}><${Boundary}>${tabled ? html`<${Table} title=${title} table=${table} />` : children}<//></div>
   ${footer && html`<footer>${footer}</footer>`}
 </section>`
+}
+
+/** Formats the time of old data. It has its date unless it is from the past hours. */
+const timeOf = (t, now = Date.now()) => now - t < 12 * 3600e3 ? clock(t) : stamp(t, 0)
+
+/**
+ * Says "as of 13:51" if any of the results of useLive is behind. In a panel, it sits in the top right corner.
+ * @param {{of: ({asOf?: number | null} | undefined)[]}} props
+ */
+export function AsOf({ of }) {
+  const oldest = Math.min(...of.map(one => one?.asOf ?? Infinity))
+  return oldest < Infinity && !paused.value ? html`<span class="as-of">as of ${timeOf(oldest)}</span>` : null
+}
+
+/**
+ * Stands in for a part of the page that has failed and is being retried.
+ * @param {{title: string, height?: number, action?: any, children?: any}} props
+ */
+export function Failed({ children, ...state }) {
+  useBroken(true)
+  return html`<${State} icon="warn" ...${state}>${children} Retrying automatically.<//>`
+}
+
+const RETRY_MS = 5000
+
+/** Catches what its children throw, says so, and draws them again later. `frame` wraps the message. */
+export function Boundary({ children, frame = message => message }) {
+  const [error, reset] = useErrorBoundary(e => reportError(e))
+  useEffect(() => {
+    if (!error) return
+    const timer = setInterval(reset, RETRY_MS)
+    return () => clearInterval(timer)
+  }, [!error])
+  return error ? frame(html`<${Failed} title="Couldn’t show this" />`) : children
 }
 
 /** A chart that had the focus and went away while its numbers were fetched again, as after a zoom by keys, gets it back when it returns. */
@@ -40,8 +78,8 @@ export const Mark = () => html`<svg viewBox="0 0 24 24" aria-hidden="true"><rect
     <path d="M4 12h3.6c2.6 0 2.8 7.4 6 7.4H15M10.8 4.4H12c3.4 0 3.4 7.4 6 7.4h2" fill="none" stroke="var(--on-accent)" stroke-width="1.5" stroke-linecap="round" opacity=".55" /></svg>`
 
 /** value: list of [text, unit]. good: which direction is better: 1 up, -1 down, 0 neither. The whole tile is a link. */
-export const Tile = ({ label, value, delta, spark, muted, note, more, apart, href }) => html`
-<section class="panel tile" aria-label=${label}>
+export const Tile = ({ label, value, delta, spark, muted, note, more, apart, href, of = [] }) => html`
+<section class="panel tile" aria-label=${label}><${AsOf} of=${of} />
   <div class="k ell"><a class="cover" href=${href}>${label}</a>${apart && html` <span class="apart" title=${apart}><${Icon} name="nofilter" size="12" /><span class="sr">${apart}</span></span>`}</div>
   <div class=${'v' + (muted ? ' muted' : '')}>${value.map(([text, unit], i) => html`${i > 0 && ' '}${text}${unit && html`<small>${unit}</small>`}`)}</div>
   <div class="d ell">${note ? html`<span class="delta muted"><span>${note}</span></span>` : html`<${Delta} ...${delta} />`}${more && html`<span class="sm muted"> · ${more}</span>`}</div>
@@ -91,6 +129,7 @@ export const State = ({ icon, title, children, height, action }) => html`<div cl
  */
 export const Stateful = ({ feeds, height, empty, children, retry, fix }) => {
   const missing = feeds.find(f => f?.missing), failed = feeds.find(f => f?.error)
+  useBroken(isTransient(failed?.error))
   if (missing) return html`<${State} icon="inbox" title="Metric not defined" height=${height}>The metric ${missing.missing} isn’t defined in this installation.<//>`
   if (failed) return html`<${State} icon="warn" title="Couldn’t load this panel" height=${height} action=${fix ?? (retry && html`<button class="btn s" onClick=${retry}>Retry</button>`)}>
       ${failed.error.param ? failed.error.param + ': ' : ''}${sentenceOf(failed.error.detail)}<//>`
@@ -99,22 +138,29 @@ export const Stateful = ({ feeds, height, empty, children, retry, fix }) => {
 }
 
 /** One chip says how fresh the whole page is; icon and words, never colour alone. It opens what there is to say about it. */
-export const Fresh = ({ f, onOpen }) => {
+export const Fresh = ({ f, onOpen, onlyTrouble }) => {
   const [kind, icon, word, more] = words(f), said = useRef('')
   const title = f.meta?.watermark ? `Processed up to ${stamp(Date.parse(f.meta.watermark), 0)} ${zoneWord()}.` : ''
   if (said.current !== word) said.current = word // told once, not with every tenth of a second
-  return html`<button class=${'fresh ' + kind} title=${title} onClick=${onOpen} aria-haspopup="dialog"><${Icon} name=${icon} size="14" fill=${kind === 'live'} />${word}${more && html`<span>${more}</span>`}</button>
+  return html`<button class=${'fresh ' + kind} hidden=${onlyTrouble && /^(live|idle)/.test(kind)}
+    title=${title} onClick=${onOpen} aria-haspopup="dialog"><${Icon} name=${icon} size="14" fill=${kind === 'live'} />${word}${more && html`<span>${more}</span>`}</button>
     <span class="sr" role="status">${said.current}</span>`
 }
 
 /** [class, icon, word, more] of a freshness. */
 export function words(f) {
   const p = f.meta?.partitions
+  if (f.pausedAt && f.state !== 'reconnecting' && f.state !== 'offline')
+    return ['stale', 'pause', 'Paused', '· as of ' + timeOf(Math.min(f.pausedAt, f.asOf ?? Infinity), f.serverNow)]
   switch (f.state) {
     case 'live': if (f.loading != null) return ['rec', 'refresh', 'Loading history,', ` ${f.loading}%`]
       if (f.catchingUp) return ['rec', 'refresh', 'Behind', html`· ${age(f.behindS)}<span class="hide-s">, catching up</span>`]
+      if (f.isBroken) return ['stale', 'warn', 'Incomplete', '· retrying']
+      if (f.asOf) return ['stale', 'clock', 'As of ' + timeOf(f.asOf, f.serverNow), '']
+      if (f.isOverdue) return ['wait', 'refresh', 'Loading', '']
       if (f.isEmpty) return ['idle', 'clock', 'No orders yet', '']
       if (f.endedAt) return ['idle', 'clock', 'Old data', `· last order ${day(f.endedAt, true)}`]
+      if (f.isImported) return ['idle', 'plug', 'Imported data', '· no live orders']
       if (f.quietS != null) return ['live quiet', 'dot', 'Live', html`· quiet<span class="hide-s"> for</span> ${brief(f.quietS)}`]
       return ['live', 'dot', 'Live', f.behindS == null ? '· no events yet' : `· ${age(f.behindS)} behind`]
     case 'stale': return ['stale', 'clock', 'Stale', '· ' + age(f.behindS)]
@@ -195,17 +241,21 @@ export function Dialog({ title, onClose, children, wide }) {
 }
 
 /**
- * What stands in the place of an answer that is not there: loading, not found, not readable. missing: what a 404 means here.
+ * Shows its children once there is data, and says if that is behind. Until then, it shows a placeholder or the error.
+ * `missing` says what a 404 means here.
  * @param {{of: any, missing?: string, height?: number, children?: any}} props
  */
 export function Asked({ of, missing, height = 160, children }) {
-  if (of.data) return html`${of.stale && html`<div class="strip warn" role="status">
+  useBroken(!!(of.data && of.error && !of.asOf))
+  if (of.data) return html`<${AsOf} of=${[of]} />${of.error && html`<div class="strip warn" role="status">
       <${Icon} name="clock" size="14" />Couldn’t refresh. ${sentenceOf(of.error.message)} Showing earlier data.</div>`}${children}`
   if (!of.error) return html`<${Skeleton} height=${height} />`
   if (of.error.mayCome) return html`<${State} icon="refresh" title="weir is still catching up" height=${height}>${sentenceOf(of.error.message)}<//>`
   if (of.error.status === 403) return html`<${State} icon="user" title="Your role can’t view this" height=${height}>${sentenceOf(of.error.message)}<//>`
   if (of.error.status === 404 && missing) return html`<${State} icon="inbox" title=${missing} height=${height}>${sentenceOf(of.error.message)}<//>`
-  return html`<${State} icon="warn" title="Couldn’t load this" height=${height}>${sentenceOf(of.error.message)} Retrying automatically.<//>`
+  const isRefused = of.error.status && !isTransient(of.error)
+  return html`<${isRefused ? State : Failed} icon="warn" title="Couldn’t load this"
+    height=${height}>${sentenceOf(of.error.message)}<//>`
 }
 export const sentenceOf = text => { const t = (text ?? '').trim(); return t && t[0].toUpperCase() + t.slice(1) + (/[.!?]$/.test(t) ? '' : '.') }
 

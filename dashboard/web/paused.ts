@@ -1,4 +1,4 @@
 import { signal } from '@preact/signals'
 
-/** Whether the user has paused live updates. It has its own module because both api.js and store.js need it. */
-export const paused = signal(false)
+/** The time at which the user paused live updates, or 0. */
+export const paused = signal(0)

@@ -1,7 +1,7 @@
 // The time range that pages share, and where the shop's orders are.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
-import { ask, query } from './api.js'
+import { query } from './api.js'
 import { pageOf, route } from './router.js'
 
 /** The response of GET /v1/facts. store.js keeps it current, and asks for it before any page is drawn. */
@@ -9,12 +9,6 @@ export const facts = signal<api.FactCatalogue | null>(null)
 
 /** Returns the description of a figure that the facts can answer. */
 export const figureOf = (name: string) => facts.value?.figures.find(one => one.name === name)
-
-/** Updates `facts`. Pages still show the streaming metrics without it, so a failure only keeps the last response. */
-export async function readFacts() {
-  const answer = await ask('/v1/facts', { signal: AbortSignal.timeout(5000) }).catch(() => null)
-  if (answer && JSON.stringify(answer.body) !== JSON.stringify(facts.peek())) facts.value = answer.body
-}
 
 /** Longer than a quiet weekend. */
 const STOPPED_MS = 3 * 86400e3

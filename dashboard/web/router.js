@@ -27,6 +27,7 @@ export const to = (...path) => '/' + path.map(encodeURIComponent).join('/')
 let guard = null
 /** Sets what is asked before another page is gone to: false stays here. null asks nothing. */
 export function askBeforeLeaving(ask) { guard = ask }
+export const hasUnsaved = () => !!guard
 
 /** Asks before a page is left that has something unsaved, which `question` names. left() is called if it is given up. */
 export function useUnsaved(unsaved, question, left = () => {}) {

@@ -57,7 +57,10 @@ export const hasRole = (least = '') =>
 /** Fetches the session. If the request fails, the previous session is kept. */
 export async function readSession() {
   try {
-    const res = await fetch(at('/v1/session'), { headers: { Accept: 'application/json' } })
+    const res = await fetch(at('/v1/session'), {
+      headers: { Accept: 'application/json' },
+      signal: AbortSignal.timeout(10_000),
+    })
     if (res.ok) session.value = await res.json()
   } catch {
     /* Other requests will report that the server is unreachable. */

@@ -4,9 +4,8 @@ import { Icon } from './icons.js'
 import { State, Strip, copy } from './parts.js'
 import { Filters, rangeWord } from './controls.js'
 import { tell, useKeys } from './notice.js'
-import {
-  catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, range, sourceFor
-} from './store.js'
+import { sourceFor } from './feeds.js'
+import { catalogue, choose, compares, converts, currencies, currency, feeds, filters, fresh, range } from './store.js'
 import { route, set } from './router.js'
 import { prose } from './say.js'
 import { exploreLink, ordersLink } from './links.js'
@@ -14,7 +13,7 @@ import { coverageNote, isAboutImport, onlyNote, shop } from './shop.js'
 import * as m from './series.js'
 import * as f from './format.js'
 
-const NO_ROWS = new Map(), PAST_MS = 60_000, CONVERTED_MS = 3000
+const NO_ROWS = new Map()
 export const rowsOf = name => feeds[name]?.rows ?? NO_ROWS
 
 /** Returns what every panel needs to know about the range and the currency. The feeds' newest rows may extend it. */
@@ -25,17 +24,16 @@ export function viewOf(mark, ...names) {
 }
 
 /**
- * Returns a list of feeds for store.follow, and functions that add to it. `add` takes a query. `both` takes the name of
+ * Returns a list of feeds for `follow`, and functions that add to it. `add` takes a query. `both` takes the name of
  * a pair in model.queries, and also adds the earlier period, as the feed's name with "Before".
  */
 export function feedList(v) {
   const list = []
-  const add = (name, metric, filter, interval, except) => list.push({ name, metric, filter, interval, except,
-    ...(filter.convert && interval > 0 && { every: CONVERTED_MS }) })
-  const both = (name, metric, kind, filter = {}, interval = 250, except = undefined) => {
-    add(name, metric, { ...v.ask[kind], ...filter }, interval, except)
+  const add = (name, metric, filter, except) => list.push({ name, metric, filter, except })
+  const both = (name, metric, kind, filter = {}, except = undefined) => {
+    add(name, metric, { ...v.ask[kind], ...filter }, except)
     const before = { ...v.ask[kind === 'sketchTotal' ? 'sketchBefore' : kind + 'Before'], ...filter }
-    if (v.previous) list.push({ name: name + 'Before', metric, filter: before, except, every: PAST_MS, optional: true })
+    if (v.previous) list.push({ name: name + 'Before', metric, filter: before, except, optional: true })
   }
   return { list, add, both }
 }

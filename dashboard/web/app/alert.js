@@ -5,7 +5,7 @@ import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
 import { Asked, EntityLink, Meter, Pill, copy } from '../parts.js'
 import { Graph } from './graph.js'
-import { useAsk, query } from '../api.js'
+import { query, useAsk, useLive } from '../api.js'
 import { present } from '../store.js'
 import { tell } from '../notice.js'
 import { to } from '../router.js'
@@ -32,7 +32,7 @@ function ownerOf(a) {
 }
 
 export function Match({ id }) {
-  const asked = useAsk('/v1/alerts/' + encodeURIComponent(id), { every: 5000, version: changes.value })
+  const asked = useLive('/v1/alerts/' + encodeURIComponent(id), { version: changes.value })
   const { alert, resolved, evidence, case: others } = asked.data ?? {}, a = alert && { ...alert, resolved }
   return html`<main class="main" id="main" tabindex="-1">
     ${a ? html`<${Head} a=${a} key=${id} />` : html`<div class="head"><h1>Rule match</h1></div>`}
@@ -126,7 +126,7 @@ function range(from, to) {
 
 function Context({ a }) {
   const related = useAsk(`/v1/alerts/${a.id}/related?limit=100`, { version: a.hits })
-  const past = useAsk('/v1/alerts?' + query({ rule: a.rule, last_from: 'now-30d', shadow: 'include', limit: 1 }))
+  const past = useLive('/v1/alerts?' + query({ rule: a.rule, last_from: 'now-30d', shadow: 'include', limit: 1 }))
   const entities = withCited(related.data?.entities ?? [], a), others = related.data?.alerts ?? []
   return html`<section class="panel c4 ctx" aria-label="Context">
     <div class="row"><h2>Connected to</h2><span class="sp"></span>

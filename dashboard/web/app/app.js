@@ -3,14 +3,13 @@ import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
-import { Dialog, Fresh, Mark, State } from '../parts.js'
-import { Filters, RangePicker, Updates, View } from '../controls.js'
+import { Boundary, Failed, Fresh, Mark, State } from '../parts.js'
+import { Filters, RangePicker } from '../controls.js'
 import { Notice, Who, askWho, useKeys } from '../notice.js'
-import { catalogue, failure, fresh, held, me, paused, range, setPaused, start } from '../store.js'
+import { catalogue, failure, fresh, me, paused, range, setPaused, start } from '../store.js'
 import { hasRange } from '../range.js'
 import { PAGES, PLACES, movedTo } from './pages.js'
 import { session, signOut, signedOut } from '../session.js'
-import { DemoBanner } from '../ui/demo.js'
 import { TrialBanner } from '../ui/trial.js'
 import { HealthBanner, useHealth } from '../ui/health.js'
 import { FIND_KEYS, Find } from '../ui/find/find.js'
@@ -18,11 +17,15 @@ import { InboxLoader } from '../ui/inbox.js'
 import { Rail, Tabs, addressOf, addressOfPlace, currentTab, tabsOf } from '../ui/places.js'
 import { lazy } from '../ui/lazy.js'
 import { declare, go, pageOf, route } from '../router.js'
+import { loadScript, reloadSoon } from '../recover.js'
 import { signal } from '@preact/signals'
 
-// No page waits for this script. It still loads at once, because a session may end with an upgrade that removes it.
-const signInPage = import('../pages/signin/signin.js')
+// No page waits for these scripts. They still load at once, because they are needed when the server is away, or after
+// an upgrade that removes them.
+const signInPage = import('../pages/signin/signin.js'), dialogs = import('./dialogs.js')
 const SignIn = lazy(() => signInPage.then(m => m.SignIn))
+const Status = lazy(() => dialogs.then(m => m.Status)), Shortcuts = lazy(() => dialogs.then(m => m.Shortcuts))
+const DemoBanner = lazy(() => import('../ui/demo.js').then(m => m.DemoBanner))
 
 function switchTheme() {
   const root = document.documentElement
@@ -30,6 +33,10 @@ function switchTheme() {
   root.dataset.theme = dark ? 'light' : 'dark'
   try { localStorage.setItem('weir-theme', root.dataset.theme) } catch { /* private windows keep nothing */ }
 }
+
+/** Settings has forms rather than figures, so it can't be paused, and the header only reports trouble. */
+const isSettings = () => currentTab()?.[1].place === 'Settings'
+const switchPause = () => setPaused(!paused.value && !isSettings())
 
 /** Returns the pages that the user may open, and the shell's actions, for the search dialog. */
 function commands(showKeys) {
@@ -42,7 +49,7 @@ function commands(showKeys) {
     ...places.map(place => goTo(place, place, addressOfPlace(place), place === 'Home' && { words: 'today' })),
     ...places.map(tabsOf).filter(tabs => tabs.length > 1).flat().map(tab),
     action('theme', 'Switch theme', 'dark light mode', switchTheme),
-    action('pause', paused.value ? 'Resume updates' : 'Pause updates', 'live', () => setPaused(!paused.value), 'p'),
+    ...isSettings() ? [] : [action('pause', `${paused.value ? 'Resume' : 'Pause'} updates`, 'live', switchPause, 'p')],
     action('key', 'Show keyboard shortcuts', 'keys help', showKeys, '?'),
   ]
 }
@@ -53,16 +60,14 @@ function Top({ timed, onKeys }) {
   <a class="brand" href="/" aria-label="weir, home"><${Mark} /><span>weir</span></a>
   <${Find} commands=${() => commands(onKeys)} compact=${timed} />
   ${timed && catalogue.value && html`<${RangePicker} />`}
-  <${Updates} hide />
   ${pageOf(route.value.path[0])?.overTime && range.value && html`<span class="vr"></span><${Filters} />`}
   <span class="sp"></span>
-  ${!timed && html`<button class="btn ghost sq only-s" aria-pressed=${paused.value} onClick=${() => setPaused(!paused.value)} aria-label=${paused.value ? `Paused, ${held.value} updates pending. Resume` : 'Pause updates'}><${Icon} name=${paused.value ? 'play' : 'pause'} /></button>`}
   <${Chip} onOpen=${() => view(true)} />
   ${session.value?.exposed && html`<a class="btn s open-to-all" href="/people"><${Icon} name="warn" size="14" />No sign-in</a>`}
   ${session.value?.signed_in ? html`<${Account} />` : me.value && html`<button class="btn ghost sq hide-s" onClick=${askWho} aria-label=${'Change your name (' + me.value + ')'} title=${me.value}>
       <span class="who">${[...me.value][0].toUpperCase()}</span></button>`}
   <button class="btn ghost sq" onClick=${switchTheme} aria-label="Switch between light and dark theme"><${Icon} name="theme" /></button>
-  ${viewing && html`<${View} onClose=${() => view(false)} overTime=${timed} />`}
+  ${viewing && html`<${Status} onClose=${() => view(false)} canPause=${!isSettings()} />`}
 </header>`
 }
 /** Who signed in, and the way out. */
@@ -73,27 +78,35 @@ function Account() {
     <button class="btn ghost s" onClick=${signOut} aria-label=${`Sign out ${name}`}><${Icon} name="out" /><span class="hide-m">Sign out</span></button>`
 }
 // Apart, since it changes more often than what is around it.
-const Chip = ({ onOpen }) => html`<${Fresh} f=${fresh.value} onOpen=${onOpen} />`
+const Chip = ({ onOpen }) => html`<${Fresh} f=${fresh.value} onOpen=${onOpen} onlyTrouble=${isSettings()} />`
 
 declare(PAGES)
 
 function Navigation() {
-  const health = useHealth()
+  const health = useHealth(), isDemo = catalogue.value?.overview.demo
   return html`<${InboxLoader} status=${health.status} /><${Rail} places=${PLACES} />
-    <div class="banner"><${TrialBanner} /><${HealthBanner} health=${health} /><${DemoBanner} /><${Tabs} /></div>`
+    <div class="banner"><${TrialBanner} /><${HealthBanner} health=${health} />${isDemo && html`<${DemoBanner} />`}
+      <${Tabs} /></div>`
 }
 
 route.subscribe(now => {
   const path = movedTo(now)
   if (path) go(path + location.search, true)
+  else if (isSettings()) setPaused(false)
 })
 
-const loaded = signal({}) // page → its component, or the error that it could not be had by
+const loaded = signal({}) // page → its component
+
+const alone = message => html`<main class="main" id="main" tabindex="-1"><section class="panel alone">
+  <div class="body">${message}</div></section></main>`
+
+const Unavailable = () => alone(html`<${Failed} title="Couldn’t load this page"
+  action=${html`<button class="btn s" onClick=${() => location.reload()}>Reload</button>`}
+  >The server is unreachable, or was upgraded.<//>`)
 
 async function load(name, script) {
-  let got
-  try { got = await script() } catch (e) { got = e }
-  loaded.value = { ...loaded.value, [name]: got }
+  const page = await loadScript(script) ?? Unavailable
+  loaded.value = { ...loaded.value, [name]: page }
 }
 
 function Page() {
@@ -104,23 +117,12 @@ function Page() {
   useEffect(() => { if (known && !had) load(name, item || known.load) }, [name])
   if (!known) return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>Page not found</h1></div><section class="panel alone"><div class="body">
       <${State} icon="inbox" title="This page doesn’t exist"><a class="link" href="/">Go to Home</a><//></div></section></main>`
-  if (!catalogue.value || !had) return html`<main class="main" id="main" tabindex="-1">${failure.value ? html`<section class="panel alone"><div class="body">
-      <${State} icon="warn" title="Couldn’t load the dashboard">${failure.value} Retrying automatically.<//></div></section>`
-    : html`<div class="head"><h1>${title}</h1></div>
+  if (failure.value) return alone(html`<${Failed} title="Couldn’t load the dashboard">${failure.value}<//>`)
+  if (!catalogue.value || !had) return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>${title}</h1></div>
         <div class="grid">${[1, 2, 3, 4, 5, 6].map(() => html`<section class="panel tile" aria-busy="true"><div class="k"> </div><div class="v">
-        <div class="sk w"></div></div></section>`)}</div>`}</main>`
-  if (had instanceof Error) return html`<main class="main" id="main" tabindex="-1"><section class="panel alone"><div class="body">
-      <${State} icon="warn" title="Couldn’t load this page" action=${html`<button class="btn s" onClick=${() => location.reload()}>Reload</button>`}>The server is unreachable, or its version has changed since you opened the dashboard.<//></div></section></main>`
-  return html`<${had} key=${name} id=${id} />`
+        <div class="sk w"></div></div></section>`)}</div></main>`
+  return html`<${Boundary} key=${name} frame=${alone}><${had} id=${id} /><//>`
 }
-
-const KEYS = [[['j', 'k'], 'next or previous case'], [['Enter'], 'open it'], [['b'], 'block a case as fraud'],
-  [['f'], 'mark as not fraud'], [['c'], 'mark one match as fraud'], [['s'], 'snooze'],
-  [['e'], 'close'], [['r'], 'reopen'], [['i'], 'assign to me'], [['x'], 'select; with Shift, a range of cases'],
-  [['*'], 'select all cases that match'], [['.'], 'show new cases'], [['z'], 'undo the last decision'],
-  [['/'], 'search'], [['p'], 'pause or resume'],
-  [FIND_KEYS, 'find anything'],
-  ...Object.values(PAGES).filter(p => p.key).map(p => [['g', p.key[0]], 'go to ' + p.title]), [['?'], 'show these shortcuts'], [['←', '→'], 'move through a chart'], [['Esc'], 'close or go back']]
 
 function App() {
   const [page] = route.value.path
@@ -133,14 +135,14 @@ function Shell() {
   const [keys, showKeys] = useState(false)
   const pages = Object.entries(PAGES)
     .flatMap(([at, { key = '' }]) => [...key].map(k => ['g ' + k, () => go(addressOf(at))]))
-  useKeys({ '?': () => showKeys(true), p: () => setPaused(!paused.value), ...Object.fromEntries(pages) })
+  useKeys({ '?': () => showKeys(true), p: switchPause, ...Object.fromEntries(pages) })
   return html`<a class="skip" href="#main">Skip to content</a>
       <${Top} timed=${hasRange()} onKeys=${() => showKeys(true)} />
-      <${Navigation} />
+      <${Boundary} frame=${message => html`<div class="banner">${message}</div>`}><${Navigation} /><//>
       <${Page} /><${Notice} /><${Who} />
-  ${keys && html`<${Dialog} title="Keyboard shortcuts" onClose=${() => showKeys(false)} wide><dl class="keysheet-l">${KEYS.map(([k, what]) => html`<div>
-      <dt>${k.map(x => html`<span class="kbd">${x}</span>`)}</dt><dd>${what}</dd></div>`)}</dl><//>`}`
+  ${keys && html`<${Shortcuts} findKeys=${FIND_KEYS} onClose=${() => showKeys(false)} />`}`
 }
 
-render(html`<${App} />`, document.getElementById('app'))
+render(html`<${Boundary} frame=${alone}><${App} /><//>`, document.getElementById('app'))
+if (!getComputedStyle(document.body).getPropertyValue('--accent')) reloadSoon() // the style sheet failed to load
 start()

@@ -1,10 +1,10 @@
 // A rule over the past: how far it has come, what it would have found, what that changes against the rules in force, and, where it is
 // known what was fraud, how well it does at each threshold.
-import { useEffect, useReducer, useState } from 'preact/hooks'
+import { useReducer, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { EntityLink, Pill, State, sentenceOf } from '../parts.js'
-import { ask, useAsk } from '../api.js'
+import { ask, useLive } from '../api.js'
 import { asDocument } from '../editor.js'
 import { route, set } from '../router.js'
 import { Row, Table } from '../ui/ledger/accuracy.js'
@@ -16,9 +16,8 @@ const STATES = { running: ['info', 'Running', 'refresh'], done: ['good', 'Done',
 const sums = list => list.map(m => f.exact({ ...m, amount: String(m.amount) }))
 
 export function Backtest({ id, fresh, yaml, edited, blocked }) {
-  const job = route.value.params.get('backtest') ?? '', [hours, setHours] = useState('24'), [refused, refuse] = useState(''), [ended, end] = useState('')
-  const answer = useAsk(job ? '/v1/rules/backtest/' + encodeURIComponent(job) : null, { every: ended === job ? 0 : 1000, version: ended === job }), b = answer.data
-  useEffect(() => { if (b && b.state !== 'running') end(job) }, [b?.state])
+  const job = route.value.params.get('backtest') ?? '', [hours, setHours] = useState('24'), [refused, refuse] = useState('')
+  const answer = useLive(job ? '/v1/rules/backtest/' + encodeURIComponent(job) : null), b = answer.data
   const run = async () => {
     refuse('')
     try {

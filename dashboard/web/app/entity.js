@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Asked, Panel, Pill, State } from '../parts.js'
-import { query, useAsk } from '../api.js'
+import { query, useLive } from '../api.js'
 import { present } from '../store.js'
 import { route, to } from '../router.js'
 import { Cases } from '../pages/entity/cases.js'
@@ -15,8 +15,8 @@ import { eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords,
 
 export function Entity() {
   const { path } = route.value, customer = path[0] === 'customers', kind = customer ? 'customer' : path[1], id = customer ? path[1] : path.slice(2).join('/')
-  const answer = useAsk(customer ? '/v1/customers/' + encodeURIComponent(id) : `/v1/entities/${encodeURIComponent(kind)}/${encodeURIComponent(id)}`, { every: 5000 })
-  const hasLinks = !!linksPath(kind, id), linked = useAsk(linksPath(kind, id), { every: 5000 }), links = linked.data
+  const answer = useLive(customer ? '/v1/customers/' + encodeURIComponent(id) : `/v1/entities/${encodeURIComponent(kind)}/${encodeURIComponent(id)}`)
+  const hasLinks = !!linksPath(kind, id), linked = useLive(linksPath(kind, id)), links = linked.data
   // Only entities that rules track have a row of their own. The others are known from their orders alone.
   const hasOnlyOrders = answer.error?.status === 404 && links?.orders_total > 0
   const isLooking = answer.error?.status === 404 && hasLinks && !links && !linked.error

@@ -3,7 +3,8 @@ import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Panel, Stateful, points } from '../parts.js'
 import { Count, Empty, ordersOf, rowsBefore, strip } from '../time.js'
-import { again, feeds } from '../store.js'
+import { again } from '../feeds.js'
+import { feeds } from '../store.js'
 import { shop } from '../shop.js'
 import * as m from '../series.js'
 import * as f from '../format.js'
@@ -30,7 +31,7 @@ const ordersColumn = v => ({ word: 'Orders', r: true, write: (n, [label]) => htm
 /** Adds the stages to a list of feeds, with the times that tell which orders are too young to compare. */
 export function followFunnel({ add, both }, v) {
   both('funnel', 'funnel', 'total', { by: 'stage' })
-  for (const metric of Object.values(TIMES)) add(metric, metric, { ...v.ask.sketchTotal, quantiles: '0.95' }, 1000)
+  for (const metric of Object.values(TIMES)) add(metric, metric, { ...v.ask.sketchTotal, quantiles: '0.95' })
 }
 
 const Track = ({ s }) => html`<div class="tr"><i style=${{ width: Math.min(100, (s.share ?? 0) * 100) + '%' }}></i>${s.shareBefore != null && html`<u style=${{ left: Math.min(100, s.shareBefore * 100) + '%' }}></u>`}</div>`

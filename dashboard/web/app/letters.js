@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Asked, Dialog, Panel, State, sentenceOf } from '../parts.js'
-import { ask, query, useAsk } from '../api.js'
+import { ask, query, useAsk, useLive } from '../api.js'
 import { route, set, to } from '../router.js'
 import { plural, prose } from '../say.js'
 import { tell, who } from '../notice.js'
@@ -31,7 +31,7 @@ async function replay(body, after) {
 
 export function DeadLetters() {
   const p = route.value.params, reason = p.get('reason') ?? '', id = p.get('letter'), [n, more] = useState(PAGE)
-  const of = useAsk('/v1/dead-letters?' + query({ replayed: 'exclude', limit: MOST }), { every: 5000 }), d = of.data, all = d?.letters ?? []
+  const of = useLive('/v1/dead-letters?' + query({ replayed: 'exclude', limit: MOST })), d = of.data, all = d?.letters ?? []
   const reasons = Object.entries(d?.reasons ?? {}).sort((a, b) => Date.parse(b[1].last) - Date.parse(a[1].last)), shown = all.filter(l => l.reason === reason)
   const can = reasons.reduce((a, [, c]) => a + c.can_replay, 0), newest = r => all.find(l => l.reason === r)
   const Again = ({ body, count, of: what }) => html`<button class="btn s" aria-label=${`Replay ${plural(count, 'dead letter')} ${what}`} onClick=${() => replay(body, of.reload)}><${Icon} name="refresh" size="12" />Replay${count > 1 ? ' ' + f.number(count) : ''}</button>`

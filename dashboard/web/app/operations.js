@@ -3,7 +3,7 @@ import { useRef } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Asked, Panel, Spark, State } from '../parts.js'
-import { useAsk } from '../api.js'
+import { useAsk, useLive } from '../api.js'
 import { route, set } from '../router.js'
 import { plural, sentence } from '../say.js'
 import { STATES, partitionsOf, perSecond, plain, records, verdictOf } from '../flow.js'
@@ -13,7 +13,7 @@ import { Lag } from '../pages/operations/lag.js'
 import * as f from '../format.js'
 
 export function Operations() {
-  const of = useAsk('/v1/status', { every: 1000 }), graph = useAsk('/v1/topology'), s = of.data, past = useRef({ at: '', list: [] }).current
+  const of = useLive('/v1/status', { interval: 1000 }), graph = useAsk('/v1/topology'), s = of.data, past = useRef({ at: '', list: [] }).current
   if (s && past.at !== s.measured?.at) Object.assign(past, { at: s.measured?.at, list: [...past.list, s.live ?? {}].slice(-60) })
   const chosen = route.value.params.get('group'), group = s?.groups.find(g => plain(g.name) === chosen) ?? s?.groups.find(g => partitionsOf(g).some(p => p.state !== 'running')) ?? s?.groups[0]
   const change = s?.changes?.[0], events = s?.groups.find(g => plain(g.name) === 'orders')?.records_per_second

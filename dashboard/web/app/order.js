@@ -14,7 +14,7 @@ import { Orders } from '../pages/orders/orders.js'
 import { ORDER_STATUS } from '../ui/feed.js'
 import { toned } from '../ui/risk.js'
 import { ORDERS_SEEN as SEEN } from '../session.js'
-import { frames, present } from '../store.js'
+import { present } from '../store.js'
 import { tell } from '../notice.js'
 import { route, set, to } from '../router.js'
 import { lateness } from '../model.js'
@@ -32,7 +32,6 @@ export const Page = ({ id }) => id ? html`<${Order} />` : html`<${Orders} recent
 const statusOf = o => o.status === 'dispatched' && o.state.unshipped ? ['warn', 'Partly shipped', 'truck'] : ORDER_STATUS[o.status]
 
 function Order() {
-  frames.value
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
   const order = useCurrent(orderPath(id)), o = order.data, decisions = useDecisions(o)
   const alerts = useCurrent('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }))

@@ -12,9 +12,8 @@ import {
 } from '../time.js'
 import { FunnelPanel, followFunnel } from './funnel.js'
 import { Logins, hasLogins, loginMetrics } from '../pages/overview/logins.js'
-import {
-  addFilter, aged, again, converts, dropFilter, feeds, filters, follow, frames, fresh, hasFilter, ordersAt, unfollow
-} from '../store.js'
+import { again, follow, unfollow } from '../feeds.js'
+import { addFilter, aged, converts, dropFilter, feeds, filters, frames, fresh, hasFilter, ordersAt } from '../store.js'
 import { route, set } from '../router.js'
 import { sentence } from '../say.js'
 import { useMarks } from './marks.js'
@@ -44,9 +43,9 @@ function topMetric(by) {
  */
 function wanted(v, top) {
   const { list, add, both } = feedList(v), { r, ask } = v, money = inMoney(v), quantiles = '0.5'
-  both('orders', v.counted, 'bars', {}, 100)
-  both('sales', v.money, 'bars', { by: 'currency', ...money }, 100)
-  add('money', v.items ? 'item_revenue' : shop.value.payments ? 'revenue' : 'gmv', { ...ask.total, by: 'currency' }, 1000)
+  both('orders', v.counted, 'bars')
+  both('sales', v.money, 'bars', { by: 'currency', ...money })
+  add('money', v.items ? 'item_revenue' : shop.value.payments ? 'revenue' : 'gmv', { ...ask.total, by: 'currency' })
   // The averages of the bars are rounded, so the tile divides sums instead.
   const sold = v.average !== 'aov' && { where: [['type', 'order.sold'], ...money.where ?? []] }
   both('ordered', sold ? SALES : 'gmv', 'bars', { by: 'currency', ...money, ...sold })
@@ -54,22 +53,22 @@ function wanted(v, top) {
   both('failed', 'payments_failed', 'bars')
   both('unanswered', 'payments_unanswered', 'bars')
   both('deliveries', 'deliveries', 'bars', { by: 'on_time' })
-  add('ship', 'time_to_ship', { ...ask.sketchBars, quantiles }, 1000)
-  both('shipAll', 'time_to_ship', 'sketchTotal', { quantiles }, 1000)
+  add('ship', 'time_to_ship', { ...ask.sketchBars, quantiles })
+  both('shipAll', 'time_to_ship', 'sketchTotal', { quantiles })
   for (const name of loginMetrics(v)) {
-    if (hasLogins(v, v.line.startsBefore[0])) both(name, name, 'bars', {}, 1000)
-    else add(name, name, ask.bars, 1000)
+    if (hasLogins(v, v.line.startsBefore[0])) both(name, name, 'bars')
+    else add(name, name, ask.bars)
   }
   followFunnel({ add, both }, v)
-  both('top', topMetric(top), 'total', { by: top + ',currency', ...money }, 250, top)
+  both('top', topMetric(top), 'total', { by: top + ',currency', ...money }, top)
   const hours = r.to ? m.bounds({ from: hourAfter(r.to) - HOURS * 3600e3, to: hourAfter(r.to) }) : { from: m.back(HOURS * 3600e3) }
-  add('heat', topMetric('category'), { window: '1h', by: 'category,currency', top: ROWS, ...money, ...hours }, 0, 'category')
+  add('heat', topMetric('category'), { window: '1h', by: 'category,currency', top: ROWS, ...money, ...hours }, 'category')
   return list
 }
 
 /** Everything that the page shows, from the rows as they are now. */
 function look() {
-  const meta = fresh.peek().meta ?? feeds.orders?.sub?.meta, items = byItem()
+  const meta = fresh.peek().meta ?? feeds.orders?.meta, items = byItem()
   let mark = meta?.watermark ? Date.parse(meta.watermark) : 0
   if (!mark) for (const row of rowsOf('orders').values()) mark = Math.max(mark, Date.parse(row.start))
   const v = viewOf(mark, 'orders', 'sales'), inCurrency = row => row.labels.currency === v.cur

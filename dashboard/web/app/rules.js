@@ -12,7 +12,7 @@ import { LearnButtons } from '../pages/rules/learn.js'
 import { AtCheckout, Jumps, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
 import { Noise } from '../pages/rules/noise.js'
 import { lazy } from '../ui/lazy.js'
-import { ask, query, useAsk } from '../api.js'
+import { ask, query, useLive } from '../api.js'
 import { route, set, to } from '../router.js'
 import { present } from '../store.js'
 import * as f from '../format.js'
@@ -30,12 +30,12 @@ export function Rules() {
 }
 
 /** Alerts counted by rule: {rule: n}, null while not known. */
-const useCounts = filter => useAsk('/v1/alerts?' + query({ limit: 1, shadow: 'include', ...filter }), { every: 10_000 }).data?.facets.rule ?? null
+const useCounts = filter => useLive('/v1/alerts?' + query({ limit: 1, shadow: 'include', ...filter })).data?.facets.rule ?? null
 
 const HOURS = 24, NONE = new Array(HOURS).fill(0), sum = list => list.reduce((a, b) => a + b, 0)
 /** The alerts of each rule by hour, oldest first: rule → counts; null while not known. */
 function useHours() {
-  const { data } = useAsk('/v1/alerts/hourly?' + query({ hours: HOURS, shadow: 'include' }), { every: 10_000 })
+  const { data } = useLive('/v1/alerts/hourly?' + query({ hours: HOURS, shadow: 'include' }))
   return data && { of: rule => data.rules.find(r => r.rule === rule)?.counts ?? NONE, from: Date.parse(data.from) }
 }
 
@@ -48,7 +48,7 @@ function Hours({ counts, from }) {
 }
 
 function List() {
-  const rules = useAsk('/v1/rules', { every: 5000 }), q = route.value.params.get('q') ?? '', hours = useHours()
+  const rules = useLive('/v1/rules'), q = route.value.params.get('q') ?? '', hours = useHours()
   const right = useCounts({ status: 'confirmed' }), wrong = useCounts({ status: 'false_positive' }), coverage = useCoverage()
   const all = rules.data?.rules ?? [], shown = all.filter(r => (r.id + ' ' + r.title + ' ' + r.state + ' ' + r.typology + ' ' + r.action).toLowerCase().includes(q.toLowerCase()))
   const ledger = useLedger()
@@ -127,7 +127,7 @@ function Rule({ id, draft }) {
 
 /** How the rule does, from its alerts and what people made of them. A shadow's alerts are held against what the live rules say of the same entities. */
 function Figures({ id, r }) {
-  const of = (filter, limit = 1) => useAsk('/v1/alerts?' + query({ rule: id, limit, ...filter }), { every: 10_000 }).data
+  const of = (filter, limit = 1) => useLive('/v1/alerts?' + query({ rule: id, limit, ...filter })).data
   const day = of({ shadow: 'exclude', started_from: 'now-24h' }), shadow = of({ shadow: 'only', started_from: 'now-7d' }, 500), all = of({ shadow: 'include' })
   const open = of({ shadow: 'include', resolved: 'exclude', status: 'open,acknowledged' })
   const s = all?.facets.status ?? {}, right = s.confirmed ?? 0, wrong = s.false_positive ?? 0, both = shadow?.alerts.filter(a => a.case_score > 0).length ?? 0, only = (shadow?.alerts.length ?? 0) - both
@@ -145,7 +145,7 @@ function Figures({ id, r }) {
 }
 
 function Latest({ id }) {
-  const of = useAsk('/v1/alerts?' + query({ rule: id, shadow: 'include', sort: 'recent', limit: 6 }), { every: 10_000 }), now = present()
+  const of = useLive('/v1/alerts?' + query({ rule: id, shadow: 'include', sort: 'recent', limit: 6 })), now = present()
   return html`<${Panel} id="p-latest" title="Latest matches" controls=${html`<a class="link sm" href=${`/fraud?rule=${encodeURIComponent(id)}&shadow=include&tab=all&sort=recent`}>View all${of.data ? ` (${f.number(of.data.total)})` : ''}</a>`}>
       <${Asked} of=${of} height=${80}>${of.data?.alerts.length ? html`<ul class="al">${of.data.alerts.map(a => html`<li key=${a.id}>
       <${Severity} of=${a.severity} /><span class="col">

@@ -24,7 +24,7 @@ export function Tiles({ v }) {
     const { more, value, orders = ordersOf(v, metric, where), ...rest } = build(), { ignored, applied } = filtersOf(need)
     const parts = value.map(([text, unit], i) => html`${i > 0 && ' '}${text}${unit && html`<small>${unit}</small>`}`)
     const number = value[0][0] === '–' ? parts : html`<a class="apart plain" href=${orders} title="Show these orders">${parts}</a>`
-    return html`<${Tile} label=${label} href=${href} value=${[[number, '']]} muted=${away} apart=${ignored.length > 0 && unfiltered(ignored, applied)}
+    return html`<${Tile} label=${label} href=${href} of=${need} value=${[[number, '']]} muted=${away} apart=${ignored.length > 0 && unfiltered(ignored, applied)}
       more=${state.value === 'recovering' ? 'may be too low' : more} ...${rest} />`
   }
   /** Compares two amounts. No percentage describes a rise from nothing. */

@@ -1,6 +1,6 @@
 // What a reader of sales must know besides the figure: the orders that it leaves out, and unchecked imports.
 import type * as api from 'weir/api'
-import { query, useAsk } from '../api.js'
+import { query, useLive } from '../api.js'
 import { h } from '../html.js'
 import { plural } from '../say.js'
 import { isAboutImport } from '../shop.js'
@@ -19,12 +19,13 @@ export const Unpaid = ({ orders, value, href }: { orders?: number | null; value:
     </p>
   ) : null
 
-/** Warns if an unchecked import covers part of a period. Live push has no warnings, so this asks for them. */
+/** Warns if an unchecked import covers part of a period. */
 export function Unchecked({ from, to }: { from: number; to: number }) {
   const [start, end] = [from, to].map(t => new Date(t).toISOString())
   const search = query({ source: 'auto', window: 'all', from: start, to: end })
-  const answer: api.Answer | null = useAsk(metricOf('orders') ? '/v1/metrics/orders?' + search : null, {
-    every: 60_000,
+  const answer: api.Answer | null = useLive(metricOf('orders') ? '/v1/metrics/orders?' + search : null, {
+    interval: 10_000,
+    minor: true,
   }).data
   return <Warnings of={answer?.warnings?.filter(isAboutImport)} />
 }

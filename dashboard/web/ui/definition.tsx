@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../api.js'
+import { ask, query, useAsk, useLive } from '../api.js'
 import { Editor, asDocument, differences } from '../editor.js'
 import { moment } from '../format.js'
 import { Fragment, h } from '../html.js'
@@ -62,7 +62,7 @@ const NOTHING: Definition = { text: '', version: 0 }
 export function useDefinition(of: Subject, id: string, first: string, origin = '') {
   const fresh = id === 'new'
   const path = (name: string) => of.list + '/' + encodeURIComponent(name)
-  const answer = useAsk(fresh ? null : path(id), { every: 5000 })
+  const answer = useLive(fresh ? null : path(id))
   const book = useAsk(fresh ? of.list : null)
   const now: Definition | null = answer.data?.[of.one] ?? null
   const place = of.one + '/' + id + origin

@@ -1,7 +1,7 @@
 // A banner that marks the data as a demo, and stages an outage, an attack or a ring.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../api.js'
+import { ask, useLive } from '../api.js'
 import { Fragment, h } from '../html.js'
 import { reportLoaded } from '../live.js'
 import { catalogue } from '../store.js'
@@ -14,8 +14,7 @@ const ARTICLES = { outage: 'an', attack: 'an', ring: 'a' }
 const LINGER_MS = 60_000
 
 export function DemoBanner() {
-  const [every, setEvery] = useState(5000)
-  const answer = useAsk(catalogue.value?.overview.demo ? '/v1/demo' : null, { every, version: every })
+  const answer = useLive(catalogue.value?.overview.demo ? '/v1/demo' : null)
   const [problem, setProblem] = useState('')
   const demo: api.Demo | null = answer.data
   // The server starts and ends a scenario with its next second.
@@ -25,8 +24,6 @@ export function DemoBanner() {
   const isOutage = current.some(s => s.scenario === 'outage')
   const news = current.at(-1)
   const loaded = demo?.running && demo.progress < 1 && !answer.stale ? Math.floor(100 * demo.progress) : null
-  const isWaiting = loaded != null || (!!news && news.scenario !== 'outage' && !news.case)
-  useEffect(() => setEvery(isWaiting ? 500 : 5000), [isWaiting])
   useEffect(() => {
     reportLoaded(loaded)
     return () => reportLoaded(null)

@@ -1,7 +1,7 @@
 // The newest orders, live, and what every list of orders shares.
 import { useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../api.js'
+import { useLive } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
@@ -35,11 +35,11 @@ export const keyOf = (o: api.ListedOrder) => `${o.created_at} ${o.id}`
 export const totalOf = ({ total }: api.ListedOrder) => (!total || total.unknown ? '–' : f.exact(total))
 
 /**
- * Polls a list of orders. While the mouse or the keyboard focus is in the element that gets the `hold` props, rows keep
- * their places and only their contents change. `isHeld` says that the list has changed in the meantime.
+ * Follows a list of orders. While the mouse or the keyboard focus is in the element that gets the `hold` props, rows
+ * keep their places and only their contents change. `isHeld` says that the list has changed in the meantime.
  */
-export function useOrders(path: string, every = 2000) {
-  const answer = useAsk(path, { every, version: every })
+export function useOrders(path: string) {
+  const answer = useLive(path)
   const list: api.OrderList | null = answer.data
   const [pointed, setPointed] = useState(false)
   const box = useRef<HTMLDivElement>(null)

@@ -1,6 +1,6 @@
 // Warns while weir has faults, or fraud rules don't judge fresh events.
 import type * as api from 'weir/api'
-import { useAsk } from '../api.js'
+import { useLive } from '../api.js'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
 import { plural } from '../say.js'
@@ -19,7 +19,7 @@ interface Health {
 }
 
 export function useHealth(): Health {
-  const { data, error } = useAsk(catalogue.value ? '/v1/status' : null, { every: 15_000 })
+  const { data, error } = useLive(catalogue.value ? '/v1/status' : null, { interval: 5000, minor: true })
   const status: api.Status | null = data
   // While Kafka is away, the error has the faults.
   const faults: api.Fault[] = error?.problem?.faults ?? status?.faults ?? []

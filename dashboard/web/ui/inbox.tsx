@@ -2,7 +2,8 @@
 import { computed, signal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../api.js'
+import { useAsk, useLive } from '../api.js'
+import { type Followed, NOT_LOADED, type Options } from '../follow.js'
 import { h } from '../html.js'
 import { Icon } from '../icons.js'
 import { route } from '../router.js'
@@ -10,13 +11,11 @@ import { plural } from '../say.js'
 import { hasRole } from '../session.js'
 import { catalogue, fresh, openCases } from '../store.js'
 
-type Loaded<T> = Omit<ReturnType<typeof useAsk>, 'data'> & { data: T | null }
+type Loaded<T> = Omit<Followed, 'data'> & { data: T | null }
 
-const NOT_YET = { data: null, etag: '', error: null, stale: false, reload() {} }
-
-export const openIncidents = signal<Loaded<api.IncidentList>>(NOT_YET)
-export const stuck = signal<Loaded<api.FindingList>>(NOT_YET)
-export const advice = signal<Loaded<api.AdviceList>>(NOT_YET)
+export const openIncidents = signal<Loaded<api.IncidentList>>(NOT_LOADED)
+export const stuck = signal<Loaded<api.FindingList>>(NOT_LOADED)
+export const advice = signal<Loaded<api.AdviceList>>(NOT_LOADED)
 const deadLetters = signal(0)
 
 /** Whether the server has cases. Without fraud detection, requests about them would only fail. */
@@ -71,24 +70,23 @@ export const toDo = computed(
     suggestions.value.filter(s => !hidden.value.includes(s.id)).length,
 )
 
-function usePolled<T>(into: { value: Loaded<T> }, path: string | null, every: number, version?: unknown) {
-  const asked = useAsk(path, { every, version })
-  useLayoutEffect(() => void (into.value = { ...asked }), [asked.data, asked.error])
+function useShared<T>(into: { value: Loaded<T> }, path: string | null, options?: Options & { version?: unknown }) {
+  const asked = useLive(path, options)
+  useLayoutEffect(() => void (into.value = { ...asked }), [asked.data, asked.error, asked.asOf, asked.stale])
 }
 
 /** Keeps the signals above current. It draws nothing. */
 export function InboxLoader({ status }: { status: api.Status | null }) {
   const [page] = route.value.path
-  usePolled(openIncidents, catalogue.value && '/v1/incidents?status=open', 5000)
-  usePolled(stuck, hasCases.value ? '/v1/findings' : null, 10_000)
+  useShared(openIncidents, catalogue.value && '/v1/incidents?status=open')
+  useShared(stuck, hasCases.value ? '/v1/findings' : null, { interval: 2000 })
+  const isAdvised = mayAdvise.value && (page === 'inbox' || !isLarge.value)
+  useShared(advice, isAdvised ? '/v1/advice' : null, {
+    interval: 10_000,
+    minor: true,
+    version: status?.rules?.revision,
+  })
   const list = advice.value.data
-  const pace = list?.partial ? 5000 : 60_000
-  usePolled(
-    advice,
-    mayAdvise.value && (page === 'inbox' || !isLarge.value) ? '/v1/advice' : null,
-    pace,
-    `${pace} ${page === 'inbox'} ${status?.rules?.revision}`,
-  )
   useLayoutEffect(() => {
     // A hidden suggestion shows again if its cause ends and then returns.
     const holds = (id: string) => id.startsWith('dead:') || list?.advice.some(a => a.id === id)
@@ -97,11 +95,9 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
 
   // Listing dead letters is audited, so they are only counted when their total changes, and where they are replayed.
   const total = (hasRole('analyst') && status?.dead_letters) || 0
-  const isWatched = page === 'operations'
-  const { data } = useAsk(total ? '/v1/dead-letters?replayed=exclude&limit=1' : null, {
-    every: isWatched ? 5000 : 0,
-    version: `${total} ${isWatched}`,
-  })
+  const path = total ? '/v1/dead-letters?replayed=exclude&limit=1' : null
+  const counted = useAsk(page === 'operations' ? null : path, { version: total })
+  const data = useLive(page === 'operations' ? path : null).data ?? counted.data
   useLayoutEffect(() => void (deadLetters.value = data?.total ?? 0), [data])
   return null
 }

@@ -1,7 +1,7 @@
 // The rows that the Inbox and Home are made of: an incident, a case, or anything else with a title and a figure.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../api.js'
+import { query, useLive } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Icon, Severity } from '../icons.js'
@@ -135,7 +135,7 @@ const MAX_INCIDENTS = 200
 
 /** Lists open and past incidents with their cost: all of them, or those of one monitor. */
 export function IncidentHistory({ monitor }: { monitor?: string }) {
-  const asked = useAsk('/v1/incidents?' + query({ status: 'all', monitor, limit: MAX_INCIDENTS }), { every: 5000 })
+  const asked = useLive('/v1/incidents?' + query({ status: 'all', monitor, limit: MAX_INCIDENTS }))
   const all: api.Incident[] = asked.data?.incidents ?? []
   const lost = totalLoss(all)
   const period = all.length === MAX_INCIDENTS ? `The latest ${MAX_INCIDENTS}` : 'The past 90 days'

@@ -1,6 +1,6 @@
 // The lists that an entity is on, with buttons to block or allow it. Every change can be undone.
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../api.js'
+import { ask, useLive } from '../api.js'
 import { stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
@@ -52,7 +52,7 @@ export function removeEntry(e: api.StoredEntry, reload: () => void) {
 export function ListActions({ entity, reason }: { entity: string; reason?: string }) {
   const { kind, id } = entityOf(entity)
   const path = ENTITY_KINDS.includes(kind) ? `/v1/entities/${kind}/${encodeURIComponent(id)}/lists` : null
-  const answer = useAsk(path, { every: 5000 })
+  const answer = useLive(path)
   if (!path || (answer.error && !answer.data)) return null
   const entries: api.StoredEntry[] = answer.data?.entries ?? []
   const isOn = (list: string) => entries.some(e => e.list === list)

@@ -1,7 +1,7 @@
 // Lists what rules have matched. The API calls each row an alert.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../api.js'
+import { query, useLive } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Severity } from '../icons.js'
@@ -93,8 +93,7 @@ export function MatchTable({ list, entity, isOneRule }: { list: api.Summary[]; e
 /** Loads and lists the matches of a filter of GET /v1/alerts, `size` at a time. */
 export function MatchList({ filter, size }: { filter: Record<string, string>; size: number }) {
   const [cursors, setCursors] = useState<string[]>([])
-  const asked = useAsk('/v1/alerts?' + query({ ...filter, limit: size, cursor: cursors.at(-1) }), {
-    every: 10_000,
+  const asked = useLive('/v1/alerts?' + query({ ...filter, limit: size, cursor: cursors.at(-1) }), {
     version: changes.value,
   })
   const { alerts = [], total = 0, next = '' } = asked.data ?? {}

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../../api.js'
+import { ask, query, useLive } from '../../api.js'
 import { at } from '../../base.js'
 import { ago, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -23,7 +23,7 @@ import { Alerts, History, Orders } from './records.js'
 
 export function Case({ id }: { id: string }) {
   const path = '/v1' + to('cases', id)
-  const asked = useAsk(path, { every: 3000, version: changes.value })
+  const asked = useLive(path, { version: changes.value })
   const detail: api.CaseDetail | null = asked.data
   const current = detail?.case.id ?? id
   useKeys({ j: () => openNext(current), Escape: () => go('/cases') })

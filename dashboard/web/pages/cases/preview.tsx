@@ -30,7 +30,7 @@ export function useWide() {
 }
 
 export function Preview({ of: c, place, children }: { of: Shown; place: string; children: ComponentChildren }) {
-  // Reading a case is audited, so it isn't polled.
+  // Reading a case is audited, so it isn't followed.
   const detail = useAsk('/v1/cases/' + encodeURIComponent(c.id), { version: c.revision + c.counts.orders })
   const reasons: api.CaseReason[] = detail.data?.reasons ?? []
   const against: string[] = detail.data?.against ?? []

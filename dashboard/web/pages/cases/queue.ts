@@ -1,9 +1,9 @@
 // Loads the cases that the address asks for, and keeps their rows still while somebody works on them.
-import { useEffect, useReducer, useRef } from 'preact/hooks'
+import { useReducer, useRef } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { arrange, without } from '../../queue.js'
-import { followCases, me, paused } from '../../store.js'
+import { me } from '../../store.js'
 import { changes } from '../../ui/cases/decide.js'
 
 export const PAGE = 100
@@ -47,21 +47,13 @@ export function viewOf(params: URLSearchParams) {
 }
 
 /**
- * Returns the first cases of a list. It reloads when the server pushes a change, after each decision, and every 5 s.
- * While it loads more of the same list, it returns the earlier response and that one's `limit`.
+ * Returns the first cases of a list. While it loads more of the same list, it returns the earlier response and that
+ * one's `limit`.
  */
 export function useCases(filter: Record<string, string>, limit: number) {
   const params = { ...filter, limit: String(limit) }
   const path = '/v1/cases?' + query(params)
-  const asked = useAsk(path, { every: 5000, version: changes.value })
-  useEffect(() => {
-    let isSnapshot = true
-    const feed = followCases(params, () => {
-      if (!paused.value && (!isSnapshot || asked.error)) asked.reload()
-      isSnapshot = false
-    })
-    return feed.close
-  }, [path])
+  const asked = useLive(path, { version: changes.value })
   const last = useRef({ list: '', data: null as api.CaseList | null, limit }).current
   if (asked.data || last.list !== query(filter)) Object.assign(last, { list: query(filter), data: asked.data, limit })
   return { ...asked, data: last.data, limit: last.limit }

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask } from '../../api.js'
+import { ask, followRoute } from '../../api.js'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -25,8 +25,6 @@ interface Importing {
   onChange: (id: string) => void
 }
 
-const POLL_MS = 300
-const RETRY_MS = 2000
 const PARTLY_SENT =
   'Events that were already sent stay in weir. Import the files again to add the rest, or undo the import.'
 
@@ -59,26 +57,11 @@ export function Import({ files, id, onChange }: Importing) {
 
   useEffect(() => {
     if (!id || !isWorking) return
-    const polling = new AbortController()
-    let timer = 0
-    const poll = async () => {
-      try {
-        setUpload((await ask(path, { signal: polling.signal })).body)
-        setProblem('')
-        timer = window.setTimeout(poll, POLL_MS)
-      } catch (e) {
-        if (polling.signal.aborted) return
-        const { status, message } = e as Error & { status: number }
-        if (status >= 400 && status < 500) return setFailure(message)
-        setProblem(`${sentenceFor(message)} Retrying.`)
-        timer = window.setTimeout(poll, RETRY_MS)
-      }
-    }
-    poll()
-    return () => {
-      polling.abort()
-      clearTimeout(timer)
-    }
+    return followRoute(path, ({ data, error }) => {
+      if (error?.status >= 400 && error.status < 500 && error.status !== 429) return setFailure(error.message)
+      if (data) setUpload(data)
+      setProblem(error ? `${sentenceFor(error.message)} Retrying.` : '')
+    })
   }, [id, isWorking])
 
   async function post(action: string, body?: unknown) {
@@ -259,7 +242,7 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
 }
 
 function Result({ report, names, onLeave }: { report: api.ImportReport; names: string; onLeave: () => void }) {
-  useEffect(readCatalogue, [])
+  useEffect(() => void readCatalogue(), [])
   const [, records] = useImports()
   const record = records.find(r => r.id === report.import_id)
   const [isUndoing, setUndoing] = useState(false)

@@ -1,7 +1,7 @@
 // The list of imports: who imported which files, what they had, and what has become of them.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../../api.js'
+import { ask, query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Pill } from '../../parts.js'
@@ -13,11 +13,9 @@ import { ShopFigures } from './figures.js'
 import { sentenceFor } from './report.js'
 import { UndoDialog, byWhom, canUndo, contentsOf, filesOf, isExpired, resultOf } from './undo.js'
 
-const REFRESH_MS = 5000
-
 /** Returns the request for the imports, and those that it has loaded, newest first. */
 export function useImports() {
-  const asked = useAsk('/v1/imports', { every: REFRESH_MS })
+  const asked = useLive('/v1/imports')
   return [asked, (asked.data?.imports ?? []) as api.ImportRecord[]] as const
 }
 

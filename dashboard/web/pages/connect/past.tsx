@@ -134,7 +134,7 @@ export function Watch(props: Trying) {
       try {
         const began = Date.now()
         const trial = await tryOn(props, from, asked.signal)
-        for (const start of minutes.keys()) if (start >= from) minutes.delete(start)
+        for (const start of minutes.keys()) if (start >= from || start < began - DAY) minutes.delete(start)
         for (const m of trial.minutes) minutes.set(m.start, m.orders)
         since = began - MINUTE
         show(before => ({ ...trial, latest: trial.latest.length ? trial.latest : (before?.latest ?? []) }))

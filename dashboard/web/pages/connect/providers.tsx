@@ -1,7 +1,7 @@
 // Lists the connected stores and accounts, the providers that can be added, and the webhooks that have arrived.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { moment, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -15,8 +15,6 @@ import { KeyDialog } from './key.js'
 import { SecretDialog } from './secret.js'
 import { Statuses } from './statuses.js'
 
-const REFRESH_MS = 2000
-
 function stateOf(p: api.ProviderSettings) {
   if (p.problem) return ['bad', 'Needs attention', 'warn']
   if (p.worked) return ['good', 'Webhooks arrive', 'check']
@@ -24,7 +22,7 @@ function stateOf(p: api.ProviderSettings) {
 }
 
 export function Providers({ settings }: { settings: Settings }) {
-  const asked = useAsk('/v1/settings/connections', { every: REFRESH_MS })
+  const asked = useLive('/v1/settings/connections')
   const list: api.ConnectionList | null = asked.data
   const connections = list?.connections ?? []
   const [keyed, askKey] = useState<{ provider: Keyed; old?: api.ProviderConnection } | null>(null)

@@ -1,7 +1,7 @@
 // The checkout log shows what weir answers while the customer waits at the checkout.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel } from '../../parts.js'
@@ -16,7 +16,7 @@ const WINDOWS: Record<string, string> = { '1h': '1 hour', '24h': '24 hours', '7d
 export function Decisions({ id }: { id?: string }) {
   const asked = route.value.params.get('window') ?? ''
   const window = Object.hasOwn(WINDOWS, asked) ? asked : '1h'
-  const first = useAsk('/v1/assessments?limit=1', { every: 3000 })
+  const first = useLive('/v1/assessments?limit=1')
   const newest: api.AssessmentRecord | undefined = first.data?.assessments[0]
   return (
     <main class="main" id="main" tabIndex={-1}>
@@ -61,7 +61,7 @@ const Note = ({ icon, children }: { icon: string; children: ComponentChildren })
 )
 
 function Overview({ window }: { window: string }) {
-  const answer = useAsk('/v1/assessments/summary?window=' + window, { every: 3000 })
+  const answer = useLive('/v1/assessments/summary?window=' + window)
   const summary: api.AssessmentSummary | null = answer.data
   return (
     <Asked of={answer} height={400}>

@@ -1,6 +1,6 @@
 // One answer in full: its reasons, what weir knew, and what the stream found later.
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { age, moment, number, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Dialog, EntityLink } from '../../parts.js'
@@ -85,7 +85,7 @@ function Facts({ of }: { of: api.AssessmentRecord }) {
 }
 
 export function Detail({ id }: { id: string }) {
-  const answer = useAsk('/v1/assessments/' + encodeURIComponent(id), { every: 5000 })
+  const answer = useLive('/v1/assessments/' + encodeURIComponent(id))
   const found: api.AssessmentRecord | null = answer.data
   return (
     <Dialog title="Check at checkout" wide onClose={() => go('/decisions' + location.search)}>

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { hms, newDay, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
@@ -34,7 +34,7 @@ export function Latest() {
   const show = Object.hasOwn(FILTERS, params.get('show') ?? '') ? (params.get('show') ?? '') : ''
   const cursor = params.get('cursor')
   const path = '/v1/assessments?' + query({ ...FILTERS[show][1], limit: PAGE_SIZE, cursor })
-  const answer = useAsk(path, { every: cursor ? 10_000 : 1000 })
+  const answer = useLive(path)
 
   // A busy checkout replaces every row each second, so the list holds still while somebody aims at one.
   const [isPointed, point] = useState(false)
@@ -151,7 +151,7 @@ export function difference({ missed = [], extra = [], mismatched = [] }: NonNull
 }
 
 export function Differing({ of: { from, compared, differing, missed } }: { of: api.AssessmentSummary }) {
-  const answer = useAsk('/v1/assessments?differs=true&limit=3', { every: 5000 })
+  const answer = useLive('/v1/assessments?differs=true&limit=3')
   const all: api.AssessmentRecord[] = answer.data?.assessments ?? []
   const list = all.filter(a => a.later?.differs && Date.parse(a.at) >= Date.parse(from))
   const kinds = `${number(missed)} too lenient, ${number(differing - missed)} too strict`

@@ -1,6 +1,6 @@
 // Lists the cases in which an entity occurs.
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { number } from '../../format.js'
 import { h } from '../../html.js'
 import { Severity } from '../../icons.js'
@@ -11,7 +11,7 @@ import { STATUS, plural } from '../../say.js'
 const LIMIT = 10
 
 export function Cases({ entity }: { entity: string }) {
-  const { data } = useAsk('/v1/cases?' + query({ entity, sort: 'recent', limit: LIMIT }), { every: 5000 })
+  const { data } = useLive('/v1/cases?' + query({ entity, sort: 'recent', limit: LIMIT }))
   const cases: api.CaseSummary[] = data?.cases ?? []
   if (!cases.length) return null
   return (

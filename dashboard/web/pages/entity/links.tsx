@@ -1,7 +1,7 @@
 // The panels of an entity's page that show what it is connected to: its orders, its people and what else they use.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useAsk, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -22,7 +22,7 @@ export const linksPath = (kind: string, id: string) =>
 const refundOf = (o: api.LinkedOrder) => (o.refunded && BigInt(o.refunded.amount) ? f.exact(o.refunded) : '')
 
 /** Lists an entity's orders. `newest` has their first page. Pass a copy: `useAsk` changes its answer in place. */
-export function Orders({ kind, id, newest }: { kind: string; id: string; newest: ReturnType<typeof useAsk> }) {
+export function Orders({ kind, id, newest }: { kind: string; id: string; newest: ReturnType<typeof useLive> }) {
   const [cursors, setCursors] = useState<string[]>([])
   const older = useAsk(cursors.length ? `${linksPath(kind, id)}?${query({ cursor: cursors.at(-1) })}` : null)
   const answer = cursors.length ? older : newest

@@ -1,9 +1,8 @@
 // The first page of Explore: some common questions, and all figures by topic.
-import { useState } from 'preact/hooks'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { State } from '../../parts.js'
+import { AsOf, State } from '../../parts.js'
 import { figureOf, withRange } from '../../range.js'
 import { go, route, set, to } from '../../router.js'
 import { loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
@@ -37,11 +36,11 @@ const topicOf = (m: Metric) => TOPICS.filter(([, names]) => names.test(m.name)).
 /** Reports whether one number sums up a metric. A funnel counts an order once for each stage. */
 const hasTotal = (m: Metric) => m.kind !== 'top' && !m.labels.includes('stage') && (m.factsOnly || !overlaps(m))
 
-/** Shows a metric's value in the page's range. It loads once for each range, because there are dozens of them. */
+/** Shows a metric's value in the page's range. */
 function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) {
-  const [first] = useState(catalogue)
   const view = { ...viewIn(metric, pageParams()), where: [], compare: 'none' }
-  const figure = useLoaded(view, first, (...asked) => loadFigures(...asked, [])).data?.figures[0]
+  const loaded = useLoaded(view, catalogue, (...asked) => loadFigures(...asked, []))
+  const figure = loaded.data?.figures[0]
   // Most sessions have one order, so their median length is 0.
   const isCount = metric.name === 'buying_sessions'
   return (
@@ -49,6 +48,7 @@ function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) 
       {figure?.isUnpaid
         ? NONE_KNOWN
         : figure && (isCount ? number(figure.count) : formatOf(metric, figure)(figure.value))}
+      <AsOf of={[loaded]} />
     </span>
   )
 }

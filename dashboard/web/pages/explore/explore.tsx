@@ -1,15 +1,15 @@
 // Explore shows any figure over time and by any field. Without a figure, it offers a choice of them.
-import { query } from '../../api.js'
+import { query, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, State } from '../../parts.js'
+import { State } from '../../parts.js'
 import { facts, figureOf, withRange } from '../../range.js'
 import { route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Controls, change, zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
-import { pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
+import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -28,28 +28,22 @@ const VARIETY = '/v1/facts/orders?' + query({ value: USUAL_FIELDS.map(field => `
 /** Returns the fields in which all orders agree, and which make a useless breakdown. Returns null while it loads. */
 function useUniform(isNeeded: boolean) {
   const path = isNeeded && facts.value?.last_order ? VARIETY : null
-  const { data, error } = useFacts(path, { from: 0, to: Infinity })
+  // If this were live, the breakdown would change while somebody reads it.
+  const { data, error } = useAsk(path, { version: `${facts.value?.first_order} ${facts.value?.partial}` })
   return !path || data || error ? USUAL_FIELDS.filter(field => data?.rows[0]?.values[field] <= 1) : null
 }
 
 export function Explore({ id }: { id?: string }) {
-  const answer = useCatalogue()
-  const catalogue: Catalogue | null = answer.data
-  const metric = catalogue?.metrics.find(m => m.name === id)
+  const catalogue = useCatalogue()
+  const metric = catalogue.metrics.find(m => m.name === id)
   const uniform = useUniform(!!id && !route.value.params.has('by'))
   return (
     <main class="main explore" id="main" tabIndex={-1}>
-      {!catalogue && (
-        <div class="head">
-          <h1>Explore</h1>
-        </div>
+      {metric ? (
+        <One view={viewIn(metric, pageParams(), uniform ?? [])} catalogue={catalogue} canSplit={!!uniform} />
+      ) : (
+        <Choice catalogue={catalogue} missing={id} />
       )}
-      <Asked of={answer} height={300}>
-        {catalogue && metric && (
-          <One view={viewIn(metric, pageParams(), uniform ?? [])} catalogue={catalogue} canSplit={!!uniform} />
-        )}
-        {catalogue && !metric && <Choice catalogue={catalogue} missing={id} />}
-      </Asked>
     </main>
   )
 }

@@ -5,11 +5,10 @@ import { ask, query, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { tell, who } from '../../notice.js'
 import { Asked, Dialog, sentenceOf } from '../../parts.js'
-import { readFacts } from '../../range.js'
 import { go, to } from '../../router.js'
 import { hasRole } from '../../session.js'
+import { metricOf, readCatalogue } from '../../store.js'
 import { addressWith } from '../../ui/metric/controls.js'
-import { added } from '../../ui/metric/load.js'
 import { reasonOf } from '../../ui/metric/saved.js'
 import { titleOf } from '../../ui/figures.js'
 import { whereParam } from '../../ui/metric/view.js'
@@ -32,8 +31,8 @@ async function add({ name, definitions }: api.LiveOutputBody, author: string): P
     })
   }
   for (let tries = 0; tries < 20; tries++) {
-    added.value = (await ask('/v1/metrics')).body
-    const metric = added.value?.metrics.find(m => m.name === name)
+    await readCatalogue()
+    const metric = metricOf(name)
     if (metric) return metric
     await new Promise(done => setTimeout(done, 500))
   }
@@ -54,7 +53,7 @@ export function KeepLive({ view, purpose, onClose }: { view: View; purpose: Purp
     setSaving(true)
     try {
       const metric = await add(proposal!, author)
-      await readFacts() // so that the facts answer until the metric has counted its past
+      await readCatalogue() // so that the facts answer until the metric has counted its past
       // The other filters are now part of the definition.
       const where = whereParam(view.where.filter(([label]) => metric.labels?.includes(label)))
       if (purpose === 'live') onClose()

@@ -1,6 +1,6 @@
 // The orders that are between two stages of the funnel, counted from the stored orders.
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -38,16 +38,15 @@ const WAITS = [
 const RECEIVED =
   '/v1/facts/orders?' +
   query({ value: ['dispatches=count(if dispatched:true)', 'deliveries=count(if delivered:true)'] })
-const REFRESH_MS = 120_000
 
 /** Counts orders of any date. That includes imported ones, which no rule sees. */
 export function Between() {
-  const { last_order, partial } = facts.value ?? {}
+  const { last_order } = facts.value ?? {}
   const { rates: converts, base_currency: base } = shop.value
   const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])
   const path = '/v1/facts/orders?' + query({ value, convert: converts })
-  const answer = useAsk(last_order ? path : null, { every: REFRESH_MS, version: partial })
-  const received = useAsk(last_order ? RECEIVED : null, { version: partial })
+  const answer = useLive(last_order ? path : null)
+  const received = useLive(last_order ? RECEIVED : null)
   const { dispatches, deliveries } = received.data?.rows[0]?.values ?? {}
   const has: Record<string, boolean> = {
     payments: shop.value.payments,

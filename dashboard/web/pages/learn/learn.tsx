@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../../api.js'
+import { ask, useAsk, useLive } from '../../api.js'
 import { clock, day, fromWall, percentText, zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -38,13 +38,11 @@ const jobPath = (job: { id: string }) => '/v1/learning/' + encodeURIComponent(jo
 /** `children` come below the results. */
 export function Learn({ children }: { children?: ComponentChildren }) {
   const { params } = route.value
-  const [fast, setFast] = useState(false)
-  const answer = useAsk('/v1/learning', { every: fast ? 1000 : 15_000, version: fast })
+  const answer = useLive('/v1/learning')
   const jobs: api.LearningJob[] = answer.data?.jobs ?? []
   const weekly: api.WeeklyResult[] = answer.data?.weekly ?? []
   const first = (jobs[0] ?? weekly.find(result => result.offered))?.kind
   const isBusy = jobs.some(job => job.state === 'running')
-  if (isBusy !== fast) setFast(isBusy)
   const periods = Object.fromEntries(
     Object.keys(PERIODS).flatMap(name => {
       const midnight = Date.parse(params.get(name) ?? '')

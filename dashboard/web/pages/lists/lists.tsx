@@ -1,7 +1,7 @@
 // The Lists page searches and changes the block, allow and other lists.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { number, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -39,7 +39,6 @@ const DURATIONS = [
   ['365d', '1 year'],
   ['', 'Until removed'],
 ]
-const REFRESH_MS = 15_000 // each request scans all entries
 const MAX_VALUES = 10_000
 
 const kindTitle = (kind: string) => (kind === 'bin' ? 'BIN' : kindWord(kind))
@@ -50,7 +49,7 @@ function effectOf(list: api.StoredList) {
 }
 
 export function Lists() {
-  const answer = useAsk('/v1/lists', { every: REFRESH_MS })
+  const answer = useLive('/v1/lists')
   const lists: api.StoredList[] = answer.data?.lists ?? []
   const shown = lists.find(l => l.name === route.value.params.get('list')) ?? lists[0]
   return (
@@ -81,9 +80,7 @@ function Entries({ list, changed }: { list: api.StoredList; changed: () => void 
   const q = route.value.params.get('q') ?? ''
   const [cursors, setCursors] = useState<string[]>([])
   const [adding, add] = useState(false)
-  const answer = useAsk(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`, {
-    every: REFRESH_MS,
-  })
+  const answer = useLive(`${entriesPath(list.name)}?${query({ q, limit: 50, cursor: cursors.at(-1) })}`)
   const entries: api.StoredEntry[] = answer.data?.entries ?? []
   const reload = () => {
     answer.reload()

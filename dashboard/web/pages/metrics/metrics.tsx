@@ -1,7 +1,7 @@
 // The Metrics page lists all metrics, and shows the chart, definition and versions of a single one.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useAsk, useLive } from '../../api.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Edited, Subject } from '../../ui/definition.js'
 import { EXAMPLES, blank } from './examples.js'
@@ -50,7 +50,7 @@ function Since({ m }: { m: api.Definition }) {
 }
 
 function List() {
-  const answer = useAsk(METRICS.list, { every: 5000 })
+  const answer = useLive(METRICS.list)
   const q = route.value.params.get('q') ?? ''
   const all: api.Definition[] = answer.data?.metrics ?? []
   const searched = (m: api.Definition) =>
@@ -217,7 +217,7 @@ function One({ name }: { name: string }) {
             <span>weir is still counting existing orders. Values will be too low until it finishes.</span>
           </div>
         )}
-        {m && <Values name={m.name} version={m.version} />}
+        {m && <Values name={m.name} />}
         <div class="grid">
           <Text d={d}>
             <Split d={d} />

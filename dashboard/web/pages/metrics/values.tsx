@@ -1,5 +1,4 @@
 // Shows a metric's chart above its definition, with a link to Explore.
-import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { to } from '../../router.js'
 import { MetricChart } from '../../ui/metric/chart.js'
@@ -7,10 +6,10 @@ import { Entries } from '../../ui/metric/entries.js'
 import { useCatalogue } from '../../ui/metric/load.js'
 import { viewIn } from '../../ui/metric/view.js'
 
-export function Values({ name, version }: { name: string; version: number }) {
-  const catalogue: api.MetricsOutputBody | null = useCatalogue(version).data
-  const metric = catalogue?.metrics.find(m => m.name === name)
-  if (!catalogue || !metric) return null
+export function Values({ name }: { name: string }) {
+  const catalogue = useCatalogue()
+  const metric = catalogue.metrics.find(m => m.name === name)
+  if (!metric) return null
   const view = viewIn(metric, new URLSearchParams())
   const explore = (
     <a class="btn s" href={to('explore', name)}>

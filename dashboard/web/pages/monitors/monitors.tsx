@@ -1,7 +1,7 @@
 // The Monitors page lists monitors, and shows the definition, preview, versions and incidents of one.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useAsk, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -35,8 +35,6 @@ limit: 80%
 for: 15m
 `
 
-const POLL_MS = 5000
-
 export function Monitors() {
   const [, id] = route.value.path
   return id ? <One id={id} key={id} /> : <List />
@@ -54,7 +52,7 @@ function Status({ m }: { m: api.CurrentMonitor }) {
 }
 
 function List() {
-  const answer = useAsk(MONITORS.list, { every: POLL_MS })
+  const answer = useLive(MONITORS.list)
   const all: api.CurrentMonitor[] = answer.data?.monitors ?? []
   return (
     <main class="main" id="main" tabIndex={-1}>

@@ -1,6 +1,6 @@
 // The history of the lag, so that a backlog can still be seen after it has been worked off.
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { TimeBars } from '../../chart.js'
 import { records } from '../../flow.js'
 import { h } from '../../html.js'
@@ -11,7 +11,7 @@ const MINUTE = 60_000
 const MIN_MINUTES = 30
 
 export function Lag() {
-  const lag = useAsk('/v1/status/lag', { every: 5000 })
+  const lag = useLive('/v1/status/lag')
   const peaks = new Map<number, number>(lag.data?.points.map((p: api.LagPoint) => [Date.parse(p.start), p.records]))
   const last = peaks.size ? Math.max(...peaks.keys()) : Math.floor(Date.now() / MINUTE) * MINUTE
   const first = Math.min(last - (MIN_MINUTES - 1) * MINUTE, ...peaks.keys())

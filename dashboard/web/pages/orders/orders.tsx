@@ -1,7 +1,7 @@
 // The Orders page lists the orders that match the address, live.
 import { useEffect, useRef } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useAsk, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -9,7 +9,7 @@ import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../part
 import { to } from '../../router.js'
 import { facts } from '../../range.js'
 import { shop } from '../../shop.js'
-import { openedAt, present } from '../../store.js'
+import { openedAt } from '../../store.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { formatOf, whereParam } from '../../ui/metric/view.js'
@@ -20,22 +20,11 @@ import { NEWEST, type Selection, describe, search, select, selection, sortWord }
 
 const MAX_EXPORTED = 50_000
 
-/**
- * Returns how often to refresh a list of so many orders. Adding up or sorting many takes time, the orders behind a
- * number need a scan, and a closed past rarely changes.
- */
-function paceOf({ source, to, sort }: Selection, size: number) {
-  if (!source) return size <= 20_000 ? undefined : sort ? 10_000 : 5000
-  return facts.value?.partial ? undefined : Date.parse(to) <= present() ? 0 : 30_000
-}
-
 /** Shows the list. `recent` has the ids of the orders that were last opened in this browser. */
 export function Orders({ recent }: { recent: string[] }) {
   const chosen = selection()
-  const size = useRef(0)
   const path = `/v1/orders?${search(chosen, { sum: true })}`
-  const { answer, list, orders, hold, isHeld } = useOrders(path, paceOf(chosen, size.current))
-  size.current = list?.total ?? size.current
+  const { answer, list, orders, hold, isHeld } = useOrders(path)
   const isFiltered = search({ ...chosen, sort: '' }) !== ''
   // The table is gone while its new order loads, so the heading that was clicked needs the focus again.
   const clicked = useRef<string | null>(null)
@@ -106,14 +95,14 @@ export function Orders({ recent }: { recent: string[] }) {
 }
 
 /** Returns the figure that led to the list, or '' if it is just the number of orders or can't have the same filters. */
-function useFigure(of: Selection, { from, to, total, sum, meta }: api.OrderList) {
+function useFigure(of: Selection, { from, to, total, meta }: api.OrderList) {
   const figure = facts.value?.figures.find(one => one.name === of.metric)
   const isWhole = of.source && from && !meta.partial && !of.q && !of.state.length && !of.risk_status.length
   const convert = of.where.filter(([label]) => label === 'currency').length !== 1
   const params = { source: 'facts', window: 'all', from, to, where: whereParam(of.where), tz: f.zone(), convert }
   const isOneNumber = figure && !['top', 'quantiles'].includes(figure.kind)
   const path = isWhole && isOneNumber ? `/v1/metrics/${of.metric}?${query(params)}` : null
-  const answer: api.Answer | null = useAsk(path, { version: `${total} ${sum?.amount}` }).data
+  const answer: api.Answer | null = useLive(path).data
   if (answer?.series.length !== 1) return ''
   const [{ labels, points, exponent = 2 }] = answer.series
   const value = points[0]?.value

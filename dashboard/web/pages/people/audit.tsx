@@ -1,7 +1,7 @@
 // Shows the latest audit records: who viewed customer data, and who changed what.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { moment } from '../../format.js'
 import { h } from '../../html.js'
 import { Listing } from '../../ui/listing.js'
@@ -19,7 +19,7 @@ const words = (action: string) => (action[0].toUpperCase() + action.slice(1)).re
 
 export function Audit() {
   const [action, choose] = useState('')
-  const answer = useAsk('/v1/audit?limit=50' + (action && '&action=' + action), { every: 10000 })
+  const answer = useLive('/v1/audit?limit=50' + (action && '&action=' + action))
   const records: api.AuditRecord[] = answer.data?.records ?? []
   const filter = (
     <select

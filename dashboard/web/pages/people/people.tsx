@@ -1,7 +1,7 @@
 // The Access page shows the current user, each role's permissions, API tokens, people and the audit log.
 import { useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../../api.js'
+import { ask, useLive } from '../../api.js'
 import { Audit } from './audit.js'
 import { day, moment } from '../../format.js'
 import { Fragment, h } from '../../html.js'
@@ -128,7 +128,7 @@ function Roles() {
 }
 
 function Tokens() {
-  const answer = useAsk('/v1/tokens', { every: 5000 })
+  const answer = useLive('/v1/tokens')
   const [creating, create] = useState(false)
   const [revoking, revoke] = useState<api.TokenInfo | null>(null)
   const tokens: api.TokenInfo[] = answer.data?.tokens ?? []
@@ -181,7 +181,7 @@ function Tokens() {
 
 /** Lists the people who have used single sign-on, with buttons to sign out, remove or restore them. */
 function Accounts({ own }: { own: string }) {
-  const answer = useAsk('/v1/people', { every: 10000 })
+  const answer = useLive('/v1/people')
   const [removing, remove] = useState<api.PersonInfo | null>(null)
   const people: api.PersonInfo[] = answer.data?.people ?? []
 

@@ -1,6 +1,6 @@
 // The weekly report: one week's sales, incidents and fraud, on one printed page.
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -20,7 +20,7 @@ const sundayOf = (monday: string) => new Date(Date.parse(monday) + 6 * 86400e3).
 
 export function WeeklyReport() {
   const week = route.value.params.get('week')
-  const answer = useAsk('/v1/report' + (week ? '?' + query({ week }) : ''), { every: 60_000 })
+  const answer = useLive('/v1/report' + (week ? '?' + query({ week }) : ''))
   const report: api.LedgerReport | null = answer.data
   const step = (label: string, icon: string, target?: string) => (
     <button class="btn s sq" aria-label={label} disabled={!target} onClick={() => set({ week: target }, false)}>

@@ -1,6 +1,6 @@
 // The weekly report's sales and incidents. They are the same figures as in the weekly digest.
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { ordersLink } from '../../links.js'
@@ -12,7 +12,6 @@ import { Behind, Warnings } from '../../ui/notes.js'
 
 /** As many as fit on the printed page. */
 const MAX_INCIDENTS = 3
-const REFRESH_MS = 60_000
 
 /** Shows the week's sales, and why they differ from those of the week before. */
 export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
@@ -21,8 +20,8 @@ export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
   const ask = (path: string, params: object) =>
     facts.value?.last_order ? `/v1/metrics/${path}?` + query({ from, to, tz, ...params }) : null
   const [before_from, before_to] = [from, to].map(time => new Date(f.shiftDays(Date.parse(time), -7)).toISOString())
-  const sales = useAsk(ask(amount + '/why', { before_from, before_to, convert: true }), { every: REFRESH_MS })
-  const counted = useAsk(ask(count, { source: 'facts', window: 'all' }), { every: REFRESH_MS })
+  const sales = useLive(ask(amount + '/why', { before_from, before_to, convert: true }))
+  const counted = useLive(ask(count, { source: 'facts', window: 'all' }))
   if (!facts.value?.last_order) return null
   const why: api.WhyOutputBody | null = sales.data
   const orders: number = counted.data?.series[0]?.points[0]?.value ?? 0
@@ -56,7 +55,7 @@ export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
 
 /** Lists the week's incidents, the costliest first. Those that were dismissed don't count. */
 export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
-  const answer = useAsk('/v1/incidents?status=all&limit=1000', { every: REFRESH_MS })
+  const answer = useLive('/v1/incidents?status=all&limit=1000')
   if (!answer.data) return null
   // A monitor's `since` is only the start of the period that it measured.
   const startOf = (i: api.Incident) => Date.parse(i.monitor ? i.opened_at : i.since)

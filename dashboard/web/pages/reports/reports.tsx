@@ -1,14 +1,15 @@
 // Draws any of the declared reports: tiles, a chart of the chosen tile, and tables.
-import { query } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, State } from '../../parts.js'
 import { facts } from '../../range.js'
+import { useBroken } from '../../recover.js'
 import { route, to } from '../../router.js'
 import { isAboutUnpaid } from '../../ui/figures.js'
 import { lazy } from '../../ui/lazy.js'
 import { Warnings } from '../../ui/notes.js'
 import { Controls, addressWith } from '../../ui/metric/controls.js'
-import { pageParams, useCatalogue, useFacts, watermarkOf } from '../../ui/metric/load.js'
+import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
 import { viewIn } from '../../ui/metric/view.js'
@@ -45,8 +46,9 @@ const Nothing = ({ title, children }: { title: string; children: string }) => (
 
 export function Reports({ id }: { id?: string }) {
   const name = id || 'sales'
-  const answer = useCatalogue()
-  const received = useFacts(facts.value?.last_order ? RECEIVED : null, { from: 0, to: Infinity })
+  const catalogue = useCatalogue()
+  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000, minor: true })
+  useBroken(!facts.value)
   const has: Has = need =>
     need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
   return (
@@ -63,8 +65,8 @@ export function Reports({ id }: { id?: string }) {
           Reports appear as soon as weir has your orders.
         </Nothing>
       ) : (
-        <Asked of={answer.data ? received : answer} height={300}>
-          {answer.data && received.data && <One key={name} report={REPORTS[name]} catalogue={answer.data} has={has} />}
+        <Asked of={{ ...received, asOf: null }} height={300}>
+          {received.data && <One key={name} report={REPORTS[name]} catalogue={catalogue} has={has} />}
         </Asked>
       )}
     </main>
@@ -101,7 +103,7 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
     <>
       <Controls view={view} period={periodOf(view, watermarkOf(catalogue, view))} catalogue={catalogue} />
       <Warnings of={current ? missing : [...missing, ...said]} />
-      <Asked of={totals.error ? totals : { data: true }}>
+      <Asked of={totals.error ? { ...totals, asOf: null } : { data: true }}>
         <div class="reports-tiles">
           {tiles.map(m => (
             <Tile key={m.name} scope={scope} of={m} totals={totals} href={hrefOf(m)} isCurrent={m === current} />

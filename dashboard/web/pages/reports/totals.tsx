@@ -1,6 +1,6 @@
 // A report's totals, compared with the earlier period: as tiles, and as a statement.
 import { h } from '../../html.js'
-import { Asked, Panel } from '../../parts.js'
+import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
 import { Unpaid } from '../../ui/caveats.js'
 import { Change } from '../../ui/metric/change.js'
@@ -47,6 +47,7 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
   const figure = data?.figures[of.name]
   return (
     <div class="panel tile" aria-busy={!data}>
+      <AsOf of={[props.totals]} />
       <div class="k ell">
         <a class="cover" href={href} aria-current={isCurrent || undefined}>
           {of.title}

@@ -1,6 +1,6 @@
 // Which rules can fire on the events that arrive, what they lack, and which providers have gone silent.
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { age, number, percentText, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -8,7 +8,7 @@ import { Asked, Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 
-type Answer = Omit<ReturnType<typeof useAsk>, 'data'> & { data: api.Findings | null }
+type Answer = Omit<ReturnType<typeof useLive>, 'data'> & { data: api.Findings | null }
 
 const STATUS = {
   sees: ['good', 'Detectable', 'check'],
@@ -27,7 +27,7 @@ const PROVIDER_STATUS = {
   unknown: ['', 'Unknown'],
 }
 
-export const useCoverage = (): Answer => useAsk('/v1/coverage', { every: 30_000 })
+export const useCoverage = (): Answer => useLive('/v1/coverage')
 
 const nameOf = (p: api.ProviderHealth) => (p.name === 'woocommerce' ? 'WooCommerce' : sentence(p.name))
 const time = (text: string) => stamp(Date.parse(text), 0)

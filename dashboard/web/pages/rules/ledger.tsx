@@ -1,7 +1,7 @@
 // The ledger on the Rules page and on a rule's page: what rules stopped, what they let through, and whom they bothered.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import { day, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -26,7 +26,7 @@ export function useLedger(rule?: string) {
   const from = params.get('from') ?? ''
   const until = params.get('to') ?? ''
   const asked = query({ from, to: until, rule })
-  const answer = useAsk('/v1/ledger' + (asked && '?' + asked), { every: 30_000 })
+  const answer = useLive('/v1/ledger' + (asked && '?' + asked))
   const ledger: api.Ledger | null = answer.data
   return { answer, ledger, rule, from, until }
 }

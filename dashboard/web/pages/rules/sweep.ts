@@ -1,12 +1,11 @@
 // Runs previews of the rule in the editor, and maps their threshold to its text.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask } from '../../api.js'
+import { ask, followRoute } from '../../api.js'
 import { asDocument } from '../../editor.js'
 import type { Edited } from '../../ui/definition.js'
 
 const START_AFTER_MS = 600
-const POLL_MS = 400
 const MAX_REFUSALS = 20
 
 /** Splits the text around a threshold's number. */
@@ -47,10 +46,18 @@ async function run(body: object, signal: AbortSignal, report: (job: api.Backtest
     }
   }
   const path = '/v1/rules/backtest/' + job.id
-  while (job!.state === 'running' && !signal.aborted) {
-    report(job!)
-    await pause(POLL_MS)
-    job = (await ask(path)).body
+  if (job.state === 'running' && !signal.aborted) {
+    report(job)
+    let close = () => {}
+    await new Promise((done, fail) => {
+      signal.addEventListener('abort', done)
+      close = followRoute(path, ({ data, error }) => {
+        if (error) return fail(error)
+        job = data ?? job
+        if (job!.state === 'running') report(job!)
+        else done(null)
+      })
+    }).finally(() => close())
   }
   if (job!.state === 'running') await ask(path, { method: 'DELETE' })
   else if (!signal.aborted && !job!.preview) throw new Error(job!.problem || 'the preview was cancelled')

@@ -1,7 +1,7 @@
 // Today's charts: the day's sales, and the recent past of one metric.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { startOfDay } from '../../format.js'
 import { h } from '../../html.js'
 import { Asked } from '../../parts.js'
@@ -32,21 +32,17 @@ const hoursOf = (start: number, end: number) => ({
 export function DayChart({ day, incident }: { day: Day; incident?: api.Incident }) {
   const [lead, streamed] = [shown(SALES), streamedMoney()]
   const over = day.now === day.end // its minutes may have expired
-  const hours = useMetric(streamed, { ...hoursOf(day.start, day.end), normal: true }, 60e3)
+  const hours = useMetric(streamed, { ...hoursOf(day.start, day.end), normal: true })
   const learned = hours.points.some(p => p.normal)
   const [chosen, choose] = useState<number | null>(null)
   const isUsual = (learned || !hours.answer) && (lead === streamed || !!incident)
   const back = chosen ?? (isUsual ? 0 : usualDaysBack(day))
   const metric = back ? lead : streamed
   const [title, hasBand] = [titleOf(metric), learned && metric === streamed]
-  const own = useMetric(
-    metric,
-    over ? hoursOf(day.start, day.end) : { window: '1m', from: iso(day.start - HOUR) },
-    20e3,
-  )
+  const own = useMetric(metric, over ? hoursOf(day.start, day.end) : { window: '1m', from: iso(day.start - HOUR) })
   const earlier = startOfDay(day.start, -back)
-  const other = useMetric(back && !over ? metric : null, hoursOf(earlier, startOfDay(earlier, 1)), 0)
-  const marks = useAsk(`/v1/marks?from=${iso(day.start)}`, { every: 60e3 }).data?.marks
+  const other = useMetric(back && !over ? metric : null, hoursOf(earlier, startOfDay(earlier, 1)))
+  const marks = useLive(`/v1/marks?from=${iso(day.start)}`).data?.marks
 
   const [normals, others] = [byStart(hasBand ? hours.points : []), byStart(other.points)]
   const before = (t: number) =>
@@ -146,7 +142,7 @@ export function RecentChart({ metric, label, labels, from, hourly, incident }: R
     to: to === ended ? iso(ended) : undefined,
   }
   const params = { window: hourly ? '1h' : '1m', ...range, normal: true }
-  const { asked, answer, points } = useMetric(metric, params, 10e3, labels)
+  const { asked, answer, points } = useMetric(metric, params, labels)
   const cut = incident && Date.parse(incident.since)
   const max = answer?.unit === 'ratio' ? 1 : undefined
   // An average includes the current minute, so that a new incident shows at once.

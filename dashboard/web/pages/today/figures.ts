@@ -1,8 +1,7 @@
 // The figures that Today shows: which day they are about, how they are fetched, and how they are written.
 import { computed } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { moved, query, useAsk } from '../../api.js'
+import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { ordersLink } from '../../links.js'
 import { written } from '../../model.js'
@@ -44,17 +43,13 @@ export const isAdditive = (metric: string) =>
 export const streamedMoney = () => (shop.value.payments ? 'revenue' : 'gmv')
 
 /** Keeps a figure current, with money in the base currency. It asks nothing if the figure doesn't exist. */
-export function useMetric(metric: string | null, params: Record<string, unknown>, every: number, labels: Labels = {}) {
+export function useMetric(metric: string | null, params: Record<string, unknown>, labels: Labels = {}) {
   const where = Object.entries(labels).map(condition => written([condition]))
   const isStored = !!metric && !!figureOf(metric) && (params.source === 'facts' || !metricOf(metric))
   // The metrics may no longer have the hours of the last order's day.
   const source = isStored ? 'facts' : lastOrder(watermark.value) ? 'auto' : ''
   const search = query({ ...params, where, convert: true, source })
-  const asked = useAsk(isStored || (metric && metricOf(metric)) ? `/v1/metrics/${metric}?${search}` : null, {
-    every: source === 'auto' ? 10 * every : every,
-    // Each question scans the facts, so those about the day wait for a change: see useTotals.
-    rests: isStored && !('source' in params),
-  })
+  const asked = useLive(isStored || (metric && metricOf(metric)) ? `/v1/metrics/${metric}?${search}` : null)
   const answer: api.Answer | null = asked.data
   const points = answer?.series[0]?.points ?? []
   const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
@@ -78,11 +73,11 @@ export const reportLink = (day: Day) =>
 /** Returns the day to show, or null until it is known. */
 export function useDay(): Day | null {
   const now = watermark.value
-  const recent = useMetric('orders', { window: 'all', from: 'now-48h' }, 30e3)
+  const recent = useMetric('orders', { window: 'all', from: 'now-48h' })
   const dormant = recent.value === 0
   const last = Date.parse(facts.value?.last_order ?? '')
   // Without the facts, the last order's time comes from the metric's hourly windows.
-  const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' }, 0)
+  const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' })
   if (!now || (dormant && !last && !hours.answer && !hours.asked.error)) return null
   const counted = Date.parse(hours.points.filter(p => Number(p.value) > 0).at(-1)?.start ?? '')
   const newest = dormant ? last || counted : recent.answer ? 0 : lastOrder(now)
@@ -104,7 +99,7 @@ export function useEarlier(metric: string, day: Day, daysBack: number) {
   const range = soFar(day, daysBack)
   const isStored = Date.parse(range.from) >= ordersAt().stored
   const params = { window: 'all', ...range, source: isStored ? 'facts' : '' }
-  return useMetric(isStored || metricOf(metric) ? metric : null, params, 60e3)
+  return useMetric(isStored || metricOf(metric) ? metric : null, params)
 }
 
 /** Returns how many days back sales are compared with: a week, unless the shop is younger. */
@@ -115,8 +110,6 @@ export const earlierWord = (day: Day, daysBack: number) =>
   daysBack === 7 ? `${day.past ? 'Previous' : 'Last'} ${weekdayOf(day.start)}` : day.past ? 'Day before' : 'Yesterday'
 
 export const SUCCESS = 'payment_success_rate'
-
-export const LIVE_MS = 3000
 
 /** Returns the day's figures by name. They are fetched once, so that the headline and the table agree. */
 export function useTotals(day: Day) {
@@ -130,7 +123,7 @@ export function useTotals(day: Day) {
     'shipments_dispatched',
     'on_time_rate',
   ].map(metric => {
-    const figure = useMetric(metric, { window: 'all', ...soFar(day), normal: true }, LIVE_MS)
+    const figure = useMetric(metric, { window: 'all', ...soFar(day), normal: true })
     const { answer, value, normal } = figure
     const roughly = (v: number) => writer(answer)(v, answer?.unit === 'money' && v >= 1e6 ? v : undefined)
     const isLow = !!normal && value != null && value < normal.low && roughly(value) !== roughly(normal.low)
@@ -143,12 +136,6 @@ export function useTotals(day: Day) {
       usual: normal ? `${roughly(normal.low)} – ${roughly(normal.high)}` : '–',
     }
   })
-  // Whatever changes Sales or the unpaid orders also changes one of these streaming metrics.
-  const others = ['refunds', 'cancellations'].map(metric =>
-    useMetric(metric, { window: 'all', ...soFar(day) }, LIVE_MS),
-  )
-  const streamed = [...rows.filter(row => metricOf(row.metric)), ...others]
-  useEffect(moved, [JSON.stringify(streamed.map(({ value, points }) => [value, points[0]?.count]))])
   return Object.fromEntries(rows.map(row => [row.metric, row]))
 }
 

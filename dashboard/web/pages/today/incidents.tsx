@@ -1,7 +1,7 @@
 // "What's wrong": each incident with its place, its evidence, its cost and what can be done about it.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../../api.js'
+import { ask, useLive } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { tell, who } from '../../notice.js'
@@ -48,7 +48,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
     if (chosen) row.current?.focus()
   }, [chosen])
   const [asking, setAsking] = useState(false)
-  const orders = useAsk(incident.orders ? `/v1/orders?${incident.orders}&limit=1` : null, { every: 5000 })
+  const orders = useLive(incident.orders ? `/v1/orders?${incident.orders}&limit=1` : null)
   const total: number | undefined = orders.data?.meta.partial ? undefined : orders.data?.total // too low while indexing
 
   async function decide(decision: string, reason?: string) {

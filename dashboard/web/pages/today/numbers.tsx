@@ -2,7 +2,7 @@
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
-import { Asked, Panel, State } from '../../parts.js'
+import { AsOf, Asked, Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { coverageNote } from '../../shop.js'
@@ -31,6 +31,7 @@ export function Numbers({
       id="p-numbers"
       title="In numbers"
       span={span}
+      of={Object.values(totals).map(row => row.asked)}
       controls={
         totals[SALES] && (
           <a class="link sm today-bridge" href={reportLink(day)}>
@@ -90,7 +91,7 @@ function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: 
 }
 
 function Earlier({ metric, day, daysBack }: { metric: string; day: Day; daysBack: number }) {
-  const { answer, text, points } = useEarlier(metric, day, daysBack)
+  const { asked, answer, text, points } = useEarlier(metric, day, daysBack)
   return (
     <td class="r muted hide-s">
       {points.length ? (
@@ -103,6 +104,7 @@ function Earlier({ metric, day, daysBack }: { metric: string; day: Day; daysBack
       ) : (
         '–'
       )}
+      <AsOf of={[asked]} />
     </td>
   )
 }
@@ -120,7 +122,7 @@ function largest(series: api.Answer['series'], label: string, failing: api.Incid
 export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[] }) {
   const failing = incidents.filter(i => i.kind === 'failing')
   const range = failing.length ? { from: failing[0].since } : soFar(day)
-  const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: 'country,method' }, 5000)
+  const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: 'country,method' })
   const series = answer?.series.filter(s => s.points[0]?.value != null) ?? []
   const methods = largest(series, 'method', failing, MAX_METHODS)
   const cell = (where: { country: string; method: string }) => {

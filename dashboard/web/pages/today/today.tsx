@@ -1,7 +1,7 @@
 // The home page: are we selling normally, and if not, where, since when, and at what cost?
 import { computed } from '@preact/signals'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -149,8 +149,8 @@ function Report(props: {
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
   const closed = id && !open.some(i => i.id === id)
-  const linked = useAsk(closed ? '/v1/incidents/' + encodeURIComponent(id) : null, { every: 5000 })
-  const pace = useMetric('orders', { window: 'all', from: 'now-24h' }, 60e3).value
+  const linked = useLive(closed ? '/v1/incidents/' + encodeURIComponent(id) : null)
+  const pace = useMetric('orders', { window: 'all', from: 'now-24h' }).value
   const small = pace != null && pace < 24 * BUSY
   const totals = useTotals(day)
   const health = useHealth()
@@ -248,7 +248,7 @@ function Small(props: { metric: string; hourly: boolean; incident?: api.Incident
   const minutes = hourly ? 60 : SPAN
   // A small shop's figure includes the current minute, so that its first orders show at once.
   const range = { from: `now-${minutes}m`, to: hourly ? undefined : 'now' }
-  const { answer, text, points } = useMetric(metric, { window: 'all', ...range }, 10e3)
+  const { asked, answer, text, points } = useMetric(metric, { window: 'all', ...range })
   const exact = points.length ? { from: points[0].start, to: points[0].end } : range
   return (
     <Panel
@@ -259,6 +259,7 @@ function Small(props: { metric: string; hourly: boolean; incident?: api.Incident
         </a>
       }
       span={3}
+      of={[asked]}
       footer={coverageNote(answer)}
       controls={
         <>

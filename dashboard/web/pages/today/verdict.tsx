@@ -5,6 +5,7 @@ import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
+import { AsOf } from '../../parts.js'
 import { prose, plural } from '../../say.js'
 import { to as pathOf } from '../../router.js'
 import { openCases, openedAt } from '../../store.js'
@@ -13,21 +14,10 @@ import { hasRole } from '../../session.js'
 import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
 import { Unpaid } from '../../ui/caveats.js'
 import { SALES, isUnpaid, shown } from '../../ui/figures.js'
-import { coverageNote } from '../../shop.js'
+import { coverageNote, shop } from '../../shop.js'
 import { DayChart } from './charts.js'
 import { endedBefore } from './earlier.js'
-import {
-  type Day,
-  HOUR,
-  LIVE_MS,
-  SUCCESS,
-  type Totals,
-  earlierWord,
-  iso,
-  ordersOf,
-  reportLink,
-  soFar,
-} from './figures.js'
+import { type Day, HOUR, SUCCESS, type Totals, earlierWord, iso, ordersOf, reportLink, soFar } from './figures.js'
 import { timeOn, useEarlier, useMetric, usualDaysBack, weekdayOf } from './figures.js'
 
 interface Words {
@@ -133,6 +123,10 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
     )
     return { tone: 'muted', icon: 'clock', state: 'Learning', headline: 'Too early to say what’s normal', text }
   }
+  if (shop.value.imports_only) {
+    const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
+    return { tone: 'muted', icon: 'plug', state: 'No current data', headline: 'No live orders yet', text }
+  }
   if (low) {
     const chance = list.state === 'below_normal' ? '' : ', and about one hour in ten is low by chance'
     const text = (
@@ -213,8 +207,8 @@ function Fact({ name, href, bad, children }: { name: string; href: string; bad?:
 
 function UnpaidOrders({ day }: { day: Day }) {
   const params = { window: 'all', ...soFar(day) }
-  const orders = useMetric('unpaid_orders', params, LIVE_MS).value
-  const { value, text, answer } = useMetric(orders ? 'unpaid_value' : null, params, LIVE_MS)
+  const orders = useMetric('unpaid_orders', params).value
+  const { value, text, answer } = useMetric(orders ? 'unpaid_value' : null, params)
   const note = coverageNote(answer)
   const amount = value ? text + (note && ` (${note})`) : ''
   return <Unpaid orders={orders} value={amount} href={ordersOf('unpaid_orders', soFar(day))} />
@@ -267,6 +261,7 @@ export function Verdict({ day, list, resolved, totals, trouble }: Props) {
   const change = money.value != null && before.value ? (money.value - before.value) / Math.abs(before.value) : null
   return (
     <section class="panel today-verdict" aria-labelledby="verdict">
+      <AsOf of={[money.asked, orders.asked, before.asked]} />
       <div>
         <span class={'today-state ' + words.tone}>
           {words.icon ? <Icon name={words.icon} /> : <Severity of="critical" bare />}

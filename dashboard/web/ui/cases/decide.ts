@@ -17,7 +17,7 @@ export type Target = { cases: api.CaseTarget[] } | { filter: string; expected: n
 /** What `ask` throws. */
 export type Failure = Error & { status: number }
 
-/** Counts this page's decisions and undos. Pass it to `useAsk` as `version`, to reload after each. */
+/** Counts this page's decisions and undos. Pass it to `useLive` as `version`, to reload after each. */
 export const changes = signal(0)
 
 export const targetOf = (cases: { id: string; revision: string }[]): Target => ({

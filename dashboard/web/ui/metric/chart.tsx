@@ -1,7 +1,7 @@
 // A panel with a metric's total, its change and its chart. Explore, the team's panels and the Metrics page share it.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
@@ -164,7 +164,7 @@ export function MetricChart({
   ...panel
 }: Props) {
   const loaded = useLoaded({ ...view, by: [] }, catalogue, loadChart)
-  const marks = useAsk('/v1/marks', { every: 60_000 }).data?.marks
+  const marks = useLive('/v1/marks').data?.marks
   const chart = loaded.data
   const period = periodOf(view, watermarkOf(catalogue, view))
   const when = period && `${spanWord(period)}, ${period.step.tz === 'UTC' ? 'UTC' : f.zoneWord()}`

@@ -5,7 +5,7 @@ import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { conditions, isWeekly } from '../../model.js'
-import { Asked, Panel, State } from '../../parts.js'
+import { Panel, State } from '../../parts.js'
 import { route, to } from '../../router.js'
 import { filters, range } from '../../store.js'
 import { hasRole } from '../../session.js'
@@ -18,20 +18,21 @@ import { fieldOf, fieldsOf, filterWord, viewIn, whereParam } from './view.js'
 import type { Filter } from './view.js'
 
 export function Grid({ panels }: { panels: api.Panel[] }) {
-  const answer = useCatalogue()
+  const catalogue = useCatalogue()
   const root = useRef<HTMLElement>(null)
-  const ready = !!answer.data
   useEffect(() => {
-    if (ready && location.hash === '#team-panels') root.current?.scrollIntoView()
-  }, [ready])
+    if (location.hash === '#team-panels') root.current?.scrollIntoView()
+  }, [])
   return (
     <section class="team-panels" id="team-panels" aria-labelledby="team-title" ref={root}>
       <h2 class="team-head" id="team-title">
         Team panels
       </h2>
-      <Asked of={answer}>
-        <div class="grid">{ready && panels.map(p => <One key={p.id} panel={p} catalogue={answer.data} />)}</div>
-      </Asked>
+      <div class="grid">
+        {panels.map(p => (
+          <One key={p.id} panel={p} catalogue={catalogue} />
+        ))}
+      </div>
     </section>
   )
 }

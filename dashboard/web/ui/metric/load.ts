@@ -1,14 +1,16 @@
 // Loads a view's chart and figures from the query API, and keeps them current.
-import { signal } from '@preact/signals'
+import { computed } from '@preact/signals'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../../api.js'
+import { followRoute, query } from '../../api.js'
+import type { Followed } from '../../follow.js'
 import * as f from '../../format.js'
 import type { Point } from '../band.js'
 import { isUnpaid } from '../figures.js'
 import { facts } from '../../range.js'
+import { isTransient } from '../../request.js'
 import { route } from '../../router.js'
-import { catalogue as known, ordersAt, present, rangeName } from '../../store.js'
+import { catalogue as known, fresh, ordersAt, paused, rangeName } from '../../store.js'
 import { shop } from '../../shop.js'
 import { coverOf, cutAt, hasStepAt, overlaps, periodOf, shiftOf } from './period.js'
 import type { Period, Step } from './period.js'
@@ -16,8 +18,6 @@ import type { Figure } from './ranking.js'
 import { isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
 import type { Currency, Metric, View } from './view.js'
 
-const REFRESH_MS = 10_000
-const DEADLINE_MS = 30_000
 const TOP_ENTRIES = 100
 const DAY = 86400e3
 /** The most rows that a breakdown by a field of the facts asks for. A shop may have a million customers. */
@@ -48,34 +48,25 @@ function withFacts(c: api.MetricsOutputBody): Catalogue {
   return { ...c, metrics }
 }
 
-/** The list of metrics after this tab has added one. It stands in until the next poll. */
-export const added = signal<api.MetricsOutputBody | null>(null)
+const pushedMark = ({ meta }: Partial<api.Answer>) => meta?.watermark
+/** Changes when the watermark has moved by some seconds. */
+const progress = computed(
+  () => !paused.value && Math.floor(Date.parse(pushedMark(fresh.value as object) ?? '0') / 5000),
+)
 
-/** Polls the list of figures. Its watermark moves the ranges, and each response lets the views load again. */
-export function useCatalogue(version?: unknown) {
-  const answer = useAsk('/v1/metrics', { every: REFRESH_MS, version })
-  useEffect(() => void (added.value = null), [answer.data])
-  const list = added.value ?? answer.data
-  const data = useMemo(() => list && withFacts(list), [list, facts.value, known.value])
-  return { ...answer, data }
-}
+/** Returns the list of figures with a recent watermark, which moves the ranges on. */
+export const useCatalogue = () =>
+  useMemo(() => {
+    const list: api.MetricsOutputBody = known.value
+    const watermark = pushedMark(fresh.peek() as object) ?? list.meta.watermark
+    return withFacts({ ...list, meta: { ...list.meta, watermark } })
+  }, [known.value, facts.value, progress.value])
 
 /** Returns the address's parameters, with the page's usual range if they name none. */
 export function pageParams() {
   const params = new URLSearchParams(route.value.params)
   params.set('range', rangeName())
   return params
-}
-
-/** Returns how long an answer from the facts is good for. Long ranges cost more, and change more slowly. */
-const refreshOf = ({ from, to }: { from: number; to: number }, now: number) =>
-  to <= now ? Infinity : to - from <= 2 * DAY ? 30_000 : to - from <= 32 * DAY ? 120_000 : 600_000
-
-/** Asks a question of the facts like useAsk, and again as often as its range warrants. */
-export function useFacts(path: string | null, range: { from: number; to: number }) {
-  const every = refreshOf(range, present())
-  const { first_order, partial } = facts.value ?? {}
-  return useAsk(path, { every: isFinite(every) ? every : 0, version: `${first_order} ${partial}` })
 }
 
 /** Returns the watermark. It is unknown just after an import, when the clock would make an old range look expired. */
@@ -91,7 +82,8 @@ export function onlyCurrency({ where }: View) {
 
 interface Request {
   from: number
-  to: number
+  /** A text is a time relative to the watermark. */
+  to: number | string
   window?: string
   tz?: string
   by?: string[]
@@ -105,7 +97,7 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
     source: metric.factsOnly ? 'facts' : metric.table ? 'auto' : '',
     window,
     from: from ? iso(from) : '',
-    to: isFinite(to) ? iso(to) : '',
+    to: typeof to === 'string' ? to : isFinite(to) ? iso(to) : '',
     tz: tz ?? (normal || !isLive(view, by) ? f.zone() : ''),
     where: whereParam(view.where),
     by: by.join(','),
@@ -151,7 +143,10 @@ export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutp
   if (from < opened - (to - from > 27 * DAY ? DAY : 0)) return null
   if (!isLive(view, by) && from < view.metric.storedSince!) return null
   const cover = coverOf(view.metric, from, to, period.watermark)
-  return cover && { shift, from, to, cover }
+  // While the period runs, this end moves every minute. As a relative time, it leaves the query as it is.
+  const isMoving = !isLive(view, by) && period.until === Date.parse(catalogue.meta.watermark ?? '') && cover?.to === to
+  const end = isMoving && period.until < until ? `now-${(until - to) / 1000 - 60}s/1m` : cover?.to
+  return cover && { shift, from, to, cover, asked: { from: cover.from, to: end! } }
 }
 
 /** Returns the parameters that ask why a view's total changed, or null if the facts have nothing to compare it with. */
@@ -197,7 +192,7 @@ export async function loadFigures(
   const excess = isAverage(view) ? [] : (earlier?.cover.excess ?? [])
   const [answer, before, ...ends] = await Promise.all([
     get(figuresPath(view, period, by)),
-    ...(earlier ? [earlier.cover, ...excess] : []).map(({ from, to }) => get(pathOf(view, { from, to, by }))),
+    ...(earlier ? [earlier.asked, ...excess] : []).map(({ from, to }) => get(pathOf(view, { from, to, by }))),
   ])
   const keyOf = (s: api.Series) => JSON.stringify(by.map(label => s.labels[label]))
   const isRest = (s: api.Series) => !isLive(view, by) && by.some(label => s.labels[label] === '(other)')
@@ -287,25 +282,59 @@ export async function loadChart(
 export interface Loaded<T> {
   data?: (T & { period: Period }) | null
   error?: Error
-  stale?: boolean
+  asOf?: number | null
 }
-
-/** What a view remembers between loads. */
-interface Memory {
-  running?: AbortController
-  /** The answers that the last load used, and when each expires. */
-  answers: Map<string, { answer: api.Answer; expires: number }>
-  /** When the next load is due. If any answer came from the stream, that is at once. */
-  due: number
-}
-
-/** Reports whether the server would refuse the same request again. */
-const isRefusal = (error: { status?: number }) => [400, 403, 422].includes(error.status ?? 0)
 
 /**
- * Loads something about a view. Answers from the stream are loaded again with each new catalogue, and those from the
- * facts only once they expire. While it reloads the same view, the last result stays. The result has the form that
- * `Asked` takes.
+ * Returns a loader that runs a computation, follows the routes that it gets, and runs it again when one of them changes.
+ * `show` receives each outcome. It has no `data` while a route is still loading.
+ */
+function loaderOf<T>(show: (outcome: Loaded<T>) => void) {
+  const routes = new Map<string, { state?: Followed; close?: () => void }>()
+  let compute: ((get: Get) => Promise<Loaded<T>['data']>) | undefined
+  let timer = 0
+  const runSoon = () => (timer ||= window.setTimeout(run))
+  function keepOnly(paths: string[]) {
+    for (const [path, { close }] of routes) if (!paths.includes(path) && routes.delete(path)) close!()
+  }
+  async function run() {
+    timer = 0
+    const used = new Map<string, Followed>()
+    const get = async (path: string) => {
+      if (!routes.has(path)) {
+        const route: { state?: Followed; close?: () => void } = {}
+        routes.set(path, route)
+        route.close = followRoute(path, state => {
+          if (route.state) runSoon()
+          route.state = state
+        })
+      }
+      const state = routes.get(path)!.state!
+      used.set(path, state)
+      return state.data ?? Promise.reject(state.error)
+    }
+    // All of this runs in one task, because `get` never waits.
+    const outcome: Loaded<T> | undefined = await compute?.(get).then(
+      data => ({ data }),
+      error => ({ error, ...(!isTransient(error) && { data: null }) }),
+    )
+    const states = [...used.values()]
+    const isLoading = states.some(({ data, error }) => !data && !error)
+    if (!compute || !isLoading) keepOnly(compute ? [...used.keys()] : [])
+    if (!compute) return
+    const asOf = Math.min(...states.map(state => state.asOf ?? Infinity))
+    const error = outcome!.error ?? states.find(state => state.error)?.error
+    show({ ...(!isLoading && outcome), error, asOf: isFinite(asOf) ? asOf : null })
+  }
+  return (next?: typeof compute) => {
+    compute = next
+    runSoon()
+  }
+}
+
+/**
+ * Loads something about a view, and keeps it current. While the range rolls over or a route fails, the last result
+ * stays. The result has the form that `Asked` takes.
  */
 export function useLoaded<T>(
   view: View,
@@ -314,45 +343,14 @@ export function useLoaded<T>(
 ): Loaded<T> {
   const key = JSON.stringify([{ ...view, metric: view.metric.name }, f.zone()])
   const [state, setState] = useState<Loaded<T> & { key?: string }>({})
-  const period = periodOf(view, watermarkOf(catalogue, view))
-  const version = [key, period?.to, facts.value?.first_order, view.metric.orders?.last]
-  const memory = useMemo((): Memory => ({ answers: new Map(), due: 0 }), version)
-  useEffect(() => () => memory.running?.abort(), [memory])
+  const keepLoading = useMemo(
+    () => loaderOf<T>(outcome => setState(was => ({ ...(was.key === key && was), ...outcome, key }))),
+    [key],
+  )
+  useEffect(() => () => keepLoading(), [keepLoading])
   useEffect(() => {
-    if (memory.running || !period || Date.now() < memory.due) return
-    const mine = (memory.running = new AbortController())
-    const signal = AbortSignal.any([mine.signal, AbortSignal.timeout(DEADLINE_MS)])
-    const answers: Memory['answers'] = new Map()
-    const get = async (path: string) => {
-      let kept = memory.answers.get(path)
-      if (!kept || kept.expires <= Date.now()) {
-        const answer = (await ask(path, { signal })).body
-        const to = Date.parse(new URLSearchParams(path.split('?')[1]).get('to')!)
-        const lasts = path.startsWith('/v1/facts/')
-          ? !answer.partial
-          : answer.source === 'facts' && !answer.meta.partial
-        kept = {
-          answer,
-          expires: lasts ? Date.now() + refreshOf({ ...period, to: to || Infinity }, period.watermark) : 0,
-        }
-      }
-      answers.set(path, kept)
-      return kept.answer
-    }
-    const finish = (due: number, next: (was: Loaded<T>) => Loaded<T>) => {
-      if (mine.signal.aborted) return
-      Object.assign(memory, { running: undefined, answers, due })
-      setState(was => ({ ...next(was.key === key ? was : {}), key }))
-    }
-    load(get, view, period, catalogue).then(
-      data => finish(Math.min(...[...answers.values()].map(a => a.expires)), () => ({ data: { ...data, period } })),
-      error =>
-        finish(isRefusal(error) ? Date.now() + refreshOf(period, 0) : 0, ({ data }) => ({
-          data,
-          error,
-          stale: !!data,
-        })),
-    )
-  }, [memory, catalogue])
+    const period = periodOf(view, watermarkOf(catalogue, view))
+    keepLoading(period ? async get => ({ ...(await load(get, view, period, catalogue)), period }) : undefined)
+  }, [keepLoading, catalogue])
   return state.key === key ? state : {}
 }

@@ -1,7 +1,7 @@
 // Explains a figure's change in a sentence, and charts what each cause added to it.
 import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, points } from '../../parts.js'
@@ -63,7 +63,7 @@ function Effects({ of, onSlice }: { of: api.WhyOutputBody } & Pick<Props, 'onSli
 }
 
 export function Why({ figure, params, onSlice }: Props) {
-  const asked = useAsk(`/v1/metrics/${figure}/why?${params}`)
+  const asked = useLive(`/v1/metrics/${figure}/why?${params}`)
   const answer = asked.data as api.WhyOutputBody | undefined
   return (
     <Asked of={asked} missing="weir can’t explain this figure">

@@ -1,33 +1,27 @@
 // Reads and changes the settings that admins keep in the dashboard.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../../api.js'
+import { ask, query, useLive } from '../../api.js'
 import { sentenceOf } from '../../parts.js'
-import { shop } from '../../shop.js'
-import { me } from '../../store.js'
+import { me, readCatalogue } from '../../store.js'
 
 export type Settings = ReturnType<typeof useSettings>
 
 /** Keeps the settings current. Only admins may read them, so others get an error instead of `now`. */
-export function useSettings(every = 5000) {
-  const asked = useAsk('/v1/settings', { every })
-  const [, redraw] = useState(0)
+export function useSettings() {
+  const asked = useLive('/v1/settings')
   /** Sends a request to a path below /v1/settings, and shows the settings that it led to. Throws if it is refused. */
   async function send(method: string, path: string, body?: unknown) {
     const author = query({ author: me.value.slice(0, 100) })
     const answer = (await ask(`/v1/settings${path}${author && '?' + author}`, { method, body })).body
-    if ('revision' in answer) asked.data = answer
-    redraw(n => n + 1)
-    asked.reload()
+    if ('revision' in answer) asked.show(answer)
+    else asked.reload()
     return answer
   }
   /** Like send, for a change to the zone or to money, which every page must follow at once. */
   async function sendShop(method: string, path: string, body?: unknown) {
     const changed = await send(method, path, body)
-    await ask('/v1/shop').then(
-      answer => (shop.value = answer.body),
-      () => {}, // the store asks again soon
-    )
+    await readCatalogue()
     return changed
   }
   return { asked, now: asked.data as api.Settings | null, send, sendShop }

@@ -39,7 +39,7 @@ const STEPS = [
 
 /** Shows the steps that are left, and receivers that fail. It has more to say while the shop is empty. */
 export function Setup({ isEmpty }: { isEmpty: boolean }) {
-  const settings = useSettings(isEmpty ? 2000 : 15000)
+  const settings = useSettings()
   if (!settings.now || settings.now.read_only) return null
   const { setup, receivers } = settings.now
   return (
