@@ -72,7 +72,7 @@ export function serve(canned, state) {
       if (body) this.frame({ ...meta(), type: 'snap', id, epoch: 'storybook', seq: 1, page: 0, more: false,
         rows: status ? [] : [['body', { value: body }]],
         response: status ? { error: body }
-          : { etag: '"1"', ...state.isBehind && { asked_at: ago(0), outdated_since: ago(240e3) } } })
+          : { etag: '"1"', ...state.isBehind && { outdated_since: ago(240e3) } } })
     }
   }
   globalThis.EventSource = class extends EventTarget {

@@ -48,6 +48,8 @@ const REDRAW_MS = 250
 const GRACE_MS = 5000
 /** A request that takes longer no longer holds back the subscription. */
 const SLOW_MS = 2000
+/** For this long after a response, a push may have been on its way already, and so be older. */
+const IN_FLIGHT_MS = 1000
 /** By then the server has refreshed a subscription, so its body is right even if it hasn't changed. */
 const SETTLED_MS = 6000
 
@@ -73,8 +75,10 @@ class Route {
   content: Pick<Followed, 'data' | 'etag' | 'error'> = { data: null, etag: '', error: null }
   sub: Body = null
   pending: AbortController | null = null
-  /** When the newest request began. It is 0 once that has failed, or a push has replaced its response. */
+  /** When the newest request began or ended. It is 0 once that has failed, or a push has replaced its response. */
   requestedAt = 0
+  /** The body or problem that had been pushed by then. */
+  superseded: unknown
   /** When the content was last known to be current. */
   currentAt = Date.now()
 
@@ -86,10 +90,11 @@ class Route {
   async request() {
     this.pending?.abort()
     const mine = (this.pending = new AbortController())
-    const began = (this.requestedAt = Date.now())
+    const began = this.supersede()
     try {
       const { body, etag } = await ask(this.path, { signal: mine.signal })
       if (mine.signal.aborted) return
+      this.supersede()
       this.content = { data: body, etag, error: null }
       this.currentAt = Math.max(this.currentAt, began)
     } catch (error) {
@@ -99,6 +104,11 @@ class Route {
     }
     this.pending = null
     update([this])
+  }
+
+  supersede() {
+    this.superseded = this.sub?.error ?? this.sub?.body
+    return (this.requestedAt = Date.now())
   }
 
   show(data: unknown) {
@@ -127,13 +137,16 @@ class Route {
 
   /** Reports whether what was pushed is at least as new as the content. */
   isPushedNewer(now: number) {
-    const { body, error, asOf, ready, at: askedAt } = this.sub
+    const { body, error, asOf, ready } = this.sub
     const { data, error: known } = this.content
     // A refused subscription says nothing about the route. For example, the server may be too old to push it.
     if (error && (!ready || error.param === 'topic')) return !data && !known && !this.pending
     if (!(error ?? body)) return false
-    const isSettled = now - this.requestedAt > SETTLED_MS && asOf == null
-    return (!data && !known) || !this.requestedAt || askedAt - skew >= this.requestedAt || isSettled
+    if (!this.requestedAt || (!data && !known)) return true
+    const age = now - this.requestedAt
+    if (age < (this.pending ? SLOW_MS : IN_FLIGHT_MS)) return false
+    if (!error && asOf != null && asOf - skew < this.requestedAt) return false
+    return (error ?? body) !== this.superseded || age > SETTLED_MS
   }
 
   takePushed() {
