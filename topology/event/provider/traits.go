@@ -131,7 +131,7 @@ const releasePrefix = "weir:release:"
 
 // ReleaseID returns the id of a payment.summary without an amount that takes a provider's payment out of the summary's
 // order. Without a payment id, it takes all of them. They go to the given order, or else to the one that the aliases
-// group knows. Earlier versions ignore such a summary.
+// group knows. Earlier versions ignore one from a source topic, but make a dead letter of one from that group.
 func ReleaseID(paymentID, orderID string) string { return releasePrefix + paymentID + ":" + orderID }
 
 // Released is the reverse of ReleaseID. It returns false for any other id.
