@@ -1,5 +1,5 @@
 // Package digest defines the CloudEvent that sums up a shop's day or week: its sales and why they changed, its
-// incidents, and its fraud. Package publish writes digests, and receivers deliver them.
+// best sellers, unshipped orders, incidents and fraud. Package publish writes digests, and receivers deliver them.
 //
 // A digest has sums and titles, but names no customer or order, so erasure leaves it alone.
 package digest
@@ -45,6 +45,9 @@ type Digest struct {
 	Incidents *Incidents `json:"incidents,omitempty"`
 	Fraud     *Fraud     `json:"fraud,omitempty"`
 	Warnings  []string   `json:"warnings,omitempty"`
+
+	BestSellers []Product  `json:"best_sellers,omitempty"`
+	Unshipped   *Unshipped `json:"unshipped,omitempty"` // missing in a shop without payments or shipments
 }
 
 // Period is a day, or a week from Monday to Sunday, in the shop's time zone.
@@ -64,9 +67,24 @@ type Sales struct {
 	// These are missing if they are unknown, and in the digests of earlier versions.
 	Placed       *int64       `json:"orders_placed,omitempty"`
 	Average      *alert.Money `json:"average_order_value,omitempty"`
+	Refunds      *alert.Money `json:"refunds,omitempty"`
 	RefundRate   *float64     `json:"refund_rate,omitempty"`
 	UnpaidOrders int64        `json:"unpaid_orders,omitempty"`
 	UnpaidValue  *alert.Money `json:"unpaid_value,omitempty"`
+}
+
+// Product is one of the best sellers. With GMV, its figures are those of all orders placed.
+type Product struct {
+	ID    string      `json:"product_id"`
+	Name  string      `json:"name"`
+	Sales alert.Money `json:"product_sales"`
+	Units int64       `json:"units_sold"`
+}
+
+// Unshipped has the paid orders of any day that were waiting to be shipped when the digest was written.
+type Unshipped struct {
+	Orders int64        `json:"orders"`
+	Value  *alert.Money `json:"value,omitempty"`
 }
 
 // Incidents has the incidents that were open during a period, except those that somebody dismissed.

@@ -7,7 +7,6 @@ import (
 	"math"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/topology/alert"
@@ -21,7 +20,7 @@ import (
 	"weir/views/queue"
 )
 
-const listedIncidents = 10
+const listedIncidents, listedProducts = 10, 5
 
 var (
 	errLoading  = errors.New("the tables are still loading")
@@ -53,7 +52,8 @@ func (s *Sources) compose(ctx context.Context, p digest.Period) (*digest.Digest,
 	for _, section := range []struct {
 		name string
 		add  func(context.Context, *digest.Digest) error
-	}{{"Sales", s.addSales}, {"Incidents", s.addIncidents}, {"Fraud figures", s.addFraud}} {
+	}{{"Sales", s.addSales}, {"Best sellers", s.addBestSellers}, {"Unshipped orders", s.addUnshipped},
+		{"Incidents", s.addIncidents}, {"Fraud figures", s.addFraud}} {
 		if err := section.add(ctx, d); errors.Is(err, errNoOrders) {
 			return nil, nil
 		} else if err != nil {
@@ -78,7 +78,7 @@ func (s *Sources) addSales(ctx context.Context, d *digest.Digest) error {
 	}
 	sales, err := s.sales(ctx, r, digest.TotalSales, "paid_orders", d.Period)
 	_, hasGMV := figures.Lookup(s.Catalogue.Set(), digest.GMV)
-	if hasGMV && slices.Contains(r.Warnings, figures.NoPayments) {
+	if hasGMV && r.Has(figures.NoPayments) {
 		r.Warnings = nil
 		sales, err = s.sales(ctx, r, digest.GMV, "orders", d.Period)
 	}
@@ -87,58 +87,12 @@ func (s *Sources) addSales(ctx context.Context, d *digest.Digest) error {
 	}
 	// The digest has fields for unpaid orders, and its details have no warnings of their own.
 	warnings := slices.DeleteFunc(slices.Clone(r.Warnings),
-		func(text string) bool { return strings.HasPrefix(text, figures.NotPaid) })
+		func(text string) bool { return r.GapOf(text) == figures.UnpaidOrders })
 	if err := s.addDetails(ctx, r, sales, d.Period); err != nil {
 		return err
 	}
 	d.Sales, d.Warnings = sales, append(d.Warnings, warnings...)
 	return nil
-}
-
-// addDetails adds the figures that pages show beside sales. It asks for them as pages do, so that both agree.
-func (s *Sources) addDetails(ctx context.Context, r *figures.Reader, to *digest.Sales, p digest.Period) (err error) {
-	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Progress(), Now: p.To,
-		Facts: func() (*figures.Reader, error) { return r, nil }}
-	params := url.Values{"window": {query.WindowAll}, "convert": {"true"}, "from": {p.From.Format(time.RFC3339)},
-		"to": {p.To.Format(time.RFC3339)}}
-	ask := func(name string) (value any, leftOut int64) {
-		if _, exists := figures.Lookup(s.Catalogue.Set(), name); !exists || err != nil {
-			return nil, 0
-		}
-		var a *query.Answer
-		a, err = src.Answer(ctx, figures.Request{Name: name, Source: figures.Facts, Params: params})
-		if err != nil || len(a.Series) == 0 {
-			return nil, 0
-		}
-		if c := a.Converted; c != nil {
-			leftOut = c.Of - c.Count
-		}
-		return a.Series[0].Points[0].Value, leftOut
-	}
-	count := func(name string) int64 {
-		value, _ := ask(name)
-		n, _ := value.(int64)
-		return n
-	}
-	money := func(name string) *alert.Money {
-		value, leftOut := ask(name)
-		if minor, ok := value.(string); ok {
-			return &alert.Money{Amount: minor, Currency: to.Amount.Currency, Exponent: to.Amount.Exponent, LeftOut: leftOut}
-		}
-		return nil
-	}
-	if _, exists := figures.Lookup(s.Catalogue.Set(), "orders"); exists {
-		to.Placed = new(count("orders"))
-	}
-	to.UnpaidOrders, to.UnpaidValue = count("unpaid_orders"), money("unpaid_value")
-	if to.Average = money("average_order_value"); to.Average != nil {
-		to.Average.LeftOut = 0 // it isn't a lower bound
-	}
-	value, _ := ask("refund_rate")
-	if rate, ok := value.(float64); ok {
-		to.RefundRate = &rate
-	}
-	return err
 }
 
 // sales reads an amount and a count of orders, and explains the amount's change.

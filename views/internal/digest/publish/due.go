@@ -3,6 +3,7 @@
 //
 //	due.go        which period is due; pure
 //	compose.go    reads its figures from the other views
+//	details.go    those that are asked as the reports ask them
 //	publisher.go  election and transactions (Kafka)
 package publish
 

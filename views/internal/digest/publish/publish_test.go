@@ -145,6 +145,51 @@ func TestADigestCountsAllOrdersAndNamesTheUnpaidOnes(t *testing.T) {
 	}
 }
 
+func TestADigestHasBestSellersRefundsAndUnshippedOrders(t *testing.T) {
+	s := newShop(t)
+	add := func(order, when, kind, fields string) {
+		s.rows.Add(t, fmt.Sprintf(`{"id":%q,"type":%[1]q,"order_id":%q,"time":%d,"currency":"EUR",%s}`, kind, order,
+			at(when).UnixMilli(), fields))
+	}
+	sell := func(order, when, product string, units int, isPaid bool) {
+		add(order, when, "order.created", fmt.Sprintf(`"total":"%d0","items":[{"product_id":"p%s","name":%[2]q,
+			"quantity":%[1]d,"price":"10"}]`, units, product))
+		if isPaid {
+			add(order, when, "payment.captured", fmt.Sprintf(`"payment_id":"p","amount":"%d0"`, units))
+		}
+	}
+	summary := func() string {
+		d := s.daily("2026-03-11 07:00", "").Data
+		text := ""
+		for _, p := range d.BestSellers {
+			text += fmt.Sprintf("%s %s %d, ", p.Name, p.Sales.Text(), p.Units)
+		}
+		if d.Sales.Refunds != nil {
+			text += "refunds " + d.Sales.Refunds.Text() + ", "
+		}
+		if u := d.Unshipped; u != nil {
+			text += fmt.Sprintf("%d unshipped for %s", u.Orders, u.Value.Text())
+		}
+		return text
+	}
+	expect := func(when, want string) {
+		if got := summary(); got != want {
+			t.Errorf("%s: got %q, want %q", when, got, want)
+		}
+	}
+	sell("unpaid", "2026-03-10 09:00", "Vase", 9, false)
+	expect("without payments", "Vase 90.00 EUR 9, ")
+	sell("old", "2026-03-02 09:00", "Lamp", 7, true)
+	sell("a", "2026-03-10 10:00", "Mug", 1, true)
+	sell("b", "2026-03-10 11:00", "Pot", 2, true)
+	sell("c", "2026-03-10 12:00", "Mug", 3, true)
+	sell("today", "2026-03-11 06:00", "Lamp", 5, true)
+	expect("without shipments", "Mug 40.00 EUR 4, Pot 20.00 EUR 2, ")
+	add("c", "2026-03-10 13:00", "shipment.dispatched", `"shipment_id":"s"`)
+	add("c", "2026-03-10 14:00", "payment.refunded", `"payment_id":"p","amount":"5"`)
+	expect("with both", "Mug 40.00 EUR 4, Pot 20.00 EUR 2, refunds 5.00 EUR, 4 unshipped for 150.00 EUR")
+}
+
 func TestSalesWithoutAnExchangeRateAreCountedAsLeftOut(t *testing.T) {
 	s := newShop(t)
 	s.sell("2026-03-10 12:00", 3, "web", true)

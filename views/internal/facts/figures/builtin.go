@@ -17,8 +17,8 @@ var (
 	productSales   = itemsSold("product_sales")
 	productRefunds = []Term{{Table: facts.Items, Time: lastRefundAt,
 		Aggregate: facts.Aggregate{Function: facts.Sum, Field: "refunded_amount", Where: []facts.Condition{sold}}}}
-	productRefundRate = rate("product_refund_rate", "The items' refunds as a share of product sales, each on its own day.",
-		productRefunds, productSales)
+	productRefundRate = rate("product_refund_rate",
+		"The items' refunds, by the day of their last refund, as a share of product sales.", productRefunds, productSales)
 
 	buying    = customers(flag("created"), is(facts.FailedTry, "false"))
 	returning = filter(buying, is("customer_type", "returning"))

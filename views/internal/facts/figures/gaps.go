@@ -9,10 +9,33 @@ import (
 	"weir/views/internal/facts"
 )
 
-// NoPayments is the warning for a figure of paid orders in a shop that sends no payments.
-const NoPayments = "weir has received no payments, so it can't tell which orders were paid."
+// Gap is a kind of warning that callers act on.
+type Gap int
+
+// The gaps. Any other warning has the zero value.
+const (
+	NoPayments   Gap = iota + 1 // the shop sends none
+	NoShipments                 // likewise
+	UnpaidOrders                // sales leave out orders that aren't known to be paid
+)
+
+// GapOf returns the kind of one of the reader's warnings.
+func (r *Reader) GapOf(warning string) Gap { return r.gaps[warning] }
+
+// Has reports whether the reader has a warning of a kind.
+func (r *Reader) Has(gap Gap) bool {
+	return slices.ContainsFunc(r.Warnings, func(text string) bool { return r.GapOf(text) == gap })
+}
+
+func (r *Reader) warnOf(gap Gap, text string) {
+	if r.gaps == nil {
+		r.gaps = map[string]Gap{}
+	}
+	r.gaps[text], r.Warnings = gap, addOnce(r.Warnings, text)
+}
 
 const (
+	noPayments   = "weir has received no payments, so it can't tell which orders were paid."
 	noShipments  = "weir has received no shipments, so it can't tell which orders are still to be shipped."
 	noBreakdown  = "Gross and net sales include taxes and shipping for orders that don't state them."
 	looseRefund  = "Some refunds are left out, because their order is unknown or was already archived."
@@ -52,13 +75,13 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
 	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && !paid() && none("declined") {
-		r.Warn(NoPayments)
+		r.warnOf(NoPayments, noPayments)
 	}
 	if uses("sold", facts.Sold, Sales, "net_sales", "gross_sales") {
 		err = errors.Join(err, r.checkSales(ctx, q))
 	}
 	if uses("unshipped") && none("dispatched", "delivered") {
-		r.Warn(noShipments)
+		r.warnOf(NoShipments, noShipments)
 	}
 	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
 		r.Warn(noBreakdown)

@@ -23,6 +23,7 @@ type Reader struct {
 	Warnings       []string
 
 	checked []facts.Period // see checkSales
+	gaps    map[string]Gap // by warning
 }
 
 // StatusesBehind is the warning for an answer that depends on risk statuses while they trail the verdicts.

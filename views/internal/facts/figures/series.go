@@ -128,7 +128,7 @@ func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) err
 	}
 	r.noteConversion(result.Converted, i >= len(r.figure.Over) || r.figure.Kind != metric.Ratio)
 	incomplete := false
-	unknown := slices.Contains(r.reader.Warnings, noShipments) && t.Where[0].Field == unshipped.Field
+	unknown := r.reader.Has(NoShipments) && t.Where[0].Field == unshipped.Field
 	for _, g := range result.Groups {
 		c := tallyOf(g.Values)
 		if c.rows == 0 {

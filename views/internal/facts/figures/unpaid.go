@@ -36,12 +36,12 @@ func (r *Reader) checkSales(ctx context.Context, q facts.Query) error {
 	r.checked = append(r.checked, q.Period)
 	placed := r.placedIn(q)
 	if placed.Table == facts.Items {
-		return r.warnOfOrders(ctx, NotPaid, placed, "amount", unpaid...)
+		return r.warnOfOrders(ctx, UnpaidOrders, NotPaid, placed, "amount", unpaid...)
 	}
-	if err := r.warnOfOrders(ctx, NotPaid, placed, "total", unpaid...); err != nil {
+	if err := r.warnOfOrders(ctx, UnpaidOrders, NotPaid, placed, "total", unpaid...); err != nil {
 		return err
 	}
-	return r.warnOfOrders(ctx, notRefunded, placed, Sales, flag("cancelled"), is("refunded", "false"),
+	return r.warnOfOrders(ctx, 0, notRefunded, placed, Sales, flag("cancelled"), is("refunded", "false"),
 		facts.Condition{Field: Sales, Operator: facts.Greater, Values: []string{"0"}})
 }
 
@@ -67,7 +67,7 @@ func (r *Reader) placedIn(q facts.Query) facts.Query {
 }
 
 // warnOfOrders adds a warning with the number, value and dates of the orders that meet more conditions, if any do.
-func (r *Reader) warnOfOrders(ctx context.Context, start string, q facts.Query, value string,
+func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q facts.Query, value string,
 	where ...facts.Condition,
 ) error {
 	q.Where, q.Sort = slices.Concat(where, q.Where), []string{"-orders"}
@@ -97,9 +97,9 @@ func (r *Reader) warnOfOrders(ctx context.Context, start string, q facts.Query, 
 		text += " worth " + strings.Join(amounts, " + ")
 	}
 	if from, to := date(first, q.Zone), date(last, q.Zone); from == to {
-		r.Warn("%s%s, placed on %s.", start, text, from)
+		r.warnOf(gap, start+text+", placed on "+from+".")
 	} else {
-		r.Warn("%s%s, placed from %s to %s.", start, text, from, to)
+		r.warnOf(gap, start+text+", placed from "+from+" to "+to+".")
 	}
 	return nil
 }
