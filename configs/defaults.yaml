@@ -36,6 +36,7 @@ tables: []
 #   attributes: [{name: avs_result, help: Address check, values: [Y, N]}, {name: risk_score, type: number}]
 attributes: []
 shop:
+  name: ""                      # for emails and Slack messages
   time_zone: UTC                # such as Europe/Berlin
   holidays: []                  # dates, such as [2026-12-25, 2027-01-01]
   dispute_limits: [visa=1.5%, mastercard=1.5%] # as in Visa's VAMP and Mastercard's ECM; your provider's may be lower

@@ -8,8 +8,9 @@ import (
 	"weir/views/query"
 )
 
-// Shop holds the shop's calendar settings.
+// Shop holds the shop's name and calendar settings.
 type Shop struct {
+	Name     string   `yaml:"name"`
 	TimeZone string   `yaml:"time_zone"`
 	Holidays []string `yaml:"holidays"`
 	// DisputeLimits are the highest acceptable dispute rates, such as visa=1.5%. See LimitsByBrand.

@@ -66,11 +66,11 @@ func TestAnOwnerGetsATestAnIncidentAndADigestByEmail(t *testing.T) {
 	receiver := fmt.Sprintf("webhooks: [{name: owner, format: email, url: 'smtp+insecure://%s', from: weir@shop.example, "+
 		"to: [ann@shop.example], events: [incidents, daily_digest]}]\n", box.address)
 	r := weir(t, invocation{args: []string{"webhooks", "test", "owner", "--config", writeFile(t, "weir.yaml", receiver)}})
-	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.has("Subject: Test alert") {
+	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.has("Subject: [shop.example] Test alert") {
 		t.Fatalf("the test: %+v", r)
 	}
 
-	up := startUp(t, receiver+"watermark: {idle: 1s}\nmonitors: {interval: 1s}\nshop: {time_zone: "+zone+"}\n"+
+	up := startUp(t, receiver+"watermark: {idle: 1s}\nmonitors: {interval: 1s}\nshop: {name: Mugs, time_zone: "+zone+"}\n"+
 		"access: {sign_in: true, tokens_file: "+secretFile(t, "ann admin "+admin)+"}", "--partitions", "1")
 	var events []string
 	for i, age := range []time.Duration{24 * time.Hour, 5 * time.Minute, 0} {
@@ -86,8 +86,10 @@ func TestAnOwnerGetsATestAnIncidentAndADigestByEmail(t *testing.T) {
 		}
 	}
 	save("")
-	up.wait("the incident's email", func() bool { return box.has("Subject: Orders <b>arrive", "Orders &lt;b&gt;arrive") })
+	up.wait("the incident's email", func() bool {
+		return box.has("Subject: [Mugs] Orders <b>arrive", "Orders &lt;b&gt;arrive", "Reported: ")
+	})
 	save("paused: true")
-	up.wait("the resolution", func() bool { return box.has("Subject: Resolved: Orders <b>arrive") })
-	up.wait("the digest", func() bool { return box.has("Sales: 12.50 EUR", "Cases that need a decision: 0") })
+	up.wait("the resolution", func() bool { return box.has("Subject: [Mugs] Resolved: Orders <b>arrive") })
+	up.wait("the digest", func() bool { return box.has("Sales: €12.50", "Cases that need a decision: 0") })
 }

@@ -65,6 +65,7 @@ export function setup(at) {
       { method, headers: { Authorization: 'Bearer ' + token, 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
 
     assert.equal(await page.inputValue('input[name=zone]'), 'America/Sao_Paulo')
+    await page.fill('input[name=shop]', 'Ann & Co')
     await page.fill('input[name=currency]', 'brl')
     await page.click('.setup button:has-text("Save")')
     await shows(page, 'the steps', progress, '1 of 4 done')
@@ -125,7 +126,7 @@ export function setup(at) {
     }, LIVE_MINUTE_MS)
     const headers = email.raw.split('\r\n\r\n')[0].replaceAll('\r\n ', ' ')
     assert.deepEqual(email.to, ['ann@shop.example'])
-    assert.ok(headers.includes('Subject: ' + TITLE) && !/^Bcc:/m.test(headers), headers)
+    assert.ok(headers.includes('Subject: [Ann & Co] ' + TITLE) && !/^Bcc:/m.test(headers), headers)
     assert.ok(email.raw.includes('Orders &lt;b&gt;arrive&lt;/b&gt; &amp;') && email.raw.includes(shop.url), email.raw)
     await close(page)
   })

@@ -43,6 +43,8 @@ type Case struct {
 	Held      *alert.Money `json:"held,omitempty"` // the part of Stoppable that is already held
 	LastAt    time.Time    `json:"last_at"`        // event time of the latest match
 
+	// Reasons is only sent, as Data.Reasons. Storing it would repeat the rules' texts for every case.
+	Reasons []Reason `json:"-"`
 	// Alias is another id that resolves to the case. It identifies the case if the alert behind ID disappears.
 	Alias string `json:"-"`
 	// Origin identifies the case's first alert without its entity, and so outlives an erasure, which changes its id.
@@ -56,10 +58,18 @@ type Case struct {
 // Data is the payload of an event. The case keeps the id with which it was first announced.
 type Data struct {
 	Case
-	Merged []string `json:"merged,omitempty"` // ids of the absorbed cases
+	Reasons []Reason `json:"reasons,omitempty"` // of the strongest rules, strongest first
+	Merged  []string `json:"merged,omitempty"`  // ids of the absorbed cases
 	// Before is set if the case is opened again because its scope has grown. The event is then only for the receivers
 	// whose filters excluded the earlier scope.
 	Before *Scope `json:"before,omitempty"`
+}
+
+// Reason is what one of a case's rules found, in the rule's own words. These name no customer or order.
+type Reason struct {
+	Rule   string `json:"rule"`
+	Title  string `json:"title"`
+	Reason string `json:"reason"`
 }
 
 // Scope is what receivers filter cases by. In events it never shrinks, so whoever got the opening gets the decision.

@@ -242,6 +242,7 @@ func transition(c *Case, before []*record, now time.Time) (kind string, earlier 
 
 func (l *ledger) event(kind string, data *Data, now time.Time) *Event {
 	at := now
+	data.Reasons = data.Case.Reasons
 	if kind == TypeOpened || kind == TypeReopened {
 		at = data.LastAt
 	}

@@ -92,7 +92,7 @@ func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.T
 			in.Metric = failedPayments
 		}
 		in.Normal.Share, in.Orders = 1-d.Expected, ordersQuery(failedPayments, &in, whereOf(d.Labels))
-		in.Errors, errs[1] = k.declineCodes(d, src, cmp.Or(d.Ended, at), now)
+		in.Errors, errs[1] = k.declineCodes(whereOf(d.Labels), d.Since, src, cmp.Or(d.Ended, at), now)
 	case d.Kind != normal.Silent && d.Actual > 0:
 		in.Orders = ordersQuery(d.Metric, &in, whereOf(d.Labels))
 	}
@@ -136,11 +136,12 @@ func money(minor int64, currency string) alert.Money {
 }
 
 // declineCodes returns the most frequent decline codes of an incident's failed payments.
-func (k *checker) declineCodes(d *normal.Incident, src query.Metrics, until, now time.Time) ([]IncidentError, error) {
+func (k *checker) declineCodes(where []string, since time.Time, src query.Metrics, until, now time.Time,
+) ([]IncidentError, error) {
 	codes := []IncidentError{}
 	until = until.Add(time.Minute - 1).Truncate(time.Minute) // like the detector, include the unfinished minute
 	q, err := k.Catalogue.Parse(failedPayments, url.Values{"window": {query.WindowAll}, "by": {declineCode},
-		"where": whereOf(d.Labels), "from": {timeParam(d.Since)}, "to": {timeParam(until)}})
+		"where": where, "from": {timeParam(since)}, "to": {timeParam(until)}})
 	if err != nil { // the shop has removed this metric or label
 		return codes, nil
 	}

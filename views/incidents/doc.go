@@ -14,7 +14,7 @@
 //	imports.go    incidents that imported history explains; pure
 //	check.go      one check, and the records that it changes
 //	detected.go   incidents that the detector finds
-//	monitored.go  incidents that monitors open
+//	monitored.go  incidents that monitors open (monitored_payments.go: their failed payments)
 //	problems.go   incidents of weir's own connections; pure
 //	words.go      titles and summaries; pure (countries.go: country names)
 //	publisher.go  election, fencing and transactions (Kafka)

@@ -72,8 +72,8 @@ type Incident struct {
 // IncidentActual is what happened since an incident began.
 type IncidentActual struct {
 	Value  float64 `json:"value" doc:"missing and silent: events. failing: share of payments that succeeded, 0 to 1. cheap: average price in minor units. limit: the metric's value"`
-	Failed int64   `json:"failed,omitempty" doc:"failing: failed payments"`
-	Of     int64   `json:"of,omitempty" doc:"failing: all payments"`
+	Failed int64   `json:"failed,omitempty" doc:"failing, and monitors of payments: failed payments"`
+	Of     int64   `json:"of,omitempty" doc:"failing, and monitors of payments: all payments"`
 }
 
 // IncidentNormal is what was expected instead.

@@ -57,7 +57,9 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 		// A period that reaches back before the live feed lacks whatever the import didn't have.
 		known := err == nil && reading.Known && (old != nil || !reading.Since.Before(c.liveSince()))
 		if known && reading.Firing {
-			c.put(m.incident(&reading, old, at), nil, now)
+			in := m.incident(&reading, old, at)
+			k.countPayments(&in, m.Where, src, at, now)
+			c.put(in, nil, now)
 		}
 		if !known || reading.Firing {
 			delete(unresolved, m.ID)

@@ -1,12 +1,14 @@
 package incidents
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"weir/views/normal"
 	"weir/views/query"
+	"weir/views/query/querytest"
 )
 
 // watch gives the shop one monitor, whose reading the caller sets through the returned pointer.
@@ -55,5 +57,24 @@ func TestAMonitorsFilterBecomesItsSlice(t *testing.T) {
 	if got := whereOf(in.Labels); len(got) != 1 || got[0] != "category:home%2C garden" ||
 		in.Labels["category"] != "home, garden" || !strings.Contains(in.Orders, "country%3ADE") {
 		t.Errorf("got labels %v and orders %s", in.Labels, in.Orders)
+	}
+}
+
+func TestAMonitorOfPaymentsCountsTheFailuresAndTheirErrors(t *testing.T) {
+	s := newShop(query.Shop{})
+	for country, n := range map[string]int64{"FR": 30, "DE": 10, "US": 99} {
+		key := querytest.Key(failedPayments, "1m", noon.Add(-time.Minute), "card", "EU", country, "error_"+country)
+		s.table.Add(key, n, n)
+	}
+	s.Monitors = func() []Monitor {
+		return []Monitor{{ID: "few", Metric: successRate, Where: []string{"country:FR", "country:DE"},
+			Evaluate: func(query.Metrics, time.Time, bool) (Reading, error) {
+				return Reading{Known: true, Firing: true, Since: noon.Add(-15 * time.Minute)}, nil
+			}}}
+	}
+	s.step(t, moment{noon, true})
+	in := s.records[newID("i-", "few", noon.UnixMilli())].Incident
+	if in.Actual.Failed != 40 || !slices.Equal(in.Errors, []IncidentError{{"error_FR", 30}, {"error_DE", 10}}) {
+		t.Errorf("got %+v and %v", in.Actual, in.Errors)
 	}
 }

@@ -16,6 +16,8 @@ import (
 // maxCopyDelay is how far the copy of the alerts may be behind. An older one would announce states that are over.
 const maxCopyDelay = time.Minute
 
+const announcedReasons = 5
+
 // Snapshots returns a function that lists all cases for webhooks. The function isn't safe for concurrent use.
 func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error) {
 	var last *caseevents.Snapshot
@@ -87,6 +89,10 @@ func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapsho
 			Status: e.Status, Scope: scope, Alerts: len(e.Alerts), Members: len(e.Members), Orders: len(e.Orders),
 			AtRisk: eventMoney(&e.AtRisk), Stoppable: eventMoney(&e.Stoppable), LastAt: e.Last.Time().UTC(),
 			Origin: originOf(e.Alerts[0]), IsErased: isErased}
+		for _, r := range firstOf(e.Reasons, announcedReasons) {
+			s.Cases[i].Reasons = append(s.Cases[i].Reasons,
+				caseevents.Reason{Rule: r.Alert.Rule, Title: r.Alert.Title, Reason: r.Alert.Reason})
+		}
 		if e.Held.Orders > 0 {
 			s.Cases[i].Held = eventMoney(&e.Held)
 		}

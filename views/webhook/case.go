@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -33,29 +34,61 @@ func caseIsFor(c *cloudEvent[caseevents.Data], r Receiver, written time.Time) bo
 }
 
 // caseHeadings has the start of a notice by event type, and for a decision by status.
-var caseHeadings = map[string]string{
+var caseHeadings = map[string]string{caseevents.TypeOpened: "Possible fraud: ",
 	caseevents.TypeReopened: "Reopened: ", caseevents.TypeMerged: "Merged: ", caseevents.TypeWithdrawn: "Withdrawn: ",
 	alert.Confirmed: "Confirmed fraud: ", alert.FalsePositive: "Not fraud: ", alert.Closed: "Closed: ",
 }
 
 // caseNotice returns the notice for a case event.
-func caseNotice(e *cloudEvent[caseevents.Data], publicURL string) notice {
+func caseNotice(e *cloudEvent[caseevents.Data], o origin) notice {
 	c := e.Data
-	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID,
-		Link: pageAt(publicURL, "/cases/"+url.PathEscape(c.ID))}
+	n := notice{Title: caseHeadings[e.Type] + c.Sentence, Foot: "case " + c.ID, LinkText: "Open the case",
+		Link: pageAt(o.publicURL, "/cases/"+url.PathEscape(c.ID))}
 	switch e.Type {
 	case caseevents.TypeDecided:
 		n.Title = caseHeadings[c.Status] + c.Sentence
 	case caseevents.TypeWithdrawn:
 		n.Link = ""
+		n.advise("Nothing. The evidence no longer holds, or has expired.")
+		return n
 	}
-	stoppable := "Can still be stopped"
-	if c.Held != nil {
-		stoppable = "Not shipped"
+	stoppable := field{"Can still be stopped", moneyIfAny(c.Stoppable)}
+	if c.Held != nil || e.Type == caseevents.TypeDecided {
+		stoppable.Name = "Not shipped"
 	}
-	n.add(part{Fields: []field{severityField(c.Severity), {"At risk", moneyText(c.AtRisk)},
-		{stoppable, moneyText(c.Stoppable)}, {"Already held", moneyText(c.Held)}, {"Orders", countText(c.Orders)},
-		{"Alerts", countText(c.Alerts)}, {"Rules", strings.Join(c.Rules, ", ")},
-		{"Now includes", strings.Join(c.Merged, ", ")}}})
+	n.add(part{Fields: []field{severityField(c.Severity), {"Latest match", o.timeText(c.LastAt)},
+		{"Orders", numberIfAny(c.Orders)}, {"At risk", moneyIfAny(c.AtRisk)}, stoppable,
+		{"Already held", moneyIfAny(c.Held)}, {"Now includes", strings.Join(c.Merged, ", ")}}})
+	n.add(part{Heading: "What happened"}, part{Items: caseReasons(c)})
+	n.advise(caseAdvice(c))
 	return n
+}
+
+// caseReasons returns what the case's rules found. The events of earlier versions have only their ids.
+func caseReasons(c *caseevents.Data) (items []string) {
+	if len(c.Reasons) == 0 {
+		return []string{"These rules matched: " + strings.Join(c.Rules, ", ") + "."}
+	}
+	for _, r := range c.Reasons {
+		items = append(items, strings.TrimSpace(strings.TrimSuffix(cmp.Or(r.Title, r.Rule), ".")+". "+r.Reason))
+	}
+	if more := len(c.Rules) - len(c.Reasons); more > 0 {
+		items = append(items, counted(more, "more rule")+" matched.")
+	}
+	return items
+}
+
+func caseAdvice(c *caseevents.Data) string {
+	const decide = "Open the case in weir's Inbox, and choose Mark as fraud or Not fraud."
+	switch isUnshipped := moneyIfAny(c.Stoppable) != ""; {
+	case c.Status == alert.Confirmed && isUnshipped:
+		return "Cancel and refund the orders that haven't shipped."
+	case c.Status == alert.Confirmed || c.Status == alert.FalsePositive || c.Status == alert.Closed:
+		return "Nothing. Somebody has decided the case."
+	case isUnshipped && c.Held != nil && *c.Held == *c.Stoppable:
+		return "Its unshipped orders are already held. " + decide
+	case isUnshipped:
+		return "Decide before its orders ship. " + decide
+	}
+	return decide + " No order is waiting to ship, but marking it as fraud lets you block its cards and devices."
 }

@@ -91,7 +91,7 @@ func TestEachReceiverGetsOneMessageForEachChangeOfACase(t *testing.T) {
 	for _, name := range []string{"desk", "pager", "cards"} {
 		await(name, "opened", "decided")
 	}
-	await("chat", "A ring", "Confirmed fraud: A ring")
+	await("chat", "Possible fraud: A ring", "Confirmed fraud: A ring")
 	await("other")
 	await("old")
 }
@@ -101,7 +101,7 @@ func TestACaseInSlack(t *testing.T) {
 		Merged: []string{"k-2"}, Case: caseevents.Case{ID: "k-1", Sentence: "A ring",
 			Scope: caseevents.Scope{Rules: []string{"<!channel>"}}, AtRisk: alert.AtRisk(207500, "EUR", false, 2)}}})
 	body, err := inSlack(raw, "https://weir.example.com/")
-	for _, want := range []string{`"Merged: A ring"`, "at least 2075.00 EUR (orders not counted: 2)", "k-2",
+	for _, want := range []string{`"Merged: A ring"`, "at least €2,075.00 (2 orders not counted)", "k-2",
 		`\u0026lt;!channel`, "https://weir.example.com/cases/k-1|"} {
 		if !strings.Contains(string(body), want) {
 			t.Errorf("got %s (%v), want %s in it", body, err, want)

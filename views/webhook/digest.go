@@ -15,6 +15,8 @@ const (
 	eventDaily    = "daily_digest"
 	eventWeekly   = "weekly_digest"
 	digestsSuffix = ".digests" // like incidentsSuffix
+
+	maxProductName = 100 // bytes
 )
 
 var digestEvents = map[string]string{digest.TypePrefix + digest.Daily: eventDaily,
@@ -46,31 +48,65 @@ func (r Receiver) wantsDigest(eventType string, written time.Time) bool {
 }
 
 // digestNotice returns the notice for a digest. It links to the sales report of the same period.
-func digestNotice(e *cloudEvent[digest.Digest], publicURL string) notice {
+func digestNotice(e *cloudEvent[digest.Digest], o origin) notice {
 	d := e.Data
-	n := notice{Title: d.From.Format("Monday, 2 January 2006"), Foot: e.Subject + " digest; times in " + d.TimeZone}
+	n := notice{Title: d.From.Format("Monday, 2 January 2006"), Foot: e.Subject + " digest; times in " + d.TimeZone,
+		LinkText: "Open the sales report"}
 	if e.Subject == digest.Weekly {
 		n.Title = d.From.Format("Week of 2 January 2006")
 	}
-	n.Link = pageAt(publicURL, fmt.Sprintf("/reports?from=%s&to=%s", // the page reads dates in UTC
+	n.Link = pageAt(o.publicURL, fmt.Sprintf("/reports?from=%s&to=%s", // the page reads dates in UTC
 		d.From.UTC().Format(time.RFC3339), d.To.UTC().Format(time.RFC3339)))
 	if s := d.Sales; s != nil {
 		n.Subject = n.Title + ": " + salesHeadline(s)
-		n.add(part{Heading: "Sales"}, part{Fields: salesFields(s)}, part{Text: s.Why})
+		n.add(part{Heading: "Sales"}, part{Fields: salesFields(s)}, part{Text: prose(s.Why)})
+	}
+	if len(d.BestSellers) > 0 {
+		n.add(part{Heading: "Best sellers"}, part{Fields: productFields(d.BestSellers)})
+	}
+	if u := d.Unshipped; u != nil {
+		n.add(part{Heading: "Delivery, as of today"}, part{Fields: []field{{"Paid, not shipped", number(u.Orders)},
+			{"Value not shipped", moneyIfAny(u.Value)}}})
 	}
 	if d.Incidents != nil {
 		n.add(part{Heading: "Incidents"}, incidentsPart(d.Incidents))
 	}
 	if f := d.Fraud; f != nil {
-		n.add(part{Heading: "Fraud"}, part{Fields: []field{{"Cases that need a decision", fmt.Sprint(f.OpenCases)},
-			{"Orders that matched a rule", fmt.Sprint(f.Matched)}, {"Fraud stopped", moneyText(f.Stopped)},
-			{"Held", moneyText(f.Held)}, {"Blocked at checkout", moneyText(f.Blocked)},
-			{"Fraud that matched, but went through", moneyText(f.Flagged)}, {"Fraud missed", moneyText(f.Missed)}}})
+		n.add(part{Heading: "Fraud"}, part{Fields: []field{{"Cases that need a decision", number(f.OpenCases)},
+			{"Orders that matched a rule", number(f.Matched)}, {"Fraud stopped", moneyIfAny(f.Stopped)},
+			{"Held", moneyIfAny(f.Held)}, {"Blocked at checkout", moneyIfAny(f.Blocked)},
+			{"Fraud that matched, but went through", moneyIfAny(f.Flagged)}, {"Fraud missed", moneyIfAny(f.Missed)}}})
 	}
 	if len(d.Warnings) > 0 {
-		n.add(part{Heading: "Notes"}, part{Items: d.Warnings})
+		var notes []string
+		for _, text := range d.Warnings {
+			notes = append(notes, prose(text))
+		}
+		n.add(part{Heading: "Notes"}, part{Items: notes})
+	}
+	if steps := digestAdvice(d); steps != nil {
+		n.add(part{Heading: "What to do"}, part{Items: steps})
 	}
 	return n
+}
+
+func digestAdvice(d *digest.Digest) (steps []string) {
+	isOpen := func(in digest.Incident) bool { return in.EndedAt == nil }
+	if d.Incidents != nil && slices.ContainsFunc(d.Incidents.Listed, isOpen) {
+		steps = append(steps, "Look into the incidents that are still open, in weir's Inbox.")
+	}
+	if d.Fraud != nil && d.Fraud.OpenCases > 0 {
+		steps = append(steps, "Decide "+counted(d.Fraud.OpenCases, "case")+" in weir's Inbox.")
+	}
+	return steps
+}
+
+func productFields(products []digest.Product) (fields []field) {
+	for _, p := range products {
+		fields = append(fields, field{spelling.Shorten(p.Name, maxProductName),
+			moneyText(&p.Sales) + ", " + counted(p.Units, "unit")})
+	}
+	return fields
 }
 
 // lacksPayments reports whether sales are zero only because none of the period's orders is known to be paid.
@@ -82,14 +118,14 @@ func salesHeadline(s *digest.Sales) string {
 	text := "sales of " + moneyText(&s.Amount)
 	switch {
 	case s.Figure == digest.GMV:
-		return spelling.Count(s.Orders, "order") + " worth " + moneyText(&s.Amount)
+		return counted(s.Orders, "order") + " worth " + moneyText(&s.Amount)
 	case lacksPayments(s):
 		text = "none known to be paid"
 		if s.Placed != nil {
-			return spelling.Count(*s.Placed, "order") + ", " + text
+			return counted(*s.Placed, "order") + ", " + text
 		}
 	case s.Placed != nil:
-		text += ", " + spelling.Count(*s.Placed, "order")
+		text += ", " + counted(*s.Placed, "order")
 	}
 	return text
 }
@@ -99,22 +135,23 @@ func salesFields(s *digest.Sales) []field {
 	amount, before := moneyText(&s.Amount), field{"A week earlier", moneyText(s.Before)}
 	var placed, unpaid, rate string
 	if s.UnpaidOrders > 0 {
-		unpaid = strings.TrimSuffix(spelling.Count(s.UnpaidOrders, "order")+", "+moneyText(s.UnpaidValue), ", ")
+		unpaid = strings.TrimSuffix(counted(s.UnpaidOrders, "order")+", "+moneyText(s.UnpaidValue), ", ")
 	}
 	if s.Figure == digest.GMV {
-		return []field{{"Order value", amount}, before, {"Orders", fmt.Sprint(s.Orders)}, {"Not known to be paid", unpaid}}
+		return []field{{"Order value", amount}, before, {"Orders", number(s.Orders)}, {"Not known to be paid", unpaid}}
 	}
 	if lacksPayments(s) {
 		amount = "none known"
 	}
 	if s.Placed != nil {
-		placed = fmt.Sprint(*s.Placed)
+		placed = number(*s.Placed)
 	}
 	if s.RefundRate != nil {
 		rate = fmt.Sprintf("%.1f%%", 100**s.RefundRate)
 	}
-	return []field{{"Sales", amount}, before, {"Orders", placed}, {"Paid orders", fmt.Sprint(s.Orders)},
-		{"Not known to be paid", unpaid}, {"Average order value", moneyText(s.Average)}, {"Refund rate", rate}}
+	return []field{{"Sales", amount}, before, {"Orders", placed}, {"Paid orders", number(s.Orders)},
+		{"Not known to be paid", unpaid}, {"Average order value", moneyText(s.Average)},
+		{"Refunds", moneyIfAny(s.Refunds)}, {"Refund rate", rate}}
 }
 
 func incidentsPart(all *digest.Incidents) (p part) {

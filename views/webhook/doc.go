@@ -25,6 +25,7 @@
 //	case.go          the same for cases
 //	digest.go        the same for digests
 //	notice.go        messages for people, before they are laid out
+//	words.go         how they write the shop's name, times and money
 //	format.go        bodies: slack.go, alertmanager.go
 //	email.go         a notice as an email
 //	smtp.go          sends one email

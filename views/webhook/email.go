@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -20,14 +19,15 @@ const (
 	maxSubject    = 200 // bytes
 )
 
-var textMail = text.Must(text.New("").Parse(`{{.Title}}
+var textMail = text.Must(text.New("").Parse(`{{with .Shop}}{{.}}
+{{end}}{{.Title}}
 {{range .Parts}}
 {{with .Heading}}== {{.}} ==
 {{end}}{{with .Text}}{{.}}
 {{end}}{{range .Fields}}{{.Name}}: {{.Value}}
 {{end}}{{range .Items}}- {{.}}
 {{end}}{{end}}
-{{with .Link}}Open in weir: {{.}}
+{{with .Link}}{{$.LinkText}}: {{.}}
 {{end}}{{.Foot}}
 `))
 
@@ -35,16 +35,19 @@ var textMail = text.Must(text.New("").Parse(`{{.Title}}
 var htmlMail = html.Must(html.New("").Parse(`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"></head>
 <body style="font:15px/1.5 system-ui,sans-serif"><div style="max-width:560px;padding:8px;overflow-wrap:anywhere">
-<h1 style="font-size:20px;line-height:1.3">{{.Title}}</h1>
+{{with .Shop}}<p style="margin:0;font-size:13px">{{.}}</p>{{end}}
+<h1 style="font-size:20px;line-height:1.3;margin:4px 0 16px">{{.Title}}</h1>
 {{range .Parts}}
 {{- with .Heading}}<h2 style="font-size:16px;margin:24px 0 8px;border-bottom:1px solid #ccc">{{.}}</h2>{{end}}
 {{- with .Text}}<p>{{.}}</p>{{end}}
 {{- with .Fields}}<table style="border-collapse:collapse">{{range .}}
 <tr><th style="text-align:left;vertical-align:top;font-weight:400;padding:2px 24px 2px 0">{{.Name}}</th>
-<td><b>{{.Value}}</b></td></tr>{{end}}</table>{{end}}
+<td style="vertical-align:top"><b>{{.Value}}</b></td></tr>{{end}}</table>{{end}}
 {{- with .Items}}<ul style="padding-left:20px">{{range .}}<li>{{.}}</li>{{end}}</ul>{{end}}
 {{end}}
-{{- with .Link}}<p style="margin-top:24px"><a href="{{.}}">Open in weir</a></p>{{end}}
+{{- with .Link}}<p style="margin:24px 0"><a href="{{.}}"
+style="padding:8px 16px;border:1px solid;border-radius:6px;font-weight:600;text-decoration:none">{{$.LinkText}}</a></p>
+{{- end}}
 <p style="font-size:12px">{{.Foot}}</p>
 </div></body></html>
 `))
@@ -57,7 +60,8 @@ func (r Receiver) emailOf(eventID string, n notice) (*mail.Msg, error) {
 		return nil, fmt.Errorf("from: %w", err)
 	}
 	m := mail.NewMsg(mail.WithNoDefaultUserAgent())
-	m.Subject(spelling.Shorten(strings.Join(strings.Fields(cmp.Or(n.Subject, n.Title)), " "), maxSubject))
+	subject := strings.ReplaceAll(n.Subject, "=?", "= ?") // or mail programs would decode what follows (RFC 2047)
+	m.Subject(spelling.Shorten(strings.Join(strings.Fields(subject), " "), maxSubject))
 	hash := sha256.Sum256([]byte(r.Name + " " + eventID))
 	m.SetMessageIDWithValue(fmt.Sprintf("%x%s", hash[:16], from.Address[strings.LastIndex(from.Address, "@"):]))
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office replies

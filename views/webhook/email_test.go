@@ -155,8 +155,9 @@ func TestEmailArrivesByEachScheme(t *testing.T) {
 		}
 		got := <-server.received
 		header, text, _ := got.open(t)
-		if got.isEncrypted == (scheme == schemeInsecure) || header.Get("Subject") != "Payments are failing" ||
-			!strings.Contains(text, "Open in weir: https://weir.example.com/?incident=i-1") {
+		if got.isEncrypted == (scheme == schemeInsecure) ||
+			header.Get("Subject") != "[weir.example.com] Payments are failing" ||
+			!strings.Contains(text, "Open the incident: https://weir.example.com/?incident=i-1") {
 			t.Errorf("%s: encrypted: %v\n%s", scheme, got.isEncrypted, got.data)
 		}
 		mailed(t, r, incidentOf("Payments are failing"))
@@ -169,16 +170,18 @@ func TestEmailArrivesByEachScheme(t *testing.T) {
 func TestUsersTextStaysTextInAnEmail(t *testing.T) {
 	server, r := startMailServer(t, schemeInsecure)
 	const title = "Größe <a href=\"x\">&\r\nBcc: other@shop.example\r\n.\r\nQUIT"
+	r.Shop = func() Shop { return Shop{Name: "<a =?utf-8?q?x?=\r\nBcc: b@shop.example"} }
 	if a := mailed(t, r, incidentOf(title)); !a.Accepted() {
 		t.Fatal(a)
 	}
 	got := <-server.received
 	header, text, html := got.open(t)
 	subject, _ := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
-	if subject != `Größe <a href="x">& Bcc: other@shop.example . QUIT` || header.Get("Bcc") != "" || len(got.to) != 1 {
+	const line = `Größe <a href="x">& Bcc: other@shop.example . QUIT`
+	if subject != "[<a = ?utf-8?q?x?= Bcc: b@shop.example] "+line || header.Get("Bcc") != "" || len(got.to) != 1 {
 		t.Errorf("the subject is %q, and the email went to %v", subject, got.to)
 	}
-	if strings.Count(text, subject) != 2 || strings.Contains(text, "\nBcc") || strings.Count(html, "<a ") != 1 ||
+	if strings.Count(text, line) != 2 || strings.Contains(text, "\nBcc") || strings.Count(html, "<a ") != 1 ||
 		!strings.Contains(html, "Größe &lt;a href") {
 		t.Errorf("got\n%s\n%s", text, html)
 	}
@@ -263,41 +266,59 @@ func TestADigestByEmail(t *testing.T) {
 		Data: &digest.Digest{Period: digest.Period{From: from, To: from.AddDate(0, 0, 1)}, TimeZone: "Europe/Berlin",
 			Sales: &digest.Sales{Figure: digest.TotalSales, Amount: *euros(300000), Before: euros(400000), Orders: 300,
 				Why: "Sales fell by 25.0%.", Placed: new(int64(320)), Average: euros(1050), RefundRate: new(0.05),
-				UnpaidOrders: 2, UnpaidValue: euros(2000)},
+				UnpaidOrders: 2, UnpaidValue: euros(2000), Refunds: euros(15000)},
+			BestSellers: []digest.Product{{Name: "Mug", Sales: *euros(120000), Units: 1200}},
+			Unshipped:   &digest.Unshipped{Orders: 7, Value: euros(9900)},
 			Incidents: &digest.Incidents{Total: 2, Listed: []digest.Incident{{Title: "App orders have stopped",
 				Since: from.Add(9 * time.Hour), Lost: &incidents.IncidentLoss{Money: *euros(100000)}}}},
 			Fraud: &digest.Fraud{OpenCases: 1, Matched: 8, Held: euros(87158)}}})
 	header, text, _ := (<-server.received).open(t)
-	const want = `Tuesday, 10 March 2026
+	const want = `weir.example.com
+Tuesday, 10 March 2026
 
 == Sales ==
 
-Sales: 3000.00 EUR
-A week earlier: 4000.00 EUR
+Sales: €3,000.00
+A week earlier: €4,000.00
 Orders: 320
 Paid orders: 300
-Not known to be paid: 2 orders, 20.00 EUR
-Average order value: 10.50 EUR
+Not known to be paid: 2 orders, €20.00
+Average order value: €10.50
+Refunds: €150.00
 Refund rate: 5.0%
 
 Sales fell by 25.0%.
 
+== Best sellers ==
+
+Mug: €1,200.00, 1,200 units
+
+== Delivery, as of today ==
+
+Paid, not shipped: 7
+Value not shipped: €99.00
+
 == Incidents ==
 
-- App orders have stopped: since 10 Mar 09:00, still open, lost about 1000.00 EUR
+- App orders have stopped: since 10 Mar 09:00, still open, lost about €1,000.00
 - and 1 more
 
 == Fraud ==
 
 Cases that need a decision: 1
 Orders that matched a rule: 8
-Held: 871.58 EUR
+Held: €871.58
 
-Open in weir: https://weir.example.com/reports?from=2026-03-09T23:00:00Z&to=2026-03-10T23:00:00Z
+== What to do ==
+
+- Look into the incidents that are still open, in weir's Inbox.
+- Decide 1 case in weir's Inbox.
+
+Open the sales report: https://weir.example.com/reports?from=2026-03-09T23:00:00Z&to=2026-03-10T23:00:00Z
 daily digest; times in Europe/Berlin
 `
-	subject := header.Get("Subject")
-	if text != want || subject != "Tuesday, 10 March 2026: sales of 3000.00 EUR, 320 orders" {
+	subject, _ := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
+	if text != want || subject != "[weir.example.com] Tuesday, 10 March 2026: sales of €3,000.00, 320 orders" {
 		t.Errorf("got %s\n%s", subject, text)
 	}
 	unpaid := &digest.Sales{Figure: digest.TotalSales, Amount: *euros(0), Placed: new(int64(5)), UnpaidOrders: 5}

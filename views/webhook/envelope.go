@@ -27,7 +27,7 @@ type envelope struct {
 	raw    []byte       // as it is on the topic
 	alert  *alert.Alert // nil for the other kinds
 	isFor  func(r Receiver, written time.Time) bool
-	notice func(publicURL string) notice
+	notice func(origin) notice
 	only   []mailbox // the recipients of an email who still need it; nil means all
 }
 
@@ -67,7 +67,7 @@ func parse(value []byte) (*envelope, error) {
 func alertEnvelope(e *alert.Event, raw []byte) *envelope {
 	return &envelope{id: e.ID, raw: raw, alert: e.Data.Alert,
 		isFor:  func(r Receiver, written time.Time) bool { return r.Wants(e, written) },
-		notice: func(publicURL string) notice { return alertNotice(e, linkTo(publicURL, e.Data.Alert)).tidy() }}
+		notice: func(o origin) notice { return alertNotice(e, o).finish(o.Name) }}
 }
 
 // cloudEvent is a decoded event with the given kind of data.
@@ -81,7 +81,7 @@ type cloudEvent[Data any] struct {
 
 // wrap decodes an event that isn't about an alert, and binds the functions of its kind to it.
 func wrap[Data any](value []byte, what string, isFor func(*cloudEvent[Data], Receiver, time.Time) bool,
-	noticeOf func(*cloudEvent[Data], string) notice,
+	noticeOf func(*cloudEvent[Data], origin) notice,
 ) (*envelope, error) {
 	e := new(cloudEvent[Data])
 	if err := json.Unmarshal(value, e); err != nil {
@@ -92,7 +92,7 @@ func wrap[Data any](value []byte, what string, isFor func(*cloudEvent[Data], Rec
 	}
 	return &envelope{id: e.ID, raw: value,
 		isFor:  func(r Receiver, written time.Time) bool { return isFor(e, r, written) },
-		notice: func(publicURL string) notice { return noticeOf(e, publicURL).tidy() }}, nil
+		notice: func(o origin) notice { return noticeOf(e, o).finish(o.Name) }}, nil
 }
 
 // isHeaderValue reports whether an event's id can be sent in the webhook-id header.

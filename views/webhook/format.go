@@ -19,13 +19,13 @@ type message struct {
 const typeJSON = "application/json; charset=utf-8"
 
 // format makes the message for a receiver at u. An Alertmanager gets only sample alerts this way: see mirror.
-func format(f Format, u *url.URL, e *envelope, publicURL string, now time.Time) (message, error) {
+func format(f Format, u *url.URL, e *envelope, o origin, now time.Time) (message, error) {
 	switch f {
 	case Slack:
-		body, err := slackBody(e.notice(publicURL))
+		body, err := slackBody(e.notice(o))
 		return message{u, typeJSON, body}, err
 	case Alertmanager:
-		body, err := json.Marshal([]prometheusAlert{prometheusOf(e.alert, linkTo(publicURL, e.alert)).at(now)})
+		body, err := json.Marshal([]prometheusAlert{prometheusOf(e.alert, linkTo(o.publicURL, e.alert)).at(now)})
 		return message{alertsOf(u), typeJSON, body}, err
 	}
 	return message{u, alert.ContentType, e.raw}, nil

@@ -21,7 +21,7 @@ func formatted(t *testing.T, f Format, address string, e *alert.Event) (message,
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := format(f, u, alertEnvelope(e, nil), "https://weir.example.com", noon)
+	m, err := format(f, u, alertEnvelope(e, nil), origin{publicURL: "https://weir.example.com"}, noon)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,16 +41,17 @@ func inSlack(raw []byte, publicURL string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slackBody(e.notice(publicURL))
+	return slackBody(e.notice(origin{publicURL: publicURL}))
 }
 
 func TestASlackMessageTellsWhatAndWhy(t *testing.T) {
 	e, _ := told(t, "opened", "ip:203.0.113.7", 1)
 	_, text := formatted(t, Slack, "https://hooks.slack.example.com/x", e)
 	for _, part := range []string{
-		`"text": "HIGH: Card testing (ip:203.0.113.7)"`, `"*Severity*\n■■■□ high"`, `"*At risk*\n612.50 EUR"`, `"*Score*\n80"`, `"*Hits*\n7"`,
+		`"text": "HIGH: Card testing (ip:203.0.113.7)"`, `"*Severity*\n■■■□ high"`, `"*At risk*\n€612.50"`,
+		`"*Score*\n80"`, `"*Matches*\n7"`,
 		`many cards in 5 minutes`, `• distinct(card.fingerprint by ip, 5m) \u0026gt;= 5: was 7`,
-		`\u003chttps://weir.example.com/fraud/3f0c1|open in weir\u003e | rule card_testing, opened`,
+		`\u003chttps://weir.example.com/fraud/3f0c1|Open the match\u003e | rule card_testing, opened`,
 	} {
 		if !strings.Contains(text, part) {
 			t.Errorf("%s\nis not in\n%s", part, text)

@@ -145,7 +145,7 @@ func (p *poster) request(ctx context.Context, e *envelope, now time.Time) (*http
 	if err != nil {
 		return nil, err
 	}
-	m, err := format(p.receiver.Format, u, e, p.publicURL, now)
+	m, err := format(p.receiver.Format, u, e, p.origin(), now)
 	if err != nil {
 		return nil, err
 	}

@@ -2,15 +2,16 @@ package webhook
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/incidents"
+	"weir/views/normal"
 )
 
 const (
@@ -41,20 +42,47 @@ func linkToIncident(publicURL, id string) string {
 }
 
 // incidentNotice returns the notice for an incident event.
-func incidentNotice(e *cloudEvent[incidents.Incident], publicURL string) notice {
-	in, title := e.Data, e.Data.Title
+func incidentNotice(e *cloudEvent[incidents.Incident], o origin) notice {
+	in := e.Data
+	n := notice{Title: in.Title, Foot: "incident " + in.ID, Link: linkToIncident(o.publicURL, in.ID),
+		LinkText: "Open the incident"}
+	summary, advice := prose(in.Summary), incidentAdvice(in)
 	switch {
 	case in.Decision != nil:
-		title = "Not a problem: " + title
+		n.Title, advice = "Not a problem: "+in.Title, "Nothing. Somebody has dismissed it."
 	case e.Type == incidents.TypeResolved:
-		title = "Resolved: " + title
+		n.Title, advice = "Resolved: "+in.Title, "Nothing. It is over."
+		if in.Monitor != "" || in.Metric == "" && in.Kind != string(normal.Silent) { // these are in the present tense
+			summary = "While it lasted: " + summary
+		}
 	case e.Type == incidents.TypeReopened:
-		title = "Reopened: " + title
+		n.Title = "Reopened: " + in.Title
 	}
-	fields := []field{severityField(in.Severity), {"Lost", lossText(in.Lost)}}
+	n.add(part{Text: summary}, part{Fields: incidentFields(in, o)})
+	n.advise(advice)
+	return n
+}
+
+func incidentFields(in *incidents.Incident, o origin) []field {
+	fields := []field{severityField(in.Severity)}
 	add := func(name, value string) { fields = append(fields, field{name, value}) }
-	if len(in.Errors) > 0 && in.Errors[0].DeclineCode != "" {
-		add("Most frequent error", fmt.Sprintf("%s (%d)", in.Errors[0].DeclineCode, in.Errors[0].Count))
+	if in.Monitor != "" { // its Since is only the start of the measured period
+		add("Reported", o.timeText(in.OpenedAt))
+		add("Measured since", o.timeText(in.Since))
+	} else {
+		add("Began", o.timeText(in.Since))
+	}
+	if in.EndedAt != nil {
+		add("Ended", o.timeText(*in.EndedAt))
+	}
+	add("Lost", lossText(in.Lost))
+	if a := in.Actual; a.Of > 0 {
+		add("Failed payments", number(a.Failed)+" of "+number(a.Of))
+	} else {
+		add("Failed payments", numberIfAny(a.Failed))
+	}
+	if len(in.Errors) > 0 && in.Errors[0].DeclineCode != "" && in.Errors[0].DeclineCode != metric.None {
+		add("Most frequent error", in.Errors[0].DeclineCode+" ("+counted(in.Errors[0].Count, "payment")+")")
 	}
 	if len(in.Marks) > 0 {
 		add("Just before", in.Marks[len(in.Marks)-1].Text)
@@ -62,9 +90,26 @@ func incidentNotice(e *cloudEvent[incidents.Incident], publicURL string) notice 
 	if in.Decision != nil {
 		add("Dismissed by", cmp.Or(in.Decision.Author, "unknown")+" ("+in.Decision.Reason+")")
 	}
-	n := notice{Title: title, Foot: "incident " + in.ID, Link: linkToIncident(publicURL, in.ID)}
-	n.add(part{Text: in.Summary}, part{Fields: fields})
-	return n
+	return fields
+}
+
+// incidentAdvice returns where to start looking for the cause of an open incident.
+func incidentAdvice(in *incidents.Incident) string {
+	switch kind := normal.Kind(in.Kind); {
+	case kind == normal.Failing || in.Actual.Failed > 0:
+		return "Check your payment provider's status page and your latest changes to the checkout, and try to pay yourself."
+	case in.Monitor != "":
+		return "Look at the chart and the orders behind it. If this is expected, dismiss the incident, or change the monitor."
+	case kind == normal.Cheap:
+		return "Check the prices, coupons and discounts that changed at that time."
+	case kind == normal.Silent:
+		return "Try to place an order. If that works, the shop is selling, and only weir doesn't hear of it."
+	case in.Metric == "":
+		return "Check the connection in weir, under Settings. Until it is fixed, figures may be incomplete."
+	case strings.HasPrefix(in.Metric, "shipments"):
+		return "Ask your warehouse or carrier whether parcels are leaving, and whether they still report them."
+	}
+	return "Try to place such an order yourself, and check what changed at that time, such as a release or a campaign."
 }
 
 // lossText formats what an incident has cost, or returns "" if that is unknown.
@@ -73,9 +118,9 @@ func lossText(lost *incidents.IncidentLoss) string {
 	case lost == nil:
 		return ""
 	case len(lost.Missing) > 0:
-		return "about " + lost.Text() + ", not counting " + strings.Join(lost.Missing, ", ")
+		return "about " + prose(lost.Text()) + ", not counting " + strings.Join(lost.Missing, ", ")
 	}
-	return "about " + lost.Text()
+	return "about " + prose(lost.Text())
 }
 
 // prometheusIncident returns an incident as a firing alert. Its slice is an annotation and not a label, because it can

@@ -92,7 +92,7 @@ func TestIncidentsOpenAndResolveAtEveryKindOfReceiver(t *testing.T) {
 			t.Errorf("got %s (%v), want %s", got("desk")[i], err, want.kind)
 		}
 		body := got("chat")[i]
-		if !strings.HasPrefix(body, `{"text":"`+want.slack) || !strings.Contains(body, "8400.00 EUR") {
+		if !strings.HasPrefix(body, `{"text":"`+want.slack) || !strings.Contains(body, "€8,400.00") {
 			t.Errorf("got %s, want %q and the loss", body, want.slack)
 		}
 	}

@@ -8,15 +8,18 @@ import (
 	"strings"
 
 	"weir/topology/alert"
+	"weir/topology/rule"
 )
 
 // notice is a message for people, in plain text. Slack and email each escape it and lay it out in their own way.
 type notice struct {
-	Title   string
-	Subject string // for notifications and inboxes; the title if empty
-	Parts   []part
-	Foot    string
-	Link    string // empty if there is no page to open
+	Shop     string
+	Title    string
+	Subject  string // for notifications and inboxes; the title if empty
+	Parts    []part
+	Foot     string
+	Link     string // empty if there is no page to open
+	LinkText string
 }
 
 // part is one block of a notice. Only one of its fields is set.
@@ -41,13 +44,20 @@ func (n *notice) add(parts ...part) {
 	}
 }
 
+// advise ends a notice with what its reader should do.
+func (n *notice) advise(text string) { n.add(part{Heading: "What to do"}, part{Text: text}) }
+
 var lineBreaks = regexp.MustCompile(`[\n\v\f\r\x{85}\x{2028}\x{2029}]+`)
 
-// tidy puts each text on one line. A value that a shopper typed, such as a coupon, could otherwise add lines that look
-// like weir's own.
-func (n notice) tidy() notice {
+// finish names the shop, and puts each text on one line. A value that a shopper typed, such as a coupon, could
+// otherwise add lines that look like weir's own.
+func (n notice) finish(shop string) notice {
 	line := func(text string) string { return lineBreaks.ReplaceAllString(text, " ") }
-	out := notice{Title: line(n.Title), Subject: line(n.Subject), Foot: line(n.Foot), Link: n.Link}
+	out := notice{Shop: line(shop), Title: line(n.Title), Subject: line(cmp.Or(n.Subject, n.Title)), Foot: line(n.Foot),
+		Link: n.Link, LinkText: n.LinkText}
+	if shop != "" {
+		out.Subject = "[" + out.Shop + "] " + out.Subject
+	}
 	for _, p := range n.Parts {
 		q := part{Heading: line(p.Heading), Text: line(p.Text)}
 		for _, f := range p.Fields {
@@ -61,18 +71,36 @@ func (n notice) tidy() notice {
 	return out
 }
 
-func alertNotice(e *alert.Event, link string) notice {
+func alertNotice(e *alert.Event, o origin) notice {
 	a := e.Data
-	n := notice{Title: cmp.Or(a.Title, a.Rule, a.ID), Foot: fmt.Sprintf("rule %s, %s", a.Rule, kind(e)), Link: link}
+	n := notice{Title: cmp.Or(a.Title, a.Rule, a.ID), Foot: fmt.Sprintf("rule %s, %s", a.Rule, kind(e)),
+		Link: linkTo(o.publicURL, a.Alert), LinkText: "Open the match"}
 	n.Subject = fmt.Sprintf("%s: %s (%s)", strings.ToUpper(a.Severity), n.Title, a.Entity)
 	var why []string
 	for _, p := range a.Explanation[:min(len(a.Explanation), shownPredicates)] {
 		why = append(why, sentence(p))
 	}
-	fields := []field{severityField(a.Severity), {"Entity", a.Entity}, {"At risk", moneyText(a.AtRisk)},
-		{"Score", fmt.Sprint(a.Score)}, {"Hits", fmt.Sprint(a.Hits)}, {"Status", a.Status}}
-	n.add(part{Fields: fields}, part{Text: a.Reason}, part{Items: why})
+	n.add(part{Text: a.Reason}, part{Fields: []field{severityField(a.Severity), {"About", a.Entity},
+		{"Latest match", o.timeText(timeOf(a.Last))}, {"At risk", moneyIfAny(a.AtRisk)}, {"Score", number(a.Score)},
+		{"Matches", number(a.Hits)}, {"Status", strings.ReplaceAll(a.Status, "_", " ")}}}, part{Items: why})
+	n.advise(alertAdvice(a.Alert))
 	return n
+}
+
+func alertAdvice(a *alert.Alert) string {
+	switch isStuck := a.Typology == rule.Operations; {
+	case a.Rule == sampleRule:
+		return "Nothing. Notifications reach you here."
+	case a.Status == alert.Withdrawn:
+		return "Nothing. Later events showed that the rule didn't match."
+	case a.Status != alert.Open:
+		return "Nothing. Somebody has looked at it."
+	case isStuck && a.Episode == alert.Ended:
+		return "If the order is still in weir's Inbox, check it in your shop."
+	case isStuck:
+		return "Check the order in your shop."
+	}
+	return "Check the evidence, and decide whether it is fraud."
 }
 
 // severityField shows a severity by shape too: one filled square of four for low, and four for critical.
@@ -89,24 +117,5 @@ func sentence(p alert.Predicate) string {
 	if p.Observed == "" {
 		return text
 	}
-	return text + ": was " + p.Observed
-}
-
-// moneyText formats a sum, and says if it leaves out orders.
-func moneyText(m *alert.Money) string {
-	switch {
-	case m == nil:
-		return ""
-	case m.LeftOut > 0 && !m.Unknown:
-		return fmt.Sprintf("at least %s (orders not counted: %d)", m.Text(), m.LeftOut)
-	}
-	return m.Text()
-}
-
-// countText formats a count, or returns "" for zero.
-func countText(n int) string {
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprint(n)
+	return text + ": was " + prose(p.Observed)
 }

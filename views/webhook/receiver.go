@@ -59,6 +59,9 @@ type Receiver struct {
 	To           []string `yaml:"to"`
 	PasswordFile string   `yaml:"password_file"` // for the URL's user; read for each email
 
+	// Shop, if set, is asked for each email and Slack message, because its name and zone can change.
+	Shop func() Shop `yaml:"-"`
+
 	// These are for receivers that were entered in the dashboard.
 	PublicURL string `yaml:"-"` // for links, if weir has no public URL of its own
 	// Since has the time from which each of Events is wanted. Its consumer group may be at an older offset.

@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -13,6 +12,7 @@ const (
 	slackHeader  = 150
 	slackSection = 2900
 	slackField   = 1900
+	slackName    = 500 // of a field, or of the shop
 )
 
 type slackText struct {
@@ -46,17 +46,21 @@ func slackBody(n notice) ([]byte, error) {
 		blocks = append(blocks, slackPart(p))
 	}
 	foot := slackSafe(n.Foot, slackField)
+	if n.Shop != "" {
+		foot = slackSafe(n.Shop, slackName) + " | " + foot
+	}
 	if n.Link != "" {
-		foot = "<" + n.Link + "|open in weir> | " + foot
+		foot = "<" + n.Link + "|" + n.LinkText + "> | " + foot
 	}
 	blocks = append(blocks, slackBlock{Type: "context", Elements: []slackText{markdown(foot)}})
-	return json.Marshal(slackMessage{slackSafe(cmp.Or(n.Subject, n.Title), slackSection), blocks})
+	return json.Marshal(slackMessage{slackSafe(n.Subject, slackSection), blocks})
 }
 
 func slackPart(p part) slackBlock {
 	block := slackBlock{Type: "section"}
 	for _, f := range p.Fields {
-		block.Fields = append(block.Fields, markdown("*"+f.Name+"*\n"+slackSafe(f.Value, slackField)))
+		name := slackSafe(f.Name, slackName)
+		block.Fields = append(block.Fields, markdown("*"+name+"*\n"+slackSafe(f.Value, slackField-len(name))))
 	}
 	var lines []string
 	for _, item := range p.Items {

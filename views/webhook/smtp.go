@@ -61,9 +61,10 @@ func (p *poster) mail(ctx context.Context, e *envelope) Answer {
 	if len(among(p.receiver.To, e.only)) == 0 {
 		return Answer{Status: smtpOK, reply: &reply{text: "the recipient is no longer in the list", meaning: taken}}
 	}
-	n := e.notice(p.publicURL)
+	n := e.notice(p.origin())
 	if e.alert != nil && e.alert.Rule == sampleRule { // people shouldn't take a test for fraud
-		n = notice{Title: n.Title, Parts: []part{{Text: e.alert.Reason}}}
+		n = notice{Title: n.Title, Parts: []part{{Text: e.alert.Reason}}, Link: pageAt(p.publicURL, "/"),
+			LinkText: "Open weir"}.finish(n.Shop)
 	}
 	m, err := p.receiver.emailOf(e.id, n)
 	if err != nil {
@@ -120,7 +121,8 @@ func (r Receiver) dial(ctx context.Context, hello string) (*smtp.Client, error) 
 	}
 	session, err := client.DialToSMTPClientWithContext(ctx)
 	if err != nil && strings.Contains(err.Error(), "does not support STARTTLS") {
-		err = errors.New("the mail server offers no STARTTLS; use smtps://, or smtp+insecure:// to send unencrypted")
+		err = errors.New("the mail server offers no STARTTLS; choose TLS (smtps://), or no encryption " +
+			"(smtp+insecure://)")
 	}
 	return session, err
 }

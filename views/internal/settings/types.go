@@ -26,12 +26,13 @@ type SettingsBook interface {
 type Settings struct {
 	Revision     int64    `json:"revision" doc:"0 if nothing was ever changed here"`
 	ReadOnly     string   `json:"read_only" doc:"why this client can't change anything; empty if it can"`
+	Name         string   `json:"name" doc:"the shop's name in notifications; empty until one is chosen"`
 	TimeZone     string   `json:"time_zone" doc:"empty until one is chosen, which means UTC"`
 	BaseCurrency string   `json:"base_currency" doc:"empty until one is chosen, which means the one with the most orders"`
 	Holidays     []string `json:"holidays" doc:"closed days and peak days"`
 	ECBRates     bool     `json:"ecb_rates" doc:"weir downloads the European Central Bank's rates"`
 
-	Locked    map[string]string  `json:"locked" doc:"where a value comes from that can't be changed here, by time_zone, base_currency, holidays or rates"`
+	Locked    map[string]string  `json:"locked" doc:"where a value comes from that can't be changed here, by name, time_zone, base_currency, holidays or rates"`
 	Rates     []RatesInfo        `json:"rates" doc:"the first one that has a rate is used"`
 	Receivers []ReceiverSettings `json:"receivers"`
 	Providers []ProviderSettings `json:"providers"`
@@ -82,6 +83,7 @@ type ProviderSettings struct {
 
 // SettingsChange has the values to change. The others stay.
 type SettingsChange struct {
+	Name         *string   `json:"name,omitempty" maxLength:"100" doc:"the shop's name; empty to use that of a connected store"`
 	TimeZone     *string   `json:"time_zone,omitempty" maxLength:"64" doc:"an IANA name; empty to choose none"`
 	BaseCurrency *string   `json:"base_currency,omitempty" maxLength:"3" doc:"an ISO 4217 code; empty to choose none"`
 	Holidays     *[]string `json:"holidays,omitempty" maxItems:"1000" doc:"dates such as 2026-12-25"`

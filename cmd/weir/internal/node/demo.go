@@ -55,6 +55,9 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	if n.runsDemo() && !n.IsGiven("watermark.idle") {
 		n.Watermark.Idle = demoIdle
 	}
+	if n.runsDemo() && n.Shop.Name == "" {
+		n.Shop.Name = "Demo shop"
+	}
 	if n.demo.IsLegacy() { // its metrics have no base currency
 		return nil
 	}

@@ -41,7 +41,7 @@ func deadLetters(cfg *configs.Config, adm *kadm.Client, log *slog.Logger, stored
 	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
 		Logger: log}
 	if len(cfg.Webhooks) > 0 || stored != nil {
-		sender := webhook.NewSender(cfg.Webhooks, cfg.Serve.PublicURL)
+		sender := webhook.NewSender(settings.Configured(cfg, stored), cfg.Serve.PublicURL)
 		if c.Deliver = sender.Send; stored != nil {
 			sender.Stored = stored.Receivers
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"weir/cmd/weir/internal/settings"
 	"weir/configs"
 	"weir/views/webhook"
 )
@@ -22,8 +23,8 @@ func Webhooks(cfg *configs.Config, deps Deps) (run func(ctx context.Context) err
 }
 
 func deliveries(cfg *configs.Config, deps Deps) webhook.Config {
-	return webhook.Config{Kafka: cfg.Kafka, Names: cfg.Names(), Receivers: cfg.Webhooks, PublicURL: cfg.Serve.PublicURL,
-		Retention: cfg.Topics.Retention, Logger: deps.Logger, Registry: deps.Registry}
+	return webhook.Config{Kafka: cfg.Kafka, Names: cfg.Names(), Receivers: settings.Configured(cfg, deps.Settings),
+		PublicURL: cfg.Serve.PublicURL, Retention: cfg.Topics.Retention, Logger: deps.Logger, Registry: deps.Registry}
 }
 
 // receivers are the names of who is told of alerts.

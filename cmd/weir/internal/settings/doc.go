@@ -4,7 +4,7 @@
 //
 //	values.go     what a revision says, and how it is edited; pure
 //	service.go    follows the book, and tells others of changes
-//	shop.go       zone, currency and holidays
+//	shop.go       name, zone, currency and holidays
 //	rates.go      uploaded rates, and those of the European Central Bank
 //	receivers.go  email, Slack and webhooks
 //	providers.go  secrets of providers' webhooks

@@ -14,6 +14,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/configs"
 	"weir/topology/spelling"
 	"weir/views/api"
 	"weir/views/webhook"
@@ -47,7 +48,7 @@ func (s *Service) open(name string, r receiver) (webhook.Receiver, error) {
 	var d destination
 	err := s.box.open(receiverPrefix+name, r.Secrets, &d)
 	out := r.at(name, d)
-	out.MayReach = s.guard
+	out.MayReach, out.Shop = s.guard, s.Sender
 	out.Answered = func(a webhook.Answer) { s.noteAnswer(context.Background(), r.id(name), a) }
 	return out, err
 }
@@ -104,13 +105,27 @@ func (s *Service) Deliveries(cfg webhook.Config) func(context.Context) error {
 	})
 }
 
+// Configured returns the configuration's receivers, ready to name the shop. Without stored settings, which may be nil,
+// they know only the configured name and zone.
+func Configured(cfg *configs.Config, stored *Service) []webhook.Receiver {
+	shop := func() webhook.Shop { return webhook.Shop{Name: cfg.Shop.Name, Zone: cfg.Shop.Settings().Zone} }
+	if stored != nil {
+		shop = stored.Sender
+	}
+	all := slices.Clone(cfg.Webhooks)
+	for i := range all {
+		all[i].Shop = shop
+	}
+	return all
+}
+
 // configured returns the receiver of that name in the configuration.
 func (s *Service) configured(name string) (webhook.Receiver, bool) {
 	i := slices.IndexFunc(s.cfg.Webhooks, func(r webhook.Receiver) bool { return r.Name == name })
 	if i < 0 {
 		return webhook.Receiver{}, false
 	}
-	return s.cfg.Webhooks[i], true
+	return Configured(&s.cfg.Config, s)[i], true
 }
 
 func noReceiver(name string) error {

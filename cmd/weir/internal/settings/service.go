@@ -185,7 +185,7 @@ func (s *Service) Describe() api.Settings {
 	v, shop := s.values.Load(), s.Shop()
 	out := api.Settings{Revision: v.revision, TimeZone: v.timeZone, BaseCurrency: s.currencyOf(v), Locked: s.locked(),
 		Holidays: append([]string{}, shop.Holidays...), Rates: s.describeRates(v), Receivers: s.describeReceivers(v),
-		Providers: s.describeProviders(v), Setup: api.Setup{Hidden: v.isSetupHidden}}
+		Providers: s.describeProviders(v), Setup: api.Setup{Hidden: v.isSetupHidden}, Name: s.name(v)}
 	if out.Locked[timeZoneID] != "" {
 		out.TimeZone = shop.Location().String()
 	}

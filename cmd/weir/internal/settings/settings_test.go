@@ -172,3 +172,28 @@ func TestSecretsAreNeitherStoredNorShownNorSentElsewhere(t *testing.T) {
 		t.Errorf("with another key: %+v", stranger.Describe())
 	}
 }
+
+func TestTheShopGoesByItsNameOrByItsStore(t *testing.T) {
+	c := newCluster(t)
+	s := c.server("key")
+	expect := func(s *Service, want string) {
+		if t.Helper(); s.Sender().Name != want {
+			t.Errorf("got %q, want %q", s.Sender().Name, want)
+		}
+	}
+	connect := func(provider, id, title string) {
+		c.must(s.change(t.Context(), "ann", func(e *edit) error {
+			return s.setConnection(e, Connection{ID: id, Provider: provider, Account: api.ConnectionAccount{Title: title}})
+		}))
+	}
+	expect(s, "")
+	connect("stripe", "acct_1", "Mugs Ltd")
+	expect(s, "Mugs Ltd")
+	connect("shopify", "mugs.example", "Mugs")
+	expect(s, "Mugs")
+	c.must(s.Change(t.Context(), "ann", api.SettingsChange{Name: new(" Mugs\r\n& more ")}))
+	expect(c.server("key"), "Mugs & more")
+	configured := c.server("key", "WEIR_SHOP_NAME=Pots")
+	expect(configured, "Pots")
+	c.refuses(configured.Change(t.Context(), "ann", api.SettingsChange{Name: new("Pans")}), "shop.name")
+}

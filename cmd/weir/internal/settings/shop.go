@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -13,6 +14,7 @@ import (
 	"weir/topology/event"
 	"weir/views/api"
 	"weir/views/query"
+	"weir/views/webhook"
 )
 
 // Shop returns the shop's calendar and money. The pointer changes when they do.
@@ -26,6 +28,28 @@ func (s *Service) Zone() *time.Location {
 	return nil
 }
 
+// name returns the name that somebody has given the shop, or "".
+func (s *Service) name(v *values) string {
+	if s.origin("shop.name") != "" {
+		return s.cfg.Shop.Name
+	}
+	return cmp.Or(v.name, s.cfg.Shop.Name) // the demo has one
+}
+
+// Sender returns what notifications say about the shop. Without a name, it takes that of a connected store, or else
+// that of a payment account.
+func (s *Service) Sender() webhook.Shop {
+	v, store, account := s.values.Load(), "", ""
+	for _, id := range slices.Sorted(maps.Keys(v.connections)) {
+		if c := v.connections[id]; c.Provider == "stripe" {
+			account = cmp.Or(account, c.Account.Title)
+		} else {
+			store = cmp.Or(store, c.Account.Title, c.Account.ID)
+		}
+	}
+	return webhook.Shop{Name: cmp.Or(s.name(v), store, account), Zone: s.Shop().Zone}
+}
+
 // locked returns where each value comes from that the dashboard can't change.
 func (s *Service) locked() map[string]string {
 	rates := s.origin("enrich.rates_file")
@@ -33,7 +57,7 @@ func (s *Service) locked() map[string]string {
 		rates = "the demo shop"
 	}
 	all := map[string]string{timeZoneID: s.origin("shop.time_zone"), holidaysID: s.origin("shop.holidays"),
-		ratesID: rates, currencyID: cmp.Or(s.origin("enrich.base_currency"), rates)}
+		ratesID: rates, currencyID: cmp.Or(s.origin("enrich.base_currency"), rates), nameID: s.origin("shop.name")}
 	maps.DeleteFunc(all, func(_, origin string) bool { return origin == "" })
 	return all
 }
@@ -105,6 +129,9 @@ var errNoCurrency = huma.Error422UnprocessableEntity("exchange rates need a base
 // changesOf checks a change, and returns its values by the id of their entries.
 func changesOf(c api.SettingsChange) (_ map[string]any, err error) {
 	changes := map[string]any{}
+	if c.Name != nil {
+		changes[nameID] = strings.Join(strings.Fields(*c.Name), " ")
+	}
 	if c.TimeZone != nil {
 		if _, err := query.ParseZone(*c.TimeZone); err != nil {
 			return nil, err

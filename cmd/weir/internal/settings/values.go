@@ -13,6 +13,7 @@ import (
 
 // The ids of the book's entries. Each has its value as JSON.
 const (
+	nameID         = "name"
 	timeZoneID     = "time_zone"
 	currencyID     = "base_currency"
 	holidaysID     = "holidays"
@@ -32,6 +33,7 @@ const (
 type values struct {
 	revision int64
 	shopValues
+	name          string
 	isSetupHidden bool
 	receivers     map[string]receiver
 	providers     map[string]sealed
@@ -73,7 +75,8 @@ func read(b rulebook.Book) (*values, error) {
 	v := &values{revision: b.Revision, receivers: map[string]receiver{}, providers: map[string]sealed{},
 		connections: map[string]storedConnection{}, keys: map[string]sealed{}}
 	fields := map[string]any{timeZoneID: &v.timeZone, currencyID: &v.currency, holidaysID: &v.holidays,
-		ecbID: &v.usesECB, ratesID: &v.rates, setupID: &v.isSetupHidden, storesID: &v.stores, meaningsID: &v.meanings}
+		ecbID: &v.usesECB, ratesID: &v.rates, setupID: &v.isSetupHidden, storesID: &v.stores, meaningsID: &v.meanings,
+		nameID: &v.name}
 	for _, e := range b.Document.Entries {
 		var err error
 		if name, ok := strings.CutPrefix(e.ID, receiverPrefix); ok {

@@ -1,4 +1,4 @@
-// The shop's settings: time zone, currency, exchange rates and special days, and who changed what.
+// The shop's settings: name, time zone, currency, exchange rates and special days, and who changed what.
 import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
 import { moment, wholeDay } from '../../format.js'
@@ -23,8 +23,8 @@ export function ShopSettings() {
       <Asked of={settings.asked}>
         {now && (
           <div class="grid">
-            <Panel id="p-zone" title="Time zone and currency" span={6}>
-              <ZoneAndCurrency key={now.time_zone + now.base_currency} settings={settings} />
+            <Panel id="p-zone" title="Name, time zone and currency" span={6}>
+              <ZoneAndCurrency key={now.name + now.time_zone + now.base_currency} settings={settings} />
             </Panel>
             <Rates settings={settings} />
             <Days settings={settings} />
@@ -196,6 +196,7 @@ function Days({ settings }: { settings: Settings }) {
 }
 
 const NAMES: Record<string, string> = {
+  name: 'the shop’s name',
   holidays: 'closed days and peak days',
   ecb_rates: 'the central bank’s rates',
   rates: 'your own rates',

@@ -51,12 +51,13 @@ const Choices = ({ id, of }: { id: string; of: 'timeZone' | 'currency' }) => (
   </datalist>
 )
 
-/** Asks for the shop's time zone and base currency. It proposes the browser's zone, and the orders' currency. */
+/** Asks for the shop's name, time zone and base currency. It proposes the browser's zone, and the orders' currency. */
 export function ZoneAndCurrency({ settings, isMinor }: { settings: Settings; isMinor?: boolean }) {
-  const { time_zone, base_currency, locked, read_only } = settings.now!
+  const { name, time_zone, base_currency, locked, read_only } = settings.now!
   const action = useAction()
   const save = action.submit(async field => {
     await settings.sendShop('PATCH', '', {
+      ...(!locked.name && { name: field('shop') }),
       ...(!locked.time_zone && { time_zone: field('zone').trim().replaceAll(' ', '_') }),
       ...(!locked.base_currency && { base_currency: field('currency').trim() }),
     })
@@ -64,6 +65,14 @@ export function ZoneAndCurrency({ settings, isMinor }: { settings: Settings; isM
   })
   return (
     <form class="col form" onSubmit={save}>
+      <Field
+        label="Shop name"
+        name="shop"
+        maxLength={100}
+        defaultValue={name}
+        disabled={!!(locked.name || read_only)}
+        hint={locked.name ? <Locked by={locked.name} /> : 'For emails. If empty: your connected store’s name.'}
+      />
       <div class="form settings-pair">
         <Field
           label="Time zone"
@@ -102,7 +111,7 @@ export function ZoneAndCurrency({ settings, isMinor }: { settings: Settings; isM
       <Choices id="settings-zones" of="timeZone" />
       <Choices id="settings-currencies" of="currency" />
       <Problem text={action.problem} />
-      {!read_only && !(locked.time_zone && locked.base_currency) && (
+      {!read_only && !(locked.name && locked.time_zone && locked.base_currency) && (
         <div class="row">
           <button class={isMinor ? 'btn' : 'btn pri'} disabled={action.isBusy}>
             Save

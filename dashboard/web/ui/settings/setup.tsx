@@ -16,7 +16,7 @@ const STEPS = [
   },
   {
     id: 'shop',
-    title: 'Time zone and currency',
+    title: 'Name, time zone and currency',
     why: 'A connection brings its own. Set them here before you import files, which are read in this zone.',
     action: 'Choose them',
     href: '/settings',
