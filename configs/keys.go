@@ -41,6 +41,8 @@ var (
 		"dead-letters", "sink", "export", "bench",
 		"config", "backup", "restore", "import"}
 	onSources = []string{"up", "process", "import", "replay", "mapping", "dead-letters", "topics", "topology", "doctor"}
+	onClients = []string{"tune", "labels", "inspect", "coverage", "ledger", "import", "query", "connections", "verdicts",
+		"rules", "metrics", "monitors", "tokens", "audit", "dead-letters", "export", "webhooks"}
 	onSchemas = []string{"up", "connect", "process", "serve", "rules", "metrics", "monitors",
 		"dead-letters", "topics", "doctor"}
 )
@@ -80,6 +82,7 @@ var keys = []Key{
 	{Path: "tables", Help: "how to read exports in CSV or xlsx files: [{file, rows, columns, statuses}] or [{preset}]"},
 	{Path: "attributes",
 		Help: "custom order fields: [{name, type, help, values}]; type is text, number, bool or country"},
+	{Path: "shop.name", Help: "name in emails and Slack messages (default: a connected store's, or the dashboard's host)"},
 	{Path: "shop.time_zone", Help: "IANA time zone of the dashboard and of normal ranges, such as Europe/Berlin"},
 	{Path: "shop.holidays", Help: "dates on which unusual sales are expected, such as 2026-12-25"},
 	{Path: "shop.dispute_limits", Help: "highest acceptable dispute rate for each card brand, such as visa=0.9%"},
@@ -357,12 +360,9 @@ var keys = []Key{
 	{Path: "replay.strict", Flag: "strict", On: []string{"replay"}, Help: "fail if any line is refused"},
 	{Path: "replay.dry_run", Flag: "dry-run", On: []string{"replay"},
 		Help: "check the files and report what would be sent, without sending anything"},
-	{Path: "inspect.server", Flag: "server",
-		On: []string{"tune", "labels", "inspect", "health", "coverage", "ledger", "import", "query", "connections",
-			"verdicts"},
-		Help: "URL of the weir server"},
-	{Path: "inspect.token_file", Flag: "token-file",
-		On:   []string{"tune", "labels", "inspect", "coverage", "ledger", "import", "query", "connections", "verdicts"},
+	{Path: "inspect.server", Flag: "server", On: append([]string{"health"}, onClients...),
+		Help: "URL of the weir server, or its HOST:PORT"},
+	{Path: "inspect.token_file", Flag: "token-file", On: onClients,
 		Help: "file with an API token, for a view server that requires sign-in"},
 	{Path: "inspect.from", Flag: "from", On: []string{"inspect"},
 		Help:  "where to read the order (auto: kafka if --brokers is set, otherwise server)",

@@ -5,13 +5,17 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
+	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/inspect"
 	"weir/topology/access"
 	"weir/topology/window"
 	"weir/views/api"
@@ -57,8 +61,8 @@ five seconds.`,
 		Short: "Create, list and revoke API tokens",
 		Long: long(`Creates, lists and revokes API tokens. Programs use them for the HTTP API, and people can use them
 to sign in to the dashboard.`,
-			`Tokens are stored in Kafka, so these commands need access to the cluster. View servers ask for a
-token only if sign-in is required (access.sign_in).`),
+			`Tokens are stored in Kafka, so these commands need access to the cluster, or --server and an admin's
+token. View servers ask for a token only if sign-in is required (access.sign_in).`),
 	}, create, list, revoke)
 }
 
@@ -76,71 +80,133 @@ func createToken(ctx context.Context, a *app, name, roleName, expires, file stri
 	if err != nil {
 		return env.Usage(fmt.Errorf("--role: %w", err))
 	}
-	now, ends := time.Now(), time.Time{}
+	var ends time.Time
 	if expires != never {
 		valid, err := window.ParseDuration(expires)
 		if err != nil || valid <= 0 {
 			return env.Usage(fmt.Errorf("--expires: invalid duration %q (examples: 12h, 90d, never)", expires))
 		}
-		ends = now.Add(valid)
+		ends = time.Now().Add(valid)
 	}
-	t, secret, err := access.NewToken(name, role, a.Author(""), ends, now)
-	if err != nil {
-		return err
+	create := a.storeToken
+	if a.AsksServer {
+		create = a.requestToken
 	}
-	book, err := a.openTokens(ctx)
-	if err != nil {
-		return err
+	t, err := create(ctx, name, role, ends, file)
+	switch {
+	case err != nil:
+	case t.Token == "":
+		_, err = fmt.Fprintf(a.err, "%s already has a valid token for %s (%s)\n", file, t.Name, t.Role)
+	case file != "":
+		_, err = fmt.Fprintf(a.err, "token for %s (%s) written to %s\n", t.Name, t.Role, file)
+	case a.Output.Format == "json":
+		err = printJSON(a, t)
+	default:
+		fmt.Fprintf(a.err, "token for %s (%s), valid until %s; it won't be shown again:\n", t.Name, t.Role,
+			untilText(t.Expires))
+		_, err = fmt.Fprintln(a.out, t.Token)
 	}
-	if file != "" {
-		has, err := os.ReadFile(file)
-		if who, refused := book.Identify(strings.TrimSpace(string(has)), now); err == nil && refused == nil {
-			_, err := fmt.Fprintf(a.err, "%s already has a valid token for %s (%s)\n", file, who.Name, who.Role)
-			return err
-		}
-		if err := os.WriteFile(file, []byte(secret+"\n"), 0o640); err != nil { // group-readable for the token's user
-			return err
-		}
-	}
-	if err := book.Create(ctx, t); err != nil {
-		return err
-	}
-	a.AuditAlways(ctx, access.Deed{Action: "create-token", About: "token:" + t.ID,
-		Detail: t.Name + ", " + t.Role.String()})
-	if file != "" {
-		_, err := fmt.Fprintf(a.err, "token for %s (%s) written to %s\n", t.Name, t.Role, file)
-		return err
-	}
-	if a.Output.Format == "json" {
-		return printJSON(a, struct {
-			api.TokenInfo
-			Token string `json:"token"`
-		}{api.DescribeToken(t), secret})
-	}
-	fmt.Fprintf(a.err, "token for %s (%s), valid until %s; it won't be shown again:\n", t.Name, t.Role,
-		untilText(t.Expires))
-	_, err = fmt.Fprintln(a.out, secret)
 	return err
 }
 
-func untilText(at time.Time) string {
-	if at.IsZero() {
+// newToken is a token with its secret. Without one, it describes the valid token that the file already had.
+type newToken struct {
+	api.TokenInfo
+	Token string `json:"token"`
+}
+
+// save writes the secret to a file, unless its name is empty. The token's user may read it as part of the group.
+func (t newToken) save(file string) error {
+	if file == "" {
+		return nil
+	}
+	return os.WriteFile(file, []byte(t.Token+"\n"), 0o640)
+}
+
+// storeToken writes a new token to Kafka, and its secret to the file.
+func (a *app) storeToken(ctx context.Context, name string, role access.Role, ends time.Time, file string,
+) (out newToken, _ error) {
+	t, secret, err := access.NewToken(name, role, a.Author(""), ends, time.Now())
+	if err != nil {
+		return out, err
+	}
+	book, err := a.openTokens(ctx)
+	if err != nil {
+		return out, err
+	}
+	if has, err := os.ReadFile(file); err == nil {
+		if who, refused := book.Identify(strings.TrimSpace(string(has)), time.Now()); refused == nil {
+			out.Name, out.Role = who.Name, who.Role.String()
+			return out, nil
+		}
+	}
+	out = newToken{api.DescribeToken(t), secret}
+	if err := out.save(file); err != nil {
+		return out, err
+	}
+	if err := book.Create(ctx, t); err != nil {
+		return out, err
+	}
+	a.AuditAlways(ctx, access.Deed{Action: "create-token", About: "token:" + t.ID,
+		Detail: t.Name + ", " + t.Role.String()})
+	return out, nil
+}
+
+// requestToken is like storeToken, through the view server.
+func (a *app) requestToken(ctx context.Context, name string, role access.Role, ends time.Time, file string,
+) (out newToken, err error) {
+	ctx, cancel := context.WithTimeout(ctx, inspect.Within)
+	defer cancel()
+	if file != "" {
+		settings := *a.Loaded
+		settings.Inspect.TokenFile = file
+		if who, err := inspect.Get[api.Session](ctx, &env.Env{Loaded: &settings}, "/v1/session"); err == nil &&
+			who.SignedIn {
+			out.Name, out.Role = who.Name, who.Role
+			return out, nil
+		}
+	}
+	body := map[string]any{"name": name, "role": role.String()}
+	if !ends.IsZero() {
+		body["expires"] = ends
+	}
+	if out, err = inspect.Send[newToken](ctx, a.Env, http.MethodPost, "/v1/tokens", body); err != nil {
+		return out, err
+	}
+	if err := out.save(file); err != nil {
+		return out, fmt.Errorf("%w; revoke the new token %s, and try again", err, out.ID)
+	}
+	return out, nil
+}
+
+func untilText(at *time.Time) string {
+	if at == nil {
 		return "revoked"
 	}
 	return at.Local().Format("2006-01-02 15:04")
 }
 
+// allTokens lists the tokens, and returns their book if it was read from Kafka.
+func (a *app) allTokens(ctx context.Context) (_ []api.TokenInfo, book *tokens.Book, _ error) {
+	type list struct{ Tokens []api.TokenInfo }
+	all, err := fromEither(ctx, a, "/v1/tokens", func() (all list, err error) {
+		if book, err = a.openTokens(ctx); err == nil {
+			all.Tokens = []api.TokenInfo{}
+			for _, t := range book.List() {
+				all.Tokens = append(all.Tokens, api.DescribeToken(t))
+			}
+		}
+		return all, err
+	})
+	return all.Tokens, book, err
+}
+
 func listTokens(ctx context.Context, a *app, _ []string) error {
-	book, err := a.openTokens(ctx)
+	all, _, err := a.allTokens(ctx)
 	if err != nil {
 		return err
 	}
-	all := book.List()
-	out := make([]api.TokenInfo, len(all))
-	for i := range all {
-		out[i] = api.DescribeToken(all[i])
-	}
-	return a.show(out, func(w io.Writer) {
+	return a.show(all, func(w io.Writer) {
 		if len(all) == 0 {
 			fmt.Fprintln(w, "no tokens yet; create one with: weir tokens create NAME --role viewer")
 			return
@@ -149,7 +215,7 @@ func listTokens(ctx context.Context, a *app, _ []string) error {
 		for _, t := range all {
 			by, created := changedBy(t.By, &t.Created)
 			until := untilText(t.Expires)
-			if !t.Expires.IsZero() && t.Expires.Before(time.Now()) {
+			if t.Expires != nil && t.Expires.Before(time.Now()) {
 				until = "expired " + until
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", t.ID, t.Name, t.Role, until, created, by)
@@ -158,25 +224,31 @@ func listTokens(ctx context.Context, a *app, _ []string) error {
 }
 
 func revokeToken(ctx context.Context, a *app, args []string) error {
-	book, err := a.openTokens(ctx)
+	all, book, err := a.allTokens(ctx)
 	if err != nil {
 		return err
 	}
-	for _, t := range book.List() {
+	for _, t := range all {
 		if t.ID != args[0] {
 			continue
 		}
-		if err := book.Revoke(ctx, t.ID); err != nil {
-			return err
+		if a.AsksServer {
+			_, err = askServer[struct{}](ctx, a, http.MethodDelete, "/v1/tokens/"+url.PathEscape(t.ID))
+		} else if err = book.Revoke(ctx, t.ID); err == nil {
+			a.AuditAlways(ctx, access.Deed{Action: "revoke-token", About: "token:" + t.ID, Detail: t.Name})
 		}
-		a.AuditAlways(ctx, access.Deed{Action: "revoke-token", About: "token:" + t.ID, Detail: t.Name})
-		_, err := fmt.Fprintf(a.out, "revoked the token for %s\n", t.Name)
+		if err == nil {
+			_, err = fmt.Fprintf(a.out, "revoked the token for %s\n", t.Name)
+		}
 		return err
 	}
 	return fmt.Errorf("unknown token id %q; see `weir tokens list`", args[0])
 }
 
-const auditRows = 100 // default of --limit
+const (
+	auditRows = 100 // default of --limit
+	auditPage = 1000
+)
 
 func newAudit(sys system) *cobra.Command {
 	var f access.DeedFilter
@@ -188,7 +260,7 @@ func newAudit(sys system) *cobra.Command {
 		Long: long(`Shows the audit log, newest first. It records sign-ins, denied requests, exports, views of customers
 and orders, and changes to alerts, rules, metrics and tokens.`,
 			`View servers write the audit log when sign-in is required (access.sign_in). This command reads it
-from Kafka.`),
+from Kafka, or from --server with an admin's token.`),
 		Example: `  weir audit --about customer:c-7
   weir audit --actor ann --since 7d --format json`,
 		Args: cobra.NoArgs,
@@ -210,30 +282,38 @@ from Kafka.`),
 	return c
 }
 
-func (a *app) showAudit(ctx context.Context, f access.DeedFilter, limit int) error {
-	if err := a.Probe(ctx); err != nil {
-		return err
-	}
-	log, err := audit.Open(a.Kafka, a.AuditTopic(), nil, a.Logger)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	records := []access.Deed{}
-	for cursor := ""; len(records) < limit; {
-		var more []access.Deed
-		if more, cursor, err = log.Read(ctx, f, cursor, limit-len(records)); err != nil {
+func (a *app) showAudit(ctx context.Context, f access.DeedFilter, limit int) (err error) {
+	var log *audit.Log
+	if !a.AsksServer {
+		if err := a.Probe(ctx); err != nil {
 			return err
 		}
-		if records = append(records, more...); cursor == "" {
+		if log, err = audit.Open(a.Kafka, a.AuditTopic(), nil, a.Logger); err != nil {
+			return err
+		}
+		defer log.Close()
+	}
+	records := []api.AuditRecord{}
+	for cursor := ""; len(records) < limit; {
+		n := min(limit-len(records), auditPage)
+		params := url.Values{"actor": {f.Actor}, "action": {f.Action}, "about": {f.About},
+			"from": {inspect.TimeParam(f.From)}, "limit": {strconv.Itoa(n)}, "cursor": {cursor}}
+		page, err := fromEither(ctx, a, "/v1/audit?"+params.Encode(), func() (page api.AuditList, _ error) {
+			deeds, next, err := log.Read(ctx, f, cursor, n)
+			for i := range deeds {
+				page.Records = append(page.Records, api.DescribeDeed(&deeds[i]))
+			}
+			page.Next = next
+			return page, err
+		})
+		if err != nil {
+			return err
+		}
+		if records, cursor = append(records, page.Records...), page.Next; cursor == "" {
 			break
 		}
 	}
-	out := make([]api.AuditRecord, len(records))
-	for i := range records {
-		out[i] = api.DescribeDeed(&records[i])
-	}
-	return a.show(out, func(w io.Writer) {
+	return a.show(records, func(w io.Writer) {
 		if len(records) == 0 {
 			fmt.Fprintln(w, "no records")
 			return

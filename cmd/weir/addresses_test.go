@@ -86,9 +86,10 @@ func TestNoCommandFallsBackToADefaultAddress(t *testing.T) {
 	defer release()
 
 	file, events := writeFile(t, "file.csv", lineExport), writeFile(t, "events.ndjson", "{}\n")
-	onKafka := []string{"topics", "topics repartition", "doctor", "connect", "rules list", "rules tune x",
-		"rules disable x", "rules history", "metrics list", "monitors list", "model list", "tokens list",
-		"tokens create x --role admin", "audit", "forget customer x", "dead-letters list", "export orders --output -",
+	either := []string{"rules list", "rules tune x", "rules disable x", "rules history", "metrics list", "monitors list",
+		"model list", "tokens list", "tokens create x --role admin", "audit", "dead-letters list",
+		"export orders --output -"}
+	onKafka := []string{"topics", "topics repartition", "doctor", "connect", "forget customer x", "export metrics",
 		"inspect order x --from kafka", "replay " + events, "generate --orders 1", "upgrade check",
 		"upgrade switch --prefix v2-", "upgrade remove --prefix v2- --yes", "sink parquet " + t.TempDir()}
 	onServer := []string{"health", "query orders", "rules coverage", "rules ledger", "inspect order x --from server",
@@ -104,7 +105,9 @@ func TestNoCommandFallsBackToADefaultAddress(t *testing.T) {
 		{"WEIR_INSPECT_SERVER=http://" + fallback.address, []string{"topics"}, fallback, ""},
 
 		{"WEIR_INSPECT_SERVER=http://" + named.address, onKafka, nil, "--brokers"},
-		{"--server http://" + named.address, []string{"rules list", "rules tune x"}, nil, "--brokers"},
+		{"--server http://" + fallback.address, onKafka[:6], nil, "--brokers"},
+		{"WEIR_INSPECT_SERVER=http://" + named.address, either, named, ""},
+		{"--server " + named.address, append(either, "webhooks list", "inspect x"), named, ""},
 		{"WEIR_KAFKA_BROKERS=" + named.address, append(onServer, importing), nil, "--server"},
 		{"--brokers " + named.address, []string{"inspect order x --from server"}, nil, "--server"},
 		{"WEIR_DATA_DIR=" + stopped, both, nil, stopped},

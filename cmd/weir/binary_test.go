@@ -322,7 +322,7 @@ func TestEveryFlagIsAKeyOfTheFileAndAVariable(t *testing.T) {
 		byFlag := map[string]configs.Key{}
 		for _, k := range configs.KeysOf(name) {
 			byFlag[k.Flag] = k
-			if c.HasSubCommands() {
+			if onlyLists(c) {
 				continue
 			}
 			if f := c.Flags().Lookup(k.Flag); f == nil {

@@ -46,6 +46,18 @@ func latestCommand(sys system, of rulebook.Subject, use string, c *cobra.Command
 	})
 }
 
+// described returns a subject's definitions as the API lists them at a path, which any role may read.
+func described[T any](ctx context.Context, a *app, of rulebook.Subject, path string,
+	describe func(rulebook.Book) (T, error)) (T, error) {
+	return fromEither(ctx, a, path, func() (list T, err error) {
+		book, err := definitions.Latest(ctx, a.Env, of)
+		if err != nil {
+			return list, err
+		}
+		return describe(book.Book)
+	})
+}
+
 // signature holds the --author and --comment of a change.
 type signature struct{ author, comment string }
 

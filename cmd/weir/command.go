@@ -1,17 +1,22 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/node"
 	"weir/configs"
 	"weir/topology/enrich"
+	"weir/topology/spelling"
 )
 
 const configFlag = "config"
@@ -31,7 +36,7 @@ type action func(ctx context.Context, a *app, args []string) error
 // command adds the flags of c's settings to it, and makes it load the configuration before it calls run.
 func command(sys system, c *cobra.Command, run action) *cobra.Command {
 	var flags []*keyFlag
-	for _, k := range append(configs.KeysOf(c.Name()), configs.KeysOf(c.Annotations[moreKeys])...) {
+	for _, k := range configs.KeysOf(c.Name()) {
 		f := &keyFlag{key: k}
 		flags = append(flags, f)
 		flag := c.Flags().VarPF(f, k.Flag, "", k.Help)
@@ -70,7 +75,7 @@ func command(sys system, c *cobra.Command, run action) *cobra.Command {
 		if !slices.Contains([]string{"weir up", "weir process", "weir serve", "weir config"}, cmd.CommandPath()) {
 			a.Locate()
 		}
-		if err := a.checkFormat(cmd); err != nil {
+		if err := cmp.Or(a.checkFormat(cmd), a.chooseWay(cmd)); err != nil {
 			return err
 		}
 		if a.Enrich.HasFiles() {
@@ -78,7 +83,7 @@ func command(sys system, c *cobra.Command, run action) *cobra.Command {
 			if a.Enricher = tables; a.Enrich.RatesFile != "" {
 				a.Shop.Rate = tables.Rate
 			}
-			if path := cmd.CommandPath(); path == "weir rules backtest" || path == "weir mapping try" {
+			if path := cmd.CommandPath(); path == "weir rules backtest" || cmd.Name() == "try" {
 				if err := tables.Load(); err != nil {
 					return err
 				}
@@ -99,9 +104,61 @@ func below(sys system, parent, use string, c *cobra.Command, run action) *cobra.
 
 // parent does nothing itself: others stand below it.
 func parent(c *cobra.Command, others ...*cobra.Command) *cobra.Command {
-	c.Args = cobra.NoArgs
+	c.Args = unknownCommand
 	c.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	c.AddCommand(others...)
+	return c
+}
+
+// unknownCommand refuses any argument as a subcommand that doesn't exist, and suggests the closest one.
+func unknownCommand(c *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return env.Usage(fmt.Errorf("unknown command %q for %q%s", args[0], c.CommandPath(), suggestCommand(c, args[0])))
+}
+
+func suggestCommand(c *cobra.Command, typed string) string {
+	var names []string
+	for _, sub := range c.Commands() {
+		if slices.Contains(sub.SuggestFor, typed) {
+			return "; did you mean " + sub.Name() + "?"
+		} else if sub.IsAvailableCommand() {
+			names = append(names, sub.Name())
+		}
+	}
+	return spelling.Suggest(typed, names)
+}
+
+// filesOrCommand returns a validator for a command that has both files and subcommands. A first argument that is no
+// file, and resembles a subcommand, is refused as a mistyped one.
+func filesOrCommand(files cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if len(args) > 0 && !strings.ContainsAny(args[0], "./") && suggestCommand(c, args[0]) != "" {
+			if _, err := os.Stat(args[0]); err != nil {
+				return unknownCommand(c, args)
+			}
+		}
+		return files(c, args)
+	}
+}
+
+// flagError explains a flag that a command lacks. The cause may be a mistyped subcommand before it.
+func flagError(c *cobra.Command, err error) error {
+	if args := c.Flags().Args(); c.HasSubCommands() && len(args) > 0 {
+		if invalid := c.ValidateArgs(args); invalid != nil {
+			return invalid
+		}
+	}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		err = cmp.Or(wrongWay(c, unknown.GetSpecifiedName()), err)
+	}
+	return env.Usage(err)
+}
+
+// formerly hides a command that only keeps a released name working.
+func formerly(c *cobra.Command) *cobra.Command {
+	c.Hidden = true
 	return c
 }
 
@@ -129,9 +186,6 @@ func expectID(message string) cobra.PositionalArgs {
 func oneName(use string) cobra.PositionalArgs {
 	return expect(1, 1, "missing or extra argument; usage: "+use)
 }
-
-// moreKeys is the annotation with a second name under which a command finds its flags in configs.Key.On.
-const moreKeys = "keys"
 
 // keyFlag is a flag that stands for a key of the configuration: it keeps the text, which configs reads.
 type keyFlag struct {

@@ -40,13 +40,20 @@ func newConnect(sys system) *cobra.Command {
 	var topics []string
 	command := command(sys, &cobra.Command{
 		Use:   "connect [FILE…]",
-		Short: "Detect the format of your records and write a configuration",
-		Long: long(`Samples the cluster's topics, or the given files, and proposes a configuration for reading them. It
-shows the source of each field and the resulting events. It never writes to the cluster.`,
+		Short: "Connect WooCommerce, Shopify or Stripe, or your own Kafka topics",
+		Long: long(`weir connect add takes a store's address and a key. weir then loads the history, keeps asking for
+changes, and compares its books with the provider's every day. The commands for such connections ask
+the view server (--server). With sign-in, they need an admin's token. Without it, changes only work
+on the server's own machine.`,
+			`weir connect itself samples the cluster's topics, or the given files, and proposes a configuration
+for reading them. It shows the source of each field and the resulting events. It never writes to the
+cluster.`,
 			`Check the assumptions and any fields marked with a question mark. Then save the configuration with
---write, edit it if needed, and run the suggested commands. Use weir mapping try to test changes to
+--write, edit it if needed, and run the suggested commands. Use weir connect try to test changes to
 a mapping.`),
-		Example: `  weir connect --brokers kafka:9092                       # sample all topics
+		Args: filesOrCommand(cobra.ArbitraryArgs),
+		Example: `  weir connect add stripe
+  weir connect --brokers kafka:9092                       # sample all topics
   weir connect --brokers kafka:9092 --topics checkout,psp --write weir.yaml
   weir connect --currency EUR orders.csv`,
 		ValidArgsFunction: completeEventFiles,
@@ -57,6 +64,7 @@ a mapping.`),
 	command.Flags().StringSliceVar(&topics, "topics", nil, "topics to sample (default: all)")
 	addAnswerFlags(command, &c.answers, "currency for amounts that don't specify one (default USD)")
 	command.Flags().StringVar(&c.write, "write", "", "write the configuration to this new file (default: print it)")
+	command.AddCommand(append(connectionCommands(sys), newMappingTry(sys))...)
 	return command
 }
 
@@ -85,7 +93,7 @@ func (c *connection) run(ctx context.Context, topics, files []string) error {
 	if c.IsEmpty() && len(c.tables.Used) == 0 {
 		return errors.New("found no records that look like orders, payments or shipments; " +
 			"match the fields by hand in the dashboard under Settings, Connections, " +
-			"or write a mapping and test it with weir mapping try")
+			"or write a mapping and test it with weir connect try")
 	}
 	if err := c.try(); err != nil {
 		return err

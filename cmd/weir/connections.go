@@ -27,31 +27,32 @@ const (
 	connectionsPoll   = 500 * time.Millisecond
 )
 
+// newConnections builds the former home of the commands that weir connect has for connections.
 func newConnections(sys system) *cobra.Command {
-	return parent(&cobra.Command{Use: "connections", Short: "Connect WooCommerce, Shopify or Stripe with a key",
-		Long: long(`Given a store's address and a key, weir loads the history, keeps asking for changes, and compares
-its books with the provider's every day. These commands do the same as Settings, Connections in the
-dashboard.`,
-			`They ask the view server (--server). With sign-in, they need an admin's token. Without it, changes
-only work on the server's own machine.`)},
+	return formerly(parent(&cobra.Command{Use: "connections", Short: "Now part of weir connect"},
+		connectionCommands(sys)...))
+}
+
+func connectionCommands(sys system) []*cobra.Command {
+	return []*cobra.Command{
 		below(sys, connectionsKeys, "list", &cobra.Command{Short: "Show each connection, and the orders that differ",
 			Long: `Shows each connection's state, and names the orders on which the books differ. The exit code is 1
 if books differ, a key is refused, or a provider can't be read.`,
-			Example: "  weir connections list --format json", Args: cobra.NoArgs}, listConnections),
+			Example: "  weir connect list --format json", Args: cobra.NoArgs}, listConnections),
 		newConnectionsAdd(sys), newConnectionsCompare(sys), newConnectionsStatuses(sys),
 		below(sys, connectionsKeys, "holds ID on|off", &cobra.Command{
 			Short: "Let weir hold suspicious orders in a store",
 			Long: `With on, weir checks that the connection's key may write, and holds suspicious orders that are placed
 from then on. With off, it holds no more orders, but still releases those that it has held.`,
-			Example: "  weir connections holds shop.example.com on",
+			Example: "  weir connect holds shop.example.com on",
 			Args:    expect(2, 2, "expected a connection's id, and on or off")}, switchHolds),
 		below(sys, connectionsKeys, "remove ID", &cobra.Command{Short: "Stop reading a store or account",
 			Long: `Removes a connection, deletes the webhooks that weir created, and says what is left to do by hand.
 Its orders stay, and adding it again goes on from the same position.`,
-			Example: "  weir connections remove shop.example.com", Args: oneConnection}, removeConnection))
+			Example: "  weir connect remove shop.example.com", Args: oneConnection}, removeConnection)}
 }
 
-var oneConnection = expect(1, 1, "expected one connection's id; `weir connections list` shows them")
+var oneConnection = expect(1, 1, "expected one connection's id; `weir connect list` shows them")
 
 // askConnections sends a request to a path below /v1/settings/connections, and returns the list after it.
 func (a *app) askConnections(ctx context.Context, method, path string, body any) (api.ConnectionList, error) {
@@ -106,7 +107,7 @@ func removeConnection(ctx context.Context, a *app, args []string) error {
 	return err
 }
 
-// printToDo prints what a change has left to do by hand.
+// printToDo prints the steps that the user must still take after a change.
 func (a *app) printToDo(list *api.ConnectionList) {
 	for _, text := range list.ToDo {
 		fmt.Fprintln(a.err, "to do:", plainLine(text))
@@ -131,7 +132,7 @@ func newConnectionsCompare(sys system) *cobra.Command {
 	c := below(sys, connectionsKeys, "compare ID", &cobra.Command{Short: "Compare the books now",
 		Long: `Compares the last 28 days with the provider's own figures, fetches the orders that differ, and
 shows the result. The exit code is 0 only if the books agree, or if it doesn't wait.`,
-		Example: "  weir connections compare shop.example.com", Args: oneConnection,
+		Example: "  weir connect compare shop.example.com", Args: oneConnection,
 	}, func(ctx context.Context, a *app, args []string) error {
 		list, err := a.askConnections(ctx, http.MethodPost, "/"+url.PathEscape(args[0])+"/compare", nil)
 		if err != nil {
@@ -167,7 +168,7 @@ func (a *app) awaitBooks(ctx context.Context, id string, list api.ConnectionList
 	case wait <= 0:
 		return nil
 	case !isFinal():
-		return fmt.Errorf("no result after %v; the server goes on, so check `weir connections list` later", wait)
+		return fmt.Errorf("no result after %v; the server goes on, so check `weir connect list` later", wait)
 	}
 	return troubleOf(c)
 }
@@ -216,7 +217,7 @@ func printAccount(out io.Writer, a *api.ConnectionAccount) error {
 
 func printConnections(out io.Writer, list *api.ConnectionList) error {
 	if len(list.Connections) == 0 {
-		fmt.Fprintln(out, "no connections; add one with `weir connections add`")
+		fmt.Fprintln(out, "no connections; add one with `weir connect add`")
 	}
 	for i := range list.Connections {
 		if err := printConnection(out, &list.Connections[i]); err != nil {

@@ -25,7 +25,7 @@ const maxSecret = 1000
 
 var keyedProviders = []string{"woocommerce", "shopify", "stripe"}
 
-// addConnectionCommand holds the flags of weir connections add.
+// addConnectionCommand holds the flags of weir connect add.
 type addConnectionCommand struct {
 	*app
 	change     api.ConnectionChange
@@ -38,7 +38,7 @@ type addConnectionCommand struct {
 func newConnectionsAdd(sys system) *cobra.Command {
 	add := addConnectionCommand{change: api.ConnectionChange{Adopt: true}}
 	var c *cobra.Command
-	c = below(sys, connectionsKeys, "add PROVIDER [ADDRESS]", &cobra.Command{
+	c = below(sys, connectionsKeys, "add PROVIDER [ADDRESS]", &cobra.Command{SuggestFor: keyedProviders,
 		Short: "Connect a store or account, or replace its key",
 		Long: long(`Tries a key, shows what it gives access to, and connects it. PROVIDER is woocommerce, shopify or
 stripe. Stripe needs no address. weir takes the account's time zone and currency, unless the shop
@@ -46,8 +46,8 @@ already has its own.`,
 			`The secret is WooCommerce's consumer secret, a Shopify app's client secret or access token, or
 Stripe's restricted key. It comes from --secret-file, from standard input, or from a prompt.`,
 			`With --wait, the exit code is 0 only if the books agree.`),
-		Example: `  weir connections add woocommerce https://shop.example.com --key ck_4f2a --wait 1h
-  weir connections add stripe --secret-file stripe-key`,
+		Example: `  weir connect add woocommerce https://shop.example.com --key ck_4f2a --wait 1h
+  weir connect add stripe --secret-file stripe-key`,
 		ValidArgs: keyedProviders, Args: providerAndAddress,
 	}, func(ctx context.Context, a *app, args []string) error {
 		add.app, add.change.Provider, add.change.URL = a, args[0], append(args, "")[1]

@@ -159,7 +159,7 @@ func TestOneConnectionHoldsOrdersAndLeavesNoWebhooks(t *testing.T) {
 	add("woocommerce", a, " --holds", exitFailed, "needs the permission Read/Write")
 	add("woocommerce", a, "", 0, "holds off")
 	want("connections holds "+idA+" on", "", exitFailed, "needs the permission Read/Write")
-	want("verdicts test", "", exitFailed, "weir connections holds ID on")
+	want("verdicts test", "", exitFailed, "weir connect holds ID on")
 	if metrics := up.wantStatus(http.StatusOK, admin, http.MethodGet, "/metrics", ""); strings.Contains(metrics,
 		"weir_verdict_push_leader") {
 		t.Error("without holds, Prometheus would miss their leader")

@@ -23,7 +23,7 @@ func newConnectionsStatuses(sys system) *cobra.Command {
 dispatched, delivered, returned and cancelled, or none.`,
 			`It applies to all stores, and to webhooks too. weir reads the past orders with that status again
 from each store that is connected with a key.`),
-		Example: "  weir connections statuses shipped=dispatched delivered=paid,delivered", Args: cobra.ArbitraryArgs,
+		Example: "  weir connect statuses shipped=dispatched delivered=paid,delivered", Args: cobra.ArbitraryArgs,
 	}, changeStatuses)
 }
 

@@ -13,10 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/inspect"
 	"weir/cmd/weir/internal/pipeline"
 	"weir/topology/access"
 	"weir/topology/event"
 	"weir/topology/retry"
+	"weir/views/api"
 	"weir/views/deadletter"
 )
 
@@ -25,7 +27,7 @@ func newDeadLetters(sys system) *cobra.Command {
 		Use:   "dead-letters",
 		Short: "List and replay records that weir couldn't process",
 		Long: long(`Lists the records that weir couldn't process, with the reason, and replays them once you have fixed
-the cause. These commands access Kafka directly, and look at the newest 5,000 dead letters.`,
+the cause. These commands ask Kafka or --server, and look at the newest 5,000 dead letters.`,
 			`Replaying twice is safe: events have ids, so none is counted twice.`),
 	}, newDeadLettersList(sys), newDeadLettersShow(sys), newDeadLettersReplay(sys))
 }
@@ -34,10 +36,14 @@ the cause. These commands access Kafka directly, and look at the newest 5,000 de
 const deadLettersWithin = time.Minute
 
 // deadLettersCommand is a command below weir dead-letters. use is how it is called.
-func deadLettersCommand(sys system, use string, c *cobra.Command, run func(ctx context.Context, a *app, letters *deadletter.Reader, args []string) error) *cobra.Command {
+func deadLettersCommand(sys system, use string, c *cobra.Command,
+	run func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error) *cobra.Command {
 	return below(sys, "dead-letters", use, c, func(ctx context.Context, a *app, args []string) error {
 		ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
 		defer cancel()
+		if a.AsksServer {
+			return run(ctx, a, inspect.DeadLetters{Env: a.Env}, args)
+		}
 		adm, err := a.Admin(ctx)
 		if err != nil {
 			return err
@@ -96,7 +102,8 @@ func joined(reasons []event.Reason) string {
 }
 
 // complete asks again while the topic is still being read.
-func complete(ctx context.Context, letters *deadletter.Reader, f *deadletter.Filter, limit int) (*deadletter.Listing, error) {
+func complete(ctx context.Context, letters api.DeadLetters, f *deadletter.Filter, limit int,
+) (*deadletter.Listing, error) {
 	for {
 		l, err := letters.List(ctx, f, "", limit)
 		if err != nil || l.Unread == 0 {
@@ -124,7 +131,7 @@ func newDeadLettersList(sys system) *cobra.Command {
   weir dead-letters list --reason bad_money,json --since 24h
   weir dead-letters list --format json`,
 		Args: cobra.NoArgs,
-	}, func(ctx context.Context, a *app, letters *deadletter.Reader, _ []string) error {
+	}, func(ctx context.Context, a *app, letters api.DeadLetters, _ []string) error {
 		chosen, err := f.filter(mostLetters)
 		if err != nil {
 			return err
@@ -183,7 +190,7 @@ func newDeadLettersShow(sys system) *cobra.Command {
 		Short:   "Show one dead letter in full, with suggested actions",
 		Example: "  weir dead-letters show 3@17",
 		Args:    letterIDs(use, 1, 1),
-	}, func(ctx context.Context, a *app, letters *deadletter.Reader, args []string) error {
+	}, func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error {
 		id, err := deadletter.ParseID(args[0])
 		if err != nil {
 			return env.Usage(err)
@@ -242,7 +249,7 @@ only.`,
   weir dead-letters replay --reason future
   weir dead-letters replay --reason bad_value --topic payments --limit 100`,
 		Args: letterIDs("replay ID…", 0, deadletter.MaxReplay),
-	}, func(ctx context.Context, a *app, letters *deadletter.Reader, args []string) error {
+	}, func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error {
 		chosen, err := f.filter(deadletter.MaxReplay)
 		if err != nil {
 			return err

@@ -36,6 +36,8 @@ func newTableExport(sys system) *cobra.Command {
 		Long: long(`Writes a table to a file or standard output. --from and --to filter by the time when an order was
 placed, a metric's window started, an alert started, or a decision or assessment was made.`,
 			`The table assessments, with weir's answers to checkouts, can be exported too.`,
+			`With --server, it exports orders or alerts with the dashboard's columns, by default as excel. The
+rest needs Kafka.`,
 			`Times look like 2026-05-01, 2026-05-01T12:00:00Z or now-7d. --from is inclusive and --to is
 exclusive. Dates are in UTC. With --format excel, they are the shop's, except in metrics and partitions.`,
 			`With --partition, each hour or day (UTC) gets its own file, which replaces any earlier version.

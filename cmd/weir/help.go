@@ -34,7 +34,7 @@ func formatsOf(c *cobra.Command) []string {
 // subcommand gets all of its parent's flags, and scripts may already pass them, so they are still accepted.
 var ignoredFlags = []struct{ commands, flags string }{
 	{"(rules|metrics) (apply|diff|export|rollback|check)|rules (enable|shadow|disable|retire|warm|action|tune)", formatFlag},
-	{"tokens revoke|webhooks test|verdicts test|features export|connections remove", formatFlag},
+	{"tokens revoke|webhooks test|verdicts test|features export|(connect|connections) remove", formatFlag},
 	{"rules (check|test|cost)|metrics check", "brokers|tls.*|sasl-.*|prefix|rules|schema-registry"},
 	{"(rules|metrics) (apply|diff|list|show|export|history|rollback|enable|shadow|disable|retire)", "schema-registry"},
 	{"rules (upgrade|action|tune)|model (import|list)", "schema-registry"},
@@ -61,6 +61,11 @@ func tailorHelp(root *cobra.Command) {
 	walkCommands(root, func(c *cobra.Command) {
 		if f := outputFormatFlag(c); f != nil {
 			offerChoices(c, f, formatsOf(c))
+		}
+		for _, name := range []string{serverFlag, tokenFlag} {
+			if isServerless(c) {
+				c.Flag(name).Hidden = true
+			}
 		}
 		takesPaths := strings.Contains(c.Use, "FILE") || strings.Contains(c.Use, "TARGET")
 		if !takesPaths && c.ValidArgs == nil && c.ValidArgsFunction == nil {

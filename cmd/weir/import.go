@@ -20,7 +20,7 @@ func newImport(sys system) *cobra.Command {
 	write, again := "", "weir up"
 	c := command(sys, withEventFiles(&cobra.Command{
 		Use:   "import FILE…",
-		Short: "Load your shop's history from its exports",
+		Short: "Load your shop's history from its exports, or take an import back",
 		Long: long(`Reads exports of orders, payments and refunds (CSV, Excel or JSON files, or a folder of them), shows
 what it understood, and sends it to weir. Whatever the files leave open is asked, or refused with
 the flag that answers it. If no weir is running, it starts one.`,
@@ -29,7 +29,7 @@ has other orders under the same ids. At a terminal, it asks you to confirm colum
 once for each header.`,
 			`It checks a guess against the orders and sales that your shop shows for the files' period, and uses
 the reading that matches them. Without these figures, the import is marked as unchecked.`,
-			`It ends by comparing every order with what weir counted, and prints the id with which weir imports undo
+			`It ends by comparing every order with what weir counted, and prints the id with which weir import undo
 takes the import back. The exit code is 1 if a row is refused or a figure differs. Importing a file
 again is harmless; with other answers, it replaces the earlier reading.`,
 			`Common fields for --column are order_id, created_at, total, currency, customer_id, items.product_id,
@@ -66,6 +66,8 @@ items.quantity, items.price and items.total. docs/tables.md lists all of them.`)
 	addFigureFlags(c, &run.ShopFigures)
 	c.Flags().StringVar(&write, "write", "", "also write the mapping to this new configuration file")
 	c.Flags().BoolVar(&run.IsDryRun, "dry-run", false, "show what the files contain, without sending anything")
+	c.Args = filesOrCommand(c.Args)
+	c.AddCommand(append([]*cobra.Command{newImportList(sys, "list")}, importCommands(sys)...)...)
 	return c
 }
 

@@ -81,7 +81,7 @@ func TestAnUncheckedImportMarksAnswersUntilItIsCheckedOrUndone(t *testing.T) {
 	load := func(text string) (id string) {
 		got := run(analyst, "import", "--currency", "EUR", writeFile(t, "sales.csv", text))
 		wantOutput(t, got, 0, "unchecked: the columns are a guess")
-		return regexp.MustCompile(`weir imports check (\w+)`).FindStringSubmatch(got.out)[1]
+		return regexp.MustCompile(`weir import check (\w+)`).FindStringSubmatch(got.out)[1]
 	}
 	wantMark := func(period string, want bool) {
 		t.Helper()
@@ -278,7 +278,7 @@ func TestImportLooksBeforeItSendsAndReplacesAnEarlierReading(t *testing.T) {
 	if _, err := os.Stat(data); err == nil {
 		t.Error("a refused import has left a data folder")
 	}
-	wantOutput(t, onFolder(first), 0, "2 new, 0 unchanged", "from 2024-03-13", "To take it back: weir imports undo")
+	wantOutput(t, onFolder(first), 0, "2 new, 0 unchanged", "from 2024-03-13", "To take it back: weir import undo")
 	wantOutput(t, onFolder("--currency", "CAD", first), 0, "replaces: import", "captured 31.00 CAD 31.00 CAD")
 
 	up := launchUp(t, config, "--data", data)

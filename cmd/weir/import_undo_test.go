@@ -124,7 +124,7 @@ func (s *importingShop) load(args []string) string {
 	got := weir(s.t, invocation{args: append(args, "--server", s.api, "--format", "json")})
 	var out struct{ Report imports.Report }
 	if err := json.Unmarshal([]byte(got.out), &out); err != nil ||
-		out.Report.ImportID == "" && !strings.Contains(got.err, "weir imports undo") {
+		out.Report.ImportID == "" && !strings.Contains(got.err, "weir import undo") {
 		s.t.Fatalf("%v sent nothing: %v\n%s%s", args, err, got.out, got.err)
 	}
 	return out.Report.ImportID

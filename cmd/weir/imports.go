@@ -24,16 +24,28 @@ const (
 	undoPoll   = 200 * time.Millisecond
 )
 
+// newImports builds the former name of weir import list, and of the commands beside it.
 func newImports(sys system) *cobra.Command {
-	c := below(sys, importKeys, "imports", &cobra.Command{Short: "List your imports, or take one back",
+	c := newImportList(sys, "imports")
+	c.Args = unknownCommand
+	c.AddCommand(importCommands(sys)...)
+	return formerly(c)
+}
+
+func newImportList(sys system, use string) *cobra.Command {
+	return below(sys, importKeys, use, &cobra.Command{Short: "List your imports",
 		Long: long(`Lists the imports, newest first, with who ran them, their files and their sums.`,
-			`These commands ask the weir on this machine, or the one at --server. If none is running, they start
-one on --data for as long as they need it.`),
-		Example: "  weir imports\n  weir imports undo k3xw7a2m", Args: cobra.NoArgs,
+			`Like show, check and undo, it asks the weir on this machine, or the one at --server. If none is
+running, it starts one on --data for as long as it needs it.`),
+		Example: "  weir import list", Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error { return a.local().WithRegister(ctx, a.listImports) })
+}
+
+// importCommands returns the commands about one import.
+func importCommands(sys system) []*cobra.Command {
 	show := below(sys, importKeys, "show ID", &cobra.Command{Short: "Show how an import read its files",
 		Long:    "Shows an import's files, sums, answers and mapping, and what an undo can't take back.",
-		Example: "  weir imports show k3xw7a2m", Args: oneImport,
+		Example: "  weir import show k3xw7a2m", Args: oneImport,
 	}, func(ctx context.Context, a *app, args []string) error {
 		return a.local().WithRegister(ctx, func(ctx context.Context, from *imports.Remote) error {
 			return a.showImport(ctx, from, args[0])
@@ -45,7 +57,7 @@ one on --data for as long as they need it.`),
 also reported stays. With sign-in, it needs an admin's token.`,
 			`The server finishes the undo even if this command is interrupted. The exit code is 1 if some orders
 keep what the import said.`),
-		Example: "  weir imports undo k3xw7a2m", Args: oneImport,
+		Example: "  weir import undo k3xw7a2m", Args: oneImport,
 	}, func(ctx context.Context, a *app, args []string) error {
 		return a.local().WithRegister(ctx, func(ctx context.Context, from *imports.Remote) error {
 			return a.undoImport(ctx, from, args[0], wait)
@@ -56,15 +68,14 @@ keep what the import said.`),
 	check := below(sys, importKeys, "check ID", &cobra.Command{Short: "Check an import against your shop's own figures",
 		Long: long(`Compares an unchecked import with the orders and sales that the shop shows for its period. If they
 match, reports no longer warn of it. Otherwise the exit code is 1. With sign-in, it needs an admin's token.`),
-		Example: "  weir imports check k3xw7a2m --shop-orders 412 --shop-sales 18250.40", Args: oneImport,
+		Example: "  weir import check k3xw7a2m --shop-orders 412 --shop-sales 18250.40", Args: oneImport,
 	}, func(ctx context.Context, a *app, args []string) error {
 		return a.local().WithRegister(ctx, func(ctx context.Context, from *imports.Remote) error {
 			return a.checkImport(ctx, from, args[0], figures)
 		})
 	})
 	addFigureFlags(check, &figures)
-	c.AddCommand(show, check, undo)
-	return c
+	return []*cobra.Command{show, check, undo}
 }
 
 func (a *app) checkImport(ctx context.Context, from *imports.Remote, id string, figures imports.ShopFigures) error {
@@ -84,7 +95,7 @@ func (a *app) checkImport(ctx context.Context, from *imports.Remote, id string, 
 		"looks for a reading that matches; or undo the import", plainLine(c.From), plainLine(c.To))
 }
 
-var oneImport = expectID("expected one import's id; `weir imports` lists them")
+var oneImport = expectID("expected one import's id; `weir import list` lists them")
 
 func (a *app) listImports(ctx context.Context, from *imports.Remote) error {
 	records, err := from.Imports(ctx)
@@ -101,7 +112,7 @@ func (a *app) showImport(ctx context.Context, from *imports.Remote, id string) e
 	case err != nil:
 		return err
 	case i < 0:
-		return fmt.Errorf("there is no import %.100q; `weir imports` lists them", id)
+		return fmt.Errorf("there is no import %.100q; `weir import list` lists them", id)
 	case a.Output.Format == "json":
 		return printJSON(a, records[i])
 	}
@@ -139,7 +150,7 @@ func (a *app) undoImport(ctx context.Context, from *imports.Remote, id string, w
 	case err != nil || wait <= 0:
 		return err
 	case r.State != imports.StateUndone:
-		return fmt.Errorf("no result after %v; weir goes on whenever it runs, so check `weir imports` later", wait)
+		return fmt.Errorf("no result after %v; weir goes on whenever it runs, so check `weir import list` later", wait)
 	case r.Undo.Inexact > 0:
 		return fmt.Errorf("import %s wasn't taken back exactly", id)
 	}

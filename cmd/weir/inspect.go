@@ -29,11 +29,27 @@ Kafka instead.`),
   weir inspect order o-1001 --format json`,
 		Args: expectID("expected one order id; usage: weir inspect order ID"),
 	}, inspectOrder)
-	return parent(&cobra.Command{
-		Use:   "inspect",
-		Short: "Show a stored order with its event history",
-		Long:  `Shows one stored row with its event history. Only orders are supported.`,
-	}, order)
+	c := command(sys, &cobra.Command{
+		Use:     "inspect [ID]",
+		Short:   "Show a stored order with its event history",
+		Long:    `Shows one stored order with its event history, as weir inspect order does.`,
+		Example: "  weir inspect o-1001",
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return unknownCommand(c, args)
+			}
+			return expectID("expected one order id; usage: weir inspect ID")(c, args)
+		},
+	}, inspectOrder)
+	inspectOne := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return c.Help()
+		}
+		return inspectOne(c, args)
+	}
+	c.AddCommand(order)
+	return c
 }
 
 func inspectOrder(ctx context.Context, a *app, args []string) error {

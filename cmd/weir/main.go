@@ -8,6 +8,7 @@
 //	main.go     the tree of commands, exit codes
 //	command.go  flags from the table of keys, and loading the configuration
 //	help.go     help and shell completions: what each command offers
+//	server.go   whether a command asks the view server or Kafka
 //	output.go   JSON, columns and progress
 //	run.go      weir up, process and serve
 //	events.go   weir replay and generate
@@ -141,14 +142,17 @@ all settings.`),
   weir replay events.ndjson.zst                    # send a file of events`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Args:          cobra.NoArgs,
+		Version:       versionLine(),
+		Args:          unknownCommand,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetIn(sys.in)
 	root.SetOut(sys.out)
 	root.SetErr(sys.err)
 	root.CompletionOptions.HiddenDefaultCmd = false
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return env.Usage(err) })
+	root.SetFlagErrorFunc(flagError)
+	root.SetVersionTemplate("{{.Version}}\n")
+	root.Flags().Bool("version", false, "print the version")
 	root.PersistentFlags().String(configFlag, "",
 		"configuration file (default: $WEIR_CONFIG, or weir.yaml if it exists)")
 	if err := root.MarkPersistentFlagFilename(configFlag, "yaml", "yml"); err != nil {
@@ -178,8 +182,7 @@ var commandGroups = []struct {
 	title    string
 	commands constructors
 }{
-	{"Get started", constructors{newUp, newConnections, newImport, newImports, newConnect, newMapping, newReplay,
-		newGenerate}},
+	{"Get started", constructors{newUp, newConnect, newImport, newReplay, newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
 	{"Manage rules, metrics and alerts", constructors{newRules, newModel, newMetrics, newMonitors, newLabels,
 		newWebhooks, newVerdicts}},
@@ -187,5 +190,5 @@ var commandGroups = []struct {
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},
 	{"Back up and upgrade", constructors{newBackup, newRestore, newUpgrade}},
-	{otherCommands, constructors{newVersion, newMan}},
+	{otherCommands, constructors{newVersion, newMan, newImports, newConnections, newMapping}},
 }

@@ -19,13 +19,9 @@ import (
 	"weir/topology/event"
 )
 
+// newMapping builds the former home of weir connect try.
 func newMapping(sys system) *cobra.Command {
-	return parent(&cobra.Command{
-		Use:   "mapping",
-		Short: "Test how your records are mapped to events",
-		Long: `A mapping converts your records to weir's event format. The settings sources and preset select the
-mapping for each source topic.`,
-	}, newMappingTry(sys))
+	return formerly(parent(&cobra.Command{Use: "mapping", Short: "Now part of weir connect"}, newMappingTry(sys)))
 }
 
 func newMappingTry(sys system) *cobra.Command {
@@ -41,11 +37,11 @@ that the mapping doesn't use, which often hold the missing values. The exit code
 records are refused or none becomes an event.`,
 			`With --format json, all events are printed in weir's format, one per line, and the report goes to
 standard error.`),
-		Example: `  weir mapping try --config shop.yaml orders.csv
-  weir mapping try --preset order-events --records 20 sample.ndjson
-  weir mapping try --topic checkout sample.json          # use only this topic's mapping
-  kcat -b kafka:9092 -t checkout -C -c 100 | weir mapping try -
-  weir mapping try --format json orders.csv > events.ndjson`,
+		Example: `  weir connect try --config shop.yaml orders.csv
+  weir connect try --preset order-events --records 20 sample.ndjson
+  weir connect try --topic checkout sample.json          # use only this topic's mapping
+  kcat -b kafka:9092 -t checkout -C -c 100 | weir connect try -
+  weir connect try --format json orders.csv > events.ndjson`,
 	}), func(ctx context.Context, a *app, files []string) error {
 		if show < 0 {
 			return env.Usage(fmt.Errorf("--records must be 0 or more, got %d", show))

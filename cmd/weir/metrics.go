@@ -66,12 +66,16 @@ would stay the same.`,
 }
 
 func newMetricsList(sys system) *cobra.Command {
-	return latestCommand(sys, rulebook.Metrics, "list", &cobra.Command{
+	return bookCommand(sys, rulebook.Metrics, "list", &cobra.Command{
 		Short:   "List all metrics",
 		Example: "  weir metrics list\n  weir metrics list --format json",
 		Args:    cobra.NoArgs,
-	}, func(_ context.Context, a *app, book *definitions.Revision, _ []string) error {
-		list := a.describeMetrics(book.Book)
+	}, func(ctx context.Context, a *app, _ []string) error {
+		list, err := described(ctx, a, rulebook.Metrics, "/v1/metric-definitions", a.describeMetrics)
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(list.Metrics, func(x, y api.Definition) int { return cmp.Compare(x.Name, y.Name) })
 		return a.show(list, func(w io.Writer) {
 			fmt.Fprintln(w, "METRIC\tVERSION\tKIND\tCOUNTS\tLABELS\tWINDOWS\tAUTHOR\tCHANGED")
 			for _, m := range list.Metrics {
@@ -84,9 +88,9 @@ func newMetricsList(sys system) *cobra.Command {
 	})
 }
 
-// describeMetrics lists the metrics of a revision, sorted by name. If this version can't compile them, it returns only
-// the stored details.
-func (a *app) describeMetrics(book rulebook.Book) api.Definitions {
+// describeMetrics lists the metrics of a revision. If this version can't compile them, it returns only the stored
+// details.
+func (a *app) describeMetrics(book rulebook.Book) (api.Definitions, error) {
 	set, err := book.CompileMetrics()
 	problem := ""
 	if err != nil {
@@ -94,9 +98,7 @@ func (a *app) describeMetrics(book rulebook.Book) api.Definitions {
 		a.Logger.Warn("these metrics do not compile with this version of weir", "revision", book.Revision, "problems", err)
 		set = new(metric.Set)
 	}
-	list := api.DescribeDefinitions(book, set, problem)
-	slices.SortFunc(list.Metrics, func(x, y api.Definition) int { return cmp.Compare(x.Name, y.Name) })
-	return list
+	return api.DescribeDefinitions(book, set, problem), nil
 }
 
 func newMetricsCheck(sys system) *cobra.Command {

@@ -111,12 +111,15 @@ features and one rule in shadow.`,
 }
 
 func newModelList(sys system) *cobra.Command {
-	return latestCommand(sys, rulebook.Rules, "list", &cobra.Command{
+	return bookCommand(sys, rulebook.Rules, "list", &cobra.Command{
 		Short:   "List the models in force",
 		Example: "  weir model list\n  weir model list --format json",
 		Args:    cobra.NoArgs,
-	}, func(_ context.Context, a *app, book *definitions.Revision, _ []string) error {
-		list := a.describeRules(book.Book)
+	}, func(ctx context.Context, a *app, _ []string) error {
+		list, _, err := a.currentRules(ctx)
+		if err != nil {
+			return err
+		}
 		asJSON := map[string]any{"revision": list.Revision, "models": append([]api.Model{}, list.Models...)}
 		return a.show(asJSON, func(w io.Writer) {
 			fmt.Fprintln(w, "MODEL\tVERSION\tTREES\tINPUTS\tAVERAGE PRECISION\tRULES\tAUTHOR\tCHANGED")

@@ -29,7 +29,7 @@ uses monitors.file. A file with errors is rejected as a whole, and the exit code
 			Example: `  weir monitors apply monitors.yaml --comment "for the sale"`}),
 		newDiff(sys, of, &cobra.Command{Short: "Show what applying the files would change",
 			Example: "  weir monitors diff monitors.yaml"}),
-		latestCommand(sys, of, "list", &cobra.Command{Short: "List all monitors", Args: cobra.NoArgs,
+		bookCommand(sys, of, "list", &cobra.Command{Short: "List all monitors", Args: cobra.NoArgs,
 			Example: "  weir monitors list --format json"}, listMonitors),
 		newExport(sys, of, &cobra.Command{Short: "Print all monitors as one file",
 			Example: "  weir monitors export > monitors.yaml"}),
@@ -55,17 +55,23 @@ func checkMonitors(_ context.Context, a *app, files []string) error {
 	return err
 }
 
-func listMonitors(ctx context.Context, a *app, book *definitions.Revision, _ []string) error {
-	metrics, err := definitions.Latest(ctx, a.Env, rulebook.Metrics)
+func listMonitors(ctx context.Context, a *app, _ []string) error {
+	list, err := described(ctx, a, rulebook.Monitors, "/v1/monitors", func(book rulebook.Book) (api.Monitors, error) {
+		metrics, err := definitions.Latest(ctx, a.Env, rulebook.Metrics)
+		if err != nil {
+			return api.Monitors{}, err
+		}
+		set, err := metrics.CompileMetrics()
+		if err != nil {
+			return api.Monitors{}, err
+		}
+		list := api.DescribeMonitors(book, query.NewCatalogue(set))
+		list.Notifies = a.NotifiesIncidents()
+		return list, nil
+	})
 	if err != nil {
 		return err
 	}
-	set, err := metrics.CompileMetrics()
-	if err != nil {
-		return err
-	}
-	list := api.DescribeMonitors(book.Book, query.NewCatalogue(set))
-	list.Notifies = a.NotifiesIncidents()
 	return a.show(list, func(w io.Writer) {
 		fmt.Fprintln(w, "MONITOR\tVERSION\tMETRIC\tWHERE\tWHEN\tFOR\tAUTHOR\tCHANGED\tPROBLEM")
 		for _, m := range list.Monitors {

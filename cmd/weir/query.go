@@ -11,6 +11,7 @@ import (
 	"maps"
 	"math"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -92,6 +93,12 @@ incomplete, a warning on standard error says why. docs/questions.md has more exa
 }
 
 func (q *queryCommand) run(ctx context.Context, name string) error {
+	if err := q.moveWindow(ctx); err != nil {
+		return err
+	}
+	for i, condition := range q.params["where"] {
+		q.params["where"][i] = inCapitals(condition)
+	}
 	if err := q.check(name); err != nil {
 		return env.Usage(err)
 	}
@@ -110,7 +117,49 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	q.noteNoMatch(name, len(rows.Rows))
 	return q.print(rows, rowsGrid(&rows), rows.Warnings)
+}
+
+// moveWindow reads --by day as --window day, unless there is a field of that name.
+func (q *queryCommand) moveWindow(ctx context.Context) error {
+	by := strings.FieldsFunc(strings.Join(q.params["by"], ","), func(r rune) bool { return r == ',' || r == ' ' })
+	i := slices.IndexFunc(by, func(name string) bool {
+		return slices.Contains([]string{"hour", "day", "week", "quarter", "year"}, name)
+	})
+	if i < 0 || q.params.Has("window") {
+		return nil
+	}
+	all, err := askQuery[api.FactCatalogue](ctx, q.Env, "/v1/facts")
+	for _, t := range all.Tables {
+		if slices.ContainsFunc(t.Fields, func(f api.FactField) bool { return f.Name == by[i] }) {
+			return nil
+		}
+	}
+	q.params.Set("window", by[i])
+	if q.params.Del("by"); len(by) > 1 {
+		q.params.Set("by", strings.Join(slices.Delete(by, i, i+1), ","))
+	}
+	return err
+}
+
+// codeCondition matches a condition on countries or currencies, whose codes are in capitals.
+var codeCondition = regexp.MustCompile(`\b(?:(?:billing_|shipping_|card_|ip_)?country|currency)!?:[a-zA-Z]{2,3}(?:,|$)`)
+
+// inCapitals turns country:br into country:BR.
+func inCapitals(where string) string {
+	return codeCondition.ReplaceAllStringFunc(where, func(condition string) string {
+		field, code, _ := strings.Cut(condition, ":")
+		return field + ":" + strings.ToUpper(code)
+	})
+}
+
+// noteNoMatch says how to check a filter that has left no rows.
+func (q *queryCommand) noteNoMatch(name string, rows int) {
+	if field, _, ok := strings.Cut(q.params.Get("where"), ":"); ok && rows == 0 {
+		fmt.Fprintf(q.err, "note: nothing matches. Values are case-sensitive; `weir query %s --by %s` lists them\n", name,
+			strings.TrimSuffix(field, "!"))
+	}
 }
 
 // isTable reports whether the name means a table. orders is also a figure, which a figure's flags select.
@@ -164,6 +213,7 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 		return err
 	}
 	q.printCompared(answer.Compared)
+	q.noteNoMatch(name, len(answer.Series))
 	cells := answerGrid(&answer)
 	if len(cells) == 1 && q.format == "text" {
 		cells = append(cells, []any{emptyCell(&answer)})

@@ -116,7 +116,8 @@ func TestCommandsInTheManualExist(t *testing.T) {
 			}
 			found++
 			command, rest, err := root.Find(words[1:])
-			if err != nil || command.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") {
+			if err != nil || command.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") &&
+				command.ValidateArgs(rest[:1]) != nil {
 				t.Errorf("%s: %q: no such command: %v", page, line, err)
 				continue
 			}

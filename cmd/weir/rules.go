@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
 	"weir/cmd/weir/internal/inspect"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
@@ -75,17 +75,19 @@ configured file.`,
 }
 
 func newRulesList(sys system) *cobra.Command {
-	return latestCommand(sys, rulebook.Rules, "list", &cobra.Command{
+	return bookCommand(sys, rulebook.Rules, "list", &cobra.Command{
 		Short: "List all rules with their states",
 		Long: `Lists all rules with their states. It also asks the view server which built-in rules match too many
 of your orders. If you pass --brokers, pass --server too for that.`,
-		Annotations: map[string]string{moreKeys: "tune"},
-		Example:     "  weir rules list\n  weir rules list --format json",
-		Args:        cobra.NoArgs,
-	}, func(ctx context.Context, a *app, book *definitions.Revision, _ []string) error {
-		list := a.describeRules(book.Book)
-		if a.Output.Format != "json" {
-			defer a.hintAtUpgrade(book.Book)
+		Example: "  weir rules list\n  weir rules list --format json",
+		Args:    cobra.NoArgs,
+	}, func(ctx context.Context, a *app, _ []string) error {
+		list, book, err := a.currentRules(ctx)
+		if err != nil {
+			return err
+		}
+		if book != nil && a.Output.Format != "json" {
+			defer a.hintAtUpgrade(*book)
 		}
 		inspect.AddNoise(ctx, a.Env, &list)
 		return a.show(list, func(w io.Writer) {
@@ -100,25 +102,32 @@ of your orders. If you pass --brokers, pass --server too for that.`,
 	})
 }
 
-// describeRules lists the rules by id. Those that this weir cannot compile are shown as far as the book knows them.
-func (a *app) describeRules(book rulebook.Book) api.Rules {
-	set, err := book.Compile()
-	problem := ""
-	if err != nil {
-		problem = err.Error()
-		a.Logger.Warn("these rules do not compile with this version of weir", "revision", book.Revision, "problems", err)
-	}
-	list := api.DescribeRules(book, set, problem)
+// currentRules lists the rules by id, and returns their revision if it was read from Kafka. Rules that this weir can't
+// compile are shown as far as the revision describes them.
+func (a *app) currentRules(ctx context.Context) (list api.Rules, read *rulebook.Book, err error) {
+	list, err = described(ctx, a, rulebook.Rules, "/v1/rules", func(book rulebook.Book) (api.Rules, error) {
+		read = &book
+		set, err := book.Compile()
+		problem := ""
+		if err != nil {
+			problem = err.Error()
+			a.Logger.Warn("these rules do not compile with this version of weir", "revision", book.Revision, "problems", err)
+		}
+		return api.DescribeRules(book, set, problem), nil
+	})
 	slices.SortFunc(list.Rules, func(x, y api.Rule) int { return cmp.Compare(x.ID, y.ID) })
-	return list
+	return list, read, err
 }
 
 func newRulesShow(sys system) *cobra.Command {
-	return latestCommand(sys, rulebook.Rules, "show ID", &cobra.Command{
+	return bookCommand(sys, rulebook.Rules, "show ID", &cobra.Command{
 		Short:   "Show a rule's current definition",
 		Example: "  weir rules show card_testing\n  weir rules show card_testing --format json",
-	}, func(_ context.Context, a *app, book *definitions.Revision, args []string) error {
-		list := a.describeRules(book.Book)
+	}, func(ctx context.Context, a *app, args []string) error {
+		list, _, err := a.currentRules(ctx)
+		if err != nil {
+			return err
+		}
 		i := slices.IndexFunc(list.Rules, func(r api.Rule) bool { return r.ID == args[0] })
 		if i < 0 {
 			return fmt.Errorf("unknown rule %q; see `weir rules list`", args[0])
@@ -128,7 +137,7 @@ func newRulesShow(sys system) *cobra.Command {
 			return printJSON(a, r)
 		}
 		by, when := changedBy(r.Author, r.ChangedAt)
-		_, err := fmt.Fprintf(a.out, "# %s: %s, version %d, changed by %s, %s; revision %d\n%s", r.ID, r.State, r.Version,
+		_, err = fmt.Fprintf(a.out, "# %s: %s, version %d, changed by %s, %s; revision %d\n%s", r.ID, r.State, r.Version,
 			by, when, list.Revision, r.Text)
 		return err
 	})
@@ -180,9 +189,7 @@ with each rule. It queries the view server (--server).`,
 
 // printFromServer prints the view server's response for a path, as JSON or as the given function formats it.
 func printFromServer[T any](ctx context.Context, a *app, path string, asText func(*T, io.Writer) error) error {
-	ctx, cancel := context.WithTimeout(ctx, inspect.Within)
-	defer cancel()
-	answer, err := inspect.Get[T](ctx, a.Env, path)
+	answer, err := askServer[T](ctx, a, http.MethodGet, path)
 	if err != nil {
 		return err
 	}

@@ -93,8 +93,7 @@ func newRulesTune(sys system) *cobra.Command {
 		Short: "Apply the proposed threshold to a rule that matches too many orders",
 		Long: `Raises a built-in rule's threshold to the value that weir rules list proposes. The view server
 (--server) works that out from your newest orders. weir rules rollback undoes the change.`,
-		Example:     "  weir rules tune velocity_card",
-		Annotations: map[string]string{moreKeys: "tune"},
+		Example: "  weir rules tune velocity_card",
 	}, func(ctx context.Context, a *app, book *definitions.Revision, ids []string) error {
 		next, err := book.Edited(ids, func(r rulebook.Rule) (string, error) {
 			served, err := inspect.Noise(ctx, a.Env, r.ID)

@@ -19,7 +19,7 @@ func newVerdicts(sys system) *cobra.Command {
 		Use:   "verdicts",
 		Short: "Test the systems in which weir holds orders",
 		Long: `View servers can hold and release orders by webhook, in Shopify and in WooCommerce. Turn that on
-for a connected store with weir connections holds, or under verdicts in the configuration file.`,
+for a connected store with weir connect holds, or under verdicts in the configuration file.`,
 	}, below(sys, "verdicts", "test", &cobra.Command{
 		Short: "Check each target's address and credentials, without changing an order",
 		Long: `Checks the targets in the configuration, and asks the view server (--server) to check each connected
@@ -56,7 +56,7 @@ func testVerdicts(ctx context.Context, a *app, _ []string) error {
 	case err != nil: // configured targets can be tested before any server runs
 		a.Logger.Warn("connected stores weren't tested", "error", err)
 	case len(targets)+len(stores) == 0:
-		return errors.New("no targets configured; run `weir connections holds ID on`, or add one under verdicts in " +
+		return errors.New("no targets configured; run `weir connect holds ID on`, or add one under verdicts in " +
 			"the configuration file")
 	}
 	for _, c := range stores {

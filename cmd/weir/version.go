@@ -37,6 +37,10 @@ func buildVersion() string {
 	return "devel-" + revision + dirty
 }
 
+func versionLine() string {
+	return fmt.Sprintf("weir %s (%s, %s/%s)", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+}
+
 func newVersion(sys system) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
@@ -44,7 +48,7 @@ func newVersion(sys system) *cobra.Command {
 		Example: "  weir version",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintf(sys.out, "weir %s (%s, %s/%s)\n", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprintln(sys.out, versionLine())
 			return err
 		},
 	}

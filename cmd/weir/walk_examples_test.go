@@ -27,6 +27,10 @@ type example struct {
 	status int      // expected status with sign-in; 0 means any success
 }
 
+// staleRevision would replace all definitions, which the rest of the walk needs.
+var staleRevision = example{body: `{"yaml":"","author":"ann"}`, header: []string{"If-Match", `"999999"`},
+	status: http.StatusPreconditionFailed}
+
 var examples = map[string]example{
 	"query-metric": {paths: []string{"/v1/metrics/{metric}", "/v1/metrics/by_buyer?where=buyer_name:{buyer}",
 		"/v1/metrics/orders?source=facts&where=customer:{customer}", "/v1/metrics/orders?source=auto&by=customer,buyer_name"}},
@@ -117,6 +121,10 @@ var examples = map[string]example{
 	"delete-monitor":  {paths: []string{"/v1/monitors/walked?author=ann"}},
 	"check-monitors":  {body: `{"yaml":"monitors: [{id: more, metric: orders, when: above_normal}]"}`},
 	"preview-monitor": {body: `{"yaml":"metric: orders\nwhen: above\nlimit: 10"}`},
+
+	"replace-rules":              staleRevision,
+	"replace-metric-definitions": staleRevision,
+	"replace-monitors":           staleRevision,
 
 	"get-panel":    {paths: []string{"/v1/panels/walked"}},
 	"put-panel":    {paths: []string{"/v1/panels/walked"}, body: `{"author":"ann","yaml":"title: Sales\nmetric: orders"}`},

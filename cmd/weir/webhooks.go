@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/settings"
+	"weir/views/api"
 	"weir/views/webhook"
 )
 
@@ -32,13 +36,43 @@ fails if the receiver doesn't accept the alert.`,
 		Use:   "webhooks",
 		Short: "List webhook receivers, or send one a test alert",
 		Long: long(`Lists the webhook receivers for alerts, or sends one a test alert. Configure receivers under
-webhooks in the configuration file of the instances that run the alerts group.`,
+webhooks in the configuration file of the instances that run the alerts group. With --server, these
+commands also see the receivers from the dashboard.`,
 			`An alert that a receiver doesn't accept becomes a dead letter. To resend it, run "weir dead-letters
 replay --reason webhook".`),
 	}, list, test)
 }
 
-func listWebhooks(_ context.Context, a *app, _ []string) error {
+// listServedWebhooks lists the server's receivers, including those from the dashboard.
+func listServedWebhooks(ctx context.Context, a *app) error {
+	all, err := askSettings[api.Settings](ctx, a, http.MethodGet, "", nil)
+	if err != nil {
+		return err
+	}
+	return a.show(all.Receivers, func(w io.Writer) {
+		fmt.Fprintln(w, "NAME\tFORMAT\tEVENTS\tMIN SEVERITY\tADDRESS\tPROBLEM")
+		for _, r := range all.Receivers {
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, r.Format, strings.Join(r.Events, ","), r.MinSeverity,
+				plainLine(r.Address), plainLine(r.Problem))
+		}
+	})
+}
+
+func testServedWebhook(ctx context.Context, a *app, name string) error {
+	r, err := askSettings[api.ReceiverTest](ctx, a, http.MethodPost, "/receivers/"+url.PathEscape(name)+"/test", nil)
+	if err != nil {
+		return err
+	}
+	if fmt.Fprintln(a.out, plainLine(r.Reply)); !r.Accepted {
+		return fmt.Errorf("%s did not accept the test alert", name)
+	}
+	return nil
+}
+
+func listWebhooks(ctx context.Context, a *app, _ []string) error {
+	if a.AsksServer {
+		return listServedWebhooks(ctx, a)
+	}
 	receivers := make([]webhook.Receiver, len(a.Webhooks))
 	for i, r := range a.Webhooks {
 		receivers[i] = r.Filled()
@@ -65,6 +99,9 @@ func listWebhooks(_ context.Context, a *app, _ []string) error {
 }
 
 func testWebhook(ctx context.Context, a *app, args []string) error {
+	if a.AsksServer {
+		return testServedWebhook(ctx, a, args[0])
+	}
 	i := slices.IndexFunc(a.Webhooks, func(r webhook.Receiver) bool { return r.Name == args[0] })
 	if i < 0 {
 		if len(a.Webhooks) == 0 {
@@ -79,7 +116,7 @@ func testWebhook(ctx context.Context, a *app, args []string) error {
 	if text := a.Webhooks[i].Warning(); text != "" {
 		a.Logger.Warn(text, "receiver", args[0])
 	}
-	answers, err := webhook.Try(ctx, a.Webhooks[i], a.Serve.PublicURL)
+	answers, err := webhook.Try(ctx, settings.Configured(&a.Config, nil)[i], a.Serve.PublicURL)
 	if err != nil {
 		return fmt.Errorf("webhooks: %s: %w", args[0], err)
 	}

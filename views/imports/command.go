@@ -34,7 +34,7 @@ type Command struct {
 	Running func(context.Context) *Remote
 	// Line is the command line without the answers and the files, for the commands that answer a question.
 	Line string
-	// UndoFlags returns the flags that weir imports needs to reach a weir, each after a space. It may be nil.
+	// UndoFlags returns the flags that weir import undo needs to reach a weir, each after a space. It may be nil.
 	UndoFlags func(*Remote) string
 }
 
@@ -163,9 +163,9 @@ func (c *Command) send(ctx context.Context, u *Understanding, to *Remote) error 
 		if c.UndoFlags != nil {
 			flags = c.UndoFlags(to)
 		}
-		fmt.Fprintf(c.Out, "This is import %s. To take it back: weir imports undo %[1]s%s\n", id, flags)
+		fmt.Fprintf(c.Out, "This is import %s. To take it back: weir import undo %[1]s%s\n", id, flags)
 		if report.Check != nil && !report.Check.IsMatch() {
-			fmt.Fprintf(c.Out, "Reports say that it is unchecked until you run: weir imports check %s %s N %s AMOUNT%s\n",
+			fmt.Fprintf(c.Out, "Reports say that it is unchecked until you run: weir import check %s %s N %s AMOUNT%s\n",
 				id, ordersFlag, salesFlag, flags)
 		}
 	}

@@ -231,7 +231,7 @@ func (r *Report) compareCurrencies(orders []join.Order, stored map[string][]Tota
 			isInFiles := slices.ContainsFunc(p.Money, func(m ProbeMoney) bool { return m.Currency == t.Currency })
 			if hasMoney && t.Imported && !isInFiles {
 				addReason(&r.Differences, "an earlier import has money for these orders in another currency, and both count",
-					"if it is the same money, undo one of the two; weir imports lists them", fmt.Sprintf(
+					"if it is the same money, undo one of the two; weir import list shows them", fmt.Sprintf(
 						"%s: %s captured, %s refunded", p.OrderID, event.FormatMoney(t.Captured, t.Currency),
 						event.FormatMoney(t.Refunded, t.Currency)))
 			}

@@ -250,8 +250,8 @@ func (f *finding) wayBack() string {
 	if len(f.imports) == 0 {
 		return "if what weir has is wrong, import into a new data folder, because it has no import id to undo"
 	}
-	return "if the earlier import is wrong, take it back first: weir imports undo " +
-		strings.Join(f.imports, "; weir imports undo ")
+	return "if the earlier import is wrong, take it back first: weir import undo " +
+		strings.Join(f.imports, "; weir import undo ")
 }
 
 // checkOverlaps stops an import that would contradict an earlier one of some of the same files. That one can't be
@@ -259,7 +259,7 @@ func (f *finding) wayBack() string {
 func (l *lookout) checkOverlaps() {
 	out := l.plan.outlook
 	for _, o := range l.plan.overlaps {
-		fix := "import all of its files again, or take it back first: weir imports undo " + o.ID
+		fix := "import all of its files again, or take it back first: weir import undo " + o.ID
 		switch {
 		case len(out.Conflicts) > 0:
 		case o.hasAll && o.State == StateImported && out.New > 0, o.Answers.Store != l.answers.Store && out.New > 0:

@@ -162,14 +162,14 @@ func TestAnotherFileDoesNotChangeTheCurrencyOfUnpaidOrders(t *testing.T) {
 	w, unpaid := newCurrentWeir(), strings.ReplaceAll(dollars, "paid", "pending")
 	_, first := w.mustLoad(t, Answers{}, "a.csv", unpaid)
 	_, _, err := w.load(t, inCAD, "longer.csv", unpaid+"3,2024-03-16,cy,$1.50,pending\n")
-	wantStop(t, err, "in another currency", "weir imports undo "+first)
+	wantStop(t, err, "in another currency", "weir import undo "+first)
 }
 
 func TestAnotherOrderUnderAKnownNumberNeedsAStore(t *testing.T) {
 	w := newCurrentWeir()
 	_, first := w.mustLoad(t, Answers{}, "a.csv", dollars)
 	_, _, err := w.load(t, Answers{}, "b.csv", nextYear)
-	wantStop(t, err, "1: 2025-03-20 00:00, 7.50 USD in the files", "--store NAME", "weir imports undo "+first)
+	wantStop(t, err, "1: 2025-03-20 00:00, 7.50 USD in the files", "--store NAME", "weir import undo "+first)
 	w.mustLoad(t, Answers{Store: "b"}, "b.csv", nextYear)
 	w.want(t, "1 1050/1050 USD, 2 2050/2050 USD, b:1 750/750 USD")
 	if row := w.rows["b:1"]; row.Store != "b" || row.Number != "1" {
@@ -232,7 +232,7 @@ func TestFilesThatWereImportedTogether(t *testing.T) {
 		t.Errorf("with the payments: %+v", o)
 	}
 	_, _, err := w.load(t, Answers{TimeZone: "Asia/Tokyo"}, "a.csv", dollars)
-	wantStop(t, err, "weir imports undo "+all)
+	wantStop(t, err, "weir import undo "+all)
 	w.want(t, "1 1050/1050 USD, 2 2050/0 USD, 3 1050/0 USD, 4 2050/0 USD") // the payments overrule the statuses
 }
 

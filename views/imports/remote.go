@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -132,27 +133,38 @@ func (r *Remote) decode(ctx context.Context, method, path string, body []byte, i
 // Request sends one request with an optional JSON body, and returns the response. Any status but 200 is also an error.
 // The status is 0 if there was no complete response.
 func (r *Remote) Request(ctx context.Context, method, path string, body []byte) (int, []byte, error) {
+	status, _, data, err := r.Exchange(ctx, method, path, nil, body)
+	return status, data, err
+}
+
+// Exchange is like Request, with the headers of the request and of the response.
+func (r *Remote) Exchange(ctx context.Context, method, path string, header http.Header, body []byte,
+) (int, http.Header, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(r.URL, "/")+path, bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)
+		return 0, nil, nil, fmt.Errorf("--server: %w (example: http://127.0.0.1:8080)", err)
 	}
+	maps.Copy(req.Header, header)
 	req.Header.Set("Content-Type", "application/json")
 	if r.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(r.Token))
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return 0, nil, fmt.Errorf("cannot reach weir: %w; start it, or pass its address with --server", err)
+		return 0, nil, nil, fmt.Errorf("cannot reach weir: %w; start it, or pass its address with --server", err)
 	}
 	defer resp.Body.Close()
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
+	data, err := io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxResponse))
+	if errors.As(err, new(*http.MaxBytesError)) {
+		err = fmt.Errorf("it is larger than %d MiB", maxResponse>>20)
+	}
 	if err != nil {
-		return 0, nil, fmt.Errorf("reading the response of %s: %w", r.URL, err)
+		return 0, nil, nil, fmt.Errorf("reading the response of %s: %w", r.URL, err)
 	}
 	if resp.StatusCode != http.StatusOK {
 		err = r.problem(resp.StatusCode, data)
 	}
-	return resp.StatusCode, data, err
+	return resp.StatusCode, resp.Header, data, err
 }
 
 // problem returns the error for an unexpected response.

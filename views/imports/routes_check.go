@@ -32,7 +32,7 @@ func (s *Routes) checkImport(ctx context.Context, in *checkImportInput) (*checkI
 	case err != nil:
 		return nil, s.registerProblem(err)
 	case i < 0:
-		return nil, huma.Error404NotFound("there is no import with this id; `weir imports` lists them")
+		return nil, huma.Error404NotFound("there is no import with this id; `weir import list` lists them")
 	case !records[i].IsUnchecked() || !records[i].stands():
 		return nil, huma.Error409Conflict("this import isn't marked as unchecked, or is being undone; to compare its " +
 			"files with the shop's figures, import them again")

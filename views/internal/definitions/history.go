@@ -1,6 +1,7 @@
 package definitions
 
 import (
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -47,6 +48,8 @@ type Revision struct {
 	Author   string       `json:"author"`
 	Comment  string       `json:"comment"`
 	Effects  []RuleEffect `json:"effects" doc:"changes from the previous revision; empty for the oldest retained one"`
+
+	Stored json.RawMessage `json:"stored,omitempty" doc:"with stored=true: the whole revision as weir stores it"`
 }
 
 // HistoryOf returns the changes to one rule or metric. Both the given revisions and the result are newest first.

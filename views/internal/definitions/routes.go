@@ -105,6 +105,12 @@ func Register[Get getInput, Put putInput, All, One any](r route.Router, b *Handl
 	route.Add(r, access.Viewer, route.Op{ID: "list-" + one + "-revisions", Path: "GET " + names.revisionsPath,
 		Tag:     many,
 		Summary: "List changes to the " + many + ", newest first", Errors: []int{503}}, b.revisions)
+	if b.Of != rulebook.Panels { // they have no commands
+		route.Add(r, editorOf(b.Of), TakesYAML("a "+many+" file as YAML", route.Op{ID: "replace-" + names.noun + "s",
+			Path: "POST " + names.revisionsPath, Tag: many, Summary: "Replace all " + many + " with those in a file",
+			Errors: []int{412, 413, 415, 422, 503}, Refusal: Refusal{},
+			Description: "Writes one revision, and removes whatever the file lacks. If-Match is required."}), b.replace)
+	}
 	return r
 }
 
@@ -316,20 +322,6 @@ func (b *Handlers[All, One]) check(_ context.Context, in *CheckInput) (*checkRul
 		return nil, Problem(b.Server.Logger, err, sent, false)
 	}
 	return out, nil
-}
-
-// RevisionsOutput is the response with a book's revisions.
-type RevisionsOutput struct{ Body RevisionList }
-
-func (b *Handlers[All, One]) revisions(ctx context.Context, in *bookListInput) (*RevisionsOutput, error) {
-	books, err := b.History(ctx)
-	if err != nil {
-		return nil, b.Problem(err)
-	}
-	out := &RevisionsOutput{}
-	out.Body.Revisions, out.Body.Next, err = route.Page(RevisionsOf(books), in.Paging,
-		func(r Revision) string { return strconv.FormatInt(r.Revision, 10) })
-	return out, err
 }
 
 // Book is the book of rules, or of metrics, as this process follows it.

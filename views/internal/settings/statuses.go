@@ -17,7 +17,7 @@ type CustomStatus struct {
 
 // StatusChange is the request body of PUT /v1/settings/statuses/{id}.
 type StatusChange struct {
-	Meaning string `json:"meaning" maxLength:"100" example:"dispatched" doc:"as in weir connections statuses"`
+	Meaning string `json:"meaning" maxLength:"100" example:"dispatched" doc:"as in weir connect statuses"`
 }
 
 // statusBook is a SettingsBook that also has the meanings of statuses.

@@ -6,7 +6,7 @@
 //	units.go    decides whether whole amounts are in cents
 //	amounts.go  collects the evidence for that decision
 //	try.go      runs the mappings on the samples
-//	tally.go    counts the results; also used by `weir mapping try`
+//	tally.go    counts the results; also used by `weir connect try`
 //	blind.go    finds rules and metrics whose fields are missing
 //	topics.go   samples a cluster's topics
 //	past.go     runs the mappings on a topic's recent history

@@ -55,8 +55,12 @@ func Mistakes(of rulebook.Subject, err error) error {
 	return &RefusedError{fmt.Errorf("found %s in the %s:\n%s", spelling.Count(len(problems), "error"), of, problems)}
 }
 
-// open loads the configured file of a subject, and checks that Kafka is reachable.
-func open(ctx context.Context, e *env.Env, of rulebook.Subject) (book *books.Book, err error) {
+// open returns the store of a subject. For the one in Kafka, it loads the configured file and probes the cluster.
+func open(ctx context.Context, e *env.Env, of rulebook.Subject) (_ store, err error) {
+	if e.AsksServer {
+		return served{e, of}, nil
+	}
+	var book *books.Book
 	switch of {
 	case rulebook.Monitors:
 		book, err = pipeline.OpenMonitors(&e.Config)
@@ -89,7 +93,8 @@ func openRules(e *env.Env) (*books.Book, error) {
 type Revision struct {
 	rulebook.Book
 	env   *env.Env
-	store *books.Book
+	of    rulebook.Subject
+	store store
 }
 
 // Latest reads the latest revision of a subject.
@@ -99,7 +104,7 @@ func Latest(ctx context.Context, e *env.Env, of rulebook.Subject) (*Revision, er
 		return nil, err
 	}
 	newest, err := store.Newest(ctx)
-	return &Revision{newest, e, store}, err
+	return &Revision{newest, e, of, store}, err
 }
 
 // History reads the stored revisions of a subject, newest first. It also returns the first of them as a Revision.
@@ -112,7 +117,7 @@ func History(ctx context.Context, e *env.Env, of rulebook.Subject) (*Revision, [
 	if err != nil || len(all) == 0 {
 		return nil, nil, err
 	}
-	return &Revision{all[0], e, store}, all, nil
+	return &Revision{all[0], e, of, store}, all, nil
 }
 
 // CurrentRules returns the rules in force.
@@ -141,7 +146,7 @@ func (r *Revision) Publish(ctx context.Context, next rulebook.Document, author, 
 	for i, e := range effects {
 		changed[i] = e.ID
 	}
-	subject := r.store.Store.Of.String()
+	subject := r.of.String()
 	r.env.Audit(ctx, access.Deed{Actor: author, Action: "change-" + subject, About: subject,
 		Detail: fmt.Sprintf("revision %d: %s", written.Revision, strings.Join(changed, ", "))})
 	return written.Revision, effects, nil

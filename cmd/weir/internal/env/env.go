@@ -29,6 +29,9 @@ type Env struct {
 	// Locate sets these.
 	NoBrokers, NoServer error // why the command has no such address
 	IsFolderServer      bool  // the server is the one that runs on the named data folder
+
+	// AsksServer is set if a command that can work on Kafka goes through the view server instead.
+	AsksServer bool
 }
 
 // ErrInterrupted ends a command that a signal ended before its work was done.

@@ -209,6 +209,9 @@ func (e *Env) Audit(ctx context.Context, d access.Deed) { e.audit(ctx, e.Access.
 func (e *Env) AuditAlways(ctx context.Context, d access.Deed) { e.audit(ctx, true, d) }
 
 func (e *Env) audit(ctx context.Context, creates bool, d access.Deed) {
+	if e.AsksServer { // which keeps the log itself
+		return
+	}
 	d.Time, d.Outcome, d.Origin, d.Actor = time.Now(), access.Done, access.CommandLine, e.Author(d.Actor)
 	if err := audit.Write(ctx, e.Kafka, e.AuditTopic(), creates, d); err != nil {
 		e.Logger.Error("cannot write to the audit log; continuing without this record", "actor", d.Actor,

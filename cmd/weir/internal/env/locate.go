@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"weir/configs"
 	"weir/topology/statefile"
@@ -38,6 +39,7 @@ func (e *Env) NoteAddresses(dir string, at Addresses) {
 // Locate completes the addresses that the user has left out. A default applies only if no setting names another weir:
 // the address is then that weir's, or else it is cleared, and NoBrokers or NoServer says why.
 func (e *Env) Locate() {
+	e.Inspect.Server = withScheme(e.Inspect.Server)
 	if e.IsGiven("kafka.brokers") && e.IsGiven("inspect.server") {
 		return
 	}
@@ -51,6 +53,18 @@ func (e *Env) Locate() {
 		e.IsFolderServer = at.Server != ""
 	}
 	e.Kafka.Brokers, e.Inspect.Server = brokers, server
+}
+
+// withScheme completes an address such as weir:8080. It takes one on port 443 for HTTPS, and also one without a port.
+func withScheme(server string) string {
+	u, err := url.Parse("http://" + server)
+	switch {
+	case strings.Contains(server, "://") || err != nil || u.Host == "":
+		return server
+	case u.Port() == "" || u.Port() == "443":
+		return "https://" + server
+	}
+	return "http://" + server
 }
 
 // folderAddresses returns what the data folder says of its weir, if the user has named one. The error says that no view

@@ -31,6 +31,9 @@ type export struct{ configs.Export }
 // Run exports a table as the settings under export say.
 func Run(ctx context.Context, e *env.Env, t *rows.Table) error {
 	x := &export{e.Export}
+	if e.AsksServer {
+		return x.fromServer(ctx, e, t)
+	}
 	inRange, err := x.rangeFilter(t, time.UTC)
 	if err != nil {
 		return err
@@ -165,18 +168,17 @@ func (x *export) writePartitions(t *rows.Table, store files.Store, scan func(fun
 	return p.Store()
 }
 
-// rangeFilter parses --from and --to, and returns a function that reports whether a row is in that range.
-func (x *export) rangeFilter(t *rows.Table, zone *time.Location) (func(rows.Row) bool, error) {
-	now, column := time.Now(), t.Index(t.Time)
+// bounds parses --from and --to. One that isn't given is 0.
+func (x *export) bounds(zone *time.Location) (from, to event.UnixMilli, _ error) {
 	var bounds [2]event.UnixMilli
 	for i, text := range []string{x.From, x.To} {
 		b, err := query.ParseBoundIn(zone, []string{"--from", "--to"}[i], text)
 		if err != nil {
-			return nil, env.Usage(err)
+			return 0, 0, env.Usage(err)
 		}
-		bounds[i] = b.At(0, now)
+		bounds[i] = b.At(0, time.Now())
 	}
-	from, to := bounds[0], bounds[1]
+	from, to = bounds[0], bounds[1]
 	if length := files.Lengths[x.Partition]; length > 0 { // a file covers a whole hour or day, so widen the range
 		from = window.Floor(from, length)
 		if whole := window.Floor(to, length); whole < to {
@@ -184,8 +186,15 @@ func (x *export) rangeFilter(t *rows.Table, zone *time.Location) (func(rows.Row)
 		}
 	}
 	if from != 0 && to != 0 && from >= to {
-		return nil, env.Usage(errors.New("--from must be before --to"))
+		return 0, 0, env.Usage(errors.New("--from must be before --to"))
 	}
+	return from, to, nil
+}
+
+// rangeFilter returns a function that reports whether a row is between --from and --to.
+func (x *export) rangeFilter(t *rows.Table, zone *time.Location) (func(rows.Row) bool, error) {
+	from, to, err := x.bounds(zone)
+	column := t.Index(t.Time)
 	return func(row rows.Row) bool {
 		at, known := row[column].(time.Time)
 		if !known { // an order whose order.created event hasn't arrived
@@ -193,5 +202,5 @@ func (x *export) rangeFilter(t *rows.Table, zone *time.Location) (func(rows.Row)
 		}
 		ms := event.UnixMilli(at.UnixMilli())
 		return (from == 0 || ms >= from) && (to == 0 || ms < to)
-	}, nil
+	}, err
 }

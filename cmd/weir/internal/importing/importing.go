@@ -1,4 +1,4 @@
-// Package importing connects `weir import` and `weir imports` to a weir: the one at --server, the one that runs on this
+// Package importing connects the commands of `weir import` to a weir: the one at --server, the one that runs on this
 // machine, or one that it starts on the data folder. Package views/imports does the import itself.
 package importing
 

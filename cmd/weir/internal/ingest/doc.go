@@ -1,6 +1,6 @@
 // Package ingest lets shops and payment providers send events without a Kafka client. It validates each event and
 // writes it to the matching source topic, so the groups process it like any other record. The view server uses it for
-// POST /v1/events and /v1/intake/…, and `weir replay` and `weir mapping try` use its Sources for files.
+// POST /v1/events and /v1/intake/…, and `weir replay` and `weir connect try` use its Sources for files.
 //
 //	ingest.go   handles a request: parses, routes and writes its events, and reports on each
 //	webhook.go  authenticates a provider's webhook and converts it to events

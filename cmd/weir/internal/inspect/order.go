@@ -30,7 +30,9 @@ func Order(ctx context.Context, e *env.Env, id string) ([]byte, error) {
 	if from == "kafka" || from == "auto" && e.IsGiven("kafka.brokers") && !e.IsGiven("inspect.server") {
 		return readOrder(ctx, e, id, path)
 	}
-	return request(ctx, e, http.MethodGet, path, nil, "pass its address with --server, or read from Kafka with --brokers")
+	_, body, err := request(ctx, e, http.MethodGet, path, nil, nil,
+		"pass its address with --server, or read from Kafka with --brokers")
+	return body, err
 }
 
 // readOrder reads an order from the table's topic, and returns the JSON that a view server would give for its path.

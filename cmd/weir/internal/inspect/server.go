@@ -50,16 +50,22 @@ func Get[T any](ctx context.Context, e *env.Env, path string) (T, error) {
 
 // Send is like Get, for any method. It sends the body as JSON, unless it is nil.
 func Send[T any](ctx context.Context, e *env.Env, method, path string, body any) (answer T, err error) {
-	var data []byte
-	if body != nil {
-		if data, err = json.Marshal(body); err != nil {
-			return answer, err
-		}
-	}
-	if data, err = request(ctx, e, method, path, data, "or pass its address with --server"); err != nil {
+	_, data, err := Exchange(ctx, e, method, path, nil, body)
+	if err != nil {
 		return answer, err
 	}
 	return Decode[T](data)
+}
+
+// Exchange is like Send, with headers. It doesn't decode the response, and also returns that of a refusal.
+func Exchange(ctx context.Context, e *env.Env, method, path string, header http.Header, body any,
+) (_ http.Header, data []byte, err error) {
+	if body != nil {
+		if data, err = json.Marshal(body); err != nil {
+			return nil, nil, err
+		}
+	}
+	return request(ctx, e, method, path, header, data, "or pass its address with --server")
 }
 
 // Decode decodes a response of the view server.
@@ -72,13 +78,16 @@ func Decode[T any](data []byte) (answer T, err error) {
 
 // request returns the view server's response. It rewords the errors that are written for weir import, and ends with the
 // advice if the server can't be reached.
-func request(ctx context.Context, e *env.Env, method, path string, body []byte, advice string) ([]byte, error) {
+func request(ctx context.Context, e *env.Env, method, path string, header http.Header, body []byte, advice string,
+) (http.Header, []byte, error) {
 	server, err := Remote(e)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	status, data, err := server.Request(ctx, method, path, body)
+	status, header, data, err := server.Exchange(ctx, method, path, header, body)
 	switch failed, _ := errors.AsType[*url.Error](err); {
+	case status == http.StatusCreated:
+		err = nil
 	case failed != nil && failed.Op == "parse":
 		err = fmt.Errorf("inspect.server: %w (example: http://127.0.0.1:8080)", failed)
 	case failed != nil:
@@ -89,7 +98,7 @@ func request(ctx context.Context, e *env.Env, method, path string, body []byte, 
 		err = fmt.Errorf("%s requires sign-in; create a token with `weir tokens create`, "+
 			"and pass its file with --token-file", server.URL)
 	}
-	return data, err
+	return header, data, err
 }
 
 // healthWithin is the timeout of the health check.

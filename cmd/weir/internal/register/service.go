@@ -111,7 +111,7 @@ func (s *Service) describe(e entry) imports.Record {
 func (s *Service) record(id string) (imports.Record, error) {
 	e, ok := s.store.get(id)
 	if !ok {
-		return imports.Record{}, refuse(http.StatusNotFound, "there is no import %.100q; `weir imports` lists them", id)
+		return imports.Record{}, refuse(http.StatusNotFound, "there is no import %.100q; `weir import list` lists them", id)
 	}
 	return s.describe(e), nil
 }

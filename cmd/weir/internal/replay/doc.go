@@ -1,5 +1,5 @@
 // Package replay reads files of events, and sends them to Kafka for `weir replay`. Backtests, learning, `weir connect`
-// and `weir mapping try` read their files through it too, so that all of them accept the same formats.
+// and `weir connect try` read their files through it too, so that all of them accept the same formats.
 //
 //	files.go     opens files, and merges their events by time
 //	parser.go    assigns each record to a source topic, counts the refused ones, and warns of missing fields

@@ -117,7 +117,7 @@ func (s *Parser) Warnings() (all []string) {
 		all = append(all, s.shown...)
 	}
 	if s.Tables != nil && !s.Tables.IsExact() {
-		all = append(all, "some rows of the tables were refused or are in doubt; weir mapping try shows them")
+		all = append(all, "some rows of the tables were refused or are in doubt; weir connect try shows them")
 	}
 	return append(all, s.fileWarnings()...)
 }

@@ -48,7 +48,7 @@ export function Outlook({ of: outlook, ...answering }: Answering & { of: api.Imp
   )
 }
 
-const UNDO = 'weir imports undo'
+const UNDO = 'weir import undo'
 
 /** The server words the fixes for the command line. Each flag or command that they name has its counterpart here. */
 function WaysOut({ fixes, ...answering }: Answering & { fixes: string }) {
