@@ -20,18 +20,26 @@ func (r *Ranges) Annotate(src query.Metrics, q *query.Query, params url.Values, 
 	if a.Meta.Watermark == nil {
 		return a, nil
 	}
-	watermark := *a.Meta.Watermark
-	b, err := r.Baseline(src, q.Def.Name, params, watermark)
+	b, err := r.Baseline(src, q.Def.Name, params, *a.Meta.Watermark)
 	if err != nil || len(b.series) == 0 {
 		return a, err
 	}
-	out := *a
+	return b.Annotate(a, windowsOf(q, a, now), q.SeriesN > 0), nil
+}
+
+// Annotate is like Ranges.Annotate, for an answer that has a watermark. It takes the windows of the answer's range, and
+// whether the answer has only the largest series.
+func (b *Baseline) Annotate(a *query.Answer, windows []query.Span, hasTop bool) *query.Answer {
+	if len(b.series) == 0 {
+		return a
+	}
+	out, watermark := *a, *a.Meta.Watermark
 	out.Series = slices.Clone(a.Series)
-	blanks := blankPoints(q, a, now)
+	blanks := blankPoints(b.metric, a, windows)
 	for _, e := range b.series {
 		isIt := func(s query.Series) bool { return maps.Equal(s.Labels, e.labels) }
 		// With `top`, a series that is absent may be part of (other).
-		if q.SeriesN == 0 && len(blanks) > 0 && !slices.ContainsFunc(a.Series, isIt) {
+		if !hasTop && len(blanks) > 0 && !slices.ContainsFunc(a.Series, isIt) {
 			whole := span{minuteOf(blanks[0].Start), minuteOf(blanks[len(blanks)-1].End)}
 			if len(b.series) == 1 || e.usual(whole) >= 0.5 {
 				out.Series = append(out.Series, query.Series{Labels: e.labels, Exponent: e.exponent})
@@ -42,12 +50,12 @@ func (r *Ranges) Annotate(src query.Metrics, q *query.Query, params url.Values, 
 		out.Series, blanks = out.Series[:len(a.Series)], nil
 	}
 	for i, s := range out.Series {
-		if e := b.byLabels[labelsKey(s.Labels)]; e != nil && (q.SeriesN == 0 || !isOther(s)) {
-			out.Series[i].Points = e.annotate(s.Points, blanks, q.Window == query.WindowAll, watermark)
+		if e := b.byLabels[labelsKey(s.Labels)]; e != nil && (!hasTop || !isOther(s)) {
+			out.Series[i].Points = e.annotate(s.Points, blanks, a.Window == query.WindowAll, watermark)
 		}
 	}
 	out.Series = slices.DeleteFunc(out.Series, func(s query.Series) bool { return len(s.Points) == 0 })
-	return &out, nil
+	return &out
 }
 
 func isOther(s query.Series) bool {
@@ -82,9 +90,9 @@ func (e *expectation) annotate(points, blanks []query.Point, merged bool, waterm
 	return out
 }
 
-// blankPoints returns a point without events for each window of the query's range. It returns none if the range has no
-// start, or too many windows. A range without an end reaches to the watermark.
-func blankPoints(q *query.Query, a *query.Answer, now time.Time) []query.Point {
+// windowsOf returns the windows of the query's range. It returns none if the range has no start, or too many windows.
+// A range without an end reaches to the watermark.
+func windowsOf(q *query.Query, a *query.Answer, now time.Time) []query.Span {
 	watermark := event.UnixMilli(a.Meta.Watermark.UnixMilli())
 	plan, _ := q.Plan(query.Progress{Watermark: watermark}, now) // the query has run, so its range is valid
 	if plan.To > watermark.Add(100*365*24*time.Hour) {
@@ -110,16 +118,23 @@ func blankPoints(q *query.Query, a *query.Answer, now time.Time) []query.Point {
 			}
 		}
 	}
+	return spans
+}
+
+// blankPoints returns a point without events for each window.
+func blankPoints(m *metric.Metric, a *query.Answer, spans []query.Span) []query.Point {
+	watermark := event.UnixMilli(a.Meta.Watermark.UnixMilli())
 	zone, err := time.LoadLocation(a.Zone)
 	if err != nil {
 		zone = time.UTC
 	}
 	var out []query.Point
 	for _, s := range spans {
-		p := query.Point{Start: s.From.Time().In(zone), End: s.To.Time().In(zone), Final: s.To.Add(q.Def.Grace) <= watermark}
+		p := query.Point{Start: s.From.Time().In(zone), End: s.To.Time().In(zone),
+			Final: s.To.Add(m.Grace) <= watermark}
 		switch {
-		case s.From > watermark || !adds(q.Def):
-		case q.Def.Kind == metric.Sum:
+		case s.From > watermark || !adds(m):
+		case m.Kind == metric.Sum:
 			p.Value = "0"
 		default:
 			p.Value = int64(0)

@@ -19,7 +19,9 @@ const maxCachedSeries = 600
 type Ranges struct {
 	catalogue *query.Catalogue
 
-	mu       sync.Mutex // held while learning, so that at most one core is spent on it
+	learning sync.Mutex // held while learning from the metrics, so that at most one core is spent on it
+
+	mu       sync.Mutex
 	excluded []span
 	cached   []*Baseline // the most recently used is last
 }
@@ -50,7 +52,28 @@ func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at 
 	if err != nil {
 		return nil, err
 	}
-	past := h.available(q.Def)
+	return r.baseline(h, q.Def, q.Key(), h.available(q.Def), src.Progress())
+}
+
+// History is the past of a figure that the metrics table can't answer.
+type History struct {
+	Def      *metric.Metric
+	Key      string    // identifies the question
+	Since    time.Time // from when the history is complete
+	Progress query.Progress
+	// Read answers the question for the parameters window, from and to. A ParamError means that it is too large.
+	Read func(url.Values) (*query.Answer, error)
+}
+
+// BaselineOf is like Baseline, for any history.
+func (r *Ranges) BaselineOf(of History, at time.Time) (*Baseline, error) {
+	today := minuteOf(at).floor(day)
+	past := span{max(today-history, minuteOf(of.Since).ceil(hour), hour), today}
+	return r.baseline(historyQuery{params: url.Values{}, read: of.Read}, of.Def, "history "+of.Key, past, of.Progress)
+}
+
+func (r *Ranges) baseline(h historyQuery, def *metric.Metric, key string, past span, p query.Progress) (*Baseline,
+	error) {
 	if past.length() < learning {
 		return &Baseline{}, nil
 	}
@@ -61,7 +84,7 @@ func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at 
 	} else if err != nil {
 		return nil, err
 	}
-	b := &Baseline{key: q.Key(), metric: q.Def, day: past.to, shop: r.catalogue.CurrentShop()}
+	b := &Baseline{key: key, metric: def, day: past.to, shop: r.catalogue.CurrentShop()}
 	for _, s := range overall.Series {
 		b.events += float64(s.Points[0].Count)
 	}
@@ -69,18 +92,27 @@ func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at 
 		b.key += overall.Converted.Currency
 	}
 
-	gap := importGap(src.Progress())
+	gap := importGap(p)
 	b.gap = fmt.Sprint(gap)
 
+	if h.read == nil { // another history may hang, and must not hold up the checks for incidents
+		r.learning.Lock()
+		defer r.learning.Unlock()
+	}
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	excluded := slices.Concat(r.excluded, gap)
-	if i := slices.IndexFunc(r.cached, b.canUse); i >= 0 {
-		b = r.cached[i]
-	} else if err := b.learn(h, newCalendar(*b.shop, past.to, excluded), past, overall.Series); err != nil {
+	excluded, cached := r.excluded, slices.Clone(r.cached)
+	r.mu.Unlock()
+	if i := slices.IndexFunc(cached, b.canUse); i >= 0 {
+		b = cached[i]
+	} else if err := b.learn(h, newCalendar(*b.shop, past.to, slices.Concat(excluded, gap)), past,
+		overall.Series); err != nil {
 		return nil, err
 	}
-	r.remember(b)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.Equal(excluded, r.excluded) {
+		r.remember(b)
+	}
 	return b, nil
 }
 
@@ -103,6 +135,7 @@ type historyQuery struct {
 	name      string
 	params    url.Values
 	now       time.Time
+	read      func(url.Values) (*query.Answer, error) // if set, it answers instead of src
 }
 
 // available returns the part of the history for which a metric has complete hourly rows.
@@ -133,6 +166,9 @@ func (h historyQuery) run(window string, s span) (*query.Answer, error) {
 	params.Set("window", window)
 	params.Set("from", s.from.time().Format(time.RFC3339))
 	params.Set("to", s.to.time().Format(time.RFC3339))
+	if h.read != nil {
+		return h.read(params)
+	}
 	q, err := h.catalogue.Parse(h.name, params)
 	if err != nil {
 		return nil, err

@@ -142,21 +142,14 @@ func (s *Routes) MayAsk(ctx context.Context, schema *facts.Schema, q *facts.Quer
 		}
 	}
 	for _, c := range conditions {
-		if isPersonal(schema, c.Field) && !revealCondition(personal.From(ctx), c) {
+		if figures.IsPersonal(schema, c.Field) && !revealCondition(personal.From(ctx), c) {
 			shown = append(shown, c.Field)
 		}
 	}
-	if i := slices.IndexFunc(shown, func(field string) bool { return isPersonal(schema, field) }); i >= 0 {
+	if i := slices.IndexFunc(shown, func(field string) bool { return figures.IsPersonal(schema, field) }); i >= 0 {
 		return huma.Error403Forbidden(shown[i] + " is personal data: " + s.NeedsPersonalData(ctx).Error())
 	}
 	return nil
-}
-
-func isPersonal(schema *facts.Schema, field string) bool {
-	return slices.ContainsFunc(facts.Tables[:], func(t facts.Table) bool {
-		i := schema.Index(t, field)
-		return i >= 0 && schema.Columns[t][i].Personal
-	})
 }
 
 // revealCondition replaces the masks among a condition's values. It returns false unless the condition only tests for

@@ -71,6 +71,8 @@ type FigureInfo struct {
 	Live        bool        `json:"live" doc:"it is also a streaming metric"`
 	Listed      bool        `json:"listed" doc:"offer it on its own; the others are replaced, or are details of another figure"`
 	ReplacedBy  string      `json:"replaced_by,omitempty" doc:"if it is kept for compatibility, the figure to offer instead"`
+	Stock       bool        `json:"stock,omitempty" doc:"it is a backlog, which only has a present value: ask without from"`
+	Normal      bool        `json:"normal,omitempty" doc:"it can have a normal range, unless a field that changes later filters it"`
 }
 
 type factCatalogueOutput struct{ Body FactCatalogue }
@@ -99,6 +101,7 @@ func (s *Routes) listFacts(ctx context.Context, in *route.Freshness) (*factCatal
 	for _, f := range figures.All(set) {
 		out.Figures = append(out.Figures, FigureInfo{Name: f.Name, Description: f.Help, Kind: f.Kind, Unit: f.Unit,
 			Table: f.Over[0].Table.String(), Fields: f.Fields(schema), Live: set.Lookup(f.Name) != nil,
+			Stock: f.IsStock, Normal: f.Kind != metric.Top && f.LaterField(set, nil) == "",
 			Title: figures.Title(f.Name), Listed: figures.IsListed(set, f.Name), ReplacedBy: figures.ReplacedBy(set, f.Name)})
 	}
 	return &factCatalogueOutput{out}, nil

@@ -35,6 +35,9 @@ func (s *Routes) queryFigure(ctx context.Context, in *metricInput) (*metricOutpu
 	if err != nil {
 		return nil, s.Problem(err)
 	}
+	if req.Annotate != nil && answer.Source == figures.Facts {
+		answer = sources.WithNormal(ctx, s.Ranges, req, answer)
+	}
 	return &metricOutput{answer}, in.CheckComplete(answer.Meta.Partial)
 }
 
@@ -121,8 +124,7 @@ func (s *Routes) proposeMetric(ctx context.Context, in *liveInput) (*liveOutput,
 	schema := facts.NewSchema()
 	for _, t := range figure.Where(where).Terms() { // the YAML would spell out these values
 		if route.Hides(ctx) && slices.ContainsFunc(t.Where, func(c facts.Condition) bool {
-			return isPersonal(schema,
-				c.Field)
+			return figures.IsPersonal(schema, c.Field)
 		}) {
 			return nil, s.NeedsPersonalData(ctx)
 		}

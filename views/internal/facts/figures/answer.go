@@ -35,6 +35,10 @@ type Sources struct {
 	// AwaitsOrders is set while imported events wait for orders that the files didn't have.
 	AwaitsOrders bool
 	Unchecked    Unchecked
+
+	// Open also sets these. Orders is the progress of the orders table, and MayAsk checks the role for each Timeline.
+	Orders query.Progress
+	MayAsk func(*facts.Schema, *facts.Query) error
 }
 
 // Request asks for a figure.
@@ -42,8 +46,8 @@ type Request struct {
 	Name, Source string
 	Params       url.Values        // as for query.Catalogue.Parse
 	Where        []facts.Condition // the parameter where, parsed
-	// Annotate, if set, adds normal ranges to the stream's answer. The facts have none, so Auto then accepts
-	// that the stream rounds the range.
+	// Annotate, if set, adds normal ranges to the stream's answer. Those are cheaper than the facts', so Auto then
+	// accepts that the stream rounds the range.
 	Annotate func(*query.Query, url.Values, *query.Answer) (*query.Answer, error)
 }
 

@@ -76,8 +76,13 @@ var builtIn = []Figure{
 	rate("dispute_rate", "Disputes opened as a share of the payments captured in the same period.",
 		events("payment.disputed"), events(capture)),
 
-	count("unshipped_orders", "Paid orders that are waiting to be shipped.", unshipped),
-	money("unshipped_value", "Value of what paid orders are still waiting for.", "unshipped_value", unshipped),
+	stock(count("unshipped_orders", "Paid orders that are waiting to be shipped.", unshipped)),
+	stock(money("unshipped_value", "Value of what paid orders are still waiting for.", "unshipped_value", unshipped)),
+}
+
+func stock(f Figure) Figure {
+	f.IsStock = true
+	return f
 }
 
 func orders(where ...facts.Condition) []Term { return term(facts.Orders, facts.Count, "", where...) }

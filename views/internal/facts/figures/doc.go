@@ -19,5 +19,8 @@
 //	period.go     ranges, and the earlier periods that they compare with
 //	imports.go    where the data of a shop with imported files ends
 //	compare.go    pairs the points of two periods
+//	timeline.go   answers for monitors and PromQL
+//	definition.go figures as metrics, for code that expects one
+//	normal.go     normal ranges from the facts
 //	live.go       from a question to the definition of a streaming metric
 package figures

@@ -19,6 +19,8 @@ type Figure struct {
 	Unit        string
 	Of          string // the field whose values a top list ranks
 	Over, Under []Term
+	// IsStock is set for a backlog. Its orders of any date matter, and the facts only know it as it is now.
+	IsStock bool
 
 	perItem *Figure // if set, it answers the questions about products
 }

@@ -101,9 +101,11 @@ func date(at int64, zone *time.Location) string {
 
 // covers reports whether the snapshot has all orders from the given time on.
 func (r *Reader) covers(from int64) bool {
-	extent := r.Source.Extent()
-	return !extent.Partial && from >= max(extent.KeptSince, r.RebuiltAt)
+	return !r.Source.Extent().Partial && from >= r.completeSince()
 }
+
+// completeSince returns the time before which orders may have been deleted or lost, or 0.
+func (r *Reader) completeSince() int64 { return max(r.Source.Extent().KeptSince, r.RebuiltAt) }
 
 // Parts returns a query's aggregates, and all its conditions, including those of the aggregates.
 func Parts(q facts.Query) (aggregates []facts.Aggregate, conditions []facts.Condition) {

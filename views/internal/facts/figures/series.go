@@ -23,6 +23,7 @@ type reading struct {
 	query     facts.Query // what all terms share; By has the series' labels
 	series    map[string]*series
 	converted *query.Converted
+	unlimited bool // it may have more than query.MaxPoints
 }
 
 type series struct {
@@ -41,6 +42,15 @@ func keyOf(labels map[string]string) string {
 
 // readFacts answers the question for one period from the facts.
 func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*query.Answer, error) {
+	r, err := q.count(ctx, reader, part)
+	if err != nil {
+		return nil, err
+	}
+	return r.answer()
+}
+
+// count runs the question's queries for one period, and returns their tallies.
+func (q *question) count(ctx context.Context, reader *Reader, part part) (*reading, error) {
 	r := &reading{question: q, reader: reader, figure: q.figure.Where(q.Where), series: map[string]*series{},
 		query: facts.Query{Period: part.period, Zone: q.zone, Window: part.window, By: q.by}}
 	if q.figure.HasMoney(reader.Source.Schema()) {
@@ -66,10 +76,7 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 	if err == nil {
 		err = r.markUnknown(ctx, part.prefer)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return r.answer()
+	return r, err
 }
 
 // HasMoney reports whether the figure adds up money, and so depends on the currency.
@@ -208,7 +215,7 @@ func (r *reading) answer() (*query.Answer, error) {
 	byStart, points := func(a, b facts.Period) int { return cmp.Compare(a.From, b.From) }, 0
 	for _, key := range slices.Sorted(maps.Keys(r.series)) {
 		s := r.series[key]
-		if points += len(s.points); points > query.MaxPoints {
+		if points += len(s.points); points > query.MaxPoints && !r.unlimited {
 			return nil, errTooManyPoints
 		}
 		out := query.Series{Labels: s.labels}

@@ -5,6 +5,7 @@
 //	engine.go     Engine, its limits, and the loop over passes
 //	parse.go      the syntax of conditions and values
 //	plan.go       checks a query and binds it to columns
+//	check.go      checks conditions without a source
 //	frame.go      the block being read, with its stored and computed columns
 //	fields.go     the fields that a query can name
 //	literal.go    numbers and times as text
