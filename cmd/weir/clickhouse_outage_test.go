@@ -15,7 +15,8 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 	t.Parallel()
 	_, broker := cluster(t)
 	config := installation(broker, "shop-") + fmt.Sprintf("clickhouse: {url: %q}\nrules: {file: %q}\n"+
-		"watermark: {idle: 1s}\n", clickhouse.URL+"/shop", writeFile(t, "rules.yaml", caseRules))
+		"watermark: {idle: 1s}\nmonitors: {interval: 1s}\n", clickhouse.URL+"/shop",
+		writeFile(t, "rules.yaml", caseRules))
 	file := writeFile(t, "weir.yaml", config)
 	if r := weir(t, invocation{args: []string{"topics", "--ensure", "--config", file}}); r.code != 0 {
 		t.Fatal(r.err)
@@ -75,6 +76,7 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 		isRefused(http.MethodGet, "/v1/"+path, "")
 	}
 	isRefused(http.MethodPost, "/v1/lists/block/entries", `{"kind":"email","values":["ann@example.com"],"author":"x"}`)
+	isRefused(http.MethodGet, promQuery("shop_net_sales"), "")
 	server.awaitAnswer("", "/v1/search?q=o-a", `"id":"o-a".*"partial":true`)
 
 	clickhouse.SetAway(false)
@@ -93,6 +95,7 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 	if got := server.decideCases("/"+recovers()+"/decisions", "", confirm, http.StatusOK); got.Alerts != orders {
 		t.Errorf("the decision covers %d of the card's %d alerts", got.Alerts, orders)
 	}
+	server.watchesFigures("")
 	if log := server.log.String(); strings.Contains(log, "yielding") || strings.Contains(log, "task failed") {
 		t.Errorf("the server gave up the lead, or a task failed:\n%s", log)
 	}

@@ -258,6 +258,7 @@ func TestDashboardsAskForWhatThereIs(t *testing.T) {
 		}
 		return ""
 	})
+	up.awaitAnswer("", "/v1/facts", `"partial":false,"dispute_limits"`)
 	shop := shopOf(t, up)
 	engine := engineOf(t, up)
 	shown := map[string]int{} // series, by panel or variable

@@ -18,7 +18,7 @@ func TestQuestionsThroughTheBinary(t *testing.T) {
 	longForm(t)
 	t.Parallel()
 	admin, viewer := tokenOfRole(access.Admin), tokenOfRole(access.Viewer)
-	up := startUp(t, "watermark: {idle: 1s}\naccess: {sign_in: true, tokens_file: "+
+	up := startUp(t, "watermark: {idle: 1s}\nmonitors: {interval: 1s}\naccess: {sign_in: true, tokens_file: "+
 		secretFile(t, "ann admin "+admin, "vic viewer "+viewer)+"}", "--partitions", "1")
 	up.sell(admin, "o-1", "c-ann", "web", "Mug", "10.50")
 	up.sell(admin, "o-2", "c-ann", "app", "Mug", "10.50")
@@ -39,6 +39,8 @@ func TestQuestionsThroughTheBinary(t *testing.T) {
 	up.sell(admin, "o-4", "c-bob", "web", "Mug", "10.50") // a cached result doesn't hide it
 	up.awaitAnswer(viewer, "/v1/facts/orders?where=paid:true", `"count":4`)
 	up.awaitAnswer(viewer, "/v1/metrics/top_products?window=all", `"name":"Mug","count":3,"error":0`)
+	up.watchesFigures(admin)
+	up.masksPromQL(admin, viewer)
 }
 
 // sell sends a paid order with one item.

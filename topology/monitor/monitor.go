@@ -44,11 +44,11 @@ type Monitor struct {
 	ID       string   `yaml:"id" json:"id"`
 	Title    string   `yaml:"title" json:"title"`
 	Metric   string   `yaml:"metric" json:"metric"`
-	Where    []string `yaml:"where" json:"where" doc:"filters as label:value, as in metric queries"`
+	Where    []string `yaml:"where" json:"where" doc:"filters such as country:DE or total>=100, as in questions"`
 	Quantile float64  `yaml:"quantile" json:"quantile,omitempty" doc:"for a quantiles metric: the one to watch"`
 	When     string   `yaml:"when" json:"when" doc:"below_normal, above_normal, below or above"`
 	Limit    string   `yaml:"limit" json:"limit,omitempty" doc:"as written: 10, 90%, 2h, or money in major units"`
-	For      string   `yaml:"for" json:"for" doc:"the period over which the metric is measured" example:"15m"`
+	For      string   `yaml:"for" json:"for" doc:"the measured period, or the age of a backlog's orders" example:"15m"`
 	MinCount int64    `yaml:"min_count" json:"min_count,omitempty" doc:"ratios and quantiles need this many events"`
 	Severity string   `yaml:"severity" json:"severity"`
 
@@ -108,7 +108,7 @@ func (m *Monitor) Check(def *metric.Metric) error {
 	require(m.Limit == "" || m.When != BelowNormal && m.When != AboveNormal, "limit",
 		"%s has no limit; remove it, or use below or above", m.When)
 	if def == nil {
-		require(false, "metric", "there is no metric %q; see `weir metrics list`", m.Metric)
+		require(false, "metric", "there is no metric %q; `weir query` lists all figures", m.Metric)
 		return errors.Join(errs...)
 	}
 	require(def.Kind != metric.Top, "metric", "%s is a top list, which has no single value", def.Name)

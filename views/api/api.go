@@ -14,6 +14,7 @@ import (
 	"weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
+	"weir/views/internal/questions"
 	"weir/views/labels"
 	"weir/views/learning"
 	"weir/views/ledger"
@@ -118,6 +119,8 @@ type Deps struct {
 	Settings    SettingsBook // nil: none can be changed here
 	Connections Connections  // nil without Settings
 	Invitation  *Invitation  // nil: there is no link for the first admin
+
+	figures *questions.Routes // set by Features
 }
 
 // New builds the handler of the whole view server. It runs no tasks.

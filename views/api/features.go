@@ -56,6 +56,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 		links = index.Links
 	}
 	figures := d.questions(s)
+	d.figures = figures
 	cases := &queue.Routes{Server: s, Cases: d.Cases, Alerts: d.Alerts}
 	known := &entities.Routes{Server: s, Entities: d.Entities, Alerts: d.Alerts, Links: links, ProductName: d.nameOf,
 		OrderList: d.OrderList}
@@ -90,7 +91,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 		d.orders(s, figures),
 		&definitions.Routes{Server: s, Book: d.Book},
 		&panels.Routes{Server: s, PanelBook: d.PanelBook},
-		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges,
+		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,
 			NotifiesIncidents: d.notifiesIncidents},
 		&incidents.Routes{Server: s, Incidents: d.Incidents},
 
@@ -126,6 +127,11 @@ type linkIndexer interface {
 func (d *Deps) questions(s *route.Server) *questions.Routes {
 	return &questions.Routes{Server: s, Ranges: d.Ranges, Facts: d.Facts, DisputeLimits: d.DisputeLimits,
 		ArchivedBefore: d.ArchivedBefore, WaitingEvents: d.WaitingEvents, Unchecked: d.unchecked, Demo: d.Demo}
+}
+
+// OpenFigures lets monitors and PromQL ask what the routes of questions answer. It works once Features has been called.
+func (d *Deps) OpenFigures(ctx context.Context) (figures.Sources, func()) {
+	return d.figures.OpenFigures(ctx)
 }
 
 // unchecked returns the periods of the imports that are marked as unchecked, if the register can tell.

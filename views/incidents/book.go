@@ -22,6 +22,22 @@ const (
 	verdictKey  = "verdict"
 )
 
+// An older publisher takes a monitor on the facts for broken, and would resolve its incident. Such incidents have their
+// own ids and keys, which older versions ignore.
+const factsID, factsKey = "f-", "facts-"
+
+func keyOfIncident(id string) string {
+	if strings.HasPrefix(id, factsID) {
+		return factsKey + incidentKey + id
+	}
+	return incidentKey + id
+}
+
+// incidentOfKey returns the id in an incident's key, or false for any other key.
+func incidentOfKey(key string) (string, bool) {
+	return strings.CutPrefix(strings.TrimPrefix(key, factsKey), incidentKey)
+}
+
 // record is an incident as it is stored. Its decision and marks are added when it is read.
 type record struct {
 	Incident Incident         `json:"incident"`
@@ -75,7 +91,7 @@ func (b *book) reset() {
 func (b *book) apply(key string, value []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if id, ok := strings.CutPrefix(key, incidentKey); ok {
+	if id, ok := incidentOfKey(key); ok {
 		return store(b.records, id, value)
 	}
 	if id, ok := strings.CutPrefix(key, decisionKey); ok {
@@ -179,7 +195,7 @@ func MarkOf(key string, value []byte) (id string, m *Mark) {
 // Announced decodes a record of the topic of incidents for receivers that mirror its state. It reports whether they
 // were notified that the incident is open. The incident is nil if they were never notified of this record.
 func Announced(key string, value []byte) (in *Incident, firing bool, err error) {
-	if !strings.HasPrefix(key, incidentKey) || value == nil {
+	if _, ok := incidentOfKey(key); !ok || value == nil {
 		return nil, false, nil
 	}
 	var r record

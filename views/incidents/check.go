@@ -118,8 +118,11 @@ type change struct {
 
 // changesSince returns the records that turn an earlier snapshot into c.
 func (c *contents) changesSince(before *contents) ([]change, error) {
-	changes := slices.Concat(deleted(incidentKey, before.records, c.records),
-		deleted(decisionKey, before.decisions, c.decisions), deleted(markKey, before.marks, c.marks))
+	changes := slices.Concat(deleted(decisionKey, before.decisions, c.decisions),
+		deleted(markKey, before.marks, c.marks))
+	for _, gone := range deleted("", before.records, c.records) {
+		changes = append(changes, change{key: keyOfIncident(gone.key)})
+	}
 	var errs []error
 	compare := func(key string, was, is any) {
 		old, _ := json.Marshal(was) // it was decoded from JSON
@@ -130,7 +133,7 @@ func (c *contents) changesSince(before *contents) ([]change, error) {
 	}
 	for id, r := range c.records {
 		if r != before.records[id] {
-			compare(incidentKey+id, before.records[id], r)
+			compare(keyOfIncident(id), before.records[id], r)
 		}
 	}
 	compare(verdictKey, before.verdict, c.verdict)

@@ -31,7 +31,7 @@ func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (
 	}
 	keys, err := election.Copy(ctx, kafka, from.Name, to, verdictKey)
 	for _, key := range keys {
-		if strings.HasPrefix(key, incidentKey) {
+		if _, ok := incidentOfKey(key); ok {
 			incidents++
 		} else if strings.HasPrefix(key, markKey) {
 			marks++

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -17,7 +18,8 @@ import (
 // Monitor is one of the user's monitors, ready to be evaluated.
 type Monitor struct {
 	ID, Title, Severity, Metric string
-	Where                       []string // label:value, as in metric queries; never personal data
+	Where                       []string // conditions as in questions, such as country:DE; never personal data
+	UsesFacts                   bool     // versions that only monitor streaming metrics take it for broken
 	// Evaluate reads the metric at an event time. Its last argument is set if the monitor has an open incident.
 	Evaluate func(src query.Metrics, at time.Time, open bool) (Reading, error)
 }
@@ -29,6 +31,8 @@ type Reading struct {
 	Since        time.Time // when the condition began to hold
 	Value, Limit float64   // Limit is the normal value if the monitor has no fixed limit
 	Summary      string    // both, in a sentence
+	// Orders has parameters that replace those of the incident's link to its orders. An empty value removes one.
+	Orders string
 }
 
 // evaluateMonitors opens, updates and resolves the monitors' incidents. A silent shop is one incident, so it opens no
@@ -67,7 +71,8 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 	}
 	for _, r := range unresolved {
 		in, end := r.Incident, slices.MaxFunc([]time.Time{at, r.Incident.OpenedAt}, time.Time.Compare)
-		if in.EndedAt = &end; in.Orders != "" {
+		link, _ := url.ParseQuery(in.Orders)
+		if in.EndedAt = &end; in.Orders != "" && !link.Has("to") {
 			in.Orders += "&" + url.Values{"to": {timeParam(end.Truncate(time.Minute))}}.Encode()
 		}
 		c.put(in, nil, now)
@@ -77,7 +82,11 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 
 // incident returns the incident of a monitor that is firing. It continues the old one, if there is one.
 func (m *Monitor) incident(r *Reading, old *record, at time.Time) Incident {
-	in := Incident{ID: newID("i-", m.ID, at.UnixMilli()), Kind: kindLimit, Severity: m.Severity, Monitor: m.ID,
+	prefix := "i-"
+	if m.UsesFacts {
+		prefix = factsID
+	}
+	in := Incident{ID: newID(prefix, m.ID, at.UnixMilli()), Kind: kindLimit, Severity: m.Severity, Monitor: m.ID,
 		Title: cmp.Or(m.Title, m.ID), Summary: r.Summary, Metric: m.Metric, Labels: map[string]string{},
 		Since: cmp.Or(r.Since, at).UTC(), OpenedAt: at, Actual: IncidentActual{Value: r.Value},
 		Normal: IncidentNormal{Value: r.Limit}, Works: []IncidentSlice{}, Also: []string{}, Errors: []IncidentError{}}
@@ -85,12 +94,18 @@ func (m *Monitor) incident(r *Reading, old *record, at time.Time) Incident {
 		was := &old.Incident
 		in.ID, in.Severity, in.Since, in.OpenedAt = was.ID, was.Severity, was.Since, was.OpenedAt
 	}
-	in.Orders = ordersQuery(m.Metric, &in, m.Where)
+	link, _ := url.ParseQuery(ordersQuery(m.Metric, &in, m.Where))
+	replaced, _ := url.ParseQuery(r.Orders)
+	maps.Copy(link, replaced)
+	maps.DeleteFunc(link, func(name string, _ []string) bool { return link.Get(name) == "" })
+	in.Orders = link.Encode()
 	values := url.Values{}
 	for _, filter := range m.Where {
-		label, escaped, _ := strings.Cut(filter, ":")
-		value, _ := url.PathUnescape(escaped) // the monitor has been checked
-		values.Add(label, value)
+		// Other comparisons than equality name no slice.
+		if label, escaped, ok := strings.Cut(filter, ":"); ok && !strings.ContainsAny(label, "!<>~") {
+			value, _ := url.PathUnescape(escaped) // the monitor has been checked
+			values.Add(strings.TrimSpace(label), value)
+		}
 	}
 	for label, allowed := range values {
 		if len(allowed) == 1 {

@@ -78,3 +78,40 @@ func TestAMonitorOfPaymentsCountsTheFailuresAndTheirErrors(t *testing.T) {
 		t.Errorf("got %+v and %v", in.Actual, in.Errors)
 	}
 }
+
+func TestOlderPublishersDoNotSeeTheIncidentOfAMonitorOnTheFacts(t *testing.T) {
+	s, stored := newShop(query.Shop{}), newBook()
+	reading := s.watch("Backlog", "total>=100", "country!:FR", "channel:app")
+	*reading = Reading{Known: true, Firing: true, Orders: "source=facts&from=&to=T"}
+	all := s.Monitors()
+	all[0].UsesFacts, s.Monitors = true, func() []Monitor { return all }
+	save := func() (announced int) {
+		t.Helper()
+		changes, err := s.changesSince(stored.snapshot())
+		for _, c := range changes {
+			if err != nil || strings.HasPrefix(c.key, incidentKey) || stored.apply(c.key, c.value) != nil {
+				t.Fatalf("%s: %v", c.key, err)
+			}
+			if in, _, _ := Announced(c.key, c.value); in != nil {
+				announced++
+			}
+		}
+		return announced
+	}
+	if got := s.step(t, moment{noon, true}); got != "opened" || save() != 1 {
+		t.Fatalf("got %q, and stored %v", got, stored.records)
+	}
+	reading.Firing = false
+	if got := s.step(t, moment{noon.Add(time.Minute), true}); got != "resolved" || save() != 1 {
+		t.Fatalf("got %q, and stored %v", got, stored.records)
+	}
+	in := stored.records[newID(factsID, "few", noon.UnixMilli())].Incident
+	const link = "metric=orders&source=facts&to=T&where=total%3E%3D100&where=country%21%3AFR&where=channel%3Aapp"
+	if in.Orders != link || len(in.Labels) != 1 || in.Labels["channel"] != "app" {
+		t.Errorf("got labels %v and orders %s", in.Labels, in.Orders)
+	}
+	s.prune(noon.Add(2 * keepFor))
+	if save(); len(stored.records) > 0 {
+		t.Errorf("still stored: %v", stored.records)
+	}
+}

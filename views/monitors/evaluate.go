@@ -1,6 +1,9 @@
 package monitors
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -13,6 +16,8 @@ import (
 	"weir/topology/metric"
 	"weir/topology/monitor"
 	"weir/views/incidents"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
 	"weir/views/normal"
 	"weir/views/query"
 )
@@ -20,7 +25,8 @@ import (
 const (
 	// calm is how long the condition must be false before a monitor stops firing, so that it doesn't flap.
 	calm = 15 * time.Minute
-	week = 7 * 24 * time.Hour
+	day  = 24 * time.Hour
+	week = 7 * day
 )
 
 // Source is what monitors are evaluated on.
@@ -28,6 +34,7 @@ type Source struct {
 	Catalogue *query.Catalogue
 	Metrics   query.Metrics
 	Ranges    *normal.Ranges
+	Figures   figures.Open // nil if there are no facts
 }
 
 // result is the outcome of testing a monitor on one period. Its values are in the metric's unit, so money is in minor
@@ -45,29 +52,56 @@ type result struct {
 }
 
 // Evaluate tests a monitor on the period that ends at the watermark at. If the monitor is already firing, it keeps
-// firing until its condition has been false for 15 minutes. In its quiet hours, the reading isn't known. An error
-// means that the monitor can't be evaluated, for example because its metric was removed.
+// firing until its condition has been false for 15 minutes. The reading isn't known in its quiet hours, or while data
+// is missing. An error means that the monitor can't be evaluated, for example because its metric was removed.
 func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (incidents.Reading, error) {
-	t, err := newTest(&m, src, at)
-	if err != nil {
+	return evaluate(context.Background(), m, src, at, firing)
+}
+
+func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, firing bool) (incidents.Reading,
+	error) {
+	ctx, cancel := context.WithTimeout(ctx, evaluateWithin)
+	defer cancel()
+	t := &test{Source: src, ctx: ctx, m: &m, now: at, isFiring: firing}
+	defer t.close()
+	var r result
+	err := t.prepare()
+	switch {
+	case errors.Is(err, figures.ErrBehind):
+		return incidents.Reading{}, nil
+	case err != nil:
+	case !t.isStock():
+		r, err = t.runLatest()
+	case !t.isQuiet(at, 0):
+		r, err = t.runStock()
+	}
+	if err != nil || !r.Known {
 		return incidents.Reading{}, err
 	}
+	return t.reading(r), nil
+}
+
+// runLatest tests the newest period and, if the monitor is firing, those of the 15 minutes before.
+func (t *test) runLatest() (result, error) {
+	m, at, firing := t.m, t.now, t.isFiring
 	step := m.StepOf(t.def)
 	if t.wait > predictable { // the minutes may have expired by then
 		step = max(step, time.Hour)
 	}
 	end, length := at.Add(-t.wait).Truncate(step), roundUp(m.Period(), step)
 	if t.isQuiet(at, length) {
-		return incidents.Reading{}, nil
+		return result{}, nil
 	}
-	t.isFiring = firing
 	r, err := t.run(end, length)
 	if err != nil || !r.Known {
-		return incidents.Reading{}, err
+		return r, err
 	}
 	if r.Firing && !firing && m.IsBelow() && t.isCount() { // the time before the shop's first event isn't a drop
 		r.Firing, err = t.hasEvents(r.Since.Add(-week).Truncate(time.Hour), r.Since)
 		r.Known = r.Firing
+	}
+	if firing && !r.Firing && step < calm && t.figure != nil && t.figure.Adds() {
+		err = t.prefetch(r.Since.Add(-calm), end, step)
 	}
 	for back := step; firing && !r.Firing && err == nil && back < calm; back += step {
 		if t.isQuiet(at.Add(-back), length) {
@@ -78,15 +112,15 @@ func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (inciden
 			r = earlier // the incident keeps the figures that met the condition
 		}
 	}
-	r.Summary = t.summary(r)
-	return r.Reading, err
+	return r, err
 }
 
 // test is a monitor that is ready to be run on any period.
 type test struct {
 	Source
+	subject
+	ctx      context.Context
 	m        *monitor.Monitor
-	def      *metric.Metric
 	now      time.Time
 	params   url.Values
 	currency string           // empty unless the metric involves money
@@ -97,38 +131,60 @@ type test struct {
 
 	toStage, toAnswer delays        // see pending.go
 	wait              time.Duration // after a period, until it can be tested
+
+	sources    figures.Sources // see facts.go
+	release    func()
+	prefetched figures.Timeline
 }
 
-func newTest(m *monitor.Monitor, src Source, now time.Time) (*test, error) {
-	t := &test{Source: src, m: m, def: src.Catalogue.Get(m.Metric), now: now, params: paramsOf(m)}
-	err := Check(src.Catalogue, m)
-	if err != nil || t.def == nil {
-		return nil, err
+// prepare checks the monitor, and reads what all its tests need. Call close afterwards, even if it fails.
+func (t *test) prepare() (err error) {
+	m := t.m
+	if t.subject, err = check(t.Catalogue, m); err != nil {
+		return err
 	}
-	q, err := src.Catalogue.Parse(m.Metric, t.params)
-	if err != nil {
-		return nil, err
-	}
-	if slices.Contains(q.By, "currency") {
-		if t.currency = labelsOf(m)["currency"]; t.currency == "" {
-			x, err := src.Catalogue.Exchange(src.Metrics, now)
-			if err != nil {
-				return nil, err
-			}
-			t.currency = x.Base
+	if t.params = paramsOf(m); t.figure != nil {
+		if err := t.openFacts(); err != nil {
+			return err
 		}
 	}
-	if err := t.learnDelays(); err != nil {
-		return nil, err
+	if err := cmp.Or(t.findCurrency(), t.learnDelays()); err != nil {
+		return err
 	}
-	if !m.IsFixed() {
-		t.baseline, err = src.Ranges.Baseline(src.Metrics, m.Metric, t.params, now)
-		return t, err
+	switch {
+	case m.IsFixed():
+		limit, _ := m.Threshold(t.def) // Check has parsed both
+		recovery, _ := m.RecoveryThreshold(t.def)
+		t.limit, t.recovery = t.inUnit(limit), t.inUnit(recovery)
+	case t.figure != nil:
+		t.baseline, err = t.sources.Baseline(t.ctx, t.Ranges, factsRequest(m.Metric, t.params), t.now)
+	default:
+		t.baseline, err = t.Ranges.Baseline(t.Metrics, m.Metric, t.params, t.now)
 	}
-	limit, _ := m.Threshold(t.def) // Check has parsed both
-	recovery, _ := m.RecoveryThreshold(t.def)
-	t.limit, t.recovery = t.inUnit(limit), t.inUnit(recovery)
-	return t, nil
+	return err
+}
+
+func (t *test) close() {
+	if t.release != nil {
+		t.release()
+	}
+}
+
+// findCurrency sets the currency that the test's money is in, if it has any.
+func (t *test) findCurrency() error {
+	if t.figure == nil {
+		if q, err := t.Catalogue.Parse(t.m.Metric, t.params); err != nil || !slices.Contains(q.By, facts.Currency) {
+			return err
+		}
+	} else if !t.figure.HasMoney(facts.NewSchema()) {
+		return nil
+	}
+	if t.currency = labelsOf(t.m)[facts.Currency]; t.currency != "" {
+		return nil
+	}
+	x, err := t.Catalogue.Exchange(t.Metrics, t.now)
+	t.currency = x.Base
+	return err
 }
 
 // inUnit converts a limit to the metric's unit.
@@ -174,6 +230,9 @@ func (t *test) totalQuery(name string, params url.Values, from, to time.Time) (*
 
 // total reads the metric over one period.
 func (t *test) total(params url.Values, from, to time.Time) (*query.Answer, error) {
+	if t.figure != nil {
+		return t.factsTotal(t.m.Metric, params, from, to)
+	}
 	q, err := t.totalQuery(t.m.Metric, params, from, to)
 	if err != nil {
 		return nil, err
@@ -203,7 +262,9 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 	}
 	var p query.Point
 	if len(a.Series) > 0 {
-		p = a.Series[0].Points[0]
+		if p = a.Series[0].Points[0]; p.Value == nil && t.figure != nil { // the facts can't tell, which isn't 0
+			return r, nil
+		}
 	}
 	if c := a.Converted; c != nil {
 		if r.missing = c.Missing; c.Count == 0 && c.Of > 0 { // there was money, but none of it has a rate

@@ -86,12 +86,22 @@ func TestMistakesNameTheirLineAndFix(t *testing.T) {
 		"metric: refund_rate\nwhen: above\nlimit: 5":                   "write a percentage such as 90%",
 		"metric: orders\nwhen: below_normal\nlimit: 5":                 "below_normal has no limit",
 		"metric: orders\nwhen: below_normal\nfor: 90s":                 "for: must be whole minutes",
-		"metric: orders\nwhen: below_normal\nwhere: [contry:FR]":       `orders has no label "contry"; it has region`,
+		"metric: orders\nwhen: below_normal\nwhere: [contry:FR]":       `where: unknown field "contry"`,
 		"metric: orders\nwhen: below_normal\nwhere: [customer_id:c-1]": "customer_id is personal data",
 		"metric: orders\nwhen: below_normal\nlimt: 3":                  "limt",
 		"metric: top_products\nwhen: below_normal":                     "is a top list",
 		"metric: attempts\nwhen: below_normal":                         "metric: the windows of attempts overlap",
 		"metric: time_to_pay\nwhen: above_normal":                      "quantile: choose one",
+
+		"metric: net_sales\nwhen: below\nlimit: 5%":                  "limit: write a plain number",
+		"metric: net_sales\nwhen: below_normal\nwhere: [paid:yes]":   `where: invalid value "yes" for paid`,
+		"metric: net_sales\nwhen: below_normal\nwhere: [country]":    "where: invalid condition",
+		"metric: net_sales\nwhen: below_normal\nwhere: [product:x]":  `where: events has no field "product"`,
+		"metric: net_sales\nwhen: below_normal\nwhere: [customer:c]": "customer is personal data",
+		"metric: orders\nwhen: below_normal\nwhere: [customer_id~c]": "customer_id is personal data",
+		"metric: sales\nwhen: below_normal\nwhere: [carrier:dhl]":    "when: this depends on the field carrier",
+		"metric: unshipped_value\nwhen: above_normal":                "no normal range; use below or above",
+		"metric: unpaid_orders\nwhen: above_normal":                  "no normal range; use below or above",
 	} {
 		file := "monitors:\n  - id: m\n    " + strings.ReplaceAll(fields, "\n", "\n    ")
 		_, err := monitors.Parse(querytest.Catalogue(), "m.yaml", []byte(file))

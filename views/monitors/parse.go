@@ -1,8 +1,11 @@
 // Package monitors checks monitors against the metric catalogue, evaluates them and previews them. Results depend
-// only on the metric rows and the time that the caller passes. The package views/incidents runs the evaluation.
+// only on the metric rows or the facts, and the time that the caller passes. The package views/incidents runs the
+// evaluation.
 //
 //	parse.go     files and books of monitors; checking one
 //	evaluate.go  the test, and when it stops firing
+//	facts.go     figures and filters that the streaming metrics can't answer
+//	watcher.go   evaluates those in the background
 //	pending.go   allows for events that are counted late, such as payments in the funnel
 //	preview.go   the same test on the past weeks
 //	words.go     a result as a sentence
@@ -20,6 +23,8 @@ import (
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/incidents"
+	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
 	"weir/views/normal"
 	"weir/views/personal"
 	"weir/views/query"
@@ -73,41 +78,57 @@ func Decode(r rulebook.Rule) (monitor.Monitor, error) {
 }
 
 // Active returns the monitors of a revision that fit the current metrics and aren't paused, ready for the checks for
-// incidents.
-func Active(book rulebook.Book, catalogue *query.Catalogue, ranges *normal.Ranges) (all []incidents.Monitor) {
+// incidents. Those that read the facts neither fire nor resolve; they need a Watcher.
+func Active(book rulebook.Book, catalogue *query.Catalogue, ranges *normal.Ranges) []incidents.Monitor {
+	return active(book, Source{Catalogue: catalogue, Ranges: ranges}, nil)
+}
+
+// evaluation is the type of incidents.Monitor.Evaluate.
+type evaluation = func(rows query.Metrics, at time.Time, firing bool) (incidents.Reading, error)
+
+// active implements Active. If ofFacts is set, it returns the evaluation of each monitor that reads the facts.
+func active(book rulebook.Book, src Source, ofFacts func(m monitor.Monitor, text string) evaluation) (
+	all []incidents.Monitor) {
 	for _, r := range book.Document.Entries {
 		m, err := Decode(r)
-		if err != nil || m.Paused || Check(catalogue, &m) != nil {
+		if err != nil || m.Paused {
 			continue
 		}
-		all = append(all, incidents.Monitor{ID: m.ID, Title: m.Title, Severity: m.Severity, Metric: m.Metric,
-			Where: conditionsOf(&m),
-			Evaluate: func(src query.Metrics, at time.Time, firing bool) (incidents.Reading, error) {
-				return Evaluate(m, Source{catalogue, src, ranges}, at, firing)
-			}})
+		s, err := check(src.Catalogue, &m)
+		if err != nil {
+			continue
+		}
+		one := incidents.Monitor{ID: m.ID, Title: m.Title, Severity: m.Severity, Metric: s.def.Name,
+			Where: conditionsOf(&m), UsesFacts: s.figure != nil,
+			Evaluate: func(rows query.Metrics, at time.Time, firing bool) (incidents.Reading, error) {
+				return Evaluate(m, Source{Catalogue: src.Catalogue, Metrics: rows, Ranges: src.Ranges}, at, firing)
+			}}
+		if one.UsesFacts && ofFacts != nil {
+			one.Evaluate = ofFacts(m, r.YAML)
+		}
+		all = append(all, one)
 	}
 	return all
 }
 
 // Check returns the mistakes in a monitor, given the current metrics.
 func Check(catalogue *query.Catalogue, m *monitor.Monitor) error {
-	def := catalogue.Get(m.Metric)
-	errs := []error{m.Check(def), checkImpersonal(m)}
-	if def != nil {
-		_, err := catalogue.Parse(m.Metric, url.Values{"where": m.Where, "window": {query.WindowAll}})
-		if p, ok := query.IsParam(err); ok {
-			errs = append(errs, &rulebook.FieldError{Field: strings.Replace(p.Param, "window", "metric", 1),
-				Message: p.Detail})
-		}
-	}
-	return errors.Join(errs...)
+	_, err := check(catalogue, m)
+	return err
+}
+
+// check is like Check, and also returns what the monitor watches.
+func check(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) {
+	s, err := subjectOf(catalogue, m)
+	return s, errors.Join(m.Check(s.def), checkImpersonal(m), err)
 }
 
 // checkImpersonal rejects filters on personal data. Monitors and their incidents are shown to every role and sent to
 // other systems, where an erasure wouldn't reach them.
 func checkImpersonal(m *monitor.Monitor) error {
 	for _, condition := range conditionsOf(m) {
-		if label, _, _ := strings.Cut(condition, ":"); personal.IsLabel(label) {
+		label := strings.TrimSpace(condition[:strings.IndexAny(condition+":", ":!<>~")])
+		if personal.IsLabel(label) || figures.IsPersonal(facts.NewSchema(), label) {
 			return &rulebook.FieldError{Field: "where",
 				Message: label + " is personal data; write a fraud rule to watch one person"}
 		}
@@ -125,7 +146,7 @@ func labelsOf(m *monitor.Monitor) map[string]string {
 	values, labels := url.Values{}, map[string]string{}
 	for _, condition := range conditionsOf(m) {
 		label, value, _ := strings.Cut(condition, ":")
-		values.Add(label, value)
+		values.Add(strings.TrimSpace(label), value)
 	}
 	for label, all := range values {
 		if plain, err := url.PathUnescape(all[0]); err == nil && len(all) == 1 {

@@ -10,6 +10,7 @@ import (
 
 	"weir/topology/metric"
 	"weir/topology/monitor"
+	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 
@@ -158,6 +159,18 @@ func (t *test) related(name string, from, to time.Time, where ...string) (query.
 	return a.Series[0].Points[0], nil
 }
 
+// inSlice is like related, for a count of payments. If the test reads the facts, all of the monitor's filters apply.
+func (t *test) inSlice(name string, from, to time.Time) (query.Point, error) {
+	if _, exists := figures.Lookup(t.Catalogue.Set(), name); t.figure == nil || !exists {
+		return t.related(name, from, to)
+	}
+	a, err := t.factsTotal(name, t.params, from, to)
+	if err != nil || len(a.Series) == 0 {
+		return query.Point{}, err
+	}
+	return a.Series[0].Points[0], nil
+}
+
 // allowForPending corrects the result of a period whose events haven't all arrived. It never makes a monitor fire.
 func (t *test) allowForPending(r *result, p query.Point) (err error) {
 	length, age := r.Until.Sub(r.Since), t.now.Sub(r.Until)
@@ -186,11 +199,11 @@ func (t *test) allowForPending(r *result, p query.Point) (err error) {
 // firesWithoutUsualUnanswered tests a point again without the attempts that would be waiting anyway. Their number
 // follows from the captures, so a provider that has stopped answering gets no allowance.
 func (t *test) firesWithoutUsualUnanswered(p query.Point, pending float64) (bool, error) {
-	captured, err := t.related("payments_captured", p.Start, p.End)
+	captured, err := t.inSlice("payments_captured", p.Start, p.End)
 	if err != nil {
 		return false, err
 	}
-	waiting, err := t.related(t.unansweredMetric().Name, p.Start, p.End)
+	waiting, err := t.inSlice(t.unansweredMetric().Name, p.Start, p.End)
 	usual := float64(captured.Count) * pending / (1 - pending)
 	rest := p.Count - min(waiting.Count, int64(usual+deviations*math.Sqrt(usual)))
 	if ratio, ok := p.Value.(float64); ok {

@@ -34,6 +34,7 @@ type MonitorPreview struct {
 	Limit    *float64       `json:"limit" doc:"the fixed limit for one tested period, in the unit of the points"`
 	Fired    []FiringPeriod `json:"fired" doc:"oldest first"`
 	Points   []TestedValue  `json:"points" doc:"one for each test, oldest first"`
+	Present  string         `json:"present,omitempty" doc:"a backlog has no past, so it gets one test: this is its result"`
 }
 
 // FiringPeriod is a time in which a monitor would have been firing.
@@ -52,9 +53,13 @@ type TestedValue struct {
 
 // Preview runs a monitor's test on the four weeks before the watermark at, as finely as the stored rows allow.
 func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (*MonitorPreview, error) {
-	t, err := newTest(&m, src, at)
-	if err != nil {
+	t := &test{Source: src, ctx: ctx, m: &m, now: at}
+	defer t.close()
+	if err := t.prepare(); err != nil {
 		return nil, err
+	}
+	if t.isStock() {
+		return t.previewStock()
 	}
 	grain, kept := t.grain()
 	over := roundUp(m.Period(), grain)
@@ -69,13 +74,18 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		every = min(every, roundUp(time.Hour, grain))
 	}
 	to := at.Add(-t.wait).Truncate(max(grain, min(every, time.Hour))).UTC()
+	var size time.Duration
+	if t.figure != nil {
+		every, to, size = t.factsSteps(over, every, to)
+	}
 	from, err := t.firstEvent(to.Add(-min(reach, kept-grain).Truncate(every)), to, every)
+	if err == nil && size != 0 {
+		err = t.prefetch(from, to, size)
+	}
 	if err != nil {
 		return nil, err
 	}
-	out := &MonitorPreview{From: from, To: to, Every: window.FormatSpan(every), Over: window.FormatSpan(over),
-		Unit: t.def.Unit, Currency: t.currency, Exponent: t.exponent(),
-		Missing: []string{}, Fired: []FiringPeriod{}, Points: []TestedValue{}}
+	out := t.newPreview(from, to, every, over)
 	for end := from.Add(roundUp(over, every)); !end.After(to); end = end.Add(every) {
 		t.isFiring = out.isFiring()
 		r, err := t.run(end, over)
@@ -95,6 +105,27 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		_, hasRange := t.baseline.Judge(t.labels(), query.Point{Start: to.Add(-over), End: to})
 		out.Learning = !hasRange
 	}
+	return out, nil
+}
+
+func (t *test) newPreview(from, to time.Time, every, over time.Duration) *MonitorPreview {
+	return &MonitorPreview{From: from, To: to, Every: window.FormatSpan(every), Over: window.FormatSpan(over),
+		Unit: t.def.Unit, Currency: t.currency, Exponent: t.exponent(),
+		Missing: []string{}, Fired: []FiringPeriod{}, Points: []TestedValue{}}
+}
+
+// previewStock tests the present, which is all that the facts know of a stock.
+func (t *test) previewStock() (*MonitorPreview, error) {
+	r, err := t.runStock()
+	if err != nil {
+		return nil, err
+	}
+	out := t.newPreview(r.Since, r.Since, time.Minute, t.m.Period())
+	if r.Known {
+		out.Present, out.Limit = t.summary(r), &r.Limit
+	}
+	r.Until = r.Since
+	out.add(r, time.Minute)
 	return out, nil
 }
 

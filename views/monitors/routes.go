@@ -12,6 +12,7 @@ import (
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
 	"weir/views/internal/definitions"
+	"weir/views/internal/facts/figures"
 	"weir/views/normal"
 	"weir/views/query"
 	"weir/views/route"
@@ -22,6 +23,7 @@ type Routes struct {
 	*route.Server
 	MonitorBook       definitions.Book // may be nil
 	Ranges            *normal.Ranges   // may be nil
+	Figures           figures.Open     // may be nil
 	NotifiesIncidents func() bool
 }
 
@@ -155,7 +157,7 @@ func (s *Routes) previewMonitor(ctx context.Context, in *definitions.CheckInput)
 		at = watermark.Time()
 	}
 	preview, err := Preview(ctx, m,
-		Source{Catalogue: s.Catalogue, Metrics: s.Metrics, Ranges: s.Ranges}, at)
+		Source{Catalogue: s.Catalogue, Metrics: s.Metrics, Ranges: s.Ranges, Figures: s.Figures}, at)
 	if err != nil {
 		return nil, huma.Error503ServiceUnavailable("couldn't preview the monitor: " + err.Error() + "; try again")
 	}

@@ -21,10 +21,12 @@ func (t *test) summary(r result) string {
 		return t.format(v)
 	}
 	text := fmt.Sprintf("%s in the past %s.", measured(r.Value), t.m.For)
-	if t.wait > 0 {
+	until := r.Until.In(t.Catalogue.CurrentShop().Location()).Format("Jan 2 15:04 MST")
+	if t.isStock() {
+		text = fmt.Sprintf("%s for the orders placed before %s.", measured(r.Value), until)
+	} else if t.wait > 0 {
 		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", measured(r.Value),
-			window.FormatSpan(r.Until.Sub(r.Since)),
-			r.Until.In(t.Catalogue.CurrentShop().Location()).Format("Jan 2 15:04 MST"))
+			window.FormatSpan(r.Until.Sub(r.Since)), until)
 	} else if r.pending > 0 {
 		text += fmt.Sprintf(" Usually about %.0f%% of the payments have arrived by now.", 100*(1-r.pending))
 	}

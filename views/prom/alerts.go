@@ -32,7 +32,7 @@ func alertForms() []*form {
 	started := &metric.Metric{Name: "alerts_started", Kind: metric.Count, Unit: "alerts", Labels: alertLabels, Windows: windows,
 		Help: "Fraud alerts by current status, counted in the window of their first hit."}
 	now := &metric.Metric{Name: "alerts", Kind: metric.Count, Unit: "alerts", Labels: alertLabels,
-		Windows: []metric.Window{{Window: window.Window{Kind: window.Sliding, Size: time.Minute, Advance: time.Minute}, Name: "now"}},
+		Windows: []metric.Window{nowWindow},
 		Help:    "Current fraud alerts, regardless of when they started. Has no history, only one sample at the watermark."}
 	out := []*form{valueForm(started), valueForm(now)}
 	for _, f := range out {
@@ -51,7 +51,7 @@ func (in *scan) runAlerts(from, to event.UnixMilli) error {
 	var failed error
 	err := in.alerts.Started(from, to, func(a *search.Alert) {
 		if failed == nil {
-			failed = in.spend()
+			failed = in.spend(in.ctx)
 		}
 		if failed != nil {
 			return

@@ -31,6 +31,9 @@ type form struct {
 	kind    string // Prometheus' type: gauge, counter or summary
 	unit    string // Prometheus' unit, "" where it has no word for it
 	help    string
+
+	fields    []string // of the facts; a selector can name them as labels
+	fromFacts bool     // the facts answer, and not the rows
 }
 
 // catalogue is all names that can be asked for. It does not change.
@@ -55,7 +58,7 @@ func (s *server) names() *catalogue {
 	if c != nil && c.of == s.Catalogue.Set() {
 		return c
 	}
-	c = newCatalogue(query.NewCatalogue(s.Catalogue.Set()), s.Alerts != nil)
+	c = newCatalogue(query.NewCatalogue(s.Catalogue.Set()), s.Alerts != nil, s.Figures != nil)
 	s.catalogue.Store(c)
 	if len(c.left) > 0 {
 		s.Logger.Warn("metrics have conflicting names in the Prometheus API; using the one declared first. Rename "+
@@ -65,7 +68,7 @@ func (s *server) names() *catalogue {
 	return c
 }
 
-func newCatalogue(metrics *query.Catalogue, alerts bool) *catalogue {
+func newCatalogue(metrics *query.Catalogue, alerts, figures bool) *catalogue {
 	c := &catalogue{of: metrics.Set(), byName: map[string]*form{}}
 	names := metrics.Names()
 	for _, name := range names { // the values first, so that no suffix takes another metric's name
@@ -80,6 +83,9 @@ func newCatalogue(metrics *query.Catalogue, alerts bool) *catalogue {
 		for _, f := range alertForms() {
 			c.add(f)
 		}
+	}
+	if figures {
+		c.addFigures()
 	}
 	slices.SortFunc(c.forms, func(a, b *form) int { return strings.Compare(a.name, b.name) })
 	return c
@@ -167,6 +173,9 @@ func (f *form) dense() bool {
 // labelNames are the labels that the form's series can have, but for the name.
 func (f *form) labelNames() []string {
 	out := append([]string{labelBy, labelWindow}, f.of.Labels...)
+	if f.fromFacts {
+		out = append(out, f.fields...)
+	}
 	switch f.part {
 	case theQuantiles:
 		out = append(out, labelQuantile)

@@ -21,6 +21,8 @@
 // Fraud alerts come from their own table: shop_alerts_started (with _total) counts them in the window of their first hit,
 // shop_alerts says how many there are now. Both have the labels rule, severity, status, kind (of the entity) and shadow.
 //
+// The figures that only the facts have, such as shop_total_sales, are gauges. A stock has the single window "now".
+//
 // # Labels
 //
 // Those of the metric, and
@@ -30,6 +32,9 @@
 //	          (money keeps its currency). What PromQL cannot merge, distinct values, quantiles and ratios, is merged right this way.
 //	          Matchers on labels that are merged away still filter.
 //	quantile  of quantiles: 0.5, 0.9, 0.95 and 0.99 unless the selector names others.
+//
+// A selector that spells out its name can also use the facts' fields: in matchers, in by, and in the aggregation around
+// it. The facts then answer, through the code that answers the HTTP API. See figures.go and facts.go.
 //
 // # Time
 //

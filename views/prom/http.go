@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 
 	"weir/topology/event"
+	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 	"weir/views/query"
 )
@@ -40,7 +42,8 @@ const (
 type Config struct {
 	Catalogue *query.Catalogue
 	Metrics   query.Metrics
-	Alerts    Alerts // nil: alerts are not served
+	Alerts    Alerts       // nil: alerts are not served
+	Figures   figures.Open // nil: only streaming metrics are served
 	Version   string
 	Logger    *slog.Logger         // nil: silent
 	Registry  *prometheus.Registry // nil: nothing is counted
@@ -147,7 +150,13 @@ func (s *server) open(ctx context.Context, from, to event.UnixMilli) (*querier, 
 	if r.watermark = r.progress.Watermark; r.watermark == 0 {
 		r.watermark = event.UnixMilli(s.Now().UnixMilli())
 	}
-	return &querier{reader: r, catalogue: s.names(), from: from, to: to, release: release}, nil
+	q := &querier{reader: r, catalogue: s.names(), from: from, to: to, release: release}
+	r.figures = sync.OnceValue(func() figures.Sources {
+		sources, closeFacts := s.Figures(ctx)
+		q.release = func() { closeFacts(); release() }
+		return sources
+	})
+	return q, nil
 }
 
 // partial adds what an answer lacks.

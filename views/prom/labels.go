@@ -28,7 +28,7 @@ func (q *querier) labelNames(sets [][]*labels.Matcher) ([]string, error) {
 func (q *querier) labelValues(ctx context.Context, name string, sets [][]*labels.Matcher) ([]string, error) {
 	found := map[string]struct{}{}
 	read := map[*metric.Metric]bool{} // rows tell the same for every form
-	err := q.eachSelected(sets, func(s *selection) error {
+	err := q.eachSelected(q.catalogue.asking(name, sets), func(s *selection) error {
 		switch {
 		case name == nameLabel:
 			found[s.form.name] = struct{}{}
@@ -54,6 +54,24 @@ func (q *querier) labelValues(ctx context.Context, name string, sets [][]*labels
 	})
 	delete(found, "")
 	return slices.Sorted(maps.Keys(found)), err
+}
+
+// asking widens the selectors of a request for a label's values. The label may be a field of the facts, and the list of
+// names includes the figures that only the facts have, since it reads none of them.
+func (c *catalogue) asking(name string, sets [][]*labels.Matcher) (wider [][]*labels.Matcher) {
+	if len(sets) == 0 {
+		sets = [][]*labels.Matcher{nil}
+	}
+	for _, matchers := range sets {
+		wider = append(wider, groupedBy(matchers, name))
+		for _, f := range c.forms {
+			if name == nameLabel && f.fromFacts {
+				wider = append(wider,
+					append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, nameLabel, f.name)))
+			}
+		}
+	}
+	return wider
 }
 
 // series are the label sets of what the matchers select.

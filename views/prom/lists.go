@@ -38,7 +38,7 @@ func (s *server) lists(ctx context.Context, r *http.Request, read func(context.C
 	if err != nil {
 		return nil, nil, err
 	}
-	defer q.release()
+	defer q.Close()
 	data, err := read(ctx, q, matchers)
 	if err != nil {
 		return nil, nil, err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/storage"
 	"github.com/prometheus/prometheus/util/annotations"
 
@@ -91,6 +92,10 @@ func (s *server) run(ctx context.Context, r *http.Request, at times, prepare pre
 		return nil, nil, badData("invalid parameter \"query\": %v", err)
 	}
 	defer q.Close()
+	if statement, ok := q.Statement().(*parser.EvalStmt); ok { // the engine has parsed its own copy
+		expr = statement.Expr
+		noteGroups(expr)
+	}
 	out := q.Exec(ctx)
 	if out.Err != nil {
 		return nil, out.Warnings, out.Err

@@ -11,6 +11,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/topology/window"
+	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 	"weir/views/query"
 )
@@ -26,6 +27,9 @@ type reader struct {
 	skipped   int             // rows that could not be read
 	alerts    Alerts          // nil: nothing is known of them
 	mask      *personal.Mask  // before matchers see labels; nil: nothing is hidden
+
+	figures func() figures.Sources // opens the facts at its first call
+	doubts  notes                  // about what was read from the facts
 }
 
 var errTooManySeries = tooMuch("the query reads more than %d series; narrow the selector, or merge series with "+
@@ -35,7 +39,8 @@ var errTooManySeries = tooMuch("the query reads more than %d series; narrow the 
 type row struct {
 	start      event.UnixMilli
 	count, sum int64
-	cell       *table.Cell // of kinds that are more than count and sum
+	cell       *table.Cell  // of kinds that are more than count and sum
+	answered   *query.Point // of a row from the facts; it takes the place of sum and cell
 }
 
 // rows is one series before it has samples.
@@ -50,6 +55,9 @@ func (r *reader) readRows(ctx context.Context, s *selection, from, to event.Unix
 	in := scan{reader: r, ctx: ctx, selection: s, byKept: map[string]*rows{}, first: to, watermark: r.watermark}
 	if from >= to {
 		return nil, to, nil
+	}
+	if s.form.fromFacts {
+		return r.readFacts(ctx, s, from, to)
 	}
 	if s.form.alerts {
 		err = in.runAlerts(from, to)
@@ -110,7 +118,7 @@ func (in *scan) run(m *metric.Metric, p *metric.Part, under bool, from, to event
 	one := metricScan{scan: in, metric: m, part: p, under: under, cut: len(m.Name) + 1 + len(s.window.Name) + 1,
 		reader: m.NewReader(in.progress.Definitions), known: map[lettered]seen{}, spare: &table.Cell{}}
 	return in.src.Scan(start, limit, func(key string, value []byte) error {
-		if err := in.spend(); err != nil {
+		if err := in.spend(in.ctx); err != nil {
 			return err
 		}
 		err := one.row(key, value)
@@ -186,13 +194,13 @@ func (in *metricScan) row(key string, value []byte) error {
 	return err
 }
 
-func (in *scan) spend() error {
-	if in.rows--; in.rows < 0 {
+func (r *reader) spend(ctx context.Context) error {
+	if r.rows--; r.rows < 0 {
 		return tooMuch("the query reads more than %d rows; use a shorter range, a coarser window or fewer metrics",
 			maxRows)
 	}
-	if in.rows%1024 == 0 {
-		return in.ctx.Err()
+	if r.rows%1024 == 0 {
+		return ctx.Err()
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 	if err != nil {
 		return nil, told, err
 	}
-	told = append(told, leftOut...)
+	told = slices.Concat(told, leftOut, r.doubts)
 	if n := r.skipped - skipped; n > 0 {
 		told = append(told, fmt.Sprintf("skipped %d damaged rows of %s; see the server log for their keys", n, s.form.name))
 	}
@@ -97,8 +97,8 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 
 // countedSince is when the selection's window began to count; 0 = always.
 func (r *reader) countedSince(s *selection) (at event.UnixMilli) {
-	if s.form.of == nil || s.form.alerts {
-		return 0 // alerts, which are counted from their own table
+	if s.form.of == nil || s.form.alerts || s.form.fromFacts {
+		return 0 // these are counted from their own tables
 	}
 	from := []*metric.Metric{s.form.of}
 	if d := s.form.of.Derived; d != nil { // nothing is kept under its own name
@@ -202,6 +202,10 @@ type point struct {
 
 func (s *selection) point(row *row, scale float64) (p point, ok bool, err error) {
 	p.start = row.start
+	if row.answered != nil && s.form.part != theEvents {
+		p.v = answeredValue(row.answered, scale)
+		return p, true, nil
+	}
 	switch s.form.part {
 	case theEvents:
 		p.v = float64(row.count)
@@ -234,6 +238,14 @@ func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
 	}
 	points := make([][]point, len(wanted))
 	for _, row := range x.list {
+		if row.answered != nil {
+			for i, at := range wanted {
+				if v, ok := row.answered.Quantiles[quantileKey(at)]; ok {
+					points[i] = append(points[i], point{row.start, v})
+				}
+			}
+			continue
+		}
 		values, err := sketch.QuantilesAt(row.cell.GetQuantiles(), wanted...)
 		if err != nil {
 			return nil, err

@@ -55,6 +55,8 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 	named := false
 	for _, f := range c.named(matchers) {
 		named = true
+		hadRows := !f.fromFacts
+		f = f.withFields(matchers)
 		s, note, err := f.selection(matchers)
 		if err != nil {
 			return nil, nil, err
@@ -74,7 +76,12 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 				asked = asked || m.Name == labelWindow
 				return m.Name == labelWindow && !m.Matches(w.Name)
 			})
-			if fits && (asked || allWindows || i == 0) {
+			switch {
+			case !fits || !asked && !allWindows && i > 0:
+			case hadRows && f.fromFacts && (w.Kind != window.Tumbling || f.part == theSeconds):
+				notes = append(notes, fmt.Sprintf("window %s of %s has only the labels that its metric declares",
+					w.Name, f.name))
+			default:
 				of := *s
 				of.window = w
 				out = append(out, of)
@@ -89,7 +96,11 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 
 func (c *catalogue) named(matchers []*labels.Matcher) []*form {
 	var out []*form
+	isSpelled := spellsName(matchers)
 	for _, f := range c.forms {
+		if f.fromFacts && !isSpelled {
+			continue
+		}
 		if !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name == nameLabel && !m.Matches(f.name) }) {
 			out = append(out, f)
 		}
@@ -161,7 +172,8 @@ func (s *selection) group(matchers []*labels.Matcher) (note string, err error) {
 		for l := range strings.SplitSeq(by, ",") {
 			i := slices.Index(known, l)
 			if i < 0 {
-				return fmt.Sprintf("%s has no label %q to keep; it has %s", s.form.name, l, strings.Join(known, ", ")), nil
+				return fmt.Sprintf("%s has no label %q to keep; it has %s", s.form.name, l,
+					s.form.describeLabels()), nil
 			}
 			s.keep = append(s.keep, i)
 		}

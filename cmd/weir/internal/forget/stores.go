@@ -55,7 +55,7 @@ var stores = []store{
 		memory: `cmd/weir/internal/node.Node cmd/weir/internal/httpserver.Certificate
 		cmd/weir/internal/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
-		views/internal/questions.overviewCache views.linkPace
+		views/internal/questions.overviewCache views.linkPace views/monitors.Watcher
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/ledger.queriedCounts
 		views/live.batches views/live.meter

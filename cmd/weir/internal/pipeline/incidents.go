@@ -1,17 +1,18 @@
 package pipeline
 
 import (
-	"weir/configs"
-	"weir/views/api"
 	"weir/views/incidents"
 	"weir/views/monitors"
 	"weir/views/normal"
 )
 
 // newIncidents wires the checks for incidents to what the view server serves.
-func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps, problems func() ([]incidents.Problem, bool),
-) *incidents.Service {
+func (w *wiring) newIncidents(problems func() ([]incidents.Problem, bool)) *incidents.Service {
+	cfg, deps, served := w.cfg, w.deps, w.served
 	served.Ranges = normal.NewRanges(served.Catalogue)
+	watcher := monitors.NewWatcher(monitors.Source{Catalogue: served.Catalogue, Metrics: served.Metrics,
+		Ranges: served.Ranges, Figures: served.OpenFigures}, cfg.Monitors.Interval, deps.Logger)
+	w.tasks.Add("monitors on facts", watcher.Run)
 	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
 	var past incidents.Period
 	if deps.DemoShop != nil {
@@ -25,7 +26,7 @@ func newIncidents(cfg *configs.Config, deps Deps, served *api.Deps, problems fun
 				return nil
 			}
 			book, _ := served.MonitorBook.Newest()
-			return monitors.Active(book, served.Catalogue, served.Ranges)
+			return watcher.Active(book)
 		},
 		NewDetector: func() incidents.Detector { return normal.NewDetector(served.Catalogue, settings) }})
 	if deps.Registry != nil {

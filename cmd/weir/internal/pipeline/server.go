@@ -184,7 +184,7 @@ func (w *wiring) serveTables() error {
 	served.Orders, served.OrderList, served.OrderRetention = tables.Orders, tables.List, cfg.Orders.Retention
 	served.Alerts, served.Entities, served.Finder = tables.Alerts, tables.Entities, tables
 	served.Prom = prom.New(prom.Config{Catalogue: catalogue, Metrics: tables.Metrics, Alerts: tables.Alerts,
-		Version: served.Version, Logger: deps.Logger, Registry: deps.Registry})
+		Figures: served.OpenFigures, Version: served.Version, Logger: deps.Logger, Registry: deps.Registry})
 
 	hubStats := prometheus.NewRegistry() // apart, so that the status need not gather everything for it
 	w.tables, w.hub = tables, newHub(cfg, served, tables, deps.Hurry, hubStats)
@@ -261,7 +261,7 @@ func (w *wiring) serveFindings() {
 	w.tasks.Add("lists", serveLists(deps, tables.Alerts, served))
 	w.tasks.Add("labels", serveLabels(cfg, deps, tables, served))
 
-	incidents := newIncidents(cfg, deps, served, w.serveConnections())
+	incidents := w.newIncidents(w.serveConnections())
 	served.Incidents, w.leads = incidents, incidents.Leads
 
 	monitor := coverage.NewMonitor(tables.Orders, deps.Rules, cfg.Connected())

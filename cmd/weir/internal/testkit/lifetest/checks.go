@@ -152,6 +152,9 @@ func (l *life) checkIncidents() {
 			ofKeys = append(ofKeys, in)
 			continue
 		}
+		if in.Kind == "limit" { // see expectMonitored
+			continue
+		}
 		causes := slices.Clone(l.outages)
 		if in.Kind == "failing" { // during a lull in a small shop, a card tester's declines look like an outage
 			for _, a := range l.attacks {

@@ -5,7 +5,7 @@
 //	life.go         plays a scenario, in a process of its own
 //	steps.go        the steps that scenarios can take
 //	checks.go       what must hold after each step
-//	facts.go        checks the store of facts against the metrics
+//	facts.go        checks the store of facts against the metrics, and monitors a figure from it
 //	wall.go         checks that subscriptions equal requests, also after random steps
 //	fraud.go        the steps that follow single orders, from checkout to chargeback
 //	risk.go         checks that all routes agree on those orders

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io/fs"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -90,4 +91,22 @@ func (l *life) filesOfFactsWith(text string) (paths []string) {
 		return err
 	}))
 	return paths
+}
+
+// monitorNetSales adds a monitor that fires whenever the shop sells.
+func (l *life) monitorNetSales(string) {
+	_, err := l.weir.request(http.MethodPut, "/v1/monitors/selling", nil,
+		[]byte(`{"yaml":"metric: net_sales\nwhen: above\nlimit: 0\nfor: 30m", "author":"ann"}`))
+	must(l.T, err)
+}
+
+// expectMonitored verifies that the monitor has had one incident, which is over, and removes the monitor.
+func (l *life) expectMonitored(string) {
+	var answer struct{ Incidents []incident }
+	l.weir.get("/v1/incidents?status=all&monitor=selling", &answer)
+	if all := answer.Incidents; len(all) != 1 || all[0].Status != "resolved" {
+		l.Errorf("the monitor's incidents are %+v, want a resolved one", all)
+	}
+	_, err := l.weir.request(http.MethodDelete, "/v1/monitors/selling?author=ann", nil, nil)
+	must(l.T, err)
 }

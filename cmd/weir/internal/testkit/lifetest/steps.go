@@ -52,6 +52,9 @@ var steps = map[string]func(l *life, rest string){
 	"the owner imports an export in": (*life).importExport,
 	"the owner undoes the import":    (*life).undoImport,
 
+	"the owner monitors net sales":  (*life).monitorNetSales,
+	"the monitor has come and gone": (*life).expectMonitored,
+
 	"the owner takes digests":   (*life).takeDigests,
 	"the owner gets a test":     (*life).testOwner,
 	"the owner has the digests": (*life).expectDigests,
