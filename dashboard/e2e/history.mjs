@@ -173,17 +173,12 @@ export const history = at =>
       await close(page)
     })
 
-    test('Monitor this first keeps a question live, with its past', async () => {
-      const page = await visit('/explore/orders?where=coupon:VIP'),
-        want = ORDERS.filter(o => o.coupon === 'VIP').length
+    test('Monitor this takes the filters of any view', async () => {
+      const page = await visit('/explore/orders?where=coupon:VIP')
+      await shows(page, 'the figure', TOTAL, String(ORDERS.filter(o => o.coupon === 'VIP').length))
       await page.click('text=Monitor this')
-      await page.click('text=Add metric and continue')
-      await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), /orders vip/i)
-      await shows(page, 'the new metric', TOTAL, String(want))
-      await until(
-        'the stream has the past',
-        async () => (await shop.get('/v1/metrics/orders_vip?window=all')).series[0].points[0].count === want,
-      )
+      await shows(page, 'the monitor’s subject', text('.monitor-sentence b'), 'Orders (coupon VIP)')
+      await shows(page, 'the preview', text('.monitor-preview [role=status]'), /normal range|past/)
       await close(page)
     })
   })

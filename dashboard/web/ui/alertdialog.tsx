@@ -1,14 +1,30 @@
 // The "Monitor this" dialog: a monitor as a short form, with its preview.
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../api.js'
 import { zoneWord } from '../format.js'
 import { h } from '../html.js'
-import { written } from '../model.js'
+import { Icon } from '../icons.js'
 import { tell, who } from '../notice.js'
-import { Asked, Dialog, sentenceOf } from '../parts.js'
+import { Dialog, sentenceOf } from '../parts.js'
 import type { Where } from '../links.js'
-import { CONDITIONS, NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from './monitor.js'
+import { figureOf } from '../range.js'
+import { metricOf } from '../store.js'
+import { AddFilter } from './metric/addfilter.js'
+import { fieldIn } from './metric/fields.js'
+import { fieldsOf, filterWord, viewIn, whereParam } from './metric/view.js'
+import type { Filter, Metric, View } from './metric/view.js'
+import {
+  CONDITIONS,
+  NoReceiver,
+  Preview,
+  conditionOf,
+  periodWords,
+  spanWord,
+  subjectOf,
+  usePreview,
+} from './monitor.js'
 import type { Monitor } from './monitor.js'
 import { shop } from '../shop.js'
 
@@ -19,23 +35,56 @@ export interface Watched {
   quantile?: number
 }
 
-type Props = Watched & { onClose: () => void }
-
 const PERIODS = ['5m', '15m', '30m', '1h', '4h', '24h']
 /** These need a fixed limit. */
 const LONG_PERIODS = ['7d', '30d']
+/** For a backlog: how old its orders must be. */
+const AGES = ['1h', '4h', '24h', '2d', '3d', '7d']
 const EXAMPLES: Record<string, string> = { ratio: '90%', seconds: '2h', money: '500.00' }
-const WORSE_IF_HIGH = /fail|refund|dispute|cancel|unanswered|^time_/
 const MAX_TITLE = 120
 
-export function AlertDialog(props: Props) {
-  const metrics = useAsk('/v1/metrics')
-  const info = metrics.data?.metrics.find((m: api.MetricInfo) => m.name === props.metric)
+/** Describes a figure with the fields that a monitor can filter it by. Those are never personal. */
+function describe(name: string) {
+  const figure = figureOf(name)
+  const metric = { name, windows: [], ...figure, ...metricOf(name) } as Metric
+  const isImpersonal = (field: string) => !fieldIn(metric, field)?.personal
+  return { ...metric, labels: (metric.labels ?? []).filter(isImpersonal), fields: figure?.fields.filter(isImpersonal) }
+}
+
+export function AlertDialog({ metric, where = {}, quantile, onClose }: Watched & { onClose: () => void }) {
+  const [filters, setFilters] = useState(() =>
+    Object.entries(where).flatMap(([label, values]) => [values ?? []].flat().map((v): Filter => [label, v])),
+  )
+  const [asking, setAsking] = useState(false)
+  const view = { ...viewIn(describe(metric), new URLSearchParams()), where: filters }
+  const without = (one: Filter) => filters.filter(other => other.join() !== one.join())
   return (
-    <Dialog title="Monitor this" onClose={props.onClose} wide>
-      <Asked of={metrics} height={300}>
-        <Form {...props} info={info ?? {}} />
-      </Asked>
+    <Dialog title="Monitor this" onClose={onClose} wide>
+      <Form view={view} quantile={quantile} onClose={onClose}>
+        <div class="chips wrap" role="group" aria-label="Filters">
+          {filters.map(one => (
+            <span class="chip on" key={one.join(':')}>
+              <bdi class="ell">{filterWord(one)}</bdi>
+              <button
+                type="button"
+                aria-label={'Remove filter ' + filterWord(one)}
+                onClick={() => setFilters(without(one))}
+              >
+                <Icon name="x" size="12" />
+              </button>
+            </span>
+          ))}
+          {fieldsOf(view.metric).length > 0 && (
+            <button type="button" class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
+              <Icon name="plus" size="12" />
+              Filter
+            </button>
+          )}
+        </div>
+      </Form>
+      {asking && (
+        <AddFilter view={view} onAdd={one => setFilters([...without(one), one])} onClose={() => setAsking(false)} />
+      )}
     </Dialog>
   )
 }
@@ -66,26 +115,35 @@ function TimeOfDay(props: { label: string; value: string; required: boolean; onI
   )
 }
 
-function Form({ metric, where, quantile, info, onClose }: Props & { info: api.MetricInfo }) {
+interface FormProps {
+  view: View
+  quantile?: number
+  onClose: () => void
+  /** The filters. */
+  children: ComponentChildren
+}
+
+function Form({ view: { metric: info, where, worse }, quantile, onClose, children }: FormProps) {
   const book = useAsk('/v1/monitors')
-  const [when, setWhen] = useState(WORSE_IF_HIGH.test(metric) ? 'above_normal' : 'below_normal')
+  const metric = info.name
+  const { stock, normal } = figureOf(metric) ?? { normal: true }
+  const conditions = Object.entries(CONDITIONS).filter(([name]) => normal || !name.endsWith('_normal'))
+  const [when, setWhen] = useState((worse === 'up' ? 'above' : 'below') + (normal ? '_normal' : ''))
   const [limit, setLimit] = useState('')
   const [recovery, setRecovery] = useState('')
-  const [period, setPeriod] = useState('1h')
+  const [period, setPeriod] = useState(stock ? '2d' : '1h')
   const [quietFrom, setQuietFrom] = useState('')
   const [quietTo, setQuietTo] = useState('')
   const [title, setTitle] = useState<string | null>(null)
   const [saving, setSaving] = useState(false)
   const [failure, setFailure] = useState('')
   const fixed = when === 'below' || when === 'above'
-  const periods = fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
+  const periods = stock ? AGES : fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
   // Charts show ratios as percentages, so a bare number is one too.
   const asLimit = (text: string) => (fixed ? text.trim().replace(/^[\d.]+$/, info.unit === 'ratio' ? '$&%' : '$&') : '')
   const monitor: Monitor = {
     metric,
-    where: Object.entries(where ?? {}).flatMap(([label, values]) =>
-      [values ?? []].flat().map(v => written([[label, v]])),
-    ),
+    where: whereParam(where),
     quantile: info.kind === 'quantiles' ? (quantile ?? 0.5) : undefined,
     when,
     limit: asLimit(limit),
@@ -96,8 +154,8 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
   const complete = !fixed || monitor.limit !== ''
   const preview = usePreview(complete ? yamlOf(monitor) : '')
   const name = title ?? `${subjectOf(monitor)} ${conditionOf(monitor)}`.slice(0, MAX_TITLE)
-  const currencies = [where?.currency ?? []].flat()
-  const currency = currencies.length === 1 ? currencies[0] : shop.value.base_currency
+  const currencies = where.filter(([label]) => label === 'currency')
+  const currency = currencies.length === 1 ? currencies[0][1] : shop.value.base_currency
 
   async function save(e: Event) {
     e.preventDefault()
@@ -127,7 +185,7 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
           Open an incident when <b class="b">{subjectOf(monitor)}</b> is
         </span>
         <select class="field" aria-label="Condition" value={when} onChange={e => setWhen(e.currentTarget.value)}>
-          {Object.entries(CONDITIONS).map(([value, words]) => (
+          {conditions.map(([value, words]) => (
             <option value={value}>{words}</option>
           ))}
         </select>
@@ -143,13 +201,14 @@ function Form({ metric, where, quantile, info, onClose }: Props & { info: api.Me
             {info.unit === 'money' && currency}
           </span>
         )}
-        <span>over the past</span>
+        <span>{periodWords(metric)}</span>
         <select class="field" aria-label="Period" value={monitor.for} onChange={e => setPeriod(e.currentTarget.value)}>
           {periods.map(p => (
             <option value={p}>{spanWord(p)}</option>
           ))}
         </select>
       </div>
+      {children}
       <div class="monitor-sentence">
         <span>Quiet hours (optional)</span>
         <TimeOfDay label="Quiet from" value={quietFrom} required={!!quietTo} onInput={setQuietFrom} />

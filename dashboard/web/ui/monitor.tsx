@@ -7,7 +7,8 @@ import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
 import { hasRole } from '../session.js'
 import { sentenceOf } from '../parts.js'
-import { plural } from '../say.js'
+import { figureOf } from '../range.js'
+import { plural, prose } from '../say.js'
 import { BandChart } from './band.js'
 import { titleOf } from './figures.js'
 
@@ -32,15 +33,26 @@ export const spanWord = (span: string) =>
     .replace(' d ', ' days ')
     .trim()
 
+const OPERATORS: Record<string, string> = { ':': ' ', '!:': ' not ', '~': ' contains ' }
+
 /** Names what a monitor watches, such as "Orders (country FR)". */
 export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 'where' | 'quantile'>) {
-  const filters = where.map(w => w.replace(':', ' ').replaceAll('_', ' ').replaceAll('%2C', ',').replaceAll('%25', '%'))
+  const filters = where.map(w =>
+    w
+      .replace(/!:|:|[<>]=?|~/, operator => OPERATORS[operator] ?? ` ${operator} `)
+      .replaceAll('_', ' ')
+      .replaceAll('%2C', ',')
+      .replaceAll('%25', '%'),
+  )
   const name = titleOf(metric)
   const details = quantile ? ['p' + +(quantile * 100).toFixed(2), ...filters] : filters
   return details.length ? `${name} (${details.join(', ')})` : name
 }
 
 export const conditionOf = (m: Monitor) => [CONDITIONS[m.when] ?? m.when, m.limit].filter(Boolean).join(' ')
+
+/** Returns the words before a monitor's period. A backlog is measured as it is now, so there the period is an age. */
+export const periodWords = (metric: string) => (figureOf(metric)?.stock ? 'in orders older than' : 'over the past')
 
 interface Outcome {
   yaml?: string
@@ -84,7 +96,14 @@ function formatOf({ unit, currency, exponent }: api.MonitorPreview) {
 }
 
 function Verdict({ tested }: { tested: api.MonitorPreview }) {
-  const { fired, tests, learning } = tested
+  const { fired, tests, learning, present } = tested
+  if (present)
+    return (
+      <>
+        <b class="b">{fired.length ? 'Would fire now.' : 'Wouldn’t fire now.'}</b> {prose(present)} Earlier backlogs
+        aren’t known.
+      </>
+    )
   const length = Date.parse(tested.to) - Date.parse(tested.from)
   const past = length < 2 * DAY ? plural(Math.round(length / 3600e3), 'hour') : plural(Math.round(length / DAY), 'day')
   if (learning) return <>There’s no normal range yet, so it can’t fire. That takes 14 days; a fixed limit works now.</>
@@ -112,7 +131,7 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
           points={tested.points}
           format={formatOf(tested)}
           unit={tested.unit}
-          label="The metric in the past weeks"
+          label="The figure in the past weeks"
           periods={tested.fired}
           limit={tested.limit ?? undefined}
         />
@@ -120,7 +139,7 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
       <p role="status" class={error ? 'warn' : undefined}>
         {tested ? <Verdict tested={tested} /> : error ? sentenceOf(error) : 'Testing it on the past weeks…'}
       </p>
-      {tested && tested.tests > 0 && (
+      {tested && tested.tests > 0 && !tested.present && (
         <p class="muted sm">
           Tested every {spanWord(tested.every)}, each time on the previous {spanWord(tested.over)}. Once on, it’s tested
           more often, so it may also fire more often.

@@ -3,7 +3,7 @@ import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { AsOf, State } from '../../parts.js'
-import { figureOf, withRange } from '../../range.js'
+import { withRange } from '../../range.js'
 import { go, route, set, to } from '../../router.js'
 import { loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
@@ -12,6 +12,7 @@ import { NONE_KNOWN, SALES, isOffered, shown, titleOf } from '../../ui/figures.j
 import { fieldsOf, formatOf, viewIn } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
+import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 
 const QUESTIONS = [
   ['Sales by payment method', SALES, 'method'],
@@ -22,16 +23,6 @@ const QUESTIONS = [
   ['Slowest carriers', 'time_to_deliver', 'carrier,region', '-value'],
   ['On-time deliveries by region', 'on_time_rate', 'region'],
 ]
-
-/** A figure belongs to the last topic that matches its name. */
-const TOPICS = Object.entries({
-  Sales: /order|sales|revenue|gmv|aov|funnel|conversion|cancel|discount|returns|taxes|shipping/,
-  Products: /product|item|units|margin/,
-  Customers: /customer|lifetime|session|login|account/,
-  Payments: /pay|refunds|^refund|dispute|decline|recover/,
-  Delivery: /ship(?!ping)|deliver|on_time/,
-})
-const topicOf = (m: Metric) => TOPICS.filter(([, names]) => names.test(m.name)).at(-1)?.[0] ?? 'Other'
 
 /** Reports whether one number sums up a metric. A funnel counts an order once for each stage. */
 const hasTotal = (m: Metric) => m.kind !== 'top' && !m.labels.includes('stage') && (m.factsOnly || !overlaps(m))
@@ -60,12 +51,10 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
   const textOf = (m: Metric) => [m.name, titleOf(m.name), m.description, ...m.labels].join(' ').toLowerCase()
   const inName = (m: Metric) => Number(words.every(word => (m.name + titleOf(m.name).toLowerCase()).includes(word)))
   const leads = (m: Metric) => Number(m.name === shown(SALES))
-  // Only a search finds the lines of a statement, such as taxes.
-  const isDetail = (m: Metric) => figureOf(m.name)?.listed === false && !figureOf(m.name)?.replaced_by
   const found = metrics
-    .filter(m => isOffered(m.name) && (q || !isDetail(m)) && words.every(word => textOf(m).includes(word)))
+    .filter(m => isOffered(m.name) && (q || !isDetail(m.name)) && words.every(word => textOf(m).includes(word)))
     .sort((a, b) => inName(b) - inName(a) || leads(b) - leads(a))
-  const topics = q ? ['Matches'] : [...TOPICS.map(([topic]) => topic), 'Other']
+  const topics = q ? ['Matches'] : TOPICS
   const questions = QUESTIONS.filter(
     ([text, name, by]) =>
       words.every(word => text.toLowerCase().includes(word)) &&
@@ -101,7 +90,7 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
         ))}
       </nav>
       {topics.map(topic => {
-        const some = found.filter(m => q || topicOf(m) === topic)
+        const some = found.filter(m => q || topicOf(m.name) === topic)
         return (
           some.length > 0 && (
             <section key={topic}>

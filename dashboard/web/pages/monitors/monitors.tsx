@@ -6,15 +6,18 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State } from '../../parts.js'
+import { facts } from '../../range.js'
 import { route, to } from '../../router.js'
 import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Subject } from '../../ui/definition.js'
+import { SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
 import { openIncidents } from '../../ui/inbox.js'
 import { IncidentHistory } from '../../ui/items.js'
 import { Listing } from '../../ui/listing.js'
-import { NoReceiver, Preview, conditionOf, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
+import { NoReceiver, Preview, conditionOf, periodWords, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
+import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 import { hasRole } from '../../session.js'
 
 const MONITORS: Subject = {
@@ -81,7 +84,8 @@ function List() {
                         {m.title}
                       </a>
                       <span class="muted sm block">
-                        {m.problem || `${subjectOf(m)} is ${conditionOf(m)} over ${spanWord(m.for)}`}
+                        {m.problem ||
+                          `${subjectOf(m)} is ${conditionOf(m)} ${periodWords(m.metric)} ${spanWord(m.for)}`}
                         {!m.problem && m.quiet_hours && `, quiet ${m.quiet_hours.replace('-', ' to ')}`}
                       </span>
                     </td>
@@ -103,19 +107,24 @@ function List() {
   )
 }
 
-/** Renders the ways to add a monitor: the dialog for a chosen metric, or YAML. */
+/** Renders the ways to add a monitor: the dialog for a chosen figure, or YAML. */
 function New() {
   const metrics: api.MetricInfo[] = useAsk('/v1/metrics').data?.metrics ?? []
-  const names = metrics.filter(m => m.kind !== 'top').map(m => m.name)
-  const [chosen, choose] = useState('orders')
-  const metric = names.includes(chosen) ? chosen : names[0]
+  const all = [...metrics, ...(facts.value?.figures ?? [])].filter(m => m.kind !== 'top').map(m => m.name)
+  const names = [...new Set(all)]
+    .filter(name => isOffered(name) && !isDetail(name))
+    .sort((a, b) => Number(b === SALES) - Number(a === SALES) || titleOf(a).localeCompare(titleOf(b)))
+  const [chosen, choose] = useState('')
+  const metric = [chosen, shown(SALES)].find(name => names.includes(name)) ?? names[0]
   return (
     <div class="monitor-new">
       {metric && (
         <>
-          <select class="field s" aria-label="Metric" value={metric} onChange={e => choose(e.currentTarget.value)}>
-            {names.map(name => (
-              <option value={name}>{subjectOf({ metric: name, where: [] })}</option>
+          <select class="field s" aria-label="Figure" value={metric} onChange={e => choose(e.currentTarget.value)}>
+            {TOPICS.filter(topic => names.some(name => topicOf(name) === topic)).map(topic => (
+              <optgroup label={topic}>
+                {names.map(name => topicOf(name) === topic && <option value={name}>{titleOf(name)}</option>)}
+              </optgroup>
             ))}
           </select>
           <AlertMe metric={metric} />

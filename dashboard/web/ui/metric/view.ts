@@ -45,7 +45,7 @@ export const COMPARISONS = {
 export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99': 'p99' }
 
 const BAD_WORD =
-  /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|unanswered|unshipped|declin|error|(late|returns?)(_|$))/
+  /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|un(answered|shipped|paid)|declin|error|(late|returns?)(_|$))/
 
 /** Guesses the bad direction from the metric's name, its unit and the filters. Users can override it. */
 function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
