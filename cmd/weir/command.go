@@ -156,10 +156,17 @@ func flagError(c *cobra.Command, err error) error {
 	return env.Usage(err)
 }
 
-// formerly hides a command that only keeps a released name working.
-func formerly(c *cobra.Command) *cobra.Command {
-	c.Hidden = true
-	return c
+// preferFiles removes the subcommands that are named like a file in the working directory, if the command reads files.
+// Scripts passed such files before it had subcommands.
+func preferFiles(c *cobra.Command) {
+	if !strings.Contains(c.Use, "FILE") {
+		return
+	}
+	for _, below := range slices.Clone(c.Commands()) {
+		if info, err := os.Stat(below.Name()); err == nil && info.Mode().IsRegular() {
+			c.RemoveCommand(below)
+		}
+	}
 }
 
 // expect returns a validator that refuses, with the message, fewer than minimum or more than maximum arguments.

@@ -29,8 +29,7 @@ const (
 
 // newConnections builds the former home of the commands that weir connect has for connections.
 func newConnections(sys system) *cobra.Command {
-	return formerly(parent(&cobra.Command{Use: "connections", Short: "Now part of weir connect"},
-		connectionCommands(sys)...))
+	return parent(&cobra.Command{Use: "connections", Short: "Now part of weir connect"}, connectionCommands(sys)...)
 }
 
 func connectionCommands(sys system) []*cobra.Command {

@@ -29,7 +29,8 @@ func newImports(sys system) *cobra.Command {
 	c := newImportList(sys, "imports")
 	c.Args = unknownCommand
 	c.AddCommand(importCommands(sys)...)
-	return formerly(c)
+	c.Short = "Now part of weir import"
+	return c
 }
 
 func newImportList(sys system, use string) *cobra.Command {

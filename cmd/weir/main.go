@@ -163,6 +163,7 @@ all settings.`),
 		for _, newCommand := range group.commands {
 			c := newCommand(sys)
 			c.GroupID = group.title
+			preferFiles(c)
 			root.AddCommand(c)
 		}
 	}
@@ -190,5 +191,6 @@ var commandGroups = []struct {
 	{"Troubleshoot", constructors{newDoctor, newHealth, newInspect, newDeadLetters, newConfig, newTopology}},
 	{"Manage access and privacy", constructors{newTokens, newAudit, newForget}},
 	{"Back up and upgrade", constructors{newBackup, newRestore, newUpgrade}},
-	{otherCommands, constructors{newVersion, newMan, newImports, newConnections, newMapping}},
+	{"Former names", constructors{newImports, newConnections, newMapping}},
+	{otherCommands, constructors{newVersion, newMan}},
 }

@@ -21,7 +21,7 @@ import (
 
 // newMapping builds the former home of weir connect try.
 func newMapping(sys system) *cobra.Command {
-	return formerly(parent(&cobra.Command{Use: "mapping", Short: "Now part of weir connect"}, newMappingTry(sys)))
+	return parent(&cobra.Command{Use: "mapping", Short: "Now part of weir connect"}, newMappingTry(sys))
 }
 
 func newMappingTry(sys system) *cobra.Command {

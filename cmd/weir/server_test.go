@@ -41,7 +41,7 @@ func TestMistakesOnTheCommandLineSayWhatWasMeant(t *testing.T) {
 	}
 }
 
-func TestFormerCommandsAreHiddenAndKeepTheirFlags(t *testing.T) {
+func TestFormerCommandsKeepTheirFlags(t *testing.T) {
 	root := newRoot(system{})
 	flags := func(path string) (names []string) {
 		c, rest, err := root.Find(strings.Fields(path))
@@ -57,8 +57,15 @@ func TestFormerCommandsAreHiddenAndKeepTheirFlags(t *testing.T) {
 			t.Errorf("weir %s has the flags %v, but weir %s has %v", former, flags(former), now, flags(now))
 		}
 	}
-	if entry := regexp.MustCompile(`(?m)^  (imports|connections|mapping) `).FindString(printed(t, "--help")); entry != "" {
-		t.Errorf("the help lists %s", entry)
+}
+
+func TestAFileMayBeNamedLikeASubcommand(t *testing.T) {
+	t.Chdir(filepath.Dir(writeFile(t, "list", "order_id,total\n")))
+	for args, want := range map[string]string{"import list": "weir import", "connect list": "weir connect",
+		"import show": "weir import show", "rules list": "weir rules list"} {
+		if c, _, err := newRoot(system{}).Find(strings.Fields(args)); err != nil || c.CommandPath() != want {
+			t.Errorf("weir %s runs %s, want %s: %v", args, c.CommandPath(), want, err)
+		}
 	}
 }
 
