@@ -83,7 +83,7 @@ func (s Sources) Timeline(ctx context.Context, req Request) (Timeline, error) {
 }
 
 // misleading lists the warnings that say that a value isn't known, rather than that it leaves something out.
-var misleading = []string{NoPayments, noShipments, StatusesBehind, AwaitsOrders}
+var misleading = []string{noPayments, noShipments, StatusesBehind, AwaitsOrders}
 
 // Answer returns a point for each series and window. Its Meta says if the values can't be relied on.
 func (t Timeline) Answer() *query.Answer {
