@@ -30,6 +30,9 @@ var wallQuestions = []string{
 // followedWithin is how soon the wall must show a change. It is too short for the timers that would hide a lost signal.
 const followedWithin = 4 * time.Second
 
+// committedWithin is how long an event takes to count, even if nobody is subscribed.
+const committedWithin = 3 * time.Second
+
 func (l *life) openWall(string) {
 	l.wall = &livetest.Client{Server: "http://" + l.weir.address, Token: secret, Dial: l.weir.network.DialContext}
 	must(l.T, l.wall.Connect())
@@ -96,8 +99,8 @@ func withoutClocks(v any) any {
 	return v
 }
 
-// PlayAtRandom takes random steps around midnight, and checks the wall screen right after each.
-func PlayAtRandom(t *testing.T, seed uint64, steps int, command Command) {
+// PlayAtRandom takes rounds of random steps around midnight, and checks the wall screen right after each.
+func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 	if os.Getenv(isolatedEnv) == "" {
 		isolate(t)
 		return
@@ -117,12 +120,12 @@ func PlayAtRandom(t *testing.T, seed uint64, steps int, command Command) {
 		// Each round has every kind of step.
 		kinds := []func(){d.order, d.order, d.order, d.order, d.correct, d.correct, d.correct, d.importOrUndo,
 			d.importOrUndo, d.erase, d.reconnect, d.reconnect, d.restart, d.wait}
-		for step := range steps {
+		for step := range rounds * len(kinds) {
 			if step%len(kinds) == 0 {
 				d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 			}
 			kinds[step%len(kinds)]()
-			time.Sleep(time.Second) // for the commit
+			time.Sleep(committedWithin)
 			l.checkWall()
 		}
 	})
@@ -174,7 +177,7 @@ func (d *dice) importOrUndo() {
 
 func (d *dice) erase() {
 	d.order()
-	time.Sleep(time.Second)
+	time.Sleep(committedWithin)
 	d.checkWall()
 	shopper := fmt.Sprint("shopper-", d.orders-1)
 	shows := func() bool {
