@@ -10,6 +10,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/firstpage"
 	"weir/views/links"
 )
 
@@ -18,6 +19,7 @@ import (
 // lists its values for all of the order's items or events. Most orders share these lists, so they compress well.
 type Columns struct {
 	fields []metric.Field // those that the schema doesn't have
+	pages  firstpage.Cache[Key]
 
 	// AppendCells reuses these.
 	events []metric.Facts

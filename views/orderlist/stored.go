@@ -4,23 +4,37 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/firstpage"
 )
 
 // List does what Index.List does, by scanning a table of orders that has the columns.
 func (c *Columns) List(ctx context.Context, source facts.Source, f *Filter, after *Key, limit int, rows Rows,
 	each func(id string, o *table.Order),
 ) (Result, error) {
-	keys, total, err := c.scan(ctx, source, f, after, limit+1)
+	keys, total, err := c.page(ctx, source, f, after, limit+1)
 	if err != nil {
 		return Result{}, err
 	}
 	return f.readPage(ctx, keys, total, limit, rows, each)
+}
+
+// page is like scan, but keeps the first page of a plain list, and then reads only the orders that have changed.
+func (c *Columns) page(ctx context.Context, source facts.Source, f *Filter, after *Key, limit int) ([]Key, int, error) {
+	scan := func(source facts.Source, n int) ([]Key, int, error) { return c.scan(ctx, source, f, after, n) }
+	if after != nil || f.ranking != nil {
+		return scan(source, limit)
+	}
+	named := *f
+	named.fields = nil // they are the same in all filters
+	return c.pages.Get(source, firstpage.List[Key]{Name: fmt.Sprintf("%d %#v", limit, named), Length: limit,
+		Compare: Key.compare, Scan: scan})
 }
 
 // scan counts the orders that pass the filter, and returns up to limit of them that follow the key, if there is one.

@@ -103,6 +103,16 @@ func TestTheStoreAgreesWithTheIndexThroughChanges(t *testing.T) {
 			}
 			withMatches += min(total, 1)
 		}
+		for seed := range uint64(30) { // the same lists in each round, so that their first pages are updated
+			q, limit := oddQuery(rand.New(rand.NewPCG(seed, 0)), set), 1+int(seed)
+			f, err := q.Compile()
+			must(t, err)
+			got, total, err := columns.page(t.Context(), snap, f, nil, limit)
+			must(t, err)
+			if want, wantTotal := index.scan(f, nil, limit); total != wantTotal || !slices.Equal(got, want) {
+				t.Fatalf("repeating %+v: got %v of %d, want %v of %d", q, got, total, want, wantTotal)
+			}
+		}
 		snap.Close()
 	}
 	if withMatches < 1000 {

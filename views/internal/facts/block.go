@@ -1,6 +1,9 @@
 package facts
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // Vector has the values of one column in a Block. Strings are stored as codes into a dictionary, which may have
 // duplicate and unused entries.
@@ -38,7 +41,8 @@ type Read struct {
 	// Words is another hint. The only column has words between spaces, and the caller needs only the set of those. The
 	// source may return each word once, as a row.
 	Words bool
-	// Enough, if set, lets a source stop after that many orders that are in the period and pass Where.
+	// Enough, if set, lets a source stop after that many orders that are in the period and pass Where. It may also just
+	// start with a small block.
 	Enough int
 	// Skip, if set, is asked before each block is read, with bounds on the creation times of its orders.
 	Skip func(created Period) bool
@@ -61,3 +65,14 @@ type Source interface {
 	// Scan passes blocks to the callback, in any order. A block is read-only, and valid only during the call.
 	Scan(ctx context.Context, r Read, each func(*Block) error) error
 }
+
+// Versioned is a snapshot that knows how it differs from other snapshots of its store.
+type Versioned interface {
+	Source
+	// Since returns the orders to take from another snapshot, and to add, to get this one. A changed order is in both,
+	// and so are some unchanged ones. The other snapshot may be closed, or newer.
+	Since(other Versioned) (removed, added Source)
+}
+
+// ErrTooDifferent means that a scan of the difference between two snapshots must be replaced by a full one.
+var ErrTooDifferent = errors.New("the snapshots differ too much to be compared")

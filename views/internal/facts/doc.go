@@ -12,5 +12,6 @@
 //	query.go   queries and their results
 //
 // The package is pure. Its subpackages derive the tables from records (stored), keep them on disk (store), run queries
-// (scan), express metrics as queries (figures), list the orders behind them (behind), and explain a change (why).
+// (scan), keep lists current (firstpage), express metrics as queries (figures), list the orders behind them (behind),
+// and explain a change (why).
 package facts

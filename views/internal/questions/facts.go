@@ -37,7 +37,6 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 	if s.Facts == nil {
 		return nil, huma.Error503ServiceUnavailable("this server has no store of facts; only streaming metrics work here")
 	}
-	shop := s.Catalogue.CurrentShop() // first, so that no result at earlier rates is kept under it
 	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
 	if err != nil {
 		return nil, s.Problem(err)
@@ -47,16 +46,16 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 	if err != nil {
 		return nil, s.Problem(err)
 	}
-	engine := scan.Engine{Exchange: exchange}
-	cached := func(ctx context.Context, q facts.Query) (facts.Result, error) {
-		result, err := s.results.run(ctx, engine, source, shop, q)
+	engine := scan.Engine{Exchange: exchange, Cache: &s.results}
+	run := func(ctx context.Context, q facts.Query) (facts.Result, error) {
+		result, err := engine.Run(ctx, source, q)
 		if p, ok := query.IsParam(err); ok && p.Param == "limit" && q.Limit == 0 { // figures have no sort or limit
 			err = &query.ParamError{Param: "from", Status: p.Status, Detail: "the result has too many groups to " +
 				"fit in memory; use a shorter range, a filter, a longer window or fewer fields"}
 		}
 		return result, err
 	}
-	reader := &figures.Reader{Source: source, Scan: cached, RebuiltAt: int64(progress.RebuiltAt),
+	reader := &figures.Reader{Source: source, Scan: run, RebuiltAt: int64(progress.RebuiltAt),
 		Unchecked: s.unchecked()}
 	if s.StatusesLag != nil {
 		reader.StatusesLag = sync.OnceValue(s.StatusesLag)

@@ -16,6 +16,7 @@ import (
 	"weir/topology/window"
 	"weir/views/internal/bodies"
 	"weir/views/internal/facts/figures"
+	"weir/views/internal/facts/scan"
 	"weir/views/normal"
 	"weir/views/personal"
 	"weir/views/query"
@@ -35,7 +36,7 @@ type Routes struct {
 
 	overview overviewCache
 	recent   queryCache
-	results  resultCache
+	results  scan.Cache
 }
 
 // Feature returns what the feature adds to a view server.

@@ -46,8 +46,9 @@ var stores = []store{
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `cmd/weir/internal/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
 		topology/tracing views.remoteLinks views.followedRecords
+		views/internal/facts/scan.Cache views/internal/facts/firstpage.Cache
 		views.feeds views.LinkFeed views/internal/questions.queryCache views/assessments.unstored views/checkout.Service
-		views/internal/questions.resultCache views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
+		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile cmd/weir/internal/connect/command.go cmd/weir/access.go
 		cmd/weir/internal/pipeline/keys.go cmd/weir/internal/node/protections.go cmd/weir/internal/env/locate.go

@@ -163,37 +163,50 @@ func wordsOf(q facts.Query) []string {
 	return words
 }
 
-var errFound = errors.New("found an order")
-
 // anySale reports whether any order was sold for money. Free orders count as sold even without a payment.
 func (r *Reader) anySale(ctx context.Context) (bool, error) {
-	read := facts.Read{Columns: []string{"sold_at", "total"}, Time: facts.CreatedAt, Enough: 1,
-		Where: []facts.Condition{sold, {Field: "total", Operator: facts.IsNot, Values: []string{"0"}}}}
-	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
-		soldAt, total := b.Vectors[0].Numbers, b.Vectors[1].Numbers
-		if slices.ContainsFunc(b.Rows, func(row int32) bool { return soldAt[row] > 0 && total[row] != 0 }) {
-			return errFound
-		}
-		return nil
+	where := []facts.Condition{sold, {Field: "total", Operator: facts.IsNot, Values: []string{"0"}}}
+	return r.hasOrder(ctx, where, []string{"sold_at", "total"}, func(v []facts.Vector, row int32) bool {
+		return v[0].Numbers[row] > 0 && v[1].Numbers[row] != 0
 	})
-	if errors.Is(err, errFound) {
-		return true, nil
-	}
-	return false, err
 }
 
-// anyOrder reports whether any order has the flag. Unlike a query, it stops at the first.
+// anyOrder reports whether any order has the flag.
 func (r *Reader) anyOrder(ctx context.Context, name string) (bool, error) {
-	read := facts.Read{Columns: []string{name}, Time: facts.CreatedAt, Where: []facts.Condition{flag(name)}, Enough: 1}
-	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
-		v := &b.Vectors[0]
-		if slices.ContainsFunc(b.Rows, func(row int32) bool { return string(v.Entry(v.Codes[row])) == "true" }) {
-			return errFound
-		}
-		return nil
+	return r.hasOrder(ctx, []facts.Condition{flag(name)}, []string{name}, func(v []facts.Vector, row int32) bool {
+		return string(v[0].Entry(v[0].Codes[row])) == "true"
 	})
-	if errors.Is(err, errFound) {
-		return true, nil
+}
+
+var errLookedEnough = errors.New("the first block was read")
+
+// hasOrder reports whether any order meets the conditions, which the test checks in the given columns. The first block
+// usually has one. Otherwise it takes a query, whose result is cached, rather than reading all orders for each request.
+func (r *Reader) hasOrder(ctx context.Context, where []facts.Condition, columns []string,
+	test func(v []facts.Vector, row int32) bool,
+) (bool, error) {
+	found, isKnown := r.found[columns[0]]
+	if isKnown {
+		return found, nil
 	}
-	return false, err
+	read := facts.Read{Columns: columns, Time: facts.CreatedAt, Where: where, Enough: 1}
+	err := r.Source.Scan(ctx, read, func(b *facts.Block) error {
+		found = slices.ContainsFunc(b.Rows, func(row int32) bool { return test(b.Vectors, row) })
+		return errLookedEnough
+	})
+	if errors.Is(err, errLookedEnough) {
+		if err = nil; !found {
+			var result facts.Result
+			result, err = r.Scan(ctx, facts.Query{Where: where})
+			found = err == nil && result.Groups[0].Values[0] > 0
+		}
+	}
+	if err != nil {
+		return false, err
+	}
+	if r.found == nil {
+		r.found = map[string]bool{}
+	}
+	r.found[columns[0]] = found
+	return found, nil
 }

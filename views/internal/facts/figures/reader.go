@@ -22,8 +22,9 @@ type Reader struct {
 	Unchecked      Unchecked
 	Warnings       []string
 
-	checked []facts.Period // see checkSales
-	gaps    map[string]Gap // by warning
+	checked []facts.Period  // see checkSales
+	gaps    map[string]Gap  // by warning
+	found   map[string]bool // see hasOrder
 }
 
 // StatusesBehind is the warning for an answer that depends on risk statuses while they trail the verdicts.

@@ -13,10 +13,11 @@ import (
 // accumulator computes one function for all groups. Apart from sums, it gets only rows with a known value.
 type accumulator interface {
 	grow(groups int)
-	// add adds rows to their groups, which are indexed by row.
-	add(rows, groups []int32)
+	// add adds rows to their groups, which are indexed by row. In a tracker, a sign of -1 takes them back.
+	add(rows, groups []int32, sign int64)
 	bytes() int
-	// value is called only after the last add.
+	// settle is called between add and value.
+	settle()
 	value(group int, of *facts.Aggregate) float64
 }
 
@@ -25,14 +26,16 @@ type state[T any] struct{ groups []T }
 
 func (s *state[T]) grow(groups int) { s.groups = extend(s.groups, groups) }
 
+func (s *state[T]) settle() {}
+
 func (s *state[T]) bytes() int { return cap(s.groups) * int(unsafe.Sizeof(*new(T))) }
 
 type count struct{ state[int64] }
 
-func (a *count) add(rows, groups []int32) {
+func (a *count) add(rows, groups []int32, sign int64) {
 	counts := a.groups
 	for _, r := range rows {
-		counts[groups[r]]++
+		counts[groups[r]] += sign
 	}
 }
 
@@ -43,7 +46,7 @@ type total struct {
 	low     uint64
 	count   int64
 	high    int32
-	unknown bool // some rows had no value
+	unknown int32 // rows without a value
 }
 
 func (t *total) add(n int64) {
@@ -57,14 +60,14 @@ type sum struct {
 	of *column
 }
 
-func (a *sum) add(rows, groups []int32) {
+func (a *sum) add(rows, groups []int32, sign int64) {
 	in, totals := a.of.numbers(), a.groups
 	for _, r := range rows {
 		if t := &totals[groups[r]]; in[r] == facts.Missing {
-			t.unknown = true
+			t.unknown += int32(sign)
 		} else {
-			t.add(in[r])
-			t.count++
+			t.add(sign * in[r])
+			t.count += sign
 		}
 	}
 }
@@ -75,7 +78,7 @@ func (a *sum) value(group int, of *facts.Aggregate) float64 {
 	switch {
 	case of.Function == facts.Average:
 		return divide(n, float64(t.count))
-	case t.count == 0 && t.unknown:
+	case t.count == 0 && t.unknown > 0:
 		return math.NaN()
 	}
 	return n
@@ -98,7 +101,7 @@ type extreme struct {
 	isMax bool
 }
 
-func (a *extreme) add(rows, groups []int32) {
+func (a *extreme) add(rows, groups []int32, _ int64) {
 	in := a.of.numbers()
 	for _, r := range rows {
 		if g := &a.groups[groups[r]]; !g.known || (in[r] > g.best) == a.isMax {
@@ -119,13 +122,14 @@ func (a *extreme) value(group int, _ *facts.Aggregate) float64 {
 type perOrder struct {
 	state[struct {
 		latest, count int64
-		sum, squares  float64 // of the latest order, and of those before it
+		sum           float64 // of the latest order
+		squares       squares
 	}]
 	orders *column
 	of     *column // nil counts rows
 }
 
-func (a *perOrder) add(rows, groups []int32) {
+func (a *perOrder) add(rows, groups []int32, sign int64) {
 	var in []int64
 	if a.of != nil {
 		in = a.of.numbers()
@@ -134,13 +138,15 @@ func (a *perOrder) add(rows, groups []int32) {
 	for _, r := range rows {
 		g := &a.groups[groups[r]]
 		if g.latest != orders[r] {
-			g.latest, g.count, g.sum, g.squares = orders[r], g.count+1, 0, g.squares+g.sum*g.sum
+			g.latest, g.count, g.sum = orders[r], g.count+sign, 0
 		}
+		g.squares.add(g.sum, -sign)
 		if in == nil {
 			g.sum++
 		} else {
 			g.sum += float64(in[r])
 		}
+		g.squares.add(g.sum, sign)
 	}
 }
 
@@ -149,7 +155,26 @@ func (a *perOrder) value(group int, of *facts.Aggregate) float64 {
 	if of.Function == facts.Distinct {
 		return float64(g.count)
 	}
-	return g.squares + g.sum*g.sum
+	return (float64(g.squares[2])*(1<<64)+float64(g.squares[1]))*(1<<64) + float64(g.squares[0])
+}
+
+// squares is a 192-bit sum, with its lowest word first. Unlike a float, it is the same in any order, and after a huge
+// amount was taken back.
+type squares [3]uint64
+
+func (s *squares) add(root float64, sign int64) {
+	var carry uint64
+	n := uint64(min(math.Abs(root), 1<<64-1<<11)) // the largest float below 2^64
+	high, low := bits.Mul64(n, n)
+	if sign > 0 {
+		s[0], carry = bits.Add64(s[0], low, 0)
+		s[1], carry = bits.Add64(s[1], high, carry)
+		s[2] += carry
+	} else {
+		s[0], carry = bits.Sub64(s[0], low, 0)
+		s[1], carry = bits.Sub64(s[1], high, carry)
+		s[2] -= carry
+	}
 }
 
 // distinct counts different values, with one set for the pairs of group and value. Each pair is in exactly one share,
@@ -161,13 +186,13 @@ type distinct struct {
 	seen   hashTable[struct{}]
 }
 
-func (a *distinct) add(rows, groups []int32) {
+func (a *distinct) add(rows, groups []int32, _ int64) {
 	hashes := a.hashes.numbers()
 	var pairs [prefetchRows]int64
 	var indexes [prefetchRows]int32
 	for rows := range slices.Chunk(rows, prefetchRows) {
 		for i, r := range rows {
-			indexes[i], pairs[i] = int32(i), int64((uint64(hashes[r])+uint64(groups[r]))*spread)
+			indexes[i], pairs[i] = int32(i), pairOf(hashes[r], groups[r])
 		}
 		kept := a.share.keep(indexes[:len(rows)], pairs[:])
 		a.seen.prefetch(kept, pairs[:])
@@ -177,6 +202,8 @@ func (a *distinct) add(rows, groups []int32) {
 		}
 	}
 }
+
+func pairOf(hash int64, group int32) int64 { return int64((uint64(hash) + uint64(group)) * spread) }
 
 // forget empties the set once none of its values can come again.
 func (a *distinct) forget() { a.seen = hashTable[struct{}]{} }
@@ -193,7 +220,7 @@ type distribution struct {
 	sketch []byte
 }
 
-func (a *quantiles) add(rows, groups []int32) {
+func (a *quantiles) add(rows, groups []int32, _ int64) {
 	in := a.of.numbers()
 	for _, r := range rows {
 		g := &a.groups[groups[r]]
@@ -233,5 +260,9 @@ func (a *quantiles) value(group int, of *facts.Aggregate) float64 {
 		return math.NaN()
 	}
 	slices.Sort(g.values)
-	return float64(g.values[int(of.Quantile*float64(len(g.values)-1))])
+	return quantileOf(g.values, of.Quantile)
+}
+
+func quantileOf(sorted []int64, q float64) float64 {
+	return float64(sorted[int(q*float64(len(sorted)-1))])
 }

@@ -56,18 +56,26 @@ func (c *customers) load(ctx context.Context, from int) error {
 	}
 	*c = customers{f: c.f, hashes: c.hashes, ties: c.ties, sets: c.sets, share: share{from, shards}}
 	clear(c.ties)
+	return c.find(ctx, func(hashes *column) filter {
+		return filter{keep: func(rows []int32) []int32 { return c.share.keep(rows, hashes.numbers()) }}
+	}, nil)
+}
+
+func (c *customers) hasAll() bool { return c.share == share{0, shards} }
+
+// find adds the first orders of the customers whose hashes pass a filter. Skip is as in facts.Read.
+func (c *customers) find(ctx context.Context, of func(hashes *column) filter, skip func(facts.Period) bool) error {
 	orders, err := c.candidates()
 	if err != nil {
 		return err
 	}
-	hashes, times := orders.hashes(orders.stored(customerField)), orders.time()
-	orders.filters = append(orders.filters, known(hashes),
-		filter{keep: func(rows []int32) []int32 { return c.share.keep(rows, hashes.numbers()) }})
+	hashes, times, tied := orders.hashes(orders.stored(customerField)), orders.time(), c.tied
+	orders.filters, orders.read.Skip = append(orders.filters, known(hashes), of(hashes)), skip
 	err = orders.scan(ctx, func() error {
 		c.add(orders.rows, hashes.numbers(), times.numbers())
 		return c.shrink()
 	})
-	if err != nil || c.ties == nil || c.tied == [shards]int{} {
+	if err != nil || c.ties == nil || c.tied == tied {
 		return err
 	}
 	ids := orders.stored(facts.OrderID)

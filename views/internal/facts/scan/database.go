@@ -60,11 +60,11 @@ func (p *plan) runIn(ctx context.Context, db Database) (facts.Result, error) {
 			seen := rates.currencies
 			db.Currencies().Store(&seen)
 		default:
-			if out := p.result.Converted; out != nil {
+			if x := p.converter; x != nil {
 				for _, code := range c.currencies {
-					p.converter.noteMissing(code)
+					x.noteMissing(code, 1)
 				}
-				out.Count, out.Of, out.Missing = c.rows-c.leftOut, c.rows, p.converter.missing
+				p.result.Converted = x.conversion(c.rows, c.leftOut)
 			}
 			p.result.Groups = p.ranking.groups()
 			return p.result, nil

@@ -46,6 +46,9 @@ func newRemote(t *testing.T, server *clickhousetest.Server, database string) *re
 
 // set changes a record of the changelog or the archive. A nil order deletes it.
 func (r *remote) set(source int32, key string, o *table.Order) {
+	if r == nil { // a history without ClickHouse
+		return
+	}
 	record := clickhouse.Record{Source: source, Key: key}
 	if o != nil {
 		record.Value = must(o.MarshalVT())

@@ -1,6 +1,6 @@
 // Package scan runs queries on the tables of facts, one column of one block at a time. If a query's state outgrows its
 // memory, it makes several passes over the table, each for a range of hashes. For a source that is a Database, the same
-// plan becomes ClickHouse's SQL.
+// plan becomes ClickHouse's SQL. A repeated query keeps its state, and reads only the orders that have changed.
 //
 //	engine.go     Engine, its limits, and the loop over passes
 //	parse.go      the syntax of conditions and values
@@ -19,6 +19,13 @@
 //	hashes.go     a compact table of hashes
 //	ranking.go    sorts and limits the groups
 //	list.go       the orders behind a query
+//
+// The files for repeated queries:
+//
+//	cache.go       Cache: what is kept, and for how long
+//	tracker.go     brings a query's state to another version of the facts
+//	edges.go       the rows that a moving range will pass
+//	reversible.go  the functions that need more state to take rows back
 //
 // The files for a Database:
 //

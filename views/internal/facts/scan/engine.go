@@ -27,24 +27,39 @@ const (
 // slots limits how many queries run at once, so that they leave memory and cores for the rest of the process.
 var slots = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/2, 2), 4))
 
+// updateSlots does the same for updates of trackers, which must not wait for long scans.
+var updateSlots = make(chan struct{}, cap(slots))
+
 // Engine runs queries. The zero value has the default limits and no exchange rates. An error that the asker can fix is
 // a *query.ParamError.
 type Engine struct {
 	Exchange query.Exchange
 	Memory   int           // bytes per query
 	Timeout  time.Duration // for the scan, and also for the wait before it
+	Cache    *Cache        // may be nil
+
+	tracks bool // plans must be able to take rows back
 }
 
 // stateLimit returns the memory for groups, sets and results. The rest is for the block being read.
 func (e Engine) stateLimit() int { return cmp.Or(e.Memory, DefaultMemory) / 8 * 5 }
 
 // Run answers a query. A source that is a Database does the work itself.
-func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (result facts.Result, err error) {
+func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (facts.Result, error) {
+	if e.Cache != nil {
+		return e.Cache.run(ctx, e, src, q)
+	}
+	result, _, err := e.scan(ctx, src, q)
+	return result, err
+}
+
+// scan answers a query from all its rows.
+func (e Engine) scan(ctx context.Context, src facts.Source, q facts.Query) (result facts.Result, _ usedRates, _ error) {
 	p, err := newPlan(src, q, e)
 	if err != nil {
-		return result, err
+		return result, nil, err
 	}
-	err = e.admit(ctx, func(ctx context.Context) error {
+	err = e.admit(ctx, slots, func(ctx context.Context) error {
 		if db, ok := src.(Database); ok {
 			return p.withCalendar(ctx, db, func() error {
 				result, err = p.runIn(ctx, db)
@@ -54,21 +69,29 @@ func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (resul
 		result, err = p.run(ctx)
 		return err
 	})
-	return result, err
+	return result, p.converter.used(), err
 }
 
-// admit waits for a free slot, and runs the work under the deadline.
-func (e Engine) admit(parent context.Context, work func(context.Context) error) error {
-	timeout := cmp.Or(e.Timeout, DefaultTimeout)
+// await waits for a free slot, and takes it.
+func (e Engine) await(ctx context.Context, slots chan<- struct{}) error {
 	select {
 	case slots <- struct{}{}:
-		defer func() { <-slots }()
-	case <-parent.Done():
-		return parent.Err()
-	case <-time.After(timeout):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(cmp.Or(e.Timeout, DefaultTimeout)):
 		return &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
 			Detail: "the server is busy with other queries; try again shortly"}
 	}
+}
+
+// admit waits for a free slot, and runs the work under the deadline.
+func (e Engine) admit(parent context.Context, slots chan struct{}, work func(context.Context) error) error {
+	if err := e.await(parent, slots); err != nil {
+		return err
+	}
+	defer func() { <-slots }()
+	timeout := cmp.Or(e.Timeout, DefaultTimeout)
 	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
 	err := work(ctx)

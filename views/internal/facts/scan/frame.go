@@ -35,6 +35,8 @@ type column struct {
 	numbers func() []int64       // indexed by row
 	names   *naming              // for computed text
 	sql     expression           // nil in columns that only the embedded engine reads
+
+	computed []int64 // for the current block
 }
 
 // widened is a source whose extra columns count as ordinary ones.
@@ -61,7 +63,7 @@ func newFrame(src facts.Source, q facts.Query, limit int) (*frame, error) {
 		return nil, unknown("time", "time field", f.read.Time, times)
 	}
 	if q.Period != (facts.Period{}) || f.read.Time != DefaultTime(q.Table) {
-		f.filters = []filter{between(f.time(), cmp.Or(q.Period.From, lowest), cmp.Or(q.Period.To, highest)-1)}
+		f.filters = []filter{f.during(q.Period)}
 	}
 	filters, err := f.conditions("where", q.Where)
 	f.filters = append(f.filters, filters...)
@@ -70,6 +72,11 @@ func newFrame(src facts.Source, q facts.Query, limit int) (*frame, error) {
 
 // time binds the column that the query's period and windows apply to.
 func (f *frame) time() *column { return f.stored(f.read.Time) }
+
+// during keeps the rows whose time is known, and in a period.
+func (f *frame) during(p facts.Period) filter {
+	return between(f.time(), cmp.Or(p.From, lowest), cmp.Or(p.To, highest)-1)
+}
 
 // stored binds a column that the table is known to have.
 func (f *frame) stored(name string) *column {
@@ -91,23 +98,24 @@ func (f *frame) stored(name string) *column {
 // share it.
 func (f *frame) computed(key string, def facts.Column, sql expression, fill func(out []int64)) *column {
 	if f.columns[key] == nil {
-		var out []int64
-		filled := 0
-		f.columns[key] = &column{Column: def, sql: sql, numbers: func() []int64 {
+		c, filled := &column{Column: def, sql: sql}, 0
+		f.columns[key], c.numbers = c, func() []int64 {
 			if filled != f.blocks {
-				filled, out = f.blocks, resize(out, f.size)
-				fill(out)
+				filled, c.computed = f.blocks, resize(c.computed, f.size)
+				fill(c.computed)
 			}
-			return out
-		}}
+			return c.computed
+		}
 	}
 	return f.columns[key]
 }
 
+const orderNumberKey = "order number"
+
 // orderNumbers binds a column with a positive number that is the same for all rows of an order, and only for those.
 func (f *frame) orderNumbers() *column {
 	position, n := f.stored(facts.Position), int64(0)
-	return f.computed("order number", facts.Column{}, nil, func(out []int64) {
+	return f.computed(orderNumberKey, facts.Column{}, nil, func(out []int64) {
 		for i, p := range position.numbers()[:len(out)] {
 			n += int64(bit(p == 0))
 			out[i] = n
@@ -135,18 +143,26 @@ func (f *frame) scan(ctx context.Context, each func() error) error {
 
 func (f *frame) scanOnce(ctx context.Context, filters []filter, each func() error) error {
 	return f.src.Scan(ctx, f.read, func(b *facts.Block) error {
-		if err := ctx.Err(); err != nil || len(b.Rows) == 0 {
+		if err := ctx.Err(); err != nil || !f.enter(b, filters) {
 			return err
-		}
-		f.blocks++
-		f.block, f.size, f.rows = b, int(b.Rows[len(b.Rows)-1])+1, append(f.rows[:0], b.Rows...)
-		for _, test := range filters {
-			if f.rows = test.keep(f.rows); len(f.rows) == 0 {
-				return nil
-			}
 		}
 		return each()
 	})
+}
+
+// enter makes a block the current one, selects its rows that pass the filters, and reports whether there are any.
+func (f *frame) enter(b *facts.Block, filters []filter) bool {
+	if len(b.Rows) == 0 {
+		return false
+	}
+	f.blocks++
+	f.block, f.size, f.rows = b, int(b.Rows[len(b.Rows)-1])+1, append(f.rows[:0], b.Rows...)
+	for _, test := range filters {
+		if f.rows = test.keep(f.rows); len(f.rows) == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // resize returns a slice of length n with arbitrary contents, reusing s if it can.

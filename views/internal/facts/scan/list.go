@@ -3,9 +3,11 @@ package scan
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/firstpage"
 )
 
 const defaultPage, maxPage = 50, 200_000
@@ -23,29 +25,54 @@ func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after
 	if q.Limit < 0 || q.Limit > maxPage {
 		return page, invalid("limit", "must be a number from 1 to %d", maxPage)
 	}
-	f, err := newFrame(src, q, e.stateLimit())
-	if err == nil {
-		err = f.keepCounted(q.Values)
-	}
+	f, err := e.listFrame(src, q)
 	if err != nil {
 		return page, err
+	}
+	limit := cmp.Or(q.Limit, defaultPage)
+	if e.Cache != nil && after == (facts.Key{}) && f.customers == nil { // a first order affects the others
+		page.Keys, page.Total, err = e.Cache.lists.Get(src, firstpage.List[facts.Key]{
+			Name: fmt.Sprint(keyOf(q), q.Period), Length: limit + 1, Compare: newestFirst,
+			Scan: func(part facts.Source, n int) ([]facts.Key, int, error) {
+				return e.list(ctx, part, q, after, n)
+			}})
+	} else {
+		page.Keys, page.Total, err = e.list(ctx, src, q, after, limit+1)
+	}
+	page.Keys, page.More = page.Keys[:min(len(page.Keys), limit)], len(page.Keys) > limit
+	return page, err
+}
+
+func (e Engine) listFrame(src facts.Source, q facts.Query) (*frame, error) {
+	f, err := newFrame(src, q, e.stateLimit())
+	if err != nil {
+		return nil, err
+	}
+	return f, f.keepCounted(q.Values)
+}
+
+// list waits for a slot, and returns the first n keys after the cursor, and the number of all matching orders.
+func (e Engine) list(ctx context.Context, src facts.Source, q facts.Query, after facts.Key, n int) (
+	keys []facts.Key, total int, err error,
+) {
+	f, err := e.listFrame(src, q)
+	if err != nil {
+		return nil, 0, err
 	}
 	if after == (facts.Key{}) {
 		after.CreatedAt = highest
 	}
-	limit := cmp.Or(q.Limit, defaultPage)
-	err = e.admit(ctx, func(ctx context.Context) error {
+	err = e.admit(ctx, slots, func(ctx context.Context) error {
 		if db, ok := src.(Database); ok {
 			return f.withCalendar(ctx, db, func() error {
-				page.Keys, page.Total, err = f.listIn(ctx, db, after, limit+1)
+				keys, total, err = f.listIn(ctx, db, after, n)
 				return err
 			})
 		}
-		page.Keys, page.Total, err = f.list(ctx, after, limit+1)
+		keys, total, err = f.list(ctx, after, n)
 		return err
 	})
-	page.Keys, page.More = page.Keys[:min(len(page.Keys), limit)], len(page.Keys) > limit
-	return page, err
+	return keys, total, err
 }
 
 // list returns the first n keys after the cursor, and the number of all matching orders.

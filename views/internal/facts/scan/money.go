@@ -2,6 +2,7 @@ package scan
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -45,9 +46,38 @@ type converter struct {
 	rateIDs *column // each row's index into rates: 0 for the base currency, and unknown without a rate
 	rates   []dayRate
 	ids     map[currencyDay]int64
-	amounts []*column // the columns that are converted
-	missing []string  // sorted currencies of the amounts without a rate
-	err     error     // set if an amount was too large
+	seen    usedRates
+	amounts []*column        // the columns that are converted
+	missing map[string]int64 // the rows that have an amount and no rate, by currency
+	err     error            // set if an amount was too large
+}
+
+// usedRates has the rates that a result depends on, with 0 where there was none. They can change while the facts don't.
+type usedRates map[currencyDay]event.Rate
+
+func (u usedRates) differFrom(x query.Exchange) bool {
+	for key, used := range u {
+		if rate, ok := x.Rate(key.currency, key.day); ok && rate != used || !ok && used != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (u usedRates) bytes() int { return 64 * len(u) }
+
+// used returns the rates that a converter has looked up, and will look up. It may be called on nil.
+func (x *converter) used() usedRates {
+	if x == nil {
+		return nil
+	}
+	return x.seen
+}
+
+func (x *converter) lookUp(currency string, day event.UnixMilli) (event.Rate, bool) {
+	rate, ok := x.Rate(currency, day)
+	x.seen[currencyDay{currency, day}] = rate * event.Rate(bit(ok))
+	return rate, ok
 }
 
 type currencyDay struct {
@@ -61,7 +91,8 @@ type dayRate struct {
 }
 
 func newConverter(f *frame, exchange query.Exchange) *converter {
-	x := &converter{Exchange: exchange, f: f, rates: []dayRate{{}}, ids: map[currencyDay]int64{}}
+	x := &converter{Exchange: exchange, f: f, rates: []dayRate{{}}, ids: map[currencyDay]int64{}, seen: usedRates{},
+		missing: map[string]int64{}}
 	currency, times := f.stored(facts.Currency), f.time()
 	var recent []struct{ from, to, id int64 } // for each code
 	x.rateIDs = f.computed("rate id", facts.Column{}, (*statement).price, func(out []int64) {
@@ -91,7 +122,7 @@ func (x *converter) find(currency []byte, at int64) (from, to, id int64) {
 	if !ok {
 		code := string(currency)
 		id = facts.Missing
-		if rate, ok := x.Rate(code, day); ok {
+		if rate, ok := x.lookUp(code, day); ok {
 			id, x.rates = int64(len(x.rates)), append(x.rates, dayRate{code, rate})
 		}
 		x.ids[currencyDay{code, day}] = id
@@ -133,63 +164,79 @@ func (x *converter) inBase(c *column) *column {
 }
 
 // leftOut counts the selected rows without a rate, and notes their currencies. It ignores rows with nothing to convert.
-func (x *converter) leftOut() (n int64) {
+func (x *converter) leftOut(sign int64) (n int64) {
 	ids, v := x.rateIDs.numbers(), x.f.stored(facts.Currency).text()
-	noted := make([]bool, v.Entries())
+	byCode := make([]int64, v.Entries())
 	for _, r := range x.f.rows {
 		hasMoney := func(c *column) bool { return c.numbers()[r] != facts.Missing && c.numbers()[r] != 0 }
 		if ids[r] != facts.Missing || x.amounts != nil && !slices.ContainsFunc(x.amounts, hasMoney) {
 			continue
 		}
-		if n++; !noted[v.Codes[r]] {
-			noted[v.Codes[r]] = true
-			x.noteMissing(string(v.Entry(v.Codes[r])))
+		byCode[v.Codes[r]]++
+	}
+	for code, rows := range byCode {
+		if n += rows; rows > 0 {
+			x.noteMissing(string(v.Entry(int32(code))), sign*rows)
 		}
 	}
 	return n
 }
 
-func (x *converter) noteMissing(currency string) {
+func (x *converter) noteMissing(currency string, rows int64) {
 	code := cmp.Or(currency, metric.None)
-	if i, found := slices.BinarySearch(x.missing, code); !found {
-		x.missing = slices.Insert(x.missing, i, code)
+	if x.missing[code] += rows; x.missing[code] == 0 {
+		delete(x.missing, code)
 	}
+}
+
+func (x *converter) conversion(rows, leftOut int64) *facts.Conversion {
+	return &facts.Conversion{Currency: x.Base, Count: rows - leftOut, Of: rows,
+		Missing: slices.Sorted(maps.Keys(x.missing))}
 }
 
 // convertedSum adds up each currency's money by UTC day before converting it, so it rounds exactly as metrics do.
 type convertedSum struct {
 	sum
-	x       *converter
-	foreign map[[2]int32]int64 // by group and rate id
+	x         *converter
+	foreign   map[[2]int32]int64 // by group and rate id
+	isSettled bool               // the sums include the foreign money
 }
 
-func (a *convertedSum) add(rows, groups []int32) {
+func (a *convertedSum) add(rows, groups []int32, sign int64) {
+	if a.isSettled && len(rows) > 0 {
+		a.addForeign(-1)
+	}
 	in, ids := a.of.numbers(), a.x.rateIDs.numbers()
 	for _, r := range rows {
 		t := &a.groups[groups[r]]
 		switch {
 		case in[r] == facts.Missing || ids[r] == facts.Missing:
-			t.unknown = true
+			t.unknown += int32(sign)
 			continue
 		case ids[r] == 0:
-			t.add(in[r])
+			t.add(sign * in[r])
 		default:
 			key := [2]int32{groups[r], int32(ids[r])}
-			before := a.foreign[key]
-			if a.foreign[key] = before + in[r]; (before+in[r] > before) != (in[r] > 0) {
+			before, n := a.foreign[key], sign*in[r]
+			if a.foreign[key] = before + n; (before+n > before) != (n > 0) {
 				a.x.overflow(ids[r])
 			}
 		}
-		t.count++
+		t.count += sign
 	}
 }
 
 func (a *convertedSum) bytes() int { return a.sum.bytes() + 40*len(a.foreign) }
 
-func (a *convertedSum) value(group int, of *facts.Aggregate) float64 {
-	for key, minor := range a.foreign {
-		a.groups[key[0]].add(a.x.convert(minor, int64(key[1])))
+func (a *convertedSum) settle() {
+	if !a.isSettled {
+		a.addForeign(1)
 	}
-	a.foreign = nil
-	return a.sum.value(group, of)
+}
+
+func (a *convertedSum) addForeign(sign int64) {
+	for key, minor := range a.foreign {
+		a.groups[key[0]].add(sign * a.x.convert(minor, int64(key[1])))
+	}
+	a.isSettled = sign > 0
 }

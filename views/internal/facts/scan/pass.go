@@ -19,7 +19,8 @@ type pass struct {
 	accumulators     []accumulator // one for each input
 	sets             []*distinct
 	distributions    []*quantiles
-	onlySets         bool // an earlier scan has finished the other accumulators
+	sizes            *count // if set, groups may have lost all their rows
+	onlySets         bool   // an earlier scan has finished the other accumulators
 	matched, leftOut int64
 	batch, subset    []int32
 }
@@ -54,27 +55,18 @@ func (s *pass) run(ctx context.Context, valuePasses int) error {
 			set.forget()
 			set.share = share{i * shards / valuePasses, (i + 1) * shards / valuePasses}
 		}
-		if err := s.scan(ctx, func() error { return s.addBlock(ctx) }); err != nil {
+		if err := s.scan(ctx, func() error { return s.addBlock(ctx, 1) }); err != nil {
 			return err
 		}
 	}
-	if err := s.rank(ctx); err != nil {
-		return err
-	}
-	for _, a := range s.distributions {
-		s.result.Approximate = s.result.Approximate || a.sketchBytes > 0
-	}
-	if c := s.result.Converted; c != nil {
-		c.Count, c.Of, c.Missing = s.matched-s.leftOut, s.matched, s.converter.missing
-		return s.converter.err
-	}
-	return nil
+	return s.rank(ctx)
 }
 
-func (s *pass) addBlock(ctx context.Context) error {
+// addBlock adds the selected rows or, with a sign of -1, takes them back.
+func (s *pass) addBlock(ctx context.Context, sign int64) error {
 	if s.converter != nil && !s.onlySets {
-		s.matched += int64(len(s.rows))
-		s.leftOut += s.converter.leftOut()
+		s.matched += sign * int64(len(s.rows))
+		s.leftOut += sign * s.converter.leftOut(sign)
 	}
 	s.grouper.prepare(s.frame)
 	for rows := range slices.Chunk(s.rows, batchRows) {
@@ -85,7 +77,7 @@ func (s *pass) addBlock(ctx context.Context) error {
 			}
 			s.subset = passing(s.subset, s.batch, s.inputs[i].filters)
 			a.grow(s.grouper.len())
-			a.add(s.subset, s.grouper.ofRow)
+			a.add(s.subset, s.grouper.ofRow, sign)
 		}
 		if err := s.checkLimits(ctx); err != nil {
 			return err
@@ -137,9 +129,16 @@ func (s *pass) read(group int, t *term) float64 {
 	return value
 }
 
+// rank adds the groups to the plan's ranking, and describes them in its result.
 func (s *pass) rank(ctx context.Context) error {
+	for _, a := range s.accumulators {
+		a.settle()
+	}
 	values := make([]float64, len(s.values))
 	for group := range s.grouper.len() {
+		if s.sizes != nil && s.sizes.groups[group] == 0 {
+			continue
+		}
 		for i, terms := range s.values {
 			if values[i] = s.read(group, &terms[0]); len(terms) > 1 {
 				values[i] = divide(values[i], s.read(group, &terms[1]))
@@ -151,6 +150,13 @@ func (s *pass) rank(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+	}
+	for _, a := range s.distributions {
+		s.result.Approximate = s.result.Approximate || a.sketchBytes > 0
+	}
+	if x := s.converter; x != nil {
+		s.result.Converted = x.conversion(s.matched, s.leftOut)
+		return x.err
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"weir/views/query"
 )
 
-// plan is a checked query that is bound to a frame. It runs once.
+// plan is a checked query that is bound to a frame. It runs once, unless a tracker keeps it.
 type plan struct {
 	*frame
 	window    windows   // nil for the whole period
@@ -20,6 +20,7 @@ type plan struct {
 	converter *converter // nil unless money is converted
 	ranking   *ranking
 	result    facts.Result
+	tracks    bool // its accumulators can take rows back
 }
 
 // input describes an accumulator and the rows that it gets. Terms share one where they can, as p50 and p95 do.
@@ -55,10 +56,10 @@ func newPlan(src facts.Source, q facts.Query, e Engine) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{frame: f, result: facts.Result{By: slices.Clone(q.By)}}
+	p := &plan{frame: f, result: facts.Result{By: slices.Clone(q.By)}, tracks: e.tracks}
 	money := slices.ContainsFunc(q.Values, p.usesMoney)
 	if q.Convert && (money || q.RatedOnly) {
-		p.converter, p.result.Converted = newConverter(f, e.Exchange), &facts.Conversion{Currency: e.Exchange.Base}
+		p.converter = newConverter(f, e.Exchange)
 	}
 	if (money && !q.Convert || slices.ContainsFunc(q.By, p.isMoney)) && !slices.Contains(q.By, facts.Currency) {
 		p.result.By = append(p.result.By, facts.Currency)
@@ -148,7 +149,11 @@ func (p *plan) bindTerm(a facts.Aggregate, needsRate bool) (term, error) {
 	default:
 		t.kind, t.scale = c.Kind, math.Pow10(c.decimals())
 	}
-	in := input{key: fmt.Sprintf("%s %q %q %t", a.Function, a.Field, a.Where, needsRate)}
+	function := a.Function
+	if p.isOrdered(function) {
+		function = facts.Quantile
+	}
+	in := input{key: fmt.Sprintf("%s %q %q %t", function, a.Field, a.Where, needsRate)}
 	if t.input = slices.IndexFunc(p.inputs, func(other input) bool { return other.key == in.key }); t.input >= 0 {
 		return t, nil
 	}
@@ -187,12 +192,17 @@ func (p *plan) argument(a facts.Aggregate) (c *column, err error) {
 	return c, err
 }
 
+// isOrdered reports whether a function is computed from all its values, in order.
+func (p *plan) isOrdered(f facts.Function) bool {
+	return p.tracks && (f == facts.Min || f == facts.Max || f == facts.Quantile)
+}
+
 // bindFunction chooses an input's accumulator.
 func (p *plan) bindFunction(in *input, a facts.Aggregate, c *column) error {
 	adds := a.Function == facts.Sum || a.Function == facts.Average
 	if x := p.converter; x != nil && p.readsMoney(a) {
 		if x.amounts = append(x.amounts, c); adds {
-			in.start = func() accumulator { return &convertedSum{sum{of: c}, x, map[[2]int32]int64{}} }
+			in.start = func() accumulator { return &convertedSum{sum{of: c}, x, map[[2]int32]int64{}, false} }
 			in.of, in.byDay = c, true
 			return nil
 		}
@@ -212,6 +222,10 @@ func (p *plan) bindFunction(in *input, a facts.Aggregate, c *column) error {
 	case a.Function == facts.Squares || c == nil:
 		orders := p.orderNumbers()
 		in.start = func() accumulator { return &perOrder{of: c, orders: orders} }
+	case p.isOrdered(a.Function):
+		in.start = func() accumulator { return &ordered{of: c} }
+	case a.Function == facts.Distinct && p.tracks:
+		in.start = func() accumulator { return &countedDistinct{hashes: c} }
 	case a.Function == facts.Distinct:
 		in.start = func() accumulator { return &distinct{hashes: c} }
 	case a.Function == facts.Min || a.Function == facts.Max:

@@ -87,7 +87,7 @@ func (t *rateTable) extend(currencies []string, from, to int64) {
 
 // priceOf returns the number that event.Rate.Exchange divides by: the rate, times the currency's minor units.
 func (t *rateTable) priceOf(currency string, day int64) int64 {
-	rate, ok := t.Rate(currency, event.UnixMilli(day*dayMillis))
+	rate, ok := t.lookUp(currency, event.UnixMilli(day*dayMillis))
 	if _, isValid := rate.Exchange(0, currency, t.Base); !ok || !isValid {
 		return facts.Missing
 	}

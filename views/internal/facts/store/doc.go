@@ -21,4 +21,6 @@
 //	parquet.go    the format of the files
 //	merge.go      writing, merging and purging segments
 //	snapshot.go   scans
+//	since.go      the difference between two snapshots
+//	picked.go     reads single orders from files
 package store

@@ -74,6 +74,31 @@ func (c *cursor) next() (cell []byte, isLast bool) {
 	return c.cells[start:c.at], head&1 == 1
 }
 
+// overlayWith returns an overlay with those of g's visible orders that pass a test. It is only for scans, because its
+// orders lose their serial numbers.
+func (g *segment) overlayWith(test func(serial int64, data []byte) bool) *segment {
+	part := &segment{Span: g.Span}
+	for i, data := range g.overlay {
+		if serial := g.From + int64(i); data != nil && test(serial, data) && g.markOf(serial) == visible {
+			part.overlay = append(part.overlay, data)
+		}
+	}
+	return part
+}
+
+// numberIn returns a number from an encoded order's own row.
+func numberIn(data []byte, column int) int64 {
+	c := cellsOf(data, facts.Orders)
+	for range column {
+		c.next()
+	}
+	cell, _ := c.next()
+	if number, n := binary.Varint(cell); n > 0 {
+		return number
+	}
+	return facts.Missing
+}
+
 type overlayReader struct {
 	segment       *segment
 	columns       []column

@@ -34,7 +34,8 @@ type segment struct {
 	overlay [][]byte    // encoded facts by serial number; nil if deleted
 	marks   []*markPage // nil where no order was ever marked
 	dead    int
-	version uint64 // of the edit that may modify this copy
+	picked  []int64 // set only in a copy for a scan of these serial numbers
+	version uint64  // of the edit that may modify this copy
 }
 
 func (g *segment) isOverlay() bool { return g.Number == 0 }

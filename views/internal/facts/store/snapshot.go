@@ -97,9 +97,33 @@ func (n *Snapshot) Keys(from, to []byte, visit func(key []byte) bool) error {
 
 // Scan implements facts.Source.
 func (n *Snapshot) Scan(ctx context.Context, r facts.Read, each func(*facts.Block) error) error {
-	newestFirst := slices.Clone(n.segments)
-	slices.Reverse(newestFirst)
+	newestFirst := make([]*segment, 0, len(n.segments)+1)
+	for _, g := range slices.Backward(n.segments) {
+		if g.isOverlay() && n.store.mayMatch(g, &r) {
+			newestFirst = append(newestFirst, n.store.narrow(g, &r)...)
+		} else {
+			newestFirst = append(newestFirst, g)
+		}
+	}
 	return n.scan(ctx, newestFirst, r, each)
+}
+
+// narrow returns the parts of an overlay that a read needs, in the order to read them. An overlay is slower to read
+// than a file, and its bounds are those of its whole span.
+func (s *Store) narrow(g *segment, r *facts.Read) []*segment {
+	const firstOrders = 32
+	switch {
+	case r.Skip != nil:
+		column := s.schema.Index(facts.Orders, facts.CreatedAt)
+		return []*segment{g.overlayWith(func(_ int64, data []byte) bool {
+			at := numberIn(data, column)
+			return !r.Skip(facts.Period{From: at, To: at + 1})
+		})}
+	case r.Enough > 0 && len(g.overlay) > firstOrders && g.marks == nil:
+		first, rest := g.overlay[:firstOrders], g.overlay[firstOrders:]
+		return []*segment{{Span: g.Span, overlay: first}, {Span: g.Span, overlay: rest}}
+	}
+	return []*segment{g}
 }
 
 func (n *Snapshot) scan(ctx context.Context, segments []*segment, r facts.Read, each func(*facts.Block) error) error {
@@ -148,6 +172,9 @@ func (s *Store) mayMatch(g *segment, r *facts.Read) bool {
 type wantedColumn struct{ column, vector int }
 
 func (s *Store) readBlock(g *segment, t facts.Table, wanted []wantedColumn, m *scratch) error {
+	if g.picked != nil {
+		return s.readPicked(g, t, wanted, m)
+	}
 	r := s.reader(g, t, m)
 	defer r.close()
 	for _, w := range wanted {

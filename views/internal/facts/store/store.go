@@ -63,6 +63,7 @@ type Store struct {
 	overlayOrders, segmentOrders int
 	lastNumber                   atomic.Int64
 	damage                       atomic.Pointer[error]
+	picked                       pickedOrders
 
 	versions, writtenOrders, writtenBytes, indexBytes atomic.Int64 // see Stats
 
