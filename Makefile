@@ -195,6 +195,7 @@ bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE
 	$(GO) run ./topology/internal/clickhouse-exec .ci/kafka exec bash -ec \
 		'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
 		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
+		./bin/weir bench --config board --data bin/bench --profiles bin/bench $(ARGS); \
 		$$bench --config speed --runs 3 --warm 10s --measure 6s --beside "$(BESIDE)" $(ARGS); \
 		$$bench --config scale --beside "$(BESIDE)" --with-clickhouse "$$CLICKHOUSE_URL" $(ARGS)'
 
@@ -216,7 +217,7 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB' ./views/internal/facts/scan
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./views/internal/facts/scan
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'ClickHouseAgrees' ./views/orderlist
 	WEIR_BUSINESS_SEEDS=$${WEIR_BUSINESS_SEEDS:-1-200} $(GO) test -count=1 -timeout 120m -v -run 'AnyOrderOfConnecting' ./cmd/weir
 	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir

@@ -18,7 +18,7 @@ func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
 	if !bench.IsWorkload(text) {
-		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed, scale or all " +
+		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed, scale, board or all " +
 			"(see weir bench --help)")
 	}
 	*w = workloadFlag(text)
@@ -50,6 +50,9 @@ and a backlog, all with the built-in metrics and rules. It repeats them --runs t
 range. If the broker runs on this machine, set KAFKA_PID to its process id to include its CPU time.`,
 			`With --config scale, it measures a year of history, a view server on a live stream, and the ledger,
 cases and memory with many stored orders. The sizes are shares of --orders. Most of its goals compare with --beside.`,
+			`With --config board, weir up stores 300,000 orders (--orders), and gets ten more per second. It measures how
+soon they reach a board of twelve panels, and what one and 1,000 viewers (--clients) cost. It needs no cluster. With
+--data, the orders are kept for the next run.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092
@@ -67,7 +70,8 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		"shop (realistic shop events with the built-in metrics and rules), "+
 		"history (a year of orders into weir up), fleet (order lookups on four instances and two view servers), "+
 		"questions (queries on stored orders, against DuckDB), speed (several instances, and delays), "+
-		"scale (history, view servers and stored orders), all (every other performance goal, in one table)")
+		"scale (history, view servers and stored orders), board (twelve live panels), "+
+		"all (every other performance goal, in one table)")
 	return c
 }
 

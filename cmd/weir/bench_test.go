@@ -16,6 +16,15 @@ func benchPrints(t *testing.T, want string, args ...string) {
 	}
 }
 
+// The benchmark itself fails unless each panel has counted exactly the events that were sent.
+func TestBenchFollowsABoard(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	benchPrints(t, `BOARD cohorts: delay_ms p50=[1-9](?s:.*)3 viewers of that board`, "--config", "board",
+		"--orders", "300", "--clients", "3", "--warm", "1s", "--measure", "3s")
+}
+
 // The benchmark itself fails unless weir up has counted every event and order.
 func TestBenchLoadsAYearOfHistory(t *testing.T) {
 	tier.Slow(t)

@@ -68,8 +68,8 @@ func (l *loaded) open(ctx context.Context, i int, stuck bool, subs int) error {
 		interval = stuckInterval
 	}
 	for k := range subs {
-		n := (i + k) % len(palette)
-		frame := fmt.Sprintf(`{"type":"sub","id":"p%d",%s,"interval_ms":%d}`, n, palette[n], interval.Milliseconds())
+		n := (i + k) % len(l.palette)
+		frame := subFrame(n, l.palette[n], interval)
 		if err := ws.WriteMessage(websocket.TextMessage, []byte(frame)); err != nil {
 			return err
 		}

@@ -85,8 +85,7 @@ func RunClients(ctx context.Context, o ClientOptions) (c Clients, err error) {
 	}
 	defer func() { err = errors.Join(err, stop()) }()
 	c.Load[0] = loadAverage()
-	l := &loaded{url: "ws://" + server.listen + "/v1/ws", o: o,
-		delay: newHistogram(), age: newHistogram(), asked: newHistogram()}
+	l := newLoaded(server, o, palette)
 	defer l.close()
 	for i := range len(palette) { // every subscription is there before memory is taken
 		if err := l.open(ctx, i, false, 1); err != nil {
@@ -157,13 +156,12 @@ func startLoaded(ctx context.Context, o ClientOptions) (server *child, stop func
 	if err != nil {
 		return nil, nil, err
 	}
-	limits := []string{fmt.Sprintf("WEIR_SERVE_CONNECTIONS=%d", o.Clients+100), fmt.Sprintf("WEIR_SERVE_CONNECTIONS_PER_ADDRESS=%d", o.Clients+100)}
 	var both children
 	for i, args := range [][]string{
 		upArgs(at[0], at[2], filepath.Join(o.Dir, "up"), shopRate),
 		{"serve", "--listen", at[1], "--brokers", at[2], "--data", filepath.Join(o.Dir, "serve"), "--log-level", "warn"},
 	} {
-		server, err = startProcess(args[0], o.Binary, limits, at[i], args...)
+		server, err = startProcess(args[0], o.Binary, connectionLimits(o.Clients), at[i], args...)
 		if err == nil {
 			both = append(both, server)
 			err = awaitReady(ctx, server)
@@ -173,6 +171,12 @@ func startLoaded(ctx context.Context, o ClientOptions) (server *child, stop func
 		}
 	}
 	return server, both.stop, nil
+}
+
+// connectionLimits returns the settings with which a server accepts that many clients from one address.
+func connectionLimits(clients int) []string {
+	return []string{fmt.Sprintf("WEIR_SERVE_CONNECTIONS=%d", clients+100),
+		fmt.Sprintf("WEIR_SERVE_CONNECTIONS_PER_ADDRESS=%d", clients+100)}
 }
 
 // openAll opens the clients, the stuck ones spread among them.
@@ -268,6 +272,7 @@ func (h *histogram) quantiles() Quantiles {
 type loaded struct {
 	url        string
 	o          ClientOptions
+	palette    []string
 	delay, age *histogram
 	asked      *histogram
 	measuring  atomic.Bool
@@ -279,6 +284,11 @@ type loaded struct {
 	mu    sync.Mutex
 	conns []net.Conn
 	err   error // the first rule of the protocol that was broken
+}
+
+func newLoaded(server *child, o ClientOptions, palette []string) *loaded {
+	return &loaded{url: "ws://" + server.listen + "/v1/ws", o: o, palette: palette,
+		delay: newHistogram(), age: newHistogram(), asked: newHistogram()}
 }
 
 func (l *loaded) broken() error {

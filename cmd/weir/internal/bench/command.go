@@ -21,6 +21,7 @@ const (
 	benchFleet   = "fleet"   // --config value: order lookups on several instances and view servers
 	benchSpeed   = "speed"   // --config value: scaling and delay
 	benchScale   = "scale"   // --config value: what history, a live stream and stored orders cost
+	benchBoard   = "board"   // --config value: a board of twelve panels on weir up
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
 
@@ -31,7 +32,7 @@ const (
 // IsWorkload reports whether Run knows a workload.
 func IsWorkload(name string) bool {
 	return slices.Contains([]string{"w", benchRekeyed, "default", Shop, benchHistory, benchFleet, benchQuestions,
-		benchSpeed, benchScale, benchAll}, name)
+		benchSpeed, benchScale, benchBoard, benchAll}, name)
 }
 
 // runner is one run of `weir bench`.
@@ -62,6 +63,8 @@ func (r *runner) choose(workload string) (measure func(context.Context) error, n
 		return r.runDecide, r.IsGiven("kafka.brokers")
 	case workload == benchAll:
 		return r.runGoals, true
+	case workload == benchBoard:
+		return r.runBoard, false
 	case r.Bench.Clients > 0:
 		return r.runClients, false
 	case workload == benchQuestions:

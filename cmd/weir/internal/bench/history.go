@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"weir/topology/event"
 	"weir/topology/sim/shop"
 )
 
@@ -68,10 +70,13 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 	return h, errors.Join(err, stopErr)
 }
 
-// write saves a shop's events up to a time as `weir generate` would, and counts them.
-func (h *Backfill) write(ctx context.Context, file string, s *shop.Shop, until time.Time) error {
+// write saves a shop's events up to a time as `weir generate` would, and counts them. It can leave out some types.
+func (h *Backfill) write(ctx context.Context, file string, s *shop.Shop, until time.Time, without ...event.Type) error {
 	return WriteFile(file, func(w io.Writer) error {
 		for r, ok := s.Next(); ok && r.Due.Time().Before(until) && ctx.Err() == nil; r, ok = s.Next() {
+			if slices.Contains(without, r.Type) {
+				continue
+			}
 			fmt.Fprintf(w, "%s\n", r.Value)
 			if h.Events++; createsOrder(r) {
 				h.Orders++

@@ -51,13 +51,23 @@ func (m *minutes) count(start int64, n int, now time.Time) {
 
 // subscribe opens a websocket and asks for the last minutes of a metric.
 func subscribe(ctx context.Context, listen, metric string) (*websocket.Conn, error) {
+	sub := `"topic":"metrics/` + metric + `","filter":{"window":["1m"],"from":["now-5m"]}`
+	return dialAndSend(ctx, listen, subFrame(0, sub, 20*time.Millisecond))
+}
+
+// subFrame returns the frame for the nth subscription, given its topic and filter.
+func subFrame(n int, sub string, interval time.Duration) string {
+	return fmt.Sprintf(`{"type":"sub","id":"p%d",%s,"interval_ms":%d}`, n, sub, interval.Milliseconds())
+}
+
+// dialAndSend opens a websocket, and sends a greeting and the frames.
+func dialAndSend(ctx context.Context, listen string, frames ...string) (*websocket.Conn, error) {
 	d := websocket.Dialer{Subprotocols: []string{"weir.v1"}, HandshakeTimeout: 10 * time.Second}
 	ws, _, err := d.DialContext(ctx, "ws://"+listen+"/v1/ws", nil)
 	if err != nil {
 		return nil, err
 	}
-	for _, frame := range []string{`{"type":"hello"}`,
-		`{"type":"sub","id":"bench","topic":"metrics/` + metric + `","filter":{"window":["1m"],"from":["now-5m"]},"interval_ms":20}`} {
+	for _, frame := range append([]string{`{"type":"hello"}`}, frames...) {
 		if err := ws.WriteMessage(websocket.TextMessage, []byte(frame)); err != nil {
 			return nil, err
 		}
