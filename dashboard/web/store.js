@@ -232,6 +232,8 @@ export async function start() {
   setInterval(() => {
     if (fresh.peek().isEmpty && !document.hidden && !paused.value && !signedOut()) own.facts.reload()
   }, 5000)
+  // Only a request can renew a session's cookie, and an open page makes no others.
+  if (session.value?.signed_in) setInterval(() => document.hidden || paused.value || readSession(), 60_000)
 }
 
 let heardAt = 0
