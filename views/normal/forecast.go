@@ -20,6 +20,7 @@ type forecast struct {
 	skipped     minute // how much of the history since then is excluded
 	week        *week
 	weekly      float64    // events in a week
+	busiest     float64    // events in the busiest hour
 	curve       []float64  // running total of the week over the calendar's hours
 	paces       []float64  // the usual pace at the start of each day of the history, and at its end
 	variance    [3]float64 // relative variance beyond chance, over each of varianceSpans
@@ -38,6 +39,7 @@ func newForecast(c *calendar, events *totals, larger *week) *forecast {
 			f.skipped += hour
 		} else {
 			seen[h.slot] = append(seen[h.slot], max(0, events.in(span{m, m + hour})))
+			f.busiest = max(f.busiest, events.in(span{m, m + hour}))
 		}
 	}
 	f.week = learnWeek(&seen, larger)
@@ -123,7 +125,13 @@ func (f *forecast) usualPace(m minute) float64 {
 }
 
 // usual returns the middle of the normal range for s.
-func (f *forecast) usual(s span) float64 { return f.typical(s) * f.usualPace(s.from) }
+func (f *forecast) usual(s span) float64 { return f.capped(f.typical(s)*f.usualPace(s.from), s) }
+
+// capped limits what is expected in s to the rate of the busiest hour. If a shop has begun to sell around the clock,
+// its pace has multiplied, but its peaks haven't.
+func (f *forecast) capped(expected float64, s span) float64 {
+	return min(expected, f.busiest*float64(s.length()/hour))
+}
 
 // cautiousPace returns the usual pace, or that of the day before m if it was slower. A good day doesn't make the next
 // one a bad one.

@@ -130,7 +130,7 @@ func (s *slice) expectedSince(w span, since minute) float64 {
 	if level := s.levelOnHoliday(since); level > 0 {
 		return min(expected, level*s.usual(w))
 	}
-	return expected
+	return s.capped(expected, w)
 }
 
 // lowestLimit is below every limit, so a smaller surprise needs no closer look.
