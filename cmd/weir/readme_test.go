@@ -175,7 +175,7 @@ func TestEachAlertHasARunbookAndAUnitTest(t *testing.T) {
 	}
 }
 
-// The README's producer raises the alert that the README promises, and running it again changes nothing.
+// The README's producer opens the case that the README promises, and running it again changes nothing.
 func TestProducerInTheReadmeRaisesAnAlert(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
@@ -208,6 +208,17 @@ func TestProducerInTheReadmeRaisesAnAlert(t *testing.T) {
 		}
 		return ""
 	})
+	// This is the Inbox's question. Its row is named after what the case is about.
+	up.awaitAnswer("", "/v1/cases?status=open&sort=severity&limit=5",
+		`"sentence":"Card testing[^"]*5 declined payments","severity":"critical".*"about":\{"entity":"ip:203.0.113.9"`)
+	for name, by := range map[string][]string{"orders": {"region", "country", "channel", "currency"},
+		"payments_failed": {"region", "country", "method", "decline_code"}} {
+		for labels := range up.answer(name, "", by...) {
+			if slices.Contains(strings.Split(labels, "|"), "") {
+				t.Errorf("%s by %v has %q, so pages show a row or column (none)", name, by, labels)
+			}
+		}
+	}
 	if failed := up.answer("payments_failed", ""); slices.Collect(maps.Values(failed))[0].count != 5 {
 		t.Errorf("payments_failed is %v after running the producer twice", failed)
 	}

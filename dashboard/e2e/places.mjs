@@ -74,7 +74,7 @@ export function places(at) {
   test('the Inbox lists what its badge counts, and an open incident shows on every page', async () => {
     const { browser, shop } = at(), page = await open(browser, null, { width: 360, height: 780 })
     const { cases, total } = await until('the cases are joined', async () => {
-      const list = await shop.get('/v1/cases?status=open&limit=5')
+      const list = await shop.get('/v1/cases?status=open&sort=severity&limit=5')
       return [!list.meta.partial, list]
     })
     const others = total + (await shop.get('/v1/findings')).findings.length

@@ -225,7 +225,7 @@ export async function start() {
   if (session.value?.signed_in) me.value = session.value.name
   live = openConnection(hear)
   adoptCatalogue(own.metrics.data)
-  keep('cases', ({ data }) => { openCases.value = data }, { pushOnly: true }, '/v1/cases?status=open&limit=5')
+  keep('cases', ({ data }) => { openCases.value = data }, { pushOnly: true }, '/v1/cases?status=open&sort=severity&limit=5')
   effect(readAddress)
   effect(rememberRange)
   // A new shop's first order must show even where a proxy holds back pushes.

@@ -53,8 +53,8 @@ func caseSummary(e *Entry) CaseSummary {
 		Counts: caseContents(e.Case), AtRisk: bodies.CaseMoneyOf(&e.AtRisk),
 		Stoppable: bodies.CaseMoneyOf(&e.Stoppable),
 		Held:      bodies.CaseMoneyOf(&e.Held)}
-	if len(e.Members) == 1 {
-		out.Entity = e.Members[0].Entity
+	if len(e.Members) == 1 && e.Members[0].Entity != out.Entity {
+		out.Entity, out.About = e.Members[0].Entity, &CaseLink{Entity: out.Entity}
 	}
 	if e.Status == alert.Snoozed {
 		out.SnoozedUntil = timeIfKnown(e.SnoozedUntil)

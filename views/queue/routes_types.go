@@ -42,6 +42,7 @@ type CaseSummary struct {
 	Last         time.Time        `json:"last" doc:"last hit"`
 	NewestAlert  time.Time        `json:"newest_alert" doc:"first hit of its newest alert"`
 	Entity       string           `json:"entity" doc:"its only member, or else what its strongest alert is about, as kind:id"`
+	About        *CaseLink        `json:"about,omitempty" doc:"what its strongest alert is about, if that isn't its entity"`
 	Rules        []string         `json:"rules" doc:"rule ids, strongest first"`
 	Typologies   []string         `json:"typologies"`
 	Counts       CaseContents     `json:"counts"`

@@ -105,9 +105,14 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
   )
 }
 
+function nameOf(entity: string) {
+  const { kind, id } = entityOf(entity)
+  return `${kindWord(kind)} ${short(id, kind === 'ip' ? 40 : 18)}`
+}
+
 export function CaseItem({ of: c }: { of: api.CaseSummary }) {
-  const { kind, id } = entityOf(c.entity)
   const decided = !c.reopened && c.verdict
+  const age = f.ago(c.reopened ? c.newest_alert : c.started, present())
   return (
     <Item
       severity={!decided && c.severity}
@@ -115,15 +120,17 @@ export function CaseItem({ of: c }: { of: api.CaseSummary }) {
       title={c.sentence}
       href={to('cases', c.id)}
       text={
-        decided
-          ? `${changeWord(decided.what)} by ${decided.author} at ${f.clock(Date.parse(decided.time))}`
-          : [
-              `${c.reopened ? 'Reopened' : 'Opened'} ${f.ago(c.reopened ? c.newest_alert : c.started, present())} ago`,
-              c.counts.members > 1 ? plural(c.counts.members, 'customer') : `${kindWord(kind)} ${short(id, 18)}`,
-              c.assignee && 'assigned to ' + c.assignee,
-            ]
-              .filter(Boolean)
-              .join(' · ')
+        <>
+          <b class="b">{nameOf(c.about?.entity ?? c.entity)}</b>
+          {(decided
+            ? [`${changeWord(decided.what)} by ${decided.author} at ${f.clock(Date.parse(decided.time))}`]
+            : [
+                c.counts.members > 1 ? plural(c.counts.members, 'customer') : c.about && nameOf(c.entity),
+                `${c.reopened ? 'Reopened' : 'Opened'} ${age} ago`,
+                c.assignee && 'assigned to ' + c.assignee,
+              ]
+          ).map(fact => fact && ' · ' + fact)}
+        </>
       }
       figure={c.at_risk.orders > 0 && caseMoney(c.at_risk)}
       note={stoppableText(c)}

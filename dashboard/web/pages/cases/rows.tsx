@@ -131,7 +131,9 @@ export function Status({ of: c }: { of: Shown }) {
 function Facts({ of: c }: { of: Shown }) {
   const { members, orders, declines, shared } = c.counts
   const { kind, id } = entityOf(c.entity)
+  const about = entityOf(c.about?.entity ?? c.entity)
   const facts = [
+    ...(about.kind === 'ip' && (c.about || members > 1) ? [[kindIcon('ip'), about.id]] : []),
     members > 1 ? ['users', plural(members, 'customer')] : [kindIcon(kind), short(id, 18)],
     ...Object.entries(shared).map(([kind, n]) => [kindIcon(kind), f.number(n), ' shared: ' + kindNoun(kind)]),
     ...(orders ? [['box', plural(orders, 'order')]] : []),
