@@ -180,6 +180,10 @@ $(NODE_MODULES): dashboard/e2e/package-lock.json
 shots: build $(NODE_MODULES) ## save screenshots of every dashboard page in bin/shots
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent shots -- $(CURDIR)/bin/shots
 
+.PHONY: picture
+picture: build $(NODE_MODULES) ## record the README's animated picture of the demo shop, docs/dashboard.png
+	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/picture.mjs docs/dashboard.png
+
 .PHONY: storybook
 storybook: build $(NODE_MODULES) ## record the storybook's data again, after a page sends new requests
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent record
