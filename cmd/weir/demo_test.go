@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,16 @@ func (r *running) checkDemoPast() {
 		return ""
 	})
 	r.awaitAnswer("", "/v1/ledger", `"action":"keep"`)
+	var ledger reports.Ledger
+	r.must("/v1/ledger", &ledger)
+	minor := func(amount string) int {
+		n, _ := strconv.Atoi(amount)
+		return n
+	}
+	if all := ledger.All; minor(all.Stopped.Amount) <= minor(all.Flagged.Amount)+minor(all.Missed.Amount) {
+		t.Errorf("more fraud got through than was stopped: %+v", all)
+	}
+	r.awaitAnswer("", "/v1/marks", `Weekly sale.*Ad campaign begins`)
 	r.eventually("the metric and the list disagree", func() string {
 		counted := r.awaitAnswer("", "/v1/metrics/orders?window=all&from=now-100d", `"count":(\d{5})`)
 		if listed := fmt.Sprint(r.totalOf("/v1/orders?metric=orders&from=now-100d&limit=1")); listed != counted {

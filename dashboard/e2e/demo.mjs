@@ -50,7 +50,12 @@ export function demo(at) {
     let page = await open(at().browser, url + '/overview')
     await shows(page, 'the progress', chip, /^Loading history, \d+%$/)
     assert.equal(await page.locator('.strip.warn').count(), 0)
-    await until('the history is sent', async () => (await get('/v1/demo')).progress === 1, LOADING_MS)
+    let badge = 0
+    await until('the history is sent', async () => {
+      badge = Math.max(badge, await page.evaluate(`parseInt(${text('.rail .n')}) || 0`))
+      return (await get('/v1/demo')).progress === 1
+    }, LOADING_MS)
+    assert.ok(badge < 20, `the badge counted ${badge} things to do, with the cases of the history`)
     // An incident's place may become more precise with the next checks.
     await until('the outage has its place', async () => {
       const places = (await get('/v1/incidents?status=open')).incidents.map(i => i.labels)
@@ -73,6 +78,11 @@ export function demo(at) {
     assert.equal((await get('/v1/cases?q=customers+share&status=open&sort=newest')).cases[0].id, ring.case)
     await until('new orders', async () => (await orders()) > before)
     assert.deepEqual(await accessible(page, 'the banner'), [])
+    await page.goto(url + '/connect')
+    await shows(page, 'the providers', text('.connect-providers'), /my-shop.*WooCommerce.*Shopify.*Stripe/)
+    await page.goto(url + '/inbox')
+    await shows(page, 'the card tester', text('[aria-label="Open cases"]'),
+      /IP address 198\.51\.100\.\d+ · Customer c-\d+/)
     await page.goto(url + '/?wall=1')
     await shows(page, 'the wall', text('.today-wall .head'), /Demo data.*Live$/)
     await page.waitForSelector('.today-incident')

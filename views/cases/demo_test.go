@@ -3,6 +3,10 @@ package cases
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -17,8 +21,19 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 	if !exact.Asked() {
 		t.Skip("generating the demo's history takes too long; run make exact")
 	}
-	now := time.Now()
-	shop, err := demo.Create(t.TempDir(), now)
+	// The shop was created half a day ago, and its campaign has run ever since.
+	dir, created := t.TempDir(), time.Now().Add(-12*time.Hour)
+	if _, err := demo.Create(dir, created); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(dir, "demo.json")
+	saved, err := os.ReadFile(file)
+	until := []byte(`"until":"` + time.Now().UTC().Format(time.RFC3339) + `"`)
+	saved = regexp.MustCompile(`"until": ?"[^"]+"`).ReplaceAll(saved, until)
+	if err := errors.Join(err, os.WriteFile(file, saved, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	shop, err := demo.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,17 +43,16 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 	collect := func(stream, key string, value []byte) error {
 		var e struct{ Time time.Time }
 		err := json.Unmarshal(value, &e)
-		if age := now.Sub(e.Time); age < time.Hour {
-			stop()
-		} else if age < 6*time.Hour { // the waiting cases are within these hours
+		if created.Sub(e.Time) < 6*time.Hour { // the waiting cases are within these hours
 			records = append(records, sim.Record{Topic: stream, Key: key, Value: slices.Clone(value),
 				Timestamp: event.UnixMilli(e.Time.UnixMilli())})
 		}
 		return err
 	}
-	err = shop.Run(ctx, demo.Output{Event: collect, Flush: func() error { return nil }})
-	if err != nil {
-		t.Fatal(err)
+	err = shop.Run(ctx, demo.Output{Event: collect, Flush: func() error { return nil },
+		Await: func(context.Context, func(time.Time)) { stop() }})
+	if err != nil || len(records) < 50_000 {
+		t.Fatalf("got %d events: %v", len(records), err)
 	}
 	var got []string
 	for _, c := range simulate(t, builtInRules(t), records).build(t) {

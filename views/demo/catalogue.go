@@ -20,7 +20,7 @@ var products = []product{
 	{"merino-socks", "Merino socks, 3 pairs", "fashion", 22, 0.02},
 	{"cedar-candle", "Cedar candle", "home", 19, 0.01},
 	{"dotted-notebook", "Dotted notebook", "stationery", 12, 0.01},
-	{"wireless-earbuds", "Wireless earbuds", "electronics", 69, 0.05},
+	earbuds,
 	{"pour-over-set", "Pour-over coffee set", "kitchen", 38, 0.02},
 	{"wool-throw", "Wool throw", "home", 79, 0.04},
 	{"canvas-sneakers", "Canvas sneakers", "fashion", 59, 0.22},
@@ -29,7 +29,7 @@ var products = []product{
 	{"iron-skillet", "Cast iron skillet", "kitchen", 42, 0.02},
 	{"desk-lamp", "Oak desk lamp", "home", 64, 0.05},
 	{"rain-jacket", "Rain jacket", "fashion", 110, 0.12},
-	{"travel-speaker", "Travel speaker", "electronics", 54, 0.04},
+	speaker,
 	postcards,
 	{"chefs-knife", "Chef's knife", "kitchen", 72, 0.02},
 	{"linen-duvet", "Linen duvet cover", "home", 125, 0.06},
@@ -44,10 +44,14 @@ var products = []product{
 // The products that fraudsters choose.
 var (
 	postcards  = product{"postcards", "Postcards, set of 4", "stationery", 2, 0}
+	earbuds    = product{"wireless-earbuds", "Wireless earbuds", "electronics", 69, 0.05}
+	speaker    = product{"travel-speaker", "Travel speaker", "electronics", 54, 0.04}
 	headphones = product{"headphones", "Noise-cancelling headphones", "electronics", 189, 0.05}
 	watch      = product{"sports-watch", "GPS sports watch", "electronics", 229, 0.05}
 	camera     = product{"action-camera", "Action camera", "electronics", 279, 0.05}
-	resaleable = []product{headphones, watch, camera}
+
+	resaleable    = []product{headphones, watch, camera}
+	inconspicuous = []product{earbuds, earbuds, speaker, speaker, headphones}
 )
 
 // BaseCurrency is the currency that Rate refers to.

@@ -10,30 +10,31 @@ import (
 // askWithin limits the age of a payment attempt that the checkout asks about. Older ones are history.
 const askWithin = 5 * time.Second
 
-// planned is an event that isn't due yet.
+// planned is an event that is due.
 type planned struct {
 	*event.Event
-	order    *event.Event // the order.created of its order, if it has one
-	capture  *event.Event // likewise
+	order    *event.Event // the order.created of its order
+	capture  *event.Event // its payment.captured, if it has one
 	succeeds bool         // it belongs to the payment that the rest of the order depends on
 }
 
-// plan adds the events of one second's orders to those that are due in each second.
-func (w *sender) plan(events []event.Event) {
-	orders, captured := map[string]*event.Event{}, map[string]*event.Event{}
+// appendDue appends those of an order's events that are due in a given second.
+func appendDue(due []planned, events []event.Event, second int64) []planned {
+	var created, paid *event.Event
 	for i := range events {
 		switch e := &events[i]; e.Type {
 		case event.OrderCreated:
-			orders[e.OrderID] = e
+			created = e
 		case event.PaymentCaptured:
-			captured[e.OrderID] = e
+			paid = e
 		}
 	}
 	for i := range events {
-		e := &events[i]
-		at, paid := e.At.Time().Unix(), captured[e.OrderID]
-		w.due[at] = append(w.due[at], planned{e, orders[e.OrderID], paid, paid != nil && paid.PaymentID == e.PaymentID})
+		if e := &events[i]; e.At.Time().Unix() == second {
+			due = append(due, planned{e, created, paid, paid != nil && paid.PaymentID == e.PaymentID})
+		}
 	}
+	return due
 }
 
 // happens reports whether an event takes place. It asks weir before a payment attempt. A blocked attempt never reaches

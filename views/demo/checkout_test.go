@@ -12,7 +12,7 @@ import (
 
 func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 	s, dir, b := createShop(t)
-	must(t, s.Stage(Outage, false, noon)) // for its rush; the first start stages an attack too
+	must(t, s.Stage(Outage, false, noon)) // for its retries; the first start stages an attack too
 	asked, blocked := map[string]bool{}, map[string]bool{}
 	b.isBlocked = func(_ context.Context, key string, body []byte) bool {
 		var parts struct{ Order, Payment json.RawMessage }

@@ -30,8 +30,12 @@ type state struct {
 	Accounts bool `json:"accounts,omitempty"`
 	// Created is when the data folder was made, or when the shop of an earlier version stopped.
 	Created time.Time `json:"created,omitzero"`
-	// Inherited means the latter. The present shop then has no orders before Created.
+	// Inherited means the latter.
 	Inherited bool `json:"inherited,omitempty"`
+	// Since is when the present shop began to sell. Earlier versions, whose shops were different, don't save it.
+	Since time.Time `json:"since,omitzero"`
+	// Marked is the Unix time up to which sales and campaigns have their marks.
+	Marked int64 `json:"marked,omitempty"`
 	// Attacked and Decided are set once the first attack is staged, and once the past cases are decided.
 	Attacked bool `json:"attacked,omitempty"`
 	Decided  bool `json:"decided,omitempty"`
@@ -74,20 +78,33 @@ func Open(dir string) (*Shop, error) {
 	if s.state.Created.IsZero() {
 		s.state.inherit()
 	}
+	if s.state.Since.IsZero() { // the earlier shop's open orders get no more events
+		s.state.Since, s.state.Staged = s.state.Sent.Time().UTC(), nil
+	}
 	return s, nil
 }
 
 // Create adds a demo shop to a new data folder. Its history ends now.
 func Create(dir string, now time.Time) (*Shop, error) {
-	now = now.Truncate(time.Second).UTC()
-	opened := time.Unix(newTrade(now).opened, 0).UTC()
-	s := &Shop{file: filepath.Join(dir, "demo.json"),
-		state: state{Created: now, Opened: opened, Sent: event.UnixMilli(opened.UnixMilli()), Accounts: true}}
+	s := &Shop{file: filepath.Join(dir, "demo.json"), state: newState(now.Truncate(time.Second).UTC())}
 	return s, s.update(func(*state) {})
+}
+
+func newState(created time.Time) state {
+	t := newTrade(created)
+	opened := time.Unix(t.opened, 0).UTC()
+	return state{Created: created, Opened: opened, Since: opened, Sent: event.UnixMilli(opened.UnixMilli()),
+		Accounts: true, Staged: []Scenario{{Scenario: campaign, From: time.Unix(t.sale, 0).UTC(), Until: created}}}
 }
 
 // Opened returns the start of the shop's history.
 func (s *Shop) Opened() time.Time { return s.snapshot().Opened }
+
+// IsOriginal reports whether all orders in the folder are from this version's shop.
+func (s *Shop) IsOriginal() bool {
+	st := s.snapshot()
+	return st.Since.Equal(st.Opened) && !st.Inherited
+}
 
 // HasAccounts reports whether the shop sends account events.
 func (s *Shop) HasAccounts() bool { return s.snapshot().Accounts }
@@ -97,7 +114,7 @@ func (s *Shop) HasAccounts() bool { return s.snapshot().Accounts }
 func (s *Shop) PastIncident() (from, to time.Time) {
 	if st := s.snapshot(); !st.Inherited {
 		from = time.Unix(newTrade(st.Created).pastOutage(), 0).UTC()
-		to = from.Add(3 * pastOutageLasts)
+		to = from.Add(2 * pastOutageLasts)
 	}
 	return from, to
 }
@@ -109,7 +126,7 @@ func (s *Shop) Status(now time.Time) Demo {
 	defer s.mu.Unlock()
 	d.Progress = s.progress
 	for _, staged := range s.state.Staged {
-		if staged.Scenario != welcome && !staged.From.After(now.Add(time.Second)) && staged.isRecent(now) {
+		if staged.Scenario != campaign && !staged.From.After(now.Add(time.Second)) && staged.isRecent(now) {
 			d.Staged = append(d.Staged, s.state.describe(staged))
 		}
 	}

@@ -5,6 +5,7 @@
 //
 //	demo.go      the shop's saved state, and its status
 //	trade.go     when orders arrive, and from whom
+//	sale.go      weekly sales, and the campaign that runs while weir does
 //	catalogue.go products, markets and carriers
 //	purchase.go  the events of one order
 //	fraud.go     who cheats the shop, and what its analysts decided in the past

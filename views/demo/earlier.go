@@ -19,7 +19,6 @@ import (
 const Retention = 7 * day
 
 // inherit starts the present shop where an earlier one stopped. The folder has a past already, so it gets no other.
-// The earlier shop's open orders get no more events.
 func (st *state) inherit() {
 	ends := []time.Time{st.Opened, st.Sent.Time()}
 	if st.Rows != nil {
@@ -27,7 +26,7 @@ func (st *state) inherit() {
 	}
 	st.Created = slices.MaxFunc(ends, time.Time.Compare).Truncate(time.Second).UTC()
 	st.Sent = event.UnixMilli(st.Created.UnixMilli())
-	st.Inherited, st.Decided, st.Staged = true, true, nil
+	st.Inherited, st.Decided = true, true
 }
 
 // OrdersSince returns the time from which all orders were sent as events. Earlier ones may exist only in metrics.

@@ -51,7 +51,7 @@ func TestFoldersOfEarlierVersionsGoOnWithThePresentShop(t *testing.T) {
 				t.Errorf("the folder's past has changed: %+v", s.state)
 			}
 			want := 0
-			for _, e := range eventsBetween(state{Created: c.stopped}, c.stopped, end) {
+			for _, e := range eventsBetween(state{Created: c.stopped, Staged: s.state.Staged}, c.stopped, end) {
 				if !e.At.Time().Before(end) || !e.Type.HasOrder() && !c.accounts {
 					continue
 				}
@@ -63,5 +63,31 @@ func TestFoldersOfEarlierVersionsGoOnWithThePresentShop(t *testing.T) {
 				t.Errorf("got %d events, want the %d of the orders since %v", len(b.events), want, c.stopped)
 			}
 		})
+	}
+}
+
+// The shop before this one had other orders under the same scheme of ids, so none of its open orders may go on.
+func TestFolderOfTheGrowingShopGetsOnlyNewOrders(t *testing.T) {
+	_, dir, b := openShop(t, `{"opened":"2026-03-10T01:00:00Z","sent":1779280200000,"accounts":true,
+		"created":"2026-05-19T12:30:00Z","attacked":true,"decided":true,
+		"staged":[{"scenario":"welcome","from":"2026-05-20T12:29:00Z","until":"2026-05-20T12:29:01Z"}]}`)
+	b.run(t, dir, noon.Add(time.Minute), noon.Add(2*time.Minute), -1)
+	b.run(t, dir, noon.Add(2*day), noon.Add(2*day), -1)
+	s, err := Open(dir)
+	must(t, err)
+	if s.IsLegacy() || s.IsOriginal() || len(s.Status(noon).Staged) > 0 {
+		t.Errorf("got the state %+v", s.state)
+	}
+	firstID, shipped := newTrade(s.state.Created).orderID(noon.Unix(), byCustomer), 0
+	for _, e := range b.events {
+		if e.Type.HasOrder() && e.OrderID < firstID {
+			t.Fatalf("an earlier order got the event %+v", e)
+		}
+		if e.Type == event.ShipmentDispatched {
+			shipped++
+		}
+	}
+	if shipped < 50 {
+		t.Errorf("only %d new orders were shipped", shipped)
 	}
 }

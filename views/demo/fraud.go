@@ -45,7 +45,7 @@ func (t *trade) planFraud(d int64) {
 		series(start, fraudPace, quickOrders, func(n int, second int64) []event.Event {
 			return t.testCards(start, n, second)
 		})
-	case d%7 == 3:
+	case d%7 == 3 || d%7 == 6:
 		at(start, t.takeOver)
 	case d%7 == 5:
 		gifts(start)
@@ -55,11 +55,11 @@ func (t *trade) planFraud(d int64) {
 // steal returns the events of the fraud that the built-in rules miss: one order of something easy to resell, from a
 // new account with a stolen foreign card. Only the chargeback reveals it.
 func (t *trade) steal(second int64) []event.Event {
-	who := t.newPerson("thief", second)
+	who := t.newPerson(byThief, second)
 	who.method, who.card.Country = "card", foreignCountry(t.random("card", second))
 	p := t.newPurchase(second, byThief, who)
 	p.addToAccount(event.AccountCreated, 0, 0)
-	p.put(resaleable[p.rand.IntN(len(resaleable))], 1)
+	p.put(inconspicuous[p.rand.IntN(len(inconspicuous))], 1)
 	p.place()
 	p.pay()
 	if !p.ship(5*time.Hour, 36*time.Hour) {
@@ -74,10 +74,10 @@ func (t *trade) steal(second int64) []event.Event {
 
 // testCards returns the events of the nth order of an attack.
 func (t *trade) testCards(start int64, n int, second int64) []event.Event {
-	who := t.newPerson("tester", start)
+	who := t.newPerson(byTester, start)
 	who.method, who.client.IP = "card", fmt.Sprint("198.51.100.", 1+start%251)
 	p := t.newPurchase(second, byTester, who)
-	p.stolen, p.card.Last4 = true, ""
+	p.stolen = 1e9 + 20*(second-t.opened) // far above the customers' numbers
 	p.put(postcards, 1)
 	p.place()
 	if n == quickOrders {
@@ -98,7 +98,7 @@ func (t *trade) ringSize(start int64) int { return 5 + t.random("size", start).I
 
 // ringOrder returns the events of one order of a ring. Each ring has its own market and favourite product.
 func (t *trade) ringOrder(start, second int64, how shipping) []event.Event {
-	leader, who := t.newPerson("ring", start), t.newPerson("member", second)
+	leader, who := t.newPerson(byRing, start), t.newPerson(byRing, second)
 	who.moveTo(leader.market)
 	who.method, who.address, who.client.DeviceID = "card", leader.address, leader.client.DeviceID
 	p := t.newPurchase(second, byRing, who)
@@ -111,8 +111,8 @@ func (t *trade) ringOrder(start, second int64, how shipping) []event.Event {
 
 // takeOver returns the events of an intruder who guesses a password, changes the account and places a large order.
 func (t *trade) takeOver(second int64) []event.Event {
-	who := t.newPerson("victim", second)
-	who.method, who.since, who.client.IP = "card", second-400*days, fmt.Sprint("203.0.113.", 1+second%251)
+	who := t.newPerson(byIntruder, second)
+	who.method, who.since, who.client.IP = "card", second-400*days, fmt.Sprint("192.0.2.", 1+second%251)
 	p := t.newPurchase(second, byIntruder, who)
 	for range 12 {
 		p.addToAccount(event.AccountLoginFailed, 2*time.Second, 5*time.Second)
@@ -122,7 +122,7 @@ func (t *trade) takeOver(second int64) []event.Event {
 		p.addToAccount(change, 5*time.Second, 15*time.Second)
 	}
 	p.at = p.at.Add(time.Minute)
-	p.put(resaleable[p.rand.IntN(len(resaleable))], 2+p.rand.Int64N(2))
+	p.put(resaleable[p.rand.IntN(len(resaleable))], 3+p.rand.Int64N(2))
 	return t.cheat(p, standard)
 }
 
@@ -143,7 +143,9 @@ func (t *trade) cheat(p *purchase, how shipping) []event.Event {
 
 // buyGift returns the events of one order of a new customer who keeps thinking of another present.
 func (t *trade) buyGift(start, second int64) []event.Event {
-	p := t.newPurchase(second, byGiftGiver, t.newPerson("giver", start))
+	who := t.newPerson(byGiftGiver, start)
+	who.card.Country = who.country
+	p := t.newPurchase(second, byGiftGiver, who)
 	p.put(p.anyProduct(), 1)
 	p.place()
 	p.pay()

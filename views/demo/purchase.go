@@ -28,20 +28,29 @@ func hash(purpose string, n int64) uint64 {
 	return xxhash.Sum64String(purpose + strconv.FormatInt(n, 10))
 }
 
-func token(prefix string, r *rand.Rand) string {
-	return fmt.Sprintf("%s-%010x", prefix, r.Uint64()>>24)
+// newPerson returns somebody whose first order is in a given second. Their number stays short, because it skips the
+// seconds of the history in which no such buyer can have come.
+func (t *trade) newPerson(by buyer, second int64) person {
+	const weeksBefore, perSale = 20, 2 * hours / beat
+	switch weeksLater, offset := t.inSale(second); {
+	case weeksLater >= 0:
+		return t.numbered(by, second, weeksBefore*perSale+second-t.sale)
+	case by == byVisitor:
+		return t.numbered(by, second, (weeksBefore+weeksLater)*perSale+offset/beat)
+	}
+	return t.numbered(by, second, (second-t.opened)/(5*minutes))
 }
 
-// newPerson returns somebody whose first order is in a given second. All IP addresses are reserved for tests.
-func (t *trade) newPerson(kind string, second int64) person {
-	r := t.random(kind, second)
-	p := person{id: token("c", r), since: second - 3*minutes - r.Int64N(25*minutes), email: token("e", r),
-		address: token("a", r), channel: []string{"web", "web", "app"}[r.IntN(3)], method: "paypal",
-		client: event.Client{DeviceID: token("d", r),
+// numbered is like newPerson, with a serial number that no other buyer of this kind has. All IP addresses are reserved
+// for tests.
+func (t *trade) numbered(by buyer, second, serial int64) person {
+	r, number := t.random("person"+strconv.Itoa(int(by)), second), 10_000+10*serial+int64(by)
+	id := strconv.FormatInt(number, 10)
+	p := person{id: "c-" + id, since: second - 3*minutes - r.Int64N(25*minutes), email: "e-" + id,
+		address: "a-" + id, channel: []string{"web", "web", "app"}[r.IntN(3)], method: "paypal",
+		client: event.Client{DeviceID: "d-" + id,
 			IP: fmt.Sprintf("198.%d.%d.%d", 18+r.IntN(2), r.IntN(256), 1+r.IntN(254))},
-		card: event.Card{Fingerprint: token("card", r), Last4: fmt.Sprintf("%04d", r.IntN(10_000)),
-			Brand: []string{"visa", "visa", "visa", "mastercard", "mastercard"}[r.IntN(5)]},
-		loyalty: math.Pow(r.Float64(), 2)}
+		card: newCard(number), loyalty: math.Pow(r.Float64(), 2)}
 	where := 0
 	for x := r.Float64(); where < len(markets)-1 && x > markets[where].share; where++ {
 		x -= markets[where].share
@@ -49,13 +58,25 @@ func (t *trade) newPerson(kind string, second int64) person {
 	if p.moveTo(&markets[where]); r.Float64() < p.cards {
 		p.method = "card"
 	}
-	if r.Float64() < 0.03 {
+	if r.Float64() < 0.015 {
 		p.card.Country = foreignCountry(r)
 	}
-	if kind == "customer" && r.Float64() < 0.07 {
+	if guest := r.Float64(); by == byCustomer && guest < 0.07 || by == byVisitor && guest < 0.35 {
 		p.id = ""
 	}
 	return p
+}
+
+// newCard returns a card that no other number gets. Its fingerprint has the brand and the last four digits, because
+// many pages show nothing else of a card.
+func newCard(number int64) event.Card {
+	const scramble = 7919 // has no factor in common with 10,000
+	card, brand := event.Card{Brand: "visa", Last4: fmt.Sprintf("%04d", number%10_000*scramble%10_000)}, "visa-"
+	if hash("brand", number)%5 < 2 {
+		card.Brand, brand = "mastercard", "mc-"
+	}
+	card.Fingerprint = brand + strconv.FormatInt(number/10_000, 36) + "-" + card.Last4
+	return card
 }
 
 func (p *person) moveTo(m *market) { p.market, p.card.Country = m, m.country }
@@ -67,22 +88,24 @@ func foreignCountry(r *rand.Rand) string {
 // purchase collects the events of one order.
 type purchase struct {
 	*market
-	rand    *rand.Rand
-	created event.Event
-	method  string
-	card    event.Card
-	stolen  bool            // each attempt uses another card
-	at      event.UnixMilli // of the latest event
-	events  []event.Event
-	second  int64
-	isNew   bool // it is the buyer's first order
-	attempt int  // the number of the latest payment attempt
+	rand       *rand.Rand
+	created    event.Event
+	method     string
+	card       event.Card
+	stolen     int64           // if set, each attempt uses another card, and this is the number before the first one
+	at         event.UnixMilli // of the latest event
+	events     []event.Event
+	second     int64
+	isNew      bool // it is the buyer's first order
+	attempt    int  // the number of the latest payment attempt
+	by         buyer
+	overlooked bool // the warehouse ships it days too late
 }
 
 func (t *trade) newPurchase(second int64, by buyer, who person) *purchase {
 	r := t.random("order"+strconv.Itoa(int(by)), second)
-	p := &purchase{second: second, isNew: second-who.since < hours/2, market: who.market, rand: r,
-		method: who.method, card: who.card, at: event.UnixMilli(second*1000 + r.Int64N(1000)),
+	p := &purchase{second: second, by: by, isNew: second-who.since < hours/2, market: who.market, rand: r,
+		method: who.method, card: who.card, at: event.UnixMilli(second*1000 + r.Int64N(800)),
 		events: make([]event.Event, 0, 8)}
 	p.created = event.Event{Type: event.OrderCreated, OrderID: t.orderID(second, by), CustomerID: who.id,
 		HasAmount: true, Currency: who.currency, Region: who.region, Country: who.country, BillingCountry: who.country,
@@ -113,8 +136,9 @@ func (p *purchase) payment(t event.Type, attempt int) event.Event {
 	if p.method == "card" {
 		e.Card = p.card
 	}
-	if p.stolen {
-		e.Card.Fingerprint = "card-" + e.PaymentID
+	if p.stolen != 0 {
+		e.Card = newCard(p.stolen + int64(attempt))
+		e.Card.Country = p.card.Country
 	}
 	return e
 }
@@ -137,11 +161,14 @@ func (p *purchase) browse() {
 		if p.chance(0.08) {
 			p.addToAccount(event.AccountLoginFailed, 0, 0)
 		}
-		p.addToAccount(event.AccountLoginSucceeded, time.Millisecond, time.Second)
+		p.addToAccount(event.AccountLoginSucceeded, time.Millisecond, 200*time.Millisecond) // still in its second
 	}
-	if p.isNew && p.chance(0.2) {
+	switch {
+	case p.by == byVisitor && p.chance(0.6):
+		p.created.Coupon = "SALE20"
+	case p.isNew && p.chance(0.2):
 		p.created.Coupon = "WELCOME20"
-	} else if p.chance(0.06) {
+	case p.chance(0.06):
 		p.created.Coupon = "THANKYOU20"
 	}
 	for range []int{1, 1, 1, 1, 2, 2, 3}[p.rand.IntN(7)] {
@@ -237,7 +264,7 @@ func (p *purchase) complete() []event.Event {
 	switch {
 	case p.chance(0.01):
 		p.cancel(10*time.Minute, 3*time.Hour, p.pick("customer_request", "customer_request", "out_of_stock"))
-	case p.chance(0.004): // the warehouse overlooks it
+	case p.overlooked:
 		p.ship(7*day, 10*day)
 	case !p.ship(5*time.Hour, 36*time.Hour):
 	case p.chance(0.0015):

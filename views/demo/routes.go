@@ -37,7 +37,7 @@ func (s *Routes) routes(r route.Router) {
 
 // ScenarioRequest is the request body of POST /v1/demo/scenarios.
 type ScenarioRequest struct {
-	Scenario string `json:"scenario" enum:"outage,attack,ring" doc:"outage: card payments fail for 15 minutes, during a rush of customers. attack: somebody tests stolen cards. ring: new accounts share a device and a coupon"`
+	Scenario string `json:"scenario" enum:"outage,attack,ring" doc:"outage: card payments fail for 15 minutes. attack: somebody tests stolen cards. ring: new accounts share a device and a coupon"`
 	End      bool   `json:"end,omitempty" doc:"end the scenario instead of starting it"`
 }
 

@@ -26,6 +26,8 @@ type Output struct {
 	// DecideCases, if set, offers each open case to decide, and makes the decisions that it returns. It reports whether
 	// it has made them all.
 	DecideCases func(ctx context.Context, decide func(Case) (Decision, bool)) bool
+	// Mark, if set, marks a moment on the charts. It may get a mark again.
+	Mark func(ctx context.Context, at time.Time, text string) error
 
 	// Deprecated: no shop sends metric rows, so these are ignored.
 	Row     func(key string, value []byte) error
@@ -40,8 +42,9 @@ const (
 	saveEvery    = time.Minute
 	// The progress when the history is sent, and when weir has processed it. The rest is for deciding past cases.
 	sentShare, processedShare = 0.3, 0.9
-	// firstWelcome is for how long a new shop gets extra orders. Later starts may be in a quiet hour, and get only one.
-	firstWelcome = 3 * time.Minute
+	// keptFor is how long an order's events stay in memory. Later ones are generated again when they are due, because
+	// a campaign has a hundred thousand open orders.
+	keptFor = 2 * minutes
 )
 
 // clock lets tests run the shop without waiting.
@@ -56,8 +59,13 @@ func (s *Shop) Run(ctx context.Context, out Output) error {
 }
 
 func (s *Shop) run(ctx context.Context, out Output, c clock) error {
-	t, w := newTrade(s.snapshot().Created), s.newSender(out, c.now())
-	second, err := w.catchUp(ctx, t, c)
+	now := c.now()
+	sellsUntil, err := s.keepSelling(now)
+	if err != nil {
+		return err
+	}
+	t, w := newTrade(s.snapshot().Created), s.newSender(out, now)
+	second, err := w.catchUp(ctx, t, now, c)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
@@ -74,27 +82,30 @@ func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 		if wait := time.Unix(second+1, 0).Sub(c.now()); wait > 0 && !c.pause(ctx, wait) {
 			break
 		}
-		if err := w.step(ctx, t.eventsOf(second, s.snapshot().Staged), second, c); err != nil {
+		if second >= sellsUntil {
+			if sellsUntil, err = s.keepSelling(c.now()); err != nil {
+				return err
+			}
+		}
+		if err := w.step(ctx, t, s.snapshot().Staged, second, c); err != nil {
 			return err
 		}
+		s.markSales(ctx, out, time.Unix(second, 0))
 	}
 	return w.finish(second, c)
 }
 
 // catchUp sends the events up to now, and waits until weir has processed them. It returns the next second.
-func (w *sender) catchUp(ctx context.Context, t *trade, c clock) (int64, error) {
-	st, now := w.shop.snapshot(), c.now()
-	second := max(t.opened, w.stopped.Add(-lifetime).Time().Unix()) // orders from before a restart are still open
-	if st.Inherited {
-		second = max(second, t.created)
-	}
+func (w *sender) catchUp(ctx context.Context, t *trade, now time.Time, c clock) (int64, error) {
+	st := w.shop.snapshot()
+	second := max(t.opened, st.Since.Unix(), w.stopped.Add(-lifetime).Time().Unix()) // earlier orders are still open
 	for ; second < now.Unix(); second++ {
 		if second%hours == 0 {
 			if w.shop.report(0, sentShare, w.stopped.Time(), time.Unix(second, 0), now); ctx.Err() != nil {
 				break
 			}
 		}
-		if err := w.step(ctx, t.eventsOf(second, st.Staged), second, c); err != nil {
+		if err := w.step(ctx, t, st.Staged, second, c); err != nil {
 			return second, err
 		}
 	}
@@ -105,15 +116,11 @@ func (w *sender) catchUp(ctx context.Context, t *trade, c clock) (int64, error) 
 	return second, nil
 }
 
-// greet stages something to watch after a start. It waits for the history, because the checkout can't block an attack
+// greet stages an attack after the first start. It waits for the history, because the checkout can't block an attack
 // while weir is behind.
 func (st *state) greet(now time.Time) {
-	hello := newScenario(welcome, now)
 	if !st.Attacked {
-		hello.Until = hello.From.Add(firstWelcome)
-		st.Attacked, st.Staged = true, append(st.Staged, hello, newScenario(Attack, now.Add(10*time.Second)))
-	} else if !slices.ContainsFunc(st.Staged, func(s Scenario) bool { return s.Scenario == welcome && s.isRecent(now) }) {
-		st.Staged = append(st.Staged, hello)
+		st.Attacked, st.Staged = true, append(st.Staged, newScenario(Attack, now.Add(10*time.Second)))
 	}
 }
 
@@ -128,36 +135,53 @@ func (s *Shop) decidePast(ctx context.Context, out Output) {
 
 // sender sends the events of planned orders.
 type sender struct {
-	shop    *Shop
-	out     Output
-	sent    event.UnixMilli // as last saved
-	savedAt time.Time
-	stopped event.UnixMilli     // earlier runs have sent all events before this time
-	seen    event.UnixMilli     // visitors may have held the orders before this time
-	due     map[int64][]planned // by second
-	value   []byte
+	shop     *Shop
+	out      Output
+	accounts bool            // the folder has a topic for account events
+	sent     event.UnixMilli // as last saved
+	savedAt  time.Time
+	stopped  event.UnixMilli   // earlier runs have sent all events before this time
+	seen     event.UnixMilli   // visitors may have held the orders before this time
+	due      map[int64][]order // those with an event in each second
+	value    []byte
 }
 
 func (s *Shop) newSender(out Output, now time.Time) *sender {
 	st := s.snapshot()
-	return &sender{shop: s, out: out, sent: st.Sent, savedAt: now, stopped: st.Sent, seen: st.Sent.Add(saveEvery),
-		due: map[int64][]planned{}}
+	return &sender{shop: s, out: out, accounts: st.Accounts, sent: st.Sent, savedAt: now, stopped: st.Sent,
+		seen: st.Sent.Add(saveEvery), due: map[int64][]order{}}
+}
+
+// plan notes the seconds in which a new order has events that earlier runs haven't sent.
+func (w *sender) plan(o order, staged []Scenario, placed int64) {
+	events := o(staged)
+	kept := func([]Scenario) []event.Event { return events }
+	previous := w.stopped.Time().Unix() - 1
+	for i := range events {
+		switch second := events[i].At.Time().Unix(); {
+		case second <= previous:
+		case second < placed+keptFor:
+			w.due[second], previous = append(w.due[second], kept), second
+		default:
+			w.due[second], previous = append(w.due[second], o), second
+		}
+	}
 }
 
 // step plans the orders that are placed in a second, and sends the events that are due in it.
-func (w *sender) step(ctx context.Context, placed []event.Event, second int64, c clock) error {
-	if len(placed) > 0 {
-		if !w.shop.HasAccounts() { // the folder has no topic for them
-			placed = slices.DeleteFunc(placed, func(e event.Event) bool { return !e.Type.HasOrder() })
-		}
-		w.plan(placed)
+func (w *sender) step(ctx context.Context, t *trade, staged []Scenario, second int64, c clock) error {
+	for _, o := range t.ordersAt(second, staged) {
+		w.plan(o, staged, second)
 	}
-	events := w.due[second]
+	var events []planned
+	for _, o := range w.due[second] {
+		events = appendDue(events, o(staged), second)
+	}
 	if events == nil {
 		return nil
 	}
-	if delete(w.due, second); second < w.stopped.Time().Unix() {
-		return nil
+	if delete(w.due, second); !w.accounts {
+		events = slices.DeleteFunc(events, func(e planned) bool { return !e.Type.HasOrder() })
 	}
 	at, now := event.UnixMilli(second*1000), c.now()
 	if at >= w.sent.Add(resentAtMost) || now.Sub(w.savedAt) >= saveEvery {

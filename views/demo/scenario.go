@@ -1,6 +1,9 @@
 package demo
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // The scenarios that a shop can stage.
 const (
@@ -8,9 +11,6 @@ const (
 	Attack = "attack" // somebody tests stolen cards from one IP address
 	Ring   = "ring"   // new accounts share a device, an address and a coupon
 )
-
-// welcome is a few orders after a start, so that nobody has to wait for one. Visitors can't stage it.
-const welcome = "welcome"
 
 // fraudPace is the number of seconds between the orders of a staged attack or ring.
 const fraudPace = 2
@@ -23,10 +23,10 @@ const (
 )
 
 var durations = map[string]time.Duration{
-	Outage:  15 * time.Minute,
-	Attack:  (quickOrders + 1) * fraudPace * time.Second,
-	Ring:    8 * fraudPace * time.Second,
-	welcome: time.Second,
+	Outage:   15 * time.Minute,
+	Attack:   (quickOrders + 1) * fraudPace * time.Second,
+	Ring:     8 * fraudPace * time.Second,
+	campaign: campaignLead + campaignLease,
 }
 
 // Scenario is an outage, an attack or a ring. It affects the orders placed between From and Until.
@@ -49,13 +49,18 @@ func (s Scenario) covers(second int64) bool {
 	return s.From.Unix() <= second && second < s.Until.Unix()
 }
 
+// isStaged reports whether a scenario is going on in a given second.
+func isStaged(staged []Scenario, name string, second int64) bool {
+	return slices.ContainsFunc(staged, func(s Scenario) bool { return s.Scenario == name && s.covers(second) })
+}
+
 func (s Scenario) isRecent(now time.Time) bool { return now.Sub(s.Until) < time.Hour }
 
 // describe adds a scenario's summary and first order.
 func (st *state) describe(s Scenario) Scenario {
 	switch first := s.From.Unix(); s.Scenario {
 	case Outage:
-		s.Summary = "Card payments are failing, just as a newsletter brings a rush of customers."
+		s.Summary = "Card payments are failing."
 	case Attack:
 		s.Summary, s.Order = "Someone is testing stolen cards.", newTrade(st.Created).orderID(first, byTester)
 	default:

@@ -25,6 +25,7 @@ type broker struct {
 
 	isBlocked func(context.Context, string, []byte) bool
 	isHeld    func(context.Context, string) bool
+	mark      func(context.Context, time.Time, string) error
 }
 
 var errCrashed = errors.New("crashed")
@@ -41,7 +42,7 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	defer stop()
 	parser := event.Canonical()
 	out := Output{Flush: func() error { return nil },
-		IsBlocked: b.isBlocked, IsHeld: b.isHeld,
+		IsBlocked: b.isBlocked, IsHeld: b.isHeld, Mark: b.mark,
 		Event: func(_, _ string, value []byte) error {
 			if crashAfter--; crashAfter == -1 {
 				return errCrashed

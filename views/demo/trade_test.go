@@ -17,25 +17,33 @@ import (
 	"weir/views/query/querytest"
 )
 
-// eventsBetween returns all events of the orders that a shop gets in a period.
-func eventsBetween(st state, from, to time.Time) (all []event.Event) {
+// eachOrder calls fn with the events of each order that a shop gets in a period.
+func eachOrder(st state, from, to time.Time, fn func([]event.Event)) {
 	t := newTrade(st.Created)
 	for second := from.Unix(); second < to.Unix(); second++ {
-		all = append(all, t.eventsOf(second, st.Staged)...)
+		for _, o := range t.ordersAt(second, st.Staged) {
+			fn(o(st.Staged))
+		}
 	}
+}
+
+// eventsBetween returns all events of the orders that a shop gets in a period.
+func eventsBetween(st state, from, to time.Time) (all []event.Event) {
+	eachOrder(st, from, to, func(events []event.Event) { all = append(all, events...) })
 	return all
 }
 
-// Scenarios overlap each other: the welcome, an outage, and the customers who return after an earlier one.
+// Scenarios overlap each other: the campaign, the first attack and a visitor's, an outage and a ring.
 func TestOverlappingScenariosNeverRepeatAnEventID(t *testing.T) {
-	for delay := range 2 * welcomePace {
+	for delay := range 24 {
 		st, from := state{Created: noon}, noon.Add(time.Duration(delay)*time.Second)
 		st.greet(noon)
 		ended := newScenario(Outage, noon)
 		ended.Until = from
-		st.Staged = append(st.Staged, ended, newScenario(Outage, from), newScenario(Ring, from))
+		st.Staged = append(st.Staged, ended, newScenario(Outage, from), newScenario(Ring, from),
+			newScenario(Attack, from), newScenario(campaign, noon))
 		seen := map[string]bool{}
-		for _, e := range eventsBetween(st, noon, noon.Add(firstWelcome)) {
+		for _, e := range eventsBetween(st, noon, noon.Add(3*time.Minute)) {
 			if seen[e.ID] {
 				t.Fatalf("with an outage after %d s, two events have the id %s", delay, e.ID)
 			}
@@ -53,7 +61,7 @@ func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
 		cards += strings.Count(string(body), "198.51.100.") / 2
 		return false
 	}
-	b.run(t, dir, noon, noon, 20_000)
+	b.run(t, dir, noon, noon, 23_000)
 	b.run(t, dir, noon.Add(time.Minute), noon.Add(5*time.Minute), -1) // the first attack waits for the history
 	if cards != 2*quickOrders+lastCards {
 		t.Errorf("the checkout asked about %d of the attack's cards", cards)
@@ -106,67 +114,107 @@ metrics:
   - {name: shipments_dispatched, on: shipment.dispatched, value: count, labels: [country, carrier]}
 `
 
-// count returns the rows that incidents need. It leaves out minutes before the given time.
-func count(events []event.Event, minutesFrom time.Time) *querytest.Table {
-	counts, countries := map[string]int64{}, map[string]string{}
-	for _, e := range events {
-		var name string
-		var labels []string
-		switch e.Type {
-		case event.OrderCreated:
-			name, labels, countries[e.OrderID] = "orders", []string{e.Channel}, e.Country
-		case event.PaymentCaptured:
-			name, labels = "payments_captured", []string{e.Method}
-		case event.PaymentFailed:
-			name, labels = "payments_failed", []string{e.Method, e.DeclineCode}
-		case event.ShipmentDispatched:
-			name, labels = "shipments_dispatched", []string{e.Carrier}
-		default:
-			continue
+// row identifies a row of one of the watched metrics.
+type row struct {
+	metric, window string
+	start          time.Time
+	labels         [3]string
+}
+
+// count adds a period's orders to the rows that incidents need, and returns the sums. It leaves out old minutes.
+func count(before map[row]int64, st state, from, to time.Time) map[row]int64 {
+	counts := map[row]int64{}
+	maps.Copy(counts, before)
+	eachOrder(st, from, to, func(events []event.Event) {
+		var country string
+		for i := range events {
+			e, r := &events[i], row{}
+			switch e.Type {
+			case event.OrderCreated:
+				country = e.Country
+				r.metric, r.labels = "orders", [3]string{country, e.Channel}
+			case event.PaymentCaptured:
+				r.metric, r.labels = "payments_captured", [3]string{country, e.Method}
+			case event.PaymentFailed:
+				r.metric, r.labels = "payments_failed", [3]string{country, e.Method, e.DeclineCode}
+			case event.ShipmentDispatched:
+				r.metric, r.labels = "shipments_dispatched", [3]string{country, e.Carrier}
+			default:
+				continue
+			}
+			at := e.At.Time()
+			if counts[row{r.metric, "1h", at.Truncate(time.Hour), r.labels}]++; at.After(st.Created.Add(-2 * day)) {
+				counts[row{r.metric, "1m", at.Truncate(time.Minute), r.labels}]++
+			}
 		}
-		labels = slices.Insert(labels, 0, countries[e.OrderID])
-		if counts[querytest.Key(name, "1h", e.At.Time().Truncate(time.Hour), labels...)]++; e.At.Time().After(minutesFrom) {
-			counts[querytest.Key(name, "1m", e.At.Time().Truncate(time.Minute), labels...)]++
-		}
+	})
+	return counts
+}
+
+// watcher checks a new shop for incidents.
+type watcher struct {
+	t    *testing.T
+	shop *Shop
+	past map[row]int64
+}
+
+func newWatcher(t *testing.T, created time.Time) watcher {
+	s := &Shop{state: newState(created)}
+	past := count(nil, s.state, s.Opened(), created)
+	s.state.greet(created.Add(10 * time.Second))
+	return watcher{t, s, past}
+}
+
+// watch stages scenarios, and checks the shop at intervals until see returns false.
+func (w watcher) watch(staged []Scenario, from, to time.Time, every time.Duration,
+	see func(time.Time, normal.Report) bool) {
+	set, err := metric.Load("metrics.yaml", []byte(watched))
+	must(w.t, err)
+	st, counts, table := w.shop.state, map[string]int64{}, querytest.New()
+	st.Staged = slices.Concat(st.Staged, staged)
+	for r, n := range count(w.past, st, st.Created, to) {
+		labels := slices.DeleteFunc(r.labels[:], func(l string) bool { return l == "" })
+		counts[querytest.Key(r.metric, r.window, r.start, labels...)] = n
 	}
-	table := querytest.New()
 	for _, key := range slices.Sorted(maps.Keys(counts)) {
 		table.Add(key, counts[key], counts[key])
 	}
-	return table
+	detector := normal.NewDetector(query.NewCatalogue(set), normal.Settings{})
+	var known []normal.Incident
+	for at := from.Truncate(time.Minute); at.Before(to); at = at.Add(every) {
+		table.Watermark(at)
+		report, err := detector.Check(table, at, known)
+		if must(w.t, err); !see(at, report) {
+			return
+		}
+		known = slices.DeleteFunc(known, func(in normal.Incident) bool { return in.Ended.IsZero() })
+		known = append(known, report.Incidents...)
+	}
 }
 
+// isFine fails the test if the shop has an incident, or is below normal.
+func (w watcher) isFine(at time.Time, r normal.Report) bool {
+	if r.State != normal.Normal || r.Orders < r.NormalOrders.Low {
+		w.t.Errorf("after %v: %s, %v orders, normal %.1f; %+v", at.Sub(w.shop.state.Created), r.State, r.Orders,
+			*r.NormalOrders, r.Incidents)
+		return false
+	}
+	return true
+}
+
+func running(from, to time.Time) Scenario { return Scenario{Scenario: campaign, From: from, Until: to} }
+
 func TestShopIsNormalExceptInItsOutages(t *testing.T) {
-	set, err := metric.Load("metrics.yaml", []byte(watched))
-	must(t, err)
 	for n := range 7 { // each weekday, at different times of the day
 		created := noon.Add(time.Duration(n) * (day + 203*time.Minute))
 		t.Run(created.Format("Mon 15:04"), func(t *testing.T) {
 			if n > 0 {
 				tier.Release(t)
 			}
-			s := &Shop{state: state{Created: created, Opened: time.Unix(newTrade(created).opened, 0)}}
-			past := eventsBetween(s.state, s.Opened(), created)
-			s.state.greet(created.Add(10 * time.Second))
-			// watch checks the shop at intervals, until see returns false.
-			watch := func(from, to time.Time, every time.Duration, see func(time.Time, normal.Report) bool) {
-				table := count(slices.Concat(past, eventsBetween(s.state, created, to)), created.Add(-2*day))
-				detector := normal.NewDetector(query.NewCatalogue(set), normal.Settings{})
-				var known []normal.Incident
-				for at := from.Truncate(time.Minute); at.Before(to); at = at.Add(every) {
-					table.Watermark(at)
-					report, err := detector.Check(table, at, known)
-					if must(t, err); !see(at, report) {
-						return
-					}
-					known = slices.DeleteFunc(known, func(in normal.Incident) bool { return in.Ended.IsZero() })
-					known = append(known, report.Incidents...)
-				}
-			}
-
-			from, to := s.PastIncident()
+			w := newWatcher(t, created)
+			from, to := w.shop.PastIncident()
 			var ended []string
-			watch(from, to, 5*time.Minute, func(_ time.Time, r normal.Report) bool {
+			w.watch(nil, from, to, 5*time.Minute, func(_ time.Time, r normal.Report) bool {
 				for _, in := range r.Incidents {
 					if !in.Ended.IsZero() {
 						ended = append(ended, fmt.Sprint(in.Labels))
@@ -178,31 +226,49 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 				t.Errorf("the past has the incidents %v", ended)
 			}
 
-			watch(created, created.Add(30*time.Hour), 10*time.Minute, func(at time.Time, r normal.Report) bool {
-				if r.State != normal.Normal || r.Orders < r.NormalOrders.Low || r.Orders > r.NormalOrders.High {
-					t.Errorf("after %v: %s, %v orders, normal %.1f; %v", at.Sub(created), r.State, r.Orders, *r.NormalOrders,
-						r.Incidents)
+			// weir runs for a while, is stopped for the night, and then runs into the next day's busiest hours.
+			evening, morning, end := created.Add(4*time.Hour), created.Add(18*time.Hour), created.Add(30*time.Hour)
+			runs := []Scenario{running(created, evening), running(morning.Add(-campaignLead), end)}
+			w.watch(runs, created, evening, 10*time.Minute, func(at time.Time, r normal.Report) bool {
+				if at.Sub(created) <= 40*time.Minute && r.Orders > 4*r.NormalOrders.Mid {
+					t.Errorf("after %v: %v orders, normal %.1f", at.Sub(created), r.Orders, *r.NormalOrders)
 				}
-				return true
+				return w.isFine(at, r)
 			})
+			w.watch(runs, morning, end, 10*time.Minute, w.isFine)
 
 			// Stage it in the busiest hour on some days, and in the quietest on others.
-			outage := newScenario(Outage, created.Add(time.Duration(n)*2*time.Hour+20*time.Second))
-			s.state.Staged = append(s.state.Staged, outage)
+			outage := newScenario(Outage, created.Add(time.Duration(n)*2*time.Hour+5*time.Minute+10*time.Second))
+			end = outage.Until.Add(6 * time.Minute)
 			var last normal.Incident
-			watch(outage.From, outage.Until.Add(6*time.Minute), time.Minute, func(at time.Time, r normal.Report) bool {
-				if len(r.Incidents) > 0 {
-					last = r.Incidents[0]
-				}
-				if at.Sub(outage.From) > 90*time.Second && (len(r.Incidents) > 1 || fmt.Sprint(last.Labels) != "map[method:card]") {
-					t.Errorf("%v after the outage began: %+v", at.Sub(outage.From), r.Incidents)
-					return false
-				}
-				return true
-			})
+			w.watch([]Scenario{running(created, end), outage}, outage.From, end, time.Minute,
+				func(at time.Time, r normal.Report) bool {
+					if len(r.Incidents) > 0 {
+						last = r.Incidents[0]
+					}
+					if at.Sub(outage.From) > 90*time.Second && (len(r.Incidents) > 1 ||
+						fmt.Sprint(last.Labels) != "map[method:card]" || last.Since.Sub(outage.From).Abs() > time.Minute) {
+						t.Errorf("%v after the outage began at %v: %+v", at.Sub(outage.From), outage.From, r.Incidents)
+						return false
+					}
+					return true
+				})
 			if last.Ended.Before(outage.Until) {
 				t.Errorf("the outage ended at %v, but its incident at %v", outage.Until, last.Ended)
 			}
 		})
 	}
+}
+
+// After a week, weir takes the campaign's pace for the usual one, and applies it to the history's steep days.
+func TestCampaignOfTwoWeeksOpensNoIncident(t *testing.T) {
+	tier.Release(t)
+	w, end := newWatcher(t, noon), noon.Add(14*day)
+	w.watch([]Scenario{running(noon, end)}, noon, end, time.Hour, func(at time.Time, r normal.Report) bool {
+		if r.State != normal.Normal {
+			t.Errorf("after %v: %s, %v orders, normal %.1f; %+v", at.Sub(noon), r.State, r.Orders, *r.NormalOrders,
+				r.Incidents)
+		}
+		return !t.Failed()
+	})
 }

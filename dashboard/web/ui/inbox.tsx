@@ -10,6 +10,7 @@ import { route } from '../router.js'
 import { plural } from '../say.js'
 import { hasRole } from '../session.js'
 import { catalogue, fresh, openCases } from '../store.js'
+import { isDemoLoading } from './demo.js'
 
 type Loaded<T> = Omit<Followed, 'data'> & { data: T | null }
 
@@ -105,7 +106,7 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
 /** Counts the things to do. It turns red while an incident is open, so that an outage shows on every page. */
 export function InboxBadge() {
   const incidents = openIncidents.value.data?.incidents ?? []
-  if (!toDo.value) return null
+  if (!toDo.value || isDemoLoading.value) return null
   return (
     <span class={incidents.length ? 'n urgent' : 'n'} title={incidents[0]?.title}>
       {incidents.length > 0 && <Icon name="warn" size="12" />}

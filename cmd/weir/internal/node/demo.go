@@ -25,6 +25,9 @@ import (
 // demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
 const demoIdle = 3 * time.Second
 
+// How long the demo keeps orders and their facts by default. It sells all day, and runs on laptops.
+const demoOrders, demoFacts = 90 * 24 * time.Hour, 120 * 24 * time.Hour
+
 // openDemo opens the data folder's demo shop, if it has one. A new folder gets one unless a setting disables it.
 func (n *Node) openDemo(now time.Time) (err error) {
 	if n.demo, err = demo.Open(n.DataDir); err != nil {
@@ -58,6 +61,9 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	if n.runsDemo() && n.Shop.Name == "" {
 		n.Shop.Name = "Demo shop"
 	}
+	if n.demo.IsOriginal() && !n.IsGiven("orders.retention") && !n.IsGiven("facts.retention") {
+		n.Orders.Retention, n.Facts.Retention = demoOrders, demoFacts
+	}
 	if n.demo.IsLegacy() { // its metrics have no base currency
 		return nil
 	}
@@ -90,8 +96,8 @@ func disablesDemo(path string) bool {
 	return path == "up.generate" || path == "webhooks" || strings.HasPrefix(path, "generate.")
 }
 
-// Soft limits of the heap while the demo loads its history, and afterwards. With the lower one, loading would take half
-// as long again.
+// Soft limits of the heap while the demo loads its history, and for an hour afterwards. With the lower one, loading
+// would take half as long again. Days of orders may need more than either.
 const demoLoadMemory, demoMemory = 320 << 20, 190 << 20
 
 // runDemo runs the demo shop until ctx is cancelled.
@@ -101,6 +107,8 @@ func (n *Node) runDemo(ctx context.Context) error {
 			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), limit))
 		}
 	}
+	configured := debug.SetMemoryLimit(-1)
+	time.AfterFunc(time.Hour, func() { debug.SetMemoryLimit(max(debug.SetMemoryLimit(-1), configured)) })
 	limitHeap(demoLoadMemory)
 	for n.server.Load() == nil {
 		if !retry.Pause(ctx, 10*time.Millisecond) {
@@ -114,7 +122,7 @@ func (n *Node) runDemo(ctx context.Context) error {
 	}
 	sink.IsHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.Send, Flush: sink.Flush, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
-		DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
+		Mark: server.Mark, DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
 			server.AwaitEvents(ctx, reached)
 			limitHeap(demoMemory)
 		}}

@@ -52,6 +52,11 @@ func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
 	if a, err := openDemoIn(t, dir, "{}"); err != nil || !a.runsDemo() {
 		t.Fatalf("a new folder got no demo: %v", err)
 	}
+	for config, want := range map[string]time.Duration{"{}": demoOrders, "orders: {retention: 1000h}": 1000 * time.Hour} {
+		if a, err := openDemoIn(t, dir, config); err != nil || a.Orders.Retention != want {
+			t.Errorf("with %s, the demo keeps orders for %v: %v", config, a.Orders.Retention, err)
+		}
+	}
 	if _, err := openDemoIn(t, dir, own); err == nil || !strings.Contains(err.Error(), "--data my-shop") {
 		t.Errorf("own sources in the demo's folder: got %v", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/demo"
+	"weir/views/incidents"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/triage"
@@ -41,6 +42,11 @@ func (s *Server) AwaitEvents(ctx context.Context, reached func(time.Time)) {
 			return
 		}
 	}
+}
+
+// Mark implements demo.Output.Mark.
+func (s *Server) Mark(ctx context.Context, at time.Time, text string) error {
+	return s.parts.served.Incidents.AddMark(ctx, &incidents.Mark{Time: at, Text: text, Author: "Demo owner"})
 }
 
 // DecideCases implements demo.Output.DecideCases. The decisions take the same way as those on the dashboard, but are

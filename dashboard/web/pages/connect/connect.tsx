@@ -18,6 +18,7 @@ import { SearchField } from '../../ui/search.js'
 import { useSettings } from '../../ui/settings/settings.js'
 
 const Providers = lazy(() => import('./providers.js').then(m => m.Providers))
+const DemoProviders = lazy(() => import('./providers.js').then(m => m.DemoProviders))
 const Imports = lazy(() => import('./imports.js').then(m => m.Imports))
 
 const STEPS = ['Choose records', 'Match fields', 'Test', 'Watch live', 'Get configuration']
@@ -135,7 +136,7 @@ function Sources({ onFiles }: { onFiles: (files: File[]) => void }) {
       <div class="head">
         <h1>Connections</h1>
       </div>
-      {step === 0 && !isDemo && <Providers settings={settings} />}
+      {step === 0 && (isDemo ? <DemoProviders /> : <Providers settings={settings} />)}
       {step === 0 && lacksZone && (
         <div class="strip warn panel" role="status">
           <Icon name="clock" size="14" />

@@ -112,6 +112,33 @@ export function Providers({ settings }: { settings: Settings }) {
   )
 }
 
+/** Shows what a real shop can connect. The demo can't, because real orders would mix with its own. */
+export const DemoProviders = () => (
+  <section class="panel connect-providers" aria-labelledby="p-providers">
+    <header>
+      <h2 id="p-providers">Connect your shop</h2>
+    </header>
+    <div class="body">
+      <p style={{ marginBottom: '16px' }}>
+        Stop the demo, run <code>weir up --generate 0 --data my-shop</code>, and open this page again.
+      </p>
+      <ul class="settings-list">
+        {Object.values(GUIDES).map(({ title, sends, login }) => (
+          <li key={title}>
+            <div class="col">
+              <b class="b">{title}</b>
+              <span class="muted sm">
+                {sends}
+                {login ? '. With a key, weir also loads the history.' : ', by webhook.'}
+              </span>
+            </div>
+          </li>
+        ))}
+      </ul>
+    </div>
+  </section>
+)
+
 interface ProviderProps {
   of: api.ProviderSettings
   isConnected: boolean

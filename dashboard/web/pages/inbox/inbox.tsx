@@ -9,6 +9,7 @@ import { to } from '../../router.js'
 import { plural, prose } from '../../say.js'
 import { openCases } from '../../store.js'
 import { Totals } from '../../ui/cases/money.js'
+import { isDemoLoading } from '../../ui/demo.js'
 import { advice, hasCases, hidden, openIncidents, setHidden, stuck, suggestions, toDo } from '../../ui/inbox.js'
 import type { Suggestion } from '../../ui/inbox.js'
 import { CaseItem, Heading, IncidentHistory, IncidentItem, Item } from '../../ui/items.js'
@@ -21,6 +22,13 @@ export function Inbox() {
   const sources = [openIncidents.value, ...(hasCases.value ? [stuck.value] : [])]
   // "Nothing to do" must not be said about a list that couldn't be read.
   const unsure = [...sources, advice.value].find(s => s.error) ?? sources.find(s => !s.data)
+  if (isDemoLoading.value)
+    return (
+      <main class="main" id="main" tabIndex={-1}>
+        <h1>To do</h1>
+        <State icon="refresh" title="Loading the demo’s history" height={240} />
+      </main>
+    )
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
