@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 )
@@ -27,6 +28,20 @@ func TestWhichPaymentsWaitForWooCommerce(t *testing.T) {
 	} {
 		if got := paymentEvents(t, c.provider, c.body, withWooCommerce)[0].OrderID; got != c.wantOrder {
 			t.Errorf("got order %q, want %q for %s", got, c.wantOrder, c.body)
+		}
+	}
+}
+
+func TestShopifyCanNameAPaymentWhateverIsConnected(t *testing.T) {
+	const token = "rK3vPq8ZtW1xYb7NcD5fGh2Ja"
+	for _, names := range []string{`"description":%q`, `"metadata":{"session":%q}`, `"metadata":{"order_id":%q}`} {
+		body := fmt.Sprintf(`{"type":"charge.succeeded","created":1769850902,"data":{"object":{"id":"ch_1",
+			"payment_intent":"pi_1","amount":2998,"currency":"eur","captured":true,`+names+`}}}`, token)
+		for _, shops := range [][]string{nil, {"woocommerce"}, {"shopify"}, {"shopify", "woocommerce"}} {
+			events, err := ByName("stripe").Events([]byte(body), Settings{Aliases: true, Shops: shops})
+			if got := bytes.Join(events, nil); err != nil || !bytes.Contains(got, []byte(`"merchant_reference":"`+token)) {
+				t.Errorf("%s with %q: got %s, error %v", names, shops, got, err)
+			}
 		}
 	}
 }

@@ -309,10 +309,11 @@ func (c *stripeCharge) assignLater(r *record, s *Settings) {
 	c.place(r, s)
 }
 
-// place gives an assigned record its store. A payment in its own order also gets what Shopify may name it by later.
+// place gives an assigned record its store. A payment without a reference also gets what Shopify may name it by later,
+// even while it waits for WooCommerce.
 func (c *stripeCharge) place(r *record, s *Settings) {
 	store := s.stripeStore(c.Metadata)
-	if r.Store = text(store.Name); r.OrderID == "" || r.MerchantReference != "" {
+	if r.Store = text(store.Name); r.MerchantReference != "" {
 		return
 	}
 	switch {
