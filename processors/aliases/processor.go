@@ -76,6 +76,9 @@ func (g *processor) Process(p logic.Input, r *logic.Record) error {
 // send forwards what a step has released.
 func send(p logic.Input, row *table.Alias, in *Input, out *Output) error {
 	release(p, row, in, out.Left)
+	for _, order := range out.Rivals {
+		release(p, row, in, order)
+	}
 	for _, stray := range out.Place {
 		for _, order := range []nested{orderIn(stray, "own_order"), orderIn(stray, "own_change"), nameIn(stray)} {
 			if order.created != nil && order.ID == row.OrderId {

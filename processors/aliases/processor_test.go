@@ -19,6 +19,7 @@ type backlog struct {
 	rows      map[string][]byte
 	queues    map[string][][]byte
 	placed    []string
+	released  []string
 }
 
 func (*backlog) Number() int32                           { return 0 }
@@ -34,6 +35,8 @@ func (b *backlog) Place(_, order string, _ *table.Stray) { b.placed = append(b.p
 func (b *backlog) Emit(topic, key string, value []byte, _ map[string][]byte) {
 	if topic == topology.References {
 		b.queues[key] = append(b.queues[key], value)
+	} else {
+		b.released = append(b.released, key)
 	}
 }
 
@@ -60,6 +63,28 @@ func TestTimerDoesNotOvertakeAnotherAlias(t *testing.T) {
 			b.drain(g, payment))
 		if err != nil || !slices.Equal(b.placed, []string{"o-1"}) {
 			t.Errorf("%s: placed in %q, want o-1; error %v", value, b.placed, err)
+		}
+	}
+}
+
+// The payment has its order's id, an export has joined it to the order's number, and then the shop names that number.
+func TestAPaymentLeavesEveryOrderThatHasMentionedIt(t *testing.T) {
+	const payment = "payment_id:pi_1"
+	for _, orders := range [][2]string{{"642", "S-1042"}, {"S-1042", "642"}} {
+		for _, later := range []time.Duration{time.Hour, -time.Hour} {
+			g, b := &processor{settings: standard}, &backlog{rows: map[string][]byte{}, queues: map[string][][]byte{}}
+			err := errors.Join(
+				refer(b, payment, &table.Reference{AtMs: int64(noon), OrderId: orders[0], Follows: true}),
+				refer(b, payment, &table.Reference{AtMs: int64(noon.Add(later)), OrderId: orders[1], Follows: true}),
+				b.drain(g, payment))
+			if len(b.released) > 0 {
+				t.Errorf("%q, %v apart: it has left %q before the shop named its order", orders, later, b.released)
+			}
+			err = errors.Join(err, refer(b, payment, &table.Reference{AtMs: int64(noon), OrderId: "S-1042", Named: true}),
+				b.drain(g, payment))
+			if err != nil || !slices.Equal(b.released, []string{"642"}) {
+				t.Errorf("%q, %v apart: it has left %q, want 642; error %v", orders, later, b.released, err)
+			}
 		}
 	}
 }

@@ -20,7 +20,7 @@ type Settings struct {
 // maxRowBytes limits the total size of the events waiting on one alias, because a row must fit in one Kafka record.
 const maxRowBytes = 800 << 10
 
-// maxOthers limits the related aliases per row. No real payment or parcel has this many ids.
+// maxOthers limits the related aliases per row, and its rivals. No real payment or parcel has this many ids.
 const maxOthers = 16
 
 // Input is a reference, together with the state of its partition.
@@ -37,6 +37,7 @@ type Output struct {
 	Place   []*table.Stray // events to forward to the row's order; those that were waiting come first
 	Tell    []string       // other aliases to notify of the row's order
 	Left    string         // a worse order that may have the row's payment, if any
+	Rivals  []string       // further such orders
 	Pass    string         // the alias that the reference goes on to, if any
 	Refused error          // why the reference's event was rejected, if it was
 	Changed bool           // whether the row changed
@@ -112,9 +113,20 @@ func claim(s *Settings, row *table.Alias, in *Input, out *Output) {
 		renew(s, row, r.AtMs, out)
 	case row.Named && !isMerchantReference(in.Key): // a renewal or a copy of an order may repeat its transaction's id
 	case r.AtMs > row.AtMs || r.AtMs == row.AtMs && r.OrderId > row.OrderId:
+		noteRival(row, in.Key, row.OrderId, out)
 		row.OrderId, row.AtMs, out.Changed = r.OrderId, r.AtMs, true
+	default:
+		noteRival(row, in.Key, r.OrderId, out)
 	}
 	noteOthers(row, in, out)
+}
+
+// noteRival remembers an order that has lost a provider's payment to one of the same standing, as when an export names
+// another order than the payment itself. Either may be right, so both keep their events until a better one is named.
+func noteRival(row *table.Alias, alias, order string, out *Output) {
+	if row.Follows && isPayment(alias) && !slices.Contains(row.Rivals, order) && len(row.Rivals) < maxOthers {
+		row.Rivals, out.Changed = append(row.Rivals, order), true
+	}
 }
 
 // settle gives a row its first order or a better one, and passes that on to the events and aliases that wait for it.
@@ -123,6 +135,7 @@ func settle(row *table.Alias, order string, atMs int64, out *Output) {
 		out.Left = row.OrderId
 	}
 	row.OrderId, row.AtMs, out.Changed = order, max(atMs, row.AtMs), true
+	out.Rivals, row.Rivals = append(out.Rivals, row.Rivals...), nil
 	out.Place, out.Tell = append(out.Place, row.Waiting...), append(out.Tell, row.Others...)
 	if row.Waiting, row.OthersSinceMs = nil, 0; !row.Follows {
 		row.Others = nil

@@ -1391,6 +1391,11 @@ func (m *Alias) CloneVT() *Alias {
 		copy(tmpContainer, rhs)
 		r.Others = tmpContainer
 	}
+	if rhs := m.Rivals; rhs != nil {
+		tmpContainer := make([]string, len(rhs))
+		copy(tmpContainer, rhs)
+		r.Rivals = tmpContainer
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3851,6 +3856,15 @@ func (this *Alias) EqualVT(that *Alias) bool {
 	}
 	if this.Follows != that.Follows {
 		return false
+	}
+	if len(this.Rivals) != len(that.Rivals) {
+		return false
+	}
+	for i, vx := range this.Rivals {
+		vy := that.Rivals[i]
+		if vx != vy {
+			return false
+		}
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
 }
@@ -8314,6 +8328,15 @@ func (m *Alias) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Rivals) > 0 {
+		for iNdEx := len(m.Rivals) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Rivals[iNdEx])
+			copy(dAtA[i:], m.Rivals[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Rivals[iNdEx])))
+			i--
+			dAtA[i] = 0x42
+		}
+	}
 	if m.Follows {
 		i--
 		if m.Follows {
@@ -10542,6 +10565,12 @@ func (m *Alias) SizeVT() (n int) {
 	}
 	if m.Follows {
 		n += 2
+	}
+	if len(m.Rivals) > 0 {
+		for _, s := range m.Rivals {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -23041,6 +23070,38 @@ func (m *Alias) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Follows = bool(v != 0)
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Rivals", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Rivals = append(m.Rivals, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -36361,6 +36422,42 @@ func (m *Alias) UnmarshalVTUnsafe(dAtA []byte) error {
 				}
 			}
 			m.Follows = bool(v != 0)
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Rivals", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			var stringValue string
+			if intStringLen > 0 {
+				stringValue = unsafe.String(&dAtA[iNdEx], intStringLen)
+			}
+			m.Rivals = append(m.Rivals, stringValue)
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
