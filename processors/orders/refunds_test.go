@@ -73,3 +73,23 @@ func TestUndatedRefundOfAnOldOrderIsCountedOrRefused(t *testing.T) {
 	s.expect("refunded", s.row.RefundedMinor, int64(500))
 	s.expect("time", s.row.Entries[len(s.row.Entries)-1].AtMs, int64(noon+200*day))
 }
+
+func TestAGiftCardCountsBesideAnEqualPartThroughAProvider(t *testing.T) {
+	live := func(ev event.Event) event.Event { return ev }
+	for _, how := range [][2]func(event.Event) event.Event{{imported, live}, {live, imported}, {imported, imported}} {
+		events := []event.Event{created("shopify:1:created", noon, 600)}
+		for i, kind := range []event.Type{event.PaymentCaptured, event.PaymentRefunded} {
+			at := noon + event.UnixMilli(i)*day
+			for _, method := range []string{"gift_card", "stripe"} {
+				ev := payment(kind, "shopify:transaction:"+method+":"+kind.String(), at, method, 300)
+				ev.Method = method
+				events = append(events, how[0](ev))
+			}
+			events = append(events, how[1](payment(kind, "stripe:ch_1:"+kind.String(), at, "pi_1", 300)))
+		}
+		eachOrderOf(t, events, func(s *shop) {
+			s.expect("captured", s.row.CapturedMinor, int64(600))
+			s.expect("refunded", s.row.RefundedMinor, int64(600))
+		})
+	}
+}

@@ -41,11 +41,22 @@ func processorOf(e *table.Entry) string {
 
 // processorBehind returns the payment provider that a shop system's event names as its method, or "".
 func processorBehind(e *table.Entry) string {
-	if provider.NameOf(e.EventId) == "" || isFromProcessor(e) {
+	if !isFromShop(e) {
 		return ""
 	}
 	return provider.ProcessorOf(e.Source)
 }
+
+// isOtherMoney reports whether a shop system's capture or refund went through another method than the payment provider
+// of an entry. An order can be split evenly between a gift card and a card, so equal amounts and times prove nothing.
+func isOtherMoney(shops, providers *table.Entry) bool {
+	t := event.Type(shops.Type)
+	return (t == event.PaymentCaptured || t == event.PaymentRefunded) && isFromShop(shops) && shops.Source != "" &&
+		isFromProcessor(providers) && !sharesID(shops, providers) &&
+		processorBehind(shops) != provider.NameOf(providers.EventId)
+}
+
+func isFromShop(e *table.Entry) bool { return provider.NameOf(e.EventId) != "" && !isFromProcessor(e) }
 
 func isReportOf(name string, e *table.Entry) bool {
 	return !e.Moved && provider.NameOf(e.EventId) == name

@@ -73,7 +73,7 @@ func isSameFact(e, other *table.Entry) bool {
 	switch {
 	case e.PartId != "" && e.PartId == other.PartId:
 		return true
-	case isOtherFact(e, other):
+	case isOtherFact(e, other) || isOtherMoney(e, other) || isOtherMoney(other, e):
 		return false
 	case e.Imported && other.Imported && !other.Summary && e.SnapshotAtMs == other.SnapshotAtMs: // one import
 		return false
