@@ -116,14 +116,15 @@ func (s *Service) replace(ctx context.Context, author string, old, c settings.Co
 	return id, nil
 }
 
-// hasNoOrders reports whether no order names a site as its store. Otherwise the site's webhooks have come without a
-// prefix, and its history must get the same ids.
+// hasNoOrders reports whether a site has sent no order. Otherwise its webhooks have come without a prefix, and its
+// history must get the same ids. An order that only a payment has made doesn't count, because that payment will move.
 func (s *Service) hasNoOrders(ctx context.Context, site string) (bool, error) {
 	ctx, found := context.WithCancel(ctx)
 	defer found()
 	hasOrders := false
+	isItsOwn := func(o *table.Order) bool { return o.Store == site && !isMadeByPayment(o) }
 	err := s.EachOrder(ctx, func(_ string, row *table.Order) {
-		if row.Store == site || slices.ContainsFunc(row.Earlier, func(o *table.Order) bool { return o.Store == site }) {
+		if isItsOwn(row) || slices.ContainsFunc(row.Earlier, isItsOwn) {
 			hasOrders = true
 			found()
 		}

@@ -81,12 +81,18 @@ type claim struct {
 	isCounted bool // from the shop's word
 }
 
-// processorOf returns the payment provider that has reported an entry, or "".
-func processorOf(e *table.Entry) string {
+// reportingProcessor returns the payment provider that has reported an entry, or "".
+func reportingProcessor(e *table.Entry) string {
 	if provider.TraitsOf(e.EventId, e.Reference)&provider.FromProcessor == 0 {
 		return ""
 	}
 	return provider.NameOf(e.EventId)
+}
+
+// isMadeByPayment reports whether a payment provider has created an order, and no shop has reported it.
+func isMadeByPayment(o *table.Order) bool {
+	created := o.Creation()
+	return created != nil && reportingProcessor(created) != ""
 }
 
 func isCapture(e *table.Entry) bool {
@@ -95,12 +101,12 @@ func isCapture(e *table.Entry) bool {
 
 // addLone enters the providers' captures if an order is only a payment, is deleted or has never arrived.
 func (l *ledger) addLone(id string, o *table.Order) {
-	if created := o.Creation(); o.IsPlaced() && (created == nil || processorOf(created) == "") {
+	if o.IsPlaced() && !isMadeByPayment(o) {
 		l.hasShop = true
 		return
 	}
 	for _, e := range o.Entries {
-		if via := processorOf(e); isCapture(e) && l.payers[via].title != "" {
+		if via := reportingProcessor(e); isCapture(e) && l.payers[via].title != "" {
 			l.enter(&l.lone, ownLine{Line: Line{Ref: e.Reference, Via: via}, orderID: id, name: e.Reference}, e)
 		}
 	}
@@ -117,7 +123,7 @@ func (l *ledger) claim(sale ownLine, o *table.Order) {
 	var shops, providers *table.Entry
 	for _, e := range o.Entries {
 		via := provider.ProcessorOf(e.Source)
-		if isCapture(e) && processorOf(e) == "" && l.payers[via].title != "" && (l.pays || via == said.Via) {
+		if isCapture(e) && reportingProcessor(e) == "" && l.payers[via].title != "" && (l.pays || via == said.Via) {
 			shops, c.isCounted = e, true
 			c.payment = Line{Via: via, At: time.UnixMilli(e.AtMs), Amount: e.AmountMinor, Currency: e.Currency}
 		}
@@ -127,7 +133,7 @@ func (l *ledger) claim(sale ownLine, o *table.Order) {
 		return
 	}
 	for _, e := range o.Entries {
-		if event.Type(e.Type) == event.PaymentCaptured && !e.Moved && processorOf(e) == c.payment.Via {
+		if event.Type(e.Type) == event.PaymentCaptured && !e.Moved && reportingProcessor(e) == c.payment.Via {
 			providers = e
 		}
 	}
