@@ -36,7 +36,8 @@ type Reading struct {
 // TakeHistory is like TakePolled for a page of a history. It reports whether it has left anything out.
 //
 // Once weir has deleted an order, it can neither recognize its payments nor move them. So it leaves out the days of
-// such orders if it may have counted them before, from this history or from that of the shop's other side.
+// such orders if it may have counted them before, from this history or from that of the shop's other side. Each
+// page looks up those days and the erasures again, because both can change while a history is read.
 func (g *Ingest) TakeHistory(ctx context.Context, name, site string, bodies [][]byte, r Reading) (
 	hasLeftOut bool, err error,
 ) {
@@ -47,11 +48,14 @@ func (g *Ingest) TakeHistory(ctx context.Context, name, site string, bodies [][]
 		if deleted, err = g.Orders.DeletedDays(); err != nil {
 			return false, fmt.Errorf("read weir's own orders: %w", err)
 		}
+	}
+	repeatsPayments := r.Repeats && provider.ByName(name).Pays
+	if g.Orders != nil && repeatsPayments {
 		// keepErased can't find the order of a payment that waits for it, and weir already has the others' details.
 		_, hasErased, err := g.Orders.Erasures()
-		s.OmitsPeople = r.Repeats && (hasErased || err != nil)
+		s.OmitsPeople = hasErased || err != nil
 	}
-	if oldest := time.Now().Add(-s.Retention); r.Repeats && provider.ByName(name).Pays && r.Since.Before(oldest) {
+	if oldest := time.Now().Add(-s.Retention); repeatsPayments && r.Since.Before(oldest) {
 		deleted = append(deleted, 0, unixDay(oldest)) // their aliases have expired, even if their orders haven't
 	}
 	s.IsSettled = func(at time.Time) bool {
