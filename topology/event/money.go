@@ -1,6 +1,7 @@
 package event
 
 import (
+	"math"
 	"strconv"
 
 	"github.com/bojanz/currency"
@@ -91,4 +92,12 @@ func AppendMajor(dst []byte, minor int64, exponent int) []byte {
 		dst = append(dst, '0'+byte(fraction/unit%10))
 	}
 	return dst
+}
+
+// Share returns amount × part / whole, rounded. It returns all of the amount if whole is 0.
+func Share(amount, part, whole int64) int64 {
+	if part == whole || whole == 0 {
+		return amount
+	}
+	return int64(math.Round(float64(amount) * float64(part) / float64(whole)))
 }

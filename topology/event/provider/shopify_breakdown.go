@@ -1,5 +1,7 @@
 package provider
 
+import "weir/topology/event"
+
 // shopifyPrice is the price of a shipping line or a tax line.
 type shopifyPrice struct {
 	Price    text         `json:"price"`
@@ -41,7 +43,7 @@ func (o *shopifyOrder) breakdown() breakdown {
 	tax, discount := o.minor(o.TaxSet, o.Tax), o.minor(o.DiscountsSet, o.Discounts)-shippingDiscount
 	if o.TaxesIncluded == "true" {
 		if goods := toMinor(o.TotalPrice, o.Currency) - shipping; goods > 0 {
-			discount -= proportion(discount, tax-shippingTax, goods)
+			discount -= event.Share(discount, tax-shippingTax, goods)
 		}
 		shipping -= shippingTax
 	}

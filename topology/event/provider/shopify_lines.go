@@ -2,7 +2,6 @@ package provider
 
 import (
 	"cmp"
-	"math"
 	"strconv"
 
 	"weir/topology/event"
@@ -43,7 +42,7 @@ func (o *shopifyOrder) items() (items []item) {
 		for k, line := range f.Items {
 			if units, _ := line.Quantity.integer(); line.LineID != "" {
 				removed[line.LineID] += units
-				refunded[line.LineID] += proportion(net[k], paid, gross)
+				refunded[line.LineID] += event.Share(net[k], paid, gross)
 			}
 		}
 	}
@@ -134,8 +133,8 @@ func (o *shopifyOrder) splitShipping(f *shopifyRefund, r *record) {
 	for _, amount := range net {
 		tax -= amount
 	}
-	gross := min(left, proportion(stated, charged+chargedTax, charged))
-	shipping := proportion(gross, charged, charged+chargedTax)
+	gross := min(left, event.Share(stated, charged+chargedTax, charged))
+	shipping := event.Share(gross, charged, charged+chargedTax)
 	r.Breakdown.Tax, r.Breakdown.Shipping = fromMinor(tax+gross-shipping, o.Currency), fromMinor(shipping, o.Currency)
 }
 
@@ -151,12 +150,4 @@ func unlessZero(minor int64, currency text) text {
 		return ""
 	}
 	return fromMinor(minor, currency)
-}
-
-// proportion returns amount × part / whole, rounded, or 0 if whole is 0.
-func proportion(amount, part, whole int64) int64 {
-	if whole == 0 {
-		return 0
-	}
-	return int64(math.Round(float64(amount) * float64(part) / float64(whole)))
 }

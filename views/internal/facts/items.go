@@ -3,6 +3,7 @@ package facts
 import (
 	"slices"
 
+	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 )
@@ -55,7 +56,8 @@ func (r *row) priceLines(sale sales, refunds map[*table.Entry]sales, rest sales)
 		return
 	}
 	left := rest.returns - r.sum(refundedOf)
-	repaid := max(0, min(left, share(rest.returns, overpaid, o.RefundedMinor))) // no line comes back with an overpayment
+	// No line comes back with an overpayment.
+	repaid := max(0, min(left, event.Share(rest.returns, overpaid, o.RefundedMinor)))
 	left, unnamed = left-repaid, max(0, unnamed-repaid)
 	// The total may have fees, and tax or shipping that no breakdown states. A refund's rest is more likely for those,
 	// or for the shipping, than for lines that it doesn't name.
@@ -86,7 +88,7 @@ func (r *row) listLines() {
 			added -= r.items[origin].Quantity
 		}
 		if added > 0 && l.sales > 0 {
-			l.added = share(l.sales, added, l.units)
+			l.added = event.Share(l.sales, added, l.units)
 		}
 	}
 	for i, item := range r.items {
@@ -129,7 +131,7 @@ func (r *row) dateAddedLines() {
 // unsell takes a part of a line's worth out of its sales, with the units that it stands for.
 func unsell(l *line, part int64) {
 	if part > 0 {
-		l.units, l.sales = l.units-share(l.units, part, l.sales), l.sales-part
+		l.units, l.sales = l.units-event.Share(l.units, part, l.sales), l.sales-part
 	}
 }
 
@@ -163,9 +165,9 @@ func (r *row) nameRefunds(refunds map[*table.Entry]sales) (unnamed int64, isName
 		sum, most := int64(0), max(0, refund.returns)
 		for _, named := range e.Items {
 			o.Allot(named, left, func(i int, units int64) {
-				part := share(r.lines[i].sales, min(units, r.lines[i].units), r.lines[i].units)
+				part := event.Share(r.lines[i].sales, min(units, r.lines[i].units), r.lines[i].units)
 				if named.RefundedMinor != 0 { // exact, whereas the refund's tax may be an estimate
-					part, most = share(named.RefundedMinor, units, named.Quantity), e.AmountMinor
+					part, most = event.Share(named.RefundedMinor, units, named.Quantity), e.AmountMinor
 				}
 				parts[i], sum = parts[i]+part, sum+part
 			})
@@ -179,7 +181,7 @@ func (r *row) nameRefunds(refunds map[*table.Entry]sales) (unnamed int64, isName
 		}
 		for i, part := range parts {
 			if l := &r.lines[i]; part != 0 {
-				l.refunded, l.refundedAt = l.refunded+share(part, min(sum, most), sum), e.AtMs
+				l.refunded, l.refundedAt = l.refunded+event.Share(part, min(sum, most), sum), e.AtMs
 			}
 		}
 		isNamed = true
@@ -198,7 +200,7 @@ func (r *row) nameRefunds(refunds map[*table.Entry]sales) (unnamed int64, isName
 func (r *row) fitSales(goods int64) {
 	for i := range r.lines {
 		if l := &r.lines[i]; l.item.RemovedQuantity > 0 && l.units > 0 {
-			l.unsettled = max(0, share(l.sales, min(l.item.RemovedQuantity, l.units), l.units)-l.refunded)
+			l.unsettled = max(0, event.Share(l.sales, min(l.item.RemovedQuantity, l.units), l.units)-l.refunded)
 		}
 	}
 	if removed := r.sum(unsettledOf); removed > 0 && 2*(r.sum(salesOf)-goods) >= removed {
@@ -229,7 +231,7 @@ func (r *row) spread(amount, further int64, weight func(*line) int64, add func(*
 	whole, soFar := r.sum(weight)+further, int64(0)
 	for i := 0; i < len(r.lines) && whole > 0; i++ {
 		soFar += weight(&r.lines[i])
-		part := share(amount, soFar, whole) - given
+		part := event.Share(amount, soFar, whole) - given
 		add(&r.lines[i], part)
 		given += part
 	}
@@ -278,8 +280,8 @@ func (r *row) unshippedValue() int64 {
 	var part, whole int64
 	for i, l := range r.lines {
 		if l.sales > 0 && l.units > 0 {
-			part, whole = part+share(l.sales, min(owed[i], l.units), l.units), whole+l.sales
+			part, whole = part+event.Share(l.sales, min(owed[i], l.units), l.units), whole+l.sales
 		}
 	}
-	return share(r.price, part, whole)
+	return event.Share(r.price, part, whole)
 }

@@ -1,8 +1,6 @@
 package facts
 
 import (
-	"math"
-
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -66,8 +64,9 @@ func (r *row) saleOf(total int64) sales {
 		}
 	}
 	b, stated := best.GetBreakdown(), best.GetAmountMinor()
-	return sales{counts: true, total: total, parts: b, tax: share(b.GetTaxMinor(), total, stated),
-		shipping: share(b.GetShippingMinor(), total, stated), discount: share(b.GetDiscountMinor(), total, stated)}
+	return sales{counts: true, total: total, parts: b, tax: event.Share(b.GetTaxMinor(), total, stated),
+		shipping: event.Share(b.GetShippingMinor(), total, stated),
+		discount: event.Share(b.GetDiscountMinor(), total, stated)}
 }
 
 // refundsOf returns what each refund takes off a sale, and what is left of it. A refund of all that is left includes
@@ -83,7 +82,7 @@ func refundsOf(o *table.Order, sale sales) (refunds map[*table.Entry]sales, rest
 		}
 		amount, tax, shipping := e.AmountMinor, rest.tax, rest.shipping
 		if amount < rest.total {
-			tax, shipping = share(rest.tax, amount, rest.total), min(shipping, e.Breakdown.GetShippingMinor())
+			tax, shipping = event.Share(rest.tax, amount, rest.total), min(shipping, e.Breakdown.GetShippingMinor())
 			if e.Breakdown.GetHasTax() {
 				tax = min(rest.tax, e.Breakdown.TaxMinor)
 			}
@@ -94,12 +93,4 @@ func refundsOf(o *table.Order, sale sales) (refunds map[*table.Entry]sales, rest
 		rest.returns += goods
 	}
 	return refunds, rest
-}
-
-// share returns amount × part / whole, rounded.
-func share(amount, part, whole int64) int64 {
-	if part == whole || whole == 0 {
-		return amount
-	}
-	return int64(math.Round(float64(amount) * float64(part) / float64(whole)))
 }

@@ -12,8 +12,9 @@ import (
 // have left, or the order is called off, voided, refunded in full or disputed.
 func IsOutstanding(o *table.Order) bool {
 	needsNoParcel := o.Terms.GetOrigin() == event.OriginTill || o.Terms.GetShipping() == event.ShippingNone
-	hasLeft := (o.DispatchedAtMs != 0 || o.DeliveredAtMs != 0) && !o.AwaitsParcel()
-	if o.CapturedMinor > 0 && needsNoParcel || hasLeft || o.CalledOffAtMs() != 0 ||
+	// Unlike links.HasLeft, this ignores a return label or a replacement: it can be stopped, but isn't owed.
+	isShipped := (o.DispatchedAtMs != 0 || o.DeliveredAtMs != 0) && !o.AwaitsParcel()
+	if o.CapturedMinor > 0 && needsNoParcel || isShipped || o.CalledOffAtMs() != 0 ||
 		o.RefundedMinor > 0 && o.RefundedMinor >= o.CapturedMinor {
 		return false
 	}
