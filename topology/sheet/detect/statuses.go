@@ -55,19 +55,35 @@ func (t *table) isNamedStatus(c *column) bool {
 		(!w.has("return refund") || t.kind == join.Refunds) && (!w.has("customer") || w.has("order"))
 }
 
-// statusStream returns what a column is the status of, to judge by its name: order, payment, shipment or "". If the
-// user has named the status, only that of the payment is read beside it.
+// isReplaced reports whether a status column gives way to the user's choice. The status of the payment doesn't. Nor
+// does any if the named column isn't named like a status and has no known step, since it can only add to them.
+func (t *table) isReplaced(c *column) bool {
+	given, isGiven := t.given[statusField]
+	switch named := t.column(given); {
+	case !isGiven || given == c.name:
+		return false
+	case given == "":
+		return true
+	case c.words.has("payment financial pay paid") || t.namesMark():
+		return false
+	default:
+		return named == nil || t.isNamedStatus(named) || named.count(isStep) > 0
+	}
+}
+
+// isStep reports whether a value is a known status that says what has happened to an order.
+func isStep(value string) bool {
+	meant, _ := infer.Status(statusOf(value), "order")
+	return steps[meant] != nil
+}
+
+// statusStream returns what a column is the status of, to judge by its name: order, payment, shipment or "".
 func (t *table) statusStream(c *column) string {
 	given, isGiven := t.given[statusField]
-	if isGiven && t.namesMark() { // readMarks reads it, beside the statuses
-		if isGiven = false; c.name == given {
-			return ""
-		}
-	}
-	switch w := c.words; {
-	case isGiven && given != c.name && (given == "" || !w.has("payment financial pay paid")):
+	switch w, isNamed := c.words, isGiven && given == c.name; {
+	case isNamed && t.namesMark(): // readMarks reads it, beside the statuses
 		return ""
-	case !(isGiven && given == c.name) && !t.isNamedStatus(c):
+	case !isNamed && (!t.isNamedStatus(c) || t.isReplaced(c)):
 		return ""
 	case w.has("payment financial pay paid"):
 		return "payment"
@@ -101,6 +117,9 @@ func (t *table) mapStatuses(m *join.Mapping, hasPayments, hasRefunds bool) {
 			m.Statuses[c.name] = t.statusesOf(c, stream, saysPaid)
 		case stream != "" && c.words.has("status") && c.filled > 0:
 			t.assume("the values of " + c.name + ", such as " + quote(c.first) + ", aren't known statuses, so it isn't read")
+		case t.given[statusField] != "" && t.isNamedStatus(c) && t.isReplaced(c) && c.isStatus("order"):
+			t.assume(t.given[statusField] + " is read instead of " + c.name + ", so no payment, refund or cancellation " +
+				"that only " + c.name + " has will count")
 		case t.kind == join.Orders:
 			if flags := c.flags(); flags != nil {
 				m.Statuses[c.name] = flags

@@ -66,10 +66,9 @@ func (t *table) chosen(field string) *column {
 		return cmp.Or(t.sources(field)...)
 	}
 	read := t.matching(func(c *column) bool { return t.m.Statuses[c.name] != nil })
-	if i := slices.IndexFunc(read, func(c *column) bool { return c.says("status state") }); i >= 0 {
-		return read[i]
-	}
-	return cmp.Or(read...)
+	given := cmp.Or(t.set.answers.Columns[t.Name+":status"], t.set.answers.Columns["status"])
+	read = likeliestFirst(read, func(c *column) bool { return c.says("status state") })
+	return cmp.Or(likeliestFirst(read, func(c *column) bool { return c.name == given })...)
 }
 
 func (t *table) matching(test func(*column) bool) []*column {
