@@ -88,8 +88,9 @@ func (c *Check) describe(fit *crosscheck.Fit) {
 	}) {
 		others = ". Amounts in other currencies aren't checked"
 	}
+	c.Text = "the shop's figures match " + fit.String() + others + remarkOnOrders(c.Groups, fit) +
+		sales.remarks(fit.Sales)
 	c.State, c.Groups = checkMatched, nil
-	c.Text = "the shop's figures match " + fit.String() + others + sales.remarks(fit.Sales)
 }
 
 // compare checks an earlier import. If the shop leaves out statuses that weir counts, the figures don't prove it,

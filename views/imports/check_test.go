@@ -93,3 +93,29 @@ func TestAnAnswerAboutAStatusThatNoRowHasIsNoted(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestAMatchSaysWhichOrdersOnlyWeirCounts(t *testing.T) {
+	const more = "weir will show 3 orders, not 2, because it counts every order that was placed. " +
+		"The shop's number leaves out 1 "
+	for _, c := range []struct {
+		third  string
+		orders int64
+		want   string
+	}{
+		{"41.00,cancelled", 2, more + "cancelled"},
+		{"41.00,pending", 2, more + "unpaid"},
+		{"0.00,paid", 2, more + "of no value"},
+		{"-5.00,paid", 3, "weir will show 2 orders, not 3, because it counts no refund or payment as an order"},
+		{"41.00,cancelled", 3, ""},
+	} {
+		u := understandWith(t, tableFile(t, "Order ID,Date,Total,Status\n1,2024-03-13,10.50,paid\n"+
+			"2,2024-03-14,20.00,paid\n3,2024-03-15,"+c.third+"\n"), Answers{Currency: "EUR"})
+		check := *u.checked
+		shop, _ := (&ShopFigures{c.orders, "30.50"}).parse()
+		check.compare(shop)
+		if !check.IsMatch() || !strings.Contains(check.Text, c.want) ||
+			strings.Contains(check.Text, "will show") != (c.want != "") {
+			t.Errorf("%s, and %d orders in the shop: got %s", c.third, c.orders, check.Text)
+		}
+	}
+}

@@ -10,7 +10,7 @@
 //	contradictions.go the questions, with the checks of each reading against its values
 //	check.go          compares a reading with the shop's own figures, and tries the others that may match
 //	tally.go          adds up the orders by status, and asks about statuses and doubts
-//	sales.go          says how weir's Sales will differ from the shop's, and asks about paid orders that it leaves out
+//	sales.go          says how weir's orders and Sales will differ from the shop's, and asks about paid ones left out
 //	answers.go        the answers, as flags give them
 //	statuses.go       adds the meanings that --status gives to the mappings
 //	columns.go        names the columns that each field comes from

@@ -3,7 +3,9 @@ package imports
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/sheet/join"
@@ -65,6 +67,31 @@ func (s *ownSales) remarks(shop int64) (text string) {
 		text += ". weir's Sales, which are paid orders less refunds, will be " + event.FormatMoney(s.sales, s.currency)
 	}
 	return text
+}
+
+// remarkOnOrders returns the sentence that says why weir's number of orders will differ from the shop's, after a full
+// stop. It returns "" if they are equal.
+func remarkOnOrders(groups []crosscheck.OrderGroup, fit *crosscheck.Fit) string {
+	var all int64
+	leftOut := map[string]int64{}
+	for i := range groups {
+		g := &groups[i]
+		if all += g.Orders; g.Orders > 0 && fit.LeavesOut(g) != "" {
+			leftOut[fit.LeavesOut(g)] += g.Orders
+		}
+	}
+	if all == fit.Orders {
+		return ""
+	}
+	text := fmt.Sprintf(". weir will show %s, not %d, because it counts ", spelling.Count(all, "order"), fit.Orders)
+	if len(leftOut) == 0 {
+		return text + "no refund or payment as an order"
+	}
+	var kinds []string
+	for _, why := range slices.Sorted(maps.Keys(leftOut)) {
+		kinds = append(kinds, fmt.Sprint(leftOut[why], " ", why))
+	}
+	return text + "every order that was placed. The shop's number leaves out " + strings.Join(kinds, " and ")
 }
 
 // salesQuestions asks about the paid orders that the shop leaves out, and that weir's Sales would count.

@@ -111,13 +111,16 @@ type Fit struct {
 
 	shop      Shop
 	selection selection
-	counted   string // how the orders are counted
-	parts     int    // a bit for refunds, and then for each of join.PartNames
+	counted   string    // how the orders are counted
+	counting  selection // which of them are; the sales may be of others
+	parts     int       // a bit for refunds, and then for each of join.PartNames
 	cost      int
 	distance  float64 // from the shop's figures, weighted by the cost
 	window    float64 // how many amounts would have matched
 	isChance  bool    // it matches, but so many definitions are near that one was likely to
 	sum       OrderGroup
+
+	countsCurrency bool // the shop counts only the orders in Currency
 }
 
 // comparison is the part of a Fit that doesn't depend on the amounts.
@@ -170,7 +173,8 @@ func (s Shop) count(groups []OrderGroup) *comparison {
 			isExact = isExact || n == s.orders
 			if (n == s.orders || sel.column == "") && (c.Orders < 0 || abs(n-s.orders) < abs(c.Orders-s.orders)) {
 				which := []string{"", "in " + c.Currency, "with refunds and payments that have no order"}[i]
-				c.Orders, c.cost, c.counted = n, sel.cost, listed(sel.words, which)
+				c.Orders, c.cost, c.counted, c.counting = n, sel.cost, listed(sel.words, which), sel
+				c.countsCurrency = i == 1
 			}
 		}
 		return isExact
@@ -222,7 +226,7 @@ func (c *comparison) best(groups []OrderGroup, withParts bool, cost int) (best F
 	best.distance = math.Inf(1)
 	for _, sel := range c.selections {
 		if c.cost == subsetCost { // only some statuses give the shop's orders, so its sales are theirs too
-			if c.counted = sel.words; sel.column == "" {
+			if c.counted, c.counting = sel.words, sel; sel.column == "" {
 				continue
 			}
 		}
@@ -322,6 +326,26 @@ func (f *Fit) String() string {
 
 // Takes reports whether the shop counts a group's orders in its sales.
 func (f *Fit) Takes(g *OrderGroup) bool { return g.Currency == f.Currency && f.selection.takes(g) }
+
+// LeavesOut says why the shop's number of orders lacks those of a group, such as "cancelled". It returns "" if it has
+// them.
+func (f *Fit) LeavesOut(g *OrderGroup) string {
+	switch isTaken := f.counting.takes(g); {
+	case isTaken && f.countsCurrency && g.Currency != f.Currency:
+		return "in other currencies"
+	case isTaken:
+		return ""
+	case f.counting.column != "":
+		return fmt.Sprintf("whose %s is %q", f.counting.column, g.Statuses[f.counting.column])
+	case g.IsCancelled:
+		return "cancelled"
+	case g.IsFree:
+		return "of no value"
+	case g.IsReturned:
+		return "returned or refunded"
+	}
+	return "unpaid"
+}
 
 // IsAlike reports whether two readings give the orders that the shop counts the same value, apart from rounding.
 func (f *Fit) IsAlike(other *Fit) bool {
