@@ -29,6 +29,13 @@ func TestThreeFraudstersFromCheckoutToTheWeeklyReport(t *testing.T) {
 	lifetest.Play(t, "testdata/life/fraudsters", lifetest.OwnEvents, runInLife)
 }
 
+func TestACollapseInARushAfterACardTester(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/rush", lifetest.OwnEvents, runInLife)
+}
+
 func TestWeirOffersABetterRuleByItself(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)

@@ -50,11 +50,12 @@ type record struct {
 
 // verdict is the result of the latest check.
 type verdict struct {
-	State        string         `json:"state"`
-	LearningDays int            `json:"learning_days"`
-	Total        *IncidentTotal `json:"total"`
-	At           time.Time      `json:"at"`      // event time
-	Written      time.Time      `json:"written"` // wall clock
+	State        string            `json:"state"`
+	LearningDays int               `json:"learning_days"`
+	Total        *IncidentTotal    `json:"total"`
+	Payments     *IncidentPayments `json:"payments,omitempty"`
+	At           time.Time         `json:"at"`      // event time
+	Written      time.Time         `json:"written"` // wall clock
 }
 
 // contents is what the topic of incidents holds. The values in its maps are never modified.

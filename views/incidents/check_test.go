@@ -152,6 +152,36 @@ func TestAnIncidentNamesItsErrorsAndOrders(t *testing.T) {
 	}
 }
 
+func TestAnIncidentsErrorsLeaveOutCardTesting(t *testing.T) {
+	s := newShop(query.Shop{})
+	for code, n := range map[string]int64{"gateway_error": 209, "do_not_honor": 43, "incorrect_cvc": 9} {
+		s.table.Add(querytest.Key("payments_failed", "1m", noon.Add(-time.Minute), "card", "EU", "FR", code), n, n)
+	}
+	d := frenchCards()
+	d.Tested = map[string]int64{"do_not_honor": 40, "incorrect_cvc": 9}
+	s.report.Incidents = []normal.Incident{d}
+	s.step(t, moment{at: noon})
+	in := s.records[newID("i-", "k")].Incident
+	if want := []IncidentError{{"gateway_error", 209}, {"do_not_honor", 3}}; !reflect.DeepEqual(in.Errors, want) ||
+		!strings.HasSuffix(in.Summary, "do. Declines that look like card testing (49) aren't counted.") {
+		t.Errorf("got %v and %q, want %v", in.Errors, in.Summary, want)
+	}
+}
+
+func TestTodaysFailuresGetTheSimplestExplanation(t *testing.T) {
+	for want, p := range map[string]normal.Payments{
+		"chance":       {ByChance: true, ByChanceWithoutTested: true},
+		"card_testing": {ByChanceWithoutTested: true},
+		"neither":      {},
+	} {
+		s := newShop(query.Shop{})
+		s.report.Payments = &p
+		if s.step(t, moment{at: noon}); s.verdict.Payments.ExplainedBy != want {
+			t.Errorf("got %+v, want %s", s.verdict.Payments, want)
+		}
+	}
+}
+
 func TestLossesAreInTheBaseCurrency(t *testing.T) {
 	rate, _ := event.ParseRate("1.25")
 	s := newShop(query.Shop{Currency: "EUR",

@@ -42,8 +42,8 @@ func (c *contents) known() (known []normal.Incident) {
 // read.
 func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Report, at, now time.Time) error {
 	v := verdict{State: string(report.State), LearningDays: report.LearningDays, At: at.Truncate(time.Minute),
-		Total:   &IncidentTotal{Metric: "orders", Actual: report.Orders, Normal: (*IncidentRange)(report.NormalOrders)},
-		Written: c.verdict.Written}
+		Total:    &IncidentTotal{Metric: "orders", Actual: report.Orders, Normal: (*IncidentRange)(report.NormalOrders)},
+		Payments: paymentsOf(report.Payments), Written: c.verdict.Written}
 	if !reflect.DeepEqual(v, c.verdict) {
 		v.Written = now
 	}
@@ -70,6 +70,24 @@ func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Repor
 	return errors.Join(errs...)
 }
 
+// paymentsOf converts the detector's view of today's payments to its API representation.
+func paymentsOf(p *normal.Payments) *IncidentPayments {
+	if p == nil {
+		return nil
+	}
+	out := &IncidentPayments{Since: p.Since, Failed: p.Failed, Of: p.Of, NormalShare: p.Usual, CardTesting: p.Tested,
+		ExplainedBy: "neither"}
+	if p.ByChance {
+		out.ExplainedBy = "chance"
+	} else if p.ByChanceWithoutTested {
+		out.ExplainedBy = "card_testing"
+	}
+	if p.Code != "" {
+		out.Error = &IncidentError{p.Code, p.CodeCount}
+	}
+	return out
+}
+
 // describe converts one of the detector's incidents to its API representation.
 func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.Time) (Incident, error) {
 	in := Incident{ID: newID("i-", d.Key), Kind: string(d.Kind), Severity: "high", Title: title(d),
@@ -92,7 +110,7 @@ func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.T
 			in.Metric = failedPayments
 		}
 		in.Normal.Share, in.Orders = 1-d.Expected, ordersQuery(failedPayments, &in, whereOf(d.Labels))
-		in.Errors, errs[1] = k.declineCodes(whereOf(d.Labels), d.Since, src, cmp.Or(d.Ended, at), now)
+		in.Errors, errs[1] = k.declineCodes(whereOf(d.Labels), d.Since, d.Tested, src, cmp.Or(d.Ended, at), now)
 	case d.Kind != normal.Silent && d.Actual > 0:
 		in.Orders = ordersQuery(d.Metric, &in, whereOf(d.Labels))
 	}
@@ -135,9 +153,9 @@ func money(minor int64, currency string) alert.Money {
 	return alert.Money{Amount: strconv.FormatInt(minor, 10), Currency: currency, Exponent: exponent}
 }
 
-// declineCodes returns the most frequent decline codes of an incident's failed payments.
-func (k *checker) declineCodes(where []string, since time.Time, src query.Metrics, until, now time.Time,
-) ([]IncidentError, error) {
+// declineCodes returns the most frequent decline codes of an incident's failed payments, without the tested cards.
+func (k *checker) declineCodes(where []string, since time.Time, tested map[string]int64, src query.Metrics,
+	until, now time.Time) ([]IncidentError, error) {
 	codes := []IncidentError{}
 	until = until.Add(time.Minute - 1).Truncate(time.Minute) // like the detector, include the unfinished minute
 	q, err := k.Catalogue.Parse(failedPayments, url.Values{"window": {query.WindowAll}, "by": {declineCode},
@@ -150,8 +168,8 @@ func (k *checker) declineCodes(where []string, since time.Time, src query.Metric
 		return codes, err
 	}
 	for _, s := range answer.Series {
-		if len(s.Points) > 0 && s.Points[0].Count > 0 {
-			codes = append(codes, IncidentError{s.Labels[declineCode], s.Points[0].Count})
+		if code := s.Labels[declineCode]; len(s.Points) > 0 && s.Points[0].Count > tested[code] {
+			codes = append(codes, IncidentError{code, s.Points[0].Count - tested[code]})
 		}
 	}
 	slices.SortFunc(codes, func(a, b IncidentError) int {

@@ -29,6 +29,6 @@ func (k *checker) countPayments(in *Incident, where []string, src query.Metrics,
 	}
 	if in.Actual.Failed = count(failedPayments); in.Actual.Failed > 0 {
 		in.Actual.Of = count(successRate)
-		in.Errors, _ = k.declineCodes(where, in.Since, src, at, now)
+		in.Errors, _ = k.declineCodes(where, in.Since, nil, src, at, now)
 	}
 }

@@ -148,7 +148,7 @@ func (s *Service) List(f Filter) (*IncidentList, error) {
 	}
 	v := c.verdict
 	list := &IncidentList{State: v.State, LearningDays: v.LearningDays, CheckedAt: query.Known(v.At), Total: v.Total,
-		Incidents: []Incident{}, Meta: s.cfg.Metrics.Progress().Meta()}
+		Payments: v.Payments, Incidents: []Incident{}, Meta: s.cfg.Metrics.Progress().Meta()}
 	var found []*record
 	for _, r := range c.records {
 		open := c.isOpen(r)
@@ -161,7 +161,7 @@ func (s *Service) List(f Filter) (*IncidentList, error) {
 		}
 	}
 	if s.cfg.Now().Sub(v.Written) > staleAfter {
-		list.State, list.Total = stateBehind, nil
+		list.State, list.Total, list.Payments = stateBehind, nil, nil
 	}
 	slices.SortFunc(found, func(a, b *record) int {
 		return cmp.Or(cmp.Compare(c.urgency(b), c.urgency(a)), b.Incident.OpenedAt.Compare(a.Incident.OpenedAt),

@@ -84,15 +84,27 @@ func summary(d *normal.Incident, at time.Time, zone *time.Location) string {
 		return fmt.Sprintf("%s per order line %s. Normally %s.", actual.Text(), when, usual.Text())
 	case d.Kind == normal.Failing && d.Labels[declineCode] != "":
 		return fmt.Sprintf("%s of %s failed with this code %s. Normally %s do.", count(d.Failed), count(d.Of), when,
-			spelling.Percent(1-d.Expected))
+			spelling.Percent(1-d.Expected)) + testedNote(d)
 	case d.Kind == normal.Failing:
 		return fmt.Sprintf("%s of %s succeeded %s. Normally %s do.", count(d.Of-d.Failed), count(d.Of), when,
-			spelling.Percent(d.Expected))
+			spelling.Percent(d.Expected)) + testedNote(d)
 	case d.Actual == 0:
 		return fmt.Sprintf("None %s. Normally about %s.", when, count(int64(math.Round(d.Expected))))
 	}
 	return fmt.Sprintf("%s %s. Normally about %s.", count(int64(math.Round(d.Actual))), when,
 		count(int64(math.Round(d.Expected))))
+}
+
+// testedNote returns a sentence that explains why a chart shows more failed payments than the incident, or "".
+func testedNote(d *normal.Incident) string {
+	var tested int64
+	for _, n := range d.Tested {
+		tested += n
+	}
+	if tested == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" Declines that look like card testing (%s) aren't counted.", count(tested))
 }
 
 // period returns "since 13:10 CET" or "from 13:10 to 14:02 CET". It adds dates if the period spans days.

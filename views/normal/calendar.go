@@ -1,7 +1,6 @@
 package normal
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -53,21 +52,6 @@ func exclusions(known []Incident) []span {
 		out = append(out, s)
 	}
 	return out
-}
-
-// importGap returns the period between the last imported order and the live feed, if there is one. It includes history
-// that has only dates, which says nothing about the hours of a day. It has no end until the live feed begins.
-func importGap(p query.Progress) []span {
-	i, at := p.Imports, func(ms int64) minute { return minuteOf(time.UnixMilli(ms)) }
-	switch {
-	case i == nil, i.ImportedToMs == 0 && i.LiveMs != 0: // the second has only imports that were undone
-		return nil
-	case i.LiveMs == 0:
-		return []span{{at(cmp.Or(i.OrderedToMs, i.ImportedToMs)), math.MaxFloat64}}
-	case i.LiveMs > max(i.OrderedToMs, 1):
-		return []span{{at(i.OrderedToMs), at(i.LiveMs)}}
-	}
-	return nil
 }
 
 // calendar places the hours of stored rows, which are hours of UTC, in the shop's week. It changes once a day, so

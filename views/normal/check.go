@@ -46,6 +46,12 @@ type signal struct {
 }
 
 func runCheck(m *model, at minute, known []Incident) *check {
+	if m.payments != nil {
+		m.payments.setTestersAside()
+	}
+	if len(m.gap) > 0 && m.gap[0].to <= at+hour { // like a silence that has ended, no window reaches back into it
+		known = append(slices.Clone(known), Incident{Kind: Silent, Ended: m.gap[0].to.time()})
+	}
 	c := &check{model: m, at: at, silent: m.isSilent(at)}
 	for _, in := range known {
 		if in.Ended.IsZero() {
@@ -168,7 +174,7 @@ func (s *slice) isSumOfParts(w span) bool {
 // strongest returns the window in which a slice is most surprising.
 func (c *check) strongest(s *slice) signal {
 	best := signal{slice: s, margin: math.Inf(-1)}
-	if !s.watched {
+	if !s.watched && !s.young {
 		return best
 	}
 	earliest := c.earliest(s)
@@ -262,7 +268,9 @@ func (c *check) assign(s signal) {
 		w, collapsed := c.collapse(s.slice, in)
 		if collapsed && in.slice.effectOn(s.slice, s.window) > 0 {
 			s.window, earliest = w, max(earliest, w.from-w.length())
-			if in.slice.isCode() || !in.slice.isDown(w, 1) && !in.slice.isDown(span{minuteOf(in.Since), c.at}, 1) {
+			_, isReplaced := c.collapse(in.slice, in)
+			isDown := in.slice.isDown(w, 1) || in.slice.isDown(span{minuteOf(in.Since), c.at}, 1)
+			if in.slice.isCode() || !isDown && !isReplaced {
 				continue // a mild problem doesn't explain an outage
 			}
 		}
@@ -372,7 +380,7 @@ func (in *tracked) showsIn(s *slice) {
 }
 
 func (c *check) report() Report {
-	r := Report{State: Normal, LearningDays: c.learningDays()}
+	r := Report{State: Normal, LearningDays: c.learningDays(), Payments: c.paymentsToday()}
 	if c.orders != nil {
 		orders := c.orders.whole
 		w := orders.window(c.at, hour)

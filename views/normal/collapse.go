@@ -30,6 +30,11 @@ func (s *slice) isDown(w span, level float64) bool {
 	return s.level(w) <= 0.2*level
 }
 
+// hasFallen is like isDown, but payments have collapsed long before nearly all of them fail.
+func (s *slice) hasFallen(w span, level float64) bool {
+	return s.isDown(w, level) || s.family.kind == Failing && s.level(w) < collapseLevel*level
+}
+
 // successes returns the events in w, without failed payments.
 func (s *slice) successes(w span) float64 {
 	if s.family.kind == Failing {
@@ -50,7 +55,7 @@ func (c *check) collapse(s *slice, in *tracked) (span, bool) {
 		if length > day || w.from <= max(opened, since+apart) {
 			break
 		}
-		if !s.isDown(w, 1) || !s.isBeyondLimit(w) {
+		if !s.hasFallen(w, 1) || !s.isBeyondLimit(w) {
 			continue
 		}
 		// The short periods find a second outage after a partial recovery.
@@ -59,7 +64,7 @@ func (c *check) collapse(s *slice, in *tracked) (span, bool) {
 			reported := s.events.align(span{max(opened, before.from), w.from})
 			level := min(s.level(before), s.level(reported))
 			if s.successes(before) >= enoughBefore && s.successes(reported) >= enoughSinceOpened && level > 0.2 &&
-				s.isDown(w, level) && s.surpriseAt(w, level, s.events.in(before)) > s.limit(w.length()) {
+				s.hasFallen(w, level) && s.surpriseAt(w, level, s.events.in(before)) > s.limit(w.length()) {
 				return w, true
 			}
 		}
@@ -75,10 +80,15 @@ func (s *slice) surpriseAt(w span, level, measured float64) float64 {
 		return countSurprise(n/s.batch, level*s.expected(w)/s.batch, s.varianceOver(w.length())+s.batch/measured)
 	case s.family.kind == Cheap:
 		return s.cheapSurprise(w, (1-level)*n*s.mean)
-	case s.isOutage(w): // and not a card tester
-		return shareSurprise(s.successes(w), n, level*(1-s.mean), s.dispersion+1/measured)
 	}
-	return 0
+	captured, share := s.successes(w), level*(1-s.mean)
+	if !s.isDown(w, level) || !s.isOutage(w) { // some of the failures may be a card tester's
+		n = captured + s.collapsedFailures(w)
+	}
+	if captured >= collapseLevel*share*n {
+		return 0
+	}
+	return shareSurprise(captured, n, share, s.dispersion+1/measured)
 }
 
 // replaceIfCollapsed ends an incident whose own slice has collapsed, and opens a new one, so that people are notified.
@@ -88,7 +98,7 @@ func (c *check) replaceIfCollapsed(in *tracked) {
 	}
 	w, ok := c.collapse(in.slice, in)
 	reportsIt := func(other *tracked) bool {
-		return other.slice != nil && other.Opened.After(in.Opened) && other.slice.isDown(w, 1) &&
+		return other.slice != nil && other.Opened.After(in.Opened) && other.slice.hasFallen(w, 1) &&
 			(other.Kind == Silent || other.slice.effectOn(in.slice, w) >= nearlyAll*in.slice.gap(w))
 	}
 	if ok && !slices.ContainsFunc(c.incidents, reportsIt) {

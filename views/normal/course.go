@@ -10,6 +10,9 @@ func (s *slice) changePoint(found span, earliest minute) minute {
 	reach := max(2*found.length(), hour)
 	step := (reach / 360).ceil(1)
 	since, best := found.from, 0.0
+	if s.family.kind == Failing {
+		s = s.without(s.otherFailures(s.window(found.to, reach), found))
+	}
 	outage := s.isOutage(found)
 	for length := minute(1); length <= reach; length += step {
 		w := s.window(found.to, length)

@@ -17,18 +17,11 @@ func (c *check) describe(in *tracked) {
 	if s.family.money != nil {
 		worth = s.family.money.average(s.place)
 	}
-	in.Currency, in.Failed, in.Of = "", 0, 0
+	in.Currency, in.Failed, in.Of, in.Tested = "", 0, 0, nil
 	lost := s.gap(w)
 	switch s.family.kind {
 	case Failing:
-		failed := s.amounts.in(w)
-		in.Failed, in.Of = int64(failed), int64(n)
-		in.Actual, in.Expected = divide(n-failed, n), 1-s.mean
-		if s.isOutage(w) {
-			lost = s.missingCaptures(w)
-		} else { // some customers try again and pay
-			lost = min(lost, max(lost/2, s.missingCaptures(w)))
-		}
+		lost = in.describeFailures(w)
 	case Cheap:
 		currency, price := s.mainPrice()
 		in.Currency, in.Actual, in.Expected = currency, price*divide(s.amounts.in(w), n), price*s.mean
@@ -45,6 +38,44 @@ func (c *check) describe(in *tracked) {
 		}
 	}
 	in.Works = s.workingSiblings(w)
+}
+
+// describeFailures sets the figures of an incident's payments in w, without card testers'. It returns how many
+// captures were lost.
+func (in *tracked) describeFailures(w span) float64 {
+	tested := in.slice.strays(w)
+	s := in.slice.without(tested)
+	s.eachFailure(w, func(a attempts) {
+		if a.tested {
+			tested = append(tested, a)
+		}
+	})
+	cards := 0.0
+	for _, a := range tested {
+		if in.Tested == nil {
+			in.Tested = map[string]int64{}
+		}
+		in.Tested[a.place[declineCode]] += int64(a.count)
+		cards += a.count
+	}
+	failed, n, excess := s.amounts.in(w), s.events.in(w), s.gap(w)
+	in.Failed, in.Of = int64(failed), int64(n)
+	in.Actual, in.Expected = divide(n-failed, n), 1-s.mean
+
+	lost := s.missingCaptures(w)
+	if !s.isOutage(w) { // some customers try again and pay
+		lost = min(excess, max(excess/2, lost))
+	}
+	m := s.family.marketOf(s.place)
+	if m.orders == nil {
+		return lost
+	}
+	// The orders show how many gave up, also in a rush. No more can be lost than they are worth.
+	orders, value := m.ordered(w)
+	if value < orders-cards/2 { // the tester placed an order for each card
+		orders -= cards
+	}
+	return min(max(lost, min(excess, m.unpaid(orders, w))), max(value, s.usual(w)))
 }
 
 // mainPrice returns the currency of most of the slice's order lines, and their usual value in it.

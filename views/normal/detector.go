@@ -49,11 +49,7 @@ func (d *Detector) Check(src query.Metrics, at time.Time, known []Incident) (Rep
 }
 
 func (d *Detector) check(src query.Metrics, at minute, known []Incident) (Report, error) {
-	gap := importGap(src.Progress())
-	if len(gap) > 0 && gap[0].to <= at+hour { // like a silence that has ended, no window reaches back into it
-		known = append(slices.Clone(known), Incident{Kind: Silent, Since: gap[0].from.time(), Ended: gap[0].to.time()})
-	}
-	if err := d.refresh(src, at, append(exclusions(known), gap...)); err != nil {
+	if err := d.refresh(src, at, exclusions(known)); err != nil {
 		return Report{}, err
 	}
 	c := runCheck(d.model, at, known)
@@ -71,7 +67,8 @@ func (d *Detector) refresh(src query.Metrics, at minute, excluded []span) error 
 	m, previous := d.model, d.checked
 	d.checked = at
 	if m == nil || m.calendar.past.to != at.floor(day) || at < previous.floor(hour) || m.metrics != d.catalogue.Set() ||
-		m.shop != d.catalogue.CurrentShop() || !slices.Equal(m.excluded, excluded) {
+		m.shop != d.catalogue.CurrentShop() || !slices.Equal(m.excluded, excluded) ||
+		!slices.Equal(m.importGap, importGap(src.Progress())) {
 		return d.learn(src, at, excluded)
 	}
 	for _, f := range m.families {

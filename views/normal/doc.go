@@ -9,6 +9,7 @@
 // What is normal:
 //
 //	calendar.go     time in minutes; the shop's week, holidays and excluded periods
+//	imports.go      the gap between imported history and the live feed
 //	totals.go       running totals of hours and minutes
 //	week.go         learns what each hour of the week brings
 //	forecast.go     the week at the current pace, and how far the shop strays from it
@@ -21,10 +22,12 @@
 //	rows.go         reads a metric's rows; family.go: keeps a copy of them for each slice
 //	model.go        all watched metrics together
 //	slice.go        what is expected of one slice, and missing events; failing.go: payments; cheap.go: prices
+//	attempts.go     decline codes and orders, which tell card testers (testers.go) from a collapse in a rush (rush.go)
 //	check.go        turns the slices that are out of range into incidents
 //	collapse.go     new problems during an open incident
 //	holiday.go      outages on holidays
 //	course.go       when an incident began and ended; describe.go: its figures
+//	today.go        whether chance or card testing explains today's failed payments
 //
 // Normal ranges of any query:
 //

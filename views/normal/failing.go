@@ -21,7 +21,12 @@ func (s *slice) learnFailures() {
 			mean = everywhere.mean // still 0 if it is s itself
 		}
 	}
-	s.learnMean(mean, 100)
+	const enough = 100 // payments
+	if s.young {       // they are all that is known about it
+		s.learnMean(mean, enough/10)
+	} else {
+		s.learnMean(mean, enough)
+	}
 	s.mean = max(0.005, min(s.mean, 0.9))
 	const priorWeight = 2000
 	var excess, pairs, payments, failed float64
@@ -31,7 +36,8 @@ func (s *slice) learnFailures() {
 		pairs, payments, failed = pairs+n*(n-1), payments+n, failed+s.amounts.in(h)
 	})
 	// If declined checkouts have no order, "no country" has only failures. An incident there could never end.
-	s.watched = s.watched && (s.isWhole() || failed <= 0.9*payments)
+	canEnd := s.isWhole() || failed <= 0.9*payments
+	s.watched, s.young = s.watched && canEnd, s.young && canEnd && payments >= enough
 	s.dispersion = (max(0, excess) + correlation*priorWeight) / (pairs + priorWeight)
 }
 
@@ -42,9 +48,8 @@ func (s *slice) missingCaptures(w span) float64 {
 	return s.expected(w)*(1-s.mean) - (s.events.in(w) - s.amounts.in(w))
 }
 
-// failingSurprise returns how surprising the customers' failed payments in w are. Card testers fail by the hundred
-// too, but for minutes, in one country, and while customers go on paying. So failures count only if captures are
-// missing, or as far as they are sustained, or as far as they are spread over countries.
+// failingSurprise returns how surprising the customers' failed payments in w are. Not every card tester has been set
+// aside, so it counts only the failures that none could have caused.
 func (s *slice) failingSurprise(w span, explained float64) float64 {
 	n, all := s.events.in(w), s.excessFailures(w)
 	if s.amounts.in(w) < 3 || all < leastRise*n || shareSurprise(s.amounts.in(w), n, s.mean, s.dispersion) < lowestLimit {
@@ -53,17 +58,10 @@ func (s *slice) failingSurprise(w span, explained float64) float64 {
 	if s.amounts.in(s.window(w.to, min(hour, max(10, w.length()/4).ceil(1)))) < 1 {
 		return 0 // old failures say nothing about the quiet hours since
 	}
-	excess := all
-	if !s.isOutage(w) || s.paysAgain(w) {
-		widespread, severalCountries := s.widespreadFailures(w)
-		if severalCountries {
-			excess = min(excess, widespread)
-		}
-		if w.length() >= sustained {
-			excess = min(excess, s.steadyGap(w))
-		} else if !severalCountries {
-			return 0
-		}
+	excess := s.lastingFailures(w)
+	if excess < all {
+		failed := s.collapsedFailures(w)
+		excess = max(excess, failed-s.mean*(s.successes(w)+failed))
 	}
 	excess -= explained
 	n -= all - excess
@@ -73,13 +71,34 @@ func (s *slice) failingSurprise(w span, explained float64) float64 {
 	return shareSurprise(min(n, s.mean*n+excess), n, s.mean, s.dispersion)
 }
 
+// lastingFailures returns the excess failures in w if captures are missing, and otherwise as far as they are sustained
+// or spread over countries. Card testers fail for minutes, in one country, and while customers go on paying.
+func (s *slice) lastingFailures(w span) float64 {
+	if s.young {
+		return 0
+	}
+	excess := s.excessFailures(w)
+	if s.isOutage(w) && !s.paysAgain(w) {
+		return excess
+	}
+	widespread, severalCountries := s.widespreadFailures(w)
+	if severalCountries {
+		excess = min(excess, widespread)
+	}
+	if w.length() >= sustained {
+		return min(excess, s.steadyGap(w))
+	} else if !severalCountries {
+		return 0
+	}
+	return excess
+}
+
 // isOutage reports whether most captures are missing in w, with no more failures than retrying customers can cause. If
 // a sibling fails in the same minutes, it has already shown that this is no card tester.
 func (s *slice) isOutage(w span) bool {
-	if s.family.kind != Failing || s.isCode() {
+	if s.family.kind != Failing || s.isCode() || s.young {
 		return false
 	}
-	const retries = 4
 	failed := s.amounts.in(w)
 	captured, expected := max(0, s.events.in(w)-failed), s.expected(w)*(1-s.mean)
 	if captured >= expected/2 {

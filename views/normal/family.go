@@ -31,6 +31,8 @@ type family struct {
 	byPlace map[place]*slice
 
 	troubled []*slice // those with an open incident or a signal in the current check
+
+	attempts []attempts // for Failing: those of the minutes, oldest first
 }
 
 // loadFamily reads a metric's rows. It returns nil if the metric can't be watched.
@@ -97,8 +99,11 @@ func (f *family) chooseSlices(hours span) {
 	}
 }
 
-// route finds the slices that a series counts toward.
+// route finds the slices that a series counts toward, unless it has them.
 func (f *family) route(s *series) {
+	if s.routed {
+		return
+	}
 	s.routed, s.price = true, divide(s.sum, s.count)
 	if f.kind == Cheap && (s.count < leastEvents || s.price <= 0) {
 		return // there is no usual price to compare with
@@ -114,9 +119,7 @@ func (f *family) route(s *series) {
 func (f *family) addRows(src query.Metrics, window string, s span, add func(*totals, minute, float64)) error {
 	for i, in := range f.sources {
 		err := in.scan(src, window, s, func(one *series, start minute, c *table.Cell) {
-			if !one.routed {
-				f.route(one)
-			}
+			f.route(one)
 			for _, to := range one.slices {
 				if !to.isCode() {
 					add(to.events, start, float64(c.Count))
@@ -157,7 +160,15 @@ func (f *family) readMinutes(src query.Metrics, from, at minute) error {
 	f.read = s.to
 	f.eachTotals(func(t *totals) { t.clearMinutes(s) })
 	defer f.eachTotals(func(t *totals) { t.sumMinutes(s.from) })
-	return f.addRows(src, "1m", s, (*totals).addMinute)
+	switch err := f.addRows(src, "1m", s, (*totals).addMinute); {
+	case err != nil:
+		return err
+	case f.kind == Failing:
+		return f.readAttempts(src, s)
+	case f.metric == ordersMetric && f.money != nil:
+		return f.readShortfalls(src, s)
+	}
+	return nil
 }
 
 // countHours returns the events in each hour of s, according to the rows of the given window.
@@ -214,6 +225,7 @@ func (f *family) countHistory(src query.Metrics) (total float64, err error) {
 // verify compares the copy with the rows, and reads the minutes that late events changed. It reports false if the
 // history itself has changed, such as after an import, so that it must be learned again.
 func (f *family) verify(src query.Metrics, at minute) (bool, error) {
+	f.restoreTesters()
 	total, err := f.countHistory(src)
 	if err != nil || !isUnchanged(f.surveyed, total) {
 		return false, err

@@ -1,6 +1,8 @@
 package normal_test
 
 import (
+	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -46,3 +48,45 @@ func TestAnUndoneImportHidesNoLiveHistory(t *testing.T) {
 		t.Errorf("the shop is %s", s.report.State)
 	}
 }
+
+func TestOldImportHidesNoHistoryOfTheLiveFeed(t *testing.T) {
+	old := opening.AddDate(-1, 0, 0).UnixMilli()
+	for name, imports := range map[string]*table.Imports{
+		"with times":       {ImportedToMs: old, OrderedToMs: old},
+		"with only dates":  {ImportedToMs: old},
+		"with late events": {ImportedToMs: opening.Add(12 * day).UnixMilli(), OrderedToMs: old},
+	} {
+		s := forkSteadyShop(t)
+		s.imports, imports.LiveMs = imports, s.now.UnixMilli() // weir has only just read the topics
+		if s.watch(time.Minute, time.Minute); s.report.State != normal.Normal {
+			t.Errorf("%s: the shop is %s", name, s.report.State)
+		}
+		a := s.ask(normal.NewRanges(s.catalogue()), "orders", "window=1h&from=now-2h&to=now")
+		if n := a.Series[0].Points[0].Normal; n == nil || math.Abs(n.Mid-12) > 1 {
+			t.Errorf("%s: the normal range is %+v", name, n)
+		}
+	}
+}
+
+func TestOddOldOrdersInTheGapAreNoHistory(t *testing.T) {
+	for name, ordersAt := range map[string]func(daysBefore int) []int{
+		"webhooks about recent orders": func(d int) []int { return hoursOfOrders[:1+len(hoursOfOrders)>>d] },
+		"a second import, with dates":  func(int) []int { return make([]int, 100) },
+	} {
+		s := newShop(t, 0, 0)
+		live := opening.Add(20 * day)
+		for d := 1; d <= 20; d++ {
+			for _, h := range ordersAt(d) {
+				s.buy(live.AddDate(0, 0, -d).Add(time.Duration(h)*time.Hour), "FR", 100_00)
+			}
+		}
+		s.skip(20 * day)
+		s.imports = &table.Imports{ImportedToMs: opening.UnixMilli(), OrderedToMs: opening.UnixMilli(),
+			LiveMs: live.UnixMilli()}
+		if s.watch(time.Minute, time.Minute); s.report.LearningDays != 14 {
+			t.Errorf("%s: %d days to learn, want 14", name, s.report.LearningDays)
+		}
+	}
+}
+
+var hoursOfOrders = slices.Repeat([]int{9, 12, 15, 18}, 25)

@@ -38,6 +38,20 @@ type Report struct {
 	Orders       float64    // orders in the past hour
 	NormalOrders *Range     // their normal range; nil while learning
 	Incidents    []Incident // all that are open, and those that this check ended
+	Payments     *Payments  // nil until the usual share of failures is known
+}
+
+// Payments compares the whole shop's failed payments since its midnight with the usual ones.
+type Payments struct {
+	Since      time.Time
+	Failed, Of int64
+	Tested     int64   // those of Failed that look like card testing
+	Usual      float64 // the share that normally fails
+
+	ByChance, ByChanceWithoutTested bool // whether chance can explain that many failures
+
+	Code      string // the decline code that is furthest above its usual count, without Tested; "" if none is
+	CodeCount int64
 }
 
 // Incident is a period in which a slice of the shop didn't sell normally. It survives a JSON round trip.
@@ -63,6 +77,8 @@ type Incident struct {
 	Currency string  `json:"currency,omitempty"`
 	Failed   int64   `json:"failed,omitempty"` // for Failing: failed payments
 	Of       int64   `json:"of,omitempty"`     // for Failing: all payments
+	// Tested counts the failed payments that look like card testing, by decline code. No other figure includes them.
+	Tested map[string]int64 `json:"tested,omitempty"`
 
 	Lost  map[string]int64    `json:"lost,omitempty"`  // estimated, in minor units by currency; the amounts add up
 	Works []map[string]string `json:"works,omitempty"` // neighboring slices that are within their normal range

@@ -1,6 +1,8 @@
 package normal
 
 import (
+	"slices"
+
 	"weir/topology/metric"
 	"weir/views/query"
 )
@@ -13,14 +15,22 @@ type model struct {
 	metrics     *metric.Set
 	definitions *metric.History
 	excluded    []span
+	importGap   []span
+	gap         []span    // what is left of importGap; see shortenGap
 	families    []*family // in the order of watches
 	orders      *family   // nil if orders can't be watched
+	payments    *family   // likewise
 }
 
 func learn(src query.Metrics, catalogue *query.Catalogue, s Settings, at minute, excluded []span) (*model, error) {
-	shop := catalogue.CurrentShop()
-	m := &model{Settings: s, shop: shop, calendar: newCalendar(*shop, at, excluded), metrics: catalogue.Set(),
-		definitions: src.Progress().Definitions, excluded: excluded}
+	shop, p := catalogue.CurrentShop(), src.Progress()
+	m := &model{Settings: s, shop: shop, metrics: catalogue.Set(), definitions: p.Definitions,
+		excluded: excluded, importGap: importGap(p)}
+	var err error
+	if m.gap, err = shortenGap(p, catalogue, streamOf(src, at.time()), at); err != nil {
+		return nil, err
+	}
+	m.calendar = newCalendar(*shop, at, slices.Concat(excluded, m.gap))
 	for rank := range watches {
 		f, err := loadFamily(src, catalogue, m, rank, at)
 		if err != nil {
@@ -32,6 +42,8 @@ func learn(src query.Metrics, catalogue *query.Catalogue, s Settings, at minute,
 		m.families = append(m.families, f)
 		if f.metric == ordersMetric {
 			m.orders = f
+		} else if f.kind == Failing {
+			m.payments = f
 		}
 		for _, s := range f.slices {
 			s.learn()

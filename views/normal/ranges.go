@@ -42,7 +42,8 @@ func (r *Ranges) Exclude(known []Incident) {
 // Baseline learns what is normal for a metric from the eight weeks before at. Of the query's parameters, it uses
 // `where`, `by`, `convert` and `quantiles`.
 func (r *Ranges) Baseline(src query.Metrics, name string, params url.Values, at time.Time) (*Baseline, error) {
-	h := historyQuery{catalogue: r.catalogue, src: src, name: name, params: url.Values{}, now: at}
+	h := historyQuery{catalogue: r.catalogue, src: src, stream: streamOf(src, at), name: name, params: url.Values{},
+		now: at}
 	for _, key := range []string{"where", "by", "convert", "quantiles"} {
 		if len(params[key]) > 0 {
 			h.params[key] = params[key]
@@ -61,6 +62,8 @@ type History struct {
 	Key      string    // identifies the question
 	Since    time.Time // from when the history is complete
 	Progress query.Progress
+	// Stream runs a query on the metrics, which show where the live feed begins after an import. It may be nil.
+	Stream func(*query.Query) (*query.Answer, error)
 	// Read answers the question for the parameters window, from and to. A ParamError means that it is too large.
 	Read func(url.Values) (*query.Answer, error)
 }
@@ -69,7 +72,8 @@ type History struct {
 func (r *Ranges) BaselineOf(of History, at time.Time) (*Baseline, error) {
 	today := minuteOf(at).floor(day)
 	past := span{max(today-history, minuteOf(of.Since).ceil(hour), hour), today}
-	return r.baseline(historyQuery{params: url.Values{}, read: of.Read}, of.Def, "history "+of.Key, past, of.Progress)
+	h := historyQuery{stream: of.Stream, params: url.Values{}, read: of.Read}
+	return r.baseline(h, of.Def, "history "+of.Key, past, of.Progress)
 }
 
 func (r *Ranges) baseline(h historyQuery, def *metric.Metric, key string, past span, p query.Progress) (*Baseline,
@@ -92,8 +96,7 @@ func (r *Ranges) baseline(h historyQuery, def *metric.Metric, key string, past s
 		b.key += overall.Converted.Currency
 	}
 
-	gap := importGap(p)
-	b.gap = fmt.Sprint(gap)
+	b.gap = fmt.Sprint(importGap(p))
 
 	if h.read == nil { // another history may hang, and must not hold up the checks for incidents
 		r.learning.Lock()
@@ -104,9 +107,15 @@ func (r *Ranges) baseline(h historyQuery, def *metric.Metric, key string, past s
 	r.mu.Unlock()
 	if i := slices.IndexFunc(cached, b.canUse); i >= 0 {
 		b = cached[i]
-	} else if err := b.learn(h, newCalendar(*b.shop, past.to, slices.Concat(excluded, gap)), past,
-		overall.Series); err != nil {
-		return nil, err
+	} else {
+		gap, err := shortenGap(p, r.catalogue, h.stream, past.to)
+		if err != nil {
+			return nil, err
+		}
+		c := newCalendar(*b.shop, past.to, slices.Concat(excluded, gap))
+		if err := b.learn(h, c, past, overall.Series); err != nil {
+			return nil, err
+		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -132,6 +141,7 @@ func (r *Ranges) remember(b *Baseline) {
 type historyQuery struct {
 	catalogue *query.Catalogue
 	src       query.Metrics
+	stream    stream
 	name      string
 	params    url.Values
 	now       time.Time

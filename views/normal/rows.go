@@ -20,6 +20,8 @@ type source struct {
 	reader *metric.Reader
 	series map[seriesKey]*series
 	list   []*series // in the order of their first rows
+
+	byCurrency map[string]struct{ count, sum float64 } // over the history, as of the survey
 }
 
 type seriesKey struct {
@@ -36,6 +38,9 @@ type series struct {
 	routed bool
 	slices []*slice // the slices that its rows count toward
 	price  float64  // the usual value of an order line
+
+	market market // of payments
+	blame  blame  // of failed payments
 }
 
 // newSource returns nil if the metric doesn't exist, has no minutes and hours, or is still being backfilled.
@@ -133,9 +138,30 @@ func (in *source) scanDays(src query.Metrics, s span, fn func(*series, minute, *
 
 // survey adds up each series over the history.
 func (in *source) survey(src query.Metrics, past span) error {
-	return in.scanDays(src, past, func(s *series, _ minute, c *table.Cell) {
+	err := in.scanDays(src, past, func(s *series, _ minute, c *table.Cell) {
 		s.count, s.sum = s.count+float64(c.Count), s.sum+float64(c.Sum)
 	})
+	in.byCurrency = map[string]struct{ count, sum float64 }{}
+	for _, s := range in.list {
+		all := in.byCurrency[s.currency]
+		all.count, all.sum = all.count+s.count, all.sum+s.sum
+		in.byCurrency[s.currency] = all
+	}
+	return err
+}
+
+// shortfall returns by how many usual events a row's sum is below the usual one for its count. It is 0 if there is no
+// usual value. One huge amount doesn't make up for many small ones.
+func (in *source) shortfall(s *series, c *table.Cell) float64 {
+	const enough, most = 30, 3
+	count, usual := float64(c.Count), divide(s.sum, s.count)
+	if s.count < enough {
+		usual = divide(in.byCurrency[s.currency].sum, in.byCurrency[s.currency].count)
+	}
+	if usual <= 0 {
+		return 0
+	}
+	return count - max(0, min(float64(c.Sum)/usual, most*count))
 }
 
 // average returns the value of an average event in a place, split by currency.

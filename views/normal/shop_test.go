@@ -47,6 +47,7 @@ const (
 	methodFails   = "payment method fails in one country"
 	paymentsFail  = "all payments fail"
 	twoCodes      = "all payments fail, with two codes"
+	mostFail      = "two thirds of the payments fail in one country"
 	methodSilent  = "payment method silent in one country"
 	bankDeclines  = "one bank declines"
 	successSinks  = "success 95% to 88%"
@@ -341,6 +342,9 @@ func (s *shop) pay(o *table.Order, at time.Time) bool {
 		}
 		if s.active(paymentsFail, at) != nil {
 			failure, code = 1, "issuer_unavailable"
+		}
+		if f := s.active(mostFail, at, "country", o.Country); f != nil {
+			failure, code = 2.0/3, f.labels["decline_code"]
 		}
 		if s.active(twoCodes, at) != nil {
 			failure, code = 1, declines[3+r.IntN(2)].name

@@ -8,11 +8,12 @@ type slice struct {
 	family    *family
 	place     place
 	events    *totals  // for a decline code: those of `larger`, which are all payments
-	amounts   *totals  // for Failing: failures. For Cheap: value in usual prices
+	amounts   *totals  // for Failing: failures. For Cheap: value in usual prices. For orders: see shortfall
 	larger    *slice   // what it borrows from while it is small; nil for the whole shop
 	countries []*slice // the same slice in each country
 
 	watched    bool    // it has enough history, and isn't a wider slice under another name
+	young      bool    // for Failing: it has too few days to be watched, but enough payments to show a collapse
 	share      float64 // of the whole shop's events
 	mean       float64 // of the amount per event
 	dispersion float64 // for Failing: correlation of failures. For Cheap: relative variance of one value
@@ -37,7 +38,7 @@ func (f *family) newSlice(p place, hours span) *slice {
 	} else {
 		s.events = new(newTotals(hours))
 	}
-	if f.kind != Missing {
+	if f.kind != Missing || f.metric == ordersMetric && s.place[channel] == "" {
 		s.amounts = new(newTotals(hours))
 	}
 	return s
@@ -76,9 +77,12 @@ func (s *slice) learn() {
 	}
 	s.forecast = newForecast(f.model.calendar, s.events, shape)
 	s.share = divide(s.weekly, f.whole.weekly)
-	s.watched = s.daysToLearn() == 0 && s.weekly > 0
+	s.watched = s.weekly > 0
 	for _, wider := range s.wider() {
 		s.watched = s.watched && s.weekly <= 0.97*wider.weekly // or it would escape the rules for the wider slice
+	}
+	if s.daysToLearn() > 0 {
+		s.watched, s.young = false, s.watched && f.kind == Failing
 	}
 	if s.isWhole() {
 		s.learnBatch(s.events, usualBatch)

@@ -143,7 +143,7 @@ func TestSecondOutageAfterAPartialRecoveryIsANewIncident(t *testing.T) {
 
 // Each shop has 15 orders an hour, from the given countries in turn. Then 120 payments fail within four minutes.
 func TestBurstInTwoCountriesOfASmallShopNamesBoth(t *testing.T) {
-	france, germany := map[string]string{"country": "FR"}, map[string]string{"country": "DE"}
+	germany := map[string]string{"country": "DE"}
 	whole, both := []map[string]string{{}}, []map[string]string{france, germany}
 	for name, c := range map[string]struct {
 		countries []string

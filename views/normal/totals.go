@@ -1,13 +1,24 @@
 package normal
 
-import "math"
+import (
+	"cmp"
+	"math"
+	"slices"
+)
 
 // totals holds running totals, so that the sum over any period is one subtraction. It has a total for each hour up to
 // `split`, and for each minute from there on. Earlier times are rounded down to whole hours.
 type totals struct {
 	start, split minute
-	hours        []float64 // hours[i] is the total before hour i
-	minutes      []float64 // minutes[i] is the total from `split` to minute i after it
+	hours        []float64   // hours[i] is the total before hour i
+	minutes      []float64   // minutes[i] is the total from `split` to minute i after it
+	deducted     []deduction // oldest first
+}
+
+// deduction is the running total of what is left out of the minutes, up to and including one of them.
+type deduction struct {
+	at    minute
+	total float64
 }
 
 // newTotals returns empty totals for the whole hours of s.
@@ -41,7 +52,42 @@ func (t *totals) before(m minute) float64 {
 	if m < t.split {
 		return t.hours[max(0, int((m-t.start)/hour))]
 	}
-	return t.hours[len(t.hours)-1] + t.minutes[min(int(math.Ceil(float64(m-t.split))), len(t.minutes)-1)]
+	total := t.hours[len(t.hours)-1] + t.minutes[min(int(math.Ceil(float64(m-t.split))), len(t.minutes)-1)]
+	if t.deducted != nil {
+		total -= t.deductedBefore(m)
+	}
+	return total
+}
+
+// deduct leaves some events out of the minute that starts at m.
+func (t *totals) deduct(m minute, v float64) {
+	i, found := t.findDeduction(m)
+	if !found {
+		t.deducted = slices.Insert(t.deducted, i, deduction{m, t.deductedBefore(m)})
+	}
+	for ; i < len(t.deducted); i++ {
+		t.deducted[i].total += v
+	}
+}
+
+func (t *totals) findDeduction(m minute) (int, bool) {
+	return slices.BinarySearchFunc(t.deducted, m, func(d deduction, m minute) int { return cmp.Compare(d.at, m) })
+}
+
+func (t *totals) deductedBefore(m minute) float64 {
+	if i, _ := t.findDeduction(m); i > 0 {
+		return t.deducted[i-1].total
+	}
+	return 0
+}
+
+func (t *totals) deductedIn(s span) float64 { return t.deductedBefore(s.to) - t.deductedBefore(s.from) }
+
+// view returns the same totals, with deductions that can change without affecting t.
+func (t *totals) view() *totals {
+	view := *t
+	view.deducted = slices.Clone(t.deducted)
+	return &view
 }
 
 func (t *totals) in(s span) float64 { return t.before(s.to) - t.before(s.from) }

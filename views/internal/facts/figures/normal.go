@@ -72,7 +72,7 @@ func (s Sources) Baseline(ctx context.Context, ranges *normal.Ranges, req Reques
 		params[key] = req.Params[key]
 	}
 	return ranges.BaselineOf(normal.History{Def: f.Definition(set), Key: f.Name + "?" + params.Encode(),
-		Since: time.UnixMilli(r.completeSince()), Progress: s.Progress,
+		Since: time.UnixMilli(r.completeSince()), Progress: s.Progress, Stream: s.Stream,
 		Read: func(span url.Values) (*query.Answer, error) {
 			past := Request{Name: req.Name, Params: maps.Clone(params), Where: req.Where}
 			maps.Copy(past.Params, span)

@@ -5,6 +5,7 @@
 //	life.go         plays a scenario, in a process of its own
 //	steps.go        the steps that scenarios can take
 //	checks.go       what must hold after each step
+//	rush.go         the step in which payments collapse in a rush
 //	facts.go        checks the store of facts against the metrics, and monitors a figure from it
 //	wall.go         checks that subscriptions equal requests, also after random steps
 //	fraud.go        the steps that follow single orders, from checkout to chargeback

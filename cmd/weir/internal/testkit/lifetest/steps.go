@@ -49,6 +49,8 @@ var steps = map[string]func(l *life, rest string){
 	"an analyst undoes that":          (*life).undo,
 	"weir erases the buyer of":        onOrders((*life).erase),
 
+	"most payments fail in a rush": (*life).failInARush,
+
 	"the owner imports an export in": (*life).importExport,
 	"the owner undoes the import":    (*life).undoImport,
 
