@@ -69,6 +69,8 @@ type ListedOrder struct {
 	Disputed    bool               `json:"disputed,omitempty"`
 	Attributes  []bodies.Attribute `json:"attributes,omitempty" doc:"custom fields"`
 
+	PartlyRefunded bool `json:"partly_refunded,omitempty" doc:"only part of the money was refunded"`
+
 	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
 	Outcome    outcome.Kind   `json:"outcome" enum:"pending,fraud,good,unknown" doc:"unknown only with source=facts, for an order that has no row"`
 	Archived   bool           `json:"archived,omitempty" doc:"the order has expired, and only its facts are kept"`
@@ -350,7 +352,8 @@ func listedOrder(id string, o *table.Order) ListedOrder {
 		Number: o.Number, Store: o.Store, Channel: o.Channel, Failed: failure != nil, DeclineCode: failure.GetReason(),
 		Refunded:   orderlist.Last(o, event.PaymentRefunded) != nil,
 		Disputed:   orderlist.Last(o, event.PaymentDisputed) != nil,
-		Attributes: bodies.AttributesOf(o.AttributeValues()), RiskStatus: outcome.StatusOf(o)}
+		Attributes: bodies.AttributesOf(o.AttributeValues()), RiskStatus: outcome.StatusOf(o),
+		PartlyRefunded: isPartlyRefunded(o.RefundedMinor, o.CapturedMinor, o.TotalMinor)}
 	if o.Created {
 		l.CreatedAt, l.Total = bodies.Instant(o.CreatedAtMs), new(bodies.MoneyIf(o.HasTotal(false), o.TotalMinor,
 			o.Currency))
@@ -364,6 +367,11 @@ func listedOrder(id string, o *table.Order) ListedOrder {
 		}
 	}
 	return l
+}
+
+// isPartlyRefunded reports whether the customer has got back some of the money, but not all of it.
+func isPartlyRefunded(refunded, captured, total int64) bool {
+	return refunded > 0 && refunded < cmp.Or(captured, total)
 }
 
 func (l OrderList) table() *route.Table {

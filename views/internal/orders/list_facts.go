@@ -182,6 +182,8 @@ func listedFacts(row behind.Row, schema *facts.Schema) ListedOrder {
 		Method: row("method").Text, Carrier: row("carrier").Text,
 		Failed: is("declined"), Refunded: is("refunded"), Disputed: is("disputed"),
 		RiskStatus: outcome.Status(row("risk_status").Text), Outcome: unknownOutcome}
+	l.PartlyRefunded = isPartlyRefunded(row("refunded_amount").Number, row("captured_amount").Number,
+		row("total").Number)
 	if is("created") {
 		states := []string{"cancelled", "delivered", "dispatched", "paid", "created"}
 		l.State, l.CreatedAt = states[slices.IndexFunc(states, is)], bodies.Instant(row(facts.CreatedAt).Number)
