@@ -118,7 +118,7 @@ race: ## test the packages in .ci/race-packages under the race detector
 	@$(RUN_TIER)
 
 .PHONY: browser
-browser: $(NODE_MODULES) ## test the dashboard in Chromium (WEIR_BROWSER_BENCH=10m: measure it for that long)
+browser: $(NODE_MODULES) ## test the dashboard in Chromium (WEIR_BROWSER_BENCH=10m or wall:60m: measure it)
 ifdef WEIR_BROWSER_BENCH
 	$(MAKE) build
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent bench
